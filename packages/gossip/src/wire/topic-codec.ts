@@ -227,7 +227,7 @@ export class TopicFrameReader {
   }
 
   readonly #readRun = (
-    id: LogId,
+    { topic, origin, generation }: LogId,
     fields: Fields,
     reader: ByteReader,
     rejections: RejectionCounter,
@@ -235,10 +235,10 @@ export class TopicFrameReader {
     const first = Math.max(1, fields.number(TOPIC_RUN.first));
     const messages = this.#readMessages(fields.parts, reader);
     const fault = typeof messages === "string" ? messages : undefined;
-    const base = baseOf(fields);
-    const isInOrder = base.base <= first && Number.isSafeInteger(first + messages.length);
+    const { base, lostAgeMs, bornAgeMs } = baseOf(fields);
+    const isInOrder = base <= first && Number.isSafeInteger(first + messages.length);
     if (typeof messages === "string" || !isInOrder) {
-      rejections.add(fault ?? "sequence-out-of-range", `${id.origin} ${id.topic}`);
+      rejections.add(fault ?? "sequence-out-of-range", `${origin} ${topic}`);
       return undefined;
     }
     const retention = {
@@ -247,7 +247,18 @@ export class TopicFrameReader {
       forMs: fields.number(TOPIC_RUN.retainedMs),
     };
     const isSpare = fields.number(TOPIC_RUN.spare) !== 0;
-    return { ...id, ...base, first, messages, retention, isSpare };
+    return {
+      topic,
+      origin,
+      generation,
+      base,
+      lostAgeMs,
+      bornAgeMs,
+      retention,
+      first,
+      messages,
+      isSpare,
+    };
   };
 
   #readMessages(parts: readonly number[], reader: ByteReader): SentMessage[] | RejectionReason {
@@ -312,15 +323,16 @@ function readMessage(reader: ByteReader, end: number, shelf: PayloadShelf): Sent
 }
 
 function readHead(
-  id: LogId,
+  { topic, origin, generation }: LogId,
   fields: Fields,
   _reader: ByteReader,
   rejections: RejectionCounter,
 ): TopicHead | undefined {
-  const head = { ...id, ...baseOf(fields), head: fields.number(TOPIC_HEAD.head) };
-  if (head.base <= head.head + 1) return head;
+  const { base, lostAgeMs, bornAgeMs } = baseOf(fields);
+  const head = fields.number(TOPIC_HEAD.head);
+  if (base <= head + 1) return { topic, origin, generation, base, lostAgeMs, bornAgeMs, head };
   // All up to there would be taken for lost.
-  rejections.add("sequence-out-of-range", `${id.origin} ${id.topic}`);
+  rejections.add("sequence-out-of-range", `${origin} ${topic}`);
   return undefined;
 }
 

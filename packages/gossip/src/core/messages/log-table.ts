@@ -17,6 +17,8 @@ export interface HeldLog {
   activeAtMs: number;
   /** The link by which new messages come. */
   parent: number | undefined;
+  /** Messages that came over links, duplicates included. */
+  copies: number;
   /** Up to that sequence number, all neighbours get a copy for safety. */
   spareHead: number;
   /** Who was asked for what is missing, and when it last gave something. */
@@ -148,6 +150,7 @@ export class LogTable {
       isOwn,
       activeAtMs: now,
       parent: undefined,
+      copies: 0,
       spareHead: 0,
       asked: undefined,
       behindSinceMs: Number.POSITIVE_INFINITY,

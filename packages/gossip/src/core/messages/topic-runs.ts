@@ -31,7 +31,22 @@ export function runOf(
     if (left < 0 && messages.length > 0) break;
     messages.push({ clock, ageMs: Math.max(0, now - publishedAtMs), encoding, payload });
   }
-  return { ...id, ...baseOf(log, base, now), retention: log.retention, first, messages, isSpare };
+  // Written out, here and below: V8 spreads several objects into one slowly, and each link takes one of these.
+  const { topic, origin, generation } = id;
+  const { lostAgeMs, bornAgeMs } = baseOf(log, base, now);
+  const { retention } = log;
+  return {
+    topic,
+    origin,
+    generation,
+    base,
+    lostAgeMs,
+    bornAgeMs,
+    retention,
+    first,
+    messages,
+    isSpare,
+  };
 }
 
 /** What a run takes on the wire, about. */
@@ -43,7 +58,9 @@ export function bytesOf({ messages }: TopicRun): number {
 
 /** How far we have a log. */
 export function headOf({ log, id }: HeldLog, now: number): TopicHead {
-  return { ...id, ...baseOf(log, log.first, now), head: log.head };
+  const { topic, origin, generation } = id;
+  const { base, lostAgeMs, bornAgeMs } = baseOf(log, log.first, now);
+  return { topic, origin, generation, base, lostAgeMs, bornAgeMs, head: log.head };
 }
 
 /** What is told of a log below the first message that we can give, or do. */

@@ -206,10 +206,10 @@ export class TopicSpread {
       if (bytes > SMALL_BYTES) return false;
     }
     const copies = this.#links.size;
-    if (this.#spareCopies.left(now) < copies || this.#spareBytes.left(now) < copies * bytes) {
-      return false;
-    }
-    this.#spareCopies.use(copies, now);
+    const left = this.#spareCopies.left(now);
+    // A message that finds too few takes those too: under a steady load none add up, and all go along the tree.
+    this.#spareCopies.use(Math.min(copies, left), now);
+    if (left < copies || this.#spareBytes.left(now) < copies * bytes) return false;
     this.#spareBytes.use(copies * bytes, now);
     return true;
   }
@@ -338,6 +338,7 @@ export class TopicSpread {
     // Of a log that is new here, what the neighbour does not have is over.
     if (log.isFresh && run.first === run.base) log.loseBefore(run.first, standing.lostAtMs);
     const count = this.#add(held, run, now);
+    held.copies += run.messages.length;
     if (askedAtMs !== undefined) this.#repair.onAnswer(held, standing, log.head > before, now);
     if (log.head > before) {
       if (standing.prunedAtMs === undefined) held.parent = link.id;
