@@ -14,7 +14,13 @@ export type { MetadataValue, PeerInfo, PeerMetadata } from "./core/base/record.j
 export { REJECTION_REASONS, type RejectionReason } from "./core/base/rejection.js";
 export type { ExchangeOutcome, ExchangeOutcomes } from "./core/detection/probes.js";
 export type { LinkDetail } from "./core/links/link-details.js";
-export type { Availability, MemberHealth, MemberPhase } from "./core/membership/availability.js";
+export type {
+  Availability,
+  CallOutcome,
+  CallReports,
+  MemberHealth,
+  MemberPhase,
+} from "./core/membership/availability.js";
 export type {
   DeclaredFailed,
   EvidenceHeard,
@@ -62,7 +68,7 @@ export type { MemberMap } from "./peer/member-list.js";
 export type { FailureDetection, PeerOptions, Profile } from "./peer/options.js";
 export type { Lookup } from "./peer/own-lookup.js";
 export type { OwnerRequestOptions } from "./peer/owner-request.js";
-export type { KeyMove, OwnersOptions } from "./peer/ownership.js";
+export type { KeyMove, OwnershipFigures, OwnersOptions } from "./peer/ownership.js";
 export { Peer } from "./peer/peer.js";
 export type { TlsFigures } from "./peer/peer-tls.js";
 export type { CordonOptions, ReadyMode } from "./peer/readiness.js";

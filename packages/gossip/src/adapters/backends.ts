@@ -3,6 +3,7 @@
 import { parseAddress } from "../core/base/address.js";
 import { GossipError } from "../core/base/errors.js";
 import type { Member } from "../core/membership/member.js";
+import { withoutDegraded } from "../core/routing/degraded-members.js";
 import type { MemberFilter } from "../peer/member-filter.js";
 import { isTakingWork } from "../peer/ownership.js";
 import type { Peer } from "../peer/peer.js";
@@ -21,6 +22,8 @@ export interface BackendOptions {
 export interface Backend {
   readonly member: Member;
   readonly port: number;
+  /** It is degraded: it gets trial calls alone. */
+  readonly isOnTrial: boolean;
 }
 
 const MAX_PORT = 65_535;
@@ -33,14 +36,22 @@ const MAX_PORT = 65_535;
 export function backendsOf(peer: Peer, { port, where, near }: BackendOptions): readonly Backend[] {
   if (peer.isEnding)
     throw new GossipError("STOPPED", "the peer has stopped: it knows no members any more");
-  const members = [...peer.members({ where }).values()].filter(isTakingWork);
-  const serving = members
-    .map((member) => ({ member, port: portOf(member, port) }))
-    .filter((backend) => isPort(backend.port));
-  if (near === undefined) return serving;
-  const zone = peer.info.metadata?.[near];
-  const closest = serving.filter(({ member }) => member.info.metadata?.[near] === zone);
-  return zone === undefined || closest.length === 0 ? serving : closest;
+  const members = [...peer.members({ where }).values()].filter(
+    (member) => isTakingWork(member) && isPort(portOf(member, port)),
+  );
+  const chosen = new Set(nearest(peer, withoutDegraded(members), near));
+  return [...new Set([...chosen, ...nearest(peer, members, near)])].map((member) => ({
+    member,
+    port: portOf(member, port),
+    isOnTrial: !chosen.has(member),
+  }));
+}
+
+function nearest(peer: Peer, members: readonly Member[], key?: string): readonly Member[] {
+  if (key === undefined) return members;
+  const zone = peer.info.metadata?.[key];
+  const closest = members.filter(({ info }) => info.metadata?.[key] === zone);
+  return zone === undefined || closest.length === 0 ? members : closest;
 }
 
 /** The host of a member that serves; an IPv6 address is without brackets. */

@@ -5,8 +5,10 @@ import { thrownText } from "../core/base/thrown.js";
 import type { MemberChange } from "../peer/list-watchers.js";
 import type { MemberMap } from "../peer/member-list.js";
 import type { Peer } from "../peer/peer.js";
-import { type BackendOptions, backendsOf, hostOf } from "./backends.js";
+import { type Backend, type BackendOptions, backendsOf, hostOf } from "./backends.js";
+import { BALANCER_NAME, ROUTES_KEY, type Routes, registerBalancer } from "./grpc-balancer.js";
 import { HostAddresses } from "./host-addresses.js";
+import { TrialCalls } from "./trial-calls.js";
 
 /** Options of {@link registerGossipResolver}. */
 export interface GossipResolverOptions {
@@ -20,7 +22,8 @@ const REPEAT_MS = 1_000;
 /**
  * Lets clients of this process call members by a target. `port` is a port, or the key of metadata under which each
  * member tells its own; `near` a key such as `zone`, by which members like this peer come first; all other parameters are
- * metadata that a member has to have. Calls go to all in turn, unless the channel has a service config of its own.
+ * metadata that a member has to have. Calls go to all in turn, and each outcome goes to {@link Peer.report}.
+ * A channel with a service config of its own does that only where the config names the balancer `gossip_round_robin`.
  *
  * ```ts
  * registerGossipResolver(peer);
@@ -48,7 +51,13 @@ export function registerGossipResolver(peer: Peer, options: GossipResolverOption
       return authority === undefined || authority === "" ? scheme : authority;
     }
   }
+  registerBalancer();
   experimental.registerResolver(scheme, GossipResolver);
+}
+
+/** A member that serves, at all addresses of its host. */
+interface Target extends experimental.Endpoint {
+  readonly backend: Backend;
 }
 
 class PeerResolver implements experimental.Resolver {
@@ -56,6 +65,9 @@ class PeerResolver implements experimental.Resolver {
   readonly #listener: experimental.ResolverListener;
   readonly #backends: BackendOptions;
   readonly #hasOwnConfig: boolean;
+  /** Another balancer than ours makes no trial calls. */
+  readonly #hasOurBalancer: boolean;
+  readonly #trials: TrialCalls;
   readonly #hosts: HostAddresses;
   #watch: AsyncIterableIterator<MemberChange, undefined> | undefined;
   /** What the channel was told last, and when. */
@@ -75,7 +87,10 @@ class PeerResolver implements experimental.Resolver {
     this.#hosts = new HostAddresses(peer, () => {
       if (this.#watch !== undefined) this.#tell(false);
     });
-    this.#hasOwnConfig = options["grpc.service_config"] !== undefined;
+    const ownConfig = options["grpc.service_config"];
+    this.#hasOwnConfig = ownConfig !== undefined;
+    this.#hasOurBalancer = ownConfig?.includes(BALANCER_NAME) ?? true;
+    this.#trials = new TrialCalls(peer);
   }
 
   updateResolution(): void {
@@ -114,25 +129,33 @@ class PeerResolver implements experimental.Resolver {
   #tell(isAsked: boolean): void {
     const result = this.#look();
     if (result === undefined) return;
-    const text = JSON.stringify(result.ok && result.value);
+    const backends = byAddress(result.ok ? result.value : []);
+    const text = JSON.stringify(
+      Array.from(backends, ([at, { member, isOnTrial }]) => [at, member.address, isOnTrial]),
+    );
     if (!isAsked && text === this.#told) return;
     this.#cancelTimer?.();
     this.#cancelTimer = undefined;
     this.#told = text;
     this.#toldAtMs = this.#peer.environment.now();
-    const config = { loadBalancingConfig: [{ round_robin: {} }], methodConfig: [] };
+    const config = { loadBalancingConfig: [{ [BALANCER_NAME]: {} }], methodConfig: [] };
     const serviceConfig = this.#hasOwnConfig ? null : experimental.statusOrFromValue(config);
-    this.#listener(result, {}, serviceConfig, "");
+    const routes: Routes = { backends, trials: this.#trials };
+    this.#listener(result, { [ROUTES_KEY]: routes }, serviceConfig, "");
   }
 
   /** Whom to call; undefined while the names of all of them are looked up. */
-  #look(): experimental.StatusOr<experimental.Endpoint[]> | undefined {
+  #look(): experimental.StatusOr<Target[]> | undefined {
     try {
-      const found = backendsOf(this.#peer, this.#backends);
+      const found = backendsOf(this.#peer, this.#backends).filter(
+        ({ isOnTrial }) => this.#hasOurBalancer || !isOnTrial,
+      );
       const endpoints = found.flatMap((backend) => {
         const hosts = this.#hosts.of(hostOf(backend));
         const { port } = backend;
-        return hosts === undefined ? [] : { addresses: hosts.map((host) => ({ host, port })) };
+        return hosts === undefined
+          ? []
+          : { backend, addresses: hosts.map((host) => ({ host, port })) };
       });
       if (endpoints.length > 0) return experimental.statusOrFromValue(endpoints);
       if (found.length > 0) return undefined;
@@ -145,6 +168,16 @@ class PeerResolver implements experimental.Resolver {
       return unavailable(thrownText(error));
     }
   }
+}
+
+function byAddress(targets: readonly Target[]): ReadonlyMap<string, Backend> {
+  return new Map(
+    targets.flatMap(({ addresses, backend }) =>
+      addresses.map(
+        (address) => [experimental.subchannelAddressToString(address), backend] as const,
+      ),
+    ),
+  );
 }
 
 function unavailable(details: string): experimental.StatusOr<never> {

@@ -4,8 +4,11 @@ import { isIP, type LookupFunction } from "node:net";
 import { Agent, DecoratorHandler, type Dispatcher } from "undici";
 import { formatAddress } from "../core/base/address.js";
 import { GossipError } from "../core/base/errors.js";
+import { thrownCode } from "../core/base/thrown.js";
+import type { CallOutcome } from "../core/membership/availability.js";
 import type { Peer } from "../peer/peer.js";
-import { type BackendOptions, backendsOf, hostOf } from "./backends.js";
+import { type Backend, type BackendOptions, backendsOf, hostOf } from "./backends.js";
+import { TrialCalls } from "./trial-calls.js";
 
 /** Options of {@link gossipDispatcher}. */
 export interface GossipDispatcherOptions extends BackendOptions {
@@ -17,10 +20,18 @@ export interface GossipDispatcherOptions extends BackendOptions {
 const CONNECT_TIMEOUT_MS = 3_000;
 /** How long one of several addresses of a member may take before the next one is tried. */
 const ADDRESS_TIMEOUT_MS = 1_000;
+/** Statuses that speak against the server. All others speak of the request. */
+const FAILURES: ReadonlySet<number> = new Set([500, 502, 503, 504]);
+const CALLERS_CODES: ReadonlySet<string | undefined> = new Set([
+  "UND_ERR_INVALID_ARG",
+  "UND_ERR_REQ_CONTENT_LENGTH_MISMATCH",
+  "UND_ERR_CLOSED",
+  "UND_ERR_DESTROYED",
+]);
 
 /**
  * Sends requests to members in the place of the host that their URL names; its scheme and path stay. One that did
- * not reach its member goes to the next; what was sent is never sent again.
+ * not reach its member goes to the next; what was sent is never sent again. Each outcome goes to {@link Peer.report}.
  *
  * ```ts
  * const dispatcher = gossipDispatcher(peer, { port: "http", where: "role=api" });
@@ -31,23 +42,38 @@ const ADDRESS_TIMEOUT_MS = 1_000;
  */
 export function gossipDispatcher(peer: Peer, options: GossipDispatcherOptions): Dispatcher {
   const { agent, ...backends } = options;
+  const trials = new TrialCalls(peer);
   let turn = 0;
   return new Agent({ ...agent, connect: connectorOf(peer, agent) }).compose(
     (dispatch) => (request, handler) => {
       const scheme = new URL(request.origin ?? "http://members").protocol;
-      const found = backendsOf(peer, backends);
       turn += 1;
+      const found = inOrder(backendsOf(peer, backends), turn, trials);
       const sendTo = (tried: number): boolean => {
-        const backend = found[(turn + tried) % found.length];
+        const backend = found[tried];
         if (backend === undefined) throw unserved(options);
         const origin = `${scheme}//${formatAddress(hostOf(backend), backend.port)}`;
         const isLast = tried + 1 >= found.length || !isRepeatable(request.body);
-        const next = (): void => void sendTo(tried + 1);
-        return dispatch({ ...request, origin }, isLast ? handler : withNext(handler, next));
+        const next = isLast ? undefined : (): void => void sendTo(tried + 1);
+        const report = (outcome: CallOutcome): void =>
+          trials.report(backend.member.address, outcome);
+        return dispatch({ ...request, origin }, watched(handler, report, next));
       };
       return sendTo(0);
     },
   );
+}
+
+/** The members that one request tries: a degraded one whose trial is due, then the others from that turn on. */
+function inOrder(backends: readonly Backend[], turn: number, trials: TrialCalls): Backend[] {
+  const trial = backends.find(({ isOnTrial, member }) => isOnTrial && trials.take(member.address));
+  const others = backends.filter(({ isOnTrial }) => !isOnTrial);
+  const first = turn % others.length;
+  return [
+    ...(trial === undefined ? [] : [trial]),
+    ...others.slice(first),
+    ...others.slice(0, first),
+  ];
 }
 
 /** What the options say is so whatever the environment says, and whatever Node does for a name with several addresses. */
@@ -95,10 +121,20 @@ function isRepeatable(body: Dispatcher.DispatchOptions["body"]): boolean {
   return typeof body !== "object" || body === null || !("pipe" in body);
 }
 
-/** Goes on with the next member where nothing was sent to this one. */
-function withNext(
+/** Whether the caller ended the request, or made it wrong. A time-out of its own counts against the member. */
+function isCallersDoing(
+  error: Error,
+  controller: Dispatcher.DispatchController | undefined,
+): boolean {
+  if (controller?.aborted === true) return error?.name !== "TimeoutError";
+  return CALLERS_CODES.has(thrownCode(error));
+}
+
+/** Reports how a request ends, and goes on with the next member where nothing was sent to this one. */
+function watched(
   handler: Dispatcher.DispatchHandler,
-  next: () => void,
+  report: (outcome: CallOutcome) => void,
+  next: (() => void) | undefined,
 ): Dispatcher.DispatchHandler {
   const inner: Dispatcher.DispatchHandler = new DecoratorHandler(handler);
   let hasBegun = false;
@@ -108,11 +144,15 @@ function withNext(
       inner.onRequestStart?.(controller, context);
     },
     onRequestUpgrade: (...received) => inner.onRequestUpgrade?.(...received),
-    onResponseStart: (...received) => inner.onResponseStart?.(...received),
+    onResponseStart: (controller, status, ...rest) => {
+      if (status >= 200) report(FAILURES.has(status) ? "failed" : "ok");
+      inner.onResponseStart?.(controller, status, ...rest);
+    },
     onResponseData: (...received) => inner.onResponseData?.(...received),
     onResponseEnd: (...received) => inner.onResponseEnd?.(...received),
     onResponseError: (controller, error) => {
-      if (hasBegun) inner.onResponseError?.(controller, error);
+      if (!isCallersDoing(error, controller)) report("failed");
+      if (hasBegun || next === undefined) inner.onResponseError?.(controller, error);
       else next();
     },
   };

@@ -81,6 +81,17 @@ export const METRIC_DEFINITIONS: readonly MetricDefinition[] = [
     "Questions about a silent member that this peer looked into",
     "asksServed",
   ),
+  counter("epoch_changes", "Look-ups of an owner that found a new set of owners", "epochChanges"),
+  counter("keys_moved", "Watched keys that left their owner", "keysMoved"),
+  counter("owner_refusals", "Requests that this peer refused as not its own", "ownerRefusals"),
+  counterBy("calls_reported", "Calls that the application reported", "outcome", (stats) => ({
+    ...stats.callsReported,
+  })),
+  gauge(
+    "degraded_members",
+    "Members that most of their callers find failing",
+    (peer) => peer.details().filter(({ health }) => health === "degraded").length,
+  ),
   counter("stalls", "Times that the process or its machine stood still", "stalls"),
   counter("rumors_received", "Rumors that came in", "rumorsReceived"),
   counter("rumors_new", "Rumors that came in and were news", "rumorsNew"),

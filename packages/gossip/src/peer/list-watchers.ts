@@ -84,11 +84,12 @@ export class ListWatchers {
   }
 
   moves({ keys, signal }: MovesOptions): AsyncIterableIterator<KeyMove, undefined> {
+    const { ownership } = this.#context;
     const watched = [...keys];
     const itemOf = (key: string, { before, after }: Change<string>): KeyMove => {
+      if (before !== undefined) ownership.figures.keysMoved += 1;
       return { key, from: before, to: after };
     };
-    const { ownership } = this.#context;
     return this.#read(itemOf, Object.is, signal, () => ownership.ownersOf(watched));
   }
 

@@ -16,7 +16,8 @@ export type FilteredMember = Member & {
  * Which members are meant: a function, or text. Text compares fields with `=`, `!=`, `<`, `<=`, `>`, `>=` and
  * `in (…)`, and joins that with `and` (or a comma), `or`, `not` and brackets. The fields are `name`, `address`, `status`,
  * `phase`, `health`, `version` and `rtt` (as `5ms`); all else is a key of metadata, which `metadata.key` names too. A
- * word alone is a state: `live`, `suspected`, `failed`, `left`, `joining`, `ready`, `cordoned`, `serving`; or a key that is there.
+ * word alone is a state: `live`, `suspected`, `failed`, `left`, `joining`, `ready`, `cordoned`, `serving`,
+ * `not-serving`, `degraded`; or a key that is there.
  */
 export type MemberFilter = string | ((member: AskedMember) => boolean);
 
@@ -122,7 +123,7 @@ const COMPARISONS: ReadonlySet<string> = new Set(["=", "!=", "<", "<=", ">", ">=
 const SUSPECTED = "suspected";
 const STATES = ["live", "failed", "left"];
 const PHASES = ["joining", "ready", "cordoned"];
-const HEALTH = ["serving", "not-serving"];
+const HEALTH = ["serving", "not-serving", "degraded"];
 /** What those fields can be. */
 const VALUES: Readonly<Record<string, readonly string[] | undefined>> = Object.assign(
   Object.create(null),

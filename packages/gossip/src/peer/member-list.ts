@@ -3,6 +3,7 @@
 import { bracketsHint } from "../core/base/address.js";
 import { GossipError } from "../core/base/errors.js";
 import type { Member, MemberDetail, MemberEvent } from "../core/membership/member.js";
+import type { CallerEvidence } from "./caller-evidence.js";
 import type { Engine } from "./engine.js";
 import { type MemberFilter, predicateOf, withDetail } from "./member-filter.js";
 
@@ -26,13 +27,15 @@ class JsonMap extends Map<string, Member> {
 /** The members of one peer. */
 export class MemberList {
   readonly #engine: Engine;
+  readonly #evidence: CallerEvidence;
   readonly #checkWake: () => void;
   #live: MemberMap | undefined;
   /** What became of the others; undefined before there was one. */
   #others: "present" | "left" | "failed" | undefined;
 
   /** `checkWake` is called for each who looks. */
-  constructor(engine: Engine, checkWake: () => void) {
+  constructor(engine: Engine, evidence: CallerEvidence, checkWake: () => void) {
+    this.#evidence = evidence;
     this.#engine = engine;
     this.#checkWake = checkWake;
   }
@@ -59,7 +62,9 @@ export class MemberList {
   /** The live members, or those that the filter picks. */
   live(where?: MemberFilter): MemberMap {
     this.#checkWake();
-    this.#live ??= memberMap(this.#engine.members("live"));
+    this.#live ??= memberMap(
+      Array.from(this.#engine.members("live"), (member) => this.#evidence.judged(member)),
+    );
     if (where === undefined) return this.#live;
     const isPicked = predicateOf(where);
     const detailOf = (address: string) => this.#engine.detail(address);
@@ -70,14 +75,25 @@ export class MemberList {
     );
   }
 
+  /** All that is known of each member, the dead included. */
+  details(): readonly MemberDetail[] {
+    this.#checkWake();
+    return this.#engine.details().map((member) => this.#evidence.judged(member));
+  }
+
+  detail(address: string): MemberDetail | undefined {
+    this.#checkWake();
+    const member = this.#engine.detail(address);
+    return member && this.#evidence.judged(member);
+  }
+
   /**
    * A member that is known, be it gone.
    *
    * @throws GossipError UNKNOWN_MEMBER.
    */
   known(address: string): MemberDetail {
-    this.#checkWake();
-    const member = this.#engine.detail(address);
+    const member = this.detail(address);
     if (member !== undefined) return member;
     const advice = bracketsHint(address) ?? "see its member list";
     const message = `${address} is no member that this peer knows: ${advice}`;

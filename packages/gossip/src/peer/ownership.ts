@@ -4,6 +4,7 @@ import { GossipError } from "../core/base/errors.js";
 import type { Member } from "../core/membership/member.js";
 import { MAX_EPOCH_LENGTH, type RequestOwnership } from "../core/messages/message.js";
 import { keyHashOf, OwnerSet } from "../core/ownership/owner-set.js";
+import { withoutDegraded } from "../core/routing/degraded-members.js";
 import { type MemberFilter, memberPredicateOf } from "./member-filter.js";
 import type { MemberMap } from "./member-list.js";
 import type { RequestOptions } from "./requests.js";
@@ -27,6 +28,16 @@ export interface KeyMove {
   readonly to: string | undefined;
 }
 
+/** What {@link Peer.stats} counts of ownership. */
+export interface OwnershipFigures {
+  /** How often a look-up of an owner found another {@link Peer.epoch} than the look-up before it. */
+  epochChanges: number;
+  /** Keys that readers of {@link Peer.moves} were told have left their owner. */
+  keysMoved: number;
+  /** Requests that this peer refused with NOT_OWNER. */
+  ownerRefusals: number;
+}
+
 /** Sets of owners that are remembered for one list of members, by their filter. */
 const MAX_SETS = 16;
 
@@ -46,10 +57,12 @@ export interface OwnershipContext {
 
 /** The owners of keys, as one peer sees them. */
 export class Ownership {
+  readonly figures: OwnershipFigures = { epochChanges: 0, keysMoved: 0, ownerRefusals: 0 };
   readonly #context: OwnershipContext;
   /** By their filter, where that is text: what a function picks may be others each time. */
   readonly #sets = new Map<string | undefined, OwnerSet>();
   #members: MemberMap | undefined;
+  #lastEpoch: string | undefined;
 
   constructor(context: OwnershipContext) {
     this.#context = context;
@@ -98,10 +111,12 @@ export class Ownership {
     return key === undefined ? undefined : { epoch: epoch ?? this.epoch, keyHash: keyHashIn(key) };
   }
 
-  /** Whether that member owns the key of a request, where whoever asks sees the same owners as we do. */
-  owns(address: string, { epoch, keyHash }: RequestOwnership): boolean {
+  /** Why that member refuses a request; undefined where it owns the key, and the asker sees the same owners. */
+  refusalOf(address: string, { epoch, keyHash }: RequestOwnership): string | undefined {
     const set = this.#setOf(undefined);
-    return set.epoch === epoch && set.ownerOf(keyHash) === address;
+    if (set.epoch === epoch && set.ownerOf(keyHash) === address) return undefined;
+    this.figures.ownerRefusals += 1;
+    return `it does not own that key, as it sees the members now (its epoch is ${set.epoch})`;
   }
 
   /** The owner of each of these keys. */
@@ -125,7 +140,13 @@ export class Ownership {
     const set = this.#madeSet(members, where);
     if (this.#sets.size === MAX_SETS) this.#sets.clear();
     this.#sets.set(where, set);
+    if (where === undefined) this.#onEpoch(set.epoch);
     return set;
+  }
+
+  #onEpoch(epoch: string): void {
+    if (epoch !== (this.#lastEpoch ?? epoch)) this.figures.epochChanges += 1;
+    this.#lastEpoch = epoch;
   }
 
   #madeSet(members: MemberMap, where: MemberFilter | undefined): OwnerSet {
@@ -134,16 +155,16 @@ export class Ownership {
       (member) => isTakingWork(member) && this.#context.isCapable(member.address),
     );
     if (working.length < this.#context.minMembers) return NOBODY;
-    const picked = working.filter(isPicked);
+    const picked = withoutDegraded(working.filter(isPicked));
     return new OwnerSet(
       picked.map((member) => ({ address: member.address, weight: weightOf(member) })),
     );
   }
 }
 
-/** Whether work is to be given to that member. */
+/** Whether that member says that it takes work, whatever its callers say. */
 export function isTakingWork({ phase, health }: Member): boolean {
-  return phase === "ready" && health === "serving";
+  return phase === "ready" && health !== "not-serving";
 }
 
 /**

@@ -5,6 +5,7 @@ import type { PeerInfo } from "../core/base/record.js";
 import { beginningOf } from "../core/discovery/snapshot.js";
 import type { MemberEvent } from "../core/membership/member.js";
 import { Callbacks, kept } from "./callbacks.js";
+import { CallerEvidence } from "./caller-evidence.js";
 import type { EngineListener } from "./engine.js";
 import { EventReaders } from "./event-queue.js";
 import { whyNotJoined } from "./health.js";
@@ -33,6 +34,7 @@ export class PeerRuntime {
   readonly callbacks: Callbacks;
   readonly engine: NativeEngine | SeedEngine;
   readonly events: EventReaders;
+  readonly evidence: CallerEvidence;
   readonly linkAskers: LinkAskers;
   readonly members: MemberList;
   readonly ownership: Ownership;
@@ -59,12 +61,18 @@ export class PeerRuntime {
     this.callbacks = setup.guards?.callbacks ?? new Callbacks();
     this.events = new EventReaders(limits.maxQueuedEvents, environment.wallClockMs);
     this.readiness = this.#newReadiness(address);
-    this.requests = new Requests(limits, (ownership) => this.ownership.owns(address, ownership));
+    this.evidence = new CallerEvidence({
+      address,
+      environment,
+      isLive: (member) => this.members.live().has(member),
+      write: (entries) => this.readiness.setReports(entries),
+    });
+    this.requests = new Requests(limits, (claim) => this.ownership.refusalOf(address, claim));
     this.engine = this.#newEngine(address);
     this.requests.begin(this.engine.messages);
     this.topics = new Topics(limits, this.engine.messages);
     this.seeds = new Seeds(this.engine, limits.maxSeeds, environment);
-    this.members = new MemberList(this.engine, () => this.checkWake());
+    this.members = new MemberList(this.engine, this.evidence, () => this.checkWake());
     this.linkAskers = new LinkAskers(this.engine, this.members);
     const members = () => this.members.live();
     this.ownership = new Ownership({
@@ -126,6 +134,7 @@ export class PeerRuntime {
   checkWake(): void {
     this.engine.checkWake();
     this.readiness.checkWake();
+    this.evidence.checkWake();
   }
 
   /** The figures of the engine, with those of all that stands beside it. */
@@ -139,6 +148,8 @@ export class PeerRuntime {
       ...(tls?.figures ?? NO_TLS),
       queues: { ...stats.queues, ...shared, events: this.events.fill },
       heldBack: this.accounts.heldBack,
+      callsReported: { ...this.evidence.counts },
+      ...this.ownership.figures,
       eventsDropped: this.events.dropped,
       callbacksFailed: this.callbacks.failed,
       faults: guards?.barrier.faults ?? 0,
@@ -216,8 +227,26 @@ export class PeerRuntime {
     this.setup.keeper?.onChange();
     if (event.type === "member-joined") this.readiness.onMemberJoined();
     this.members.onEvent(event);
+    const judgedAnew = this.evidence.onMemberEvent(event);
     this.#onOwnersChanged();
-    this.events.onEvent(event);
+    this.#tellReaders(event);
+    if (judgedAnew.length > 0) this.#onDegradedChanged(judgedAnew);
+  }
+
+  #tellReaders(event: MemberEvent): void {
+    const member = this.evidence.judged(event.member);
+    this.events.onEvent(member === event.member ? event : { ...event, member });
+  }
+
+  /** Readers hear of it after the events that the engine still holds: one of those may be that the member joined. */
+  #onDegradedChanged(addresses: readonly string[]): void {
+    this.members.onChanged();
+    void Promise.resolve().then(() => {
+      const members = this.members.live();
+      for (const member of addresses.flatMap((address) => members.get(address) ?? [])) {
+        this.events.onEvent({ type: "member-updated", member });
+      }
+    });
   }
 
   #checkListed(): void {
@@ -242,6 +271,7 @@ export class PeerRuntime {
       const ended = new Promise<void>((resolve) => {
         this.#onLeaveEnded = resolve;
       });
+      this.evidence.stop();
       this.engine.leave();
       await ended;
     }
@@ -254,6 +284,7 @@ export class PeerRuntime {
     this.requests.stop();
     this.topics.stop();
     this.readiness.stop();
+    this.evidence.stop();
     this.watchers.stop();
     this.sightings.stop();
     this.engine.stop();

@@ -4,6 +4,7 @@ import { GossipError } from "../core/base/errors.js";
 import type { Limits } from "../core/base/limits.js";
 import type { PeerInfo } from "../core/base/record.js";
 import type { LinkDetail } from "../core/links/link-details.js";
+import type { CallOutcome } from "../core/membership/availability.js";
 import type { Member, MemberDetail } from "../core/membership/member.js";
 import { knownOptions } from "./call-options.js";
 import { kept } from "./callbacks.js";
@@ -164,6 +165,19 @@ export class Peer implements AsyncDisposable {
   }
 
   /**
+   * Says how a call of the application to a member ended; `gossip/grpc` and `gossip/undici` do so by themselves. A
+   * caller finds a member failing while most of its last five calls failed, and for 10 s after the last. Where most
+   * of its callers find that, and at least two, its health is `degraded` everywhere: it stays a member, and routers and
+   * {@link Peer.owner} pass it over. Does nothing for an address that is no other live member, after the peer has
+   * stopped, or with `failureDetection: "immediate"`.
+   *
+   * @throws {@link GossipError} INVALID_OPTION.
+   */
+  report(address: string, outcome: CallOutcome): void {
+    this.#runtime.evidence.report(address, outcome);
+  }
+
+  /**
    * Takes no new work from now on: it owns no keys, and routers leave it out. It stays a member, and what it works on is
    * not touched. The reason is told to all. With a `dataDir` it stays so over restarts, unless `untilRestart` is true.
    *
@@ -271,12 +285,12 @@ export class Peer implements AsyncDisposable {
    * the others by address. A snapshot that does not change.
    */
   details(): readonly MemberDetail[] {
-    return this.#watched.engine.details();
+    return this.#runtime.members.details();
   }
 
   /** All that this peer knows of one member; undefined for one that it does not know. */
   detail(address: string): MemberDetail | undefined {
-    return this.#watched.engine.detail(address);
+    return this.#runtime.members.detail(address);
   }
 
   /** Who watches that member: its neighbours in the overlay, by address. None where it is gone. */

@@ -58,6 +58,7 @@ export class Readiness {
   #isApplicationReady: boolean;
   #cordonReason: string | undefined;
   #healthFault: string | undefined;
+  #reports: Readonly<Record<string, string>> = {};
   #hasChecked = false;
   #hasAgreed = false;
   /** When a member was listed last, so many exchanges had ended with two equal lists. */
@@ -154,13 +155,20 @@ export class Readiness {
   get #entries(): Readonly<Record<string, string>> {
     const health = this.#healthFault === undefined ? "serving" : "not-serving";
     const reasons = { phase: this.#cordonReason, health: this.#healthFault };
-    return availabilityEntries({ phase: this.#phase, health }, reasons);
+    return { ...availabilityEntries({ phase: this.#phase, health }, reasons), ...this.#reports };
   }
 
   get #phase(): MemberPhase {
     if (this.#cordonReason !== undefined) return "cordoned";
     if (this.#context.mode === undefined) return "ready";
     return this.#hasAgreed && this.#isApplicationReady ? "ready" : "joining";
+  }
+
+  /** What this peer reports of the members that it calls travels beside its own phase and health. */
+  setReports(entries: Readonly<Record<string, string>>): void {
+    if (!this.#context.isTelling) return;
+    this.#reports = entries;
+    this.#tell();
   }
 
   /** What the application found itself. */

@@ -137,7 +137,7 @@ export type QuestionReply<Answer = unknown> =
 /** The requests of one peer. */
 export class Requests implements MessagesListener {
   readonly #limits: Pick<Limits, "maxPayloadBytes">;
-  readonly #isOwner: (ownership: RequestOwnership) => boolean;
+  readonly #refusalOf: (ownership: RequestOwnership) => string | undefined;
   readonly #handlers = new Map<string, Handler>();
   readonly #running = new Map<number, AbortController>();
   readonly #working = new Set<Promise<void>>();
@@ -146,10 +146,10 @@ export class Requests implements MessagesListener {
 
   constructor(
     limits: Pick<Limits, "maxPayloadBytes">,
-    isOwner: (ownership: RequestOwnership) => boolean,
+    refusalOf: (ownership: RequestOwnership) => string | undefined,
   ) {
     this.#limits = limits;
-    this.#isOwner = isOwner;
+    this.#refusalOf = refusalOf;
   }
 
   /** They go over that from now on; without it this peer speaks no protocol that has them. */
@@ -297,11 +297,15 @@ export class Requests implements MessagesListener {
     return this.#asked.delete(id);
   }
 
+  #notOwner(ownership: RequestOwnership | undefined): FailedOutcome | undefined {
+    const reason = ownership && this.#refusalOf(ownership);
+    return reason === undefined ? undefined : failed("refused", "NOT_OWNER", reason);
+  }
+
   async #serve(request: ServedRequest, signal: AbortSignal): Promise<Outcome> {
     const { name, from, payload, ownership } = request;
-    if (ownership !== undefined && !this.#isOwner(ownership)) {
-      return failed("refused", "NOT_OWNER", "it does not own that key, as it sees the members now");
-    }
+    const notOwner = this.#notOwner(ownership);
+    if (notOwner !== undefined) return notOwner;
     const handler = this.#handlers.get(name);
     if (handler === undefined) return failed("no-handler", "", `nothing there handles "${name}"`);
     const { schema, answer } = handler.options;
@@ -311,6 +315,9 @@ export class Requests implements MessagesListener {
     } catch (error) {
       return failed("refused", "INVALID_VALUE", thrownText(error));
     }
+    // The owners may have changed while the schema checked the task.
+    const noMoreOwner = this.#notOwner(ownership);
+    if (noMoreOwner !== undefined) return noMoreOwner;
     try {
       const result = await handler.run(task as never, { from, signal });
       await checkResult(result, answer);

@@ -7,6 +7,8 @@ import type { Limits } from "../core/base/limits.js";
 import { REJECTION_REASONS, type RejectionReason } from "../core/base/rejection.js";
 import type { ExchangeOutcomes } from "../core/detection/probes.js";
 import type { CoreCounters } from "../core/legacy/legacy-counters.js";
+import type { CallOutcome } from "../core/membership/availability.js";
+import type { OwnershipFigures } from "./ownership.js";
 import type { TlsFigures } from "./peer-tls.js";
 import type { SnapshotFigures } from "./snapshot-keeper.js";
 import type { FrameCounts } from "./traffic.js";
@@ -53,6 +55,8 @@ export type EngineStats = Omit<
   | "faults"
   | "queues"
   | "heldBack"
+  | "callsReported"
+  | keyof OwnershipFigures
   | keyof SnapshotFigures
   | keyof TlsFigures
 > & {
@@ -61,7 +65,7 @@ export type EngineStats = Omit<
 
 /** What {@link Peer.stats} gives: counts since the start, and what is held at present. */
 export interface PeerStats
-  extends Readonly<CoreCounters & NodeCounters>,
+  extends Readonly<CoreCounters & NodeCounters & OwnershipFigures>,
     SnapshotFigures,
     TlsFigures {
   /** Live members, this peer included. */
@@ -92,6 +96,8 @@ export interface PeerStats
   readonly queues: Readonly<Record<QueueName, QueueFill>>;
   /** How often a caller was held back, since it used more than its share, by what of. */
   readonly heldBack: Readonly<Record<SharedResource, number>>;
+  /** Calls that {@link Peer.report} has counted, by outcome. */
+  readonly callsReported: Readonly<Record<CallOutcome, number>>;
   /** How far this peer distrusts its own timers: 0 is good, 8 is worst. */
   readonly healthScore: number;
   /** How long answers took: of probes on links, and of calls in the protocol of the original. */

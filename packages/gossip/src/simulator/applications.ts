@@ -4,7 +4,7 @@
 import { GossipError } from "../core/base/errors.js";
 import { type Random, randomIndex } from "../core/base/random.js";
 import type { HandlerRemoval } from "../peer/requests.js";
-import { OwnerAccount } from "./checkers/owners.js";
+import { keyOf, OwnerAccount } from "./checkers/owners.js";
 import { QuestionAccount } from "./checkers/questions.js";
 import { SubscriberAccount } from "./checkers/subscribers.js";
 import type { Violate } from "./checkers/violation.js";
@@ -87,7 +87,8 @@ export class Applications implements StepObserver {
     if (peer.native === undefined) return;
     const account = new SubscriberAccount();
     const removal = this.#handle(peer);
-    peer.peer.handle(TASK, {}, (task) => this.#owners.onServed(numberOf(task), peer.address));
+    const process = peer.peer;
+    process.handle(TASK, {}, (task) => this.#owners.onServed(numberOf(task), process));
     const application = { sim: peer, account, removal, place: undefined, isOver: false };
     this.#applications.set(peer, application);
     const from = this.#context.random() < 0.5 ? "now" : "retained";
@@ -103,7 +104,7 @@ export class Applications implements StepObserver {
   /** In a calm cluster: what each publishes now reaches all others, and each is answered by all. */
   async checkAtRest(): Promise<void> {
     const { sim, violate } = this.#context;
-    const present = [...this.#applications.values()].filter((each) => isPresent(each.sim));
+    const present = this.#present;
     const ids = present.flatMap((each) => this.#publish(each, TOPICS[0], "the last"));
     for (const each of present) void this.#ask(each, { name: QUESTION, share: 1 });
     const untold = (): string[] => {
@@ -118,6 +119,10 @@ export class Applications implements StepObserver {
     this.#questions.checkEnded();
   }
 
+  get #present(): Application[] {
+    return [...this.#applications.values()].filter((each) => isPresent(each.sim));
+  }
+
   /** Whether somebody had no place for what there is, which a figure tells. */
   get #isBeyondLimit(): boolean {
     return [...this.#applications.keys()].some(({ peer }) => {
@@ -127,7 +132,7 @@ export class Applications implements StepObserver {
 
   #act(): void {
     const { sim, random, untilMs } = this.#context;
-    const present = [...this.#applications.values()].filter((each) => isPresent(each.sim));
+    const present = this.#present;
     const [actor, draw] = [present[randomIndex(Math.max(1, present.length), random)], random()];
     if (actor === undefined || sim.nowMs >= untilMs) return;
     actor.sim.host.work(0, () => {
@@ -137,7 +142,9 @@ export class Applications implements StepObserver {
 
   #actAs(actor: Application, draw: number): void {
     const { random } = this.#context;
-    if (draw < 0.5) this.#publishSome(actor);
+    if (draw < 0.35) this.#publishSome(actor);
+    else if (draw < 0.4) this.#reportCalls(actor);
+    else if (draw < 0.5) void this.#askByEpoch(actor);
     else if (draw < 0.6) void this.#ask(actor, { name: QUESTION, share: 1 });
     else if (draw < 0.7) void this.#ask(actor, { name: QUESTION, share: 0.3 });
     else if (draw < 0.75) void this.#ask(actor, { name: "nothing of the kind", share: 0.3 });
@@ -260,12 +267,34 @@ export class Applications implements StepObserver {
 
   async #askOwner({ sim: { peer } }: Application): Promise<void> {
     this.#asked += 1;
-    const [number, key] = [String(this.#asked), `key-${this.#asked % 8}`];
+    const [number, key] = [String(this.#asked), keyOf(this.#asked)];
     try {
       await peer.requestOwner(key, TASK, Buffer.from(number), { timeoutMs: QUESTION_TIMEOUT_MS });
     } catch (error) {
       // Nobody owns the key, or its owner has gone.
       if (!(error instanceof GossipError)) throw error;
+    }
+  }
+
+  /** Asks by an epoch that may be old by then; now and then it asks a member that is not the owner. */
+  async #askByEpoch({ sim: { peer } }: Application): Promise<void> {
+    this.#asked += 1;
+    const [number, key, epoch] = [this.#asked, keyOf(this.#asked), peer.epoch];
+    const owners = peer.owners(key, { count: 2 });
+    const asked = owners[this.#context.random() < 0.7 ? 0 : 1];
+    if (asked === undefined) return;
+    this.#owners.onAsked(number, epoch, owners[0]?.address);
+    await this.#work();
+    const options = { key, epoch, timeoutMs: QUESTION_TIMEOUT_MS };
+    await peer.request(asked, TASK, Buffer.from(String(number)), options).catch((error) => {
+      if (!(error instanceof GossipError)) throw error;
+    });
+  }
+
+  /** Some call that member, and most of their calls fail. */
+  #reportCalls({ sim: { advertised } }: Application): void {
+    for (const { sim: caller } of this.#present.slice(0, MOST_AT_ONCE)) {
+      caller.peer.report(advertised, this.#context.random() < 0.7 ? "failed" : "ok");
     }
   }
 

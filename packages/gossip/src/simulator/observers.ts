@@ -15,7 +15,7 @@ import { Trace } from "./trace.js";
 /** Told of each step, to check what must hold after it, or to count. */
 export interface StepObserver {
   /**
-   * Something happened at that peer; what it knows may have changed. An answer is told of just
+   * Something happened at that peer; what it knows may have changed. An answer or a frame is told of just
    * before the peer takes it in, with `other` being whom it comes from.
    */
   onStep?(peer: SimPeer, kind: StepKind, other: SimProcess | undefined): void;

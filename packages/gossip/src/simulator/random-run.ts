@@ -1,6 +1,7 @@
 // One random run: a small cluster in a random world, a plan of faults, every checker, at the end
 // agreement, and then some acts in a calm world.
 
+import { OUTCOME_KEPT_MS } from "../core/routing/routing-timing.js";
 import type { FailureDetection } from "../peer/options.js";
 import { Applications } from "./applications.js";
 import { CheckerSet } from "./checkers/checker-set.js";
@@ -197,7 +198,9 @@ class RandomWorld {
     this.#endFaults();
     const withinMs = Math.max(AGREEMENT_WITHIN_MS, AGREEMENT_PERIODS * pingPeriodMs);
     if (checkers.checkAgreement(withinMs) === undefined) return;
-    await this.#runFor(SETTLE_PERIODS * pingPeriodMs);
+    // Callers take their reports back that long after their last call.
+    const reportsMs = this.#applications === undefined ? 0 : OUTCOME_KEPT_MS;
+    await this.#runFor(reportsMs + SETTLE_PERIODS * pingPeriodMs);
     // Links that something on the way had forgotten may have cost one its place meanwhile: it comes back by itself.
     if (checkers.checkAgreement(withinMs) === undefined) return;
     checkers.checkAtRest();

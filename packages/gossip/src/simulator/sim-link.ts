@@ -113,7 +113,7 @@ class LinkSide implements Link {
         if (!this.isOpen) return;
         if (frame.length > this.#host.maxMessageBytes) return this.#refuseLong(frame);
         this.#host.counters.messagesReceived += 1;
-        this.#world.onStep("request", this.#host, bytes);
+        this.#world.onStep("request", this.#host, bytes, this.#pair.otherHost(this));
         this.#pair.onHeard(this);
         this.listener?.onFrame(frame);
       }),
@@ -205,6 +205,11 @@ export class SimLink {
   /** Something in between resets the connection: both ends are told. */
   reset(): void {
     this.#from.work(0, () => this.#connection.end("reset"));
+  }
+
+  /** The host at the other end from that side. */
+  otherHost(side: LinkSide): Host {
+    return side === this.near ? this.#connection.to : this.#from;
   }
 
   /** Something of the other side came in. */

@@ -15,6 +15,7 @@ import type { MemberEvent } from "../core/membership/member.js";
 import type { MemberRecord } from "../core/membership/member-record.js";
 import type { TableChange } from "../core/membership/membership-table.js";
 import type { NativeBase } from "../core/membership/shared-members.js";
+import type { HeldLog } from "../core/messages/log-table.js";
 import type { Node } from "../core/node.js";
 import { linkMessageBytes } from "../core/replication/frame-batches.js";
 import type { Environment } from "../peer/environment.js";
@@ -195,6 +196,15 @@ export class SimPeer {
   get native(): Node | undefined {
     const engine = this.#parts?.engine;
     return engine instanceof NativeEngine ? engine.native : undefined;
+  }
+
+  /**
+   * The logs of topics that it holds, for experiments.
+   *
+   * @internal
+   */
+  get topicLogs(): Iterable<HeldLog> {
+    return this.#parts?.engine.messages?.core.topics.table.all() ?? [];
   }
 
   /**

@@ -10,24 +10,39 @@ import type { MetadataValue } from "../base/record.js";
  */
 export type MemberPhase = "joining" | "ready" | "cordoned";
 
-/** What the application's own check found. */
-export type MemberHealth = "serving" | "not-serving";
+/**
+ * - `serving`: nothing speaks against it;
+ * - `not-serving`: its application's own check fails;
+ * - `degraded`: most of its callers find it failing; see {@link Peer.report}.
+ */
+export type MemberHealth = "serving" | "not-serving" | "degraded";
+
+/** How a call to a member ended, as far as that is the member's doing. */
+export type CallOutcome = "ok" | "failed";
+
+/** What a caller finds of the members that it calls, by their addresses. */
+export type CallReports = Readonly<Record<string, CallOutcome>>;
 
 /** What a member says of whether it takes work. */
 export interface Availability {
   readonly phase: MemberPhase;
   readonly health: MemberHealth;
-  /** Why it is cordoned, or does not serve. */
+  /** Why it is cordoned, does not serve, or is degraded. */
   readonly reason?: string;
+  /** What it finds of members that it or others find failing, of 16 at most. Undefined where there are none. */
+  readonly reports?: CallReports;
 }
 
 /** Keys that begin so are not the application's. */
 export const RESERVED_PREFIX = "gossip.";
 const PHASE_KEY = `${RESERVED_PREFIX}phase`;
 const HEALTH_KEY = `${RESERVED_PREFIX}health`;
+const REPORTS_KEY = `${RESERVED_PREFIX}reports`;
+/** Members that one caller reports on at once. */
+const MAX_REPORTS = 16;
 
 /** Those that there are, which do not count as metadata of the application's. */
-export const OWN_KEYS: ReadonlySet<string> = new Set([PHASE_KEY, HEALTH_KEY]);
+export const OWN_KEYS: ReadonlySet<string> = new Set([PHASE_KEY, HEALTH_KEY, REPORTS_KEY]);
 /** As long as a value of them may be: a word, and 200 characters of a reason. */
 export const MAX_OWN_VALUE_BYTES = 1_024;
 
@@ -38,12 +53,14 @@ export const AVAILABLE: Availability = { phase: "ready", health: "serving" };
 export function readAvailability(get: (key: string) => MetadataValue | undefined): Availability {
   const [phase, phaseReason] = wordAndReason(get(PHASE_KEY));
   const [health, healthReason] = wordAndReason(get(HEALTH_KEY));
-  if (phase === undefined && health === undefined) return AVAILABLE;
+  const reports = get(REPORTS_KEY);
+  if (phase === undefined && health === undefined && reports === undefined) return AVAILABLE;
   const reason = healthReason ?? phaseReason;
   return {
     phase: phase === "joining" || phase === "cordoned" ? phase : "ready",
     health: health === "not-serving" ? health : "serving",
     ...(reason === undefined ? {} : { reason }),
+    ...(typeof reports === "string" ? { reports: readReports(reports) } : {}),
   };
 }
 
@@ -56,6 +73,24 @@ export function availabilityEntries(
     ...(phase === "ready" ? {} : { [PHASE_KEY]: withReason(phase, reasons.phase) }),
     ...(health === "serving" ? {} : { [HEALTH_KEY]: withReason(health, reasons.health) }),
   };
+}
+
+/** Writes reports as metadata, as many as fit: `-address` for failed, `+address` for ok. */
+export function reportEntries(
+  reports: readonly (readonly [string, CallOutcome])[],
+): Readonly<Record<string, string>> {
+  // Sorted, `+` comes first: a caller that finds many failing still speaks for those that it finds well.
+  const words = reports.map(([address, outcome]) => (outcome === "ok" ? "+" : "-") + address);
+  words.sort().splice(MAX_REPORTS);
+  while (words.join(" ").length > MAX_OWN_VALUE_BYTES) words.pop();
+  return words.length === 0 ? {} : { [REPORTS_KEY]: words.join(" ") };
+}
+
+function readReports(text: string): CallReports {
+  const words = text.slice(0, MAX_OWN_VALUE_BYTES).split(" ", MAX_REPORTS);
+  return Object.fromEntries(
+    words.map((word) => [word.slice(1), word.startsWith("-") ? "failed" : "ok"] as const),
+  );
 }
 
 function withReason(word: string, reason: string | undefined): string {

@@ -63,7 +63,7 @@ export interface MemberJoined {
   readonly member: Member;
 }
 
-/** A member's info changed; our own too. */
+/** A member's info, phase, health or reports changed; our own too. */
 export interface MemberUpdated {
   /** The tag of the union. */
   readonly type: "member-updated";

@@ -47,7 +47,8 @@ export class OwnerSet {
     for (let index = 0; index < this.#members.length; index += 1) {
       const score = this.#score(index, keyHash);
       if (score < bestScore || (score === bestScore && !this.#isBefore(index, best))) continue;
-      [best, bestScore] = [index, score];
+      best = index;
+      bestScore = score;
     }
     return this.#members[best]?.address;
   }

@@ -1,7 +1,7 @@
 // How many records go in one frame: no more than any receiver takes, by their number and by their bytes.
 
 import type { Limits } from "../base/limits.js";
-import { MAX_OWN_VALUE_BYTES } from "../membership/availability.js";
+import { MAX_OWN_VALUE_BYTES, OWN_KEYS } from "../membership/availability.js";
 import type { MemberRecord } from "../membership/member-record.js";
 
 /**
@@ -13,7 +13,7 @@ export const FRAME_BYTES = 32_768;
 const RECORD_BYTES = 64;
 const KEY_BYTES = 16;
 /** A record with the longest address, without name and metadata, but for what the package says there itself. */
-const LONGEST_HEAD_BYTES = 512 + 2 * MAX_OWN_VALUE_BYTES;
+const LONGEST_HEAD_BYTES = 512 + OWN_KEYS.size * MAX_OWN_VALUE_BYTES;
 /** A code unit of a string in UTF-8, at most. */
 const MOST_UNIT_BYTES = 3;
 

@@ -1,22 +1,48 @@
 // Whose key it is: in a calm cluster all name the same owner, which takes work; and what is asked of an owner
-// runs once, whoever owns the key meanwhile.
+// runs once, at a member that owns the key then, and in the epoch that it was sent with.
 
+import type { Peer } from "../../peer/peer.js";
 import type { SimPeer } from "../sim-peer.js";
 
-const KEYS = Array.from({ length: 16 }, (_, index) => `key-${index}`);
+const KEY_COUNT = 16;
+const KEYS = Array.from({ length: KEY_COUNT }, (_, index) => keyOf(index));
+
+/** The key of the request with that number. */
+export function keyOf(number: number): string {
+  return `key-${number % KEY_COUNT}`;
+}
 
 /** What is asked of the owners of keys, by a number of its own. */
 export class OwnerAccount {
   readonly #violate: (message: string, address: string) => void;
   /** Where each ran, for those that did. */
   readonly #ranAt = new Map<number, string>();
+  /** Of those that were sent with an epoch: that, and the owner in it. */
+  readonly #claims = new Map<
+    number,
+    { readonly epoch: string; readonly owner: string | undefined }
+  >();
 
   constructor(violate: (message: string, address: string) => void) {
     this.#violate = violate;
   }
 
+  onAsked(number: number, epoch: string, owner: string | undefined): void {
+    this.#claims.set(number, { epoch, owner });
+  }
+
   /** The handler of a member is given a request to the owner of a key. */
-  onServed(number: number, address: string): void {
+  onServed(number: number, peer: Pick<Peer, "address" | "epoch" | "owner">): void {
+    const { address } = peer;
+    const present = { epoch: peer.epoch, owner: peer.owner(keyOf(number))?.address };
+    const { epoch, owner } = this.#claims.get(number) ?? present;
+    if (owner !== address || epoch !== present.epoch) {
+      const meant = `${owner ?? "nobody"} in epoch ${epoch}`;
+      this.#violate(
+        `request ${number} for ${meant} ran at ${address} in ${present.epoch}`,
+        address,
+      );
+    }
     const before = this.#ranAt.get(number);
     if (before !== undefined) {
       this.#violate(`request ${number} ran at ${address}, and before at ${before}`, address);

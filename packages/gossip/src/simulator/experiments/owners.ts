@@ -7,6 +7,8 @@ import { Cluster } from "./cluster.js";
 import type { Experiment, ExperimentContext, ExperimentResult, Row } from "./experiment.js";
 
 const PEERS = 100;
+const SIZES = [PEERS, 1_000];
+const NEWCOMER = 10;
 const JOINING = 25;
 const KEYS = Array.from({ length: 2_048 }, (_, index) => `key-${index}`);
 const ONE_WAY_MS = 0.5;
@@ -25,20 +27,27 @@ interface Disagreement {
   readonly forMs: number;
 }
 
-/** What names the owner of each key, as one member sees it; nothing where it names none. */
-type View = (peer: SimPeer) => readonly (string | undefined)[];
+/** The owner of each key; nothing where none is named. */
+type Owners = readonly (string | undefined)[];
 
-const byPhase: View = ({ peer }) => KEYS.map((key) => peer.owner(key)?.address);
+/** How one member names owners. Members with one epoch name the same, so each epoch is looked through once. */
+type View = (peer: SimPeer) => { readonly epoch: string; ownerOf(key: string): string | undefined };
+
+const byPhase: View = ({ peer }) => ({
+  epoch: peer.epoch,
+  ownerOf: (key) => peer.owner(key)?.address,
+});
 const byList: View = ({ peer }) => {
   const set = new OwnerSet([...peer.members().keys()].map((address) => ({ address, weight: 1 })));
-  return KEYS.map((key) => set.ownerOf(keyHashOf(key)));
+  return { epoch: set.epoch, ownerOf: (key) => set.ownerOf(keyHashOf(key)) };
 };
 
-/** What happens to a cluster at rest. */
+/** What happens to a cluster at rest, one after the other. */
 const EVENTS: Readonly<Record<string, (cluster: Cluster) => void>> = {
   "one crashes": ({ sim }) => sim.crash(sim.peer(7)),
-  "one leaves": ({ sim }) => sim.leave(sim.peer(7)),
-  "one is cordoned": ({ sim }) => sim.peer(7).peer.cordon(),
+  "one leaves": ({ sim }) => sim.leave(sim.peer(8)),
+  "one joins": ({ sim }) => sim.restart(sim.peer(NEWCOMER)),
+  "one is cordoned": ({ sim }) => sim.peer(9).peer.cordon(),
 };
 
 /** The experiment. */
@@ -50,6 +59,7 @@ export const owners: Experiment = {
   parameters: {
     peers: PEERS,
     "of them, join at once": JOINING,
+    "peers at single changes": SIZES,
     keys: KEYS.length,
     "one-way delay, ms": ONE_WAY_MS,
   },
@@ -59,7 +69,7 @@ export const owners: Experiment = {
 
 function run({ seed, budget, onProgress }: ExperimentContext): Promise<ExperimentResult> {
   const rows: Row[] = [];
-  const total = Object.keys(EVENTS).length + 1;
+  const total = SIZES.length + 1;
   const cluster = startedCluster(seed, budget);
   const joining = cluster.sim.peers.slice(PEERS - JOINING);
   const [phase, list] = watched(cluster, [byPhase, byList], budget, () => {
@@ -68,22 +78,36 @@ function run({ seed, budget, onProgress }: ExperimentContext): Promise<Experimen
   rows.push(...joinRows(phase, list));
   const runs = [cluster.numbers("join", !budget.isSpent, {})];
   onProgress(1, total);
-  for (const [what, happen] of Object.entries(EVENTS)) {
-    const calm = startedCluster(seed, budget);
-    for (const peer of calm.sim.peers.slice(PEERS - JOINING)) calm.sim.restart(peer);
-    calm.pass(WARM_UP_MS, budget);
-    const [seen] = watched(calm, [byPhase], budget, () => happen(calm));
-    rows.push({
-      what: `${PEERS} peers, ${what}: how long two members name different owners`,
-      unit: "ms",
-      goal: { atMost: 10 },
-      ours: seen?.forMs,
-      note: noteOf(seen),
-    });
-    runs.push(calm.numbers(what, !budget.isSpent, {}));
+  for (const peers of SIZES) {
+    const calm = calmCluster(seed, peers, budget);
+    for (const [what, happen] of Object.entries(EVENTS)) {
+      const [seen] = watched(calm, [byPhase], budget, () => happen(calm));
+      rows.push({
+        what: `${peers.toLocaleString("en-US")} peers, ${what}: how long two members name different owners`,
+        unit: "ms",
+        goal: { atMost: 10 },
+        ours: seen?.forMs,
+        note: noteOf(seen),
+      });
+    }
+    runs.push(calm.numbers(`${peers} peers`, !budget.isSpent, {}));
     onProgress(runs.length, total);
   }
   return Promise.resolve({ rows, runs, charts: [] });
+}
+
+/** All but the newcomer run, and agree. */
+function calmCluster(seed: number, peers: number, budget: Budget): Cluster {
+  const cluster = new Cluster({
+    seed,
+    peers,
+    start: "converged",
+    optionsOf: (index) => (index === NEWCOMER ? { ready: "auto" } : undefined),
+    network: { latency: { oneWayMs: ONE_WAY_MS, jitterMs: 0 } },
+  });
+  cluster.sim.crash(cluster.sim.peer(NEWCOMER));
+  cluster.pass(WARM_UP_MS, budget);
+  return cluster;
 }
 
 /** All but those that are to join run, and agree. */
@@ -109,7 +133,13 @@ function watched(
 ): (Disagreement | undefined)[] {
   const seen = views.map(() => ({ share: 0, owners: 0, forMs: 0, lastMs: 0 }));
   // What a member names is another only once it was told something.
-  const named = views.map(() => new Map<SimPeer, readonly (string | undefined)[]>());
+  const named = views.map(() => new Map<SimPeer, Owners>());
+  const byEpoch = new Map<string, Owners>();
+  const ownersBy = ({ epoch, ownerOf }: ReturnType<View>): Owners => {
+    const found = byEpoch.get(epoch) ?? KEYS.map(ownerOf);
+    byEpoch.set(epoch, found);
+    return found;
+  };
   const forget = (peer: SimPeer): void => {
     for (const known of named) known.delete(peer);
   };
@@ -122,8 +152,8 @@ function watched(
     for (const [index, view] of views.entries()) {
       const [one, known] = [seen[index], named[index]];
       if (one === undefined || known === undefined) continue;
-      for (const peer of there) if (!known.has(peer)) known.set(peer, view(peer));
-      const [share, most] = differing(there.map((peer) => known.get(peer) ?? []));
+      for (const peer of there) if (!known.has(peer)) known.set(peer, ownersBy(view(peer)));
+      const [share, most] = differing([...new Set(there.map((peer) => known.get(peer) ?? []))]);
       one.share = Math.max(one.share, share);
       one.owners = Math.max(one.owners, most);
       one.lastMs = share > 0 ? one.lastMs + STEP_MS : 0;
@@ -135,7 +165,7 @@ function watched(
 }
 
 /** The share of keys with several owners, and the most owners of one. */
-function differing(views: readonly (readonly (string | undefined)[])[]): [number, number] {
+function differing(views: readonly Owners[]): [number, number] {
   let [several, most] = [0, 0];
   for (let key = 0; key < KEYS.length; key += 1) {
     const named = new Set(views.map((view) => view[key]));

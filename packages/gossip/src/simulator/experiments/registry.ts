@@ -13,6 +13,7 @@ import { lifeguardThreshold } from "./lifeguard-threshold.js";
 import { owners } from "./owners.js";
 import { rapidFaults } from "./rapid-faults.js";
 import { takenAddress } from "./taken-address.js";
+import { topics } from "./topics.js";
 import { trouble } from "./trouble.js";
 import { update } from "./update.js";
 
@@ -23,6 +24,7 @@ export const EXPERIMENTS: readonly Experiment[] = [
   rapidFaults,
   join,
   update,
+  topics,
   ask,
   owners,
   kill,

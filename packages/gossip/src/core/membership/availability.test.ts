@@ -1,0 +1,49 @@
+import { expect, test } from "vitest";
+import {
+  type Availability,
+  availabilityEntries,
+  MAX_OWN_VALUE_BYTES,
+  readAvailability,
+  reportEntries,
+} from "./availability.js";
+
+function read(entries: Readonly<Record<string, string>>): Availability {
+  return readAvailability((key) => entries[key]);
+}
+
+test.each<[Availability, Record<string, string>]>([
+  [{ phase: "ready", health: "serving" }, {}],
+  [{ phase: "joining", health: "serving" }, { "gossip.phase": "joining" }],
+  [
+    { phase: "cordoned", health: "serving", reason: "new disks" },
+    { "gossip.phase": "cordoned new disks" },
+  ],
+  [
+    { phase: "ready", health: "not-serving", reason: "full" },
+    { "gossip.health": "not-serving full" },
+  ],
+])("%j travels as %j", (availability, entries) => {
+  const { reason = "" } = availability;
+  expect(availabilityEntries(availability, { phase: reason, health: reason })).toEqual(entries);
+  expect(read(entries)).toStrictEqual(availability);
+});
+
+test("reports are read as they were written", () => {
+  const reports = { "a:1": "failed", "[::1]:2": "ok" } as const;
+  expect(read(reportEntries(Object.entries(reports))).reports).toEqual(reports);
+  expect(reportEntries([])).toEqual({});
+});
+
+test("reports are bounded in number and bytes, those of others too", () => {
+  const many = (host: string) =>
+    Array.from({ length: 99 }, (_, port) => [`${host}:${port}`, "failed"] as const);
+  const textOf = (host: string) =>
+    reportEntries([...many(host), ["z:1", "ok"]])["gossip.reports"] ?? "";
+  expect(textOf("a").split(" ")).toHaveLength(16);
+  expect(textOf("a")).toContain("+z:1");
+  expect(textOf("a".repeat(200)).length).toBeLessThanOrEqual(MAX_OWN_VALUE_BYTES);
+  const hostile = many("-a")
+    .map(([word]) => word)
+    .join(" ");
+  expect(Object.keys(read({ "gossip.reports": hostile }).reports ?? {})).toHaveLength(16);
+});
