@@ -25,10 +25,10 @@ export interface RulesMeasured {
 /** Measures, and prints what comes of it. */
 export async function measureRules(options: Options, command: string): Promise<RulesMeasured> {
   const mutants = chosen(options);
-  const { seed, judges, cpuMs, runs } = options;
+  const { seed, judges, cpuMs, runs, isOneEnough } = options;
   const needsRuns = judges.includes("random runs") && mutants.length > 0;
   const simulations = await Simulations.of(mutants);
-  if (judges.includes("experiments")) await checkExperiments(simulations, seed);
+  if (judges.includes("experiments")) await checkExperiments(simulations);
   const order = { firstSeed: seed, runs: needsRuns ? runs : 0, cpuMs };
   const randomRuns = await RandomRuns.without(simulations, order);
   const { withoutMutant } = randomRuns;
@@ -36,12 +36,12 @@ export async function measureRules(options: Options, command: string): Promise<R
     console.log(`Without a mutant ${withoutMutant.failed} of ${withoutMutant.runs} runs fail.`);
   const conditions = { command, seed, withoutMutant };
   const results = new Results("rules", conditions, options.isResumed);
-  const isOneEnough = options.touchedSince !== undefined;
-  const how = { seed, simulations, randomRuns, judges, isOneEnough };
+  const how = { simulations, randomRuns, judges, isOneEnough };
   let left = 0;
   for (const [index, mutant] of mutants.entries()) {
     const held = results.of(mutant.name) ?? { name: mutant.name };
     if (judges.every((judge) => hasSpoken(judge, held))) continue;
+    if (isOneEnough && killersOf(held).length > 0) continue;
     if (Date.now() > options.endMs) {
       left += 1;
       continue;

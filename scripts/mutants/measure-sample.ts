@@ -35,13 +35,13 @@ export async function measureSample(
   const all = await allMutants();
   const sample = draw(all, count, seed);
   const simulations = await Simulations.of(sample);
-  if (judges.includes("experiments")) await checkExperiments(simulations, seed);
+  if (judges.includes("experiments")) await checkExperiments(simulations);
   const order = { firstSeed: seed, runs: judges.includes("random runs") ? runs : 0, cpuMs };
   const randomRuns = await RandomRuns.without(simulations, order);
   const conditions = { command, seed, withoutMutant: randomRuns.withoutMutant };
   const results = new Results("sample", conditions, isResumed);
   if (judges.includes("tests")) await askTestsBeside(sample, results);
-  const how = { seed, simulations, randomRuns, judges, isOneEnough: true };
+  const how = { simulations, randomRuns, judges, isOneEnough: true };
   for (const [index, mutant] of sample.entries()) {
     const held = results.of(mutant.name) ?? { name: mutant.name };
     if (Date.now() > options.endMs) break;

@@ -1,10 +1,9 @@
 // What kills a mutant: random runs, small experiments, tests, or nothing.
 
 import { experimentsOf } from "./experiments.js";
-import type { Patch } from "./patch.js";
 import type { RandomRuns, RandomRunsOutcome } from "./random-runs.js";
 import type { Simulations } from "./simulations.js";
-import { unitTestsOf } from "./unit-tests.js";
+import { type TestedPatch, unitTestsOf } from "./unit-tests.js";
 
 /** Who is asked about a mutant. */
 export type Judge = "random runs" | "experiments" | "tests";
@@ -21,7 +20,6 @@ export interface Measured {
 
 /** How mutants are measured. */
 export interface MeasureOptions {
-  readonly seed: number;
   readonly simulations: Simulations;
   readonly randomRuns: RandomRuns;
   /** Who is asked, in this order. */
@@ -32,10 +30,10 @@ export interface MeasureOptions {
 
 /** Asks the judges about a mutant that were not asked yet; `index` is its own among those simulated. */
 export async function measure(
-  mutant: Patch,
+  mutant: TestedPatch,
   index: number,
   held: Measured,
-  { seed, simulations, randomRuns, judges, isOneEnough }: MeasureOptions,
+  { simulations, randomRuns, judges, isOneEnough }: MeasureOptions,
 ): Promise<Measured> {
   let measured = held;
   for (const judge of judges.filter((asked) => !hasSpoken(asked, held))) {
@@ -46,7 +44,7 @@ export async function measure(
       case "experiments":
         measured = {
           ...measured,
-          experiment: (await experimentsOf(simulations, index, seed)) ?? null,
+          experiment: (await experimentsOf(simulations, index)) ?? null,
         };
         break;
       case "tests":

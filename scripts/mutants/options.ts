@@ -6,7 +6,7 @@ import type { Judge } from "./measure.js";
 
 export const USAGE = `npm run mutants -- [--only NAME]... [--area NAME]... [--touched REVISION]
     [--table | --sample N] [--judge NAME]... [--seed S] [--seconds CPU] [--runs N] [--minutes M]
-    [--resume] [--write]
+    [--first] [--resume] [--write]
 
   without --table or --sample, each rule mutant is put before all judges
   --only     this mutant, or all whose name holds these words
@@ -14,11 +14,12 @@ export const USAGE = `npm run mutants -- [--only NAME]... [--area NAME]... [--to
   --touched  those of files that were changed since the revision; one judge that kills is enough
   --table    counts how many of 300 random runs fail by each mutant of the table
   --sample   so many mutants of StrykerJS over the core and the wire format, drawn by the seed
-  --judge    "random runs", "experiments" or "tests"; all of them unless given
-  --seed     what random runs, experiments and the sample are drawn from; default 1
+  --judge    "random runs", "experiments" or "tests", in the order given; all of them unless given
+  --seed     what random runs and the sample are drawn from; default 1
   --seconds  CPU time for the random runs of one mutant; default 120
   --runs     random runs of one mutant, at most; default as many as there is time for
   --minutes  begins no further mutant after so long; what was left out is said
+  --first    asks no further judge about a mutant that one has killed
   --resume   goes on where a measurement was stopped: asks the judges that were not asked yet
   --write    puts what was measured into docs/MUTANTS.md`;
 
@@ -39,6 +40,7 @@ export interface Options {
   readonly cpuMs: number;
   readonly runs: number;
   readonly endMs: number;
+  readonly isOneEnough: boolean;
   readonly isResumed: boolean;
   readonly isWritten: boolean;
 }
@@ -58,6 +60,7 @@ export function parseOptions(argv: readonly string[]): Options | undefined {
       seconds: { type: "string", default: `${DEFAULT_SECONDS}` },
       runs: { type: "string" },
       minutes: { type: "string" },
+      first: { type: "boolean", default: false },
       resume: { type: "boolean", default: false },
       write: { type: "boolean", default: false },
       help: { type: "boolean", default: false },
@@ -79,6 +82,7 @@ export function parseOptions(argv: readonly string[]): Options | undefined {
     cpuMs: isTable ? Number.MAX_SAFE_INTEGER : 1_000 * positive("--seconds", values.seconds),
     runs: values.runs === undefined ? mostRuns : positive("--runs", values.runs),
     endMs: Date.now() + 60_000 * minutes,
+    isOneEnough: values.first || values.touched !== undefined,
     isResumed: values.resume,
     isWritten: values.write,
   };
@@ -87,7 +91,7 @@ export function parseOptions(argv: readonly string[]): Options | undefined {
 function judgesOf(asked: readonly string[], isTouched: boolean): readonly Judge[] {
   const unknown = asked.find((name) => !JUDGES.some((judge) => judge === name));
   if (unknown !== undefined) throw new Error(`there is no judge ${unknown}\n${USAGE}`);
-  if (asked.length > 0) return JUDGES.filter((judge) => asked.includes(judge));
+  if (asked.length > 0) return asked.flatMap((name) => JUDGES.filter((judge) => judge === name));
   // Experiments see nearly all; few mutants get any further.
   return isTouched ? ["experiments", "tests", "random runs"] : JUDGES;
 }

@@ -1,13 +1,12 @@
 // The mutants that StrykerJS makes of the core and of the wire format, and a sample of them that a seed draws. Each
 // is written as a patch of whole lines, as the mutants of rules are.
 
+import { createHash } from "node:crypto";
 import { readFileSync } from "node:fs";
 import { readdir } from "node:fs/promises";
 import { join } from "node:path";
 import type { Logger } from "@stryker-mutator/api/logging";
 import { Instrumenter } from "@stryker-mutator/instrumenter";
-import { randomIndex } from "../../packages/gossip/src/core/base/random.js";
-import { forkRandom } from "../../packages/gossip/src/simulator/random.js";
 import type { Patch } from "./patch.js";
 
 const FOLDERS = ["packages/gossip/src/core", "packages/gossip/src/wire"];
@@ -44,30 +43,38 @@ export async function allMutants(): Promise<SampledMutant[]> {
   return mutants.map(({ fileName, mutatorName, location, replacement }) => {
     const text = texts.get(fileName) ?? "";
     const { line, column } = location.start;
+    // StrykerJS replaces a node of the tree; as text, another operator would bind other operands.
+    const code = mutatorName === "LogicalOperator" ? `(${replacement})` : replacement;
     return {
       name: `${fileName}:${line + 1}:${column + 1} ${mutatorName}: ${inOneLine(replacement)}`,
       mutator: mutatorName,
       location,
       replacement,
-      ...patchOf(fileName, text, location, replacement),
+      ...patchOf(fileName, text, location, code),
     };
   });
 }
 
-/** So many of them, drawn by that seed; in order. */
+/**
+ * So many of them, drawn by that seed; in order. Each draws its lot by its own text, so that the sample and its known
+ * survivors stay nearly the same while other code changes.
+ */
 export function draw(
   mutants: readonly SampledMutant[],
   count: number,
   seed: number,
 ): SampledMutant[] {
-  const random = forkRandom(seed, "mutants");
-  const left = mutants.map((_, index) => index);
-  const drawn: number[] = [];
-  while (drawn.length < count && left.length > 0) {
-    drawn.push(...left.splice(randomIndex(left.length, random), 1));
-  }
-  drawn.sort((a, b) => a - b);
-  return drawn.flatMap((index) => mutants[index] ?? []);
+  const lots = mutants.map(({ file, from, to }, index) => {
+    const hash = createHash("sha256").update(JSON.stringify([seed, file, from, to]));
+    return { index, lot: hash.digest().readUInt32BE() };
+  });
+  const drawn = new Set(
+    lots
+      .sort((a, b) => a.lot - b.lot)
+      .slice(0, count)
+      .map(({ index }) => index),
+  );
+  return mutants.filter((_, index) => drawn.has(index));
 }
 
 /** The lines that the mutant is in, and as many before them as make them the only ones of their kind. */

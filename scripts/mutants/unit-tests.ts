@@ -20,10 +20,13 @@ export interface UnitTestsOutcome {
   readonly killedBy?: string | undefined;
 }
 
-/** Runs the tests until one fails: those beside the source, and then all. */
-export async function unitTestsOf(patch: Patch): Promise<UnitTestsOutcome> {
-  const beside = patch.file.replace(/\.ts$/, ".test.ts");
-  const outcome = existsSync(beside) ? await outcomeOf(patch, [beside]) : {};
+/** A mutant, which may name the file of tests that is most likely to notice it. */
+export type TestedPatch = Patch & { readonly test?: string };
+
+/** Runs the tests until one fails: those that it names or those beside the source, and then all. */
+export async function unitTestsOf(patch: TestedPatch): Promise<UnitTestsOutcome> {
+  const first = patch.test ?? patch.file.replace(/\.ts$/, ".test.ts");
+  const outcome = existsSync(first) ? await outcomeOf(patch, [first]) : {};
   return outcome.killedBy === undefined ? outcomeOf(patch, []) : outcome;
 }
 

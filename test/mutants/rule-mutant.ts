@@ -13,6 +13,8 @@ export interface RuleMutant extends Patch {
   readonly document: RuleDocument;
   /** The rule, word for word; of a table, the cell or its beginning. */
   readonly rule: string;
+  /** The file of tests that is asked first, where that is not the one beside the source. */
+  readonly test?: string;
   /** Whether `npm run mutants -- --table` counts the runs that fail by it. */
   readonly isInTable?: true;
 }

@@ -8,11 +8,13 @@ import { FIGURES } from "./figures.js";
 import { LIMITS } from "./limits.js";
 import { LINKS } from "./links.js";
 import { RELAYED } from "./relayed.js";
+import { REQUESTS } from "./requests.js";
 import { SEED_DIALECT } from "./seed-dialect.js";
 import { SEEDS } from "./seeds.js";
 import type { Experiment } from "./stage.js";
 import { TOLD } from "./told.js";
 import { TOMBSTONES } from "./tombstones.js";
+import { TOPICS } from "./topics.js";
 import { WATCHED } from "./watched.js";
 
 export const EXPERIMENTS: readonly Experiment[] = [
@@ -28,5 +30,7 @@ export const EXPERIMENTS: readonly Experiment[] = [
   ...SEEDS,
   ...LIMITS,
   ...SEED_DIALECT,
+  ...REQUESTS,
+  ...TOPICS,
   ...FIGURES,
 ];

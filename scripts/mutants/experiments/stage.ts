@@ -1,6 +1,7 @@
 // What small experiments are built of: a cluster in virtual time, every checker, and bounds that the
 // documents promise. The first that does not hold is what is wrong.
 
+import { isDeepStrictEqual } from "node:util";
 import { CheckerSet } from "../../../packages/gossip/src/simulator/checkers/checker-set.js";
 import { Simulator } from "../../../packages/gossip/src/simulator/simulator.js";
 import type { SimulatorOptions } from "../../../packages/gossip/src/simulator/simulator-options.js";
@@ -8,7 +9,7 @@ import type { SimulatorOptions } from "../../../packages/gossip/src/simulator/si
 /** A small experiment. */
 export interface Experiment {
   readonly name: string;
-  run(seed: number): Found;
+  run(seed: number): Promise<Found>;
 }
 
 /** What came of an experiment. */
@@ -71,6 +72,12 @@ export class Stage {
     if (!isSo) throw new Beyond(`not so: ${what}`);
   }
 
+  /** Something that has to be exactly that. */
+  equal(what: string, found: unknown, wanted: unknown): void {
+    if (isDeepStrictEqual(found, wanted)) return;
+    throw new Beyond(`${what}: ${JSON.stringify(found)}, not ${JSON.stringify(wanted)}`);
+  }
+
   /** A figure that has a bound. */
   atMost(what: string, figure: number, most: number): void {
     if (figure <= most) return;
@@ -79,18 +86,16 @@ export class Stage {
   }
 }
 
+type Play = (stage: Stage) => void | Promise<void>;
+
 /** An experiment with one cluster. */
-export function experiment(
-  name: string,
-  options: StageOptions,
-  play: (stage: Stage) => void,
-): Experiment {
+export function experiment(name: string, options: StageOptions, play: Play): Experiment {
   return { name, run: (seed) => played(new Stage(seed, options), play) };
 }
 
-function played(stage: Stage, play: (stage: Stage) => void): Found {
+async function played(stage: Stage, play: Play): Promise<Found> {
   try {
-    play(stage);
+    await play(stage);
     stage.pass(0);
     return { traceHash: stage.sim.traceHash, fault: undefined };
   } catch (error) {

@@ -1,0 +1,187 @@
+// Requests and questions between applications: each runs once, says why it failed, and is bounded.
+
+import type { Limits } from "../../../packages/gossip/src/core/base/limits.js";
+import type { AskOptions, HandlerOptions } from "../../../packages/gossip/src/peer/requests.js";
+import type { SimPeer } from "../../../packages/gossip/src/simulator/sim-peer.js";
+import { type Experiment, experiment, type Stage } from "./stage.js";
+
+const NAME = "work";
+
+/** Has a peer answer after that time. Gives the signal of each request that it ran. */
+function serve(
+  { sim }: Stage,
+  { peer }: SimPeer,
+  workMs: number,
+  options: HandlerOptions = {},
+): AbortSignal[] {
+  const ran: AbortSignal[] = [];
+  peer.handle(NAME, options, async (_task, { signal }) => {
+    ran.push(signal);
+    await new Promise<void>((resolve) => sim.after(workMs, resolve));
+  });
+  return ran;
+}
+
+/** Asks so often. Counts the replies as they come, by what they are. */
+function ask({ peer }: SimPeer, options: AskOptions, times = 1, bytes = 1): Record<string, number> {
+  const counts: Record<string, number> = {};
+  const count = (what: string): void => {
+    counts[what] = (counts[what] ?? 0) + 1;
+  };
+  const read = async (): Promise<void> => {
+    for await (const reply of peer.ask(NAME, new Uint8Array(bytes), options)) {
+      count(reply.type === "answered" ? reply.type : reply.reason);
+    }
+  };
+  for (let time = 0; time < times; time += 1) read().catch(() => count("given up"));
+  return counts;
+}
+
+const TO_SERVER = { where: "name=peer-1" };
+
+/** Three peers that are linked; the limits are those of one of them. */
+function trio(
+  name: string,
+  play: (stage: Stage, asker: SimPeer, server: SimPeer) => Promise<void>,
+  [limited, limits]: readonly [number, Partial<Limits>] = [0, {}],
+): Experiment {
+  const optionsOf = (index: number) => (index === limited ? { limits } : undefined);
+  return experiment(name, { peers: 3, optionsOf, isChecked: false }, (stage) => {
+    stage.pass(1_000);
+    return play(stage, stage.sim.peer(0), stage.sim.peer(1));
+  });
+}
+
+function bounded(
+  limited: number,
+  limits: Partial<Limits>,
+  wanted: Record<string, number>,
+): Experiment {
+  const play = async (stage: Stage, asker: SimPeer, server: SimPeer): Promise<void> => {
+    serve(stage, server, 50);
+    for (const round of ["first", "second"]) {
+      const replies = ask(asker, TO_SERVER, 6, 1_025);
+      await stage.sim.runForAsync(1_000);
+      stage.equal(`replies of the ${round} round`, replies, wanted);
+    }
+  };
+  return trio(`six requests meet ${JSON.stringify(limits)} at peer ${limited}`, play, [
+    limited,
+    limits,
+  ]);
+}
+
+/** So many peers that questions go over others, all of which answer. */
+function crowd(
+  name: string,
+  limits: Partial<Limits>,
+  play: (stage: Stage, ran: AbortSignal[][]) => Promise<void>,
+): Experiment {
+  const optionsOf = (index: number) => (index === 0 ? undefined : { limits });
+  return experiment(name, { peers: 30, optionsOf, isChecked: false }, (stage) => {
+    stage.pass(500);
+    return play(
+      stage,
+      stage.sim.peers.map((peer) => serve(stage, peer, 2)),
+    );
+  });
+}
+
+function relaying(limits: Partial<Limits>): Experiment {
+  return crowd(`questions to 30 meet ${JSON.stringify(limits)}`, limits, async (stage) => {
+    const { sim } = stage;
+    ask(sim.peer(0), { timeoutMs: 20 }, 4);
+    for (let ms = 0; ms < 8; ms += 1) {
+      await sim.runForAsync(1);
+      const held = sim.peers.map(({ peer }) => peer.stats().queues.relayedRequests.length);
+      stage.atMost("questions that one peer hands on", Math.max(...held), 2);
+    }
+  });
+}
+
+export const REQUESTS: readonly Experiment[] = [
+  trio("the link of a request breaks while it runs", async (stage, asker, server) => {
+    const ran = serve(stage, server, 2_000);
+    const replies = ask(asker, TO_SERVER);
+    await stage.sim.runForAsync(100);
+    stage.sim.resetConnections(asker);
+    await stage.sim.runForAsync(2_500);
+    stage.equal("replies, and runs", [replies, ran.length], [{ answered: 1 }, 1]);
+  }),
+  trio("an answer is lost with its link", async (stage, asker, server) => {
+    const { sim } = stage;
+    const ran = serve(stage, server, 50);
+    const replies = ask(asker, TO_SERVER);
+    await sim.runForAsync(20);
+    sim.cut([server], [asker]);
+    await sim.runForAsync(100);
+    sim.resetConnections(asker);
+    sim.heal();
+    await sim.runForAsync(2_000);
+    stage.equal("replies, and runs", [replies, ran.length], [{ answered: 1 }, 1]);
+  }),
+  trio("a member restarts while it runs a request", async (stage, asker, server) => {
+    serve(stage, server, 5_000);
+    const replies = ask(asker, TO_SERVER);
+    await stage.sim.runForAsync(100);
+    stage.sim.restart(server);
+    const ranAgain = serve(stage, server, 1);
+    await stage.sim.runForAsync(2_000);
+    stage.equal("replies, and runs", [replies, ranAgain.length], [{ "member-failed": 1 }, 0]);
+  }),
+  trio("an asker gives up, runs out of time, and crashes", async (stage, asker, server) => {
+    const ran = serve(stage, server, 9_000);
+    const aborted = (): boolean[] => ran.map((signal) => signal.aborted);
+    const giving = new AbortController();
+    ask(asker, { ...TO_SERVER, signal: giving.signal });
+    const late = ask(asker, { ...TO_SERVER, timeoutMs: 300 });
+    ask(asker, TO_SERVER);
+    await stage.sim.runForAsync(50);
+    giving.abort();
+    await stage.sim.runForAsync(50);
+    stage.equal("aborted once it gave up", aborted(), [true, false, false]);
+    await stage.sim.runForAsync(250);
+    stage.equal("after its time", [late, aborted()], [{ "timed-out": 1 }, [true, true, false]]);
+    stage.sim.crash(asker);
+    await stage.sim.runForAsync(1_000);
+    stage.equal("aborted after its crash", aborted(), [true, true, true]);
+  }),
+  trio("a handler has more than it takes, and its member leaves", async (stage, asker, server) => {
+    const ran = serve(stage, server, 100, { concurrency: 2, maxWaiting: 3 });
+    const replies = ask(asker, {}, 6);
+    await stage.sim.runForAsync(150);
+    stage.equal("runs", ran.length, 4);
+    stage.sim.leave(server);
+    await stage.sim.runForAsync(500);
+    stage.equal("replies", replies, {
+      "no-handler": 12,
+      refused: 1,
+      answered: 2,
+      "member-left": 3,
+    });
+  }),
+  bounded(0, { maxRequests: 4 }, { answered: 4, "not-sent": 2 }),
+  bounded(1, { maxRequests: 4 }, { answered: 4, refused: 2 }),
+  bounded(1, { maxRequestsPerMember: 4 }, { answered: 4, refused: 2 }),
+  bounded(1, { maxPayloadBytes: 1_024 }, { refused: 6 }),
+  relaying({ maxRequests: 2 }),
+  relaying({ maxRequestsPerMember: 2 }),
+  crowd("one asks all of 30", {}, async (stage) => {
+    const { sim } = stage;
+    const replies = ask(sim.peer(0), {});
+    await sim.runForAsync(50);
+    stage.equal("replies", replies, { answered: 30 });
+    const frames = sim.peers.reduce((sum, { peer }) => sum + peer.stats().framesOut.messages, 0);
+    stage.atMost("frames a peer", frames / 30, 2.2);
+  }),
+  crowd("links break on the way of a question to 30", {}, async (stage, ran) => {
+    const { sim } = stage;
+    const near = sim.peer(0).peer.watchersOf(sim.peer(0).address);
+    const far = sim.peers.slice(1).filter(({ address }) => !near.includes(address));
+    for (const peer of far.slice(0, 2)) sim.resetConnections(peer);
+    await sim.runForAsync(1);
+    const replies = ask(sim.peer(0), {});
+    await sim.runForAsync(700);
+    stage.equal("replies, and runs", [replies, ran.flat().length], [{ answered: 30 }, 30]);
+  }),
+];
