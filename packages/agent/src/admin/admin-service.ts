@@ -316,7 +316,10 @@ export class AdminActions {
       await this.#peer.addSeed(address);
       return { address, answered: true };
     } catch (error) {
-      return { address, answered: false, reason: thrownText(error) };
+      // The error wraps the cause in advice for a program; a row of a table wants the cause alone.
+      const ended = this.#peer.seeds().find(({ seed }) => seed === address)?.ended;
+      const reason = ended?.type === "failed" ? ended.reason : thrownText(error);
+      return { address, answered: false, reason };
     }
   }
 

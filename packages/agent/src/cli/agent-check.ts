@@ -9,7 +9,7 @@ import { type Check, type CheckedPeer, ServiceHealth, withdrawHealth } from "./s
 /** The settings that it has. */
 type CheckSettings = Pick<
   FullSettings,
-  "checkCommand" | "checkHttp" | "checkInterval" | "checkTimeout"
+  "checkCommand" | "checkHttp" | "checkGrpc" | "checkInterval" | "checkTimeout"
 >;
 
 /** Checks the service beside an agent, if there is one to check. */
@@ -68,7 +68,9 @@ export class AgentCheck {
   }
 }
 
-function checkOf({ checkCommand, checkHttp }: CheckSettings): Check | undefined {
+function checkOf({ checkCommand, checkHttp, checkGrpc }: CheckSettings): Check | undefined {
   if (checkCommand !== undefined) return commandCheck(checkCommand);
-  return checkHttp === undefined ? undefined : httpCheck(checkHttp);
+  if (checkHttp !== undefined) return httpCheck(checkHttp);
+  if (checkGrpc === undefined) return undefined;
+  return async (signal) => (await import("./grpc-check.js")).checkByGrpc(checkGrpc, signal);
 }

@@ -19,7 +19,13 @@ export interface ConfigSource {
 }
 
 /** The settings that change without a restart. */
-const CHECK_KEYS = ["checkCommand", "checkHttp", "checkInterval", "checkTimeout"] as const;
+const CHECK_KEYS = [
+  "checkCommand",
+  "checkHttp",
+  "checkGrpc",
+  "checkInterval",
+  "checkTimeout",
+] as const;
 const RELOADABLE: ReadonlySet<SettingKey> = new Set([
   "name",
   "metadata",

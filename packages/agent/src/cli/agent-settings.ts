@@ -44,6 +44,11 @@ const HTTP = {
   isRight: (url: string) => /^https?:\/\//.test(url) && URL.canParse(url),
   message: "must be a URL, like http://127.0.0.1:8080/health",
 };
+const GRPC_TARGET = {
+  isRight: (target: string) =>
+    /^[^/]+:\d+(\/[\w.-]+)?$/.test(target) && URL.canParse(`grpc://${target}`),
+  message: "must be host:port, or host:port/service, like 127.0.0.1:50051",
+};
 const NETWORK = {
   isRight: (text: string) => networkOf(text) !== undefined,
   message: "must be an IP address or a network, like 10.0.0.0/8",
@@ -201,6 +206,13 @@ const SETTINGS = {
       description: "a URL that answers with 2xx while the service is well",
     },
     HTTP,
+  ),
+  checkGrpc: text(
+    {
+      flag: "--check-grpc <host:port>",
+      description: "a gRPC server, with /service one service, that says SERVING while it is well",
+    },
+    GRPC_TARGET,
   ),
   checkInterval: duration({
     flag: "--check-interval <duration>",

@@ -32,8 +32,8 @@ need --admin-token-file or such a certificate.
 With --data-dir, what gossip info set changes lasts over a restart; a name or a key that is given otherwise since then is
 as it is given. --forget-info starts without.
 
-With --check-command or --check-http the metadata key health tells the cluster whether the service
-behind the agent is passing or failing, and health-reason why it fails.`;
+With --check-command, --check-http or --check-grpc the metadata key health tells the cluster whether
+the service behind the agent is passing or failing, and health-reason why it fails.`;
 
 /** The command, to be added to the program. */
 export function agentCommand(): Command {

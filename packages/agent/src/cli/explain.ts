@@ -3,7 +3,12 @@
 import { timestampMs } from "@bufbuild/protobuf/wkt";
 import type { Command } from "commander";
 import { printable } from "gossip/internal/peer/printable.js";
-import { Dialect, type ExplainResponse, type Member } from "../gen/gossip/admin/v1/admin_pb.js";
+import {
+  Dialect,
+  type ExplainResponse,
+  type Member,
+  MemberStatus,
+} from "../gen/gossip/admin/v1/admin_pb.js";
 import { agentNowMs, ask, type ClientFlags, clientCommand } from "./admin-client.js";
 import { printAnswer } from "./answer-output.js";
 import { teach } from "./help.js";
@@ -60,6 +65,7 @@ function memberLines(member: Member, nowMs: number): string[] {
     `${printable(address)}${member.isSelf ? " (this agent's own peer)" : ""}`,
     `name         ${printable(info?.name ?? "")}`,
     `status       ${statusText(status)}`,
+    ...(status === MemberStatus.LIVE ? availabilityLines(member) : []),
     `metadata     ${metadataText(info) || "none"}`,
     `protocol     ${dialect === Dialect.SEED ? "seed dialect" : "native"}`,
     `incarnation  ${incarnation}, version ${version}`,
@@ -67,4 +73,9 @@ function memberLines(member: Member, nowMs: number): string[] {
     `known        ${ago(knownSince)}, changed ${ago(changedAt)}`,
     `round trip   ${roundTrip === undefined ? "-" : formatDuration(spanMs(roundTrip))}`,
   ];
+}
+
+function availabilityLines({ phase, health, reason }: Member): string[] {
+  const lines = [`phase        ${printable(phase)}`, `health       ${printable(health)}`];
+  return reason === "" ? lines : [...lines, `reason       ${printable(reason)}`];
 }

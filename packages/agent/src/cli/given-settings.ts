@@ -130,15 +130,16 @@ function parse(key: SettingKey, texts: readonly string[], origin: string): unkno
 
 /** What only shows when all settings are known. */
 function checkTogether(settings: FullSettings, origins: ReadonlyMap<SettingKey, string>): void {
-  const { checkCommand, checkHttp, metadata } = settings;
-  if (checkCommand !== undefined && checkHttp !== undefined) {
+  const { metadata } = settings;
+  const checks = ["checkCommand", "checkHttp", "checkGrpc"] as const;
+  const [check, second] = checks.filter((key) => settings[key] !== undefined);
+  if (check !== undefined && second !== undefined) {
     throw usage(
-      `${origins.get("checkCommand")} and ${origins.get("checkHttp")} cannot both be given: choose one check`,
+      `${origins.get(check)} and ${origins.get(second)} cannot both be given: choose one check`,
     );
   }
-  const hasCheck = checkCommand !== undefined || checkHttp !== undefined;
   const taken = [HEALTH_KEY, REASON_KEY].find((key) => Object.hasOwn(metadata, key));
-  if (hasCheck && taken !== undefined) {
+  if (check !== undefined && taken !== undefined) {
     throw usage(
       `${origins.get("metadata")} sets ${taken}, which the check of the service writes: leave it out`,
     );

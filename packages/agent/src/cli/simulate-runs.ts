@@ -111,6 +111,8 @@ async function makeRuns(options: ManyRunsOptions): Promise<RunsSummary> {
   let doubtfulRemovals = 0;
   const hash = createHash("sha256");
   const progress = startProgress("runs");
+  // The JSON comes at the end, which may be an hour away.
+  const tell = json ? console.error : progress.print;
   try {
     for await (const outcome of runInWorkers({ firstSeed, runs, peers, workers, onCoverage })) {
       for (const kind of outcome.fired) fired[kind] += 1;
@@ -119,7 +121,7 @@ async function makeRuns(options: ManyRunsOptions): Promise<RunsSummary> {
       hash.update(`${outcome.seed} ${outcome.traceHash}\n`);
       const failure = failureOf(outcome);
       if (failure !== undefined) failures.push(failure);
-      if (failure !== undefined && !json) progress.print(failureText(failure));
+      if (failure !== undefined) tell(failureText(failure));
       progress.update(outcome.seed - firstSeed + 1, runs);
     }
   } finally {
