@@ -58,6 +58,55 @@ describe("a scrape", () => {
     expect(Number(sum) / Number(count)).toBeLessThan(1);
   });
 
+  test("finds what a topic's publisher and its slow subscriber did", async () => {
+    const peer = await startPeer({ limits: { maxQueuedMessages: 2 } });
+    const topic = peer.topic("prices", { retain: { messages: 4 } });
+    const events = topic.subscribe();
+    for (let n = 0; n < 5; n += 1) topic.publish(Uint8Array.of(n));
+    for (let n = 0; n < 3; n += 1) await events.next();
+    const text = await peerMetrics(peer).metrics();
+    const found = text.matchAll(/^gossip_topic_(\w+)\{topic="prices"\} (\d+)$/gm);
+    expect(Array.from(found, ([, name, value]) => `${name} ${value}`)).toEqual([
+      "published_total 5",
+      "delivered_total 2",
+      "gaps_total 1",
+      "missed_total 3",
+      "publishers 1",
+      "retained_messages 4",
+      expect.stringMatching(/^retained_bytes [1-9]/),
+    ]);
+  });
+
+  test("finds 100 topics by name, always the same, and the sum of the rest", async () => {
+    const peer = await startPeer();
+    const registry = peerMetrics(peer);
+    const published = (topic: string) =>
+      sampleOf(registry, "gossip_topic_published_total", { topic });
+    for (let n = 0; n < 100; n += 1) peer.topic(`t${n}`).publish(Uint8Array.of(n));
+    expect(await published("_other")).toBe(0);
+    for (const name of ["a", "b"]) peer.topic(name).publish(Uint8Array.of(1));
+    expect(await Promise.all(["t99", "a", "_other"].map(published))).toEqual([1, undefined, 2]);
+  });
+
+  test("finds requests by outcome", async () => {
+    const peer = await startPeer();
+    peer.handle("good", {}, () => 1);
+    peer.handle("bad", {}, () => Promise.reject(new Error("no")));
+    peer.handle("stuck", {}, () => new Promise(() => {}));
+    await Promise.allSettled(
+      ["good", "good", "bad", "none"].map((name) => peer.request(peer.address, name, 1)),
+    );
+    await peer.ask("stuck", 1).return?.();
+    expect((await peerMetrics(peer).metrics()).match(/(?<=^gossip_requests_).* [1-9]$/gm)).toEqual([
+      'sent_total{outcome="answered"} 2',
+      'sent_total{outcome="cancelled"} 1',
+      'sent_total{outcome="no-handler"} 1',
+      'sent_total{outcome="handler-failed"} 1',
+      'handled_total{outcome="answered"} 2',
+      'handled_total{outcome="failed"} 1',
+    ]);
+  });
+
   test("twice finds no counter doubled", async () => {
     const peer = await startPeer({ seeds: ["127.0.0.1:1"] });
     const registry = peerMetrics(peer);

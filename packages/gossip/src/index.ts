@@ -109,6 +109,12 @@ export type {
   Topic,
   TopicOptions,
 } from "./peer/topic.js";
+export type {
+  RetainedMessage,
+  TopicDetail,
+  TopicPublisher,
+  TopicStats,
+} from "./peer/topic-stats.js";
 export type { FrameCounts, FrameKind } from "./peer/traffic.js";
 export type { WaitOptions } from "./peer/waits.js";
 export { TLS_REFUSAL_CAUSES, type TlsRefusalCause } from "./transport/tls-refusal.js";

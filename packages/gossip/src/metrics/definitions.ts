@@ -4,12 +4,14 @@
 import type { HistogramFigures } from "../core/base/histogram.js";
 import type { Peer } from "../peer/peer.js";
 import type { PeerStats } from "../peer/stats.js";
+import type { TopicStats } from "../peer/topic-stats.js";
+import { OTHER_TOPICS } from "./topic-labels.js";
 
 /** A value with what tells it from the others of its metric. */
 type Sample = readonly [labels: Readonly<Record<string, string>>, value: number];
 
 /** What metrics are read from. */
-export type MeasuredPeer = Pick<Peer, "details" | "health" | "stats">;
+export type MeasuredPeer = Pick<Peer, "details" | "health" | "stats" | "topicStats">;
 
 /** A metric whose values are read when it is asked for. */
 export interface MetricDefinition {
@@ -165,6 +167,30 @@ export const METRIC_DEFINITIONS: readonly MetricDefinition[] = [
     "TLS handshakes that others broke off, mostly because of this peer's certificate",
     "tlsRefusedByOthers",
   ),
+  byTopic("counter", "published_total", "Messages that this peer published", "published"),
+  byTopic("counter", "delivered_total", "Messages that this peer's subscribers read", "delivered"),
+  byTopic("counter", "gaps_total", "Gaps that this peer's subscribers read", "gaps"),
+  byTopic("counter", "missed_total", "Messages that this peer's subscribers missed", "missed"),
+  byTopic("gauge", "publishers", "Members that this peer remembers as publishers", "publishers"),
+  byTopic("gauge", "retained_messages", "Messages that this peer retains", "retainedMessages"),
+  byTopic(
+    "gauge",
+    "retained_bytes",
+    "Approximate memory of the messages that this peer holds",
+    "retainedBytes",
+  ),
+  counterBy(
+    "requests_sent",
+    "Requests of this peer that ended, one for each member asked",
+    "outcome",
+    (stats) => stats.requestsSent,
+  ),
+  counterBy(
+    "requests_handled",
+    "Requests that got their turn at a handler of this peer",
+    "outcome",
+    (stats) => stats.requestsHandled,
+  ),
   counter("events_dropped", "Events that a reader was too slow for", "eventsDropped"),
   counter(
     "callbacks_failed",
@@ -233,6 +259,27 @@ function counterBy(
     help,
     labels: [label],
     read: (peer) => samplesBy(label, read(peer.stats())),
+  };
+}
+
+function byTopic(
+  type: MetricDefinition["type"],
+  name: string,
+  help: string,
+  key: Exclude<keyof TopicStats, "name">,
+): MetricDefinition {
+  return {
+    name: `gossip_topic_${name}`,
+    type,
+    help,
+    labels: ["topic"],
+    read: (peer) => {
+      const sums = new Map([[OTHER_TOPICS, 0]]);
+      for (const topic of peer.topicStats()) {
+        sums.set(topic.name, (sums.get(topic.name) ?? 0) + topic[key]);
+      }
+      return Array.from(sums, ([topic, sum]) => [{ topic }, sum] as const);
+    },
   };
 }
 

@@ -4,7 +4,6 @@
 import { Counter, Gauge, Histogram, Registry } from "prom-client";
 import type { HistogramFigures } from "../core/base/histogram.js";
 import type { Peer } from "../peer/peer.js";
-import type { PeerStats } from "../peer/stats.js";
 import { queueMicrotask } from "../transport/platform-timers.js";
 import {
   HISTOGRAM_DEFINITIONS,
@@ -12,6 +11,7 @@ import {
   type MeasuredPeer,
   type MetricDefinition,
 } from "./definitions.js";
+import { TopicLabels } from "./topic-labels.js";
 
 const MS_PER_SECOND = 1_000;
 
@@ -45,18 +45,24 @@ export function peerMetrics(peer: Peer, sources: MetricSources = {}): Registry {
 
 /** A scrape reads all metrics one after the other, at once: the figures are counted up for the first of them. */
 function measuredOnce(peer: Peer): MeasuredPeer {
-  let stats: PeerStats | undefined;
+  const labels = new TopicLabels();
   return {
     details: () => peer.details(),
     health: () => peer.health(),
-    stats: () => {
-      if (stats !== undefined) return stats;
-      queueMicrotask(() => {
-        stats = undefined;
-      });
-      stats = peer.stats();
-      return stats;
-    },
+    stats: oncePerScrape(() => peer.stats()),
+    topicStats: oncePerScrape(() => labels.apply(peer.topicStats())),
+  };
+}
+
+function oncePerScrape<T>(read: () => T): () => T {
+  let value: T | undefined;
+  return () => {
+    if (value !== undefined) return value;
+    queueMicrotask(() => {
+      value = undefined;
+    });
+    value = read();
+    return value;
   };
 }
 
@@ -67,6 +73,8 @@ function register(registry: Registry, definition: MetricDefinition, peer: Measur
     new Gauge({
       ...options,
       collect() {
+        // A topic that the peer has forgotten must not keep its last value.
+        if (labels.length > 0) this.reset();
         for (const [of, value] of read(peer)) this.set(of, value);
       },
     });

@@ -144,6 +144,7 @@ export class PeerRuntime {
     const shared = this.accounts.queues(environment.now());
     return {
       ...stats,
+      ...this.requests.figures,
       ...(keeper?.figures ?? NO_SNAPSHOTS),
       ...(tls?.figures ?? NO_TLS),
       queues: { ...stats.queues, ...shared, events: this.events.fill },

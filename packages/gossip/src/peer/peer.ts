@@ -42,6 +42,7 @@ import { startListening } from "./start.js";
 import type { PeerStats } from "./stats.js";
 import type { TlsOptions } from "./tls-files.js";
 import type { Topic, TopicOptions } from "./topic.js";
+import type { TopicStats } from "./topic-stats.js";
 import type { WaitOptions } from "./waits.js";
 
 /**
@@ -465,6 +466,11 @@ export class Peer implements AsyncDisposable {
   /** Figures of what this peer did and holds. */
   stats(): PeerStats {
     return this.#watched.stats();
+  }
+
+  /** Figures of each topic that this peer holds, has published on or has read from, sorted by name. */
+  topicStats(): readonly TopicStats[] {
+    return this.#watched.topics.stats();
   }
 
   /**

@@ -24,6 +24,7 @@ import {
   type SchemaOutput,
   type StandardSchema,
 } from "./standard-schema.js";
+import type { PeerStats } from "./stats.js";
 
 /** What a value is by its schema; bytes without one. */
 export type TaskOf<Schema> = Schema extends StandardSchema ? SchemaOutput<Schema> : Uint8Array;
@@ -89,6 +90,19 @@ const HANDLER_CONCURRENCY = 16;
 const HANDLER_MAX_WAITING = 1_024;
 const MAX_HANDLER_BOUND = 65_536;
 
+const NONE_SENT: PeerStats["requestsSent"] = {
+  answered: 0,
+  cancelled: 0,
+  "not-sent": 0,
+  "no-handler": 0,
+  refused: 0,
+  "handler-failed": 0,
+  "timed-out": 0,
+  "member-failed": 0,
+  "member-left": 0,
+  unsupported: 0,
+};
+
 interface Handler {
   readonly options: HandlerOptions<StandardSchema | undefined, StandardSchema | undefined>;
   readonly run: RequestHandler<never, unknown>;
@@ -142,6 +156,8 @@ export class Requests implements MessagesListener {
   readonly #running = new Map<number, AbortController>();
   readonly #working = new Set<Promise<void>>();
   readonly #asked = new Map<number, Asked>();
+  readonly #sent = { ...NONE_SENT };
+  readonly #handled = { answered: 0, failed: 0 };
   #driver: MessagesDriver | undefined;
 
   constructor(
@@ -150,6 +166,10 @@ export class Requests implements MessagesListener {
   ) {
     this.#limits = limits;
     this.#refusalOf = refusalOf;
+  }
+
+  get figures(): Pick<PeerStats, "requestsSent" | "requestsHandled"> {
+    return { requestsSent: { ...this.#sent }, requestsHandled: { ...this.#handled } };
   }
 
   /** They go over that from now on; without it this peer speaks no protocol that has them. */
@@ -202,6 +222,7 @@ export class Requests implements MessagesListener {
     signal?.throwIfAborted();
     const driver = this.#driver;
     if (driver === undefined) {
+      this.#sent.unsupported += targets.length;
       for (const from of targets) question.onReply({ ...NO_REQUESTS, from });
       return () => {};
     }
@@ -271,6 +292,7 @@ export class Requests implements MessagesListener {
       .then(serve)
       .then((outcome) => {
         this.#working.delete(served);
+        this.#handled[outcome.type === "answered" ? "answered" : "failed"] += 1;
         this.#running.delete(request.serveId);
         this.#driver?.core.answer(request.serveId, outcome, this.#driver.now());
         this.#driver?.drain();
@@ -286,6 +308,7 @@ export class Requests implements MessagesListener {
     const asked = this.#asked.get(id);
     if (asked === undefined) return;
     asked.left -= 1;
+    this.#sent[reply.type === "failed" ? reply.reason : "answered"] += 1;
     if (asked.left === 0) this.#end(id);
     asked.question.onReply(reply);
   }
@@ -294,6 +317,7 @@ export class Requests implements MessagesListener {
   #end(id: number): boolean {
     const asked = this.#asked.get(id);
     asked?.question.signal?.removeEventListener("abort", asked.onAbort);
+    this.#sent.cancelled += asked?.left ?? 0;
     return this.#asked.delete(id);
   }
 

@@ -2,6 +2,7 @@
 
 import type { SharedResource } from "../core/base/caller-accounts.js";
 import type { NodeCounters } from "../core/base/counters.js";
+import type { FailureReason } from "../core/base/errors.js";
 import type { HistogramFigures } from "../core/base/histogram.js";
 import type { Limits } from "../core/base/limits.js";
 import { REJECTION_REASONS, type RejectionReason } from "../core/base/rejection.js";
@@ -57,6 +58,8 @@ export type EngineStats = Omit<
   | "heldBack"
   | "callsReported"
   | keyof OwnershipFigures
+  | "requestsSent"
+  | "requestsHandled"
   | keyof SnapshotFigures
   | keyof TlsFigures
 > & {
@@ -68,6 +71,10 @@ export interface PeerStats
   extends Readonly<CoreCounters & NodeCounters & OwnershipFigures>,
     SnapshotFigures,
     TlsFigures {
+  /** This peer's own requests that ended, by outcome. A question counts once for each member that it asks. */
+  readonly requestsSent: Readonly<Record<"answered" | "cancelled" | FailureReason, number>>;
+  /** Requests that got their turn at a handler of this peer, by outcome. */
+  readonly requestsHandled: Readonly<Record<"answered" | "failed", number>>;
   /** Live members, this peer included. */
   readonly liveMembers: number;
   /** Members that failed or left and are remembered. */

@@ -72,13 +72,24 @@ const DONE = { value: undefined, done: true } as const;
 export class TopicSubscription implements Subscription<unknown> {
   readonly #schema: StandardSchema | undefined;
   readonly #onEnd: (reader: SubscriberQueue) => void;
+  readonly #onRead: ((item: ReaderItem) => void) | undefined;
   #reader: SubscriberQueue | undefined;
   #waiting: ((result: Result | Promise<Result>) => void)[] = [];
   #isOver = false;
 
-  constructor(schema: StandardSchema | undefined, onEnd: (reader: SubscriberQueue) => void) {
+  constructor(
+    schema: StandardSchema | undefined,
+    onEnd: (reader: SubscriberQueue) => void,
+    onRead?: (item: ReaderItem) => void,
+  ) {
     this.#schema = schema;
     this.#onEnd = onEnd;
+    this.#onRead = onRead;
+  }
+
+  /** How far the reader has read, also before its first event. Empty after `return()`. */
+  get cursor(): string {
+    return this.#reader?.cursor.toString() ?? "";
   }
 
   begin(reader: SubscriberQueue): void {
@@ -125,6 +136,7 @@ export class TopicSubscription implements Subscription<unknown> {
     const reader = this.#reader;
     const item = reader?.take();
     if (reader === undefined || item === undefined) return undefined;
+    this.#onRead?.(item);
     return eventOf(item, reader.cursor, this.#schema);
   }
 }

@@ -19,6 +19,7 @@ import {
   type StandardSchema,
 } from "./standard-schema.js";
 import { messageId, type Subscription, TopicSubscription } from "./subscription.js";
+import { TopicCounters, type TopicDetail, type TopicStats, topicDetail } from "./topic-stats.js";
 
 /** What a topic takes by its schema; bytes without one. */
 export type PublishedValue<Schema> = Schema extends StandardSchema
@@ -57,6 +58,7 @@ interface TopicsParts {
   readonly driver: MessagesDriver;
   readonly rate: RateLimit;
   readonly subscriptions: Set<TopicSubscription>;
+  readonly counters: TopicCounters;
   isStopped: boolean;
 }
 
@@ -68,7 +70,8 @@ export class Topics {
   constructor(limits: Limits, driver: MessagesDriver | undefined) {
     if (driver === undefined) return;
     const rate = new RateLimit(limits.maxPublishedPerSecond, driver.now());
-    this.#parts = { limits, driver, rate, subscriptions: new Set(), isStopped: false };
+    const counters = new TopicCounters(limits.maxTopics);
+    this.#parts = { limits, driver, rate, counters, subscriptions: new Set(), isStopped: false };
   }
 
   open<Schema extends StandardSchema | undefined>(
@@ -83,6 +86,10 @@ export class Topics {
     checkName(name);
     const retention = retentionOf(retain);
     return new Topic(parts, name, schema as Schema, retention);
+  }
+
+  stats(): readonly TopicStats[] {
+    return this.#parts?.counters.stats(this.#parts.driver.core.topics.table) ?? [];
   }
 
   /** No more messages come; those that wait can still be read. */
@@ -136,6 +143,7 @@ export class Topic<Schema extends StandardSchema | undefined = undefined> {
     }
     openName(this.#parts, this.name);
     const published = driver.core.publish(this.name, { encoding, payload }, this.#retention, now);
+    this.#parts.counters.onPublished(this.name);
     driver.drain();
     return messageId(published.log, published.message.sequence);
   }
@@ -153,11 +161,15 @@ export class Topic<Schema extends StandardSchema | undefined = undefined> {
     const start = startOf(from);
     openName(this.#parts, this.name);
     const { topics } = driver.core;
-    const subscription = new TopicSubscription(this.#schema, (reader) => {
-      signal?.removeEventListener("abort", onAbort);
-      topics.unsubscribe(this.name, reader);
-      subscriptions.delete(subscription);
-    });
+    const subscription = new TopicSubscription(
+      this.#schema,
+      (reader) => {
+        signal?.removeEventListener("abort", onAbort);
+        topics.unsubscribe(this.name, reader);
+        subscriptions.delete(subscription);
+      },
+      (item) => this.#parts.counters.onRead(this.name, item),
+    );
     const onAbort = (): void => void subscription.return();
     const onItem = (): void => subscription.onItem();
     subscription.begin(topics.subscribe(this.name, start, onItem, driver.now()));
@@ -165,6 +177,13 @@ export class Topic<Schema extends StandardSchema | undefined = undefined> {
     signal?.addEventListener("abort", onAbort, { once: true });
     if (signal?.aborted === true) onAbort();
     return subscription as unknown as Subscription<ReceivedValue<Schema>>;
+  }
+
+  /** The publishers and the latest retained messages, for diagnosis. It does not subscribe, and counts no delivery. */
+  inspect(): TopicDetail {
+    const { driver } = this.#parts;
+    const now = driver.now();
+    return topicDetail([...driver.core.topics.table.of(this.name)], now);
   }
 }
 
