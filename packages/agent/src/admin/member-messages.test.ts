@@ -14,6 +14,8 @@ test("a member that did not change keeps its message", () => {
 test.each([
   ["its info", { version: 2, info: { name: "b" } }],
   ["its status", { status: "failed" }],
+  ["its health alone", { health: "not-serving" }],
+  ["its reason alone", { reason: "most callers fail" }],
   ["a suspicion", { isSuspected: true }],
   ["its round trip", { roundTripMs: 1 }],
   ["its incarnation", { incarnation: 1 }],

@@ -41,6 +41,8 @@ export function isSameMember(a: MemberDetail, b: MemberDetail): boolean {
   return (
     a.status === b.status &&
     a.isSuspected === b.isSuspected &&
+    a.health === b.health &&
+    a.reason === b.reason &&
     a.version === b.version &&
     a.incarnation === b.incarnation &&
     a.startedAtMs === b.startedAtMs &&
