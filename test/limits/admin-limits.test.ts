@@ -12,6 +12,7 @@ import { eventually } from "../support/eventually.js";
 import { startPeer } from "../support/peers.js";
 import { elsewhere, few, type Row, testRows } from "./rows.js";
 
+const HANDLERS_TEST = "test/admin/handlers.test.ts";
 const PORT_TEST = "test/admin/port.test.ts";
 
 function startLimited(limits: Partial<AdminLimits>) {
@@ -136,6 +137,20 @@ const LIMITS = {
   maxReachAsksPerSecond: elsewhere(
     "packages/agent/src/admin/reach-feed.test.ts",
     "as many members are asked within a second as maxReachAsksPerSecond, for all watchers",
+  ),
+  maxHandlers: few(async (amount, maxHandlers) => {
+    const client = clientOf((await startLimited({ maxHandlers })).admin);
+    const register = (index: number) => client.pollRequests({ name: `job-${index}`, wait: {} });
+    for (let index = 1; index < amount; index += 1) await register(index);
+    return isDone(register(amount), Code.ResourceExhausted);
+  }),
+  maxPollWaitMs: elsewhere(
+    HANDLERS_TEST,
+    "return empty after maxPollWaitMs, whatever they ask for",
+  ),
+  handlerLeaseMs: elsewhere(
+    HANDLERS_TEST,
+    "keep a handler beyond handlerLeaseMs only while they owe an answer",
   ),
   firstBytesTimeoutMs: elsewhere(PORT_TEST, "a client that sends %s is let go"),
   headersTimeoutMs: elsewhere(

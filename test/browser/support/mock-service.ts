@@ -42,9 +42,17 @@ type NotAsked =
   | "uncordon"
   | "setReady"
   | "getOwners"
+  | "getKeySpread"
+  | "askAll"
+  | "handle"
+  | "pollRequests"
+  | "answer"
+  | "pollMessages"
+  | "listTopics"
+  | "getTopic"
   | "getStats";
 
-/** All methods of the service that the page asks. */
+/** All methods of the service that the page asks, except for Topics and Owners: their tests use real peers. */
 export function mockService(
   cluster: MockCluster,
   { isReadOnly, health }: MockOptions,

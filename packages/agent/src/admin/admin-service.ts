@@ -1,6 +1,6 @@
 // What the admin service does, method by method, whatever the protocol by which it is asked.
 
-import { create, type MessageInitShape } from "@bufbuild/protobuf";
+import { create, type MessageInitShape, toBinary } from "@bufbuild/protobuf";
 import { Code, ConnectError } from "@connectrpc/connect";
 import { GossipError } from "gossip/internal/core/base/errors.js";
 import { thrownText } from "gossip/internal/core/base/thrown.js";
@@ -8,9 +8,12 @@ import { flatFigures } from "gossip/internal/peer/figures.js";
 import type { Logger } from "gossip/internal/peer/logger.js";
 import type { Peer } from "gossip/internal/peer/peer.js";
 import type { QuestionReply } from "gossip/internal/peer/requests.js";
-import type { TopicEvent } from "gossip/internal/peer/subscription.js";
 import { nextTurn } from "gossip/internal/transport/platform-timers.js";
 import {
+  type AnswerRequest,
+  AnswerResponseSchema,
+  type AskAllRequest,
+  AskAllResponseSchema,
   type AskRequest,
   type AskResponseSchema,
   type CordonRequest,
@@ -25,6 +28,7 @@ import {
   GetOwnersResponseSchema,
   type GetStatsHistoryRequest,
   GetStatsResponseSchema,
+  type HandleRequest,
   type JoinOutcomeSchema,
   type JoinRequest,
   JoinResponseSchema,
@@ -35,16 +39,17 @@ import {
   ListMembersResponseSchema,
   type MeasureRoundTripRequest,
   MeasureRoundTripResponseSchema,
+  type PollRequestsRequest,
+  PollRequestsResponseSchema,
   type PublishRequest,
   PublishResponseSchema,
+  ReplySchema,
   type RequestRequest,
   RequestResponseSchema,
   type SetInfoRequest,
   SetInfoResponseSchema,
   type SetReadyRequest,
   SetReadyResponseSchema,
-  type SubscribeRequest,
-  type SubscribeResponseSchema,
   UncordonResponseSchema,
   type WatchEventsRequest,
   type WatchMembersRequest,
@@ -53,6 +58,8 @@ import {
 import type { EventLoopDelay } from "./event-loop-delay.js";
 import type { Feeds } from "./feeds.js";
 import type { FigureHistory } from "./figure-history.js";
+import { KeySpread } from "./key-spread.js";
+import { MAX_LIST_BYTES, MAX_OWNER_INFO_BYTES } from "./limits.js";
 import { MemberMessages } from "./member-messages.js";
 import { inParts } from "./member-parts.js";
 import { isSelective, isWantedBy, pickedBy } from "./member-query.js";
@@ -71,12 +78,11 @@ import {
 import type { ResolvedAdminOptions } from "./options.js";
 import { packageVersion } from "./package-version.js";
 import { processFigures } from "./process-figures.js";
-import { topicMessage, topicOfAny } from "./topic-messages.js";
+import type { RemoteHandlers } from "./remote-handlers.js";
+import { TopicActions } from "./topic-actions.js";
+import { topicOfAny } from "./topic-messages.js";
 import { isAskedBy, replyMessage, sentValue, timeoutMsOf } from "./values.js";
 import type { WatcherSlots } from "./watcher-slots.js";
-
-/** Clients of gRPC take 4 MiB in one answer, unless they are told otherwise. */
-const MAX_LIST_BYTES = 3.5 * 1_048_576;
 
 /** How long a peer may take to be ready, where the caller does not say. */
 const READY_TIMEOUT_MS = 10_000;
@@ -88,6 +94,7 @@ export interface AdminServiceParts {
   readonly delay: EventLoopDelay;
   readonly history: FigureHistory;
   readonly slots: WatcherSlots;
+  readonly handlers: RemoteHandlers;
   readonly options: ResolvedAdminOptions;
   readonly logger: Logger;
   /** Called once the peer has left because a client asked for it. */
@@ -96,16 +103,19 @@ export interface AdminServiceParts {
 
 /** The methods of `gossip.admin.v1.AdminService`. */
 export class AdminActions {
+  readonly topics: TopicActions;
   readonly #peer: Peer;
   readonly #parts: AdminServiceParts;
   readonly #slots: WatcherSlots;
   readonly #messages = new MemberMessages();
+  readonly #keySpread = new KeySpread();
   readonly #version = packageVersion();
 
   constructor(parts: AdminServiceParts) {
     this.#peer = parts.peer;
     this.#parts = parts;
     this.#slots = parts.slots;
+    this.topics = new TopicActions(parts.peer, parts.slots, parts.options.limits);
   }
 
   /** As many as fit into `maxBytes`. */
@@ -214,8 +224,14 @@ export class AdminActions {
       spread: spread === "" ? undefined : spread,
     });
     const details = owners.flatMap(({ address }) => this.#peer.detail(address) ?? []);
-    const { epoch } = this.#peer;
-    return create(GetOwnersResponseSchema, { owners: details.map(memberMessage), epoch });
+    const [withInfo = []] = inParts(details, MAX_OWNER_INFO_BYTES);
+    const messages = details.map(memberMessage);
+    for (const message of messages.slice(withInfo.length)) message.info = undefined;
+    return create(GetOwnersResponseSchema, { owners: messages, epoch: this.#peer.epoch });
+  }
+
+  getKeySpread() {
+    return this.#keySpread.of(this.#peer);
   }
 
   explain({ address }: ExplainRequest) {
@@ -254,13 +270,25 @@ export class AdminActions {
     return create(RequestResponseSchema, { reply: replyMessage(reply) });
   }
 
-  ask(request: AskRequest, signal: AbortSignal) {
+  ask(request: AskRequest | AskAllRequest, signal: AbortSignal) {
     this.#checkWritable();
     return this.#slots.hold(signal, this.#repliesTo(request, signal));
   }
 
+  async askAll(request: AskAllRequest, signal: AbortSignal) {
+    const response = create(AskAllResponseSchema);
+    let bytes = 0;
+    for await (const answer of this.ask(request, signal)) {
+      const reply = create(ReplySchema, answer.reply);
+      bytes += toBinary(ReplySchema, reply).length;
+      if (bytes <= MAX_LIST_BYTES) response.replies.push(reply);
+      else response.omitted += 1;
+    }
+    return response;
+  }
+
   async *#repliesTo(
-    request: AskRequest,
+    request: AskRequest | AskAllRequest,
     signal: AbortSignal,
   ): AsyncGenerator<MessageInitShape<typeof AskResponseSchema>> {
     const { name, value, timeout } = request;
@@ -270,17 +298,26 @@ export class AdminActions {
     }
   }
 
+  handle(input: AsyncIterable<HandleRequest>, signal: AbortSignal) {
+    this.#checkWritable();
+    return this.#parts.handlers.stream(input, signal);
+  }
+
+  async pollRequests(poll: PollRequestsRequest, signal: AbortSignal) {
+    this.#checkWritable();
+    const request = await this.#parts.handlers.poll(poll, signal);
+    return create(PollRequestsResponseSchema, { request });
+  }
+
+  answer(answer: AnswerRequest) {
+    this.#checkWritable();
+    return create(AnswerResponseSchema, { accepted: this.#parts.handlers.answer(answer) });
+  }
+
   publish({ topic, value }: PublishRequest) {
     this.#checkWritable();
     const id = topicOfAny(this.#peer, topic).publish(sentValue(value));
     return create(PublishResponseSchema, { id });
-  }
-
-  subscribe({ topic, from }: SubscribeRequest, signal: AbortSignal) {
-    const options = { from: from === "" ? "now" : from, signal };
-    // Now, and not when the first answer is waited for: nothing is to be missed in between.
-    const events = topicOfAny(this.#peer, topic).subscribe(options);
-    return this.#slots.hold(signal, toldOf(events));
   }
 
   getStats() {
@@ -333,12 +370,6 @@ export class AdminActions {
 function notKnown(address: string): ConnectError {
   const message = `${JSON.stringify(address)} is no member that this peer knows of: see the list of members`;
   return new ConnectError(message, Code.NotFound);
-}
-
-async function* toldOf(
-  events: AsyncIterable<TopicEvent<unknown>>,
-): AsyncGenerator<MessageInitShape<typeof SubscribeResponseSchema>> {
-  for await (const event of events) yield topicMessage(event);
 }
 
 /** What came of a request, failures of the member's included. */

@@ -27,6 +27,7 @@ import { type AdminOptions, type ResolvedAdminOptions, resolveAdminOptions } fro
 import { PlainApi } from "./plain-api.js";
 import { plainRoutes } from "./plain-routes.js";
 import { PortMux } from "./port-mux.js";
+import { RemoteHandlers } from "./remote-handlers.js";
 import { RpcHandler } from "./rpc-handler.js";
 import { WatcherSlots } from "./watcher-slots.js";
 
@@ -86,6 +87,7 @@ export class Admin implements AsyncDisposable {
     const history = new FigureHistory((all) => keptFigures(delay, all ? peer.stats() : undefined));
     history.start();
     const slots = new WatcherSlots(limits.maxWatchers);
+    const handlers = new RemoteHandlers(peer, limits);
     const shutdown = new AbortController();
     // Each call listens to it until it ends: as many as there are calls, and no leak.
     setMaxListeners(0, shutdown.signal);
@@ -93,13 +95,14 @@ export class Admin implements AsyncDisposable {
     const left = new Promise<void>((resolve) => {
       onLeft = resolve;
     });
-    const parts = { peer, feeds, delay, history, slots, options, logger, onLeft };
+    const parts = { peer, feeds, delay, history, slots, handlers, options, logger, onLeft };
     const port = newPort(parts, shutdown.signal, tls?.transport);
     const end = async (): Promise<void> => {
       history.stop();
       delay.stop();
       tls?.close();
       shutdown.abort();
+      handlers.close();
       await feeds.close();
       logger.tellRepeats?.();
     };

@@ -15,6 +15,7 @@ import {
   setTimeout,
 } from "gossip/internal/transport/platform-timers.js";
 import { forgetOnceClosed } from "gossip/internal/transport/session-end.js";
+import { AdminService } from "../gen/gossip/admin/v1/admin_pb.js";
 import type { AdminRequest, AdminResponse } from "./http-messages.js";
 import type { AdminLimits } from "./limits.js";
 
@@ -22,6 +23,8 @@ import type { AdminLimits } from "./limits.js";
 const TIMEOUT_CHECK_PERIOD_MS = 1_000;
 /** How often it is looked, at the close, whether connections have become idle. */
 const DRAIN_PERIOD_MS = 20;
+
+const HANDLE_PATH = `/${AdminService.typeName}/${AdminService.method.handle.name}`;
 
 /** Two servers that share a handler; what listens for them hands them their connections. */
 export class HttpServers {
@@ -75,9 +78,9 @@ export class HttpServers {
     this.#sessions.add(session);
     session.once("close", () => this.#sessions.delete(session));
     forgetOnceClosed(session);
-    session.on("stream", (stream) => {
+    session.on("stream", (stream, headers) => {
       calls += 1;
-      endInTime(stream, requestTimeoutMs);
+      endInTime(stream, requestTimeoutMs, headers[":path"] === HANDLE_PATH);
       stream.once("close", () => {
         calls -= 1;
       });
@@ -89,9 +92,13 @@ export class HttpServers {
 }
 
 /** A request has to be whole in time, of HTTP/2, too: Node sees to that in HTTP/1.1 alone. */
-function endInTime(stream: ServerHttp2Stream, timeoutMs: number): void {
+function endInTime(stream: ServerHttp2Stream, timeoutMs: number, isHandler: boolean): void {
   if (stream.endAfterHeaders) return;
-  const timer = setTimeout(() => stream.close(constants.NGHTTP2_CANCEL), timeoutMs);
+  const timer = setTimeout(() => {
+    // A registered handler sends answers for as long as the agent serves its stream.
+    if (isHandler && stream.headersSent && !stream.writableEnded) timer.refresh();
+    else stream.close(constants.NGHTTP2_CANCEL);
+  }, timeoutMs);
   const forget = (): void => clearTimeout(timer);
   stream.once("end", forget).once("close", forget);
 }

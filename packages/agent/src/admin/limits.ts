@@ -11,7 +11,7 @@ export interface AdminLimits {
    * is none, it is answered with 503.
    */
   readonly maxCalls: number;
-  /** Streams at once, over all connections. Default 64. One more is RESOURCE_EXHAUSTED. */
+  /** Streams (except `Handle`), `PollMessages` and `AskAll` at once, over all connections. Default 64. One more is RESOURCE_EXHAUSTED. */
   readonly maxWatchers: number;
   /** Bytes of one request. Default 1,048,576. A larger one is refused. */
   readonly maxRequestBytes: number;
@@ -36,6 +36,15 @@ export interface AdminLimits {
    * may take a new connection, which costs both sides a few milliseconds of CPU.
    */
   readonly maxReachAsksPerSecond: number;
+  /** Names that clients handle, by stream or by polls. Default 64. One more is RESOURCE_EXHAUSTED. */
+  readonly maxHandlers: number;
+  /** How long a poll waits, in milliseconds. Default 25,000. Then it returns empty. */
+  readonly maxPollWaitMs: number;
+  /**
+   * How long a handler stays when its client neither polls nor owes an answer, in milliseconds. Default 30,000. Then the
+   * agent removes it.
+   */
+  readonly handlerLeaseMs: number;
   /** How long a client may take to send its first bytes, in milliseconds. Default 10,000. */
   readonly firstBytesTimeoutMs: number;
   /**
@@ -69,6 +78,9 @@ export const DEFAULT_ADMIN_LIMITS: AdminLimits = {
   maxJoinAddresses: 64,
   maxReachMembers: 1_024,
   maxReachAsksPerSecond: 50,
+  maxHandlers: 64,
+  maxPollWaitMs: 25_000,
+  handlerLeaseMs: 30_000,
   firstBytesTimeoutMs: 10_000,
   headersTimeoutMs: 10_000,
   requestTimeoutMs: 30_000,
@@ -76,3 +88,21 @@ export const DEFAULT_ADMIN_LIMITS: AdminLimits = {
   idleTimeoutMs: 60_000,
   refreshPeriodMs: 2_000,
 };
+
+/** Clients of gRPC take 4 MiB in one answer, unless they are told otherwise. */
+export const MAX_LIST_BYTES = 3.5 * 1_048_576;
+
+/** Owners beyond this size come without their info, which leaves room for 10,000 of them. */
+export const MAX_OWNER_INFO_BYTES = 1_048_576;
+
+/** A poll stops adding messages once it has this much. */
+export const POLL_BATCH_BYTES = 262_144;
+
+/** Publishers that `GetTopic` lists. */
+export const MAX_LISTED_PUBLISHERS = 100;
+
+/** How much of a payload `GetTopic` shows. */
+export const PREVIEW_BYTES = 512;
+
+/** Keys whose owners `GetKeySpread` returns. */
+export const SAMPLE_KEYS = 1_024;

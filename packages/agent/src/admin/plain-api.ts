@@ -41,13 +41,16 @@ interface PlainCall {
 export function unaryRoute<I extends DescMessage, O extends DescMessage>(
   path: string,
   { input, output }: DescMethodUnary<I, O>,
-  answer: (request: MessageShape<I>) => MessageShape<O> | Promise<MessageShape<O>>,
+  answer: (
+    request: MessageShape<I>,
+    signal: AbortSignal,
+  ) => MessageShape<O> | Promise<MessageShape<O>>,
   isFine: (answer: MessageShape<O>) => boolean = () => true,
 ): PlainRoute {
   return {
     path,
-    answer: async (query, { response }) => {
-      const message = await answer(requestOf(input, query));
+    answer: async (query, { response, signal }) => {
+      const message = await answer(requestOf(input, query), signal);
       sendJson(response, isFine(message) ? 200 : 503, toJson(output, message, WITH_ALL));
     },
   };

@@ -22,7 +22,7 @@ import { refuseCaller } from "./rpc-refusal.js";
 import { addToolServices } from "./tool-services.js";
 import type { WatcherSlots } from "./watcher-slots.js";
 
-/** What a filter or an address takes, and the cursor of a subscriber where there are many publishers. */
+/** What a filter or an address takes. */
 const MAX_QUESTION_BYTES = 262_144;
 
 /** What the handler is made from. */
@@ -46,6 +46,8 @@ export class RpcHandler {
   /** Of those that act, and of those that read, which need no token: none keeps the others out. */
   readonly #acting: RequestBodies;
   readonly #reading: RequestBodies;
+  /** Of subscribers, whose cursors can be large and count for as long as they wait. */
+  readonly #subscribing: RequestBodies;
   readonly #logger: Logger;
 
   constructor(parts: RpcHandlerParts) {
@@ -54,6 +56,7 @@ export class RpcHandler {
     this.#callers = callers;
     this.#acting = new RequestBodies(limits.maxBodyBytes);
     this.#reading = new RequestBodies(limits.maxBodyBytes / 4, MAX_QUESTION_BYTES);
+    this.#subscribing = new RequestBodies(limits.maxBodyBytes / 4);
     this.#logger = logger;
     const router = createConnectRouter({
       acceptCompression: [compressionGzip],
@@ -75,6 +78,7 @@ export class RpcHandler {
       uncordon: () => actions.uncordon(),
       setReady: (request, { signal }) => actions.setReady(request, signal),
       getOwners: (request) => actions.getOwners(request),
+      getKeySpread: () => actions.getKeySpread(),
       explain: (request) => actions.explain(request),
       listLinks: (request) => actions.listLinks(request),
       measureRoundTrip: (request) => actions.measureRoundTrip(request),
@@ -82,8 +86,15 @@ export class RpcHandler {
       watchEvents: (request, { signal }) => actions.watchEvents(request, signal),
       request: (request, { signal }) => actions.request(request, signal),
       ask: (request, { signal }) => actions.ask(request, signal),
+      askAll: (request, { signal }) => actions.askAll(request, signal),
+      handle: (input, { signal }) => actions.handle(input, signal),
+      pollRequests: (request, { signal }) => actions.pollRequests(request, signal),
+      answer: (request) => actions.answer(request),
       publish: (request) => actions.publish(request),
-      subscribe: (request, { signal }) => actions.subscribe(request, signal),
+      subscribe: (request, { signal }) => actions.topics.subscribe(request, signal),
+      pollMessages: (request, { signal }) => actions.topics.poll(request, signal),
+      listTopics: () => actions.topics.list(),
+      getTopic: (request) => actions.topics.get(request),
       getStats: () => actions.getStats(),
       getStatsHistory: (request) => actions.getStatsHistory(request),
       getHealth: () => actions.getHealth(),
@@ -111,6 +122,12 @@ export class RpcHandler {
     }
   }
 
+  #bodiesOf({ method }: UniversalHandler): RequestBodies {
+    const { subscribe, pollMessages } = AdminService.method;
+    if (method === subscribe || method === pollMessages) return this.#subscribing;
+    return ACTIONS.has(method.name) ? this.#acting : this.#reading;
+  }
+
   async #answer(
     handler: UniversalHandler,
     request: AdminRequest,
@@ -122,7 +139,7 @@ export class RpcHandler {
     }
     try {
       const call = universalRequestFromNodeRequest(request, response, undefined, undefined);
-      const bodies = ACTIONS.has(handler.method.name) ? this.#acting : this.#reading;
+      const bodies = this.#bodiesOf(handler);
       const answer = await bodies.during(call, (counted) => handler(counted));
       if (answer.status === UNSUPPORTED_TYPE) {
         return sendText(response, UNSUPPORTED_TYPE, contentTypeAdvice(handler));
@@ -158,6 +175,10 @@ const ACTIONS: ReadonlySet<string> = new Set(
       "setReady",
       "request",
       "ask",
+      "askAll",
+      "handle",
+      "pollRequests",
+      "answer",
       "publish",
     ] as const
   ).map((name) => AdminService.method[name].name),

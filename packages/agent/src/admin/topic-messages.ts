@@ -6,33 +6,28 @@ import type { StandardSchema } from "gossip/internal/peer/standard-schema.js";
 import type { TopicEvent } from "gossip/internal/peer/subscription.js";
 import type { Topic } from "gossip/internal/peer/topic.js";
 import type { SubscribeResponseSchema } from "../gen/gossip/admin/v1/admin_pb.js";
-import { valueMessage } from "./values.js";
-
-/** The applications know what their values are; here all pass. */
-const ANY_VALUE: StandardSchema = {
-  "~standard": { version: 1, vendor: "gossip", validate: (value) => ({ value }) },
-};
+import { ANY_VALUE, valueMessage } from "./values.js";
 
 /** A topic on which values of any kind are published and read. */
 export function topicOfAny(peer: Peer, name: string): Topic<StandardSchema> {
   return peer.topic(name, { schema: ANY_VALUE });
 }
 
-/** What a subscriber is told, as a message. */
+/** What a subscriber is told, as a message without a cursor. */
 export function topicMessage(
   event: TopicEvent<unknown>,
 ): MessageInitShape<typeof SubscribeResponseSchema> {
-  const { cursor, from } = event;
+  const { from } = event;
   switch (event.type) {
     case "message": {
       const { id, clock } = event;
       const value = { id, clock: BigInt(clock), value: valueMessage(event.value) };
-      return { cursor, from, event: { case: "message", value } };
+      return { from, event: { case: "message", value } };
     }
     case "gap":
-      return { cursor, from, event: { case: "gap", value: gapOf(event.missed, event.reason) } };
+      return { from, event: { case: "gap", value: gapOf(event.missed, event.reason) } };
     case "invalid":
-      return { cursor, from, event: { case: "gap", value: gapOf(1, event.reason) } };
+      return { from, event: { case: "gap", value: gapOf(1, event.reason) } };
     default:
       return event satisfies never;
   }

@@ -5,13 +5,20 @@ import { fromJson, type JsonValue, type MessageInitShape, toJson } from "@bufbui
 import { type Duration, ValueSchema as JsonSchema } from "@bufbuild/protobuf/wkt";
 import { type AskedMember, memberPredicateOf } from "gossip/internal/peer/member-filter.js";
 import type { QuestionReply } from "gossip/internal/peer/requests.js";
+import type { StandardSchema } from "gossip/internal/peer/standard-schema.js";
 import type {
+  AskAllRequest,
   AskRequest,
   ReplySchema,
   Value,
   ValueSchema,
 } from "../gen/gossip/admin/v1/admin_pb.js";
 import { copiedBytes } from "./messages.js";
+
+/** The applications know what their values are; here all pass. */
+export const ANY_VALUE: StandardSchema = {
+  "~standard": { version: 1, vendor: "gossip", validate: (value) => ({ value }) },
+};
 
 /** What an application sends, as a message. */
 export function valueMessage(value: unknown): MessageInitShape<typeof ValueSchema> {
@@ -49,7 +56,7 @@ export function timeoutMsOf(timeout: Duration | undefined): number | undefined {
 }
 
 /** Whom a question is for: those at one of the addresses, where any is given, with all of the metadata. */
-export function isAskedBy(request: AskRequest): (member: AskedMember) => boolean {
+export function isAskedBy(request: AskRequest | AskAllRequest): (member: AskedMember) => boolean {
   const { addresses, metadata, where } = request;
   const wanted = Object.entries(metadata);
   const isPicked = memberPredicateOf(where);

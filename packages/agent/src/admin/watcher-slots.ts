@@ -18,11 +18,7 @@ export class WatcherSlots {
 
   /** The stream with a slot of its own, until it ends or its watcher is gone. */
   async *hold<T>(signal: AbortSignal, stream: AsyncIterable<T>): AsyncGenerator<T> {
-    if (this.#taken >= this.#maxWatchers) {
-      const message = `there are ${this.#maxWatchers} streams already (limits.maxWatchers): end one of them first`;
-      throw new ConnectError(message, Code.ResourceExhausted);
-    }
-    this.#taken += 1;
+    this.#take();
     let isHeld = true;
     const release = (): void => {
       if (isHeld) this.#taken -= 1;
@@ -36,5 +32,23 @@ export class WatcherSlots {
       signal.removeEventListener("abort", release);
       release();
     }
+  }
+
+  /** Holds a slot while a call waits. */
+  async during<T>(call: () => Promise<T>): Promise<T> {
+    this.#take();
+    try {
+      return await call();
+    } finally {
+      this.#taken -= 1;
+    }
+  }
+
+  #take(): void {
+    if (this.#taken >= this.#maxWatchers) {
+      const message = `there are ${this.#maxWatchers} streams already (limits.maxWatchers): end one of them first`;
+      throw new ConnectError(message, Code.ResourceExhausted);
+    }
+    this.#taken += 1;
   }
 }

@@ -39,7 +39,8 @@ async function subscribe(topic: string, flags: SubscribeFlags): Promise<void> {
   const { from, count = Number.POSITIVE_INFINITY } = flags;
   const printer = new StreamPrinter("subscribe", flags);
   let shown = 0;
-  const answers = follow(flags, (client, options) => client.subscribe({ topic, from }, options));
+  const request = { topic, from, omitCursors: flags.format === "table" };
+  const answers = follow(flags, (client, options) => client.subscribe(request, options));
   for await (const answer of answers) {
     printer.print(answer, () => console.log(answerLine(answer)));
     if (answer.event.case === "message") shown += 1;

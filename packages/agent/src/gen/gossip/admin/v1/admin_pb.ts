@@ -16,7 +16,7 @@ import type { Message } from "@bufbuild/protobuf";
  * Describes the file gossip/admin/v1/admin.proto.
  */
 export const file_gossip_admin_v1_admin: GenFile = /*@__PURE__*/
-  fileDesc("Chtnb3NzaXAvYWRtaW4vdjEvYWRtaW4ucHJvdG8SD2dvc3NpcC5hZG1pbi52MSI3Cg1NZXRhZGF0YVZhbHVlEg4KBHRleHQYASABKAlIABIOCgRkYXRhGAIgASgMSABCBgoEa2luZCKcAQoESW5mbxIMCgRuYW1lGAEgASgJEjUKCG1ldGFkYXRhGAIgAygLMiMuZ29zc2lwLmFkbWluLnYxLkluZm8uTWV0YWRhdGFFbnRyeRpPCg1NZXRhZGF0YUVudHJ5EgsKA2tleRgBIAEoCRItCgV2YWx1ZRgCIAEoCzIeLmdvc3NpcC5hZG1pbi52MS5NZXRhZGF0YVZhbHVlOgI4ASK+AwoGTWVtYmVyEg8KB2FkZHJlc3MYASABKAkSIwoEaW5mbxgCIAEoCzIVLmdvc3NpcC5hZG1pbi52MS5JbmZvEi0KBnN0YXR1cxgDIAEoDjIdLmdvc3NpcC5hZG1pbi52MS5NZW1iZXJTdGF0dXMSDwoHaXNfc2VsZhgEIAEoCBIpCgdkaWFsZWN0GAUgASgOMhguZ29zc2lwLmFkbWluLnYxLkRpYWxlY3QSLgoKc3RhcnRlZF9hdBgGIAEoCzIaLmdvb2dsZS5wcm90b2J1Zi5UaW1lc3RhbXASEwoLaW5jYXJuYXRpb24YByABKA0SDwoHdmVyc2lvbhgIIAEoDRIvCgtrbm93bl9zaW5jZRgJIAEoCzIaLmdvb2dsZS5wcm90b2J1Zi5UaW1lc3RhbXASLgoKY2hhbmdlZF9hdBgKIAEoCzIaLmdvb2dsZS5wcm90b2J1Zi5UaW1lc3RhbXASLQoKcm91bmRfdHJpcBgLIAEoCzIZLmdvb2dsZS5wcm90b2J1Zi5EdXJhdGlvbhINCgVwaGFzZRgMIAEoCRIOCgZoZWFsdGgYDSABKAkSDgoGcmVhc29uGA4gASgJIoQBChJMaXN0TWVtYmVyc1JlcXVlc3QSLwoIc3RhdHVzZXMYASADKA4yHS5nb3NzaXAuYWRtaW4udjEuTWVtYmVyU3RhdHVzEhAKCGNvbnRhaW5zGAIgASgJEg0KBWxpbWl0GAMgASgNEg0KBXdoZXJlGAQgASgJEg0KBWFmdGVyGAUgASgJInwKE0xpc3RNZW1iZXJzUmVzcG9uc2USKAoHbWVtYmVycxgBIAMoCzIXLmdvc3NpcC5hZG1pbi52MS5NZW1iZXISLQoGY291bnRzGAIgASgLMh0uZ29zc2lwLmFkbWluLnYxLk1lbWJlckNvdW50cxIMCgRuZXh0GAMgASgJIk0KDE1lbWJlckNvdW50cxIMCgRsaXZlGAEgASgNEhEKCXN1c3BlY3RlZBgCIAEoDRIOCgZmYWlsZWQYAyABKA0SDAoEbGVmdBgEIAEoDSJ3ChNXYXRjaE1lbWJlcnNSZXF1ZXN0Eg4KBmN1cnNvchgBIAEoCRIvCghzdGF0dXNlcxgCIAMoDjIdLmdvc3NpcC5hZG1pbi52MS5NZW1iZXJTdGF0dXMSEAoIY29udGFpbnMYAyABKAkSDQoFd2hlcmUYBCABKAkilgEKFFdhdGNoTWVtYmVyc1Jlc3BvbnNlEjMKCHNuYXBzaG90GAEgASgLMh8uZ29zc2lwLmFkbWluLnYxLk1lbWJlclNuYXBzaG90SAASMQoHY2hhbmdlcxgCIAEoCzIeLmdvc3NpcC5hZG1pbi52MS5NZW1iZXJDaGFuZ2VzSAASDgoGY3Vyc29yGAMgASgJQgYKBGtpbmQiVwoOTWVtYmVyU25hcHNob3QSKAoHbWVtYmVycxgBIAMoCzIXLmdvc3NpcC5hZG1pbi52MS5NZW1iZXISDQoFZmlyc3QYAiABKAgSDAoEbGFzdBgDIAEoCCJKCg1NZW1iZXJDaGFuZ2VzEigKB21lbWJlcnMYASADKAsyFy5nb3NzaXAuYWRtaW4udjEuTWVtYmVyEg8KB3JlbW92ZWQYAiADKAkiEAoOR2V0SW5mb1JlcXVlc3QiRwoPR2V0SW5mb1Jlc3BvbnNlEg8KB2FkZHJlc3MYASABKAkSIwoEaW5mbxgCIAEoCzIVLmdvc3NpcC5hZG1pbi52MS5JbmZvItQBCg5TZXRJbmZvUmVxdWVzdBIRCgRuYW1lGAEgASgJSACIAQESPwoIbWV0YWRhdGEYAiADKAsyLS5nb3NzaXAuYWRtaW4udjEuU2V0SW5mb1JlcXVlc3QuTWV0YWRhdGFFbnRyeRIUCgxyZW1vdmVkX2tleXMYAyADKAkaTwoNTWV0YWRhdGFFbnRyeRILCgNrZXkYASABKAkSLQoFdmFsdWUYAiABKAsyHi5nb3NzaXAuYWRtaW4udjEuTWV0YWRhdGFWYWx1ZToCOAFCBwoFX25hbWUiNgoPU2V0SW5mb1Jlc3BvbnNlEiMKBGluZm8YASABKAsyFS5nb3NzaXAuYWRtaW4udjEuSW5mbyIgCgtKb2luUmVxdWVzdBIRCglhZGRyZXNzZXMYASADKAkiPgoMSm9pblJlc3BvbnNlEi4KCG91dGNvbWVzGAEgAygLMhwuZ29zc2lwLmFkbWluLnYxLkpvaW5PdXRjb21lIkAKC0pvaW5PdXRjb21lEg8KB2FkZHJlc3MYASABKAkSEAoIYW5zd2VyZWQYAiABKAgSDgoGcmVhc29uGAMgASgJIg4KDExlYXZlUmVxdWVzdCIPCg1MZWF2ZVJlc3BvbnNlIiAKDUZvcmdldFJlcXVlc3QSDwoHYWRkcmVzcxgBIAEoCSIQCg5Gb3JnZXRSZXNwb25zZSIfCg1Db3Jkb25SZXF1ZXN0Eg4KBnJlYXNvbhgBIAEoCSIQCg5Db3Jkb25SZXNwb25zZSIRCg9VbmNvcmRvblJlcXVlc3QiEgoQVW5jb3Jkb25SZXNwb25zZSI9Cg9TZXRSZWFkeVJlcXVlc3QSKgoHdGltZW91dBgBIAEoCzIZLmdvb2dsZS5wcm90b2J1Zi5EdXJhdGlvbiISChBTZXRSZWFkeVJlc3BvbnNlIk0KEEdldE93bmVyc1JlcXVlc3QSCwoDa2V5GAEgASgJEg0KBWNvdW50GAIgASgNEg0KBXdoZXJlGAMgASgJEg4KBnNwcmVhZBgEIAEoCSJLChFHZXRPd25lcnNSZXNwb25zZRInCgZvd25lcnMYASADKAsyFy5nb3NzaXAuYWRtaW4udjEuTWVtYmVyEg0KBWVwb2NoGAIgASgJIiEKDkV4cGxhaW5SZXF1ZXN0Eg8KB2FkZHJlc3MYASABKAkicgoPRXhwbGFpblJlc3BvbnNlEicKBm1lbWJlchgBIAEoCzIXLmdvc3NpcC5hZG1pbi52MS5NZW1iZXISJAoFc3RlcHMYAiADKAsyFS5nb3NzaXAuYWRtaW4udjEuU3RlcBIQCgh3YXRjaGVycxgDIAMoCSJZCgRTdGVwEiYKAmF0GAEgASgLMhouZ29vZ2xlLnByb3RvYnVmLlRpbWVzdGFtcBIMCgR0eXBlGAIgASgJEgwKBHRleHQYAyABKAkSDQoFb3RoZXIYBCABKAkiIwoQTGlzdExpbmtzUmVxdWVzdBIPCgdhZGRyZXNzGAEgASgJIkoKEUxpc3RMaW5rc1Jlc3BvbnNlEg8KB2FkZHJlc3MYASABKAkSJAoFbGlua3MYAiADKAsyFS5nb3NzaXAuYWRtaW4udjEuTGluayKaAQoETGluaxIPCgdhZGRyZXNzGAEgASgJEhAKCG91dGJvdW5kGAIgASgIEhEKCW5laWdoYm91chgDIAEoCBItCgpyb3VuZF90cmlwGAQgASgLMhkuZ29vZ2xlLnByb3RvYnVmLkR1cmF0aW9uEi0KCnNpbGVudF9mb3IYBSABKAsyGS5nb29nbGUucHJvdG9idWYuRHVyYXRpb24iKgoXTWVhc3VyZVJvdW5kVHJpcFJlcXVlc3QSDwoHYWRkcmVzcxgBIAEoCSJJChhNZWFzdXJlUm91bmRUcmlwUmVzcG9uc2USLQoKcm91bmRfdHJpcBgBIAEoCzIZLmdvb2dsZS5wcm90b2J1Zi5EdXJhdGlvbiImChFXYXRjaFJlYWNoUmVxdWVzdBIRCglhZGRyZXNzZXMYASADKAkiOwoSV2F0Y2hSZWFjaFJlc3BvbnNlEiUKBXJlYWNoGAEgASgLMhYuZ29zc2lwLmFkbWluLnYxLlJlYWNoIlUKBVJlYWNoEg8KB2FkZHJlc3MYASABKAkSEAoIYW5zd2VyZWQYAiABKAgSKQoHcmVhY2hlZBgDIAMoCzIYLmdvc3NpcC5hZG1pbi52MS5SZWFjaGVkIlUKB1JlYWNoZWQSDwoHYWRkcmVzcxgBIAEoCRIKCgJvaxgCIAEoCBItCgpyb3VuZF90cmlwGAMgASgLMhkuZ29vZ2xlLnByb3RvYnVmLkR1cmF0aW9uIkcKEldhdGNoRXZlbnRzUmVxdWVzdBIOCgZjdXJzb3IYASABKAkSDgoGbGF0ZXN0GAIgASgNEhEKCXBhc3Rfb25seRgDIAEoCCJMChNXYXRjaEV2ZW50c1Jlc3BvbnNlEiUKBWV2ZW50GAEgASgLMhYuZ29zc2lwLmFkbWluLnYxLkV2ZW50Eg4KBmN1cnNvchgCIAEoCSKjAQoFRXZlbnQSKAoEdHlwZRgBIAEoDjIaLmdvc3NpcC5hZG1pbi52MS5FdmVudFR5cGUSJgoCYXQYAiABKAsyGi5nb29nbGUucHJvdG9idWYuVGltZXN0YW1wEicKBm1lbWJlchgDIAEoCzIXLmdvc3NpcC5hZG1pbi52MS5NZW1iZXISDgoGcmVhc29uGAQgASgJEg8KB2Ryb3BwZWQYBSABKA0iRwoFVmFsdWUSJgoEanNvbhgBIAEoCzIWLmdvb2dsZS5wcm90b2J1Zi5WYWx1ZUgAEg4KBGRhdGEYAiABKAxIAEIGCgRraW5kIoIBCg5SZXF1ZXN0UmVxdWVzdBIPCgdhZGRyZXNzGAEgASgJEgwKBG5hbWUYAiABKAkSJQoFdmFsdWUYAyABKAsyFi5nb3NzaXAuYWRtaW4udjEuVmFsdWUSKgoHdGltZW91dBgEIAEoCzIZLmdvb2dsZS5wcm90b2J1Zi5EdXJhdGlvbiI4Cg9SZXF1ZXN0UmVzcG9uc2USJQoFcmVwbHkYASABKAsyFi5nb3NzaXAuYWRtaW4udjEuUmVwbHki/QEKCkFza1JlcXVlc3QSDAoEbmFtZRgBIAEoCRIlCgV2YWx1ZRgCIAEoCzIWLmdvc3NpcC5hZG1pbi52MS5WYWx1ZRIqCgd0aW1lb3V0GAMgASgLMhkuZ29vZ2xlLnByb3RvYnVmLkR1cmF0aW9uEhEKCWFkZHJlc3NlcxgEIAMoCRI7CghtZXRhZGF0YRgFIAMoCzIpLmdvc3NpcC5hZG1pbi52MS5Bc2tSZXF1ZXN0Lk1ldGFkYXRhRW50cnkSDQoFd2hlcmUYBiABKAkaLwoNTWV0YWRhdGFFbnRyeRILCgNrZXkYASABKAkSDQoFdmFsdWUYAiABKAk6AjgBIjQKC0Fza1Jlc3BvbnNlEiUKBXJlcGx5GAEgASgLMhYuZ29zc2lwLmFkbWluLnYxLlJlcGx5In4KBVJlcGx5EgwKBGZyb20YASABKAkSKAoGYW5zd2VyGAIgASgLMhYuZ29zc2lwLmFkbWluLnYxLlZhbHVlSAASMgoHZmFpbHVyZRgDIAEoCzIfLmdvc3NpcC5hZG1pbi52MS5SZXF1ZXN0RmFpbHVyZUgAQgkKB291dGNvbWUiPwoOUmVxdWVzdEZhaWx1cmUSDgoGcmVhc29uGAEgASgJEg8KB21lc3NhZ2UYAiABKAkSDAoEY29kZRgDIAEoCSJGCg5QdWJsaXNoUmVxdWVzdBINCgV0b3BpYxgBIAEoCRIlCgV2YWx1ZRgCIAEoCzIWLmdvc3NpcC5hZG1pbi52MS5WYWx1ZSIdCg9QdWJsaXNoUmVzcG9uc2USCgoCaWQYASABKAkiLwoQU3Vic2NyaWJlUmVxdWVzdBINCgV0b3BpYxgBIAEoCRIMCgRmcm9tGAIgASgJIpwBChFTdWJzY3JpYmVSZXNwb25zZRIOCgZjdXJzb3IYASABKAkSDAoEZnJvbRgCIAEoCRI0CgdtZXNzYWdlGAMgASgLMiEuZ29zc2lwLmFkbWluLnYxLlB1Ymxpc2hlZE1lc3NhZ2VIABIqCgNnYXAYBCABKAsyGy5nb3NzaXAuYWRtaW4udjEuTWVzc2FnZUdhcEgAQgcKBWV2ZW50IlQKEFB1Ymxpc2hlZE1lc3NhZ2USCgoCaWQYASABKAkSJQoFdmFsdWUYAiABKAsyFi5nb3NzaXAuYWRtaW4udjEuVmFsdWUSDQoFY2xvY2sYAyABKAQiLAoKTWVzc2FnZUdhcBIOCgZtaXNzZWQYASABKAQSDgoGcmVhc29uGAIgASgJIhEKD0dldFN0YXRzUmVxdWVzdCKDAQoQR2V0U3RhdHNSZXNwb25zZRI/CgdmaWd1cmVzGAEgAygLMi4uZ29zc2lwLmFkbWluLnYxLkdldFN0YXRzUmVzcG9uc2UuRmlndXJlc0VudHJ5Gi4KDEZpZ3VyZXNFbnRyeRILCgNrZXkYASABKAkSDQoFdmFsdWUYAiABKAE6AjgBIigKFkdldFN0YXRzSGlzdG9yeVJlcXVlc3QSDgoGY3Vyc29yGAEgASgJIlgKF0dldFN0YXRzSGlzdG9yeVJlc3BvbnNlEi0KB3NhbXBsZXMYASADKAsyHC5nb3NzaXAuYWRtaW4udjEuU3RhdHNTYW1wbGUSDgoGY3Vyc29yGAIgASgJIqEBCgtTdGF0c1NhbXBsZRImCgJhdBgBIAEoCzIaLmdvb2dsZS5wcm90b2J1Zi5UaW1lc3RhbXASOgoHZmlndXJlcxgCIAMoCzIpLmdvc3NpcC5hZG1pbi52MS5TdGF0c1NhbXBsZS5GaWd1cmVzRW50cnkaLgoMRmlndXJlc0VudHJ5EgsKA2tleRgBIAEoCRINCgV2YWx1ZRgCIAEoAToCOAEiEgoQR2V0SGVhbHRoUmVxdWVzdCLbAgoRR2V0SGVhbHRoUmVzcG9uc2USDgoGam9pbmVkGAEgASgIEg0KBXNjb3JlGAIgASgNEjMKEGV2ZW50X2xvb3BfZGVsYXkYAyABKAsyGS5nb29nbGUucHJvdG9idWYuRHVyYXRpb24SLgoKc3RhcnRlZF9hdBgEIAEoCzIaLmdvb2dsZS5wcm90b2J1Zi5UaW1lc3RhbXASDwoHdmVyc2lvbhgFIAEoCRIPCgdydW50aW1lGAYgASgJEi0KBmNvdW50cxgHIAEoCzIdLmdvc3NpcC5hZG1pbi52MS5NZW1iZXJDb3VudHMSDwoHYWRkcmVzcxgIIAEoCRIRCglyZWFkX29ubHkYCSABKAgSDgoGcmVhc29uGAogASgJEhAKCHdhcm5pbmdzGAsgAygJEisKBXNlZWRzGAwgAygLMhwuZ29zc2lwLmFkbWluLnYxLlNlZWRBdHRlbXB0IpgBCgtTZWVkQXR0ZW1wdBIMCgRzZWVkGAEgASgJEiwKCGVuZGVkX2F0GAIgASgLMhouZ29vZ2xlLnByb3RvYnVmLlRpbWVzdGFtcBIQCghhbnN3ZXJlZBgDIAEoCBIOCgZyZWFzb24YBCABKAkSKwoHbmV4dF9ieRgFIAEoCzIaLmdvb2dsZS5wcm90b2J1Zi5UaW1lc3RhbXAqlAEKDE1lbWJlclN0YXR1cxIdChlNRU1CRVJfU1RBVFVTX1VOU1BFQ0lGSUVEEAASFgoSTUVNQkVSX1NUQVRVU19MSVZFEAESGwoXTUVNQkVSX1NUQVRVU19TVVNQRUNURUQQAhIYChRNRU1CRVJfU1RBVFVTX0ZBSUxFRBADEhYKEk1FTUJFUl9TVEFUVVNfTEVGVBAEKkgKB0RpYWxlY3QSFwoTRElBTEVDVF9VTlNQRUNJRklFRBAAEhIKDkRJQUxFQ1RfTkFUSVZFEAESEAoMRElBTEVDVF9TRUVEEAIq+wEKCUV2ZW50VHlwZRIaChZFVkVOVF9UWVBFX1VOU1BFQ0lGSUVEEAASFQoRRVZFTlRfVFlQRV9KT0lORUQQARIWChJFVkVOVF9UWVBFX1VQREFURUQQAhIYChRFVkVOVF9UWVBFX1NVU1BFQ1RFRBADEhYKEkVWRU5UX1RZUEVfQ0xFQVJFRBAEEhYKEkVWRU5UX1RZUEVfUkVGVVRFRBAFEhUKEUVWRU5UX1RZUEVfRkFJTEVEEAYSEwoPRVZFTlRfVFlQRV9MRUZUEAcSFgoSRVZFTlRfVFlQRV9EUk9QUEVEEAgSFQoRRVZFTlRfVFlQRV9XQVJORUQQCTLcDwoMQWRtaW5TZXJ2aWNlEl0KC0xpc3RNZW1iZXJzEiMuZ29zc2lwLmFkbWluLnYxLkxpc3RNZW1iZXJzUmVxdWVzdBokLmdvc3NpcC5hZG1pbi52MS5MaXN0TWVtYmVyc1Jlc3BvbnNlIgOQAgESYgoMV2F0Y2hNZW1iZXJzEiQuZ29zc2lwLmFkbWluLnYxLldhdGNoTWVtYmVyc1JlcXVlc3QaJS5nb3NzaXAuYWRtaW4udjEuV2F0Y2hNZW1iZXJzUmVzcG9uc2UiA5ACATABElEKB0dldEluZm8SHy5nb3NzaXAuYWRtaW4udjEuR2V0SW5mb1JlcXVlc3QaIC5nb3NzaXAuYWRtaW4udjEuR2V0SW5mb1Jlc3BvbnNlIgOQAgESUQoHU2V0SW5mbxIfLmdvc3NpcC5hZG1pbi52MS5TZXRJbmZvUmVxdWVzdBogLmdvc3NpcC5hZG1pbi52MS5TZXRJbmZvUmVzcG9uc2UiA5ACAhJICgRKb2luEhwuZ29zc2lwLmFkbWluLnYxLkpvaW5SZXF1ZXN0Gh0uZ29zc2lwLmFkbWluLnYxLkpvaW5SZXNwb25zZSIDkAICEkYKBUxlYXZlEh0uZ29zc2lwLmFkbWluLnYxLkxlYXZlUmVxdWVzdBoeLmdvc3NpcC5hZG1pbi52MS5MZWF2ZVJlc3BvbnNlEk4KBkZvcmdldBIeLmdvc3NpcC5hZG1pbi52MS5Gb3JnZXRSZXF1ZXN0Gh8uZ29zc2lwLmFkbWluLnYxLkZvcmdldFJlc3BvbnNlIgOQAgISTgoGQ29yZG9uEh4uZ29zc2lwLmFkbWluLnYxLkNvcmRvblJlcXVlc3QaHy5nb3NzaXAuYWRtaW4udjEuQ29yZG9uUmVzcG9uc2UiA5ACAhJUCghVbmNvcmRvbhIgLmdvc3NpcC5hZG1pbi52MS5VbmNvcmRvblJlcXVlc3QaIS5nb3NzaXAuYWRtaW4udjEuVW5jb3Jkb25SZXNwb25zZSIDkAICElQKCFNldFJlYWR5EiAuZ29zc2lwLmFkbWluLnYxLlNldFJlYWR5UmVxdWVzdBohLmdvc3NpcC5hZG1pbi52MS5TZXRSZWFkeVJlc3BvbnNlIgOQAgISVwoJR2V0T3duZXJzEiEuZ29zc2lwLmFkbWluLnYxLkdldE93bmVyc1JlcXVlc3QaIi5nb3NzaXAuYWRtaW4udjEuR2V0T3duZXJzUmVzcG9uc2UiA5ACARJRCgdFeHBsYWluEh8uZ29zc2lwLmFkbWluLnYxLkV4cGxhaW5SZXF1ZXN0GiAuZ29zc2lwLmFkbWluLnYxLkV4cGxhaW5SZXNwb25zZSIDkAIBElcKCUxpc3RMaW5rcxIhLmdvc3NpcC5hZG1pbi52MS5MaXN0TGlua3NSZXF1ZXN0GiIuZ29zc2lwLmFkbWluLnYxLkxpc3RMaW5rc1Jlc3BvbnNlIgOQAgESbAoQTWVhc3VyZVJvdW5kVHJpcBIoLmdvc3NpcC5hZG1pbi52MS5NZWFzdXJlUm91bmRUcmlwUmVxdWVzdBopLmdvc3NpcC5hZG1pbi52MS5NZWFzdXJlUm91bmRUcmlwUmVzcG9uc2UiA5ACARJcCgpXYXRjaFJlYWNoEiIuZ29zc2lwLmFkbWluLnYxLldhdGNoUmVhY2hSZXF1ZXN0GiMuZ29zc2lwLmFkbWluLnYxLldhdGNoUmVhY2hSZXNwb25zZSIDkAIBMAESXwoLV2F0Y2hFdmVudHMSIy5nb3NzaXAuYWRtaW4udjEuV2F0Y2hFdmVudHNSZXF1ZXN0GiQuZ29zc2lwLmFkbWluLnYxLldhdGNoRXZlbnRzUmVzcG9uc2UiA5ACATABEkwKB1JlcXVlc3QSHy5nb3NzaXAuYWRtaW4udjEuUmVxdWVzdFJlcXVlc3QaIC5nb3NzaXAuYWRtaW4udjEuUmVxdWVzdFJlc3BvbnNlEkIKA0FzaxIbLmdvc3NpcC5hZG1pbi52MS5Bc2tSZXF1ZXN0GhwuZ29zc2lwLmFkbWluLnYxLkFza1Jlc3BvbnNlMAESTAoHUHVibGlzaBIfLmdvc3NpcC5hZG1pbi52MS5QdWJsaXNoUmVxdWVzdBogLmdvc3NpcC5hZG1pbi52MS5QdWJsaXNoUmVzcG9uc2USWQoJU3Vic2NyaWJlEiEuZ29zc2lwLmFkbWluLnYxLlN1YnNjcmliZVJlcXVlc3QaIi5nb3NzaXAuYWRtaW4udjEuU3Vic2NyaWJlUmVzcG9uc2UiA5ACATABElQKCEdldFN0YXRzEiAuZ29zc2lwLmFkbWluLnYxLkdldFN0YXRzUmVxdWVzdBohLmdvc3NpcC5hZG1pbi52MS5HZXRTdGF0c1Jlc3BvbnNlIgOQAgESaQoPR2V0U3RhdHNIaXN0b3J5EicuZ29zc2lwLmFkbWluLnYxLkdldFN0YXRzSGlzdG9yeVJlcXVlc3QaKC5nb3NzaXAuYWRtaW4udjEuR2V0U3RhdHNIaXN0b3J5UmVzcG9uc2UiA5ACARJXCglHZXRIZWFsdGgSIS5nb3NzaXAuYWRtaW4udjEuR2V0SGVhbHRoUmVxdWVzdBoiLmdvc3NpcC5hZG1pbi52MS5HZXRIZWFsdGhSZXNwb25zZSIDkAIBYgZwcm90bzM", [file_google_protobuf_duration, file_google_protobuf_struct, file_google_protobuf_timestamp]);
+  fileDesc("Chtnb3NzaXAvYWRtaW4vdjEvYWRtaW4ucHJvdG8SD2dvc3NpcC5hZG1pbi52MSI3Cg1NZXRhZGF0YVZhbHVlEg4KBHRleHQYASABKAlIABIOCgRkYXRhGAIgASgMSABCBgoEa2luZCKcAQoESW5mbxIMCgRuYW1lGAEgASgJEjUKCG1ldGFkYXRhGAIgAygLMiMuZ29zc2lwLmFkbWluLnYxLkluZm8uTWV0YWRhdGFFbnRyeRpPCg1NZXRhZGF0YUVudHJ5EgsKA2tleRgBIAEoCRItCgV2YWx1ZRgCIAEoCzIeLmdvc3NpcC5hZG1pbi52MS5NZXRhZGF0YVZhbHVlOgI4ASK+AwoGTWVtYmVyEg8KB2FkZHJlc3MYASABKAkSIwoEaW5mbxgCIAEoCzIVLmdvc3NpcC5hZG1pbi52MS5JbmZvEi0KBnN0YXR1cxgDIAEoDjIdLmdvc3NpcC5hZG1pbi52MS5NZW1iZXJTdGF0dXMSDwoHaXNfc2VsZhgEIAEoCBIpCgdkaWFsZWN0GAUgASgOMhguZ29zc2lwLmFkbWluLnYxLkRpYWxlY3QSLgoKc3RhcnRlZF9hdBgGIAEoCzIaLmdvb2dsZS5wcm90b2J1Zi5UaW1lc3RhbXASEwoLaW5jYXJuYXRpb24YByABKA0SDwoHdmVyc2lvbhgIIAEoDRIvCgtrbm93bl9zaW5jZRgJIAEoCzIaLmdvb2dsZS5wcm90b2J1Zi5UaW1lc3RhbXASLgoKY2hhbmdlZF9hdBgKIAEoCzIaLmdvb2dsZS5wcm90b2J1Zi5UaW1lc3RhbXASLQoKcm91bmRfdHJpcBgLIAEoCzIZLmdvb2dsZS5wcm90b2J1Zi5EdXJhdGlvbhINCgVwaGFzZRgMIAEoCRIOCgZoZWFsdGgYDSABKAkSDgoGcmVhc29uGA4gASgJIoQBChJMaXN0TWVtYmVyc1JlcXVlc3QSLwoIc3RhdHVzZXMYASADKA4yHS5nb3NzaXAuYWRtaW4udjEuTWVtYmVyU3RhdHVzEhAKCGNvbnRhaW5zGAIgASgJEg0KBWxpbWl0GAMgASgNEg0KBXdoZXJlGAQgASgJEg0KBWFmdGVyGAUgASgJInwKE0xpc3RNZW1iZXJzUmVzcG9uc2USKAoHbWVtYmVycxgBIAMoCzIXLmdvc3NpcC5hZG1pbi52MS5NZW1iZXISLQoGY291bnRzGAIgASgLMh0uZ29zc2lwLmFkbWluLnYxLk1lbWJlckNvdW50cxIMCgRuZXh0GAMgASgJIk0KDE1lbWJlckNvdW50cxIMCgRsaXZlGAEgASgNEhEKCXN1c3BlY3RlZBgCIAEoDRIOCgZmYWlsZWQYAyABKA0SDAoEbGVmdBgEIAEoDSJ3ChNXYXRjaE1lbWJlcnNSZXF1ZXN0Eg4KBmN1cnNvchgBIAEoCRIvCghzdGF0dXNlcxgCIAMoDjIdLmdvc3NpcC5hZG1pbi52MS5NZW1iZXJTdGF0dXMSEAoIY29udGFpbnMYAyABKAkSDQoFd2hlcmUYBCABKAkilgEKFFdhdGNoTWVtYmVyc1Jlc3BvbnNlEjMKCHNuYXBzaG90GAEgASgLMh8uZ29zc2lwLmFkbWluLnYxLk1lbWJlclNuYXBzaG90SAASMQoHY2hhbmdlcxgCIAEoCzIeLmdvc3NpcC5hZG1pbi52MS5NZW1iZXJDaGFuZ2VzSAASDgoGY3Vyc29yGAMgASgJQgYKBGtpbmQiVwoOTWVtYmVyU25hcHNob3QSKAoHbWVtYmVycxgBIAMoCzIXLmdvc3NpcC5hZG1pbi52MS5NZW1iZXISDQoFZmlyc3QYAiABKAgSDAoEbGFzdBgDIAEoCCJKCg1NZW1iZXJDaGFuZ2VzEigKB21lbWJlcnMYASADKAsyFy5nb3NzaXAuYWRtaW4udjEuTWVtYmVyEg8KB3JlbW92ZWQYAiADKAkiEAoOR2V0SW5mb1JlcXVlc3QiRwoPR2V0SW5mb1Jlc3BvbnNlEg8KB2FkZHJlc3MYASABKAkSIwoEaW5mbxgCIAEoCzIVLmdvc3NpcC5hZG1pbi52MS5JbmZvItQBCg5TZXRJbmZvUmVxdWVzdBIRCgRuYW1lGAEgASgJSACIAQESPwoIbWV0YWRhdGEYAiADKAsyLS5nb3NzaXAuYWRtaW4udjEuU2V0SW5mb1JlcXVlc3QuTWV0YWRhdGFFbnRyeRIUCgxyZW1vdmVkX2tleXMYAyADKAkaTwoNTWV0YWRhdGFFbnRyeRILCgNrZXkYASABKAkSLQoFdmFsdWUYAiABKAsyHi5nb3NzaXAuYWRtaW4udjEuTWV0YWRhdGFWYWx1ZToCOAFCBwoFX25hbWUiNgoPU2V0SW5mb1Jlc3BvbnNlEiMKBGluZm8YASABKAsyFS5nb3NzaXAuYWRtaW4udjEuSW5mbyIgCgtKb2luUmVxdWVzdBIRCglhZGRyZXNzZXMYASADKAkiPgoMSm9pblJlc3BvbnNlEi4KCG91dGNvbWVzGAEgAygLMhwuZ29zc2lwLmFkbWluLnYxLkpvaW5PdXRjb21lIkAKC0pvaW5PdXRjb21lEg8KB2FkZHJlc3MYASABKAkSEAoIYW5zd2VyZWQYAiABKAgSDgoGcmVhc29uGAMgASgJIg4KDExlYXZlUmVxdWVzdCIPCg1MZWF2ZVJlc3BvbnNlIiAKDUZvcmdldFJlcXVlc3QSDwoHYWRkcmVzcxgBIAEoCSIQCg5Gb3JnZXRSZXNwb25zZSIfCg1Db3Jkb25SZXF1ZXN0Eg4KBnJlYXNvbhgBIAEoCSIQCg5Db3Jkb25SZXNwb25zZSIRCg9VbmNvcmRvblJlcXVlc3QiEgoQVW5jb3Jkb25SZXNwb25zZSI9Cg9TZXRSZWFkeVJlcXVlc3QSKgoHdGltZW91dBgBIAEoCzIZLmdvb2dsZS5wcm90b2J1Zi5EdXJhdGlvbiISChBTZXRSZWFkeVJlc3BvbnNlIk0KEEdldE93bmVyc1JlcXVlc3QSCwoDa2V5GAEgASgJEg0KBWNvdW50GAIgASgNEg0KBXdoZXJlGAMgASgJEg4KBnNwcmVhZBgEIAEoCSJLChFHZXRPd25lcnNSZXNwb25zZRInCgZvd25lcnMYASADKAsyFy5nb3NzaXAuYWRtaW4udjEuTWVtYmVyEg0KBWVwb2NoGAIgASgJIhUKE0dldEtleVNwcmVhZFJlcXVlc3QiNQoUR2V0S2V5U3ByZWFkUmVzcG9uc2USDgoGb3duZXJzGAEgAygJEg0KBWVwb2NoGAIgASgJIiEKDkV4cGxhaW5SZXF1ZXN0Eg8KB2FkZHJlc3MYASABKAkicgoPRXhwbGFpblJlc3BvbnNlEicKBm1lbWJlchgBIAEoCzIXLmdvc3NpcC5hZG1pbi52MS5NZW1iZXISJAoFc3RlcHMYAiADKAsyFS5nb3NzaXAuYWRtaW4udjEuU3RlcBIQCgh3YXRjaGVycxgDIAMoCSJZCgRTdGVwEiYKAmF0GAEgASgLMhouZ29vZ2xlLnByb3RvYnVmLlRpbWVzdGFtcBIMCgR0eXBlGAIgASgJEgwKBHRleHQYAyABKAkSDQoFb3RoZXIYBCABKAkiIwoQTGlzdExpbmtzUmVxdWVzdBIPCgdhZGRyZXNzGAEgASgJIkoKEUxpc3RMaW5rc1Jlc3BvbnNlEg8KB2FkZHJlc3MYASABKAkSJAoFbGlua3MYAiADKAsyFS5nb3NzaXAuYWRtaW4udjEuTGluayKaAQoETGluaxIPCgdhZGRyZXNzGAEgASgJEhAKCG91dGJvdW5kGAIgASgIEhEKCW5laWdoYm91chgDIAEoCBItCgpyb3VuZF90cmlwGAQgASgLMhkuZ29vZ2xlLnByb3RvYnVmLkR1cmF0aW9uEi0KCnNpbGVudF9mb3IYBSABKAsyGS5nb29nbGUucHJvdG9idWYuRHVyYXRpb24iKgoXTWVhc3VyZVJvdW5kVHJpcFJlcXVlc3QSDwoHYWRkcmVzcxgBIAEoCSJJChhNZWFzdXJlUm91bmRUcmlwUmVzcG9uc2USLQoKcm91bmRfdHJpcBgBIAEoCzIZLmdvb2dsZS5wcm90b2J1Zi5EdXJhdGlvbiImChFXYXRjaFJlYWNoUmVxdWVzdBIRCglhZGRyZXNzZXMYASADKAkiOwoSV2F0Y2hSZWFjaFJlc3BvbnNlEiUKBXJlYWNoGAEgASgLMhYuZ29zc2lwLmFkbWluLnYxLlJlYWNoIlUKBVJlYWNoEg8KB2FkZHJlc3MYASABKAkSEAoIYW5zd2VyZWQYAiABKAgSKQoHcmVhY2hlZBgDIAMoCzIYLmdvc3NpcC5hZG1pbi52MS5SZWFjaGVkIlUKB1JlYWNoZWQSDwoHYWRkcmVzcxgBIAEoCRIKCgJvaxgCIAEoCBItCgpyb3VuZF90cmlwGAMgASgLMhkuZ29vZ2xlLnByb3RvYnVmLkR1cmF0aW9uIkcKEldhdGNoRXZlbnRzUmVxdWVzdBIOCgZjdXJzb3IYASABKAkSDgoGbGF0ZXN0GAIgASgNEhEKCXBhc3Rfb25seRgDIAEoCCJMChNXYXRjaEV2ZW50c1Jlc3BvbnNlEiUKBWV2ZW50GAEgASgLMhYuZ29zc2lwLmFkbWluLnYxLkV2ZW50Eg4KBmN1cnNvchgCIAEoCSKjAQoFRXZlbnQSKAoEdHlwZRgBIAEoDjIaLmdvc3NpcC5hZG1pbi52MS5FdmVudFR5cGUSJgoCYXQYAiABKAsyGi5nb29nbGUucHJvdG9idWYuVGltZXN0YW1wEicKBm1lbWJlchgDIAEoCzIXLmdvc3NpcC5hZG1pbi52MS5NZW1iZXISDgoGcmVhc29uGAQgASgJEg8KB2Ryb3BwZWQYBSABKA0iRwoFVmFsdWUSJgoEanNvbhgBIAEoCzIWLmdvb2dsZS5wcm90b2J1Zi5WYWx1ZUgAEg4KBGRhdGEYAiABKAxIAEIGCgRraW5kIoIBCg5SZXF1ZXN0UmVxdWVzdBIPCgdhZGRyZXNzGAEgASgJEgwKBG5hbWUYAiABKAkSJQoFdmFsdWUYAyABKAsyFi5nb3NzaXAuYWRtaW4udjEuVmFsdWUSKgoHdGltZW91dBgEIAEoCzIZLmdvb2dsZS5wcm90b2J1Zi5EdXJhdGlvbiI4Cg9SZXF1ZXN0UmVzcG9uc2USJQoFcmVwbHkYASABKAsyFi5nb3NzaXAuYWRtaW4udjEuUmVwbHki/QEKCkFza1JlcXVlc3QSDAoEbmFtZRgBIAEoCRIlCgV2YWx1ZRgCIAEoCzIWLmdvc3NpcC5hZG1pbi52MS5WYWx1ZRIqCgd0aW1lb3V0GAMgASgLMhkuZ29vZ2xlLnByb3RvYnVmLkR1cmF0aW9uEhEKCWFkZHJlc3NlcxgEIAMoCRI7CghtZXRhZGF0YRgFIAMoCzIpLmdvc3NpcC5hZG1pbi52MS5Bc2tSZXF1ZXN0Lk1ldGFkYXRhRW50cnkSDQoFd2hlcmUYBiABKAkaLwoNTWV0YWRhdGFFbnRyeRILCgNrZXkYASABKAkSDQoFdmFsdWUYAiABKAk6AjgBIjQKC0Fza1Jlc3BvbnNlEiUKBXJlcGx5GAEgASgLMhYuZ29zc2lwLmFkbWluLnYxLlJlcGx5IoMCCg1Bc2tBbGxSZXF1ZXN0EgwKBG5hbWUYASABKAkSJQoFdmFsdWUYAiABKAsyFi5nb3NzaXAuYWRtaW4udjEuVmFsdWUSKgoHdGltZW91dBgDIAEoCzIZLmdvb2dsZS5wcm90b2J1Zi5EdXJhdGlvbhIRCglhZGRyZXNzZXMYBCADKAkSPgoIbWV0YWRhdGEYBSADKAsyLC5nb3NzaXAuYWRtaW4udjEuQXNrQWxsUmVxdWVzdC5NZXRhZGF0YUVudHJ5Eg0KBXdoZXJlGAYgASgJGi8KDU1ldGFkYXRhRW50cnkSCwoDa2V5GAEgASgJEg0KBXZhbHVlGAIgASgJOgI4ASJKCg5Bc2tBbGxSZXNwb25zZRInCgdyZXBsaWVzGAEgAygLMhYuZ29zc2lwLmFkbWluLnYxLlJlcGx5Eg8KB29taXR0ZWQYAiABKA0igwEKDUhhbmRsZVJlcXVlc3QSOAoIcmVnaXN0ZXIYASABKAsyJC5nb3NzaXAuYWRtaW4udjEuSGFuZGxlclJlZ2lzdHJhdGlvbkgAEjAKBmFuc3dlchgCIAEoCzIeLmdvc3NpcC5hZG1pbi52MS5BbnN3ZXJSZXF1ZXN0SABCBgoEa2luZCJNChNIYW5kbGVyUmVnaXN0cmF0aW9uEgwKBG5hbWUYASABKAkSGAoLY29uY3VycmVuY3kYAiABKA1IAIgBAUIOCgxfY29uY3VycmVuY3kieAoOSGFuZGxlUmVzcG9uc2USFAoKcmVnaXN0ZXJlZBgBIAEoCUgAEjMKB3JlcXVlc3QYAiABKAsyIC5nb3NzaXAuYWRtaW4udjEuSW5jb21pbmdSZXF1ZXN0SAASEwoJY2FuY2VsbGVkGAMgASgJSABCBgoEa2luZCJSCg9JbmNvbWluZ1JlcXVlc3QSCgoCaWQYASABKAkSDAoEZnJvbRgCIAEoCRIlCgV2YWx1ZRgDIAEoCzIWLmdvc3NpcC5hZG1pbi52MS5WYWx1ZSJ2ChNQb2xsUmVxdWVzdHNSZXF1ZXN0EgwKBG5hbWUYASABKAkSGAoLY29uY3VycmVuY3kYAiABKA1IAIgBARInCgR3YWl0GAMgASgLMhkuZ29vZ2xlLnByb3RvYnVmLkR1cmF0aW9uQg4KDF9jb25jdXJyZW5jeSJJChRQb2xsUmVxdWVzdHNSZXNwb25zZRIxCgdyZXF1ZXN0GAEgASgLMiAuZ29zc2lwLmFkbWluLnYxLkluY29taW5nUmVxdWVzdCJ/Cg1BbnN3ZXJSZXF1ZXN0EgoKAmlkGAEgASgJEicKBXZhbHVlGAIgASgLMhYuZ29zc2lwLmFkbWluLnYxLlZhbHVlSAASLgoFZXJyb3IYAyABKAsyHS5nb3NzaXAuYWRtaW4udjEuSGFuZGxlckVycm9ySABCCQoHb3V0Y29tZSItCgxIYW5kbGVyRXJyb3ISDAoEY29kZRgBIAEoCRIPCgdtZXNzYWdlGAIgASgJIiIKDkFuc3dlclJlc3BvbnNlEhAKCGFjY2VwdGVkGAEgASgIIn4KBVJlcGx5EgwKBGZyb20YASABKAkSKAoGYW5zd2VyGAIgASgLMhYuZ29zc2lwLmFkbWluLnYxLlZhbHVlSAASMgoHZmFpbHVyZRgDIAEoCzIfLmdvc3NpcC5hZG1pbi52MS5SZXF1ZXN0RmFpbHVyZUgAQgkKB291dGNvbWUiPwoOUmVxdWVzdEZhaWx1cmUSDgoGcmVhc29uGAEgASgJEg8KB21lc3NhZ2UYAiABKAkSDAoEY29kZRgDIAEoCSJGCg5QdWJsaXNoUmVxdWVzdBINCgV0b3BpYxgBIAEoCRIlCgV2YWx1ZRgCIAEoCzIWLmdvc3NpcC5hZG1pbi52MS5WYWx1ZSIdCg9QdWJsaXNoUmVzcG9uc2USCgoCaWQYASABKAkiRQoQU3Vic2NyaWJlUmVxdWVzdBINCgV0b3BpYxgBIAEoCRIMCgRmcm9tGAIgASgJEhQKDG9taXRfY3Vyc29ycxgDIAEoCCKcAQoRU3Vic2NyaWJlUmVzcG9uc2USDgoGY3Vyc29yGAEgASgJEgwKBGZyb20YAiABKAkSNAoHbWVzc2FnZRgDIAEoCzIhLmdvc3NpcC5hZG1pbi52MS5QdWJsaXNoZWRNZXNzYWdlSAASKgoDZ2FwGAQgASgLMhsuZ29zc2lwLmFkbWluLnYxLk1lc3NhZ2VHYXBIAEIHCgVldmVudCJUChBQdWJsaXNoZWRNZXNzYWdlEgoKAmlkGAEgASgJEiUKBXZhbHVlGAIgASgLMhYuZ29zc2lwLmFkbWluLnYxLlZhbHVlEg0KBWNsb2NrGAMgASgEIiwKCk1lc3NhZ2VHYXASDgoGbWlzc2VkGAEgASgEEg4KBnJlYXNvbhgCIAEoCSJbChNQb2xsTWVzc2FnZXNSZXF1ZXN0Eg0KBXRvcGljGAEgASgJEgwKBGZyb20YAiABKAkSJwoEd2FpdBgDIAEoCzIZLmdvb2dsZS5wcm90b2J1Zi5EdXJhdGlvbiJaChRQb2xsTWVzc2FnZXNSZXNwb25zZRIyCgZldmVudHMYASADKAsyIi5nb3NzaXAuYWRtaW4udjEuU3Vic2NyaWJlUmVzcG9uc2USDgoGY3Vyc29yGAIgASgJIhMKEUxpc3RUb3BpY3NSZXF1ZXN0IkEKEkxpc3RUb3BpY3NSZXNwb25zZRIrCgZ0b3BpY3MYASADKAsyGy5nb3NzaXAuYWRtaW4udjEuVG9waWNTdGF0cyK3AQoKVG9waWNTdGF0cxIMCgRuYW1lGAEgASgJEhEKCXB1Ymxpc2hlZBgCIAEoARIRCglkZWxpdmVyZWQYAyABKAESDAoEZ2FwcxgEIAEoARIOCgZtaXNzZWQYBSABKAESEgoKcHVibGlzaGVycxgGIAEoDRIQCghtZXNzYWdlcxgHIAEoARIZChFyZXRhaW5lZF9tZXNzYWdlcxgIIAEoARIWCg5yZXRhaW5lZF9ieXRlcxgJIAEoASIgCg9HZXRUb3BpY1JlcXVlc3QSDQoFdG9waWMYASABKAkieAoQR2V0VG9waWNSZXNwb25zZRIzCgpwdWJsaXNoZXJzGAEgAygLMh8uZ29zc2lwLmFkbWluLnYxLlRvcGljUHVibGlzaGVyEi8KBmxhdGVzdBgCIAMoCzIfLmdvc3NpcC5hZG1pbi52MS5NZXNzYWdlUHJldmlldyJOCg5Ub3BpY1B1Ymxpc2hlchIPCgdhZGRyZXNzGAEgASgJEhAKCG1lc3NhZ2VzGAIgASgBEhkKEXJldGFpbmVkX21lc3NhZ2VzGAMgASgBIpEBCg5NZXNzYWdlUHJldmlldxIMCgRmcm9tGAEgASgJEgoKAmlkGAIgASgJEjAKDHB1Ymxpc2hlZF9hdBgDIAEoCzIaLmdvb2dsZS5wcm90b2J1Zi5UaW1lc3RhbXASEgoKc2l6ZV9ieXRlcxgEIAEoDRIMCgR0ZXh0GAUgASgJEhEKCXRydW5jYXRlZBgGIAEoCCIRCg9HZXRTdGF0c1JlcXVlc3QigwEKEEdldFN0YXRzUmVzcG9uc2USPwoHZmlndXJlcxgBIAMoCzIuLmdvc3NpcC5hZG1pbi52MS5HZXRTdGF0c1Jlc3BvbnNlLkZpZ3VyZXNFbnRyeRouCgxGaWd1cmVzRW50cnkSCwoDa2V5GAEgASgJEg0KBXZhbHVlGAIgASgBOgI4ASIoChZHZXRTdGF0c0hpc3RvcnlSZXF1ZXN0Eg4KBmN1cnNvchgBIAEoCSJYChdHZXRTdGF0c0hpc3RvcnlSZXNwb25zZRItCgdzYW1wbGVzGAEgAygLMhwuZ29zc2lwLmFkbWluLnYxLlN0YXRzU2FtcGxlEg4KBmN1cnNvchgCIAEoCSKhAQoLU3RhdHNTYW1wbGUSJgoCYXQYASABKAsyGi5nb29nbGUucHJvdG9idWYuVGltZXN0YW1wEjoKB2ZpZ3VyZXMYAiADKAsyKS5nb3NzaXAuYWRtaW4udjEuU3RhdHNTYW1wbGUuRmlndXJlc0VudHJ5Gi4KDEZpZ3VyZXNFbnRyeRILCgNrZXkYASABKAkSDQoFdmFsdWUYAiABKAE6AjgBIhIKEEdldEhlYWx0aFJlcXVlc3Qi2wIKEUdldEhlYWx0aFJlc3BvbnNlEg4KBmpvaW5lZBgBIAEoCBINCgVzY29yZRgCIAEoDRIzChBldmVudF9sb29wX2RlbGF5GAMgASgLMhkuZ29vZ2xlLnByb3RvYnVmLkR1cmF0aW9uEi4KCnN0YXJ0ZWRfYXQYBCABKAsyGi5nb29nbGUucHJvdG9idWYuVGltZXN0YW1wEg8KB3ZlcnNpb24YBSABKAkSDwoHcnVudGltZRgGIAEoCRItCgZjb3VudHMYByABKAsyHS5nb3NzaXAuYWRtaW4udjEuTWVtYmVyQ291bnRzEg8KB2FkZHJlc3MYCCABKAkSEQoJcmVhZF9vbmx5GAkgASgIEg4KBnJlYXNvbhgKIAEoCRIQCgh3YXJuaW5ncxgLIAMoCRIrCgVzZWVkcxgMIAMoCzIcLmdvc3NpcC5hZG1pbi52MS5TZWVkQXR0ZW1wdCKYAQoLU2VlZEF0dGVtcHQSDAoEc2VlZBgBIAEoCRIsCghlbmRlZF9hdBgCIAEoCzIaLmdvb2dsZS5wcm90b2J1Zi5UaW1lc3RhbXASEAoIYW5zd2VyZWQYAyABKAgSDgoGcmVhc29uGAQgASgJEisKB25leHRfYnkYBSABKAsyGi5nb29nbGUucHJvdG9idWYuVGltZXN0YW1wKpQBCgxNZW1iZXJTdGF0dXMSHQoZTUVNQkVSX1NUQVRVU19VTlNQRUNJRklFRBAAEhYKEk1FTUJFUl9TVEFUVVNfTElWRRABEhsKF01FTUJFUl9TVEFUVVNfU1VTUEVDVEVEEAISGAoUTUVNQkVSX1NUQVRVU19GQUlMRUQQAxIWChJNRU1CRVJfU1RBVFVTX0xFRlQQBCpICgdEaWFsZWN0EhcKE0RJQUxFQ1RfVU5TUEVDSUZJRUQQABISCg5ESUFMRUNUX05BVElWRRABEhAKDERJQUxFQ1RfU0VFRBACKvsBCglFdmVudFR5cGUSGgoWRVZFTlRfVFlQRV9VTlNQRUNJRklFRBAAEhUKEUVWRU5UX1RZUEVfSk9JTkVEEAESFgoSRVZFTlRfVFlQRV9VUERBVEVEEAISGAoURVZFTlRfVFlQRV9TVVNQRUNURUQQAxIWChJFVkVOVF9UWVBFX0NMRUFSRUQQBBIWChJFVkVOVF9UWVBFX1JFRlVURUQQBRIVChFFVkVOVF9UWVBFX0ZBSUxFRBAGEhMKD0VWRU5UX1RZUEVfTEVGVBAHEhYKEkVWRU5UX1RZUEVfRFJPUFBFRBAIEhUKEUVWRU5UX1RZUEVfV0FSTkVEEAkylBUKDEFkbWluU2VydmljZRJdCgtMaXN0TWVtYmVycxIjLmdvc3NpcC5hZG1pbi52MS5MaXN0TWVtYmVyc1JlcXVlc3QaJC5nb3NzaXAuYWRtaW4udjEuTGlzdE1lbWJlcnNSZXNwb25zZSIDkAIBEmIKDFdhdGNoTWVtYmVycxIkLmdvc3NpcC5hZG1pbi52MS5XYXRjaE1lbWJlcnNSZXF1ZXN0GiUuZ29zc2lwLmFkbWluLnYxLldhdGNoTWVtYmVyc1Jlc3BvbnNlIgOQAgEwARJRCgdHZXRJbmZvEh8uZ29zc2lwLmFkbWluLnYxLkdldEluZm9SZXF1ZXN0GiAuZ29zc2lwLmFkbWluLnYxLkdldEluZm9SZXNwb25zZSIDkAIBElEKB1NldEluZm8SHy5nb3NzaXAuYWRtaW4udjEuU2V0SW5mb1JlcXVlc3QaIC5nb3NzaXAuYWRtaW4udjEuU2V0SW5mb1Jlc3BvbnNlIgOQAgISSAoESm9pbhIcLmdvc3NpcC5hZG1pbi52MS5Kb2luUmVxdWVzdBodLmdvc3NpcC5hZG1pbi52MS5Kb2luUmVzcG9uc2UiA5ACAhJGCgVMZWF2ZRIdLmdvc3NpcC5hZG1pbi52MS5MZWF2ZVJlcXVlc3QaHi5nb3NzaXAuYWRtaW4udjEuTGVhdmVSZXNwb25zZRJOCgZGb3JnZXQSHi5nb3NzaXAuYWRtaW4udjEuRm9yZ2V0UmVxdWVzdBofLmdvc3NpcC5hZG1pbi52MS5Gb3JnZXRSZXNwb25zZSIDkAICEk4KBkNvcmRvbhIeLmdvc3NpcC5hZG1pbi52MS5Db3Jkb25SZXF1ZXN0Gh8uZ29zc2lwLmFkbWluLnYxLkNvcmRvblJlc3BvbnNlIgOQAgISVAoIVW5jb3Jkb24SIC5nb3NzaXAuYWRtaW4udjEuVW5jb3Jkb25SZXF1ZXN0GiEuZ29zc2lwLmFkbWluLnYxLlVuY29yZG9uUmVzcG9uc2UiA5ACAhJUCghTZXRSZWFkeRIgLmdvc3NpcC5hZG1pbi52MS5TZXRSZWFkeVJlcXVlc3QaIS5nb3NzaXAuYWRtaW4udjEuU2V0UmVhZHlSZXNwb25zZSIDkAICElcKCUdldE93bmVycxIhLmdvc3NpcC5hZG1pbi52MS5HZXRPd25lcnNSZXF1ZXN0GiIuZ29zc2lwLmFkbWluLnYxLkdldE93bmVyc1Jlc3BvbnNlIgOQAgESYAoMR2V0S2V5U3ByZWFkEiQuZ29zc2lwLmFkbWluLnYxLkdldEtleVNwcmVhZFJlcXVlc3QaJS5nb3NzaXAuYWRtaW4udjEuR2V0S2V5U3ByZWFkUmVzcG9uc2UiA5ACARJRCgdFeHBsYWluEh8uZ29zc2lwLmFkbWluLnYxLkV4cGxhaW5SZXF1ZXN0GiAuZ29zc2lwLmFkbWluLnYxLkV4cGxhaW5SZXNwb25zZSIDkAIBElcKCUxpc3RMaW5rcxIhLmdvc3NpcC5hZG1pbi52MS5MaXN0TGlua3NSZXF1ZXN0GiIuZ29zc2lwLmFkbWluLnYxLkxpc3RMaW5rc1Jlc3BvbnNlIgOQAgESbAoQTWVhc3VyZVJvdW5kVHJpcBIoLmdvc3NpcC5hZG1pbi52MS5NZWFzdXJlUm91bmRUcmlwUmVxdWVzdBopLmdvc3NpcC5hZG1pbi52MS5NZWFzdXJlUm91bmRUcmlwUmVzcG9uc2UiA5ACARJcCgpXYXRjaFJlYWNoEiIuZ29zc2lwLmFkbWluLnYxLldhdGNoUmVhY2hSZXF1ZXN0GiMuZ29zc2lwLmFkbWluLnYxLldhdGNoUmVhY2hSZXNwb25zZSIDkAIBMAESXwoLV2F0Y2hFdmVudHMSIy5nb3NzaXAuYWRtaW4udjEuV2F0Y2hFdmVudHNSZXF1ZXN0GiQuZ29zc2lwLmFkbWluLnYxLldhdGNoRXZlbnRzUmVzcG9uc2UiA5ACATABEkwKB1JlcXVlc3QSHy5nb3NzaXAuYWRtaW4udjEuUmVxdWVzdFJlcXVlc3QaIC5nb3NzaXAuYWRtaW4udjEuUmVxdWVzdFJlc3BvbnNlEkIKA0FzaxIbLmdvc3NpcC5hZG1pbi52MS5Bc2tSZXF1ZXN0GhwuZ29zc2lwLmFkbWluLnYxLkFza1Jlc3BvbnNlMAESSQoGQXNrQWxsEh4uZ29zc2lwLmFkbWluLnYxLkFza0FsbFJlcXVlc3QaHy5nb3NzaXAuYWRtaW4udjEuQXNrQWxsUmVzcG9uc2USTQoGSGFuZGxlEh4uZ29zc2lwLmFkbWluLnYxLkhhbmRsZVJlcXVlc3QaHy5nb3NzaXAuYWRtaW4udjEuSGFuZGxlUmVzcG9uc2UoATABElsKDFBvbGxSZXF1ZXN0cxIkLmdvc3NpcC5hZG1pbi52MS5Qb2xsUmVxdWVzdHNSZXF1ZXN0GiUuZ29zc2lwLmFkbWluLnYxLlBvbGxSZXF1ZXN0c1Jlc3BvbnNlEkkKBkFuc3dlchIeLmdvc3NpcC5hZG1pbi52MS5BbnN3ZXJSZXF1ZXN0Gh8uZ29zc2lwLmFkbWluLnYxLkFuc3dlclJlc3BvbnNlEkwKB1B1Ymxpc2gSHy5nb3NzaXAuYWRtaW4udjEuUHVibGlzaFJlcXVlc3QaIC5nb3NzaXAuYWRtaW4udjEuUHVibGlzaFJlc3BvbnNlElkKCVN1YnNjcmliZRIhLmdvc3NpcC5hZG1pbi52MS5TdWJzY3JpYmVSZXF1ZXN0GiIuZ29zc2lwLmFkbWluLnYxLlN1YnNjcmliZVJlc3BvbnNlIgOQAgEwARJgCgxQb2xsTWVzc2FnZXMSJC5nb3NzaXAuYWRtaW4udjEuUG9sbE1lc3NhZ2VzUmVxdWVzdBolLmdvc3NpcC5hZG1pbi52MS5Qb2xsTWVzc2FnZXNSZXNwb25zZSIDkAIBEloKCkxpc3RUb3BpY3MSIi5nb3NzaXAuYWRtaW4udjEuTGlzdFRvcGljc1JlcXVlc3QaIy5nb3NzaXAuYWRtaW4udjEuTGlzdFRvcGljc1Jlc3BvbnNlIgOQAgESVAoIR2V0VG9waWMSIC5nb3NzaXAuYWRtaW4udjEuR2V0VG9waWNSZXF1ZXN0GiEuZ29zc2lwLmFkbWluLnYxLkdldFRvcGljUmVzcG9uc2UiA5ACARJUCghHZXRTdGF0cxIgLmdvc3NpcC5hZG1pbi52MS5HZXRTdGF0c1JlcXVlc3QaIS5nb3NzaXAuYWRtaW4udjEuR2V0U3RhdHNSZXNwb25zZSIDkAIBEmkKD0dldFN0YXRzSGlzdG9yeRInLmdvc3NpcC5hZG1pbi52MS5HZXRTdGF0c0hpc3RvcnlSZXF1ZXN0GiguZ29zc2lwLmFkbWluLnYxLkdldFN0YXRzSGlzdG9yeVJlc3BvbnNlIgOQAgESVwoJR2V0SGVhbHRoEiEuZ29zc2lwLmFkbWluLnYxLkdldEhlYWx0aFJlcXVlc3QaIi5nb3NzaXAuYWRtaW4udjEuR2V0SGVhbHRoUmVzcG9uc2UiA5ACAWIGcHJvdG8z", [file_google_protobuf_duration, file_google_protobuf_struct, file_google_protobuf_timestamp]);
 
 /**
  * A value of a metadata key.
@@ -149,19 +149,21 @@ export type Member = Message<"gossip.admin.v1.Member"> & {
   roundTrip?: Duration | undefined;
 
   /**
-   * What it says of whether it takes work: joining, ready or cordoned; and serving or not-serving.
+   * "joining", "ready" or "cordoned".
    *
    * @generated from field: string phase = 12;
    */
   phase: string;
 
   /**
+   * "serving", "degraded" or "not-serving".
+   *
    * @generated from field: string health = 13;
    */
   health: string;
 
   /**
-   * Why it takes none.
+   * The reason for its health, such as the output of its check; else the reason for its phase.
    *
    * @generated from field: string reason = 14;
    */
@@ -747,7 +749,7 @@ export const GetOwnersRequestSchema: GenMessage<GetOwnersRequest> = /*@__PURE__*
  */
 export type GetOwnersResponse = Message<"gossip.admin.v1.GetOwnersResponse"> & {
   /**
-   * In their order; empty where nobody owns the key.
+   * In their order; empty where nobody owns the key. Owners beyond the first MiB come without `info`.
    *
    * @generated from field: repeated gossip.admin.v1.Member owners = 1;
    */
@@ -769,6 +771,43 @@ export const GetOwnersResponseSchema: GenMessage<GetOwnersResponse> = /*@__PURE_
   messageDesc(file_gossip_admin_v1_admin, 28);
 
 /**
+ * @generated from message gossip.admin.v1.GetKeySpreadRequest
+ */
+export type GetKeySpreadRequest = Message<"gossip.admin.v1.GetKeySpreadRequest"> & {
+};
+
+/**
+ * Describes the message gossip.admin.v1.GetKeySpreadRequest.
+ * Use `create(GetKeySpreadRequestSchema)` to create a new message.
+ */
+export const GetKeySpreadRequestSchema: GenMessage<GetKeySpreadRequest> = /*@__PURE__*/
+  messageDesc(file_gossip_admin_v1_admin, 29);
+
+/**
+ * @generated from message gossip.admin.v1.GetKeySpreadResponse
+ */
+export type GetKeySpreadResponse = Message<"gossip.admin.v1.GetKeySpreadResponse"> & {
+  /**
+   * The addresses of the owners of "key-0" to "key-1023". Empty when nobody owns keys.
+   *
+   * @generated from field: repeated string owners = 1;
+   */
+  owners: string[];
+
+  /**
+   * @generated from field: string epoch = 2;
+   */
+  epoch: string;
+};
+
+/**
+ * Describes the message gossip.admin.v1.GetKeySpreadResponse.
+ * Use `create(GetKeySpreadResponseSchema)` to create a new message.
+ */
+export const GetKeySpreadResponseSchema: GenMessage<GetKeySpreadResponse> = /*@__PURE__*/
+  messageDesc(file_gossip_admin_v1_admin, 30);
+
+/**
  * @generated from message gossip.admin.v1.ExplainRequest
  */
 export type ExplainRequest = Message<"gossip.admin.v1.ExplainRequest"> & {
@@ -783,7 +822,7 @@ export type ExplainRequest = Message<"gossip.admin.v1.ExplainRequest"> & {
  * Use `create(ExplainRequestSchema)` to create a new message.
  */
 export const ExplainRequestSchema: GenMessage<ExplainRequest> = /*@__PURE__*/
-  messageDesc(file_gossip_admin_v1_admin, 29);
+  messageDesc(file_gossip_admin_v1_admin, 31);
 
 /**
  * @generated from message gossip.admin.v1.ExplainResponse
@@ -814,7 +853,7 @@ export type ExplainResponse = Message<"gossip.admin.v1.ExplainResponse"> & {
  * Use `create(ExplainResponseSchema)` to create a new message.
  */
 export const ExplainResponseSchema: GenMessage<ExplainResponse> = /*@__PURE__*/
-  messageDesc(file_gossip_admin_v1_admin, 30);
+  messageDesc(file_gossip_admin_v1_admin, 32);
 
 /**
  * A step in what the peer that is asked knows of another.
@@ -854,7 +893,7 @@ export type Step = Message<"gossip.admin.v1.Step"> & {
  * Use `create(StepSchema)` to create a new message.
  */
 export const StepSchema: GenMessage<Step> = /*@__PURE__*/
-  messageDesc(file_gossip_admin_v1_admin, 31);
+  messageDesc(file_gossip_admin_v1_admin, 33);
 
 /**
  * @generated from message gossip.admin.v1.ListLinksRequest
@@ -873,7 +912,7 @@ export type ListLinksRequest = Message<"gossip.admin.v1.ListLinksRequest"> & {
  * Use `create(ListLinksRequestSchema)` to create a new message.
  */
 export const ListLinksRequestSchema: GenMessage<ListLinksRequest> = /*@__PURE__*/
-  messageDesc(file_gossip_admin_v1_admin, 32);
+  messageDesc(file_gossip_admin_v1_admin, 34);
 
 /**
  * @generated from message gossip.admin.v1.ListLinksResponse
@@ -895,7 +934,7 @@ export type ListLinksResponse = Message<"gossip.admin.v1.ListLinksResponse"> & {
  * Use `create(ListLinksResponseSchema)` to create a new message.
  */
 export const ListLinksResponseSchema: GenMessage<ListLinksResponse> = /*@__PURE__*/
-  messageDesc(file_gossip_admin_v1_admin, 33);
+  messageDesc(file_gossip_admin_v1_admin, 35);
 
 /**
  * A link to another peer.
@@ -942,7 +981,7 @@ export type Link = Message<"gossip.admin.v1.Link"> & {
  * Use `create(LinkSchema)` to create a new message.
  */
 export const LinkSchema: GenMessage<Link> = /*@__PURE__*/
-  messageDesc(file_gossip_admin_v1_admin, 34);
+  messageDesc(file_gossip_admin_v1_admin, 36);
 
 /**
  * @generated from message gossip.admin.v1.MeasureRoundTripRequest
@@ -959,7 +998,7 @@ export type MeasureRoundTripRequest = Message<"gossip.admin.v1.MeasureRoundTripR
  * Use `create(MeasureRoundTripRequestSchema)` to create a new message.
  */
 export const MeasureRoundTripRequestSchema: GenMessage<MeasureRoundTripRequest> = /*@__PURE__*/
-  messageDesc(file_gossip_admin_v1_admin, 35);
+  messageDesc(file_gossip_admin_v1_admin, 37);
 
 /**
  * @generated from message gossip.admin.v1.MeasureRoundTripResponse
@@ -976,7 +1015,7 @@ export type MeasureRoundTripResponse = Message<"gossip.admin.v1.MeasureRoundTrip
  * Use `create(MeasureRoundTripResponseSchema)` to create a new message.
  */
 export const MeasureRoundTripResponseSchema: GenMessage<MeasureRoundTripResponse> = /*@__PURE__*/
-  messageDesc(file_gossip_admin_v1_admin, 36);
+  messageDesc(file_gossip_admin_v1_admin, 38);
 
 /**
  * @generated from message gossip.admin.v1.WatchReachRequest
@@ -995,7 +1034,7 @@ export type WatchReachRequest = Message<"gossip.admin.v1.WatchReachRequest"> & {
  * Use `create(WatchReachRequestSchema)` to create a new message.
  */
 export const WatchReachRequestSchema: GenMessage<WatchReachRequest> = /*@__PURE__*/
-  messageDesc(file_gossip_admin_v1_admin, 37);
+  messageDesc(file_gossip_admin_v1_admin, 39);
 
 /**
  * @generated from message gossip.admin.v1.WatchReachResponse
@@ -1014,7 +1053,7 @@ export type WatchReachResponse = Message<"gossip.admin.v1.WatchReachResponse"> &
  * Use `create(WatchReachResponseSchema)` to create a new message.
  */
 export const WatchReachResponseSchema: GenMessage<WatchReachResponse> = /*@__PURE__*/
-  messageDesc(file_gossip_admin_v1_admin, 38);
+  messageDesc(file_gossip_admin_v1_admin, 40);
 
 /**
  * @generated from message gossip.admin.v1.Reach
@@ -1043,7 +1082,7 @@ export type Reach = Message<"gossip.admin.v1.Reach"> & {
  * Use `create(ReachSchema)` to create a new message.
  */
 export const ReachSchema: GenMessage<Reach> = /*@__PURE__*/
-  messageDesc(file_gossip_admin_v1_admin, 39);
+  messageDesc(file_gossip_admin_v1_admin, 41);
 
 /**
  * @generated from message gossip.admin.v1.Reached
@@ -1072,7 +1111,7 @@ export type Reached = Message<"gossip.admin.v1.Reached"> & {
  * Use `create(ReachedSchema)` to create a new message.
  */
 export const ReachedSchema: GenMessage<Reached> = /*@__PURE__*/
-  messageDesc(file_gossip_admin_v1_admin, 40);
+  messageDesc(file_gossip_admin_v1_admin, 42);
 
 /**
  * @generated from message gossip.admin.v1.WatchEventsRequest
@@ -1103,7 +1142,7 @@ export type WatchEventsRequest = Message<"gossip.admin.v1.WatchEventsRequest"> &
  * Use `create(WatchEventsRequestSchema)` to create a new message.
  */
 export const WatchEventsRequestSchema: GenMessage<WatchEventsRequest> = /*@__PURE__*/
-  messageDesc(file_gossip_admin_v1_admin, 41);
+  messageDesc(file_gossip_admin_v1_admin, 43);
 
 /**
  * @generated from message gossip.admin.v1.WatchEventsResponse
@@ -1125,7 +1164,7 @@ export type WatchEventsResponse = Message<"gossip.admin.v1.WatchEventsResponse">
  * Use `create(WatchEventsResponseSchema)` to create a new message.
  */
 export const WatchEventsResponseSchema: GenMessage<WatchEventsResponse> = /*@__PURE__*/
-  messageDesc(file_gossip_admin_v1_admin, 42);
+  messageDesc(file_gossip_admin_v1_admin, 44);
 
 /**
  * @generated from message gossip.admin.v1.Event
@@ -1166,7 +1205,7 @@ export type Event = Message<"gossip.admin.v1.Event"> & {
  * Use `create(EventSchema)` to create a new message.
  */
 export const EventSchema: GenMessage<Event> = /*@__PURE__*/
-  messageDesc(file_gossip_admin_v1_admin, 43);
+  messageDesc(file_gossip_admin_v1_admin, 45);
 
 /**
  * What a request or an answer carries; without a kind it is no value.
@@ -1197,7 +1236,7 @@ export type Value = Message<"gossip.admin.v1.Value"> & {
  * Use `create(ValueSchema)` to create a new message.
  */
 export const ValueSchema: GenMessage<Value> = /*@__PURE__*/
-  messageDesc(file_gossip_admin_v1_admin, 44);
+  messageDesc(file_gossip_admin_v1_admin, 46);
 
 /**
  * @generated from message gossip.admin.v1.RequestRequest
@@ -1233,7 +1272,7 @@ export type RequestRequest = Message<"gossip.admin.v1.RequestRequest"> & {
  * Use `create(RequestRequestSchema)` to create a new message.
  */
 export const RequestRequestSchema: GenMessage<RequestRequest> = /*@__PURE__*/
-  messageDesc(file_gossip_admin_v1_admin, 45);
+  messageDesc(file_gossip_admin_v1_admin, 47);
 
 /**
  * @generated from message gossip.admin.v1.RequestResponse
@@ -1250,7 +1289,7 @@ export type RequestResponse = Message<"gossip.admin.v1.RequestResponse"> & {
  * Use `create(RequestResponseSchema)` to create a new message.
  */
 export const RequestResponseSchema: GenMessage<RequestResponse> = /*@__PURE__*/
-  messageDesc(file_gossip_admin_v1_admin, 46);
+  messageDesc(file_gossip_admin_v1_admin, 48);
 
 /**
  * @generated from message gossip.admin.v1.AskRequest
@@ -1298,7 +1337,7 @@ export type AskRequest = Message<"gossip.admin.v1.AskRequest"> & {
  * Use `create(AskRequestSchema)` to create a new message.
  */
 export const AskRequestSchema: GenMessage<AskRequest> = /*@__PURE__*/
-  messageDesc(file_gossip_admin_v1_admin, 47);
+  messageDesc(file_gossip_admin_v1_admin, 49);
 
 /**
  * @generated from message gossip.admin.v1.AskResponse
@@ -1315,7 +1354,335 @@ export type AskResponse = Message<"gossip.admin.v1.AskResponse"> & {
  * Use `create(AskResponseSchema)` to create a new message.
  */
 export const AskResponseSchema: GenMessage<AskResponse> = /*@__PURE__*/
-  messageDesc(file_gossip_admin_v1_admin, 48);
+  messageDesc(file_gossip_admin_v1_admin, 50);
+
+/**
+ * The fields are those of AskRequest.
+ *
+ * @generated from message gossip.admin.v1.AskAllRequest
+ */
+export type AskAllRequest = Message<"gossip.admin.v1.AskAllRequest"> & {
+  /**
+   * @generated from field: string name = 1;
+   */
+  name: string;
+
+  /**
+   * @generated from field: gossip.admin.v1.Value value = 2;
+   */
+  value?: Value | undefined;
+
+  /**
+   * @generated from field: google.protobuf.Duration timeout = 3;
+   */
+  timeout?: Duration | undefined;
+
+  /**
+   * @generated from field: repeated string addresses = 4;
+   */
+  addresses: string[];
+
+  /**
+   * @generated from field: map<string, string> metadata = 5;
+   */
+  metadata: { [key: string]: string };
+
+  /**
+   * @generated from field: string where = 6;
+   */
+  where: string;
+};
+
+/**
+ * Describes the message gossip.admin.v1.AskAllRequest.
+ * Use `create(AskAllRequestSchema)` to create a new message.
+ */
+export const AskAllRequestSchema: GenMessage<AskAllRequest> = /*@__PURE__*/
+  messageDesc(file_gossip_admin_v1_admin, 51);
+
+/**
+ * @generated from message gossip.admin.v1.AskAllResponse
+ */
+export type AskAllResponse = Message<"gossip.admin.v1.AskAllResponse"> & {
+  /**
+   * In the order of their arrival.
+   *
+   * @generated from field: repeated gossip.admin.v1.Reply replies = 1;
+   */
+  replies: Reply[];
+
+  /**
+   * How many replies did not fit into 3.5 MiB. Ask streams any number.
+   *
+   * @generated from field: uint32 omitted = 2;
+   */
+  omitted: number;
+};
+
+/**
+ * Describes the message gossip.admin.v1.AskAllResponse.
+ * Use `create(AskAllResponseSchema)` to create a new message.
+ */
+export const AskAllResponseSchema: GenMessage<AskAllResponse> = /*@__PURE__*/
+  messageDesc(file_gossip_admin_v1_admin, 52);
+
+/**
+ * @generated from message gossip.admin.v1.HandleRequest
+ */
+export type HandleRequest = Message<"gossip.admin.v1.HandleRequest"> & {
+  /**
+   * @generated from oneof gossip.admin.v1.HandleRequest.kind
+   */
+  kind: {
+    /**
+     * The first message.
+     *
+     * @generated from field: gossip.admin.v1.HandlerRegistration register = 1;
+     */
+    value: HandlerRegistration;
+    case: "register";
+  } | {
+    /**
+     * Each later message.
+     *
+     * @generated from field: gossip.admin.v1.AnswerRequest answer = 2;
+     */
+    value: AnswerRequest;
+    case: "answer";
+  } | { case: undefined; value?: undefined };
+};
+
+/**
+ * Describes the message gossip.admin.v1.HandleRequest.
+ * Use `create(HandleRequestSchema)` to create a new message.
+ */
+export const HandleRequestSchema: GenMessage<HandleRequest> = /*@__PURE__*/
+  messageDesc(file_gossip_admin_v1_admin, 53);
+
+/**
+ * @generated from message gossip.admin.v1.HandlerRegistration
+ */
+export type HandlerRegistration = Message<"gossip.admin.v1.HandlerRegistration"> & {
+  /**
+   * @generated from field: string name = 1;
+   */
+  name: string;
+
+  /**
+   * How many requests may be unanswered at once. Default 16.
+   *
+   * @generated from field: optional uint32 concurrency = 2;
+   */
+  concurrency?: number | undefined;
+};
+
+/**
+ * Describes the message gossip.admin.v1.HandlerRegistration.
+ * Use `create(HandlerRegistrationSchema)` to create a new message.
+ */
+export const HandlerRegistrationSchema: GenMessage<HandlerRegistration> = /*@__PURE__*/
+  messageDesc(file_gossip_admin_v1_admin, 54);
+
+/**
+ * @generated from message gossip.admin.v1.HandleResponse
+ */
+export type HandleResponse = Message<"gossip.admin.v1.HandleResponse"> & {
+  /**
+   * @generated from oneof gossip.admin.v1.HandleResponse.kind
+   */
+  kind: {
+    /**
+     * The first message: members can ask for this name now.
+     *
+     * @generated from field: string registered = 1;
+     */
+    value: string;
+    case: "registered";
+  } | {
+    /**
+     * @generated from field: gossip.admin.v1.IncomingRequest request = 2;
+     */
+    value: IncomingRequest;
+    case: "request";
+  } | {
+    /**
+     * The id of a request whose asker no longer waits.
+     *
+     * @generated from field: string cancelled = 3;
+     */
+    value: string;
+    case: "cancelled";
+  } | { case: undefined; value?: undefined };
+};
+
+/**
+ * Describes the message gossip.admin.v1.HandleResponse.
+ * Use `create(HandleResponseSchema)` to create a new message.
+ */
+export const HandleResponseSchema: GenMessage<HandleResponse> = /*@__PURE__*/
+  messageDesc(file_gossip_admin_v1_admin, 55);
+
+/**
+ * A request that the caller is to answer.
+ *
+ * @generated from message gossip.admin.v1.IncomingRequest
+ */
+export type IncomingRequest = Message<"gossip.admin.v1.IncomingRequest"> & {
+  /**
+   * @generated from field: string id = 1;
+   */
+  id: string;
+
+  /**
+   * The address of the member that asks.
+   *
+   * @generated from field: string from = 2;
+   */
+  from: string;
+
+  /**
+   * @generated from field: gossip.admin.v1.Value value = 3;
+   */
+  value?: Value | undefined;
+};
+
+/**
+ * Describes the message gossip.admin.v1.IncomingRequest.
+ * Use `create(IncomingRequestSchema)` to create a new message.
+ */
+export const IncomingRequestSchema: GenMessage<IncomingRequest> = /*@__PURE__*/
+  messageDesc(file_gossip_admin_v1_admin, 56);
+
+/**
+ * @generated from message gossip.admin.v1.PollRequestsRequest
+ */
+export type PollRequestsRequest = Message<"gossip.admin.v1.PollRequestsRequest"> & {
+  /**
+   * @generated from field: string name = 1;
+   */
+  name: string;
+
+  /**
+   * As in HandlerRegistration. Only the poll that registers the handler sets it.
+   *
+   * @generated from field: optional uint32 concurrency = 2;
+   */
+  concurrency?: number | undefined;
+
+  /**
+   * How long to wait. The agent's limit, 25 s unless changed, is the default and the maximum.
+   *
+   * @generated from field: google.protobuf.Duration wait = 3;
+   */
+  wait?: Duration | undefined;
+};
+
+/**
+ * Describes the message gossip.admin.v1.PollRequestsRequest.
+ * Use `create(PollRequestsRequestSchema)` to create a new message.
+ */
+export const PollRequestsRequestSchema: GenMessage<PollRequestsRequest> = /*@__PURE__*/
+  messageDesc(file_gossip_admin_v1_admin, 57);
+
+/**
+ * @generated from message gossip.admin.v1.PollRequestsResponse
+ */
+export type PollRequestsResponse = Message<"gossip.admin.v1.PollRequestsResponse"> & {
+  /**
+   * Absent when none arrived in time.
+   *
+   * @generated from field: gossip.admin.v1.IncomingRequest request = 1;
+   */
+  request?: IncomingRequest | undefined;
+};
+
+/**
+ * Describes the message gossip.admin.v1.PollRequestsResponse.
+ * Use `create(PollRequestsResponseSchema)` to create a new message.
+ */
+export const PollRequestsResponseSchema: GenMessage<PollRequestsResponse> = /*@__PURE__*/
+  messageDesc(file_gossip_admin_v1_admin, 58);
+
+/**
+ * @generated from message gossip.admin.v1.AnswerRequest
+ */
+export type AnswerRequest = Message<"gossip.admin.v1.AnswerRequest"> & {
+  /**
+   * The id of the IncomingRequest.
+   *
+   * @generated from field: string id = 1;
+   */
+  id: string;
+
+  /**
+   * With neither, the request succeeds without a value.
+   *
+   * @generated from oneof gossip.admin.v1.AnswerRequest.outcome
+   */
+  outcome: {
+    /**
+     * @generated from field: gossip.admin.v1.Value value = 2;
+     */
+    value: Value;
+    case: "value";
+  } | {
+    /**
+     * @generated from field: gossip.admin.v1.HandlerError error = 3;
+     */
+    value: HandlerError;
+    case: "error";
+  } | { case: undefined; value?: undefined };
+};
+
+/**
+ * Describes the message gossip.admin.v1.AnswerRequest.
+ * Use `create(AnswerRequestSchema)` to create a new message.
+ */
+export const AnswerRequestSchema: GenMessage<AnswerRequest> = /*@__PURE__*/
+  messageDesc(file_gossip_admin_v1_admin, 59);
+
+/**
+ * The asker gets it as a failure with the reason "handler-failed".
+ *
+ * @generated from message gossip.admin.v1.HandlerError
+ */
+export type HandlerError = Message<"gossip.admin.v1.HandlerError"> & {
+  /**
+   * @generated from field: string code = 1;
+   */
+  code: string;
+
+  /**
+   * @generated from field: string message = 2;
+   */
+  message: string;
+};
+
+/**
+ * Describes the message gossip.admin.v1.HandlerError.
+ * Use `create(HandlerErrorSchema)` to create a new message.
+ */
+export const HandlerErrorSchema: GenMessage<HandlerError> = /*@__PURE__*/
+  messageDesc(file_gossip_admin_v1_admin, 60);
+
+/**
+ * @generated from message gossip.admin.v1.AnswerResponse
+ */
+export type AnswerResponse = Message<"gossip.admin.v1.AnswerResponse"> & {
+  /**
+   * False when no open request has that id: the asker gave up, or has its answer already.
+   *
+   * @generated from field: bool accepted = 1;
+   */
+  accepted: boolean;
+};
+
+/**
+ * Describes the message gossip.admin.v1.AnswerResponse.
+ * Use `create(AnswerResponseSchema)` to create a new message.
+ */
+export const AnswerResponseSchema: GenMessage<AnswerResponse> = /*@__PURE__*/
+  messageDesc(file_gossip_admin_v1_admin, 61);
 
 /**
  * What came of a question at one member.
@@ -1353,7 +1720,7 @@ export type Reply = Message<"gossip.admin.v1.Reply"> & {
  * Use `create(ReplySchema)` to create a new message.
  */
 export const ReplySchema: GenMessage<Reply> = /*@__PURE__*/
-  messageDesc(file_gossip_admin_v1_admin, 49);
+  messageDesc(file_gossip_admin_v1_admin, 62);
 
 /**
  * @generated from message gossip.admin.v1.RequestFailure
@@ -1386,7 +1753,7 @@ export type RequestFailure = Message<"gossip.admin.v1.RequestFailure"> & {
  * Use `create(RequestFailureSchema)` to create a new message.
  */
 export const RequestFailureSchema: GenMessage<RequestFailure> = /*@__PURE__*/
-  messageDesc(file_gossip_admin_v1_admin, 50);
+  messageDesc(file_gossip_admin_v1_admin, 63);
 
 /**
  * @generated from message gossip.admin.v1.PublishRequest
@@ -1408,7 +1775,7 @@ export type PublishRequest = Message<"gossip.admin.v1.PublishRequest"> & {
  * Use `create(PublishRequestSchema)` to create a new message.
  */
 export const PublishRequestSchema: GenMessage<PublishRequest> = /*@__PURE__*/
-  messageDesc(file_gossip_admin_v1_admin, 51);
+  messageDesc(file_gossip_admin_v1_admin, 64);
 
 /**
  * @generated from message gossip.admin.v1.PublishResponse
@@ -1427,7 +1794,7 @@ export type PublishResponse = Message<"gossip.admin.v1.PublishResponse"> & {
  * Use `create(PublishResponseSchema)` to create a new message.
  */
 export const PublishResponseSchema: GenMessage<PublishResponse> = /*@__PURE__*/
-  messageDesc(file_gossip_admin_v1_admin, 52);
+  messageDesc(file_gossip_admin_v1_admin, 65);
 
 /**
  * @generated from message gossip.admin.v1.SubscribeRequest
@@ -1444,6 +1811,13 @@ export type SubscribeRequest = Message<"gossip.admin.v1.SubscribeRequest"> & {
    * @generated from field: string from = 2;
    */
   from: string;
+
+  /**
+   * Leaves the cursors out. A cursor names every publisher, so it can be far larger than its message.
+   *
+   * @generated from field: bool omit_cursors = 3;
+   */
+  omitCursors: boolean;
 };
 
 /**
@@ -1451,7 +1825,7 @@ export type SubscribeRequest = Message<"gossip.admin.v1.SubscribeRequest"> & {
  * Use `create(SubscribeRequestSchema)` to create a new message.
  */
 export const SubscribeRequestSchema: GenMessage<SubscribeRequest> = /*@__PURE__*/
-  messageDesc(file_gossip_admin_v1_admin, 53);
+  messageDesc(file_gossip_admin_v1_admin, 66);
 
 /**
  * @generated from message gossip.admin.v1.SubscribeResponse
@@ -1494,7 +1868,7 @@ export type SubscribeResponse = Message<"gossip.admin.v1.SubscribeResponse"> & {
  * Use `create(SubscribeResponseSchema)` to create a new message.
  */
 export const SubscribeResponseSchema: GenMessage<SubscribeResponse> = /*@__PURE__*/
-  messageDesc(file_gossip_admin_v1_admin, 54);
+  messageDesc(file_gossip_admin_v1_admin, 67);
 
 /**
  * @generated from message gossip.admin.v1.PublishedMessage
@@ -1523,7 +1897,7 @@ export type PublishedMessage = Message<"gossip.admin.v1.PublishedMessage"> & {
  * Use `create(PublishedMessageSchema)` to create a new message.
  */
 export const PublishedMessageSchema: GenMessage<PublishedMessage> = /*@__PURE__*/
-  messageDesc(file_gossip_admin_v1_admin, 55);
+  messageDesc(file_gossip_admin_v1_admin, 68);
 
 /**
  * Messages that this subscriber does not get.
@@ -1549,7 +1923,279 @@ export type MessageGap = Message<"gossip.admin.v1.MessageGap"> & {
  * Use `create(MessageGapSchema)` to create a new message.
  */
 export const MessageGapSchema: GenMessage<MessageGap> = /*@__PURE__*/
-  messageDesc(file_gossip_admin_v1_admin, 56);
+  messageDesc(file_gossip_admin_v1_admin, 69);
+
+/**
+ * @generated from message gossip.admin.v1.PollMessagesRequest
+ */
+export type PollMessagesRequest = Message<"gossip.admin.v1.PollMessagesRequest"> & {
+  /**
+   * @generated from field: string topic = 1;
+   */
+  topic: string;
+
+  /**
+   * As in SubscribeRequest. Each later poll passes the cursor of the one before.
+   *
+   * @generated from field: string from = 2;
+   */
+  from: string;
+
+  /**
+   * As in PollRequestsRequest.
+   *
+   * @generated from field: google.protobuf.Duration wait = 3;
+   */
+  wait?: Duration | undefined;
+};
+
+/**
+ * Describes the message gossip.admin.v1.PollMessagesRequest.
+ * Use `create(PollMessagesRequestSchema)` to create a new message.
+ */
+export const PollMessagesRequestSchema: GenMessage<PollMessagesRequest> = /*@__PURE__*/
+  messageDesc(file_gossip_admin_v1_admin, 70);
+
+/**
+ * @generated from message gossip.admin.v1.PollMessagesResponse
+ */
+export type PollMessagesResponse = Message<"gossip.admin.v1.PollMessagesResponse"> & {
+  /**
+   * Messages and gaps, without cursors of their own. Empty when none arrived in time.
+   *
+   * @generated from field: repeated gossip.admin.v1.SubscribeResponse events = 1;
+   */
+  events: SubscribeResponse[];
+
+  /**
+   * The `from` of the next poll. Never empty.
+   *
+   * @generated from field: string cursor = 2;
+   */
+  cursor: string;
+};
+
+/**
+ * Describes the message gossip.admin.v1.PollMessagesResponse.
+ * Use `create(PollMessagesResponseSchema)` to create a new message.
+ */
+export const PollMessagesResponseSchema: GenMessage<PollMessagesResponse> = /*@__PURE__*/
+  messageDesc(file_gossip_admin_v1_admin, 71);
+
+/**
+ * @generated from message gossip.admin.v1.ListTopicsRequest
+ */
+export type ListTopicsRequest = Message<"gossip.admin.v1.ListTopicsRequest"> & {
+};
+
+/**
+ * Describes the message gossip.admin.v1.ListTopicsRequest.
+ * Use `create(ListTopicsRequestSchema)` to create a new message.
+ */
+export const ListTopicsRequestSchema: GenMessage<ListTopicsRequest> = /*@__PURE__*/
+  messageDesc(file_gossip_admin_v1_admin, 72);
+
+/**
+ * @generated from message gossip.admin.v1.ListTopicsResponse
+ */
+export type ListTopicsResponse = Message<"gossip.admin.v1.ListTopicsResponse"> & {
+  /**
+   * Sorted by name.
+   *
+   * @generated from field: repeated gossip.admin.v1.TopicStats topics = 1;
+   */
+  topics: TopicStats[];
+};
+
+/**
+ * Describes the message gossip.admin.v1.ListTopicsResponse.
+ * Use `create(ListTopicsResponseSchema)` to create a new message.
+ */
+export const ListTopicsResponseSchema: GenMessage<ListTopicsResponse> = /*@__PURE__*/
+  messageDesc(file_gossip_admin_v1_admin, 73);
+
+/**
+ * An entry of Peer.topicStats(). Counts are doubles, as in GetStatsResponse, so JSON has them as numbers.
+ *
+ * @generated from message gossip.admin.v1.TopicStats
+ */
+export type TopicStats = Message<"gossip.admin.v1.TopicStats"> & {
+  /**
+   * Empty for the entry that sums the counts of topics beyond the peer's limit.
+   *
+   * @generated from field: string name = 1;
+   */
+  name: string;
+
+  /**
+   * Messages that this peer published.
+   *
+   * @generated from field: double published = 2;
+   */
+  published: number;
+
+  /**
+   * Messages and gaps that this peer's subscribers read, and the messages that those gaps stand for.
+   *
+   * @generated from field: double delivered = 3;
+   */
+  delivered: number;
+
+  /**
+   * @generated from field: double gaps = 4;
+   */
+  gaps: number;
+
+  /**
+   * @generated from field: double missed = 5;
+   */
+  missed: number;
+
+  /**
+   * The publishers that this peer remembers, and the messages that they published.
+   *
+   * @generated from field: uint32 publishers = 6;
+   */
+  publishers: number;
+
+  /**
+   * @generated from field: double messages = 7;
+   */
+  messages: number;
+
+  /**
+   * @generated from field: double retained_messages = 8;
+   */
+  retainedMessages: number;
+
+  /**
+   * @generated from field: double retained_bytes = 9;
+   */
+  retainedBytes: number;
+};
+
+/**
+ * Describes the message gossip.admin.v1.TopicStats.
+ * Use `create(TopicStatsSchema)` to create a new message.
+ */
+export const TopicStatsSchema: GenMessage<TopicStats> = /*@__PURE__*/
+  messageDesc(file_gossip_admin_v1_admin, 74);
+
+/**
+ * @generated from message gossip.admin.v1.GetTopicRequest
+ */
+export type GetTopicRequest = Message<"gossip.admin.v1.GetTopicRequest"> & {
+  /**
+   * @generated from field: string topic = 1;
+   */
+  topic: string;
+};
+
+/**
+ * Describes the message gossip.admin.v1.GetTopicRequest.
+ * Use `create(GetTopicRequestSchema)` to create a new message.
+ */
+export const GetTopicRequestSchema: GenMessage<GetTopicRequest> = /*@__PURE__*/
+  messageDesc(file_gossip_admin_v1_admin, 75);
+
+/**
+ * @generated from message gossip.admin.v1.GetTopicResponse
+ */
+export type GetTopicResponse = Message<"gossip.admin.v1.GetTopicResponse"> & {
+  /**
+   * Up to 100; the one with the most messages comes first.
+   *
+   * @generated from field: repeated gossip.admin.v1.TopicPublisher publishers = 1;
+   */
+  publishers: TopicPublisher[];
+
+  /**
+   * Up to 20 retained messages, newest first.
+   *
+   * @generated from field: repeated gossip.admin.v1.MessagePreview latest = 2;
+   */
+  latest: MessagePreview[];
+};
+
+/**
+ * Describes the message gossip.admin.v1.GetTopicResponse.
+ * Use `create(GetTopicResponseSchema)` to create a new message.
+ */
+export const GetTopicResponseSchema: GenMessage<GetTopicResponse> = /*@__PURE__*/
+  messageDesc(file_gossip_admin_v1_admin, 76);
+
+/**
+ * @generated from message gossip.admin.v1.TopicPublisher
+ */
+export type TopicPublisher = Message<"gossip.admin.v1.TopicPublisher"> & {
+  /**
+   * @generated from field: string address = 1;
+   */
+  address: string;
+
+  /**
+   * @generated from field: double messages = 2;
+   */
+  messages: number;
+
+  /**
+   * @generated from field: double retained_messages = 3;
+   */
+  retainedMessages: number;
+};
+
+/**
+ * Describes the message gossip.admin.v1.TopicPublisher.
+ * Use `create(TopicPublisherSchema)` to create a new message.
+ */
+export const TopicPublisherSchema: GenMessage<TopicPublisher> = /*@__PURE__*/
+  messageDesc(file_gossip_admin_v1_admin, 77);
+
+/**
+ * @generated from message gossip.admin.v1.MessagePreview
+ */
+export type MessagePreview = Message<"gossip.admin.v1.MessagePreview"> & {
+  /**
+   * @generated from field: string from = 1;
+   */
+  from: string;
+
+  /**
+   * @generated from field: string id = 2;
+   */
+  id: string;
+
+  /**
+   * @generated from field: google.protobuf.Timestamp published_at = 3;
+   */
+  publishedAt?: Timestamp | undefined;
+
+  /**
+   * @generated from field: uint32 size_bytes = 4;
+   */
+  sizeBytes: number;
+
+  /**
+   * The first 512 bytes of the payload. Empty when they are not UTF-8.
+   *
+   * @generated from field: string text = 5;
+   */
+  text: string;
+
+  /**
+   * True when the payload is longer than that.
+   *
+   * @generated from field: bool truncated = 6;
+   */
+  truncated: boolean;
+};
+
+/**
+ * Describes the message gossip.admin.v1.MessagePreview.
+ * Use `create(MessagePreviewSchema)` to create a new message.
+ */
+export const MessagePreviewSchema: GenMessage<MessagePreview> = /*@__PURE__*/
+  messageDesc(file_gossip_admin_v1_admin, 78);
 
 /**
  * @generated from message gossip.admin.v1.GetStatsRequest
@@ -1562,7 +2208,7 @@ export type GetStatsRequest = Message<"gossip.admin.v1.GetStatsRequest"> & {
  * Use `create(GetStatsRequestSchema)` to create a new message.
  */
 export const GetStatsRequestSchema: GenMessage<GetStatsRequest> = /*@__PURE__*/
-  messageDesc(file_gossip_admin_v1_admin, 57);
+  messageDesc(file_gossip_admin_v1_admin, 79);
 
 /**
  * @generated from message gossip.admin.v1.GetStatsResponse
@@ -1582,7 +2228,7 @@ export type GetStatsResponse = Message<"gossip.admin.v1.GetStatsResponse"> & {
  * Use `create(GetStatsResponseSchema)` to create a new message.
  */
 export const GetStatsResponseSchema: GenMessage<GetStatsResponse> = /*@__PURE__*/
-  messageDesc(file_gossip_admin_v1_admin, 58);
+  messageDesc(file_gossip_admin_v1_admin, 80);
 
 /**
  * @generated from message gossip.admin.v1.GetStatsHistoryRequest
@@ -1601,7 +2247,7 @@ export type GetStatsHistoryRequest = Message<"gossip.admin.v1.GetStatsHistoryReq
  * Use `create(GetStatsHistoryRequestSchema)` to create a new message.
  */
 export const GetStatsHistoryRequestSchema: GenMessage<GetStatsHistoryRequest> = /*@__PURE__*/
-  messageDesc(file_gossip_admin_v1_admin, 59);
+  messageDesc(file_gossip_admin_v1_admin, 81);
 
 /**
  * @generated from message gossip.admin.v1.GetStatsHistoryResponse
@@ -1626,7 +2272,7 @@ export type GetStatsHistoryResponse = Message<"gossip.admin.v1.GetStatsHistoryRe
  * Use `create(GetStatsHistoryResponseSchema)` to create a new message.
  */
 export const GetStatsHistoryResponseSchema: GenMessage<GetStatsHistoryResponse> = /*@__PURE__*/
-  messageDesc(file_gossip_admin_v1_admin, 60);
+  messageDesc(file_gossip_admin_v1_admin, 82);
 
 /**
  * Figures as they were at one time. Most are read only every ten seconds while nobody asks.
@@ -1652,7 +2298,7 @@ export type StatsSample = Message<"gossip.admin.v1.StatsSample"> & {
  * Use `create(StatsSampleSchema)` to create a new message.
  */
 export const StatsSampleSchema: GenMessage<StatsSample> = /*@__PURE__*/
-  messageDesc(file_gossip_admin_v1_admin, 61);
+  messageDesc(file_gossip_admin_v1_admin, 83);
 
 /**
  * @generated from message gossip.admin.v1.GetHealthRequest
@@ -1665,7 +2311,7 @@ export type GetHealthRequest = Message<"gossip.admin.v1.GetHealthRequest"> & {
  * Use `create(GetHealthRequestSchema)` to create a new message.
  */
 export const GetHealthRequestSchema: GenMessage<GetHealthRequest> = /*@__PURE__*/
-  messageDesc(file_gossip_admin_v1_admin, 62);
+  messageDesc(file_gossip_admin_v1_admin, 84);
 
 /**
  * @generated from message gossip.admin.v1.GetHealthResponse
@@ -1754,7 +2400,7 @@ export type GetHealthResponse = Message<"gossip.admin.v1.GetHealthResponse"> & {
  * Use `create(GetHealthResponseSchema)` to create a new message.
  */
 export const GetHealthResponseSchema: GenMessage<GetHealthResponse> = /*@__PURE__*/
-  messageDesc(file_gossip_admin_v1_admin, 63);
+  messageDesc(file_gossip_admin_v1_admin, 85);
 
 /**
  * A seed, and the latest attempt to reach it.
@@ -1801,7 +2447,7 @@ export type SeedAttempt = Message<"gossip.admin.v1.SeedAttempt"> & {
  * Use `create(SeedAttemptSchema)` to create a new message.
  */
 export const SeedAttemptSchema: GenMessage<SeedAttempt> = /*@__PURE__*/
-  messageDesc(file_gossip_admin_v1_admin, 64);
+  messageDesc(file_gossip_admin_v1_admin, 86);
 
 /**
  * Whether a member is there, as far as the peer that is asked knows.
@@ -2060,6 +2706,16 @@ export const AdminService: GenService<{
     output: typeof GetOwnersResponseSchema;
   },
   /**
+   * The owners of a fixed sample of keys, which shows how keys spread over the members.
+   *
+   * @generated from rpc gossip.admin.v1.AdminService.GetKeySpread
+   */
+  getKeySpread: {
+    methodKind: "unary";
+    input: typeof GetKeySpreadRequestSchema;
+    output: typeof GetKeySpreadResponseSchema;
+  },
+  /**
    * What this peer knows of a member, and why. NOT_FOUND for one that is not known.
    *
    * @generated from rpc gossip.admin.v1.AdminService.Explain
@@ -2134,6 +2790,46 @@ export const AdminService: GenService<{
     output: typeof AskResponseSchema;
   },
   /**
+   * Like Ask, with all replies in one response: for callers without streams.
+   *
+   * @generated from rpc gossip.admin.v1.AdminService.AskAll
+   */
+  askAll: {
+    methodKind: "unary";
+    input: typeof AskAllRequestSchema;
+    output: typeof AskAllResponseSchema;
+  },
+  /**
+   * Makes the caller this peer's handler of one name until the stream ends. Needs HTTP/2.
+   *
+   * @generated from rpc gossip.admin.v1.AdminService.Handle
+   */
+  handle: {
+    methodKind: "bidi_streaming";
+    input: typeof HandleRequestSchema;
+    output: typeof HandleResponseSchema;
+  },
+  /**
+   * Waits for the next request of one name: for callers without streams. The first poll registers the handler.
+   *
+   * @generated from rpc gossip.admin.v1.AdminService.PollRequests
+   */
+  pollRequests: {
+    methodKind: "unary";
+    input: typeof PollRequestsRequestSchema;
+    output: typeof PollRequestsResponseSchema;
+  },
+  /**
+   * Answers a request that PollRequests returned.
+   *
+   * @generated from rpc gossip.admin.v1.AdminService.Answer
+   */
+  answer: {
+    methodKind: "unary";
+    input: typeof AnswerRequestSchema;
+    output: typeof AnswerResponseSchema;
+  },
+  /**
    * Publishes a value on a topic, for its subscribers at all members.
    *
    * @generated from rpc gossip.admin.v1.AdminService.Publish
@@ -2152,6 +2848,36 @@ export const AdminService: GenService<{
     methodKind: "server_streaming";
     input: typeof SubscribeRequestSchema;
     output: typeof SubscribeResponseSchema;
+  },
+  /**
+   * Waits for the next messages of a topic: for callers without streams.
+   *
+   * @generated from rpc gossip.admin.v1.AdminService.PollMessages
+   */
+  pollMessages: {
+    methodKind: "unary";
+    input: typeof PollMessagesRequestSchema;
+    output: typeof PollMessagesResponseSchema;
+  },
+  /**
+   * The figures of each topic.
+   *
+   * @generated from rpc gossip.admin.v1.AdminService.ListTopics
+   */
+  listTopics: {
+    methodKind: "unary";
+    input: typeof ListTopicsRequestSchema;
+    output: typeof ListTopicsResponseSchema;
+  },
+  /**
+   * The publishers and the latest messages of one topic.
+   *
+   * @generated from rpc gossip.admin.v1.AdminService.GetTopic
+   */
+  getTopic: {
+    methodKind: "unary";
+    input: typeof GetTopicRequestSchema;
+    output: typeof GetTopicResponseSchema;
   },
   /**
    * Figures of what this peer did and holds.

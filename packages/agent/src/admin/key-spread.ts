@@ -1,0 +1,23 @@
+// How keys spread over the members, estimated from a fixed sample of keys.
+
+import { create } from "@bufbuild/protobuf";
+import type { Peer } from "gossip/internal/peer/peer.js";
+import {
+  type GetKeySpreadResponse,
+  GetKeySpreadResponseSchema,
+} from "../gen/gossip/admin/v1/admin_pb.js";
+import { SAMPLE_KEYS } from "./limits.js";
+
+/** Finds the owners of the sample once for each epoch, because each key costs a pass over all members. */
+export class KeySpread {
+  #latest: GetKeySpreadResponse | undefined;
+
+  of(peer: Peer): GetKeySpreadResponse {
+    const { epoch } = peer;
+    if (this.#latest?.epoch === epoch) return this.#latest;
+    const keys = Array.from({ length: SAMPLE_KEYS }, (_, index) => `key-${index}`);
+    const owners = keys.flatMap((key) => peer.owner(key)?.address ?? []);
+    this.#latest = create(GetKeySpreadResponseSchema, { owners, epoch });
+    return this.#latest;
+  }
+}

@@ -1,0 +1,127 @@
+// A handler whose code runs in a client of the admin service. Requests wait here until the client takes and answers them.
+
+import { randomUUID } from "node:crypto";
+import { create } from "@bufbuild/protobuf";
+import type { Peer } from "gossip/internal/peer/peer.js";
+import type { RequestContext } from "gossip/internal/peer/requests.js";
+import {
+  type AnswerRequest,
+  type IncomingRequest,
+  IncomingRequestSchema,
+} from "../gen/gossip/admin/v1/admin_pb.js";
+import { ANY_VALUE, sentValue, valueMessage } from "./values.js";
+
+interface OpenRequest {
+  readonly from: string;
+  readonly value: unknown;
+  resolve(answer: unknown): void;
+  reject(error: unknown): void;
+}
+
+/** What a remote handler is made from. */
+export interface RemoteHandlerOptions {
+  readonly name: string;
+  /** Bounds the open requests. The peer queues further ones. */
+  readonly concurrency: number | undefined;
+  /** Called when the asker gives up a request that the client has taken. */
+  readonly onCancelled?: (id: string) => void;
+}
+
+/** The open requests of one name. It hands each out once. */
+export class RemoteHandler {
+  readonly #waiting = new Map<string, OpenRequest>();
+  readonly #taken = new Map<string, OpenRequest>();
+  readonly #sleepers = new Set<() => void>();
+  readonly #onCancelled: RemoteHandlerOptions["onCancelled"];
+  readonly #remove: () => void;
+  #isClosed = false;
+
+  constructor(peer: Peer, { name, concurrency, onCancelled }: RemoteHandlerOptions) {
+    this.#onCancelled = onCancelled;
+    this.#remove = peer.handle(name, { schema: ANY_VALUE, concurrency }, (value, context) =>
+      this.#serve(value, context),
+    );
+  }
+
+  get isClosed(): boolean {
+    return this.#isClosed;
+  }
+
+  /** True while the client owes an answer. */
+  get isBusy(): boolean {
+    return this.#taken.size > 0;
+  }
+
+  /** Hands out the oldest waiting request. */
+  take(): IncomingRequest | undefined {
+    const [oldest] = this.#waiting;
+    if (oldest === undefined) return undefined;
+    const [id, request] = oldest;
+    this.#waiting.delete(id);
+    this.#taken.set(id, request);
+    const { from, value } = request;
+    return create(IncomingRequestSchema, { id, from, value: valueMessage(value) });
+  }
+
+  /** Passes an answer to its asker. Returns false when no open request has that id. */
+  answer({ id, outcome }: AnswerRequest): boolean {
+    const request = this.#taken.get(id);
+    if (request === undefined) return false;
+    if (outcome.case === "error")
+      request.reject(failure(outcome.value.code, outcome.value.message));
+    else request.resolve(sentValue(outcome.value));
+    return this.#taken.delete(id);
+  }
+
+  /** Resolves when a request arrives or is cancelled, the handler closes, or the signal aborts. */
+  changed(signal?: AbortSignal): Promise<void> {
+    return new Promise((resolve) => {
+      const wake = (): void => {
+        this.#sleepers.delete(wake);
+        signal?.removeEventListener("abort", wake);
+        resolve();
+      };
+      this.#sleepers.add(wake);
+      signal?.addEventListener("abort", wake);
+    });
+  }
+
+  /** Frees the name and fails all open requests. */
+  close(): void {
+    this.#isClosed = true;
+    this.#remove();
+    for (const requests of [this.#waiting, this.#taken]) {
+      for (const request of requests.values()) request.reject(handlerGone());
+      requests.clear();
+    }
+    this.#wake();
+  }
+
+  #serve(value: unknown, { from, signal }: RequestContext): Promise<unknown> {
+    signal.throwIfAborted();
+    if (this.#isClosed) throw handlerGone();
+    const id = randomUUID();
+    return new Promise((resolve, reject) => {
+      this.#waiting.set(id, { from, value, resolve, reject });
+      signal.addEventListener("abort", () => {
+        this.#waiting.delete(id);
+        if (this.#taken.delete(id)) this.#onCancelled?.(id);
+        reject(signal.reason);
+        this.#wake();
+      });
+      this.#wake();
+    });
+  }
+
+  #wake(): void {
+    for (const wake of this.#sleepers) wake();
+  }
+}
+
+function handlerGone(): Error {
+  return failure("HANDLER_GONE", "the process that handles this request left its agent");
+}
+
+function failure(code: string, message: string): Error {
+  return Object.assign(new Error(message), { code });
+}
