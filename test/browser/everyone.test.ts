@@ -1,14 +1,12 @@
-import { readFileSync } from "node:fs";
-import { createRequire } from "node:module";
 import { timestampNow } from "@bufbuild/protobuf/wkt";
-import type { Browser, Page } from "playwright-core";
+import type { Browser } from "playwright-core";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
+import { violations } from "./support/axe.js";
 import { launchBrowser } from "./support/browser.js";
 import { type MockAdmin, startMockAdmin } from "./support/mock-admin.js";
 import { addressOf } from "./support/mock-cluster.js";
 import { openPage, rowOf } from "./support/open-page.js";
 
-const AXE = readFileSync(createRequire(import.meta.url).resolve("axe-core/axe.min.js"), "utf8");
 const PHONE = { width: 360, height: 740 };
 const DESK = { width: 1280, height: 800 };
 const ARRANGED = "members?sort=-name&group=zone&column=status&column=phase&column=meta.zone";
@@ -42,18 +40,6 @@ afterAll(async () => {
   await browser.close();
   await admin.stop();
 });
-
-/** What axe-core finds against the rules of WCAG 2.2 AA, one line each. */
-async function violations(page: Page): Promise<string[]> {
-  // The page's own policy forbids scripts from outside; the test runs in a world of its own.
-  await page.evaluate(AXE);
-  return page.evaluate(async () => {
-    const { axe } = window as unknown as { axe: typeof import("axe-core") };
-    const tags = ["wcag2a", "wcag2aa", "wcag21a", "wcag21aa", "wcag22aa", "best-practice"];
-    const { violations: found } = await axe.run({ runOnly: tags });
-    return found.map(({ id, nodes }) => `${id}: ${nodes.map(({ html }) => html).join(" ")}`);
-  });
-}
 
 describe.each(["light", "dark"] as const)("in %s colours", (colorScheme) => {
   test.each(VIEWS)("%s breaks no rule of accessibility", async (view, content) => {

@@ -11,8 +11,10 @@ import { ChartsView } from "./views/charts-view.js";
 import { GraphView } from "./views/graph-view.js";
 import { MemberPage } from "./views/member-page.js";
 import { MembersView } from "./views/members-view.js";
+import { OwnersView } from "./views/owners-view.js";
 import { ReachView } from "./views/reach-view.js";
 import { TimelineView } from "./views/timeline-view.js";
+import { TopicsView } from "./views/topics-view.js";
 
 /** All of the page. */
 export function App() {
@@ -51,6 +53,10 @@ function CurrentView() {
       return <TimelineView />;
     case "charts":
       return <ChartsView />;
+    case "topics":
+      return <TopicsView topic={current.topic} />;
+    case "owners":
+      return <OwnersView />;
     case "member":
       return <MemberPage key={current.address} address={current.address} />;
     default:

@@ -9,6 +9,7 @@ import "./styles/views.css";
 import "./styles/members.css";
 import "./styles/graph.css";
 import "./styles/events.css";
+import "./styles/cards.css";
 import { render } from "preact";
 import { App } from "./app.js";
 import { followHash } from "./model/route.js";

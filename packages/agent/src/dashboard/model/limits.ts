@@ -97,3 +97,18 @@ export const VALUES_IN_MENU = 200;
 
 /** Metadata keys that are offered as columns and groups: those that most members have. */
 export const KEYS_OFFERED = 100;
+
+/** How often the views Topics and Owners ask the agent. Rates are averages over this time. */
+export const POLL_PERIOD_MS = 2_000;
+
+/** How long members may take to answer a question. It must stay below {@link CALL_TIMEOUT_MS}. */
+export const ASK_TIMEOUT_MS = 5_000;
+
+/** How much of one answer the page shows. */
+export const ANSWER_CHARACTERS = 1_000;
+
+/** Rows in the table of a card: enough for all topics that a peer holds by default. */
+export const CARD_ROWS = 1_024;
+
+/** The owner of a key, and those next in line. */
+export const OWNERS_SHOWN = 3;

@@ -26,6 +26,10 @@ export interface MemberView {
   readonly status: Status;
   /** Undefined for one that is gone. */
   readonly phase: Phase | undefined;
+  /** "serving", "degraded" or "not-serving". */
+  readonly health: string;
+  /** The reason for its health or phase, such as the output of its check. */
+  readonly reason: string;
   readonly isSelf: boolean;
   readonly isOriginal: boolean;
   readonly startedAtMs: number | undefined;
@@ -53,6 +57,8 @@ export function memberView(member: Member): MemberView {
     metadata,
     status,
     phase: isThere ? phaseFrom(member.phase) : undefined,
+    health: member.health === "" ? "serving" : member.health,
+    reason: member.reason,
     isSelf: member.isSelf,
     isOriginal: member.dialect === Dialect.SEED,
     startedAtMs: epochMs(member.startedAt),

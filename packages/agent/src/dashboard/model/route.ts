@@ -14,6 +14,8 @@ export type Route =
   | { readonly type: "reach" }
   | { readonly type: "timeline" }
   | { readonly type: "charts" }
+  | { readonly type: "topics"; readonly topic?: string }
+  | { readonly type: "owners" }
   | { readonly type: "member"; readonly address: string };
 
 /** What is shown at present. */
@@ -30,6 +32,11 @@ export function parseRoute(hash: string): Route {
   switch (type) {
     case "members":
       return query === undefined ? { type } : { type, query: readQuery(query) };
+    case "topics": {
+      const topic = new URLSearchParams(query).get("topic") ?? "";
+      return topic === "" ? { type } : { type, topic };
+    }
+    case "owners":
     case "graph":
     case "reach":
     case "timeline":
@@ -57,6 +64,10 @@ export function hrefTo(to: Route): string {
       return `#/member/${encodeURIComponent(to.address)}`;
     case "members":
       return to.query === undefined ? "#/members" : `#/members?${writeQuery(to.query)}`;
+    case "topics":
+      return to.topic === undefined
+        ? "#/topics"
+        : `#/topics?${new URLSearchParams({ topic: to.topic })}`;
     default:
       return `#/${to.type}`;
   }

@@ -57,3 +57,28 @@ export const PHASE_NAMES: Readonly<Record<Phase, string>> = {
 export function phaseFrom(phase: string): Phase {
   return PHASES.find((known) => known === phase) ?? "ready";
 }
+
+const HEALTH_NAMES: ReadonlyMap<string, string> = new Map([
+  ["serving", "Serving"],
+  ["degraded", "Degraded"],
+  ["not-serving", "Not serving"],
+]);
+
+/** What people read. An unknown value comes from a newer agent, and stays as it is. */
+export function healthName(health: string): string {
+  return HEALTH_NAMES.get(health) ?? health;
+}
+
+/** The phase and health of a member, where they are unusual. Empty when it is ready and serving, or gone. */
+export function conditionOf({
+  phase,
+  health,
+}: {
+  readonly phase: Phase | undefined;
+  readonly health: string;
+}): string {
+  if (phase === undefined) return "";
+  const words = phase === "ready" ? [] : [PHASE_NAMES[phase]];
+  if (health !== "serving") words.push(healthName(health));
+  return words.join(" · ");
+}

@@ -1,4 +1,4 @@
-// The dialogs behind which the actions are: join, forget and leave. Setting the info is in its own file.
+// The dialogs behind which the actions are: join, cordon, forget and leave. The others have files of their own.
 
 import { admin, asked } from "../model/admin-client.js";
 import { askForHealth } from "../model/connection.js";
@@ -7,6 +7,7 @@ import { goTo } from "../model/route.js";
 import { action, endAction } from "./action.js";
 import { Dialog } from "./dialog.js";
 import { InfoDialog } from "./info-dialog.js";
+import { AskDialog, PublishDialog } from "./message-dialogs.js";
 import { tell } from "./notice.js";
 
 /** The dialog that is open, if any. */
@@ -18,6 +19,14 @@ export function ActionDialogs() {
       return <InfoDialog />;
     case "join":
       return <JoinDialog />;
+    case "publish":
+      return <PublishDialog topic={current.topic} />;
+    case "ask":
+      return <AskDialog />;
+    case "cordon":
+      return <CordonDialog />;
+    case "uncordon":
+      return <UncordonDialog />;
     case "forget":
       return <ForgetDialog address={current.address} title={current.title} />;
     case "leave":
@@ -50,6 +59,40 @@ function JoinDialog() {
           one.
         </small>
       </label>
+    </Dialog>
+  );
+}
+
+function CordonDialog() {
+  const cordon = async (form: FormData): Promise<void> => {
+    await admin.cordon({ reason: String(form.get("reason")) }, asked);
+    tell("This agent is cordoned");
+  };
+  return (
+    <Dialog title="Cordon this agent?" confirm="Cordon" onConfirm={cordon} onClose={endAction}>
+      <p>It stays a member, but it owns no keys, and routers send it no new work.</p>
+      <label class="field">
+        <span>Reason</span>
+        <input name="reason" placeholder="new disks" autocomplete="off" />
+        <small class="muted">All members see it.</small>
+      </label>
+    </Dialog>
+  );
+}
+
+function UncordonDialog() {
+  const uncordon = async (): Promise<void> => {
+    await admin.uncordon({}, asked);
+    tell("This agent is no longer cordoned");
+  };
+  return (
+    <Dialog
+      title="Uncordon this agent?"
+      confirm="Uncordon"
+      onConfirm={uncordon}
+      onClose={endAction}
+    >
+      <p>It owns keys and takes work again as soon as it is ready and healthy.</p>
     </Dialog>
   );
 }

@@ -7,6 +7,10 @@ import { connection, health } from "../model/connection.js";
 export type Action =
   | { readonly type: "set-info" }
   | { readonly type: "join" }
+  | { readonly type: "publish"; readonly topic: string }
+  | { readonly type: "ask" }
+  | { readonly type: "cordon" }
+  | { readonly type: "uncordon" }
   | { readonly type: "forget"; readonly address: string; readonly title: string }
   | { readonly type: "leave" };
 

@@ -4,6 +4,7 @@ import { connection, health } from "../model/connection.js";
 import { self } from "../model/roster.js";
 import { hrefTo, type Route, route } from "../model/route.js";
 import { healthWords, standingOf, standingWords } from "../model/standing.js";
+import { healthName } from "../model/status.js";
 import { chooseTheme, isDark } from "../model/theme.js";
 import { begin, canAct, isReadOnly } from "./action.js";
 import { Icon, type IconName, Logo } from "./icon.js";
@@ -20,6 +21,8 @@ const PLACES: readonly Place[] = [
   { to: { type: "reach" }, name: "Reach", icon: "reach" },
   { to: { type: "timeline" }, name: "Timeline", icon: "timeline" },
   { to: { type: "charts" }, name: "Charts", icon: "charts" },
+  { to: { type: "topics" }, name: "Topics", icon: "topics" },
+  { to: { type: "owners" }, name: "Owners", icon: "owners" },
 ];
 
 /** The side of the page. */
@@ -89,7 +92,9 @@ function AgentCard() {
       <p class="agent-title">{own?.title ?? its.address}</p>
       {own?.name === "" ? null : <p class="address">{its.address}</p>}
       <p class="muted">{standingWords(standingOf(its))}</p>
-      <p class="muted">{healthWords(its)}</p>
+      <p class="muted">
+        {own === undefined || own.health === "serving" ? healthWords(its) : healthName(own.health)}
+      </p>
       {isReadOnly.value ? (
         <p class="read-only">
           <Icon name="lock" /> Read-only

@@ -6,6 +6,7 @@ import { ago, dateTime, milliseconds, UNKNOWN } from "../model/format.js";
 import { askedRoundTrips } from "../model/looking.js";
 import { roundTripTo } from "../model/member-list.js";
 import type { MemberView } from "../model/member-view.js";
+import { conditionOf } from "../model/status.js";
 import { StatusBadge } from "../parts/badge.js";
 import { MetadataChips } from "../parts/metadata-chips.js";
 
@@ -18,7 +19,7 @@ interface CellProps {
 export function MemberCell({ field, member }: CellProps) {
   switch (field) {
     case "status":
-      return <StatusBadge status={member.status} />;
+      return <StatusCell member={member} />;
     case "metadata":
       return <MetadataChips entries={member.metadata} />;
     case "roundTrip":
@@ -32,6 +33,20 @@ export function MemberCell({ field, member }: CellProps) {
       return <span title={value}>{value === "" ? UNKNOWN : valueName(field, value)}</span>;
     }
   }
+}
+
+function StatusCell({ member }: { readonly member: MemberView }) {
+  const condition = conditionOf(member);
+  return (
+    <>
+      <StatusBadge status={member.status} />
+      {condition !== "" && (
+        <span class="condition" title={member.reason}>
+          {condition}
+        </span>
+      )}
+    </>
+  );
 }
 
 function RoundTrip({ member }: { readonly member: MemberView }) {

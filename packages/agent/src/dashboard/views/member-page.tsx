@@ -8,8 +8,9 @@ import { askedRoundTrips } from "../model/looking.js";
 import { roundTripTo } from "../model/member-list.js";
 import type { MemberView } from "../model/member-view.js";
 import { table } from "../model/roster.js";
-import { isPresent } from "../model/status.js";
+import { healthName, isPresent, PHASE_NAMES } from "../model/status.js";
 import { begin, canAct, isReadOnly } from "../parts/action.js";
+import { CordonButton } from "../parts/action-button.js";
 import { StatusBadge } from "../parts/badge.js";
 import { Icon } from "../parts/icon.js";
 import { MemberLink } from "../parts/member-link.js";
@@ -94,6 +95,7 @@ function SelfTools({ isDisabled }: { readonly isDisabled: boolean }) {
       >
         <Icon name="edit" /> Set info
       </button>
+      <CordonButton />
       <button
         type="button"
         class="button is-danger"
@@ -111,6 +113,7 @@ function Record({ member }: { readonly member: MemberView }) {
   const isOriginal = member.isOriginal;
   const rows = [
     ["Status", <StatusBadge key="status" status={member.status} />],
+    ...conditionRows(member),
     [
       "Address",
       <span key="address" class="address">
@@ -143,6 +146,15 @@ function Record({ member }: { readonly member: MemberView }) {
       </dl>
     </section>
   );
+}
+
+function conditionRows({ phase, health, reason }: MemberView): [string, string][] {
+  if (phase === undefined) return [];
+  const rows: [string, string][] = [
+    ["Phase", PHASE_NAMES[phase]],
+    ["Health", healthName(health)],
+  ];
+  return reason === "" ? rows : [...rows, ["Reason", reason]];
 }
 
 function Metadata({ member: { metadata } }: { readonly member: MemberView }) {

@@ -1,0 +1,34 @@
+// Buttons that open the dialog of an action. A read-only agent shows none.
+
+import { self } from "../model/roster.js";
+import { type Action, begin, canAct, isReadOnly } from "./action.js";
+import { Icon, type IconName } from "./icon.js";
+
+interface ActionButtonProps {
+  readonly action: Action;
+  readonly icon: IconName;
+  readonly children: string;
+}
+
+/** The button of one action. */
+export function ActionButton({ action, icon, children }: ActionButtonProps) {
+  if (isReadOnly.value) return null;
+  return (
+    <button type="button" class="button" disabled={!canAct.value} onClick={() => begin(action)}>
+      <Icon name={icon} /> {children}
+    </button>
+  );
+}
+
+/** Cordons this agent, or uncordons it. */
+export function CordonButton() {
+  return self.value?.phase === "cordoned" ? (
+    <ActionButton action={{ type: "uncordon" }} icon="check">
+      Uncordon this agent
+    </ActionButton>
+  ) : (
+    <ActionButton action={{ type: "cordon" }} icon="lock">
+      Cordon this agent
+    </ActionButton>
+  );
+}

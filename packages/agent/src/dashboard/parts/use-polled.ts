@@ -1,0 +1,37 @@
+// The latest answer to a call that a view repeats while it is visible.
+
+import type { CallOptions } from "@connectrpc/connect";
+import { useCallback, useState } from "preact/hooks";
+import { asked, reasonOf } from "../model/admin-client.js";
+import { POLL_PERIOD_MS } from "../model/limits.js";
+import { pause } from "../model/pause.js";
+import { useLooking } from "./use-looking.js";
+
+interface Polled<T> {
+  /** The last good answer. A failure keeps it. */
+  readonly answer?: T | undefined;
+  /** What to show while there is no answer. */
+  readonly placeholder: string;
+}
+
+const WAITING = { placeholder: "Waiting for the agent …" };
+
+/** Repeats `call`, which gets its previous answer. A different `call` starts without an answer. */
+export function usePolled<T>(call: (options: CallOptions, previous?: T) => Promise<T>): Polled<T> {
+  const [state, setState] = useState<Polled<T> & { readonly call?: unknown }>(WAITING);
+  const look = async (signal: AbortSignal): Promise<void> => {
+    let answer: T | undefined;
+    while (!signal.aborted) {
+      let placeholder = "";
+      try {
+        answer = await call({ ...asked, signal }, answer);
+      } catch (error) {
+        placeholder = reasonOf(error);
+      }
+      if (!signal.aborted) setState({ call, answer, placeholder });
+      await pause(POLL_PERIOD_MS, signal);
+    }
+  };
+  useLooking(useCallback(look, [call]));
+  return state.call === call ? state : WAITING;
+}

@@ -1,0 +1,93 @@
+// A sample of keys as a map with one cell for each key, and each member's share as a table.
+
+import type { CallOptions } from "@connectrpc/connect";
+import { admin } from "../model/admin-client.js";
+import { count, counted } from "../model/format.js";
+import { table } from "../model/roster.js";
+import { MemberLink } from "../parts/member-link.js";
+import { TableCard } from "../parts/table-card.js";
+import { usePolled } from "../parts/use-polled.js";
+import { Empty } from "../parts/view.js";
+
+const MAP_COLUMNS = 64;
+/** Steps by this angle keep any number of hues apart. */
+const GOLDEN_ANGLE = 137.5;
+
+interface Share {
+  readonly address: string;
+  readonly colour: string;
+  /** Positions in the sample. */
+  readonly keys: number[];
+}
+
+/** The map and the table. */
+export function KeySpread() {
+  const { answer, placeholder } = usePolled(readSpread);
+  if (answer === undefined) return <Empty>{placeholder}</Empty>;
+  const { owners, epoch } = answer;
+  if (owners.length === 0)
+    return (
+      <Empty>Nobody owns keys: too few members take work, or this agent is still joining.</Empty>
+    );
+  const shares = sharesOf(owners);
+  const summary = `${count(owners.length)} sample keys over ${counted(shares.length, "member")}`;
+  return (
+    <div class="card-pair">
+      <section class="card">
+        <h2>How keys spread</h2>
+        <svg
+          class="key-map"
+          role="img"
+          aria-label={summary}
+          viewBox={`0 0 ${MAP_COLUMNS} ${Math.ceil(owners.length / MAP_COLUMNS)}`}
+        >
+          {shares.map(({ address, colour, keys }) => (
+            <path key={address} fill={colour} d={keys.map(cellPath).join("")}>
+              <title>{table.value?.get(address)?.title ?? address}</title>
+            </path>
+          ))}
+        </svg>
+        <p class="muted small">
+          {summary}. Each cell is a key in the colour of its owner. Epoch <code>{epoch}</code>.
+        </p>
+      </section>
+      <TableCard
+        title="Shares of the sample"
+        empty=""
+        rows={shares}
+        columns={{
+          Member: ({ address, colour }) => (
+            <>
+              <span class="swatch" style={{ background: colour }} />
+              <MemberLink address={address} />
+            </>
+          ),
+          Keys: ({ keys }) => count(keys.length),
+          Share: ({ keys }) => `${((100 * keys.length) / owners.length).toFixed(1)} %`,
+        }}
+      />
+    </div>
+  );
+}
+
+function readSpread(options: CallOptions) {
+  return admin.getKeySpread({}, options);
+}
+
+/** The largest first. Colours follow the list of all members, so a cordon recolours only the keys that move. */
+function sharesOf(owners: readonly string[]): Share[] {
+  const addresses = new Set([...(table.value?.keys() ?? []), ...owners]);
+  const shares = new Map<string, Share>();
+  for (const address of addresses) {
+    const colour = `hsl(${175 + shares.size * GOLDEN_ANGLE} 50% ${38 + 13 * (shares.size % 3)}%)`;
+    shares.set(address, { address, colour, keys: [] });
+  }
+  for (const [index, address] of owners.entries()) shares.get(address)?.keys.push(index);
+  return [...shares.values()]
+    .filter(({ keys }) => keys.length > 0)
+    .sort((a, b) => b.keys.length - a.keys.length);
+}
+
+function cellPath(index: number): string {
+  return `M${index % MAP_COLUMNS} ${Math.floor(index / MAP_COLUMNS)}h.85v.85h-.85z`;
+}

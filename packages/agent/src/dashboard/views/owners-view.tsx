@@ -1,0 +1,101 @@
+// Who owns a key, how keys spread over the members, and which members are not ready or not healthy.
+
+import type { CallOptions } from "@connectrpc/connect";
+import { useCallback, useState } from "preact/hooks";
+import { admin } from "../model/admin-client.js";
+import { UNKNOWN } from "../model/format.js";
+import { OWNERS_SHOWN } from "../model/limits.js";
+import { table } from "../model/roster.js";
+import { conditionOf } from "../model/status.js";
+import { CordonButton } from "../parts/action-button.js";
+import { MemberLink } from "../parts/member-link.js";
+import { TableCard } from "../parts/table-card.js";
+import { usePolled } from "../parts/use-polled.js";
+import { Empty, View } from "../parts/view.js";
+import { KeySpread } from "./key-spread.js";
+
+interface KeyQuery {
+  readonly key: string;
+  readonly where: string;
+}
+
+/** The view. */
+export function OwnersView() {
+  return (
+    <View
+      title="Owners"
+      about="Which member owns which key, as this agent sees it."
+      tools={<CordonButton />}
+    >
+      <KeyLookup />
+      <KeySpread />
+      <Conditions />
+    </View>
+  );
+}
+
+function KeyLookup() {
+  const [query, setQuery] = useState<KeyQuery>();
+  const submit = (event: SubmitEvent): void => {
+    event.preventDefault();
+    if (!(event.currentTarget instanceof HTMLFormElement)) return;
+    const form = new FormData(event.currentTarget);
+    setQuery({ key: String(form.get("key")), where: String(form.get("where")) });
+  };
+  return (
+    <section class="card">
+      <h2>Who owns a key</h2>
+      <form class="key-form" onSubmit={submit}>
+        <label class="field">
+          <span>Key</span>
+          <input name="key" required placeholder="cart-17" autocomplete="off" />
+        </label>
+        <label class="field">
+          <span>Where (optional)</span>
+          <input name="where" placeholder="role=api" autocomplete="off" />
+        </label>
+        <button type="submit" class="button is-primary">
+          Find owner
+        </button>
+      </form>
+      <div aria-live="polite">{query !== undefined && <KeyOwners query={query} />}</div>
+    </section>
+  );
+}
+
+function KeyOwners({ query }: { readonly query: KeyQuery }) {
+  const { answer, placeholder } = usePolled(
+    useCallback(
+      (options: CallOptions) => admin.getOwners({ ...query, count: OWNERS_SHOWN }, options),
+      [query],
+    ),
+  );
+  if (answer === undefined) return <Empty>{placeholder}</Empty>;
+  if (answer.owners.length === 0) return <Empty>Nobody owns this key.</Empty>;
+  return (
+    <ol class="name-list key-owners">
+      {answer.owners.map(({ address }, rank) => (
+        <li key={address}>
+          <span class={rank === 0 ? "tag" : "muted"}>{rank === 0 ? "Owner" : "then"}</span>{" "}
+          <MemberLink address={address} />
+        </li>
+      ))}
+    </ol>
+  );
+}
+
+function Conditions() {
+  if (table.value === undefined) return null;
+  return (
+    <TableCard
+      title="Not ready or not healthy"
+      empty="All live members are ready and serving."
+      rows={[...table.value.values()].filter((member) => conditionOf(member) !== "")}
+      columns={{
+        Member: ({ address }) => <MemberLink address={address} />,
+        Condition: conditionOf,
+        Reason: ({ reason }) => <span class="wrapped">{reason === "" ? UNKNOWN : reason}</span>,
+      }}
+    />
+  );
+}
