@@ -12,7 +12,7 @@ import { eventually } from "../support/eventually.js";
 
 const MAIN = fileURLToPath(new URL("../../packages/agent/dist/cli/main.js", import.meta.url));
 const BOUND_MS = 60_000;
-const STEPS = ["join", "update", "crash", "return", "leave"];
+const STEPS = ["join", "update", "message", "question", "crash", "return", "leave"];
 
 /** Makes the pipe look like a terminal. */
 const TERMINAL = `data:text/javascript,${encodeURIComponent("process.stdout.isTTY = true;")}`;
@@ -111,6 +111,8 @@ describe("gossip demo", () => {
     expect(later).toEqual([
       "everyone lists all five",
       "everyone has heard of it",
+      "all five have the message",
+      "all five have answered with their names",
       "the other four have noticed that carol is gone",
       "carol is back on every list",
       "those who stay know that she left, and did not crash",

@@ -8,6 +8,7 @@ import { fileURLToPath } from "node:url";
 import { GossipError } from "gossip/internal/core/base/errors.js";
 import { type Member, MemberStatus } from "../gen/gossip/admin/v1/admin_pb.js";
 import { follow } from "./admin-client.js";
+import { startAnswering } from "./demo-messages.js";
 import { valueText } from "./member-table.js";
 
 const MAIN = fileURLToPath(new URL("./main.js", import.meta.url));
@@ -57,6 +58,7 @@ export class DemoAgent {
   #address = "";
   #admin = "";
   #lastWords = "";
+  #answering: Promise<void> | undefined;
 
   constructor(setup: DemoAgentSetup) {
     this.name = setup.name;
@@ -96,6 +98,15 @@ export class DemoAgent {
   /** What it knows, itself included, by address. */
   get members(): ReadonlyMap<string, DemoMember> {
     return this.#members;
+  }
+
+  /** Makes it answer the demo's question with its name, until it ends. */
+  startAnswering(): Promise<void> {
+    this.#answering ??= startAnswering(
+      { admin: this.#admin, timeout: START_TIMEOUT_MS },
+      this.name,
+    );
+    return this.#answering;
   }
 
   /** Ends it without warning. */

@@ -1,5 +1,5 @@
-// The story of the demo: an agent joins, one changes its info, one crashes and comes back, one leaves.
-// Each step is true only once every agent that runs says so itself.
+// The story of the demo: an agent joins, one changes its info, one publishes, one asks all, one crashes and
+// comes back, one leaves. Each step is true only once every agent that runs says so itself.
 
 import { setTimeout as sleep } from "node:timers/promises";
 import { GossipError } from "gossip/internal/core/base/errors.js";
@@ -7,6 +7,7 @@ import { ask } from "./admin-client.js";
 import { CommandFailed } from "./command-failed.js";
 import type { DemoAgent, DemoMember } from "./demo-agent.js";
 import { type DemoCast, NAMES, type Name } from "./demo-cast.js";
+import { askEveryone, publishRelease, QUESTION, receives, TOPIC } from "./demo-messages.js";
 import type { DemoNews, Tell } from "./demo-teller.js";
 import { formatDuration } from "./output.js";
 
@@ -42,6 +43,14 @@ export async function playRound(stage: Stage, round: number): Promise<void> {
     await setRelease(bob, release);
     return () => othersSay(cast, "bob", (bob) => bob.metadata["release"] === release);
   });
+
+  await pause(stage);
+  scene(`bob publishes release ${release} on the topic "${TOPIC}".`);
+  await publish(stage, round, release);
+
+  await pause(stage);
+  scene(`alice asks everyone "${QUESTION}".`);
+  await question(stage, round);
 
   await pause(stage);
   scene("carol is killed without warning (kill -9).");
@@ -87,17 +96,38 @@ async function join(stage: Stage, round: number): Promise<void> {
   });
 }
 
-/** The first request to an admin service takes longer, and that is not the time of an update. */
-async function greet({ admin }: DemoAgent): Promise<void> {
-  const flags = { admin, timeout: STEP_TIMEOUT_MS };
-  await ask(flags, (client, options) => client.getInfo({}, options));
+async function publish(stage: Stage, round: number, release: string): Promise<void> {
+  const { cast } = stage;
+  await reach(stage, { step: "message", round, text: "all five have the message" }, async () => {
+    const id = await publishRelease(flagsFor(cast.get("bob")), release);
+    const received = await Promise.all(cast.agents.map((agent) => receives(flagsFor(agent), id)));
+    return () => received.every(Boolean);
+  });
 }
 
-async function setRelease({ admin }: DemoAgent, release: string): Promise<void> {
+async function question(stage: Stage, round: number): Promise<void> {
+  const { cast } = stage;
+  await Promise.all(cast.agents.map((agent) => agent.startAnswering()));
+  const text = "all five have answered with their names";
+  await reach(stage, { step: "question", round, text }, async () => {
+    const answers = await askEveryone(flagsFor(cast.get("alice")));
+    return () => cast.agents.every(({ address, name }) => answers.get(address) === name);
+  });
+}
+
+function flagsFor({ admin }: DemoAgent) {
+  return { admin, timeout: STEP_TIMEOUT_MS };
+}
+
+/** The first request to an admin service takes longer, and that is not the time of an update. */
+async function greet(agent: DemoAgent): Promise<void> {
+  await ask(flagsFor(agent), (client, options) => client.getInfo({}, options));
+}
+
+async function setRelease(agent: DemoAgent, release: string): Promise<void> {
   const value = { kind: { case: "text" as const, value: release } };
   const change = { metadata: { release: value } };
-  const flags = { admin, timeout: STEP_TIMEOUT_MS };
-  await ask(flags, (client, options) => client.setInfo(change, options));
+  await ask(flagsFor(agent), (client, options) => client.setInfo(change, options));
 }
 
 function isLive({ status }: DemoMember): boolean {

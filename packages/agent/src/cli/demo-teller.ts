@@ -10,7 +10,7 @@ export type DemoNews =
   | { readonly type: "scene"; readonly text: string }
   | {
       readonly type: "step";
-      readonly step: "join" | "update" | "crash" | "return" | "leave";
+      readonly step: "join" | "update" | "message" | "question" | "crash" | "return" | "leave";
       readonly round: number;
       readonly text: string;
       readonly afterMs: number;

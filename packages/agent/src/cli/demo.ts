@@ -31,8 +31,8 @@ export function demoCommand(): Command {
       ["gossip demo --once", "does it work here?"],
       ["gossip demo --once --json | jq .afterMs", "how long each step took"],
     ],
-    text: `An agent joins, one changes its info, one is killed and comes back, one leaves. Its agents listen
-on 127.0.0.1 only, and none is left when it ends.`,
+    text: `An agent joins, one changes its info, one publishes a message, one asks all, one is killed and
+comes back, one leaves. Its agents listen on 127.0.0.1 only, and none is left when it ends.`,
     failure: "an agent could not start, or a step did not come true in time",
   });
 }
