@@ -82,8 +82,12 @@ function start(script: string, args: readonly string[] = []): ChildProcess {
   return fork(fileURLToPath(new URL(script, import.meta.url)), args, { execArgv });
 }
 
-/** Makes an attack, and measures it. */
-export async function measure(name: string, durations: Durations): Promise<Measured> {
+/** Makes an attack, and measures it. `onRest` is called once its agents only wait: the next attack may begin. */
+export async function measure(
+  name: string,
+  durations: Durations,
+  onRest: () => void,
+): Promise<Measured> {
   const attacked = await Agents.start(1);
   const [address = ""] = attacked.started.addresses;
   const friends = await Agents.start(FRIENDS, address);
@@ -125,6 +129,7 @@ export async function measure(name: string, durations: Durations): Promise<Measu
     const paid = await cost;
     const newcomerMs = await joining;
     newcomer?.kill();
+    onRest();
     await sleep(durations.restMs);
     const later = await attacked.look("settle");
     const restingBytes = before?.residentBytes ?? 0;

@@ -44,12 +44,16 @@ if (names.length === 0) {
   console.error(`no attack has "${values.only}" in its name; there are:\n  ${all.join("\n  ")}`);
   process.exitCode = 2;
 }
-const measured: Measured[] = [];
+console.log(tableOf([]).join("\n"));
+const measuring: Promise<Measured>[] = [];
 for (const name of names) {
-  measured.push(await measure(name, values.short ? SHORT : LONG));
-  const lines = tableOf(measured);
-  console.log((measured.length === 1 ? lines : lines.slice(-1)).join("\n"));
+  await new Promise<void>((onRest, onFault) => {
+    const one = measure(name, values.short ? SHORT : LONG, onRest);
+    one.then((found) => console.log(tableOf([found]).at(-1)), onFault);
+    measuring.push(one);
+  });
 }
+const measured = await Promise.all(measuring);
 if (values.write) {
   const lines = [`Measured on ${describeMachine()}.`, "", ...tableOf(measured)];
   await writeSection("attacks", lines, SECURITY_FILE);

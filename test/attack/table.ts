@@ -13,7 +13,7 @@ const HEAD = [
   "sent, KB",
   "connections",
   "memory at most, MB",
-  "memory later, MB",
+  "memory later, MB (of that at rest)",
   "event loop late, p99, ms",
   "CPU, %",
   "probes in time, %",
@@ -36,13 +36,16 @@ export function tableOf(measured: readonly Measured[]): string[] {
 
 function rowOf(each: Measured): string[] {
   const { name, cost, isAlive, newcomerMs } = each;
+  const laterBytes = Math.max(0, each.laterBytes);
   const percent = (share: number): string => (100 * share).toFixed(1);
   return [
     name,
     Math.ceil(cost.bytes / 1_000).toLocaleString("en-US"),
     cost.connections.toLocaleString("en-US"),
     isAlive ? `+${Math.max(0, Math.round(each.peakBytes / MEBIBYTE))}` : "**ended**",
-    isAlive ? `+${Math.max(0, Math.round(each.laterBytes / MEBIBYTE))}` : "",
+    isAlive
+      ? `+${Math.round(laterBytes / MEBIBYTE)} (${Math.round((100 * laterBytes) / each.restingBytes)} %)`
+      : "",
     Number.isFinite(each.delayMs) ? String(Math.round(each.delayMs)) : "blocked",
     String(Math.round(100 * each.cpuShare)),
     percent(each.timelyShare),
