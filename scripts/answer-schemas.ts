@@ -6,8 +6,7 @@ import {
   GetHealthResponseSchema,
   ListMembersResponseSchema,
 } from "../packages/agent/src/gen/gossip/admin/v1/admin_pb.js";
-
-type JsonSchema = Readonly<Record<string, unknown>>;
+import { type JsonSchema, OWN_SCHEMAS } from "./own-schemas.js";
 
 const ANY: JsonSchema = {};
 const TEXT: JsonSchema = { type: "string" };
@@ -39,7 +38,7 @@ export function answerSchemas(): Map<string, string> {
     required: ["health", "list"],
   };
   return new Map(
-    [...shapes, ["top", top] as const].map(([command, schema]) => {
+    [...shapes, ...Object.entries({ top, ...OWN_SCHEMAS })].map(([command, schema]) => {
       return [`${command.replaceAll(/[ -]+/g, "-")}.schema.json`, fileText(command, schema)];
     }),
   );

@@ -10,6 +10,7 @@ import { startAgent, type TestAgent } from "../support/agent.js";
 import { gossip } from "../support/command.js";
 import { eventually } from "../support/eventually.js";
 import { makePipe, testFolder } from "../support/folder.js";
+import { printedJson } from "../support/printed-json.js";
 
 let folder = "";
 beforeAll(() => {
@@ -50,7 +51,7 @@ describe("the settings of an agent", () => {
     const flags = ["--name", "a", "--seed", "a:1", "--seed", "a:2", "--metadata", "k=a=b"];
     const { code, stdout } = await gossip(["agent", ...flags, "--check", "--json"], { env });
     expect(code).toBe(0);
-    expect(JSON.parse(stdout)).toMatchObject({
+    expect(printedJson("agent --check", stdout)).toMatchObject({
       name: { value: "a", from: "--name" },
       seeds: { value: ["a:1", "a:2"], from: "--seed" },
       metadata: { value: { k: "a=b" }, from: "--metadata" },
@@ -69,7 +70,7 @@ describe("the settings of an agent", () => {
       GOSSIP_LIMITS: "maxMembers=50",
     };
     const { stdout } = await gossip(["agent", "--check", "--json"], { env });
-    expect(JSON.parse(stdout)).toMatchObject({
+    expect(printedJson("agent --check", stdout)).toMatchObject({
       seeds: { value: ["a:1", "b:2"] },
       metadata: { value: { tags: "x,y", zone: "eu" } },
       readOnly: { value: false, from: "GOSSIP_READ_ONLY" },

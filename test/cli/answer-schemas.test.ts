@@ -13,6 +13,8 @@ import { expect, test } from "vitest";
 import { ANSWER_SHAPES, type AnswerShape } from "../../packages/agent/src/cli/answer-shapes.js";
 import { plainJson } from "../../packages/agent/src/cli/plain-json.js";
 import { answerSchemas } from "../../scripts/answer-schemas.js";
+import { gossip } from "../support/command.js";
+import { printedJson } from "../support/printed-json.js";
 
 const SCHEMAS = answerSchemas();
 const SHAPES: readonly (readonly [string, AnswerShape])[] = Object.entries(ANSWER_SHAPES);
@@ -76,4 +78,9 @@ test.each(SHAPES)("gossip %s --json", (command, { schema, rows }) => {
       expect(validate(json), JSON.stringify([validate.errors, json])).toBe(true);
     }),
   );
+});
+
+test("gossip version --json", async () => {
+  const { stdout } = await gossip(["version", "--json"]);
+  expect(printedJson("version", stdout)).toMatchObject({ node: process.version });
 });

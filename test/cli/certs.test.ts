@@ -10,6 +10,7 @@ import { gossip, startGossip } from "../support/command.js";
 import { eventually } from "../support/eventually.js";
 import { testFolder } from "../support/folder.js";
 import { unusedAddress } from "../support/hosts.js";
+import { printedJson } from "../support/printed-json.js";
 
 interface Shown {
   readonly cert: string;
@@ -29,7 +30,7 @@ const DAY_MS = 86_400_000;
 async function certs(cwd: string, ...argv: string[]): Promise<Shown> {
   const ended = await gossip(["certs", ...argv, "--json"], { cwd });
   expect(ended).toMatchObject({ code: 0, stderr: "" });
-  return JSON.parse(ended.stdout) as Shown;
+  return printedJson("certs", ended.stdout) as Shown;
 }
 
 test("an authority is made, signs, and is not made twice", async () => {

@@ -9,6 +9,7 @@ import { fileURLToPath } from "node:url";
 import { describe, expect, test } from "vitest";
 import { gossip } from "../support/command.js";
 import { eventually } from "../support/eventually.js";
+import { printedJson } from "../support/printed-json.js";
 
 const MAIN = fileURLToPath(new URL("../../packages/agent/dist/cli/main.js", import.meta.url));
 const BOUND_MS = 60_000;
@@ -39,7 +40,7 @@ class RunningDemo implements AsyncDisposable {
       env: { ...process.env, CI: "" },
     });
     createInterface({ input: child.stdout }).on("line", (line) => {
-      this.lines.push(JSON.parse(line) as DemoLine);
+      this.lines.push(printedJson("demo", line) as DemoLine);
     });
     createInterface({ input: child.stderr }).on("line", (line) => this.stderr.push(line));
     this.#child = child;
@@ -128,7 +129,7 @@ describe("gossip demo", () => {
     const lines = stdout
       .trim()
       .split("\n")
-      .map((line) => JSON.parse(line) as DemoLine);
+      .map((line) => printedJson("demo", line) as DemoLine);
     expect(lines.map(({ type, step }) => step ?? type)).toEqual(["dashboard", ...STEPS, "end"]);
   });
 

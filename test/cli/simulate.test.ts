@@ -10,6 +10,7 @@ import { text } from "node:stream/consumers";
 import { fileURLToPath } from "node:url";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import type { FileCoverage } from "../../packages/agent/src/cli/line-coverage.js";
+import { printedJson } from "../support/printed-json.js";
 
 const MAIN = fileURLToPath(new URL("../../packages/agent/dist/cli/main.js", import.meta.url));
 
@@ -99,9 +100,13 @@ describe("one random run", () => {
 
   test("has only the faults that are named, and the peers that are asked for", async () => {
     const { stdout } = await simulate("--seed", "7", "--peers", "3", "--faults", "4,1", "--json");
-    expect(JSON.parse(stdout)).toMatchObject({ seed: 7, peers: 3, faults: [1, 4] });
+    expect(printedJson("simulate", stdout)).toMatchObject({ seed: 7, peers: 3, faults: [1, 4] });
     const none = await simulate("--seed", "7", "--faults", "none", "--json");
-    expect(JSON.parse(none.stdout)).toMatchObject({ faults: [], fired: [], violations: [] });
+    expect(printedJson("simulate", none.stdout)).toMatchObject({
+      faults: [],
+      fired: [],
+      violations: [],
+    });
     const all = await simulate("--seed", "7", "--faults", "all");
     expect(all).toEqual(await simulate("--seed", "7"));
   });
@@ -112,7 +117,10 @@ describe("many random runs", () => {
     const plot = join(folder, "runs.svg");
     const { code, stdout, stderr } = await simulate("--runs", "5", "--json", "--plot", plot);
     expect({ code, stderr }).toEqual({ code: 0, stderr: "" });
-    const summary = JSON.parse(stdout) as { failures: unknown[]; fired: Record<string, number> };
+    const summary = printedJson("simulate", stdout) as {
+      failures: unknown[];
+      fired: Record<string, number>;
+    };
     expect(summary).toMatchObject({ runs: 5, firstSeed: 1, failures: [] });
     const fired = Object.values(summary.fired).reduce((sum, count) => sum + count, 0);
     expect(fired).toBeGreaterThan(5);
@@ -130,7 +138,7 @@ describe("many random runs", () => {
         ...["--runs", "3", "--peers", "2", ...flags],
       );
     const { stdout } = await simulateDoubtful("--json");
-    expect(JSON.parse(stdout)).toMatchObject({ doubtfulRemovals: 21 });
+    expect(printedJson("simulate", stdout)).toMatchObject({ doubtfulRemovals: 21 });
     expect((await simulateDoubtful()).stdout).toMatch(/^doubtful removals: 21$/m);
   });
 });
@@ -169,7 +177,7 @@ describe("workers", () => {
       3,
       ...["--runs", "8", "--workers", "1", "--json"],
     );
-    const summary = JSON.parse(stdout) as { failures: unknown[]; runs: number };
+    const summary = printedJson("simulate", stdout) as { failures: unknown[]; runs: number };
     expect(summary.failures).toEqual([
       {
         seed: 3,
@@ -205,7 +213,7 @@ describe("the coverage of random runs", () => {
   async function coverageBy(workers: string): Promise<Coverage> {
     const flags = ["--runs", "6", "--workers", workers, "--coverage", "--json"];
     const { stdout } = await simulate(...flags);
-    const { coverage } = JSON.parse(stdout) as { coverage: Coverage };
+    const { coverage } = printedJson("simulate", stdout) as { coverage: Coverage };
     return coverage;
   }
 
@@ -281,7 +289,7 @@ describe("runs that fail", () => {
   test("are told in JSON too", { timeout: 90_000 }, async () => {
     const { code, stdout } = await simulateBroken(...FEW, "--json");
     expect(code).toBe(1);
-    const { failures } = JSON.parse(stdout) as { failures: { replay: string }[] };
+    const { failures } = printedJson("simulate", stdout) as { failures: { replay: string }[] };
     expect(failures[0]?.replay).toMatch(/--faults \d+( --faults-for \d+ms)?$/);
   });
 });
@@ -317,7 +325,7 @@ describe("experiments", () => {
     const flags = ["--experiment", "churn", "--budget", "1s", "--seed", "5"];
     const { code, stdout, stderr } = await simulate(...flags, "--json", "--plot", plot);
     expect({ code, stderr }).toEqual({ code: 0, stderr: "" });
-    const report = JSON.parse(stdout) as { rows: { what: string; note: string }[] };
+    const report = printedJson("simulate", stdout) as { rows: { what: string; note: string }[] };
     expect(report).toMatchObject({
       experiment: "churn",
       seed: 5,
