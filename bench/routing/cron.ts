@@ -6,7 +6,6 @@ import { type SimPeer, Simulator } from "gossip/simulator";
 import type { Row } from "./row.js";
 
 const PEERS = 4;
-const SPLITS = 20;
 
 type Fault = (schedule: Schedule, owner: SimPeer) => Promise<void>;
 
@@ -90,12 +89,12 @@ class Schedule {
 }
 
 /** So many runs, each with a crash, a join or a pause; and a few with a split. */
-export async function cronRows(runs: number): Promise<Row[]> {
+export async function cronRows(runs: number, splits = 20): Promise<Row[]> {
   const [whole, halves]: [Schedule["dues"], Schedule["dues"]] = [[], []];
   for (let seed = 0; seed < runs; seed += 1) {
     whole.push(...(await new Schedule(seed).play(FAULTS[seed % FAULTS.length] ?? split)));
   }
-  for (let seed = 0; seed < SPLITS; seed += 1)
+  for (let seed = 0; seed < splits; seed += 1)
     halves.push(...(await new Schedule(seed).play(split)));
   const head = `cron, ${runs} crashes, joins and pauses, due at ${whole.length} worst moments`;
   const count = (dues: typeof whole, isSo: (due: (typeof whole)[0]) => boolean) =>
@@ -109,7 +108,7 @@ export async function cronRows(runs: number): Promise<Row[]> {
       atMost: 0,
     },
     {
-      what: `cron, ${SPLITS} splits of a minute, due ${halves.length} times: ran twice`,
+      what: `cron, ${splits} splits of a minute, due ${halves.length} times: ran twice`,
       ours: count(halves, ({ runners }) => runners > 1),
     },
   ];

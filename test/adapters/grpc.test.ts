@@ -8,6 +8,7 @@ import { registerGossipResolver } from "gossip/grpc";
 import { expect, onTestFinished, test, vi } from "vitest";
 import { eventually } from "../support/eventually.js";
 import { startCluster, startPeer } from "../support/peers.js";
+import { expectPassedOverAndBack, isSick } from "./sick-member.js";
 
 const PATH = "/test.Names/Get";
 const same = (bytes: Buffer): Buffer => bytes;
@@ -27,8 +28,8 @@ async function serveNames(peers: readonly Peer[], zone = ""): Promise<Server[]> 
       server.addService(
         { get: { ...method, ...codec } },
         {
-          get: (_call: unknown, done: (error: null, answer: Buffer) => void) =>
-            done(null, Buffer.from(peer.info.name)),
+          get: (_call: unknown, done: (error: Error | null, answer: Buffer) => void) =>
+            done(isSick(peer) ? new Error("sick") : null, Buffer.from(peer.info.name)),
         },
       );
       const port = await new Promise<number>((resolve, reject) => {
@@ -118,4 +119,25 @@ test("no proxy of the environment is asked, and a name has all of its addresses"
   registerGossipResolver(peer, { scheme: "proxied" });
   expect(await nameBy(clientOf("proxied:///?port=grpc&role=api"))).toBe("named");
   expect(proxied).not.toHaveBeenCalled();
+});
+
+test("a member that answers errors is passed over, and earns its way back", async () => {
+  const peers = (await startCluster(3)) as [Peer, Peer, Peer];
+  await serveNames(peers);
+  const calls = peers.slice(0, 2).map((peer) => {
+    registerGossipResolver(peer, { scheme: peer.info.name });
+    const client = clientOf(`${peer.info.name}:///?port=grpc`);
+    return () => nameBy(client);
+  });
+  await expectPassedOverAndBack(peers, calls);
+});
+
+test("a hundred channels share one peer, and a channel of a peer that has stopped says so", async () => {
+  const peer = await startPeer({ name: "one" });
+  await serveNames([peer]);
+  registerGossipResolver(peer, { scheme: "many" });
+  const call = () => nameBy(clientOf("many:///?port=grpc"), 25_000);
+  expect(new Set(await Promise.all(Array.from({ length: 100 }, call)))).toEqual(new Set(["one"]));
+  await peer.stop();
+  await expect(call()).rejects.toThrow("the peer has stopped");
 });

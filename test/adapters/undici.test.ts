@@ -9,16 +9,16 @@ import { type Dispatcher, fetch, request } from "undici";
 import { expect, onTestFinished, test } from "vitest";
 import { eventually } from "../support/eventually.js";
 import { startCluster, startPeer } from "../support/peers.js";
+import { expectPassedOverAndBack, isSick } from "./sick-member.js";
 
 /** Has each peer serve its own name, and tell the port; gives the servers. */
 async function serveNames(peers: readonly Peer[]): Promise<readonly Server[]> {
   return Promise.all(
     peers.map(async (peer) => {
       const { name } = peer.info;
-      const server = createServer((_request, response) => response.end(name)).listen(
-        0,
-        "127.0.0.1",
-      );
+      const server = createServer((_request, response) =>
+        isSick(peer) ? response.writeHead(500).end() : response.end(name),
+      ).listen(0, "127.0.0.1");
       await once(server, "listening");
       onTestFinished(() => void server.close());
       const { port } = server.address() as AddressInfo;
@@ -117,4 +117,30 @@ test("without its peer a dispatcher sends nothing", async () => {
   const dispatcher = dispatcherOf(peer);
   await peer.stop();
   await expect(ask(dispatcher)).rejects.toMatchObject({ code: "STOPPED" });
+});
+
+test("a member that answers errors is passed over, and earns its way back", async () => {
+  const peers = (await startCluster(3)) as [Peer, Peer, Peer];
+  await serveNames(peers);
+  const dispatchers = peers.slice(0, 2).map((peer) => dispatcherOf(peer));
+  await expectPassedOverAndBack(
+    peers,
+    dispatchers.map((dispatcher) => () => ask(dispatcher)),
+  );
+});
+
+test.each([
+  ["AbortError", 0],
+  ["TimeoutError", 1],
+])("a request that its caller ends by an %s counts %i against the member", async (name, failed) => {
+  const [caller, member] = (await startCluster(2)) as [Peer, Peer];
+  const [server] = await serveNames([member]);
+  const ender = new AbortController();
+  server
+    ?.removeAllListeners("request")
+    .on("request", () => ender.abort(new DOMException("", name)));
+  await caller.waitFor(() => caller.members({ where: "http" }).size === 1);
+  const options = { dispatcher: dispatcherOf(caller), signal: ender.signal };
+  await expect(request("http://members/", options)).rejects.toMatchObject({ name });
+  expect(caller.stats().callsReported).toEqual({ ok: 0, failed });
 });

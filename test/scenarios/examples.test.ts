@@ -22,3 +22,13 @@ test("examples/cache-invalidation.ts: a price that changes at one member is forg
   const lines = await linesOf(() => import("../../examples/cache-invalidation.js"));
   expect(lines).toEqual(["tea costs 3", "tea costs 4"]);
 });
+
+test.each([
+  ["grpc", '{"status":"SERVING"}'],
+  ["http", '{"status":"ready"}'],
+  ["socket-io", "from the other server"],
+  ["cron", "the report is written"],
+  ["events", "the other member dropped tea"],
+])("examples/routing/%s.ts prints %s", async (name, line) => {
+  expect(await linesOf(() => import(`../../examples/routing/${name}.ts`))).toEqual([line]);
+});

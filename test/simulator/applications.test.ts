@@ -75,6 +75,12 @@ describe("applications of a random run", () => {
     expect(await brokenInvariants()).toEqual([MESSAGE_PROMISES[1], MESSAGE_PROMISES[2]]);
   });
 
+  test("notice a request that runs at another than the owner of its epoch", async () => {
+    const { Ownership } = await import("../../packages/gossip/src/peer/ownership.js");
+    vi.spyOn(Ownership.prototype, "refusalOf").mockReturnValue(undefined);
+    expect(await brokenInvariants()).toEqual([MESSAGE_PROMISES[2]]);
+  });
+
   test("notice owners that depend on who is asked", async () => {
     vi.doMock(OWNER_SET, async (importOriginal) => {
       const sound = await importOriginal<typeof OwnerSetModule>();
