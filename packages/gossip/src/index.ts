@@ -49,6 +49,7 @@ export type { GapReason } from "./core/messages/subscriber-queue.js";
 export type { Retention } from "./core/messages/topic-frames.js";
 export type { Finding } from "./core/replication/frames.js";
 export type { LinkCandidate } from "./peer/admission.js";
+export type { AsyncItems } from "./peer/async-items.js";
 export type { EventsDropped, PeerEvent, TimedEvent } from "./peer/event-queue.js";
 export type { ExplainedStep } from "./peer/explained-step.js";
 export type { PeerHealth } from "./peer/health.js";

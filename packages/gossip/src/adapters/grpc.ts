@@ -2,6 +2,7 @@
 
 import { type ChannelOptions, experimental, Metadata, status } from "@grpc/grpc-js";
 import { thrownText } from "../core/base/thrown.js";
+import type { AsyncItems } from "../peer/async-items.js";
 import type { MemberChange } from "../peer/list-watchers.js";
 import type { MemberMap } from "../peer/member-list.js";
 import type { Peer } from "../peer/peer.js";
@@ -57,7 +58,7 @@ class PeerResolver implements experimental.Resolver {
   readonly #backends: BackendOptions;
   readonly #hasOwnConfig: boolean;
   readonly #hosts: HostAddresses;
-  #watch: AsyncIterableIterator<MemberChange, undefined> | undefined;
+  #watch: AsyncItems<MemberChange> | undefined;
   /** What the channel was told last, and when. */
   #told = "";
   #toldAtMs = Number.NEGATIVE_INFINITY;

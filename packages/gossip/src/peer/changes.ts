@@ -1,5 +1,6 @@
 // What changes for a reader that may be slow: of each thing the first state that it has not seen, and the newest.
 
+import type { AsyncItems } from "./async-items.js";
 /** What became of one thing since the reader was last told. */
 export interface Change<Value> {
   /** As the reader knows it; undefined where it knows none. */
@@ -14,7 +15,7 @@ interface Reading<Item> {
 }
 
 /** One reader of changes, by key. What waits for it is never more than there are things. */
-export class Changes<Value, Item> implements AsyncIterableIterator<Item, undefined> {
+export class Changes<Value, Item> implements AsyncItems<Item> {
   readonly #itemOf: (key: string, change: Change<Value>) => Item;
   readonly #onEnd: () => void;
   readonly #isSame: (a: Value | undefined, b: Value | undefined) => boolean;

@@ -1,6 +1,7 @@
 // Events on their way to the readers of `peer.events()`: bounded, and honest about what was dropped.
 
 import type { MemberEvent } from "../core/membership/member.js";
+import type { AsyncItems } from "./async-items.js";
 
 /** Some events were dropped, since their reader was too far behind. */
 export interface EventsDropped {
@@ -20,7 +21,7 @@ export type TimedEvent = MemberEvent & {
 export type PeerEvent = TimedEvent | EventsDropped;
 
 /** The queue of one reader, as the iterator that it reads from. */
-export class EventQueue implements AsyncIterableIterator<PeerEvent, undefined> {
+export class EventQueue implements AsyncItems<PeerEvent> {
   readonly #maxQueued: number;
   readonly #onClose: (queue: EventQueue) => void;
   #events: TimedEvent[] = [];

@@ -1,6 +1,7 @@
 // Who waits for what the member list comes to: readers of members, of the owners of keys, and of a condition.
 
 import type { Member } from "../core/membership/member.js";
+import type { AsyncItems } from "./async-items.js";
 import { type Change, Changes } from "./changes.js";
 import type { Environment } from "./environment.js";
 import { type MemberFilter, memberPredicateOf, withWhere } from "./member-filter.js";
@@ -69,7 +70,7 @@ export class ListWatchers {
     });
   }
 
-  watch(options: WatchOptions): AsyncIterableIterator<MemberChange, undefined> {
+  watch(options: WatchOptions): AsyncItems<MemberChange> {
     const { where, signal } = withWhere(options);
     const isPicked = memberPredicateOf(where);
     const itemOf = (address: string, change: Change<Member>): MemberChange => ({
@@ -83,7 +84,7 @@ export class ListWatchers {
     });
   }
 
-  moves({ keys, signal }: MovesOptions): AsyncIterableIterator<KeyMove, undefined> {
+  moves({ keys, signal }: MovesOptions): AsyncItems<KeyMove> {
     const watched = [...keys];
     const itemOf = (key: string, { before, after }: Change<string>): KeyMove => {
       return { key, from: before, to: after };
@@ -118,7 +119,7 @@ export class ListWatchers {
     isSame: (a: Value | undefined, b: Value | undefined) => boolean,
     signal: AbortSignal | undefined,
     present: () => ReadonlyMap<string, Value>,
-  ): AsyncIterableIterator<Item, undefined> {
+  ): AsyncItems<Item> {
     signal?.throwIfAborted();
     const changes = new Changes(itemOf, isSame, () => {
       this.#watchers.delete(watcher);

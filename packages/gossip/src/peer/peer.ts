@@ -1,10 +1,13 @@
 // The public face: a running participant, as an application holds it.
 
+/// <reference lib="esnext.disposable" preserve="true" />
+
 import { GossipError } from "../core/base/errors.js";
 import type { Limits } from "../core/base/limits.js";
 import type { PeerInfo } from "../core/base/record.js";
 import type { LinkDetail } from "../core/links/link-details.js";
 import type { Member, MemberDetail } from "../core/membership/member.js";
+import type { AsyncItems } from "./async-items.js";
 import { knownOptions } from "./call-options.js";
 import { kept } from "./callbacks.js";
 import type { Environment } from "./environment.js";
@@ -222,7 +225,7 @@ export class Peer implements AsyncDisposable {
    *
    * @throws {@link GossipError} INVALID_OPTION for a filter that cannot be read.
    */
-  watch(options: WatchOptions = {}): AsyncIterableIterator<MemberChange, undefined> {
+  watch(options: WatchOptions = {}): AsyncItems<MemberChange> {
     return this.#runtime.watchers.watch(options);
   }
 
@@ -262,7 +265,7 @@ export class Peer implements AsyncDisposable {
   }
 
   /** The owners of these keys, and then each that has another: what to take over, and what to give up. */
-  moves(options: MovesOptions): AsyncIterableIterator<KeyMove, undefined> {
+  moves(options: MovesOptions): AsyncItems<KeyMove> {
     return this.#runtime.watchers.moves(options);
   }
 
@@ -382,7 +385,7 @@ export class Peer implements AsyncDisposable {
     name: string,
     value?: unknown,
     options: AskOptions<Result> = {},
-  ): AsyncIterableIterator<QuestionReply<AnswerOf<Result>>, undefined> {
+  ): AsyncItems<QuestionReply<AnswerOf<Result>>> {
     const { requests, members } = this.#running;
     const { where, answer, signal, timeoutMs } = withWhere(options);
     const picked = [...members.live().values()].filter(memberPredicateOf(where));

@@ -2,6 +2,7 @@
 
 import { thrownCode } from "../core/base/thrown.js";
 import type { Reply } from "../core/messages/outgoing-requests.js";
+import type { AsyncItems } from "./async-items.js";
 import { kept } from "./callbacks.js";
 import { type AskedQuestion, answerOf, type QuestionReply, type Requests } from "./requests.js";
 import type { StandardSchema } from "./standard-schema.js";
@@ -21,9 +22,7 @@ interface Reader {
 const DONE = { value: undefined, done: true } as const;
 
 /** The replies to one question; asked at once. */
-export class Question<Answer = unknown>
-  implements AsyncIterableIterator<QuestionReply<Answer>, undefined>
-{
+export class Question<Answer = unknown> implements AsyncItems<QuestionReply<Answer>> {
   readonly #schema: StandardSchema | undefined;
   readonly #giveUp: () => void;
   readonly #replies: Reply[] = [];

@@ -4,6 +4,7 @@ import { thrownText } from "../core/base/thrown.js";
 import type { GapReason, ReaderItem, SubscriberQueue } from "../core/messages/subscriber-queue.js";
 import type { LogId } from "../core/messages/topic-frames.js";
 import type { Cursor } from "../core/messages/topic-positions.js";
+import type { AsyncItems } from "./async-items.js";
 import { checkedValue } from "./payload.js";
 import type { StandardSchema } from "./standard-schema.js";
 
@@ -62,7 +63,7 @@ export interface TopicGap {
 export type TopicEvent<Value> = ReceivedMessage<Value> | UnreadableMessage | TopicGap;
 
 /** The events of one subscriber, in their order. */
-export type Subscription<Value> = AsyncIterableIterator<TopicEvent<Value>, undefined>;
+export type Subscription<Value> = AsyncItems<TopicEvent<Value>>;
 
 type Result = IteratorResult<TopicEvent<unknown>, undefined>;
 

@@ -5,6 +5,13 @@ import { MAX_TIMER_MS } from "../transport/platform-timers.js";
 import { knownOptions } from "./call-options.js";
 import type { Environment } from "./environment.js";
 
+declare global {
+  /** Merges with that of Node or the DOM, and lets our types compile in a project that has neither. */
+  interface AbortSignal {
+    readonly aborted: boolean;
+  }
+}
+
 /** How long to wait. */
 export interface WaitOptions {
   /** Gives up waiting: the promise rejects with its reason. */

@@ -84,7 +84,10 @@ const HINT =
   "it may not trust our certificate, or not find its own name in ours; its log and the metric gossip_tls_refused_total there tell why";
 
 /** What to make of an error of a handshake; `refused` is the fault that Node found in a certificate. */
-export function tlsVerdict(error: NodeJS.ErrnoException, refused?: string | undefined): TlsVerdict {
+export function tlsVerdict(
+  error: Error & { code?: string | undefined },
+  refused?: string | undefined,
+): TlsVerdict {
   const code = refused ?? error.code ?? "";
   const ofCertificate = CERTIFICATE_CAUSES[code];
   const cause = ofCertificate ?? PROTOCOL_CAUSES[code];

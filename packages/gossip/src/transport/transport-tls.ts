@@ -27,11 +27,13 @@ const PROTOCOL = {
   ciphers: "TLS_AES_256_GCM_SHA384:TLS_CHACHA20_POLY1305_SHA256:TLS_AES_128_GCM_SHA256",
 } as const satisfies SecureContextOptions;
 
-/** What both directions use. */
+type ContextOptions = TlsMaterial & typeof PROTOCOL & { readonly secureOptions: number };
+
+/** What both directions use. The public types reach it, so what needs Node's types is internal. */
 export class TransportTls {
   readonly onFailure: (failure: TlsFailure) => void;
-  readonly #onChange = new Set<(options: SecureContextOptions) => void>();
-  #options: SecureContextOptions;
+  readonly #onChange = new Set<(options: ContextOptions) => void>();
+  #options: ContextOptions;
   #context: SecureContext;
   #own: TlsIdentity;
 
@@ -42,17 +44,17 @@ export class TransportTls {
     this.#own = new TlsIdentity(new X509Certificate(material.cert));
   }
 
-  /** Who we are, by our own certificate. */
+  /** Who we are, by our own certificate. @internal */
   get own(): TlsIdentity {
     return this.#own;
   }
 
-  /** For the connections that we make. */
+  /** For the connections that we make. @internal */
   get context(): SecureContext {
     return this.#context;
   }
 
-  get contextOptions(): SecureContextOptions {
+  get contextOptions(): ContextOptions {
     return this.#options;
   }
 
@@ -69,11 +71,12 @@ export class TransportTls {
   /**
    * Calls `onInvalid` once the certificate of the other side of a connection counts no more: it ends, or the
    * authority that signed it is trusted no longer. The returned function ends the watch.
+   * @internal
    */
   watch(holder: TlsIdentity, onInvalid: () => void): () => void {
     const stopAlarm = setAlarm(holder.expiresAtMs, onInvalid);
     let ca = holder.trustedBy ?? String(this.#options.ca);
-    const check = (changed: SecureContextOptions): void => {
+    const check = (changed: ContextOptions): void => {
       if (changed.ca === ca) return;
       ca = String(changed.ca);
       // One that another certificate stands between is shown anew: that tells whether it is still trusted.
@@ -89,19 +92,19 @@ export class TransportTls {
   }
 
   /** Calls `onChange` at each change; the returned function ends that. */
-  follow(onChange: (options: SecureContextOptions) => void): () => void {
+  follow(onChange: (options: ContextOptions) => void): () => void {
     this.#onChange.add(onChange);
     return () => this.#onChange.delete(onChange);
   }
 }
 
-/** The certificates in a text of PEM. */
+/** The certificates in a text of PEM. @internal */
 export function certificatesOf(pem: string): X509Certificate[] {
   const blocks = pem.match(/-----BEGIN CERTIFICATE-----[^-]+-----END CERTIFICATE-----/g) ?? [];
   return blocks.map((block) => new X509Certificate(block));
 }
 
-function contextOptions({ ca, cert, key }: TlsMaterial): SecureContextOptions {
+function contextOptions({ ca, cert, key }: TlsMaterial): ContextOptions {
   return {
     ca,
     cert,
