@@ -1,5 +1,5 @@
-// `npm run generate`: makes the code of the contracts anew, all of it offline. With `--check` it makes it in a
-// scratch folder and fails where what is checked in differs.
+// `npm run generate`: writes the code of the contracts, the agent's version and the documents' tables,
+// offline. With `--check` it changes nothing, and fails if what is checked in differs.
 import { spawnSync } from "node:child_process";
 import { mkdir, mkdtemp, readdir, readFile, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
@@ -15,6 +15,7 @@ const FOLDERS = ["packages/agent/src/gen", "packages/gossip/src/gen", "test/gen"
 /** What peers serve: their own protocols, and the tools of gRPC. */
 const CONTRACTS = "packages/gossip/proto";
 const CONTRACTS_FILE = "packages/gossip/src/gen/contracts.ts";
+const VERSION_FILE = "packages/agent/src/gen/version.ts";
 
 function buf(...argv: readonly string[]): Uint8Array {
   const run = spawnSync(join("node_modules", ".bin", "buf"), argv, {
@@ -38,11 +39,21 @@ export const CONTRACTS = ${JSON.stringify(files, undefined, 2)};
 `;
 }
 
+/** A bundle has no package.json to read the version from. */
+async function versionCode(): Promise<string> {
+  const { version } = JSON.parse(await readFile("packages/agent/package.json", "utf8"));
+  return `// Made by \`npm run generate\` from package.json; never edited by hand.
+
+export const VERSION = "${version}";
+`;
+}
+
 async function generateInto(root: string): Promise<void> {
   for (const template of TEMPLATES) buf("generate", "--template", template, "--output", root);
   const file = join(root, CONTRACTS_FILE);
   await mkdir(dirname(file), { recursive: true });
   await writeFile(file, contractsCode());
+  await writeFile(join(root, VERSION_FILE), await versionCode());
   await mkdir(join(root, SCHEMAS), { recursive: true });
   // It needs the code that was just made.
   const { answerSchemas } = await import("./answer-schemas.js");
@@ -74,8 +85,9 @@ async function check(): Promise<void> {
   try {
     await generateInto(scratch);
     const stale = (await Promise.all(FOLDERS.map((folder) => staleFiles(folder, scratch)))).flat();
+    stale.push(...(await documents()).staleDocuments());
     if (stale.length === 0) {
-      console.log("The generated code is that of the contracts.");
+      console.log("The generated code and tables are up to date.");
       return;
     }
     console.error(`Out of date: ${stale.join(", ")}. Run \`npm run generate\`.`);
@@ -85,4 +97,14 @@ async function check(): Promise<void> {
   }
 }
 
-await (process.argv.includes("--check") ? check() : generateInto("."));
+async function write(): Promise<void> {
+  await generateInto(".");
+  (await documents()).writeDocuments();
+}
+
+/** Loaded late: it imports the generated code. */
+function documents() {
+  return import("./documents/documents.js");
+}
+
+await (process.argv.includes("--check") ? check() : write());

@@ -1,59 +1,21 @@
-// docs/CLI.md says what the command tree says: its commands, flags, settings and exit codes.
+// docs/CLI.md describes each command of the tree. `npm run generate` writes its tables.
 
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import type { Command, Option } from "commander";
+import type { Command } from "commander";
 import { describe, expect, test } from "vitest";
-import {
-  SETTING_KEYS,
-  settingOf,
-  variableOf,
-} from "../../packages/agent/src/cli/agent-settings.js";
-import { EXIT_MEANINGS } from "../../packages/agent/src/cli/exit-codes.js";
 import { program } from "../../packages/agent/src/cli/program.js";
+import { commandsOf } from "../../scripts/documents/cli-tables.js";
 import { gossip } from "../support/command.js";
-import { tableRows } from "../support/markdown.js";
 
 const MARKDOWN = readFileSync(new URL("../../docs/CLI.md", import.meta.url), "utf8");
-const COMMON_FLAGS = [
-  "--admin",
-  "--timeout",
-  "--format",
-  "--json",
-  "--no-header",
-  "--tls-ca",
-  "--tls-cert",
-  "--tls-key",
-  "--admin-token-file",
-];
-
-/** All commands that can be seen, by what is typed. */
-function commandsOf(parent: Command, path: string): [string, Command][] {
-  const visible = parent.createHelp().visibleCommands(parent);
-  const named = visible.filter((command) => command.name() !== "help");
-  return named.flatMap((command) => {
-    const name = `${path} ${command.name()}`;
-    return [[name, command] as [string, Command], ...commandsOf(command, name)];
-  });
-}
-
 const COMMANDS = commandsOf(program(), "gossip");
 
 /** The text under the heading of that command, up to the next heading. */
 function sectionOf(name: string): string {
   const [, section = ""] = MARKDOWN.split(`\n### ${name}\n`);
   return section.split(/\n##/)[0] ?? "";
-}
-
-/** The flags that the command's own section has to tell of. */
-function ownFlags(command: Command): readonly Option[] {
-  const settings = new Set(SETTING_KEYS.map((key) => settingOf(key).flag));
-  const asksAgent = command.options.some(({ long }) => long === "--timeout");
-  return command.options.filter(({ flags, long }) => {
-    if (command.name() === "agent") return !settings.has(flags);
-    return !(asksAgent && COMMON_FLAGS.includes(long ?? ""));
-  });
 }
 
 function usageOf(name: string, command: Command): string {
@@ -74,21 +36,6 @@ describe("docs/CLI.md", () => {
     const section = sectionOf(name).replaceAll(/\s+/g, " ");
     expect(section.toLowerCase()).toContain(`${command.description().toLowerCase()}.`);
     if (command.commands.length === 0) expect(section).toContain(usageOf(name, command));
-    const flags = ownFlags(command).map(({ flags, description }) => [flags, description]);
-    expect(tableRows(sectionOf(name), "flag")).toEqual(flags);
-  });
-
-  test("lists the settings of an agent in their order", () => {
-    const settings = SETTING_KEYS.map((key) => {
-      const { flag, description } = settingOf(key);
-      return [key, flag, variableOf(key), description];
-    });
-    expect(tableRows(MARKDOWN, "setting")).toEqual(settings);
-  });
-
-  test("lists the exit codes with their meanings, and so does the help of each command", () => {
-    const meanings = Object.entries(EXIT_MEANINGS);
-    expect(tableRows(MARKDOWN, "code")).toEqual(meanings.map(([code, text]) => [code, text]));
   });
 
   test("has a config file that is right", async () => {

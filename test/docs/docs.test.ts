@@ -1,11 +1,9 @@
-// The documents say what the code says: error codes, limits, reasons and commands.
+// The documents say what the code says: error codes, reasons and commands.
 
 import { readdirSync, readFileSync } from "node:fs";
-import { DEFAULT_LIMITS, GOSSIP_ERROR_CODES, REJECTION_REASONS } from "gossip";
-import { DEFAULT_ADMIN_LIMITS } from "gossip-agent";
+import { GOSSIP_ERROR_CODES, REJECTION_REASONS } from "gossip";
 import { describe, expect, test } from "vitest";
 import { AdminService } from "../../packages/agent/src/gen/gossip/admin/v1/admin_pb.js";
-import { resolveOptions } from "../../packages/gossip/src/peer/options.js";
 import { tableRows } from "../support/markdown.js";
 
 const ROOT = new URL("../../", import.meta.url);
@@ -38,32 +36,8 @@ describe("docs/ERRORS.md", () => {
 describe("docs/LIMITS.md", () => {
   const markdown = read("docs/LIMITS.md");
 
-  test("lists exactly the limits, with their defaults", () => {
-    const documented = tableRows(markdown, "limit").map(([name, value]) => [name, value]);
-    const defaults = Object.entries(DEFAULT_LIMITS).map(([name, value]) => [name, written(value)]);
-    expect(documented).toEqual(defaults);
-  });
-
-  test("lists exactly the limits of the admin service, with their defaults", () => {
-    const documented = tableRows(markdown, "admin limit").map(([name, value]) => [name, value]);
-    const defaults = Object.entries(DEFAULT_ADMIN_LIMITS).map(([name, value]) => {
-      return [name, written(value)];
-    });
-    expect(documented).toEqual(defaults);
-  });
-
   test("lists exactly the reasons for rejection", () => {
     expect(firstCells(tableRows(markdown, "reason"))).toEqual([...REJECTION_REASONS]);
-  });
-
-  test("lists durations with their defaults", () => {
-    const durations = tableRows(markdown, "option");
-    expect(durations.length).toBeGreaterThan(0);
-    const { timing, probeTimeoutMs } = resolveOptions({ address: "127.0.0.1:0" });
-    const defaults: Record<string, number> = { ...timing, probeTimeoutMs };
-    for (const [name = "", value] of durations) {
-      expect(`${name}: ${value}`).toBe(`${name}: ${written(defaults[name] ?? Number.NaN)}`);
-    }
   });
 });
 
@@ -137,8 +111,3 @@ describe("commands in the documents", () => {
     expect(Object.keys(scripts)).toEqual(expect.arrayContaining(named));
   });
 });
-
-/** A number as the documents write it. */
-function written(value: number): string {
-  return value.toLocaleString("en-US");
-}

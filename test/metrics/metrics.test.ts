@@ -1,4 +1,4 @@
-// The metrics: what a scrape finds, that docs/METRICS.md lists just these, and that the dashboard and
+// The metrics: what a scrape finds, and that the dashboard and
 // the alert rules in packages/agent/deploy/ name no others.
 
 import { readFileSync } from "node:fs";
@@ -89,21 +89,6 @@ describe("a scrape", () => {
     for (const { name, type } of await processMetrics().getMetricsAsJSON()) {
       expect(name.endsWith("_total"), name).toBe(String(type) === "counter");
     }
-  });
-});
-
-describe("docs/METRICS.md", () => {
-  test("lists exactly the metrics, with their types and labels", async () => {
-    const documented = Array.from(
-      read("docs/METRICS.md").matchAll(/^\| `(gossip_\w+)` *\| (\w+) *\| ([^|]*?) *\|/gm),
-      ([, name, type, labels = ""]) => ({ name, type, labels: labels.replaceAll("`", "") }),
-    );
-    const present = (await allMetrics()).map(({ name, type, values }) => {
-      const labels = new Set(values.flatMap((value) => Object.keys(value.labels)));
-      labels.delete("le");
-      return { name, type, labels: Array.from(labels).join(", ") };
-    });
-    expect(documented).toEqual(present);
   });
 });
 

@@ -56,7 +56,7 @@ export const BOUNDS = rulesOf("LIMITS", [
   },
   {
     name: "any number of rests is remembered",
-    rule: "Of twice as many it is remembered how long they rest.",
+    rule: "The peer remembers the back-off of twice as many addresses.",
     file: DIALS,
     from: "{ attempts, untilMs }, 2 * this.#limits.maxCandidates)",
     to: "{ attempts, untilMs }, 4 * this.#limits.maxCandidates)",
@@ -154,7 +154,7 @@ export const BOUNDS = rulesOf("LIMITS", [
   },
   {
     name: "a pass over all records is as cheap as a look at one",
-    rule: "a pass over a hundred records",
+    rule: "a pass over all records counts once for each hundred of them",
     file: "packages/gossip/src/core/base/request-rates.ts",
     from: "return rate.take(now, Math.max(1, records / RECORDS_EACH));",
     to: "return rate.take(now, Math.max(1, 0 * records));",
@@ -315,7 +315,7 @@ export const BOUNDS = rulesOf("LIMITS", [
   },
   {
     name: "one member hands any number of questions on over us",
-    rule: "questions to many that one hands on over this peer",
+    rule: "questions to many that one hands on go over this peer",
     file: RELAYED,
     from: "if (weightOfAll > maxRequestsPerMember || isTooMuch)",
     to: "if (weightOfAll > 2 * maxRequestsPerMember || isTooMuch)",
@@ -329,7 +329,7 @@ export const BOUNDS = rulesOf("LIMITS", [
   },
   {
     name: "our own application uses any number of topics",
-    rule: "and those that this peer's application uses",
+    rule: "the topics that this peer's application uses",
     file: LOGS,
     from: "this.#open.size >= this.#context.limits.maxTopics",
     to: "this.#open.size >= 2 * this.#context.limits.maxTopics",

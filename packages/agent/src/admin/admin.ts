@@ -163,7 +163,7 @@ function newPort(
     new RpcHandler({ actions, callers, guard, peer, slots, limits, shutdownSignal, logger }),
     new PlainApi(plainRoutes(actions), shutdownSignal, logger),
     new MetricsEndpoint(peer, delay),
-    new DashboardFiles(),
+    new DashboardFiles(options.dashboardDir),
   ];
   const calls = new OpenCalls(limits);
   const handler = new HttpHandler(new HostGuard(allowedHosts), responders, calls, logger);

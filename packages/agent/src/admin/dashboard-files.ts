@@ -9,8 +9,6 @@ import { fileURLToPath } from "node:url";
 import type { Responder } from "./http-handler.js";
 import type { AdminRequest, AdminResponse } from "./http-messages.js";
 
-/** Where the build puts the page; this file is in packages/agent/src/admin or in packages/agent/dist/admin. */
-const BUILT_PAGE = fileURLToPath(new URL("../../dist/dashboard", import.meta.url));
 /** Files with a hash of their content in the name, which never change. */
 const HASHED = "/assets/";
 /** Nothing of elsewhere, nothing inline, and the page within no other. */
@@ -36,6 +34,7 @@ const NOT_BUILT = `<!doctype html>
 <title>gossip</title>
 <h1>The dashboard is not built</h1>
 <p>Run <code>npm run build</code> where the package is, and start the agent anew.</p>
+<p>In a bundled application, set the option <code>dashboardDir</code>.</p>
 <p>The API works without it: see <a href="/v1/members">/v1/members</a>,
 <a href="/v1/health">/v1/health</a> and <a href="/metrics">/metrics</a>.</p>
 </html>
@@ -50,10 +49,10 @@ interface PageFile {
 
 /** Serves the files of the page, and nothing else of the disk. */
 export class DashboardFiles implements Responder {
-  readonly #folder: string;
+  readonly #folder: string | undefined;
   #files: ReadonlyMap<string, PageFile> | undefined;
 
-  constructor(folder = BUILT_PAGE) {
+  constructor(folder = builtPage()) {
     this.#folder = folder;
   }
 
@@ -78,11 +77,20 @@ export class DashboardFiles implements Responder {
   }
 }
 
+/** Where the build puts the page. Undefined in a bundle, whose place says nothing of the package's. */
+function builtPage(): string | undefined {
+  const here = import.meta.url;
+  if (!/\/admin\/dashboard-files\.[jt]s$/.test(here)) return undefined;
+  // Bundlers would take `new URL(path, import.meta.url)` for an import.
+  return join(fileURLToPath(here), "../../../dist/dashboard");
+}
+
 /** The files by the path at which they are served. */
-function readPage(folder: string): ReadonlyMap<string, PageFile> {
-  const index = join(folder, "index.html");
-  if (!existsSync(index)) return new Map([["/", pageFile("/index.html", Buffer.from(NOT_BUILT))]]);
-  const files = new Map([["/", pageFile("/index.html", readFileSync(index))]]);
+function readPage(folder: string | undefined): ReadonlyMap<string, PageFile> {
+  if (folder === undefined || !existsSync(join(folder, "index.html"))) {
+    return new Map([["/", pageFile("/index.html", Buffer.from(NOT_BUILT))]]);
+  }
+  const files = new Map([["/", pageFile("/index.html", readFileSync(join(folder, "index.html")))]]);
   for (const file of filesBelow(folder)) {
     const path = `/${relative(folder, file).split(sep).join("/")}`;
     files.set(path, pageFile(path, readFileSync(file)));

@@ -13,7 +13,7 @@ export interface AdminLimits {
   readonly maxCalls: number;
   /** Streams at once, over all connections. Default 64. One more is RESOURCE_EXHAUSTED. */
   readonly maxWatchers: number;
-  /** Bytes of one request. Default 1,048,576. A larger one is refused. */
+  /** Bytes of one request. Default 1,048,576. A larger one is RESOURCE_EXHAUSTED. */
   readonly maxRequestBytes: number;
   /** Bytes of all requests that are on their way, together. Default 33,554,432. More is RESOURCE_EXHAUSTED. */
   readonly maxBodyBytes: number;
@@ -27,25 +27,35 @@ export interface AdminLimits {
    * behind is told how many are missing.
    */
   readonly maxLoggedEvents: number;
-  /** Addresses in one request to join. Default 64. */
+  /** Addresses in one request to join. Default 64. More are INVALID_ARGUMENT. */
   readonly maxJoinAddresses: number;
   /** Members that one watcher of who reaches whom is told of. Default 1,024. The rest is left out. */
   readonly maxReachMembers: number;
   /**
    * Members that are asked for their links in a second, for all watchers together. Default 50. Asking
-   * may take a new connection, which costs both sides a few milliseconds of CPU.
+   * may take a new connection, which costs both sides a few milliseconds of CPU. The others wait for
+   * their turn.
    */
   readonly maxReachAsksPerSecond: number;
-  /** How long a client may take to send its first bytes, in milliseconds. Default 10,000. */
+  /**
+   * How long a client may take to send its first bytes, in milliseconds. Default 10,000. Then the
+   * connection closes.
+   */
   readonly firstBytesTimeoutMs: number;
   /**
    * How long an HTTP/1.1 client may take to send the headers, in milliseconds. Default 10,000. A
-   * shorter `requestTimeoutMs` holds for them too.
+   * shorter `requestTimeoutMs` holds for them too. A late client gets 408, and the connection closes.
    */
   readonly headersTimeoutMs: number;
-  /** How long it may take to send the whole request, in milliseconds. Default 30,000. */
+  /**
+   * How long it may take to send the whole request, in milliseconds. Default 30,000. A late client
+   * gets 408, and the connection closes.
+   */
   readonly requestTimeoutMs: number;
-  /** How long it may take to read an answer that is whole, in milliseconds. Default 30,000. */
+  /**
+   * How long it may take to read an answer that is whole, in milliseconds. Default 30,000. Then the
+   * call ends.
+   */
   readonly answerTimeoutMs: number;
   /** How long a connection without a call is kept, of either version. In milliseconds. Default 60,000. */
   readonly idleTimeoutMs: number;

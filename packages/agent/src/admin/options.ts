@@ -40,6 +40,11 @@ export interface AdminOptions {
   readonly tls?: TlsOptions | undefined;
   /** Whether actions are refused. Default false. */
   readonly isReadOnly?: boolean | undefined;
+  /**
+   * The directory with the dashboard's files. Default: `dist/dashboard` of this package. A bundled
+   * application ships a copy of it and names that here. Every file in it is served to every reader.
+   */
+  readonly dashboardDir?: string | undefined;
   /** Bounds on what clients can cost. Default {@link DEFAULT_ADMIN_LIMITS}. */
   readonly limits?: Partial<AdminLimits> | undefined;
   /** Where to log: anything with pino's debug/info/warn/error. Silent by default. */
@@ -53,6 +58,7 @@ export interface ResolvedAdminOptions {
   readonly token: string | undefined;
   readonly tls: TlsOptions | undefined;
   readonly isReadOnly: boolean;
+  readonly dashboardDir: string | undefined;
   readonly limits: AdminLimits;
   readonly logger: Logger;
 }
@@ -94,6 +100,7 @@ const SCHEMA = v.strictObject({
     v.custom<TlsOptions>(isTlsOptions, "must be { ca, cert, key }, each a file as PEM"),
   ),
   isReadOnly: v.optional(v.boolean("must be true or false")),
+  dashboardDir: v.optional(v.pipe(v.string("must be a path"), v.nonEmpty("must be a path"))),
   limits: v.optional(v.strictObject(limitEntries)),
   logger: v.optional(v.custom<Logger>((value) => typeof value === "object", "must be a logger")),
 });
@@ -114,6 +121,7 @@ export function resolveAdminOptions(given: AdminOptions): ResolvedAdminOptions {
     token: options.token,
     tls: options.tls,
     isReadOnly: options.isReadOnly ?? false,
+    dashboardDir: options.dashboardDir,
     limits: { ...DEFAULT_ADMIN_LIMITS, ...Object.fromEntries(limits) },
     logger: options.logger ?? SILENT_LOGGER,
   };

@@ -1,10 +1,8 @@
 // The version of this package, as package.json has it.
 
-import { readFileSync } from "node:fs";
+import { VERSION } from "../gen/version.js";
 
 /** Such as `1.2.3`. */
 export function packageVersion(): string {
-  const text = readFileSync(new URL("../../package.json", import.meta.url), "utf8");
-  const { version } = JSON.parse(text) as { version: string };
-  return version;
+  return VERSION;
 }

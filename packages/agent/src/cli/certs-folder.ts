@@ -26,8 +26,8 @@ export interface CertsFlags {
 /** A command that writes certificates, with the flags that all of them have. */
 export function certsWriter(name: string, days: number): Command {
   return new Command(name)
-    .option("--days <n>", `how many days it is valid (default: ${days})`, parseCount, days)
-    .option("--dir <folder>", "the folder of the authority (default: certs)", DEFAULT_FOLDER)
+    .option("--days <n>", "how many days it is valid", parseCount, days)
+    .option("--dir <folder>", "the folder of the authority", DEFAULT_FOLDER)
     .option("--json", "print JSON");
 }
 

@@ -1,5 +1,5 @@
-// Which metrics there are, and of which of a peer's figures each is made. docs/METRICS.md lists them
-// for those who read them; a test compares the two.
+// Which metrics there are, and of which of a peer's figures each is made. `npm run generate`
+// lists them in docs/METRICS.md.
 
 import type { HistogramFigures } from "../core/base/histogram.js";
 import type { Peer } from "../peer/peer.js";
@@ -135,7 +135,7 @@ export const METRIC_DEFINITIONS: readonly MetricDefinition[] = [
   {
     name: "gossip_snapshot_age_seconds",
     type: "gauge",
-    help: "How long ago the snapshot was last written",
+    help: "How long ago the snapshot was last written; none without a data directory",
     labels: [],
     read: readSnapshotAge,
   },
@@ -176,7 +176,7 @@ export const HISTOGRAM_DEFINITIONS: readonly {
 }[] = [
   {
     name: "gossip_round_trip_seconds",
-    help: "How long others took to answer",
+    help: "How long others took to answer: probes on links that were there, and calls in the seed dialect",
     read: (stats) => stats.roundTrips,
   },
   {
@@ -185,6 +185,14 @@ export const HISTOGRAM_DEFINITIONS: readonly {
     read: (stats) => stats.arrivals,
   },
 ];
+
+/** The caller of `peerMetrics` measures this one. */
+export const EVENT_LOOP_DELAY: Omit<MetricDefinition, "read"> = {
+  name: "gossip_event_loop_delay_seconds",
+  type: "gauge",
+  help: "How late the process gets to what it has to do: 99th percentile of the last minute",
+  labels: [],
+};
 
 type CounterKey = {
   [K in keyof PeerStats]: PeerStats[K] extends number ? K : never;

@@ -7,6 +7,7 @@ import type { Peer } from "../peer/peer.js";
 import type { PeerStats } from "../peer/stats.js";
 import { queueMicrotask } from "../transport/platform-timers.js";
 import {
+  EVENT_LOOP_DELAY,
   HISTOGRAM_DEFINITIONS,
   METRIC_DEFINITIONS,
   type MeasuredPeer,
@@ -35,10 +36,7 @@ export function peerMetrics(peer: Peer, sources: MetricSources = {}): Registry {
   const { eventLoopDelayMs } = sources;
   if (eventLoopDelayMs !== undefined) {
     const read = () => [[{}, eventLoopDelayMs() / MS_PER_SECOND]] as const;
-    const help =
-      "How late the process gets to what it has to do: 99th percentile of the last minute";
-    const name = "gossip_event_loop_delay_seconds";
-    register(registry, { name, type: "gauge", help, labels: [], read }, measured);
+    register(registry, { ...EVENT_LOOP_DELAY, read }, measured);
   }
   return registry;
 }

@@ -52,7 +52,8 @@ export interface PeerOptions {
   readonly advertiseAddress?: string | undefined;
   /**
    * Time between two exchanges that this peer begins, in milliseconds. Default 1,000. From 10 to
-   * 3,600,000. Shorter spreads news and finds failures faster, and costs more CPU and bytes.
+   * 3,600,000. Shorter spreads news and finds failures faster, and costs more CPU and bytes. The first
+   * exchange comes at a random moment within the first period.
    */
   readonly pingPeriodMs?: number | undefined;
   /**
@@ -77,13 +78,13 @@ export interface PeerOptions {
   /**
    * Certificates for links both ways, by TLS 1.3: `{ ca, cert, key }`, each the path of a PEM file, its
    * text or its bytes. Default none: plain text. The certificate must name the host of the advertised
-   * address, and may name that address in full as a URI (`gossip://10.0.0.5:7946`), without which peers
+   * address, and may name that address in full as a URI (`gossip://a.internal:7946`), without which peers
    * of one host could speak as each other. All peers of a cluster have it, or none; it turns the seed
    * dialect off, and costs CPU for each new link. {@link Peer.reloadTls} takes new certificates.
    */
   readonly tls?: TlsOptions | undefined;
   /**
-   * IP addresses and networks (`10.0.0.0/8`) that this peer has to do with. Default all. None other may
+   * IP addresses and networks (`127.0.0.0/8`) that this peer has to do with. Default all. None other may
    * connect, none other is dialled, and what others tell of members at other IP addresses is dropped. It must hold every peer of the cluster; a list is no proof of who
    * somebody is, which {@link PeerOptions.tls} is.
    */
@@ -118,8 +119,9 @@ export interface PeerOptions {
    */
   readonly failureDetection?: FailureDetection | undefined;
   /**
-   * How long an exchange may take, in milliseconds. Default 2,000. From 10 to 600,000. Then a ping
-   * decides. Shorter finds vanished hosts sooner, and asks slow peers twice more often.
+   * How long an exchange may take, the wait for a connection included, in milliseconds. Default 2,000.
+   * From 10 to 600,000. Then a ping decides. Shorter finds vanished hosts sooner, and asks slow peers
+   * twice more often.
    */
   readonly exchangeTimeoutMs?: number | undefined;
   /**
@@ -129,8 +131,9 @@ export interface PeerOptions {
   readonly pingTimeoutMs?: number | undefined;
   /**
    * How long a member that failed or left is remembered, and now and then dialled again, in
-   * milliseconds. Default 86,400,000 (a day). At least 1,000. The native protocol rounds it up to ten minutes. Longer lets it be found again after a
-   * longer absence by others than its seeds.
+   * milliseconds. Default 86,400,000 (a day). From 1,000 to 2,147,483,647. The native protocol rounds
+   * it up to ten minutes. Longer lets it be found again after a longer absence by others than its
+   * seeds.
    */
   readonly goneRetentionMs?: number | undefined;
   /**

@@ -22,7 +22,8 @@ export interface Limits {
   readonly maxFormerMembers: number;
   /**
    * Addresses heard of and waiting to be dialled. Default 1,024. At least 1. When full, a newcomer
-   * takes the place of one at random, so that invented addresses cannot keep a real one out.
+   * takes the place of one at random, so that invented addresses cannot keep a real one out. That
+   * counts as `candidates-full`. The peer remembers the back-off of twice as many addresses.
    */
   readonly maxCandidates: number;
   /**
@@ -30,7 +31,10 @@ export interface Limits {
    * whole lists to fit. What comes after is dropped as `too-many-records`; the call goes on.
    */
   readonly maxRecordsPerCall: number;
-  /** Bytes of a name in UTF-8. Default 1,024. At least 1. Longer ones are `name-too-long`. */
+  /**
+   * Bytes of a name in UTF-8. Default 1,024. At least 1. Longer ones are `name-too-long`. If its own
+   * name is longer, the peer throws `INVALID_INFO`.
+   */
   readonly maxNameBytes: number;
   /**
    * Characters of an address. Default 262: a DNS name of 253, brackets, a colon and a port. Longer
@@ -38,14 +42,15 @@ export interface Limits {
    */
   readonly maxAddressLength: number;
   /**
-   * The highest version believed when it is relayed, and the highest up to which this peer raises
-   * its own above what is said of it. Default 2^30, half the range: a forged version near the end
-   * of int32 then locks nobody, since there is always one above it.
+   * The highest version believed when it is relayed, and the highest up to which this peer raises its
+   * own above what is said of it. Default 2^30, half the range: a forged version near the end of int32
+   * then locks nobody, since there is always one above it. A higher one counts as
+   * `version-out-of-range`, and is only a reason to dial that peer.
    */
   readonly maxVersion: number;
   /**
    * How far above the held version a relayed one is believed. Default 2^20. Beyond it the record is
-   * only a reason to dial the peer and ask it.
+   * only a reason to dial the peer and ask it. That counts as `version-jump`.
    */
   readonly maxVersionJump: number;
   /**
@@ -55,22 +60,28 @@ export interface Limits {
   readonly maxVersionLead: number;
   /**
    * Exchanges with members that may be under way at once. Default 8. At least 1. One member that
-   * answers slowly then does not hold up the others.
+   * answers slowly then does not hold up the others. At the limit the peer skips the turn of that ping
+   * period.
    */
   readonly maxExchanges: number;
   /**
    * Dials to addresses that are not live members (heard of, gone, to be checked) under way at once.
-   * Default 16. At least 1.
+   * Default 16. At least 1. The rest waits. The peer dials as many again of seeds. It also bounds,
+   * while leaving, the members that are being told.
    */
   readonly maxDials: number;
   /**
-   * Such dials begun in a second, with a burst of as many. Default 100. At least 1. It bounds what
-   * a flood of invented addresses can make this peer do; a join of N peers takes N of them.
+   * Such dials begun in a second, with a burst of as many. Default 100. At least 1. It bounds what a
+   * flood of invented addresses can make this peer do; a join of N peers takes N of them. The rest
+   * waits in the queue.
    */
   readonly maxDialsPerSecond: number;
   /** Seeds. Default 256. At least 1. One more is refused with `TOO_MANY_SEEDS`. */
   readonly maxSeeds: number;
-  /** Addresses dialled of one seed's DNS name. Default 64. At least 1. */
+  /**
+   * Addresses dialled of one seed's DNS name. Default 64. At least 1. Each attempt skips the rest of
+   * the DNS answer.
+   */
   readonly maxAddressesPerSeed: number;
   /**
    * Connections kept open to others. Default 64. At least 1. The least recently used idle one is
@@ -83,19 +94,22 @@ export interface Limits {
    */
   readonly maxInboundConnections: number;
   /**
-   * TLS handshakes of others with this peer under way at once. Default 256. At least 1. When there are as
-   * many, the oldest is given up and counted as `too-many`: a sound one takes milliseconds.
+   * TLS handshakes of others with this peer under way at once. Default 256. At least 1. When there are
+   * as many, the oldest is given up and counted as `too-many` (`tlsRefused`): a sound one takes
+   * milliseconds.
    */
   readonly maxHandshakes: number;
   /**
-   * Links of the native protocol, those that others opened included. Default 4,096. At least 32. In
-   * an overlay of any size some ten are used; the rest is for those who come and go.
+   * Links of the native protocol, those that others opened included. Default 4,096. At least 32. In an
+   * overlay of any size some ten are used; the rest is for those who come and go. At the limit the
+   * peer refuses links of others, with the reason; of our own, only those to seeds and neighbours are
+   * opened.
    */
   readonly maxLinks: number;
   /**
-   * Bytes that may wait on one link for the network or for a reader. Default 4 MiB. At least 64 KiB; two of the
-   * longest records that the other limits allow always may. A link with more is closed, so that a slow reader
-   * never makes this peer's memory grow.
+   * Bytes that may wait on one link for the network or for a reader. Default 4 MiB. At least 64 KiB;
+   * two of the longest records that the other limits allow always may. A link with more is closed, so
+   * that a slow reader never makes this peer's memory grow. That counts as `reader-too-slow`.
    */
   readonly maxUnsentBytes: number;
   /**
@@ -109,8 +123,9 @@ export interface Limits {
    */
   readonly maxUnfinishedBytes: number;
   /**
-   * Bytes that are decompressed in a second for all others together, with a burst of as many. Default 32 MiB.
-   * At least 1. Once half is used up, nobody gets more than a quarter; more is dropped as `over-share`.
+   * Bytes that are decompressed in a second for all others together, with a burst of as many. Default
+   * 32 MiB. At least 1. Once half is used up, nobody gets more than a quarter; more is dropped as
+   * `over-share`. A call over its share ends with an error.
    */
   readonly maxInflatedBytesPerSecond: number;
   /**
@@ -125,19 +140,20 @@ export interface Limits {
    */
   readonly maxRequestsPerSecond: number;
   /**
-   * The same for all links together, with shares as in {@link maxInflatedBytesPerSecond}. Default 20,000. At
-   * least 1.
+   * The same for all links together, with shares as in {@link maxInflatedBytesPerSecond}. Default
+   * 20,000. At least 1. A caller over its share gets no answer, which counts as `over-share`.
    */
   readonly maxRequestsOfAllPerSecond: number;
   /**
    * Verdicts of one teller that their subjects contradicted, within ten minutes, after which what it
    * says of live members only takes effect when they do not contradict in time. Default 4. At least 1.
    * It bounds how often one member that lies can strike others, for the moment, from this peer's list.
+   * Each verdict that has to wait counts as `teller-often-wrong`.
    */
   readonly maxRefutedVerdicts: number;
   /**
-   * FailureReports of one teller that wait at once for what the accused say. Default 1,024. At least 1.
-   * One more is dropped as `too-many-failure-reports`; the exchanges bring it again.
+   * Failure reports of one teller that wait at once for what the accused say. Default 1,024. At least
+   * 1. One more is dropped as `too-many-failure-reports`; the exchanges bring it again.
    */
   readonly maxFailureReports: number;
   /**
@@ -151,9 +167,10 @@ export interface Limits {
    */
   readonly maxMetadataBytes: number;
   /**
-   * Bytes of the metadata of all members together; each key counts for 256 more. Default 128 MiB. At least
-   * 1. Half of it is for whoever comes first, and of the other half each of `maxMembers` has an equal
-   * share. A record that needs more is dropped as `metadata-full`, and this peer warns of it.
+   * Bytes of the metadata of all members together; each key counts for 256 more. Default 128 MiB. At
+   * least 1. Half of it is for whoever comes first, and of the other half each of `maxMembers` has an
+   * equal share. A record that needs more is dropped as `metadata-full`, and this peer warns of it
+   * (`peer-warned`, health).
    */
   readonly maxMetadataOfAllBytes: number;
   /**
@@ -162,11 +179,15 @@ export interface Limits {
    */
   readonly maxMetadataKeyBytes: number;
   /**
-   * Bytes of one message, and of a compressed one's content. Default 4 MiB, as in gRPC. A longer
-   * one ends its call; longer content is `inflated-too-long`. A link takes at least as much as others may send at once.
+   * Bytes of one message, and of a compressed one's content. Default 4 MiB, as in gRPC. A longer one
+   * ends its call; longer content is `inflated-too-long`. A link takes at least 32 KiB and the longest
+   * record.
    */
   readonly maxMessageBytes: number;
-  /** Calls that one connection may have open towards us at once. Default 100. */
+  /**
+   * Calls that one connection may have open towards us at once. Default 100. Further calls wait at the
+   * caller's side.
+   */
   readonly maxCallsPerConnection: number;
   /**
    * Calls that one connection may begin towards us in a second, with a burst of as many. Default 2,000.
@@ -181,30 +202,35 @@ export interface Limits {
   readonly maxFramesPerSecond: number;
   /**
    * Events that a slow reader of `events()` may be behind. Default 1,024. At least 1. The oldest are
-   * dropped first, and an event of type `events-dropped` tells how many.
+   * dropped first, and an event of type `events-dropped` tells how many. `stats().eventsDropped`
+   * counts them.
    */
   readonly maxQueuedEvents: number;
   /**
-   * Bytes of the value of one request, of one answer, and of one message of a topic. Default 65,536. At least
-   * 1, at most 1,048,576. A longer one is not sent. A request that comes with more is refused; messages of
-   * topics are taken in all the same.
+   * Bytes of the value of one request, of one answer, and of one message of a topic. Default 65,536.
+   * At least 1, at most 1,048,576. A longer one is not sent: `INVALID_VALUE`. A request that comes
+   * with more is refused; messages of topics are taken in up to 1,048,576, since peers with other
+   * limits could not go on otherwise.
    */
   readonly maxPayloadBytes: number;
   /**
-   * Requests of others that are held at once: those that wait, those that are worked on, and those answered
-   * lately, whose answers are kept for askers that lost their link. Default 16,384. At least 1. More are
-   * refused. This peer's own application may have as many under way.
+   * Requests of others that are held at once: those that wait, those that are worked on, and those
+   * answered lately, whose answers are kept for askers that lost their link. Default 16,384. At least
+   * 1. More are refused. This peer's own application may have as many under way. Further ones fail as
+   * `not-sent`.
    */
   readonly maxRequests: number;
   /**
-   * Those of one member. Default 2,048. At least 1. As many questions to many that one hands on go over this peer
-   * at once; each counts once for each hundred members that it goes to.
+   * Those of one member. Default 2,048. At least 1. As many questions to many that one hands on go
+   * over this peer at once; each counts once for each hundred members that it goes to. More are
+   * refused.
    */
   readonly maxRequestsPerMember: number;
   /**
-   * Topics of which messages are held and handed on. Default 1,024. At least 1. One more takes the place of
-   * one that this peer's application does not use and that was idle for a minute; where there is none, it is
-   * dropped as `too-many-topics`.
+   * Topics of which messages are held and handed on. Default 1,024. At least 1. One more takes the
+   * place of one that this peer's application does not use and that was idle for a minute; where there
+   * is none, it is dropped as `too-many-topics`. It also bounds the topics that this peer's
+   * application uses: one more is `INVALID_OPTION`.
    */
   readonly maxTopics: number;
   /**
@@ -219,8 +245,9 @@ export interface Limits {
    */
   readonly maxRetainedBytes: number;
   /**
-   * Messages that a slow subscriber of a topic may be behind. Default 16,384. At least 1. The oldest are
-   * dropped first, and a gap tells how many.
+   * Messages that a slow subscriber of a topic may be behind. Default 16,384. At least 1. The oldest
+   * are dropped first, and a gap tells how many. The queue holds at most a quarter of
+   * `maxRetainedBytes`.
    */
   readonly maxQueuedMessages: number;
   /**

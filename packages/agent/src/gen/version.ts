@@ -1,0 +1,3 @@
+// Made by `npm run generate` from package.json; never edited by hand.
+
+export const VERSION = "0.1.0";
