@@ -15,6 +15,7 @@ const LONG = [
   "test/cli/demo.test.ts",
   "test/cli/simulate.test.ts",
   "test/cli/stalled-log.test.ts",
+  "test/docs/commands.test.ts",
   "test/docs/guide.test.ts",
   "test/fuzz/attacks.test.ts",
   "test/interop/forged.test.ts",
@@ -25,7 +26,7 @@ const LONG = [
   "test/simulator/experiments.test.ts",
   "test/simulator/more-random-runs.test.ts",
 ];
-const APART = ["test/browser/**", "test/faults/**"];
+const APART = ["test/browser/**", "test/faults/**", "test/packed/**"];
 
 function sourceOf(path: string): string {
   return `${fileURLToPath(new URL("packages/", import.meta.url))}${path}`;

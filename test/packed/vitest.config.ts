@@ -1,0 +1,12 @@
+// `npm run test:packed`: these tests install from the registry, so they run apart from the others.
+import { defineConfig } from "vitest/config";
+
+export default defineConfig({
+  test: {
+    include: ["test/packed/*.test.ts"],
+    maxConcurrency: 2,
+    testTimeout: 240_000,
+    hookTimeout: 240_000,
+    reporters: ["verbose"],
+  },
+});
