@@ -49,27 +49,24 @@ describe("the rule mutants", () => {
 /** Paragraphs that tell why, or of what, and not what a peer does; by how they begin. */
 const TELLING: Readonly<Record<"ALGORITHM" | "SEED-DIALECT", readonly string[]>> = {
   ALGORITHM: [
-    "What a peer does, and why",
-    "Figures are of",
-    // Of the transport, where test/transport tests it.
-    "A reader that is more than `maxUnsentBytes` behind",
+    "This page states",
+    "Figures come from",
     "There is no retransmission",
     "`npm run bench:difference` measures",
-    "Few differences are the rule",
-    "What the parameters were settled by:",
+    "Most differences are small",
     // What is promised is what the checkers of random runs hold every mutant to.
-    "What `gossip simulate` holds every random run to",
+    "`gossip simulate` checks these promises",
     "| what happens",
     "- **False removal**",
     "A suspicion with the confirmation of most watchers lasts",
     // Of the outcomes that the tests of core/messages hold.
     "Of 1,000 members all have answered",
-    "What is promised to who asks",
-    "What is promised to a subscriber",
-    "| case",
+    "The caller gets one outcome",
+    "A subscriber can rely on",
+    "| case | what it gets",
     "| outcome",
     // Their rules are those of docs/SEED-DIALECT.md.
-    "They are members as all others",
+    "Peers of the original program are",
     "Everything that grows with what others send is bounded",
   ],
   "SEED-DIALECT": [
@@ -86,12 +83,16 @@ const TELLING: Readonly<Record<"ALGORITHM" | "SEED-DIALECT", readonly string[]>>
   ],
 };
 
-/** The paragraphs and tables of a document, but for headings and the table that sums it up. */
+/** A paragraph that ends in a colon includes the table or list that it introduces. */
+const PARAGRAPH_END = /(?<!:)\n\n+/;
+
+/** The paragraphs and tables of a document, without headings, diagrams and the summary. */
 function paragraphsOf(document: keyof typeof TELLING): string[] {
   const [head = "", ...sections] = DOCUMENTS[document].split(/^## /m);
   const rules = sections.filter((section) => !section.startsWith("In short"));
   return [head.replace(/^# .*\n/, ""), ...rules.map((section) => section.replace(/.*\n/, ""))]
-    .flatMap((section) => section.split(/\n\n+/))
+    .map((section) => section.replace(/^### .*|^```mermaid[^`]*```/gm, ""))
+    .flatMap((section) => section.split(PARAGRAPH_END))
     .map((paragraph) => oneLine(paragraph).trim())
     .filter((paragraph) => paragraph !== "" && !isFigures(paragraph));
 }
