@@ -1,26 +1,27 @@
 // What the documents show: each block of TypeScript compiles, and each command is one that there is.
 
-import { readFileSync } from "node:fs";
 import { fileURLToPath } from "node:url";
 import type { Command } from "commander";
 import ts from "typescript";
 import { describe, expect, test } from "vitest";
 import { program } from "../../packages/agent/src/cli/program.js";
+import { blocksOf } from "../support/markdown.js";
 
 const ROOT = fileURLToPath(new URL("../../", import.meta.url));
 const DOCUMENTS = [
   "README.md",
-  ...["ADMIN", "CLI", "GUIDE", "METRICS", "OWNERSHIP", "ROUTING", "SECURITY", "SIMULATOR"].map(
-    (name) => `docs/${name}.md`,
-  ),
+  ...[
+    "ADMIN",
+    "CLI",
+    "GUIDE",
+    "METRICS",
+    "OWNERSHIP",
+    "PACKAGING",
+    "ROUTING",
+    "SECURITY",
+    "SIMULATOR",
+  ].map((name) => `docs/${name}.md`),
 ];
-
-/** The blocks of code of that language. */
-function blocksOf(document: string, language: string): string[] {
-  const markdown = readFileSync(`${ROOT}${document}`, "utf8");
-  const blocks = markdown.matchAll(/^```(\w*)\n([\s\S]*?)^```$/gm);
-  return Array.from(blocks).flatMap(([, of, text = ""]) => (of === language ? [text] : []));
-}
 
 const BLOCKS = new Map(
   DOCUMENTS.flatMap((document) => {

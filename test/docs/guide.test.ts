@@ -64,14 +64,14 @@ interface ThreeMachines extends Disposable {
 /** Three machines by their addresses, and the addresses of the guide as those of this machine. */
 async function threeMachines(): Promise<ThreeMachines> {
   const ports = await freePorts(6);
-  const names = ["10.0.0.1", "10.0.0.2", "10.0.0.3"];
+  const names = ["host-1", "host-2", "host-3"];
   const machines = new Map(
     names.map((name, index) => [name, new Machine(`127.0.0.1:${ports[index + 3]}`)]),
   );
   return {
     machines,
     here: (command) =>
-      command.replaceAll(/10\.0\.0\.(\d):7946/g, (_all, number: string) => {
+      command.replaceAll(/host-(\d):7946/g, (_all, number: string) => {
         return `127.0.0.1:${ports[Number(number) - 1]}`;
       }),
     [Symbol.dispose]() {
@@ -93,7 +93,7 @@ describe("docs/GUIDE.md", () => {
   test("is followed by three machines to its end", async () => {
     using cluster = await threeMachines();
     const { machines, here } = cluster;
-    const first = machines.get("10.0.0.1");
+    const first = machines.get("host-1");
     const sees = (members: Record<string, string>) =>
       eventually(async () => expect(await membersAt(first)).toEqual(members), BOUND_MS);
     const seen: Readonly<Record<string, Record<string, string>>> = {

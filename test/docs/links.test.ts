@@ -2,7 +2,10 @@
 
 import { existsSync, readdirSync, readFileSync } from "node:fs";
 import { posix } from "node:path";
+import { fileURLToPath } from "node:url";
 import { describe, expect, test } from "vitest";
+import { npm } from "../../scripts/npm.js";
+import { tableRows } from "../support/markdown.js";
 
 const ROOT = new URL("../../", import.meta.url);
 /** Those of the packages are put there by `npm run build`. */
@@ -69,9 +72,23 @@ describe.each(DOCUMENTS)("%s", (document) => {
     });
     expect(lost.map(({ to }) => to)).toEqual([]);
   });
+});
 
-  test("leads, where it is in a package, to what is in that package", () => {
-    const place = PACKAGES.find((folder) => document.startsWith(folder)) ?? "";
-    expect(links.filter(({ file }) => !file.startsWith(place)).map(({ to }) => to)).toEqual([]);
-  });
+test.each(PACKAGES)(
+  "the documents in the tarball of %s lead to files in it",
+  { timeout: 120_000 },
+  async (place) => {
+    const cwd = fileURLToPath(new URL(place, ROOT));
+    const { stdout } = await npm(["pack", "--dry-run", "--json"], { cwd });
+    const [{ files }]: [{ files: { path: string }[] }] = JSON.parse(stdout);
+    const packed = files.map(({ path }) => `${place}${path}`);
+    const links = packed.filter((path) => path.endsWith(".md")).flatMap(linksOf);
+    expect(links.length).toBeGreaterThan(50);
+    expect(links.filter(({ file }) => !packed.includes(file))).toEqual([]);
+  },
+);
+
+test("README.md's table lists every page under docs/", () => {
+  const listed = tableRows(read("README.md"), "page").map(([cell = ""]) => cell.split(/[()]/)[1]);
+  expect(listed.sort()).toEqual(DOCUMENTS.filter((path) => path.startsWith("docs/")).sort());
 });
