@@ -6,6 +6,7 @@ import type { HistogramFigures } from "../core/base/histogram.js";
 import type { Peer } from "../peer/peer.js";
 import { queueMicrotask } from "../transport/platform-timers.js";
 import {
+  EVENT_LOOP_DELAY,
   HISTOGRAM_DEFINITIONS,
   METRIC_DEFINITIONS,
   type MeasuredPeer,
@@ -35,10 +36,7 @@ export function peerMetrics(peer: Peer, sources: MetricSources = {}): Registry {
   const { eventLoopDelayMs } = sources;
   if (eventLoopDelayMs !== undefined) {
     const read = () => [[{}, eventLoopDelayMs() / MS_PER_SECOND]] as const;
-    const help =
-      "How late the process gets to what it has to do: 99th percentile of the last minute";
-    const name = "gossip_event_loop_delay_seconds";
-    register(registry, { name, type: "gauge", help, labels: [], read }, measured);
+    register(registry, { ...EVENT_LOOP_DELAY, read }, measured);
   }
   return registry;
 }
