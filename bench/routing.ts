@@ -33,9 +33,9 @@ for (const name of values.only ?? Object.keys(PARTS)) {
   if (values.write) await writeSection(`routing-${name}`, lines);
 }
 
-function cellsOf({ what, ours, unit = "", atMost }: Row): string[] {
+function cellsOf({ what, ours, unit, atMost }: Row): string[] {
   const shown = (figure: number): string =>
-    `${Number(figure.toFixed(figure < 20 ? 2 : 0))} ${unit}`.trim();
+    `${Number(figure.toFixed(figure < 20 ? 2 : 0))} ${unit ?? ""}`.trim();
   if (atMost === undefined) return [what, shown(ours), "–", "–"];
   return [what, shown(ours), `≤ ${shown(atMost)}`, ours <= atMost ? "yes" : "no"];
 }

@@ -60,7 +60,8 @@ async function bytesIn(folder: string): Promise<number> {
   return sizes.reduce((bytes, { size }) => bytes + size, 0);
 }
 
-function importFigures(folder: string, module: string) {
+/** What the import of that module costs in that folder. */
+export function importFigures(folder: string, module: string) {
   const rounds = Array.from({ length: REPETITIONS }, () => {
     const bare = importCost(folder, "node:process");
     const loaded = importCost(folder, module);

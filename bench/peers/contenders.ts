@@ -1,7 +1,7 @@
 // Who is compared: what each needs to be there, how it is built, and how its hosts are run.
 
 import { execFileSync } from "node:child_process";
-import { existsSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
+import { cpSync, existsSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { fileURLToPath } from "node:url";
 import ts from "typescript";
 import { GOSSIP_AGENTS, SERF_AGENTS } from "./agent-kinds.js";
@@ -40,6 +40,14 @@ function ours(name: string, title: string, options: Readonly<Record<string, unkn
     missing: () => undefined,
     host: (place) => new LineHost(place, command),
   };
+}
+
+/** Peers of another checkout, in the hosts of this one; {@link buildHosts} comes first. */
+export function oursIn(checkout: string): Contender {
+  const folder = `${checkout}/.cache/bench/guard`;
+  cpSync(BUILD, folder, { recursive: true });
+  const command = [process.execPath, `${folder}/gossip-host.js`, "{}"];
+  return { ...ours("gossip", checkout, {}), host: (place) => new LineHost(place, command) };
 }
 
 function memberlist(name: string, title: string, argv: readonly string[]): Contender {

@@ -3,6 +3,7 @@
 
 import type { RuleMutant } from "./rule-mutant.js";
 import { BOUNDS } from "./rules/bounds.js";
+import { CALLERS } from "./rules/callers.js";
 import { DETECTION } from "./rules/detection.js";
 import { EXCHANGE } from "./rules/exchange.js";
 import { HEALING } from "./rules/healing.js";
@@ -28,6 +29,7 @@ export const RULE_AREAS: Readonly<Record<string, readonly RuleMutant[]>> = {
   liars: LIARS,
   healing: HEALING,
   requests: REQUESTS,
+  callers: CALLERS,
   topics: TOPICS,
   "seed dialect": SEED_DIALECT,
   bounds: BOUNDS,

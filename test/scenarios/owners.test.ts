@@ -288,3 +288,30 @@ test("a member is asked as its address is, and an epoch says nothing without a k
   const lone = a.request(b.address, "name", undefined, { epoch: a.epoch });
   expect(await errorCodeOf(lone)).toBe("INVALID_OPTION");
 });
+
+test("a key of a megabyte has an owner, and a filter that throws harms nothing", async () => {
+  const peer = await startPeer();
+  const key = "k".repeat(1 << 20);
+  const where = (): boolean => {
+    throw new Error("a wrong filter");
+  };
+  expect(() => peer.owners(key, { where })).toThrow("a wrong filter");
+  peer.handle("echo", {}, () => "done");
+  expect(await peer.requestOwner(key, "echo")).toBe("done");
+});
+
+test("a member that ceases to own a key while the schema checks the task refuses it, with its epoch", async () => {
+  const peer = await startPeer();
+  const validate = async (value: unknown) => {
+    peer.cordon();
+    return { value };
+  };
+  peer.handle(
+    "work",
+    { schema: { "~standard": { version: 1, vendor: "test", validate } } },
+    () => "ran",
+  );
+  const error = await peer.request(peer.address, "work", 1, { key: "a" }).catch((cause) => cause);
+  expect(error).toMatchObject({ code: "NOT_OWNER", message: expect.stringContaining(peer.epoch) });
+  expect(peer.stats().ownerRefusals).toBe(1);
+});

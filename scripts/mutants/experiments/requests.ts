@@ -160,6 +160,27 @@ export const REQUESTS: readonly Experiment[] = [
       "member-left": 3,
     });
   }),
+  trio(
+    "callers find a member well, then failing, then call no more",
+    async (stage, caller, { address }) => {
+      const { peer } = caller;
+      const healthAfter = (durationMs: number): string | undefined => {
+        stage.pass(durationMs);
+        return peer.detail(address)?.health;
+      };
+      peer.report(address, "ok");
+      stage.pass(500);
+      stage.equal("reports while all is well", peer.detail(peer.address)?.reports, undefined);
+      for (let call = 0; call < 2; call += 1) peer.report(address, "failed");
+      stage.equal("health by one caller", healthAfter(500), "serving");
+      stage.sim.peer(2).peer.report(address, "failed");
+      stage.equal(
+        "health by two, and later",
+        [healthAfter(50), healthAfter(10_000)],
+        ["degraded", "serving"],
+      );
+    },
+  ),
   bounded(0, { maxRequests: 4 }, { answered: 4, "not-sent": 2 }),
   bounded(1, { maxRequests: 4 }, { answered: 4, refused: 2 }),
   bounded(1, { maxRequestsPerMember: 4 }, { answered: 4, refused: 2 }),

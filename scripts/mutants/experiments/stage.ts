@@ -9,7 +9,7 @@ import type { SimulatorOptions } from "../../../packages/gossip/src/simulator/si
 /** A small experiment. */
 export interface Experiment {
   readonly name: string;
-  run(seed: number): Promise<Found>;
+  run(seed: number): Found | Promise<Found>;
 }
 
 /** What came of an experiment. */

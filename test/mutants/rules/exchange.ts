@@ -141,6 +141,7 @@ export const EXCHANGE = rulesOf("ALGORITHM", [
   },
   {
     name: "keys that were deleted take no room in a frame",
+    test: "test/native/frame-bytes.test.ts",
     rule: "A peer splits batches of records by bytes and by count",
     file: "packages/gossip/src/core/replication/frame-batches.ts",
     from: "  for (const key of deletedKeys) bytes += KEY_BYTES + MOST_UNIT_BYTES * key.length;\n",

@@ -72,6 +72,7 @@ export const LIARS = rulesOf("ALGORITHM", [
   },
   {
     name: "what others say of a member is its name at once, where all are linked to all",
+    test: "test/native/targeted-lies.test.ts",
     rule: "Info from a third party waits",
     file: NEWS,
     from: "    return table.liveCount <= FULL_MESH_MEMBERS && isAnswering(address);\n",
@@ -79,6 +80,7 @@ export const LIARS = rulesOf("ALGORITHM", [
   },
   {
     name: "what others say of a neighbour waits in any cluster",
+    test: "test/native/losses.test.ts",
     rule: "Info does not wait for the member's own link",
     file: NEWS,
     from: "    return table.liveCount <= FULL_MESH_MEMBERS && isAnswering(address);\n",
@@ -86,6 +88,7 @@ export const LIARS = rulesOf("ALGORITHM", [
   },
   {
     name: "who is said to have another name does not confirm it",
+    test: "test/native/targeted-lies.test.ts",
     rule: "The member hears of it at once, and confirms or refutes it.",
     file: NEWS,
     from: "    if (link !== undefined && own !== undefined) this.tellEntry(link, own);\n",
@@ -93,6 +96,7 @@ export const LIARS = rulesOf("ALGORITHM", [
   },
   {
     name: "a name is believed however often it was taken back",
+    test: "test/native/targeted-lies.test.ts",
     rule: "The member refuted info three times within 15 s.",
     file: NEWS,
     from: "    if (this.#disputedInfo.has(address, now)) return true;\n",
@@ -100,6 +104,7 @@ export const LIARS = rulesOf("ALGORITHM", [
   },
   {
     name: "metadata may change without end",
+    test: "test/native/targeted-lies.test.ts",
     rule: "A member changes more than 256 KiB of metadata within a second.",
     file: NEWS,
     from: "    if (!this.#changeRates.allows(record, now)) return true;\n",
@@ -107,6 +112,7 @@ export const LIARS = rulesOf("ALGORITHM", [
   },
   {
     name: "whoever says that it is us keeps us still",
+    test: "test/native/targeted-lies.test.ts",
     rule: "That process keeps the address",
     file: "packages/gossip/src/core/links/handshake.ts",
     from: "    const isAtOurs = link.isOutbound && link.address === address;\n",
@@ -177,6 +183,7 @@ export const LIARS = rulesOf("ALGORITHM", [
   },
   {
     name: "a peer that joins tells whoever lets it join of the others that do",
+    test: "test/native/joining.test.ts",
     rule: "They forward no newcomers to it, because most join through it anyway.",
     file: NEWS,
     from: "    if (teacher !== undefined) rumors.noteKnown(record.address, teacher);\n",
@@ -184,6 +191,7 @@ export const LIARS = rulesOf("ALGORITHM", [
   },
   {
     name: "a peer that joins suspects whoever lets it join as soon as any other",
+    test: "test/native/joining.test.ts",
     rule: "joining peers give it five periods to answer",
     file: "packages/gossip/src/core/detection/probe-rounds.ts",
     from: "if (newcomers.teacher(now) === address) {",

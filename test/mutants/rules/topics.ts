@@ -24,6 +24,13 @@ export const TOPICS = rulesOf("ALGORITHM", [
     to: "    if (head.head < 0) this.#repair.begin(",
   },
   {
+    name: "spare copies go on under a steady load",
+    rule: "A message that finds too few spare copies uses them up",
+    file: SPREAD,
+    from: "use(Math.min(copies, left), now);",
+    to: "use(left < copies ? 0 : copies, now);",
+  },
+  {
     name: "a log stops at what nobody has any more",
     rule: "the log skips it, and subscribers get a gap",
     file: REPAIR,

@@ -132,8 +132,8 @@ async function makeRuns(options: ManyRunsOptions): Promise<RunsSummary> {
   return { runs, firstSeed, failures, fired, known, doubtfulRemovals, traceHash, coverage };
 }
 
-function checkFaults({ seed, planned, faults }: RandomRunResult, { numbers = [] }: FaultChoice) {
-  const missing = numbers.find((number) => !faults.includes(number));
+function checkFaults({ seed, planned }: RandomRunResult, { numbers = [] }: FaultChoice) {
+  const missing = numbers.find((number) => number >= planned);
   if (missing === undefined) return;
   throw usage(`there is no fault ${missing}: the plan of seed ${seed} has 0 to ${planned - 1}`);
 }
