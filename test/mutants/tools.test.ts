@@ -106,8 +106,8 @@ describe("the experiments", () => {
     expect(new Set(EXPERIMENTS.map(({ name }) => name)).size).toBe(EXPERIMENTS.length);
   });
 
-  test.each(EXPERIMENTS)("$name: the core as it is keeps to its bounds", ({ run }) => {
-    expect(run(1).fault).toBeUndefined();
+  test.each(EXPERIMENTS)("$name: the core as it is keeps to its bounds", async ({ run }) => {
+    expect((await run(1)).fault).toBeUndefined();
   });
 });
 
