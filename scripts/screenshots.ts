@@ -1,14 +1,19 @@
 // `npm run screenshots`: makes the pictures of docs/images anew, of a made-up cluster in which
-// something happens.
+// something happens. With `-- --all` it makes sheets to look through instead, in .cache/screenshots: each view at
+// 1, 5, 60 and 1,000 members, light and dark, wide and narrow. Each of those has to pass axe.
 
-import { mkdirSync } from "node:fs";
 import { setTimeout as sleep } from "node:timers/promises";
 import type { Browser, Page } from "playwright-core";
+import { violations } from "../test/browser/support/axe.js";
 import { launchBrowser } from "../test/browser/support/browser.js";
 import { type MockAdmin, startMockAdmin } from "../test/browser/support/mock-admin.js";
 import { addressOf, type MockCluster } from "../test/browser/support/mock-cluster.js";
 
 const FOLDER = "docs/images";
+const SHEETS = ".cache/screenshots";
+const SHEET_SIZES = [1, 5, 60, 1_000];
+/** For a view to fill, and a graph to come to rest. */
+const SETTLE_MS = 2_500;
 const SIZE = 20;
 const WIDTH = 1_200;
 const HEIGHT = 750;
@@ -84,16 +89,79 @@ async function take(browser: Browser, admin: MockAdmin, picture: Picture): Promi
   console.log(`${FOLDER}/${name}.png`);
 }
 
-mkdirSync(FOLDER, { recursive: true });
-const admin = await startMockAdmin(SIZE);
+/** All views of one cluster at one width, as one picture. */
+async function takeSheet(
+  browser: Browser,
+  admin: MockAdmin,
+  name: string,
+  viewport: typeof PHONE,
+): Promise<void> {
+  const views = [
+    "members",
+    "graph",
+    "reach",
+    "timeline",
+    "charts",
+    `member/${encodeURIComponent(addressOf(0))}`,
+  ];
+  const images: string[] = [];
+  for (const colorScheme of ["light", "dark"] as const) {
+    const page = await browser.newPage({ colorScheme, viewport });
+    for (const view of views) {
+      await page.goto(`${admin.url}#/${view}`);
+      await sleep(SETTLE_MS);
+      const image = await page.screenshot({ animations: "disabled" });
+      images.push(`<img src="data:image/png;base64,${image.toString("base64")}">`);
+      for (const violation of await violations(page)) {
+        console.error(name, colorScheme, view, violation);
+        process.exitCode = 1;
+      }
+    }
+    await page.close();
+  }
+  const columns = viewport === PHONE ? views.length : views.length / 2;
+  const sheet = await browser.newPage();
+  await sheet.setContent(
+    `<body style="display:grid;grid-template-columns:repeat(${columns},auto);gap:8px;background:gray">${images.join("")}`,
+  );
+  await sheet.screenshot({ path: `${SHEETS}/${name}.png`, fullPage: true });
+  await sheet.close();
+  console.log(`${SHEETS}/${name}.png`);
+}
+
+async function takeSheets(browser: Browser, size: number): Promise<void> {
+  const admin = await startMockAdmin(size);
+  try {
+    if (size > 1) {
+      admin.cluster.suspect(addressOf(2));
+      admin.cluster.fail(addressOf(3));
+    }
+    for (const viewport of [{ width: WIDTH, height: HEIGHT }, PHONE]) {
+      await takeSheet(browser, admin, `${size}-members-${viewport.width}px`, viewport);
+    }
+  } finally {
+    await admin.stop();
+  }
+}
+
+async function takePictures(browser: Browser): Promise<void> {
+  const admin = await startMockAdmin(SIZE);
+  try {
+    const from = addressOf(1);
+    const to = admin.cluster.neighboursOf(from).at(-1) ?? "";
+    admin.cluster.cuts.add(`${from} ${to}`);
+    await play(admin.cluster);
+    for (const picture of PICTURES) await take(browser, admin, picture);
+  } finally {
+    await admin.stop();
+  }
+}
+
 const browser = await launchBrowser();
 try {
-  const from = addressOf(1);
-  const to = admin.cluster.neighboursOf(from).at(-1) ?? "";
-  admin.cluster.cuts.add(`${from} ${to}`);
-  await play(admin.cluster);
-  for (const picture of PICTURES) await take(browser, admin, picture);
+  if (process.argv.includes("--all"))
+    for (const size of SHEET_SIZES) await takeSheets(browser, size);
+  else await takePictures(browser);
 } finally {
   await browser.close();
-  await admin.stop();
 }
