@@ -1,6 +1,7 @@
 // `gossip agent`: runs one peer until it is told to stop.
 
 import { Command } from "commander";
+import { metadataHints } from "./arguments.js";
 import type { FlagTexts, GivenSettings } from "./given-settings.js";
 import {
   addSettingFlags,
@@ -63,7 +64,8 @@ async function agent(flags: AgentFlags, texts: FlagTexts): Promise<void> {
     flags.json === true ? new Map([...texts, ["logFormat", ["json"]]]) : texts;
   const gather = (): Promise<GivenSettings> => gatherSettings(allTexts, process.env, config);
   const given = await gather();
-  for (const fault of mistypedVariables(process.env)) console.error(`gossip: ${fault}`);
+  const hints = [...mistypedVariables(process.env), ...metadataHints(given.settings.metadata)];
+  for (const hint of hints) console.error(`gossip: ${hint}`);
   if (flags.check === true) {
     const { withKeptInfo } = await import("./kept-info.js");
     const shown = await withKeptInfo(given);

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { parseDuration } from "./arguments.js";
+import { metadataHints, parseDuration, parseFilter } from "./arguments.js";
 
 test.each([
   ["100ms", 100],
@@ -11,4 +11,16 @@ test.each([
 
 test.each(["", "5", "-1s", "1 day", "0.0001ms", "600h"])("%j is none that a timer has", (text) => {
   expect(() => parseDuration(text)).toThrow("Write a duration with its unit");
+});
+
+test("several filters all apply", () => {
+  expect(parseFilter("c", parseFilter("a or b"))).toBe("(a or b) and (c)");
+  expect(parseFilter("", "a")).toBe("a");
+});
+
+test("metadata that looks like a slip gets a hint", () => {
+  expect(metadataHints({ role: "ops,zone=a", name: "edge", zones: "a,b" })).toEqual([
+    expect.stringContaining("role= is one value"),
+    expect.stringContaining("--name"),
+  ]);
 });

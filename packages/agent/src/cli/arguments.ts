@@ -4,6 +4,7 @@ import { InvalidArgumentError } from "commander";
 import { bracketsHint, parseAddress } from "gossip/internal/core/base/address.js";
 import { thrownText } from "gossip/internal/core/base/thrown.js";
 import { predicateOf } from "gossip/internal/peer/member-filter.js";
+import { printable } from "gossip/internal/peer/printable.js";
 import { MAX_TIMER_MS } from "gossip/internal/transport/platform-timers.js";
 import ms, { type StringValue } from "ms";
 import { DEFAULT_ADMIN_PORT } from "../admin/options.js";
@@ -50,11 +51,11 @@ export function parseCount(text: string): number {
   throw new InvalidArgumentError("Write a whole number from 1 to 999999999.");
 }
 
-/** A filter for members, as it is written; the agent reads it again. */
-export function parseFilter(text: string): string {
+/** A filter for members, as it is written; the agent reads it again. A member has to pass each that is given. */
+export function parseFilter(text: string, before = ""): string {
   const fault = faultOf(() => predicateOf(text));
-  if (fault === undefined) return text;
-  throw new InvalidArgumentError(fault);
+  if (fault !== undefined) throw new InvalidArgumentError(fault);
+  return before.trim() === "" || text.trim() === "" ? before + text : `(${before}) and (${text})`;
 }
 
 function faultOf(read: () => unknown): string | undefined {
@@ -70,6 +71,15 @@ function faultOf(read: () => unknown): string | undefined {
 export function pairOf(text: string): readonly [key: string, value: string] | undefined {
   const at = text.indexOf("=");
   return at < 1 ? undefined : [text.slice(0, at), text.slice(at + 1)];
+}
+
+/** Metadata that is allowed, and most likely not what was meant: one line for each. */
+export function metadataHints(metadata: Readonly<Record<string, string>>): string[] {
+  return Object.entries(metadata).flatMap(([key, value]) => {
+    if (key === "name") return "name= sets a key of the metadata: --name sets the peer's name";
+    if (!/,[^,=]+=/.test(value)) return [];
+    return `all after ${printable(key)}= is one value, commas included: give each key=value by itself`;
+  });
 }
 
 /** For a flag that can be given several times. */

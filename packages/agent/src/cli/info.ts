@@ -5,7 +5,7 @@ import { printable } from "gossip/internal/peer/printable.js";
 import type { Info } from "../gen/gossip/admin/v1/admin_pb.js";
 import { ask, type ClientFlags, clientCommand } from "./admin-client.js";
 import { printAnswer } from "./answer-output.js";
-import { pairOf } from "./arguments.js";
+import { metadataHints, pairOf } from "./arguments.js";
 import { CommandFailed } from "./command-failed.js";
 import { teach } from "./help.js";
 import { valueText } from "./member-table.js";
@@ -105,6 +105,7 @@ async function setInfo(pairs: Pairs, flags: SetFlags): Promise<void> {
   if (name === undefined && Object.keys(metadata).length === 0) {
     throw usage("there is nothing to set: give key=value, or --name");
   }
+  for (const hint of metadataHints(pairs)) console.error(`gossip: ${hint}`);
   await changeInfo({ metadata, ...(name === undefined ? {} : { name }) }, flags);
 }
 

@@ -39,7 +39,7 @@ async function join(addresses: readonly string[], flags: ClientFlags): Promise<v
   });
   printAnswer("join", answer, flags, () => {
     const rows = answer.outcomes.map(({ address, answered, reason }) => {
-      return [printable(address), answered ? "answered" : "silent", printable(reason)];
+      return [printable(address), answered ? "answered" : "failed", printable(reason)];
     });
     console.log(plainTable(["SEED", "OUTCOME", "REASON"], rows, flags));
   });

@@ -14,7 +14,7 @@ const API = memberDetail({
 });
 const WORKER = memberDetail({
   address: "10.0.0.2:7946",
-  info: { name: "worker 2", metadata: { role: "worker", zone: "b" } },
+  info: { name: "worker 2", metadata: { role: "worker", zone: "b", version: "1.2.0" } },
   phase: "cordoned",
   health: "not-serving",
   roundTripMs: undefined,
@@ -45,6 +45,8 @@ describe("a text that picks members", () => {
     ["rtt < 5ms", ["1"]],
     ["rtt >= 0.003s", ["1"]],
     ["load > 6 and load <= 7", ["1"]],
+    ["role==api", ["1"]],
+    ["version=1.2.0", ["2"]],
     ["version=12", ["1"]],
     ['name="worker 2"', ["2"]],
     ["name='worker 2'", ["2"]],

@@ -15,7 +15,7 @@ export type FilteredMember = Member & {
 /**
  * Which members are meant: a function, or text. Text compares fields with `=`, `!=`, `<`, `<=`, `>`, `>=` and
  * `in (…)`, and joins that with `and` (or a comma), `or`, `not` and brackets. The fields are `name`, `address`, `status`,
- * `phase`, `health`, `version` and `rtt` (as `5ms`); all else is a key of metadata, which `metadata.key` names too. A
+ * `phase`, `health`, `version` (the metadata key where a member has one) and `rtt` (as `5ms`); all else is a key of metadata, which `metadata.key` names too. A
  * word alone is a state: `live`, `suspected`, `failed`, `left`, `joining`, `ready`, `cordoned`, `serving`,
  * `not-serving`, `degraded`; or a key that is there.
  */
@@ -209,6 +209,7 @@ class FilterReader {
     const { kind, text, at } = this.#peek();
     if (kind !== "mark" || !COMPARISONS.has(text)) return stateOf(field);
     this.#next += 1;
+    if (text === "=") this.#takes("=");
     if (text === "=" || text === "!=") {
       const isEqual = this.#equality(field);
       return text === "=" ? isEqual : (member) => !isEqual(member);
@@ -306,7 +307,8 @@ function readerOf(field: string): (member: FilteredMember) => Value {
     case "health":
       return ({ health }) => health;
     case "version":
-      return ({ version }) => version;
+      // Who has a key of that name means it, and not the counter of a record.
+      return ({ info, version }) => info.metadata?.["version"] ?? version;
     case "rtt":
       return ({ roundTripMs }) => roundTripMs;
     default: {

@@ -43,7 +43,7 @@ const RETRY_PAUSE_MS = 50;
 const SEED_METHODS: readonly string[] = [PING_METHOD, SHARE_DATA_METHOD];
 /** For those who call by a dialect that has no place for what this peer asks of them. */
 const UNNAMED =
-  "this cluster has no name, so a seed by mistake makes one of two clusters: give all its peers the same option cluster, unless peers of the original program are among them";
+  "this cluster has no name, so a wrong seed would merge it with another: give all its peers the same option cluster, unless peers of the original program are among them";
 const SEED_DIALECT_OFF =
   "this peer takes no calls of the seed dialect: its cluster has a name, uses TLS, or allows some alone";
 
