@@ -166,6 +166,7 @@ export const SELF_DOUBT = rulesOf("ALGORITHM", [
     file: TIMING,
     from: "export const BAD_LINE_REJOIN_MS = 3_000;",
     to: "export const BAD_LINE_REJOIN_MS = 0;",
+    test: "packages/gossip/src/core/self/rejoin-backoff.test.ts",
   },
   {
     name: "answers of those who were not asked bring the accused back",

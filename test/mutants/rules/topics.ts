@@ -50,5 +50,6 @@ export const TOPICS = rulesOf("ALGORITHM", [
     file: CORE,
     from: "        if (this.#knowsTopics(input.capabilities)) ",
     to: "        ",
+    test: "packages/gossip/src/core/messages/topic-overlay.test.ts",
   },
 ]);

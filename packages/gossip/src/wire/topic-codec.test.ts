@@ -4,6 +4,7 @@ import { create, fromBinary, type MessageInitShape, toBinary } from "@bufbuild/p
 import fc from "fast-check";
 import { expect, it } from "vitest";
 import { MessageSchema } from "../../../../test/gen/gossip/v1/gossip_pb.js";
+import { runOf } from "../../../../test/support/lone-messages-core.js";
 import { DEFAULT_LIMITS, MAX_PAYLOAD_BYTES } from "../core/base/limits.js";
 import { RejectionCounter } from "../core/base/rejection.js";
 import type { LogId, TopicFrame } from "../core/messages/topic-frames.js";
@@ -191,4 +192,20 @@ it("takes what is older than anything for as old as can be told on", () => {
   expect(codec().decode(bytes, new RejectionCounter())).toMatchObject({
     runs: [{ lostAgeMs: most, bornAgeMs: most, messages: [{ ageMs: most }] }],
   });
+});
+
+it("writes no field for an empty payload, as the generated code does", () => {
+  const messages = [{ clock: 1, ageMs: 0, encoding: "bytes", payload: new Uint8Array() }] as const;
+  const bytes = codec().encode({ type: "topic-messages", runs: [runOf({ messages })] });
+  expect(bytes).toHaveLength(toBinary(MessageSchema, fromBinary(MessageSchema, bytes)).length);
+});
+
+it("reads no more than 1,024 logs of a frame", () => {
+  const rejections = new RejectionCounter();
+  const bytes = codec().encode({
+    type: "topic-prune",
+    logs: Array.from({ length: 1_025 }, () => runOf()),
+  });
+  expect(codec().decode(bytes, rejections)).toMatchObject({ logs: { length: 1_024 } });
+  expect(rejections.take()).toMatchObject([{ reason: "too-many-records" }]);
 });

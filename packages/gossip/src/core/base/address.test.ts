@@ -8,6 +8,7 @@ import {
   addressHint,
   formatAddress,
   type HostAndPort,
+  isLoopback,
   parseAddress,
   parseListenAddress,
 } from "./address.js";
@@ -170,4 +171,9 @@ test.each([
   ["", "write it like a:1"],
 ])("who wrote %s is told: %s", (address, hint) => {
   expect(addressHint(address, "a:1")).toBe(hint);
+});
+
+test("loopback hosts are localhost, the names under it, and the loopback addresses", () => {
+  const hosts = ["localhost", "app.localhost", "::1", "127.1.2.3"];
+  expect([...hosts, "notlocalhost", "10.0.0.1"].filter(isLoopback)).toEqual(hosts);
 });

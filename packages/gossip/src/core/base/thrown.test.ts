@@ -44,3 +44,7 @@ test.each([
 test("an object that cannot be made a text has words of its kind", () => {
   expect(thrownText(Object.create(null))).toBe("[object Object]");
 });
+
+test("a function is no error, whatever properties it has", () => {
+  expect(thrownCode(Object.assign(() => {}, { code: "ENOENT" }))).toBeUndefined();
+});

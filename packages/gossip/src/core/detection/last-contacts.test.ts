@@ -1,7 +1,8 @@
 // Whose turn it is: an exchange that the other began counts as well, and not for ever.
 
 import { expect, test } from "vitest";
-import { nativeRecord } from "../../../../../test/support/native-records.js";
+import { loneParts } from "../../../../../test/support/lone-parts.js";
+import { addressOf, nativeRecord } from "../../../../../test/support/native-records.js";
 import { DEFAULT_LIMITS } from "../base/limits.js";
 import { MembershipTable } from "../membership/membership-table.js";
 import { LastContacts } from "./last-contacts.js";
@@ -59,4 +60,11 @@ test("while nobody answers us, somebody is due each period", () => {
   const afterMs = 1.5 * PERIOD_MS;
   expect(made.dueNeighbour(PERIOD_MS, START_MS + afterMs)).toBeUndefined();
   expect(made.dueNeighbour(PERIOD_MS, START_MS + afterMs + 1)).toBe(FIRST);
+});
+
+test("chance decides which of the untouched far members is first", () => {
+  const { table, lastContacts } = loneParts();
+  for (let index = 2; index < 60; index += 1) table.merge(nativeRecord(addressOf(index)));
+  const chosen = [0, 0.25, 0.5].map((chance) => lastContacts.untouchedFar(() => chance));
+  expect(new Set(chosen).size).toBe(3);
 });

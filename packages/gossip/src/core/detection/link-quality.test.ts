@@ -248,3 +248,12 @@ describe("all watchers together", () => {
     expect(doneNow()).toEqual([`probe ${BOB} at ${START_MS}`]);
   });
 });
+
+test("a member counts as found late until its rest is over", () => {
+  qualityChecks.beginOwn(BOB, START_MS);
+  const endMs = hold(LATE);
+  qualityChecks.onTimeout(endMs + 1);
+  expect(qualityChecks.wasFoundLate(BOB)).toBe(true);
+  qualityChecks.onTimeout(endMs + REST_MS);
+  expect(qualityChecks.wasFoundLate(BOB)).toBe(false);
+});

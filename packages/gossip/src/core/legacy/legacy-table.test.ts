@@ -321,3 +321,13 @@ describe("a base", () => {
     );
   });
 });
+
+test("after a sleep, only members that have answered since waking are passed on", () => {
+  const { members } = table();
+  const records = [record(ALICE, 1), record(BOB, 1)];
+  for (const each of records) members.join(each.address, firstHand(each));
+  members.touch(ALICE, 999);
+  members.touch(BOB, 1_000);
+  members.onAway(3_600_000, 1_000);
+  expect(members.withoutUnheard(records)).toEqual([record(BOB, 1)]);
+});

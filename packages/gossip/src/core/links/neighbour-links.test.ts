@@ -1,6 +1,8 @@
 // The links to the neighbours: how many are opened in a second, and which of them count.
 
 import { beforeEach, describe, expect, test } from "vitest";
+import { forged, GENERATION } from "../../../../../test/support/lone-node.js";
+import { ALICE, loneParts } from "../../../../../test/support/lone-parts.js";
 import { addressOf, nativeRecord } from "../../../../../test/support/native-records.js";
 import { seededRandom } from "../../../../../test/support/seeded-random.js";
 import { LINK_PATIENCE_MS, NEWCOMER_MS } from "../base/detection-timing.js";
@@ -73,4 +75,24 @@ describe("one link a second", () => {
     overlay.maintain(START_MS + 1);
     expect(opened).toEqual([]);
   });
+});
+
+test("a neighbour's rest is over at the moment at which its link is due", () => {
+  const parts = loneParts();
+  const { neighbourLinks } = parts;
+  parts.table.merge(forged(ALICE));
+  neighbourLinks.onLinkFailed(ALICE, 0);
+  neighbourLinks.maintain(0);
+  expect(neighbourLinks.isResting(ALICE, neighbourLinks.dueAtMs - 1)).toBe(true);
+  expect(neighbourLinks.isResting(ALICE, neighbourLinks.dueAtMs)).toBe(false);
+});
+
+test("a neighbour is left to dial us only while it is a newcomer", () => {
+  const dialled = [NEWCOMER_MS - 1, NEWCOMER_MS].map((ageMs) => {
+    const parts = loneParts();
+    parts.table.merge(forged(ALICE, { generation: GENERATION + START_MS - ageMs }));
+    parts.neighbourLinks.maintain(START_MS);
+    return parts.links.size;
+  });
+  expect(dialled).toEqual([0, 1]);
 });

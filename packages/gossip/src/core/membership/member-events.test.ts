@@ -1,6 +1,8 @@
 // Which changes of what is held of a member are told to the application.
 
 import { describe, expect, test } from "vitest";
+import { forged } from "../../../../../test/support/lone-node.js";
+import { ALICE, loneParts } from "../../../../../test/support/lone-parts.js";
 import { nativeRecord } from "../../../../../test/support/native-records.js";
 import type { MemberEvent } from "./member.js";
 import { MemberEvents } from "./member-events.js";
@@ -115,4 +117,15 @@ describe("a suspicion", () => {
       "member-suspected",
     ]);
   });
+});
+
+test("nothing is told of the leaving of a failed member that was dropped meanwhile", () => {
+  const { table, effects } = loneParts();
+  const failed = forged(ALICE, { verdict: "failed" });
+  table.merge(forged(ALICE));
+  table.merge(failed);
+  table.forgetExpired(failed.expiresAt + 1);
+  effects.length = 0;
+  table.merge(forged(ALICE, { verdict: "left" }));
+  expect(effects).toEqual([]);
 });

@@ -2,6 +2,8 @@
 // search among all finds, and its counts within their limits.
 
 import { describe, expect, test } from "vitest";
+import { forged } from "../../../../../test/support/lone-node.js";
+import { loneParts } from "../../../../../test/support/lone-parts.js";
 import { addressOf, changed, nativeRecord } from "../../../../../test/support/native-records.js";
 import { seededRandom } from "../../../../../test/support/seeded-random.js";
 import { DEFAULT_LIMITS, type Limits } from "../base/limits.js";
@@ -324,4 +326,15 @@ describe("limits", () => {
     table.forgetExcess();
     expect(table.own.verdict).toBe("left");
   });
+});
+
+test("an address is new unless a live record of it is held", () => {
+  const parts = loneParts();
+  parts.table.merge(forged(addressOf(2)));
+  parts.table.merge(forged(addressOf(3), { verdict: "failed" }));
+  expect([2, 3, 4].map((index) => parts.table.isNew(addressOf(index)))).toEqual([
+    false,
+    true,
+    true,
+  ]);
 });

@@ -3,6 +3,7 @@
 import fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { forged, LoneNode } from "../../../../../test/support/lone-node.js";
+import { ALICE, loneParts, readyLink } from "../../../../../test/support/lone-parts.js";
 import { DEFAULT_LIMITS } from "../base/limits.js";
 import { FEW_NEWCOMERS, type Introduction, placeOf } from "./newcomers.js";
 
@@ -176,4 +177,14 @@ describe("a member that left, of which there is no tombstone any more", () => {
     teller.tells({ ...gone, generation: gone.generation + 1 });
     expect(lone.core.lists(gone.address)).toBe(true);
   });
+});
+
+test("the first member reached teaches us until the lists agree, and not for ever", () => {
+  const parts = loneParts();
+  const { newcomers } = parts;
+  newcomers.onLinked(readyLink(parts, ALICE), ALICE, 0);
+  expect(newcomers.teacher(1)).toBe(ALICE);
+  expect(newcomers.teacher(MINUTE_MS)).toBeUndefined();
+  newcomers.onAgreed(1);
+  expect(newcomers.teacher(1)).toBeUndefined();
 });

@@ -221,3 +221,17 @@ test("the oldest answers are given up where all that are kept are too large, and
   expect(sent(lone.hear(requestOf(1)))).toEqual([[1, "handler-failed"]]);
   expect(sent(lone.hear(requestOf(2)))).toEqual([[2, "answered"]]);
 });
+
+test("a waiting request whose time ran out during a sleep does not run", () => {
+  const lone = serving({ concurrency: 1, maxWaiting: 1 });
+  const [running = 0] = served(lone.hear(requestOf(1)));
+  lone.hear(requestOf(3));
+  lone.core.onClockStep(60_000, lone.now);
+  expect(served(answer(lone, running))).toEqual([]);
+});
+
+test("a request that finds the handler's queue full is refused as busy", () => {
+  const lone = serving({ concurrency: 1, maxWaiting: 0 });
+  lone.hear(requestOf(1));
+  expect(JSON.stringify(lone.hear(requestOf(3)))).toContain('"busy"');
+});

@@ -180,3 +180,37 @@ describe("a question that goes over this peer", () => {
     expect(told(lone.core.takeEffects())).toEqual([[" answered"]]);
   });
 });
+
+function relaying(lone = new LoneMessagesCore()): LoneMessagesCore {
+  lone.link(1, OTHER);
+  lone.link(3, CHILD);
+  lone.link(5, SECOND);
+  lone.hear(requestOf(1, { route: ROUTE }));
+  return lone;
+}
+
+test("a question that is answered in part is forgotten at its deadline", () => {
+  const lone = relaying();
+  lone.hear(answersOf(answered("")), 5);
+  lone.wait(ANSWERS_FLUSH_MS);
+  lone.wait(requestOf(1).timeoutMs);
+  expect(lone.core.sizes.relayedRequests).toBe(0);
+});
+
+test("answers that just fill a frame go back together", () => {
+  const lone = relaying();
+  const rest = MAX_WAITING_ANSWER_BYTES - SECOND.length - BELOW.length - 1;
+  lone.hear(answersOf(answered("", rest)), 5);
+  lone.hear(answersOf(answered(BELOW)), 3);
+  expect(told(lone.wait(ANSWERS_FLUSH_MS))).toEqual([[`${SECOND} answered`, `${BELOW} answered`]]);
+});
+
+test("a question that ends frees only its own part of the asker's share", () => {
+  const lone = relaying(new LoneMessagesCore({ maxRequestsPerMember: 2 }));
+  lone.hear(requestOf(2, { route: ROUTE }));
+  lone.hear(answersOf(answered(""), answered(BELOW)), 3);
+  lone.hear(answersOf(answered("")), 5);
+  expect([4, 6].map((id) => sentOn(5, lone.hear(requestOf(id, { route: ROUTE }))).length)).toEqual([
+    1, 0,
+  ]);
+});

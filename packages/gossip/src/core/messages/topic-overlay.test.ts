@@ -66,3 +66,13 @@ it("takes few for neighbours that say so, and none that is no member", () => {
   }
   expect(new Set(linksUsed(lone)).size).toBe(16);
 });
+
+it("does not begin anew with a neighbour when an unused link to it ends", () => {
+  const lone = new LoneMessagesCore();
+  lone.link(1);
+  lone.link(2);
+  linksUsed(lone);
+  lone.core.handle({ type: "link-over", linkId: 1 }, lone.now);
+  lone.core.update(lone.now);
+  expect(lone.core.takeEffects()).toEqual([]);
+});

@@ -149,3 +149,13 @@ describe("Topics", () => {
     expect(heardBy(reader)).toEqual(["a1", "n0!0", "b1"]);
   });
 });
+
+it("gives the retained messages of several publishers in the order of their clocks", () => {
+  const net = new TopicNet({ seed: 1, nodes: 2 });
+  const values = ["a", "b", "c", "d"];
+  for (const [index, value] of values.entries()) {
+    net.publish(index % 2, value);
+    net.run(100);
+  }
+  expect(heardBy(net.subscribe(0, "retained"))).toEqual(values);
+});

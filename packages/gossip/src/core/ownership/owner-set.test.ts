@@ -69,3 +69,15 @@ test("whatever the keys and the weights, somebody owns each, and nobody where th
     }),
   );
 });
+
+test("of two members with the same score the lower address owns the key", () => {
+  // These two addresses have the same hash.
+  const addresses = ["10.0.1.253:7946", "10.1.99.40:7946"];
+  for (const order of [addresses, addresses.toReversed()]) {
+    const set = new OwnerSet(order.map((address) => ({ address, weight: 1 })));
+    for (const key of KEYS.slice(0, 20)) {
+      expect(set.ownerOf(key)).toBe(addresses[0]);
+      expect(set.ranked(key)).toEqual(addresses);
+    }
+  }
+});

@@ -3,6 +3,7 @@
 
 import { describe, expect, test, vi } from "vitest";
 import { ExchangePair, ExchangeSide } from "../../../../../test/support/exchange-pair.js";
+import { ALICE, linkedMember, loneParts } from "../../../../../test/support/lone-parts.js";
 import { addressOf, changed, nativeRecord } from "../../../../../test/support/native-records.js";
 import { seededRandom } from "../../../../../test/support/seeded-random.js";
 import { type Random, randomIndex } from "../base/random.js";
@@ -287,4 +288,16 @@ test("forged symbols, however many, are answered with a request for the whole li
   expect(one.sent.splice(0)).toMatchObject([{ type: "records-request", seq: 7, all: true }]);
   // As many of our own as were asked for, and no more: each is a pass over all records.
   expect(Math.max(...symbols.mock.calls.map(([length]) => length))).toBeLessThanOrEqual(512);
+});
+
+test("an answer that shows a difference is counted", () => {
+  const parts = loneParts();
+  const link = linkedMember(parts, ALICE);
+  const symbols = loneParts().table.symbols(8);
+  parts.exchanges.onProbeAnswer(
+    link,
+    { type: "probe-answer", seq: 1, comparison: { type: "different", symbols } },
+    0,
+  );
+  expect(parts.counters.differencesFound).toBe(1);
 });

@@ -36,3 +36,9 @@ test("any list is cut so that each frame has room for more than one record only 
     }),
   );
 });
+
+test("text in metadata is reckoned at no less than its bytes in UTF-8", () => {
+  expect(
+    mostBytesOf(nativeRecord("a:1", { metadata: { text: "€".repeat(1_000) } })),
+  ).toBeGreaterThan(3_000);
+});

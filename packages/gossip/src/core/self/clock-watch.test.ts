@@ -1,6 +1,7 @@
 // Whose word on the time of day counts.
 
 import { beforeEach, expect, test } from "vitest";
+import { addressOf } from "../../../../../test/support/native-records.js";
 import { LinkTable } from "../links/link-table.js";
 import { ClockWatch } from "./clock-watch.js";
 import { WallClock } from "./wall-clock.js";
@@ -144,4 +145,10 @@ test("after a sleep, what links told before counts only once they carry somethin
   for (const link of links.values()) link.heardAtMs = 12_500;
   care.onPeriod(13_000);
   expect(wallClock.wallMs(0)).toBe(START);
+});
+
+test("links on which no time was told have no voice", () => {
+  for (const index of [5, 6, 7, 8]) links.addOutbound(addressOf(index), 0);
+  for (const index of [2, 3, 4]) tells(index, 3 * DAY_MS, true, 0);
+  expect(wallClock.wallMs(0)).toBe(START + 3 * DAY_MS);
 });

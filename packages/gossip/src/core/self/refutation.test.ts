@@ -201,3 +201,12 @@ test.each([
   accused.hears("passed", FIRST, SECOND);
   expect(accused.periodsOut()).toBeLessThanOrEqual(1);
 });
+
+test("watchers that hold us as live do not confirm a report of our failure", () => {
+  const accused = new Accused();
+  const { own } = accused.table;
+  accused.hears("reported", FIRST);
+  for (const watcher of WATCHERS) accused.standing.onClaim(own, "exchanged", watcher, 124_456);
+  accused.hears("passed", FIRST, SECOND);
+  expect(accused.periodsOut()).toBeLessThanOrEqual(1);
+});

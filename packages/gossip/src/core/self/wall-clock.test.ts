@@ -141,3 +141,17 @@ describe("a step of this machine's clock", () => {
     expect(days.systemFault).toBeUndefined();
   });
 });
+
+test("the common time follows near clocks, and ignores far ones", () => {
+  const clock = wallClock();
+  clock.hear(
+    [HOUR_MS, HOUR_MS, 3 * DAY_MS, 3 * DAY_MS, 3 * DAY_MS].map((leadMs) => START + leadMs),
+  );
+  expect(clock.commonMs(0)).toBe(START + HOUR_MS);
+});
+
+test("a member that never proved to be there is forgotten within the hour", () => {
+  const clock = wallClock();
+  expect(clock.untilMinuteMs(clock.expiry(0, true), 0)).toBeLessThan(HOUR_MS);
+  expect(clock.untilMinuteMs(clock.expiry(0), 0)).toBeGreaterThanOrEqual(DAY_MS);
+});

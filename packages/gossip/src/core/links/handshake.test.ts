@@ -1,0 +1,33 @@
+// What a hello is answered with, and who is refused.
+
+import { expect, test } from "vitest";
+import { GENERATION } from "../../../../../test/support/lone-node.js";
+import { ALICE, framesOn, loneParts, readyLink } from "../../../../../test/support/lone-parts.js";
+import { olderHello } from "../../../../../test/support/older-hello.js";
+import { SETTLES_MS } from "../self/warnings.js";
+
+test("a peer that dials itself as a seed answers, so that its dialling end finds out", () => {
+  const parts = loneParts();
+  const link = parts.links.addInbound(-1, 0);
+  parts.handshake.onHello(link, { ...parts.control.hello(link), isMerging: true }, 0);
+  expect(framesOn(parts, link)).toMatchObject([{ type: "hello" }, { type: "goodbye" }]);
+});
+
+test("a peer of no cluster or of another is refused, with a warning that says how to join it", () => {
+  for (const clusterIds of [[], [8]]) {
+    const parts = loneParts();
+    parts.clusterIds.merge([7]);
+    const hello = { ...olderHello(ALICE, GENERATION), process: 2, clusterIds };
+    parts.handshake.onHello(parts.links.addInbound(-1, 0), hello, 0);
+    parts.handshake.onHello(parts.links.addInbound(-2, SETTLES_MS), hello, SETTLES_MS);
+    expect(parts.effects).toContainEqual(
+      expect.objectContaining({ type: "refuse-link", linkId: -1 }),
+    );
+    expect(parts.warnings.messages(SETTLES_MS).join()).toContain(`gossip join ${ALICE}`);
+  }
+});
+
+test("a peer that was given no originals names none in its hello", () => {
+  const parts = loneParts();
+  expect(parts.control.hello(readyLink(parts, ALICE)).originals).toEqual([]);
+});

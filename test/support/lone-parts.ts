@@ -1,0 +1,52 @@
+// The parts of one core, wired as in a node but without its timers: a test sets up links and members
+// by hand, calls one part, and sees what the others make of it.
+
+import { DEFAULT_LIMITS } from "../../packages/gossip/src/core/base/limits.js";
+import { DEFAULT_TIMING } from "../../packages/gossip/src/core/base/timing.js";
+import type { LinkState } from "../../packages/gossip/src/core/links/link-table.js";
+import { NodeParts } from "../../packages/gossip/src/core/node-parts.js";
+import type { Frame } from "../../packages/gossip/src/core/replication/frames.js";
+import { forged, GENERATION } from "./lone-node.js";
+import { seededRandom } from "./seeded-random.js";
+
+export const ALICE = "10.0.0.2:7946";
+export const BOB = "10.0.0.3:7946";
+
+/** Those of a peer that is started at the time 0. */
+export function loneParts(): NodeParts {
+  return new NodeParts(
+    {
+      address: "10.0.0.1:7946",
+      cluster: "",
+      info: { name: "me" },
+      generation: GENERATION,
+      version: 1,
+      limits: DEFAULT_LIMITS,
+      timing: DEFAULT_TIMING,
+      probeTimeoutMs: 500,
+      random: seededRandom(1),
+      uniqueId: () => 1,
+    },
+    0,
+  );
+}
+
+/** A ready link that we opened. */
+export function readyLink(parts: NodeParts, address: string, now = 0): LinkState {
+  const link = parts.links.addOutbound(address, now);
+  parts.links.setReady(link, address, GENERATION);
+  return link;
+}
+
+/** Lists a member, and gives a ready link to it. */
+export function linkedMember(parts: NodeParts, address: string): LinkState {
+  parts.table.merge(forged(address));
+  return readyLink(parts, address);
+}
+
+/** What was sent on that link so far. */
+export function framesOn({ effects }: NodeParts, { id }: LinkState): Frame[] {
+  return effects.flatMap((effect) =>
+    effect.type === "send" && effect.linkId === id ? [effect.frame] : [],
+  );
+}
