@@ -254,6 +254,7 @@ export class NodeParts {
         this.suggestDial(address, now);
       },
       giveUp: (address: string) => this.dials.giveUp(address),
+      tellEntry: (...told: Parameters<Updates["tellEntry"]>) => this.updates.tellEntry(...told),
     };
   }
 
@@ -430,8 +431,7 @@ export class NodeParts {
         if (link !== undefined) this.probeRounds.probeOver(link, address, false, now);
       },
       probePort: (address: string) => {
-        const timeoutMs = this.timing.probeTimeoutMs;
-        this.effects.push({ type: "port-probe", address, timeoutMs });
+        this.effects.push({ type: "port-probe", address, timeoutMs: this.timing.probeTimeoutMs });
       },
       declareFailed: (address: string, reason: string, isAgreed: boolean, now: number) =>
         this.tableChanges.declareFailed(address, reason, isAgreed, now),

@@ -148,7 +148,9 @@ export class Node extends NodeView {
 
   /** Whether somebody is at the other end of our link to that member, as far as we know. */
   #isPresent(address: string): boolean {
-    const verdict = this.#parts.table.get(address)?.record.verdict ?? "live";
+    const { table, newcomers } = this.#parts;
+    const verdict =
+      (table.get(address)?.record ?? newcomers.leftLately(address))?.verdict ?? "live";
     return (
       verdict === "live" ||
       (verdict === "failed" && this.#parts.links.readyTo(address) !== undefined)
@@ -286,6 +288,7 @@ export class Node extends NodeView {
     this.#parts.control.closeIdle(now);
     this.#parts.handshake.goOnWithSeeds(now);
     this.#parts.newcomers.onPeriod(now);
+    this.#parts.detector.onPeriod(now);
     this.#parts.refutation.onPeriod(now);
     this.#parts.clockWatch.onPeriod(now);
     this.#periods += 1;

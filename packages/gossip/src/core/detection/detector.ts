@@ -5,6 +5,7 @@
 import type { NodeCounters } from "../base/counters.js";
 import { COLLECTOR_PATIENCE_MS, COLLECTOR_STEP_MS, RELAPSE_MS } from "../base/detection-timing.js";
 import { hashText } from "../base/fingerprint.js";
+import { randomIndex } from "../base/random.js";
 import type { LinkState } from "../links/link-table.js";
 import type { History } from "../membership/history.js";
 import type { MemberRecord } from "../membership/member-record.js";
@@ -55,6 +56,8 @@ export class Detector {
   readonly #suspicions = new Map<string, Suspicion>();
   /** When a member last went, or was forgotten. */
   #goneAtMs = Number.NEGATIVE_INFINITY;
+  /** Periods with many suspects, since there last was none. */
+  #busyPeriods = 0;
   readonly #checks: Checks;
   readonly #qualityChecks: QualityChecks;
   /** When another asked us about a member: it collects the evidence. */
@@ -224,6 +227,20 @@ export class Detector {
     for (const suspicion of this.#suspicions.values()) {
       if (now >= suspicion.dueAtMs) suspicion.evaluate(now);
     }
+  }
+
+  /**
+   * Where nearly all members are dead, the probes of each period go to them, and the few acks come too rarely for any
+   * suspicion to end. After a long time of that, a member that does answer is probed in each period too.
+   */
+  onPeriod(now: number): void {
+    const { timing, random, probe } = this.#context;
+    if (this.#suspicions.size === 0) this.#busyPeriods = 0;
+    else if (this.#suspicions.size >= FEW_SUSPECTS) this.#busyPeriods += 1;
+    if (this.#busyPeriods * timing.pingPeriodMs < timing.isolationMs) return;
+    const answering = this.#isolation.answering();
+    const address = answering[randomIndex(answering.length, random)];
+    if (address !== undefined) probe(address, now);
   }
 
   nextAtMs(): number {

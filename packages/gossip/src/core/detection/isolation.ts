@@ -90,12 +90,12 @@ export class Isolation {
 
   /** Asks a few whether they answer us, those first to whom we have links, and ever more rarely. */
   askOthers(now: number): void {
-    const { table, random, probe, timing, linked } = this.#context;
+    const { table, random, probe, timing } = this.#context;
     if (this.isProven(now)) this.#pauseMs = timing.probeTimeoutMs;
     if (now < this.#askAtMs) return;
     this.#askAtMs = now + this.#pauseMs;
     this.#pauseMs = Math.min(2 * this.#pauseMs, MAX_PAUSE_MS);
-    const candidates = linked().filter((address) => table.get(address)?.isSuspected !== true);
+    const candidates = this.answering();
     const others = Array.from(table.entries())
       .filter(({ address, record }) => record.verdict === "live" && address !== table.own.address)
       .map(({ address }) => address);
@@ -104,6 +104,12 @@ export class Isolation {
       const [address] = from.splice(randomIndex(from.length, random), 1);
       if (address !== undefined) probe(address, now);
     }
+  }
+
+  /** Members to whom we have links, and whom we do not suspect. */
+  answering(): string[] {
+    const { table, linked } = this.#context;
+    return linked().filter((address) => table.get(address)?.isSuspected !== true);
   }
 
   #latelyMs(now: number): number {

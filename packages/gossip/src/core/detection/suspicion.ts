@@ -67,6 +67,7 @@ export class Suspicion {
   readonly #questions = new Map<string, Question>();
   /** Watchers that did not answer us. */
   readonly #unanswering = new Set<string>();
+  #hasAskedAgain = false;
   /** Before that another watcher is left to collect. */
   #askAtMs: number;
   /** When all are asked, and not only a few. */
@@ -242,11 +243,19 @@ export class Suspicion {
       // Somebody else collects, or answers are on their way: nobody is given up alone unasked.
       this.#askAtMs = Math.min(this.#askAtMs, now);
       this.#askAllAtMs = Math.min(this.#askAllAtMs, now);
+      this.#giveSecondChance();
       this.#ask(watchers, now);
       if (this.#questions.size > 0) return;
     }
     const isAgreed = watchers.size === 0 || isConfirmed;
     declareFailed(address, this.#reason(watchers.size), isAgreed, now);
+  }
+
+  /** A question may have gone down with its link long ago: watchers that are linked now are asked once more. */
+  #giveSecondChance(): void {
+    if (this.#hasAskedAgain) return;
+    this.#hasAskedAgain = true;
+    for (const watcher of this.#context.isolation.answering()) this.#unanswering.delete(watcher);
   }
 
   /** Most found its port closed; one that still looks may yet reach it, past a firewall. */

@@ -12,6 +12,7 @@ import type { MemberRecord } from "./member-record.js";
 import type { MembershipTable } from "./membership-table.js";
 import { type Boot, isSaidAfter } from "./merge.js";
 import { Claims } from "./newcomer-claims.js";
+import type { TableEntry } from "./table-entry.js";
 
 /** So many unproven members any reporter may tell of. */
 export const FEW_NEWCOMERS = 8;
@@ -71,6 +72,7 @@ export interface NewcomersContext {
   dial(address: string, generation: number, now: number): void;
   /** Nobody was found there in time. */
   giveUp(address: string): void;
+  tellEntry(link: LinkState, entry: Pick<TableEntry, "record" | "isDoubted">): void;
 }
 
 interface Dialled extends Boot {
@@ -130,6 +132,7 @@ export class Newcomers {
     // Who is held as gone is not back by what was said before that, and nobody need be asked.
     const held = table.get(address)?.record;
     if (held !== undefined && !isSaidAfter(record, held)) return true;
+    this.#tellOfLeave(record, from);
     // Over a link of its own it speaks for itself: there is nothing to dial it for.
     const isSilent = this.#silent.has(address) && links.readyTo(address) === undefined;
     const isGone = isSilent || this.#gone.isBeforeEnd(record);
@@ -150,6 +153,14 @@ export class Newcomers {
     });
     if (place === "candidate") this.#onCandidate(record, from, now);
     return place === "listed";
+  }
+
+  /** A peer that missed a leave learns of it from no exchange once the tombstone is forgotten. */
+  #tellOfLeave(record: MemberRecord, reporter: string): void {
+    const left = this.leftLately(record.address);
+    if (left === undefined || isSaidAfter(record, left)) return;
+    const link = this.#context.links.readyTo(reporter);
+    if (link !== undefined) this.#context.tellEntry(link, { record: left, isDoubted: false });
   }
 
   /** What is held of it from now on is the word of `from`. */
