@@ -2,6 +2,7 @@
 
 import type { Browser, Page } from "playwright-core";
 import { afterAll, beforeAll, expect, test } from "vitest";
+import { violations } from "./support/axe.js";
 import { launchBrowser } from "./support/browser.js";
 import { type MockAdmin, startMockAdmin } from "./support/mock-admin.js";
 import { addressOf } from "./support/mock-cluster.js";
@@ -86,6 +87,18 @@ test("a view that fills the window leaves room for a banner above it", async () 
   const [legend, places] = [page.locator(".legend"), page.getByRole("navigation")];
   const [above, below] = [await legend.boundingBox(), await places.boundingBox()];
   expect((above?.y ?? PHONE.height) + (above?.height ?? 0)).toBeLessThanOrEqual(below?.y ?? 0);
+  await page.close();
+  await alone.stop();
+});
+
+test("below the banner of a lone agent the timeline keeps its table, and reach waits for nobody", async () => {
+  const alone = await startMockAdmin(1);
+  const { page } = await openPage(browser, `${alone.url}#/timeline`, { viewport: PHONE });
+  await page.getByText("This agent is alone").waitFor();
+  await page.getByText("Nothing has happened").waitFor();
+  expect(await violations(page)).toEqual([]);
+  await page.goto(`${alone.url}#/reach`);
+  await page.getByText("There is no other member to reach.").waitFor();
   await page.close();
   await alone.stop();
 });

@@ -36,7 +36,11 @@ export function ReachView() {
       title="Reach"
       about="Who reaches whom, as the members themselves tell of those that they probed lately."
     >
-      <Troubles found={troubles(found.value)} known={found.value.length} />
+      <Troubles
+        isAlone={members.value.length === 1}
+        found={troubles(found.value)}
+        known={found.value.length}
+      />
       {silent.length === 0 ? null : (
         <p class="banner is-mild">
           <Icon name="alert" />
@@ -58,9 +62,11 @@ export function ReachView() {
 interface TroublesProps {
   readonly found: readonly Trouble[];
   readonly known: number;
+  readonly isAlone: boolean;
 }
 
-function Troubles({ found, known }: TroublesProps) {
+function Troubles({ found, known, isAlone }: TroublesProps) {
+  if (isAlone) return <Empty>There is no other member to reach.</Empty>;
   if (known === 0) return <Empty>The members are being asked …</Empty>;
   if (found.length === 0) {
     return (
