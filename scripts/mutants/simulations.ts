@@ -12,7 +12,7 @@ const PROGRAM = "scripts/mutants/simulation-child.ts";
 /** A simulation without a mutant ends. */
 const SOUND_CPU_MS = 600_000;
 /** Optimised code counts no calls: what many simulations before have made hot would seem not to be reached. */
-const WITH_ALL_CALLS_COUNTED = ["--no-opt"];
+const WITH_ALL_CALLS_COUNTED = ["--no-opt", "--no-maglev"];
 /** One that takes so many times the CPU time of the one without a mutant, and this, does not end. */
 const HUNG_TIMES = 3;
 const HUNG_MS = 2_000;
