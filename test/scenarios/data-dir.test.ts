@@ -248,7 +248,8 @@ describe("a directory that cannot be written", () => {
     mkdirSync(dataDir);
     const third = await startPeer({ name: "c", seeds: [peer.address] });
     await eventually(() => expect(keptIn(dataDir)).toContain(third.address));
-    expect(peer.stats().snapshotsWritten).toBeGreaterThan(1);
+    // It counts once the directory is synced too.
+    await eventually(() => expect(peer.stats().snapshotsWritten).toBeGreaterThan(1));
   });
 });
 

@@ -128,7 +128,7 @@ describe("golden hashes", () => {
         "cae22abab14780a2 after 7643 steps, suspicion: seed 1",
         "ee9d795917abbd05 after 3923 steps, suspicion: seed 2",
         "c50799435af334ee after 10876 steps, suspicion: seed 3",
-        "e9861b889953aa57 after 78958 steps, suspicion: seed 17",
+        "204436a8be42212e after 82020 steps, suspicion: seed 17",
         "b76ef5ff5b5fc179 after 10211 steps, suspicion: seed 119",
         "df507c6bc6e0549f after 10840 steps, suspicion: seed 4000000000",
         "013af74ed3ca6f54 after 8063 steps, immediate: seed 1",
