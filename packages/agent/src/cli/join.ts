@@ -45,6 +45,6 @@ async function join(addresses: readonly string[], flags: ClientFlags): Promise<v
   });
   if (answer.outcomes.some(({ answered }) => answered)) return;
   throw new CommandFailed(
-    "none of the seeds answered: check that peers listen there; they are dialled on in the background",
+    "none of the seeds answered: the reason of each says why; they are dialled on in the background",
   );
 }

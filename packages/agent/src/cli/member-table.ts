@@ -73,11 +73,12 @@ export function memberTable(
 
 function memberRow(member: Member, nowMs: number): string[] {
   const { address, info, status, isSelf, roundTrip, knownSince } = member;
+  const isDead = status === MemberStatus.FAILED || status === MemberStatus.LEFT;
   return [
     printable(address) + (isSelf ? " *" : ""),
     shortened(printable(info?.name ?? ""), NAME_WIDTH),
     [statusText(status), ...unavailable(member)].join(", "),
-    roundTrip === undefined ? "-" : formatDuration(spanMs(roundTrip)),
+    roundTrip === undefined || isDead ? "-" : formatDuration(spanMs(roundTrip)),
     knownSince === undefined ? "-" : formatDuration(Math.max(0, nowMs - timestampMs(knownSince))),
     shortened(metadataText(info), METADATA_WIDTH),
   ];

@@ -76,7 +76,8 @@ async function listMembers(flags: MembersFlags): Promise<void> {
   printAnswer("members", answer, flags, () => {
     console.log(shownTable(answer.members, flags));
     const picked = isFiltered(flags) ? `${answer.members.length} picked, of ` : "";
-    if (flags.header) console.log(`\n${picked}${countsText(answer.counts)}`);
+    const hint = answer.members.length === 0 ? noMatchHint(flags) : "";
+    if (flags.header) console.log(`\n${picked}${countsText(answer.counts)}${hint}`);
   });
   if (flags.requireMatch === true && answer.members.length === 0) {
     throw new CommandFailed("there is no such member");
@@ -88,9 +89,18 @@ async function tellWhyAlone(flags: MembersFlags): Promise<void> {
   const asked = ask(flags, (client, options) => client.getHealth({}, options));
   // The list itself was answered.
   const health = await asked.catch(() => undefined);
-  if (health?.joined === false) {
-    console.error(`gossip: this agent is part of no cluster: ${printable(health.reason)}`);
+  if (health?.joined !== false) return;
+  console.error(`gossip: this agent is part of no cluster: ${printable(health.reason)}`);
+  for (const { seed, reason } of health.seeds) {
+    if (reason !== "") console.error(`gossip: seed ${printable(seed)}: ${printable(reason)}`);
   }
+}
+
+/** What people most often overlook where nothing is picked. */
+function noMatchHint({ filter = "", where = "" }: MembersFlags): string {
+  if (filter.includes("=")) return "\n--filter looks for text; --where compares keys.";
+  if (where === "") return "";
+  return "\nKeys and values have to match exactly, and members that failed or left have no metadata.";
 }
 
 function wantedBy({ status = [], filter = "", where = "" }: MembersFlags) {

@@ -137,6 +137,8 @@ const UNITS_MS: Readonly<Record<string, number>> = {
   h: 3_600_000,
 };
 const MAX_DEPTH = 64;
+/** A version, as `1.10.0`. */
+const DOTTED = /^\d+(?:\.\d+)*$/u;
 
 /** Reads one text, from left to right. */
 class FilterReader {
@@ -196,7 +198,7 @@ class FilterReader {
   }
 
   #comparison(): Predicate {
-    const field = this.#value("a field");
+    const field = this.#value("a field").replace(/^info\.(?=name$|metadata\.)/u, "");
     this.usesDetail ||= field === "rtt" || field === SUSPECTED;
     const read = readerOf(field);
     if (this.#takes("in")) {
@@ -207,7 +209,7 @@ class FilterReader {
       return (member) => tests.some((isEqual) => isEqual(member));
     }
     const { kind, text, at } = this.#peek();
-    if (kind !== "mark" || !COMPARISONS.has(text)) return stateOf(field);
+    if (kind !== "mark" || !COMPARISONS.has(text)) return this.#alone(field);
     this.#next += 1;
     if (text === "=") this.#takes("=");
     if (text === "=" || text === "!=") {
@@ -216,13 +218,32 @@ class FilterReader {
     }
     const wanted = this.#value("a value");
     const limit = numberOf(wanted);
-    if (Number.isNaN(limit)) throw this.#fault(`"${wanted}" is no number`, at + text.length);
-    return (member) => isOrdered(text, numberOf(read(member)), limit);
+    if (Number.isNaN(limit) && !DOTTED.test(wanted))
+      throw this.#fault(`"${wanted}" is no number`, at + text.length);
+    return (member) => {
+      const value = read(member);
+      const difference = numberOf(value) - limit;
+      return isOrdered(text, Number.isNaN(difference) ? compareDotted(value, wanted) : difference);
+    };
+  }
+
+  /** The word that was just read stands alone. Two slips look like that, and would pick nobody without a word. */
+  #alone(word: string): Predicate {
+    const [before, own] = [this.#tokens[this.#next - 2], this.#tokens[this.#next - 1]];
+    const isState = Object.values(VALUES).some((values) => values?.includes(word));
+    if (own?.kind !== "word" || isState) return stateOf(word);
+    if (word.includes(":"))
+      throw this.#fault('a field is compared by "=", and not by ":",', own.at);
+    if (before?.text === ",")
+      throw this.#fault("several values go into in (…), and a key alone after and,", own.at);
+    return stateOf(word);
   }
 
   #equality(field: string): Predicate {
-    const { at } = this.#peek();
+    const { kind, at } = this.#peek();
     const wanted = this.#value("a value");
+    if (kind === "word" && wanted.includes("*"))
+      throw this.#fault("there are no wildcards, and a value with * needs quotes,", at);
     const values = VALUES[field];
     if (values !== undefined && !values.includes(wanted))
       throw this.#fault(`${field} is one of ${values.join(", ")}, and not "${wanted}",`, at);
@@ -341,15 +362,27 @@ function numberOf(value: Value): number {
   return match === null ? Number.NaN : Number(match[1]) * (UNITS_MS[match[2] ?? "ms"] ?? 1);
 }
 
-function isOrdered(comparison: string, value: number, limit: number): boolean {
+/** Versions, part by part; not a number where one of the two is none. */
+function compareDotted(value: Value, wanted: string): number {
+  if (typeof value !== "string" || !DOTTED.test(value) || !DOTTED.test(wanted)) return Number.NaN;
+  const [left, right] = [value.split("."), wanted.split(".")];
+  const length = Math.max(left.length, right.length);
+  const differences = Array.from(
+    { length },
+    (_, at) => Number(left[at] ?? 0) - Number(right[at] ?? 0),
+  );
+  return differences.find((difference) => difference !== 0) ?? 0;
+}
+
+function isOrdered(comparison: string, difference: number): boolean {
   switch (comparison) {
     case "<":
-      return value < limit;
+      return difference < 0;
     case "<=":
-      return value <= limit;
+      return difference <= 0;
     case ">":
-      return value > limit;
+      return difference > 0;
     default:
-      return value >= limit;
+      return difference >= 0;
   }
 }
