@@ -129,7 +129,7 @@ export class Fleet {
     return () =>
       new Promise((resolve) => {
         const options = { deadline: Date.now() + deadlineMs };
-        client.makeUnaryRequest(path, write, read, "", options, (_error, name) => resolve(name));
+        client.makeUnaryRequest(path, write, read, "who", options, (_error, name) => resolve(name));
       });
   }
 

@@ -70,7 +70,9 @@ function one({ message, enum: choices, scalar }: DescField): fc.Arbitrary<unknow
 
 test.each(SHAPES)("gossip %s --json", (command, { schema, rows }) => {
   const text = SCHEMAS.get(`${command.replaceAll(/[ -]+/g, "-")}.schema.json`) ?? "";
-  const validate = new Ajv2020({ validateFormats: false }).compile(JSON.parse(text));
+  const validate = new Ajv2020({ validateFormats: false, allowUnionTypes: true }).compile(
+    JSON.parse(text),
+  );
   if (rows !== undefined) expect(schema.fields.map(({ jsonName }) => jsonName)).toContain(rows);
   fc.assert(
     fc.property(messages(schema), (message) => {

@@ -168,7 +168,8 @@ async function keepsTools(count: number): Promise<boolean> {
     calls.push(call);
     await eventually(() => expect(call.bytesReceived).toBeGreaterThan(0));
   }
-  // Those that end do so before the answer to a later call.
+  // Trailers go out a turn after the answer that displaced their call: a whole further call comes after them.
+  await caller.begin({ ":path": "/GossipService/Ping" }).read().send("").end().status();
   const ended = calls.filter(({ stream }) => stream.closed || stream.readableEnded);
   for (const call of ended) expect(await call.status()).toMatch(/^8 there are more than 64/);
   return ended.length === 0;

@@ -80,7 +80,7 @@ describe.each(PACKAGES)("$folder, packed,", ({ folder, path: root, manifest }) =
       path.startsWith("dist/dashboard/") ||
       /^docs\/[\w-]+\.md$/.test(path) ||
       // What the documents lead to.
-      /^(deploy|examples)\/[\w.-]+$/.test(path) ||
+      /^(deploy|examples|examples\/routing)\/[\w.-]+$/.test(path) ||
       /^proto\/[\w/]+\.proto$/.test(path) ||
       /^schemas\/[\w-]+\.schema\.json$/.test(path) ||
       ["README.md", "LICENSE", "CHANGELOG.md", "package.json"].includes(path);
