@@ -22,6 +22,7 @@ const LONG = [
   "test/interop/gone-peers.test.ts",
   "test/interop/harmless.test.ts",
   "test/mutants/tools.test.ts",
+  "test/native/found-faults.test.ts",
   "test/scenarios/vanished-host.test.ts",
   "test/simulator/experiments.test.ts",
   "test/simulator/more-random-runs.test.ts",

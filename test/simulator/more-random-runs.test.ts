@@ -2,7 +2,6 @@
 
 import { describe, expect, test } from "vitest";
 import { PLANNED_KINDS } from "../../packages/gossip/src/simulator/fault-plan.js";
-import { runRandom } from "../../packages/gossip/src/simulator/random-run.js";
 import { randomRuns } from "../support/random-runs.js";
 
 describe("random runs", () => {
@@ -11,13 +10,4 @@ describe("random runs", () => {
   test("had every kind of fault happen", () => {
     expect(Array.from(fired).sort()).toEqual([...PLANNED_KINDS].sort());
   });
-});
-
-test.each([
-  ["a peer that missed a leave hears of it without a tombstone", 73_000_128, [3, 11, 12]],
-  ["watchers whose answers were lost are asked again", 73_004_364, [0, 1, 2, 3, 4, 5, 6, 7, 8]],
-  ["a leaver does not count forgotten leavers as told", 73_004_607, [1]],
-  ["two that answer each other give up eighty silent members", 73_005_003, [2, 9, 12]],
-])("%s", { timeout: 120_000 }, async (_what, seed, faults) => {
-  expect((await runRandom({ seed, faults })).violations).toEqual([]);
 });

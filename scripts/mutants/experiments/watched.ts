@@ -207,7 +207,8 @@ export const WATCHED: readonly Experiment[] = [
     late.answers = true;
     pass(5 * SECOND_MS);
     stage.expect("the fault may be one's own", lists(subject, silent.address));
-    pass(5 * SECOND_MS);
+    // The watchers, which answer no question, are asked once more.
+    pass(7 * SECOND_MS);
     stage.expect("it goes in the end", !lists(subject, silent.address));
   }),
   alone("one asks about 80 that are silent", ({ stage, subject, forger }) => {

@@ -286,4 +286,20 @@ export const DETECTION = rulesOf("ALGORITHM", [
     from: "      if (this.#questions.size > 0) return;\n",
     to: "",
   },
+  {
+    name: "watchers that did not answer are never asked again",
+    rule: "it asks the linked watchers that did not answer once more.",
+    test: "test/native/found-faults.test.ts",
+    file: "packages/gossip/src/core/detection/suspicion.ts",
+    from: "      this.#giveSecondChance();\n",
+    to: "",
+  },
+  {
+    name: "the last few of a cluster never give up the rest",
+    rule: "it also probes one answering member in each period",
+    test: "test/native/found-faults.test.ts",
+    file: "packages/gossip/src/core/node.ts",
+    from: "    this.#parts.detector.onPeriod(now);\n",
+    to: "",
+  },
 ]);

@@ -137,4 +137,11 @@ export const TOMBSTONES = rulesOf("ALGORITHM", [
     from: "    if (after === undefined && before !== undefined) this.#onForgotten(before);\n",
     to: "",
   },
+  {
+    name: "a peer that missed a leave is not told of it",
+    rule: "answers with the record of the leave.",
+    file: "packages/gossip/src/core/membership/newcomers.ts",
+    from: "    this.#tellOfLeave(record, from);\n",
+    to: "",
+  },
 ]);

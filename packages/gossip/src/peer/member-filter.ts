@@ -235,7 +235,7 @@ class FilterReader {
     if (word.includes(":"))
       throw this.#fault('a field is compared by "=", and not by ":",', own.at);
     if (before?.text === ",")
-      throw this.#fault("several values go into in (…), and a key alone after and,", own.at);
+      throw this.#fault('several values go into in (…): a comma means "and",', own.at);
     return stateOf(word);
   }
 

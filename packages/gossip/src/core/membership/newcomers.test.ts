@@ -172,9 +172,16 @@ describe("a member that left, of which there is no tombstone any more", () => {
     expect(teller.heardOf(address)?.verdict).toBe("left");
   });
 
+  test("is told as one that left to whoever still says that it lives", () => {
+    const { teller, gone } = withoutTombstone();
+    teller.tells(forged(gone.address));
+    expect(teller.heardOf(gone.address)?.verdict).toBe("left");
+  });
+
   test("is listed again at once when it was started again", () => {
     const { lone, teller, gone } = withoutTombstone();
     teller.tells({ ...gone, generation: gone.generation + 1 });
+    expect(teller.heardOf(gone.address)?.verdict).not.toBe("left");
     expect(lone.core.lists(gone.address)).toBe(true);
   });
 });

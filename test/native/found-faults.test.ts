@@ -1,0 +1,13 @@
+// Random runs that found a fault of the core, cut down to the faults that matter.
+
+import { expect, test } from "vitest";
+import { runRandom } from "../../packages/gossip/src/simulator/random-run.js";
+
+test.each([
+  ["a peer that missed a leave hears of it without a tombstone", 73_000_128, [3, 11, 12]],
+  ["watchers whose answers were lost are asked again", 73_004_364, [0, 1, 2, 3, 4, 5, 6, 7, 8]],
+  ["a leaver does not count forgotten leavers as told", 73_004_607, [1]],
+  ["two that answer each other give up eighty silent members", 73_005_003, [2, 9, 12]],
+])("%s", { timeout: 120_000 }, async (_what, seed, faults) => {
+  expect((await runRandom({ seed, faults })).violations).toEqual([]);
+});
