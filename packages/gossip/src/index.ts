@@ -69,7 +69,7 @@ export type { MemberMap } from "./peer/member-list.js";
 export type { FailureDetection, PeerOptions, Profile } from "./peer/options.js";
 export type { Lookup } from "./peer/own-lookup.js";
 export type { OwnerRequestOptions } from "./peer/owner-request.js";
-export type { KeyMove, OwnershipFigures, OwnersOptions } from "./peer/ownership.js";
+export type { KeyMove, OwnersOptions } from "./peer/ownership.js";
 export { Peer } from "./peer/peer.js";
 export type { TlsFigures } from "./peer/peer-tls.js";
 export type { CordonOptions, ReadyMode } from "./peer/readiness.js";
@@ -94,7 +94,7 @@ export type {
   SchemaResult,
   StandardSchema,
 } from "./peer/standard-schema.js";
-export type { PeerStats, QueueFill, QueueName } from "./peer/stats.js";
+export type { OwnershipFigures, PeerStats, QueueFill, QueueName } from "./peer/stats.js";
 export type {
   ReceivedMessage,
   Subscription,

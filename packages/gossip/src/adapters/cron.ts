@@ -35,7 +35,7 @@ const WITNESSING = new WeakSet<Peer>();
  * the run at the two members next in line, so that no run happens twice while the job moves. In a split of the network
  * each half has its runner, and a run that falls due at a dead owner is lost: what must run exactly once needs a lock.
  *
- * @throws {@link GossipError} INVALID_OPTION with `failureDetection: "immediate"`, which has no requests; STOPPED.
+ * @throws `GossipError` INVALID_OPTION with `failureDetection: "immediate"`, which has no requests; STOPPED.
  */
 export function runCoordinator(peer: Peer, options: RunCoordinatorOptions = {}): RunCoordinator {
   const { where } = withWhere(options);

@@ -8,6 +8,7 @@ import { withoutDegraded } from "../core/routing/degraded-members.js";
 import { type MemberFilter, memberPredicateOf } from "./member-filter.js";
 import type { MemberMap } from "./member-list.js";
 import type { RequestOptions } from "./requests.js";
+import type { OwnershipFigures } from "./stats.js";
 
 /** Whom {@link Peer.owners} may name. */
 export interface OwnersOptions {
@@ -26,16 +27,6 @@ export interface KeyMove {
   readonly from: string | undefined;
   /** The address of who owns it; undefined where nobody does. */
   readonly to: string | undefined;
-}
-
-/** What {@link Peer.stats} counts of ownership. */
-export interface OwnershipFigures {
-  /** How often a look-up of an owner found another {@link Peer.epoch} than the look-up before it. */
-  epochChanges: number;
-  /** Keys that readers of {@link Peer.moves} were told have left their owner. */
-  keysMoved: number;
-  /** Requests that this peer refused with NOT_OWNER. */
-  ownerRefusals: number;
 }
 
 /** Sets of owners that are remembered for one list of members, by their filter. */

@@ -9,7 +9,6 @@ import { REJECTION_REASONS, type RejectionReason } from "../core/base/rejection.
 import type { ExchangeOutcomes } from "../core/detection/probes.js";
 import type { CoreCounters } from "../core/legacy/legacy-counters.js";
 import type { CallOutcome } from "../core/membership/availability.js";
-import type { OwnershipFigures } from "./ownership.js";
 import type { TlsFigures } from "./peer-tls.js";
 import type { SnapshotFigures } from "./snapshot-keeper.js";
 import type { FrameCounts } from "./traffic.js";
@@ -45,6 +44,16 @@ export interface QueueFill {
   readonly length: number;
   /** How much there may be. */
   readonly limit: number;
+}
+
+/** What {@link Peer.stats} counts of ownership. */
+export interface OwnershipFigures {
+  /** How often a look-up of an owner found another {@link Peer.epoch} than the look-up before it. */
+  epochChanges: number;
+  /** Keys that readers of {@link Peer.moves} were told have left their owner. */
+  keysMoved: number;
+  /** Requests that this peer refused with NOT_OWNER. */
+  ownerRefusals: number;
 }
 
 /** The figures that an engine has: all but those of the readers of events. */
