@@ -52,7 +52,7 @@ describe("gossip members", () => {
     const { code, stdout, stderr } = await askAt(admin, "members");
     expect({ code, stderr }).toEqual({ code: 0, stderr: "" });
     expect(stdout).toMatch(/^127\.0\.0\.1:7946 \* +a +live .* zone=eu$/m);
-    expect(stdout).toMatch(/^127\.0\.0\.1:7947 +b\\u001b\[2J +failed +1\.3 ms /m);
+    expect(stdout).toMatch(/^127\.0\.0\.1:7947 +b\\u001b\[2J +failed +- /m);
     expect(stdout).toContain("\n1 live, 1 failed\n");
   });
 
@@ -192,7 +192,7 @@ describe("gossip join", () => {
     });
     const some = await askAt(admin, "join", "10.0.0.6:7946", "10.0.0.7:7946");
     expect(some).toMatchObject({ code: 0, stderr: "" });
-    expect(some.stdout).toMatch(/^10\.0\.0\.6:7946 +answered\n10\.0\.0\.7:7946 +silent +refused$/m);
+    expect(some.stdout).toMatch(/^10\.0\.0\.6:7946 +answered\n10\.0\.0\.7:7946 +failed +refused$/m);
     expect(requests).toMatchObject([{ addresses: ["10.0.0.6:7946", "10.0.0.7:7946"] }]);
     answered = false;
     const none = await askAt(admin, "join", "10.0.0.6:7946", "10.0.0.7:7946");

@@ -187,7 +187,10 @@ describe("workers", () => {
         story: [],
       },
     ]);
-    expect({ code, stderr }).toEqual({ code: 1, stderr: "gossip: 1 of 8 runs failed\n" });
+    expect(code).toBe(1);
+    expect(stderr).toMatch(
+      /^seed \d: broke off: .+\n {2}replay: .+\ngossip: 1 of 8 runs failed\n$/,
+    );
   });
 
   test("that cannot start are told of, with what they said", async () => {
@@ -308,6 +311,7 @@ describe("experiments", () => {
       "rapid-faults",
       "join",
       "update",
+      "topics",
       "ask",
       "owners",
       "kill",

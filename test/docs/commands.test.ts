@@ -105,8 +105,22 @@ test("the admin service accepts each curl of docs/ADMIN.md", { timeout: BOUND_MS
   const functions = lines.filter((line) => line.includes("() {"));
   const env = { PATH: process.env["PATH"], CURL_HOME: testFolder() };
   writeFileSync(join(env.CURL_HOME, ".curlrc"), "include\n");
-  for (const line of lines.filter((one) => !functions.includes(one))) {
+  const calls = lines.filter((one) => !functions.includes(one));
+  calls.sort((a, b) => Number(a.includes("Leave")) - Number(b.includes("Leave")));
+  let polled = (): string => "";
+  for (const call of calls) {
+    const line = call.replace(
+      "<the id of the request>",
+      /"id":"([^"]+)"/.exec(polled())?.[1] ?? "",
+    );
     const output = follow(spawn("sh", ["-c", [...functions, line].join("\n")], { env }));
+    if (line.includes("PollRequests")) {
+      polled = output;
+      await eventually(() => {
+        void live.request(peer.address, "cache-size");
+        expect(output()).toMatch(/"id":"[^"]+"/);
+      });
+    }
     await eventually(() => {
       // curl shows the head of a stream only with its first event.
       void live.update({ name: randomUUID() });

@@ -227,7 +227,8 @@ describe("rows", () => {
   });
 });
 
-describe("each experiment", () => {
+// Some build several clusters of 5,000 peers before they first look at their budget.
+describe("each experiment", { timeout: 120_000 }, () => {
   test.each(EXPERIMENTS.map((experiment) => [experiment.name, experiment] as const))(
     "%s ends with its budget, and says in each row what came of it",
     async (_name, experiment) => {
