@@ -77,7 +77,7 @@ test("a list without a match fails where one is wanted, and only there", async (
     await gossip(["members", "--where", "role=api", "--admin", none.address, ...flags]);
   expect(await list()).toMatchObject({
     code: 0,
-    stdout: expect.stringMatching(/0 picked, of 2 live\n$/),
+    stdout: expect.stringMatching(/0 picked, of 2 live\nKeys and values have to match.*\n$/),
   });
   const json = await list("--require-match", "--json");
   expect(json).toMatchObject({ code: 1, stderr: "gossip: there is no such member\n" });
