@@ -44,10 +44,10 @@ const byList: View = ({ peer }) => {
 
 /** What happens to a cluster at rest, one after the other. */
 const EVENTS: Readonly<Record<string, (cluster: Cluster) => void>> = {
-  "one crashes": ({ sim }) => sim.crash(sim.peer(7)),
-  "one leaves": ({ sim }) => sim.leave(sim.peer(8)),
+  "one crashes": ({ sim }) => sim.crash(someOwner(sim)),
+  "one leaves": ({ sim }) => sim.leave(someOwner(sim)),
   "one joins": ({ sim }) => sim.restart(sim.peer(NEWCOMER)),
-  "one is cordoned": ({ sim }) => sim.peer(9).peer.cordon(),
+  "one is cordoned": ({ sim }) => someOwner(sim).peer.cordon(),
 };
 
 /** The experiment. */
@@ -94,6 +94,12 @@ function run({ seed, budget, onProgress }: ExperimentContext): Promise<Experimen
     onProgress(runs.length, total);
   }
   return Promise.resolve({ rows, runs, charts: [] });
+}
+
+/** Of a thousand members some own none of the keys, and their end would show nothing. The seed stays. */
+function someOwner(sim: Cluster["sim"]): SimPeer {
+  const owning = new Set(KEYS.map((key) => sim.peer(0).peer.owner(key)?.address));
+  return sim.running.findLast(({ address }) => owning.has(address)) ?? sim.peer(1);
 }
 
 /** All but the newcomer run, and agree. */
