@@ -137,6 +137,8 @@ function watched(
   budget: Budget,
   happen: () => void,
 ): (Disagreement | undefined)[] {
+  // No time has passed since the last event then, and the cluster is not at rest.
+  if (budget.isSpent) return [];
   const seen = views.map(() => ({ share: 0, owners: 0, forMs: 0, lastMs: 0 }));
   // What a member names is another only once it was told something.
   const named = views.map(() => new Map<SimPeer, Owners>());
