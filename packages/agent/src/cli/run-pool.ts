@@ -13,8 +13,14 @@ const SEEDS_AHEAD = 2;
 /**
  * All cores are in use, so that V8's helper threads only take from each other; and most of a short
  * batch is spent on compiling, which grows with what is inlined. Together a fifth less CPU time.
+ * In a large young generation most of a run dies before it is copied: another eighth less.
  */
-const V8_FLAGS = ["--single-threaded-gc", "--max-inlined-bytecode-size-cumulative=300"];
+const V8_FLAGS = [
+  "--single-threaded-gc",
+  "--max-inlined-bytecode-size-cumulative=300",
+  "--min-semi-space-size=64",
+  "--max-semi-space-size=64",
+];
 /** How Node ends where it does not know a flag. */
 const BAD_OPTION = 9;
 
