@@ -137,6 +137,7 @@ function bearsLatePieces(count: number): boolean {
   let isCut = false;
   const connection = {
     caller: "other",
+    onCallReset: NOTHING,
     cut: () => {
       isCut = true;
     },
@@ -492,7 +493,13 @@ const BOUNDS: Readonly<Record<string, readonly Row[]>> = {
       return Array.from(bytes, (byte) => reader.push(Buffer.of(byte))).at(-1) === undefined;
     }),
   ],
-  "Links that wait at once for the next turn of the event loop": [
+  "Calls that one connection resets in a second": [
+    elsewhere(
+      "test/transport/grpc-server.test.ts",
+      "a connection may reset 200 calls at once, and no more",
+    ),
+  ],
+  "Streams that wait at once for the next turn of the event loop": [
     elsewhere(
       "packages/gossip/src/transport/reading-turns.test.ts",
       "few links wait at once, and others go on",

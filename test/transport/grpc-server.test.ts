@@ -7,6 +7,7 @@ import { Client, credentials } from "@grpc/grpc-js";
 import { describe, expect, onTestFinished, test, vi } from "vitest";
 import { DEFAULT_LIMITS } from "../../packages/gossip/src/core/base/limits.js";
 import { GrpcTransport, type TransportLimits } from "../../packages/gossip/src/transport/grpc.js";
+import * as platformTimers from "../../packages/gossip/src/transport/platform-timers.js";
 import type {
   CallHandler,
   IncomingCall,
@@ -378,6 +379,27 @@ describe("limits on callers", () => {
     await hasty.waitForClose();
     expect(cut).toHaveLength(1);
     expect(steady.isClosed).toBe(false);
+    await expectServing(address);
+  });
+
+  test("a connection may reset 200 calls at once, and no more", async () => {
+    const clock = vi.spyOn(platformTimers, "monotonicMs").mockReturnValue(5_000);
+    onTestFinished(() => clock.mockRestore());
+    const cut: string[] = [];
+    const address = await startServer(echo, { onTooFast: (from: string) => cut.push(from) });
+    const caller = await RawCaller.start(address);
+    const reset = (streamId: number): void => {
+      caller.beginCall(streamId);
+      caller.sendFrame(FRAME.rstStream, 0, streamId, Buffer.of(0, 0, 0, 8));
+    };
+    for (let call = 0; call < 200; call += 1) reset(2 * call + 1);
+    caller.beginCall(401);
+    caller.endCall(401);
+    await eventually(() => expect(caller.hasEnded(401)).toBe(true));
+    expect(cut).toEqual([]);
+    reset(403);
+    await caller.waitForClose();
+    expect(cut).toHaveLength(1);
     await expectServing(address);
   });
 

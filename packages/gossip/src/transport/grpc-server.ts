@@ -223,6 +223,9 @@ export class GrpcServer {
     stream: ServerHttp2Stream,
     headers: IncomingHttpHeaders,
   ): void {
+    stream.on("error", () => {});
+    // Node still tells of all streams that came in one piece with the one that had the connection cut.
+    if (connection.isCut) return;
     const call = acceptStream(stream, headers);
     if (call === undefined) return;
     const service = this.#methods.get(call.method);
@@ -238,10 +241,14 @@ export class GrpcServer {
 
   #readingOf({ kind }: Service, { caller }: InboundConnection): ReadingOptions {
     const accounts = this.#accounts;
-    const common = { maxBytes: this.#maxMessageBytes, unfinished: accounts.unfinishedBytes };
+    const common = {
+      maxBytes: this.#maxMessageBytes,
+      unfinished: accounts.unfinishedBytes,
+      turns: this.#turns,
+    };
     if (kind === "link") {
       const maxBytes = this.#maxLinkMessageBytes;
-      return { ...common, maxBytes, maxFirstBytes: MAX_HELLO_BYTES, turns: this.#turns };
+      return { ...common, maxBytes, maxFirstBytes: MAX_HELLO_BYTES };
     }
     const inflation = accounts.inflationOf(caller, monotonicMs);
     return { ...common, inflation, ...(kind === "tool" && { maxBytes: MAX_TOOL_REQUEST_BYTES }) };
@@ -253,7 +260,10 @@ export class GrpcServer {
     };
     for (const method of methods) {
       add(method, "call", (stream, connection, timeoutMs) => {
-        stream.start(new InboundCall(method, stream, connection, this.#options), timeoutMs);
+        stream.start(
+          new InboundCall(method, stream, connection, this.#options, this.#turns),
+          timeoutMs,
+        );
       });
     }
     for (const service of streams) {

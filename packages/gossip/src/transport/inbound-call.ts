@@ -5,6 +5,7 @@ import type { InboundConnection } from "./inbound-connection.js";
 import type { InboundStream, InboundStreamListener } from "./inbound-stream.js";
 import { Inbox } from "./inbox.js";
 import { clearTimeout, monotonicMs, setTimeout } from "./platform-timers.js";
+import type { ReadingTurns } from "./reading-turns.js";
 import type { ListenOptions } from "./transport.js";
 
 /**
@@ -12,6 +13,8 @@ import type { ListenOptions } from "./transport.js";
  * read.
  */
 const STALL_MS = 200;
+/** So many messages of an answer go in one write, which costs far more than a message. */
+const MESSAGES_A_WRITE = 32;
 
 /** One call to us. */
 export class InboundCall implements InboundStreamListener {
@@ -19,6 +22,7 @@ export class InboundCall implements InboundStreamListener {
   readonly #stream: InboundStream;
   readonly #connection: InboundConnection;
   readonly #options: ListenOptions;
+  readonly #turns: ReadingTurns;
   readonly #inbox: Inbox;
   #phase: "receiving" | "handling" | "sending" | "ended" = "receiving";
   #hasCallerFinished = false;
@@ -31,7 +35,9 @@ export class InboundCall implements InboundStreamListener {
     stream: InboundStream,
     connection: InboundConnection,
     options: ListenOptions,
+    turns: ReadingTurns,
   ) {
+    this.#turns = turns;
     this.#method = method;
     this.#stream = stream;
     this.#connection = connection;
@@ -44,7 +50,7 @@ export class InboundCall implements InboundStreamListener {
   onMessage(message: Uint8Array): void {
     if (this.#phase !== "receiving") return;
     this.#inbox.add(message);
-    this.#stream.keep(this.#inbox.byteLength);
+    if (this.#inbox.dropped === 0) this.#stream.keep(this.#inbox.byteLength);
   }
 
   onCallerFinished(): void {
@@ -71,10 +77,14 @@ export class InboundCall implements InboundStreamListener {
     if (this.#phase !== "receiving") return;
     this.#phase = "handling";
     clearTimeout(this.#timer);
+    this.#turns.run(this.#handle);
+  }
+
+  readonly #handle = (): void => {
     const { messages, dropped } = this.#inbox;
     const call = { method: this.#method, messages, dropped };
     this.#options.handler(call, (answers) => this.#onAnswer(answers));
-  }
+  };
 
   #onAnswer(answers: readonly Uint8Array[]): void {
     if (this.#phase !== "handling") return;
@@ -85,10 +95,10 @@ export class InboundCall implements InboundStreamListener {
 
   #sendMore(answers: readonly Uint8Array[], index: number): void {
     if (this.#phase !== "sending") return;
-    for (let next = index; next < answers.length; next += 1) {
-      const answer = answers[next];
-      if (answer !== undefined && !this.#stream.send([answer])) {
-        this.#stream.onceDrained(() => this.#sendMore(answers, next + 1));
+    for (let next = index; next < answers.length; next += MESSAGES_A_WRITE) {
+      const end = next + MESSAGES_A_WRITE;
+      if (!this.#stream.send(answers.slice(next, end))) {
+        this.#stream.onceDrained(() => this.#sendMore(answers, end));
         return;
       }
     }
@@ -99,6 +109,7 @@ export class InboundCall implements InboundStreamListener {
     if (this.#phase === "ended") return;
     this.#phase = "ended";
     clearTimeout(this.#timer);
+    this.#turns.cancel(this.#handle);
     this.#connection.onCallEnded();
     // The stream of a caller that does not close its side would stay for as long as its connection.
     if (!this.#hasCallerFinished) this.#connection.drain();

@@ -10,6 +10,9 @@ import { forgetOnceClosed } from "./session-end.js";
 import type { TlsIdentity } from "./tls-identity.js";
 import type { TransportTls } from "./transport-tls.js";
 
+/** A call that is reset at once costs us its start and its end, and passes any bound on the calls under way. */
+const MAX_RESETS_PER_SECOND = 200;
+
 /** How long to bear with the other side. */
 export interface InboundPatience {
   /** How long a new connection may be without a call. */
@@ -35,6 +38,7 @@ export class InboundConnection {
   #session: ServerHttp2Session | undefined;
   #state: "open" | "draining" | "closed" = "open";
   readonly #rate: RateLimit;
+  #resets: RateLimit | undefined;
   #calls = 0;
   #isUsed = false;
   readonly remoteIp: string | undefined;
@@ -80,6 +84,11 @@ export class InboundConnection {
     return this.#calls > 0;
   }
 
+  /** Whether it was closed without a word. */
+  get isCut(): boolean {
+    return this.#socket.destroyed;
+  }
+
   /** The address of its other end. */
   get name(): string {
     return `${this.#socket.remoteAddress}:${this.#socket.remotePort}`;
@@ -91,6 +100,12 @@ export class InboundConnection {
     this.#isUsed = true;
     if (this.#state === "open") clearTimeout(this.#timer);
     if (!this.#rate.take(monotonicMs())) this.#onTooFast();
+  }
+
+  /** The caller broke a call off. */
+  onCallReset(): void {
+    this.#resets ??= new RateLimit(MAX_RESETS_PER_SECOND, monotonicMs());
+    if (!this.#resets.take(monotonicMs())) this.#onTooFast();
   }
 
   /** A call ended; where the connection broke, after it has closed. */
@@ -121,7 +136,7 @@ export class InboundConnection {
 
   /** What it has sent already is read no further: a call costs us far more than it costs the caller. */
   #onTooFast(): void {
-    if (this.#socket.destroyed) return;
+    if (this.isCut) return;
     this.#patience.onTooFast(this.name);
     this.cut();
   }

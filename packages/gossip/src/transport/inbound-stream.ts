@@ -47,11 +47,14 @@ export interface ReadingOptions
   readonly turns?: ReadingTurns | undefined;
 }
 
+/** What it came over. */
+type StreamConnection = Pick<InboundConnection, "caller" | "cut" | "onCallReset">;
+
 /** A call's stream. */
 export class InboundStream implements Holder {
   readonly #stream: ServerHttp2Stream;
   readonly #reader: MessageReader;
-  readonly #connection: Pick<InboundConnection, "caller" | "cut">;
+  readonly #connection: StreamConnection;
   readonly #unfinished: CallerShares;
   readonly #turns: ReadingTurns | undefined;
   #keptBytes = 0;
@@ -66,7 +69,7 @@ export class InboundStream implements Holder {
   constructor(
     stream: ServerHttp2Stream,
     headers: IncomingHttpHeaders,
-    connection: Pick<InboundConnection, "caller" | "cut">,
+    connection: StreamConnection,
     { unfinished, turns, ...reading }: ReadingOptions,
   ) {
     this.#stream = stream;
@@ -80,7 +83,6 @@ export class InboundStream implements Holder {
       encoding: typeof encoding === "string" ? encoding : undefined,
       onMessage: (message) => this.#listener?.onMessage(message),
     });
-    stream.on("error", () => {});
   }
 
   /** Others need what it holds. */
@@ -180,6 +182,7 @@ export class InboundStream implements Holder {
     clearTimeout(this.#timer);
     this.#unfinished.hold(this, this.#connection.caller, 0);
     this.#listener?.onEnded();
+    if (this.#status === undefined) this.#connection.onCallReset();
   }
 }
 
@@ -188,7 +191,6 @@ export function acceptStream(
   stream: ServerHttp2Stream,
   headers: IncomingHttpHeaders,
 ): { readonly method: string; readonly timeoutMs: number | undefined } | undefined {
-  stream.on("error", () => {});
   if (headers["content-type"]?.startsWith("application/grpc") !== true) {
     stream.respond({ ":status": 415 }, { endStream: true });
     return undefined;
@@ -214,7 +216,6 @@ export function acceptStream(
 /** Ends a call at once with that status. */
 export function refuseStream(stream: ServerHttp2Stream, { code, details }: GrpcStatus): void {
   if (stream.destroyed) return;
-  stream.on("error", () => {});
   const trailers = { "grpc-status": code, "grpc-message": encodeDetails(details) };
   stream.respond({ ...RESPONSE, ...trailers }, { endStream: true });
   stream.resume();

@@ -59,3 +59,16 @@ test("a link goes on also where the timers were doubles as this package was load
   await new Promise((resolve) => setImmediate(() => setImmediate(resolve)));
   expect(stream.isPaused).toBe(false);
 });
+
+test("jobs beyond a turn wait for the next one, in their order, unless they are cancelled", async () => {
+  const turns = new ReadingTurns();
+  const done: string[] = [];
+  const jobOf = (name: string) => () => void done.push(name);
+  turns.run(jobOf("at once"));
+  read(turns, new Stream(), 10);
+  const cancelled = jobOf("cancelled");
+  for (const job of [jobOf("second"), cancelled, jobOf("third")]) turns.run(job);
+  turns.cancel(cancelled);
+  expect(done).toEqual(["at once"]);
+  await vi.waitFor(() => expect(done).toEqual(["at once", "second", "third"]));
+});

@@ -1,12 +1,12 @@
-// How long one turn of the event loop reads what comes over links. Who sends more waits for the next one, so that
-// timers, answers to probes and other links come in between.
+// How long one turn of the event loop reads what others send, and answers their calls. The rest waits for the next one,
+// so that timers, answers to probes and other links come in between.
 
 import { monotonicMs, nextTurn } from "./platform-timers.js";
 
-/** Of one turn, for all links together. */
+/** Of one turn, for all streams together. */
 const READING_TURN_MS = 10;
-/** Links that wait at once. What comes for them meanwhile is held in the pieces in which it comes. */
-const MAX_WAITING_LINKS = 4;
+/** Streams that wait at once. What comes for them meanwhile is held in the pieces in which it comes. */
+const MAX_WAITING_STREAMS = 4;
 
 /** What waits. */
 interface Stream {
@@ -17,6 +17,9 @@ interface Stream {
 /** The turns of one server. */
 export class ReadingTurns {
   readonly #waiting = new Set<Stream>();
+  /** The oldest first. Each is of a call that counts among the unfinished bytes, which bounds them. */
+  readonly #jobs = new Set<() => void>();
+  #isNextAsked = false;
   #spentMs = 0;
   /** When reading began, or ended. */
   #atMs = 0;
@@ -25,24 +28,61 @@ export class ReadingTurns {
   begin(): void {
     const now = monotonicMs();
     // As long as this others had their turn: who sends little never waits, and costs no look at the next turn.
-    this.#spentMs = Math.max(0, this.#spentMs - (now - this.#atMs));
+    if (!this.#isNextAsked) this.#spentMs = Math.max(0, this.#spentMs - (now - this.#atMs));
     this.#atMs = now;
   }
 
   /** To be called after it: its stream may have to wait. */
   end(stream: Stream): void {
+    this.#charge();
+    if (!this.#isSpent || this.#waiting.size >= MAX_WAITING_STREAMS) return;
+    this.#waiting.add(stream);
+    stream.pause();
+    this.#askForNext();
+  }
+
+  /** Does a job in this turn if there is time, else in a later one, after those that wait. */
+  run(job: () => void): void {
+    this.#jobs.add(job);
+    this.#work();
+  }
+
+  /** Drops a job that waits. */
+  cancel(job: () => void): void {
+    this.#jobs.delete(job);
+  }
+
+  get #isSpent(): boolean {
+    return this.#spentMs >= READING_TURN_MS;
+  }
+
+  #charge(): void {
     const now = monotonicMs();
     this.#spentMs += now - this.#atMs;
     this.#atMs = now;
-    if (this.#spentMs < READING_TURN_MS || this.#waiting.size >= MAX_WAITING_LINKS) return;
-    if (this.#waiting.size === 0) void nextTurn().then(() => this.#goOn());
-    this.#waiting.add(stream);
-    stream.pause();
+  }
+
+  #work(): void {
+    this.begin();
+    for (const job of this.#jobs) {
+      if (this.#isSpent) return this.#askForNext();
+      this.#jobs.delete(job);
+      job();
+      this.#charge();
+    }
+  }
+
+  #askForNext(): void {
+    if (this.#isNextAsked) return;
+    this.#isNextAsked = true;
+    void nextTurn().then(() => this.#goOn());
   }
 
   #goOn(): void {
+    this.#isNextAsked = false;
     this.#spentMs = 0;
     for (const stream of this.#waiting) stream.resume();
     this.#waiting.clear();
+    this.#work();
   }
 }
