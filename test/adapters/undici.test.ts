@@ -6,7 +6,7 @@ import type { AddressInfo } from "node:net";
 import type { Peer } from "gossip";
 import { gossipDispatcher } from "gossip/undici";
 import { type Dispatcher, fetch, request } from "undici";
-import { expect, onTestFinished, test } from "vitest";
+import { expect, onTestFinished, test, vi } from "vitest";
 import { eventually } from "../support/eventually.js";
 import { startCluster, startPeer } from "../support/peers.js";
 import { expectPassedOverAndBack, isSick } from "./sick-member.js";
@@ -143,4 +143,15 @@ test.each([
   const options = { dispatcher: dispatcherOf(caller), signal: ender.signal };
   await expect(request("http://members/", options)).rejects.toMatchObject({ name });
   expect(caller.stats().callsReported).toEqual({ ok: 0, failed });
+});
+
+test("a response that begins well and then breaks is reported once, as failed", async () => {
+  const peer = await startPeer();
+  const [server] = await serveNames([peer]);
+  server?.removeAllListeners("request").on("request", (_request, response) => response.write("a"));
+  const report = vi.spyOn(peer, "report");
+  const { body } = await request("http://members/", { dispatcher: dispatcherOf(peer) });
+  server?.closeAllConnections();
+  await expect(body.text()).rejects.toThrow();
+  expect(report.mock.calls).toEqual([[peer.address, "failed"]]);
 });

@@ -138,6 +138,8 @@ function watched(
 ): Dispatcher.DispatchHandler {
   const inner: Dispatcher.DispatchHandler = new DecoratorHandler(handler);
   let hasBegun = false;
+  /** What its status says. */
+  let outcome: CallOutcome | undefined;
   return {
     onRequestStart: (controller, context) => {
       hasBegun = true;
@@ -145,13 +147,17 @@ function watched(
     },
     onRequestUpgrade: (...received) => inner.onRequestUpgrade?.(...received),
     onResponseStart: (controller, status, ...rest) => {
-      if (status >= 200) report(FAILURES.has(status) ? "failed" : "ok");
+      if (status >= 200) outcome = FAILURES.has(status) ? "failed" : "ok";
       inner.onResponseStart?.(controller, status, ...rest);
     },
     onResponseData: (...received) => inner.onResponseData?.(...received),
-    onResponseEnd: (...received) => inner.onResponseEnd?.(...received),
+    onResponseEnd: (...received) => {
+      if (outcome !== undefined) report(outcome);
+      inner.onResponseEnd?.(...received);
+    },
     onResponseError: (controller, error) => {
       if (!isCallersDoing(error, controller)) report("failed");
+      else if (outcome !== undefined) report(outcome);
       if (hasBegun || next === undefined) inner.onResponseError?.(controller, error);
       else next();
     },
