@@ -1,14 +1,10 @@
 // `npm run bench:guard -- [--with HEAD^] [--runs 3] [--peers 100] [--write]`: the work of `bench:peers`, by this
 // checkout and by another commit in turns. It fails where a median here is worse by more than the tolerance.
 
-import { mkdtempSync, rmSync } from "node:fs";
-import { tmpdir } from "node:os";
-import { join } from "node:path";
 import { parseArgs } from "node:util";
 import { buildRevision, ROOT } from "../scripts/revision.js";
 import { median } from "./costs/fit.js";
 import { importFigures } from "./install/measure.js";
-import { atEnd } from "./peers/cleanup.js";
 import { buildHosts, oursIn } from "./peers/contenders.js";
 import { canMakeNamespaces } from "./peers/namespace.js";
 import { type Findings, measureContender } from "./peers/work.js";
@@ -36,9 +32,7 @@ const { values } = parseArgs({
     write: { type: "boolean", default: false },
   },
 });
-const folder = mkdtempSync(join(tmpdir(), "gossip-guard-"));
-atEnd(() => rmSync(folder, { recursive: true, force: true }));
-const other = await buildRevision(values.with, folder);
+const other = await buildRevision(values.with);
 const hasNamespaces = canMakeNamespaces();
 buildHosts([]);
 const [before, after]: [Run[], Run[]] = [[], []];

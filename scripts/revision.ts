@@ -1,7 +1,16 @@
 // Another revision of this repository, built in a folder of its own.
 
 import { execFileSync, spawnSync } from "node:child_process";
-import { existsSync, mkdirSync, readdirSync, readFileSync, symlinkSync } from "node:fs";
+import {
+  existsSync,
+  mkdirSync,
+  mkdtempSync,
+  readdirSync,
+  readFileSync,
+  rmSync,
+  symlinkSync,
+} from "node:fs";
+import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { npm } from "./npm.js";
@@ -32,12 +41,12 @@ export function git(...argv: readonly string[]): string | undefined {
   return status === 0 ? stdout.trim() : undefined;
 }
 
-/** Builds a revision in a folder of its own; its packages are those here where they are the same. */
-export async function buildRevision(from: string, folder: string): Promise<BuiltRevision> {
+/** Builds a revision in a folder that goes with this process; its packages are those here where they are the same. */
+export async function buildRevision(from: string): Promise<BuiltRevision> {
   const name = from.slice(0, 7);
   console.log(`Building ${name}, ${git("log", "-1", "--format=%s", from)}`);
-  const source = join(folder, "source");
-  mkdirSync(source);
+  const source = mkdtempSync(join(tmpdir(), "gossip-revision-"));
+  process.once("exit", () => rmSync(source, { recursive: true, force: true }));
   const archive = execFileSync("git", ["archive", from], { cwd: ROOT, maxBuffer: 2 ** 30 });
   execFileSync("tar", ["-x", "-C", source], { input: archive });
   if (isSameFile(source, "package-lock.json")) {

@@ -2,8 +2,6 @@
 // cluster, replaced one by one, and back again. The earlier one is the last commit where something
 // is changed here, and else the one before it. Where there is no history it says so, and passes.
 
-import { mkdtempSync, rmSync } from "node:fs";
-import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { parseArgs } from "node:util";
 import { type Build, upgrade } from "../test/upgrade/rolling-upgrade.js";
@@ -32,17 +30,12 @@ function whyNoHistory(): string {
 }
 
 async function testUpgrade(from: string): Promise<number> {
-  const folder = mkdtempSync(join(tmpdir(), "gossip-upgrade-"));
-  try {
-    const earlier = await buildRevision(from, folder);
-    const present: Build = { name: "this", main: join(ROOT, "packages/agent/dist/cli/main.js") };
-    const replacements = await upgrade([earlier, present, earlier]);
-    for (const { agent, from: old, to, seconds, faults } of replacements) {
-      const outcome = faults.length === 0 ? "nobody lost" : faults.join("; ");
-      console.log(`${agent}: ${old} -> ${to} in ${seconds.toFixed(1)} s: ${outcome}`);
-    }
-    return replacements.some(({ faults }) => faults.length > 0) ? 1 : 0;
-  } finally {
-    rmSync(folder, { recursive: true, force: true });
+  const earlier = await buildRevision(from);
+  const present: Build = { name: "this", main: join(ROOT, "packages/agent/dist/cli/main.js") };
+  const replacements = await upgrade([earlier, present, earlier]);
+  for (const { agent, from: old, to, seconds, faults } of replacements) {
+    const outcome = faults.length === 0 ? "nobody lost" : faults.join("; ");
+    console.log(`${agent}: ${old} -> ${to} in ${seconds.toFixed(1)} s: ${outcome}`);
   }
+  return replacements.some(({ faults }) => faults.length > 0) ? 1 : 0;
 }

@@ -54,8 +54,9 @@ class Agents {
     this.started = started;
   }
 
-  static async start(count: number, seed?: string): Promise<Agents> {
-    const child = start("agent.ts", [String(count), ...(seed === undefined ? [] : [seed])]);
+  static async start(program: string, count: number, seed?: string): Promise<Agents> {
+    const args = [String(count), ...(seed === undefined ? [] : [seed])];
+    const child = fork(program, args, { execArgv: ["--expose-gc"] });
     const [started] = (await once(child, "message")) as [Started];
     return new Agents(child, started);
   }
@@ -77,21 +78,17 @@ class Agents {
   }
 }
 
-function start(script: string, args: readonly string[] = []): ChildProcess {
-  const execArgv = [...process.execArgv, "--expose-gc", "--no-enable-source-maps"];
-  return fork(fileURLToPath(new URL(script, import.meta.url)), args, { execArgv });
-}
-
-/** Makes an attack, and measures it. `onRest` is called once its agents only wait: the next attack may begin. */
+/** Attacks the agents of a program. `onRest` is called once its agents only wait: the next attack may begin. */
 export async function measure(
   name: string,
+  program: string,
   durations: Durations,
   onRest: () => void,
 ): Promise<Measured> {
-  const attacked = await Agents.start(1);
+  const attacked = await Agents.start(program, 1);
   const [address = ""] = attacked.started.addresses;
-  const friends = await Agents.start(FRIENDS, address);
-  const attacker = start("attacker.ts");
+  const friends = await Agents.start(program, FRIENDS, address);
+  const attacker = fork(fileURLToPath(new URL("attacker.ts", import.meta.url)));
   let newcomer: Agents | undefined;
   try {
     const honest = [...attacked.started.addresses, ...friends.started.addresses];
@@ -109,7 +106,7 @@ export async function measure(
     attacker.send(order);
     const begunAtMs = performance.now();
     const joining = sleep(durations.attackMs / 3).then(async () => {
-      newcomer = await Agents.start(1, address);
+      newcomer = await Agents.start(program, 1, address);
       const startedAtMs = performance.now();
       const joined = await joins(newcomer, attacked, address);
       return joined ? performance.now() - startedAtMs : undefined;

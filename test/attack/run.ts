@@ -1,10 +1,13 @@
 // `npm run attack`: each attack that we know of on agents of its own, and a table of what it costs its maker
-// and does to the honest. Options: --only TEXT (those with that text in their name), --short (some of them, for
-// a moment each), --write (the table into docs/SECURITY.md).
+// and does to the honest. Options: --only TEXT (those with that text in their name), --few (those of the greatest
+// effect), --short (these, for a moment each), --with REVISION (the agents of another commit),
+// --write (the table into docs/SECURITY.md).
 
 import { fileURLToPath } from "node:url";
 import { parseArgs } from "node:util";
 import { describeMachine, writeSection } from "../../bench/section.js";
+import { buildRevision, ROOT } from "../../scripts/revision.js";
+import { buildAgent } from "./agent-program.js";
 import { type Durations, type Measured, measure } from "./measure.js";
 import { MEMBER_ATTACKS } from "./member-attacks.js";
 import { PORT_ATTACKS } from "./port-attacks.js";
@@ -14,7 +17,7 @@ const SECURITY_FILE = fileURLToPath(new URL("../../docs/SECURITY.md", import.met
 const LONG: Durations = { attackMs: 10_000, restMs: 60_000 };
 const SHORT: Durations = { attackMs: 3_000, restMs: 2_000 };
 /** Of those with the greatest effect before they were answered, and of each part of a peer one. */
-const IN_SHORT: readonly string[] = [
+const FEW: readonly string[] = [
   "false verdicts on all, five times a second",
   "a generation that is 47 h ahead",
   "30 links with clocks ten years ahead",
@@ -33,30 +36,40 @@ const IN_SHORT: readonly string[] = [
 const { values } = parseArgs({
   options: {
     only: { type: "string", default: "" },
+    few: { type: "boolean", default: false },
     short: { type: "boolean", default: false },
+    with: { type: "string" },
     write: { type: "boolean", default: false },
   },
 });
 const all = [...Object.keys(MEMBER_ATTACKS), ...Object.keys(PORT_ATTACKS)];
-const isSelection = values.short && values.only === "";
-const names = (isSelection ? IN_SHORT : all).filter((name) => name.includes(values.only));
+const isSelection = (values.few || values.short) && values.only === "";
+const names = (isSelection ? FEW : all).filter((name) => name.includes(values.only));
 if (names.length === 0) {
   console.error(`no attack has "${values.only}" in its name; there are:\n  ${all.join("\n  ")}`);
   process.exitCode = 2;
 }
+const program = await buildAgent(
+  values.with === undefined ? ROOT : (await buildRevision(values.with)).source,
+);
 console.log(tableOf([]).join("\n"));
 const measuring: Promise<Measured>[] = [];
 for (const name of names) {
   await new Promise<void>((onRest, onFault) => {
-    const one = measure(name, values.short ? SHORT : LONG, onRest);
+    const one = measure(name, program, values.short ? SHORT : LONG, onRest);
     one.then((found) => console.log(tableOf([found]).at(-1)), onFault);
     measuring.push(one);
   });
 }
 const measured = await Promise.all(measuring);
 if (values.write) {
-  const lines = [`Measured on ${describeMachine()}.`, "", ...tableOf(measured)];
-  await writeSection("attacks", lines, SECURITY_FILE);
+  const command = `npm run attack -- ${process.argv.slice(2).join(" ")}`;
+  const lines = [`\`${command}\`; ${describeMachine()}.`, "", ...tableOf(measured)];
+  await writeSection(
+    values.with === undefined ? "attacks" : "earlier-attacks",
+    lines,
+    SECURITY_FILE,
+  );
 }
 const beyond = measured.filter((each) => !isWithinGoals(each));
 if (beyond.length > 0) {
