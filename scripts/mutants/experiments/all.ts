@@ -12,6 +12,7 @@ import { REQUESTS } from "./requests.js";
 import { SEED_DIALECT } from "./seed-dialect.js";
 import { SEEDS } from "./seeds.js";
 import type { Experiment } from "./stage.js";
+import { THIRD_PARTY } from "./third-party.js";
 import { TOLD } from "./told.js";
 import { TOMBSTONES } from "./tombstones.js";
 import { TOPICS } from "./topics.js";
@@ -19,6 +20,7 @@ import { WATCHED } from "./watched.js";
 
 export const EXPERIMENTS: readonly Experiment[] = [
   ...TOLD,
+  ...THIRD_PARTY,
   ...ASKED,
   ...APART,
   ...WATCHED,
