@@ -1,4 +1,4 @@
-// What is published by a peer whose time of day was wrong for a while.
+// Topics where a clock was wrong for a while, or the lines are narrow.
 
 import { expect, test } from "vitest";
 import { Simulator } from "../../packages/gossip/src/simulator/index.js";
@@ -32,4 +32,26 @@ test("a newcomer is told of a publisher whose clock was days behind for a while,
   say("after");
   await sim.runForAsync(5_000);
   expect(told).toEqual(["after"]);
+});
+
+test("a burst far beyond the retention arrives whole, also where it takes many seconds", async () => {
+  const sim = new Simulator({
+    seed: 1,
+    peers: 2,
+    start: "converged",
+    network: { bytesPerMs: 200 },
+  });
+  sim.runFor(2_000);
+  const seen = { messages: 0, missed: 0 };
+  const read = async (): Promise<void> => {
+    for await (const each of sim.peer(1).peer.topic("news").subscribe()) {
+      if (each.type === "gap") seen.missed += each.missed;
+      else seen.messages += 1;
+    }
+  };
+  void read();
+  const topic = sim.peer(0).peer.topic("news");
+  for (let count = 0; count < 3_000; count += 1) topic.publish(new Uint8Array(1_000));
+  await sim.runForAsync(40_000);
+  expect(seen).toEqual({ messages: 3_000, missed: 0 });
 });

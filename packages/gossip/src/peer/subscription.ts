@@ -66,8 +66,22 @@ export type TopicEvent<Value> = ReceivedMessage<Value> | UnreadableMessage | Top
 export type Subscription<Value> = AsyncItems<TopicEvent<Value>>;
 
 type Result = IteratorResult<TopicEvent<unknown>, undefined>;
+type WithoutCursor<Event> = Event extends unknown ? Omit<Event, "cursor"> : never;
 
 const DONE = { value: undefined, done: true } as const;
+const PLACE = Symbol("place");
+/**
+ * A cursor names all publishers, so it is written out only on demand. All events share one getter: with a closure
+ * each, V8 would keep every event as a dictionary.
+ */
+const LAZY_CURSOR = {
+  enumerable: true,
+  get(this: { readonly [PLACE]: Cursor }): string {
+    return this[PLACE].toString();
+  },
+};
+/** Writing a generation in base 36 costs far more than the rest of an id. */
+const ID_PREFIXES = new WeakMap<LogId, string>();
 
 /** Reads what a reader of the core is given. */
 export class TopicSubscription implements Subscription<unknown> {
@@ -142,42 +156,43 @@ export class TopicSubscription implements Subscription<unknown> {
   }
 }
 
-async function eventOf(
+function eventOf(
   item: ReaderItem,
   place: Cursor,
   schema: StandardSchema | undefined,
 ): Promise<Result> {
-  const value = item.type === "gap" ? gapOf(item) : await messageOf(item, schema);
-  // It names all publishers: it is written out only where somebody wants it.
-  const get = (): string => place.toString();
-  Object.defineProperty(value, "cursor", { get, enumerable: true });
-  return { value: value as TopicEvent<unknown>, done: false };
-}
-
-function gapOf({ origin: from, missed, reason }: Extract<ReaderItem, { type: "gap" }>) {
-  return { type: "gap", from, missed, reason } as const;
-}
-
-async function messageOf(
-  { log, message }: Extract<ReaderItem, { type: "message" }>,
-  schema: StandardSchema | undefined,
-) {
-  const { encoding, clock, sequence } = message;
-  const head = { from: log.origin, id: messageId(log, sequence), clock };
-  // A copy: what is held here is given to others too.
-  const data = message.payload.slice();
-  if (schema === undefined) return { type: "message", value: data, ...head } as const;
-  // The application is called once what led to it is done with.
-  await Promise.resolve();
-  try {
-    const value = await checkedValue({ encoding, data }, schema);
-    return { type: "message", value, ...head } as const;
-  } catch (error) {
-    return { type: "invalid", reason: thrownText(error), ...head } as const;
+  if (item.type === "gap") {
+    const { origin: from, missed, reason } = item;
+    return Promise.resolve(resultOf({ type: "gap", from, missed, reason }, place));
   }
+  const { encoding, clock, sequence, payload } = item.message;
+  const from = item.log.origin;
+  const id = messageId(item.log, sequence);
+  // A copy: what is held here is given to others too.
+  const data = payload.slice();
+  const messageOf = (value: unknown) =>
+    resultOf({ type: "message", value, from, id, clock }, place);
+  if (schema === undefined) return Promise.resolve(messageOf(data));
+  // The application is called once what led to it is done with.
+  return Promise.resolve()
+    .then(() => checkedValue({ encoding, data }, schema))
+    .then(messageOf, (error) =>
+      resultOf({ type: "invalid", reason: thrownText(error), from, id, clock }, place),
+    );
+}
+
+function resultOf(event: WithoutCursor<TopicEvent<unknown>>, place: Cursor): Result {
+  Object.defineProperty(event, PLACE, { value: place });
+  Object.defineProperty(event, "cursor", LAZY_CURSOR);
+  return { value: event as TopicEvent<unknown>, done: false };
 }
 
 /** What names a message among all. */
-export function messageId({ origin, generation }: LogId, sequence: number): string {
-  return `${origin}/${generation.toString(36)}/${sequence}`;
+export function messageId(log: LogId, sequence: number): string {
+  let prefix = ID_PREFIXES.get(log);
+  if (prefix === undefined) {
+    prefix = `${log.origin}/${log.generation.toString(36)}/`;
+    ID_PREFIXES.set(log, prefix);
+  }
+  return prefix + sequence;
 }

@@ -296,11 +296,12 @@ class PayloadShelf {
     const start = this.#used;
     this.#used += size;
     const { bytes, position } = reader;
+    const shared = this.#shared;
     for (let index = 0; index < size; index += 1) {
-      this.#shared[start + index] = bytes[position + index] ?? 0;
+      shared[start + index] = bytes[position + index] ?? 0;
     }
     reader.position += size;
-    return this.#shared.subarray(start, start + size);
+    return shared.subarray(start, start + size);
   }
 }
 

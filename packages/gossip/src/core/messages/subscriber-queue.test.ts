@@ -9,7 +9,14 @@ const LOG = { topic: "t", origin: "10.0.0.1:7946", generation: 1 };
 const SUBSCRIBED_MS = 1_000;
 
 function message(sequence: number, publishedAtMs: number): TopicMessage {
-  return { sequence, clock: 0, publishedAtMs, encoding: "bytes", payload: new Uint8Array() };
+  return {
+    sequence,
+    clock: 0,
+    publishedAtMs,
+    arrivedAtMs: publishedAtMs,
+    encoding: "bytes",
+    payload: new Uint8Array(),
+  };
 }
 
 /** A reader from the beginning, to whom no life of a publisher can have begun later than that. */

@@ -131,7 +131,11 @@ export class SubscriberQueue {
     const { sequence, publishedAtMs } = message;
     const known = this.#queued.nextOf(log);
     if (known !== undefined && sequence < known) return;
-    const position: Position = { ...log, next: sequence + 1 };
+    const position: Position = {
+      origin: log.origin,
+      generation: log.generation,
+      next: sequence + 1,
+    };
     const toleranceMs = (now - publishedAtMs) * CLOCK_ERROR;
     const isOlder = publishedAtMs + toleranceMs < this.#start.sinceMs;
     if (isOlder && !this.#isFollowed(log)) {

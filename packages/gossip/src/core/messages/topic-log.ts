@@ -17,10 +17,13 @@ export function mostOf(a: Retention, b: Retention): Retention {
 
 /**
  * What is beyond its retention is kept for so long, and up to so many bytes, for neighbours that have not got
- * it yet: a burst may be longer than what is retained.
+ * it yet: a burst may be longer than what is retained. The time counts from its arrival, or a peer would drop a
+ * message that was long on its way before it could pass it on.
  */
 export const REPAIR_MS = 5_000;
 export const REPAIR_BYTES = 4 * 1_024 * 1_024;
+/** A neighbour lags if it gets a message so long after we did. The time above begins anew then. */
+const LAG_MS = 1_000;
 /** Messages beyond a hole that are kept until it is filled, and their bytes. */
 export const MAX_EARLY = 4_096;
 const MAX_EARLY_BYTES = 4 * 1_024 * 1_024;
@@ -39,6 +42,8 @@ export interface TopicMessage {
   readonly clock: number;
   /** When it was published by this peer's own clock that never jumps, or a little later. */
   readonly publishedAtMs: number;
+  /** When it came into this log. */
+  readonly arrivedAtMs: number;
   readonly encoding: Encoding;
   readonly payload: Uint8Array;
 }
@@ -77,6 +82,7 @@ export class TopicLog {
   #retainedFirst = 1;
   #retainedBytes = 0;
   #lostAtMs: number | undefined;
+  #laggedAtMs = Number.NEGATIVE_INFINITY;
   readonly #early = new Map<number, TopicMessage>();
   #earlyBytes = 0;
   #news: LogNews[] = [];
@@ -187,6 +193,12 @@ export class TopicLog {
     return news;
   }
 
+  /** A neighbour is sent the messages from that one on. While it catches up, none of the rest is let go for its age. */
+  onSent(sequence: number, now: number): void {
+    const waitedMs = now - (this.get(sequence)?.arrivedAtMs ?? now);
+    if (sequence < this.#retainedFirst && waitedMs >= LAG_MS) this.#laggedAtMs = now;
+  }
+
   /** Lets go what need not be kept any longer. */
   trim(now: number): void {
     const { messages, bytes, forMs } = this.retention;
@@ -200,8 +212,8 @@ export class TopicLog {
       this.#retainedBytes -= oldest.payload.length;
     }
     while (this.#first < this.#retainedFirst) {
-      const oldest = this.get(this.#first);
-      const isNeeded = oldest !== undefined && now - oldest.publishedAtMs < REPAIR_MS;
+      const arrivedAtMs = this.get(this.#first)?.arrivedAtMs ?? 0;
+      const isNeeded = now - Math.max(arrivedAtMs, this.#laggedAtMs) < REPAIR_MS;
       if (isNeeded && this.#bytes - this.#retainedBytes <= REPAIR_BYTES) break;
       this.#dropOldest();
     }

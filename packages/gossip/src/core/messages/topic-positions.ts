@@ -19,6 +19,8 @@ const MAX_CURSOR_LENGTH = 2 ** 27;
 /** By publisher: the lives that were heard, the latest last. */
 export class TopicPositions {
   readonly #lives = new Map<string, readonly Position[]>();
+  /** Whose position moved last. In a burst it moves again and again, and nothing needs sorting. */
+  #lastOrigin: string | undefined;
 
   /** What a cursor tells; undefined when it is none. */
   static parse(cursor: string): TopicPositions | undefined {
@@ -78,6 +80,11 @@ export class TopicPositions {
   moveTo({ origin, generation, next }: Position): void {
     const position = { origin, generation, next };
     const lives = this.#lives.get(origin) ?? [];
+    if (origin === this.#lastOrigin && lives.length === 1 && lives[0]?.generation === generation) {
+      this.#lives.set(origin, [position]);
+      return;
+    }
+    this.#lastOrigin = origin;
     const others = lives.filter((life) => life.generation !== generation);
     const all = [...others, position].sort((a, b) => a.generation - b.generation);
     // The one that was heard last is last.

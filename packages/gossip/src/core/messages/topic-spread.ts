@@ -263,6 +263,7 @@ export class TopicSpread {
       { first, base: Math.max(log.first, standing.givenFrom), room, isSpare },
       now,
     );
+    log.onSent(first, now);
     standing.has = first + run.messages.length - 1;
     return run;
   }
@@ -355,21 +356,21 @@ export class TopicSpread {
     const { log } = held;
     let count = 0;
     let bytes = 0;
-    let clock = 0;
+    let latestClock = 0;
     for (const [index, message] of run.messages.entries()) {
       const sequence = run.first + index;
       if (log.has(sequence)) continue;
-      const { ageMs, encoding } = message;
+      const { ageMs, clock, encoding } = message;
       // Payloads that came together share their memory, and would keep that of those that are here already.
       const payload = count === index ? message.payload : message.payload.slice();
       const publishedAtMs = now - ageMs;
-      if (!log.add({ sequence, clock: message.clock, publishedAtMs, encoding, payload })) break;
-      clock = Math.max(clock, message.clock);
+      if (!log.add({ sequence, clock, publishedAtMs, arrivedAtMs: now, encoding, payload })) break;
+      latestClock = Math.max(latestClock, clock);
       bytes += heldBytesOf(payload);
       count += 1;
     }
     if (count === 0) return 0;
-    this.#context.onClock(clock, now);
+    this.#context.onClock(latestClock, now);
     this.#context.table.onGrown(held, bytes, now);
     return count;
   }

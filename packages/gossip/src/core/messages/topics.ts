@@ -172,7 +172,8 @@ export class Topics {
     const { log, id } = held;
     const before = log.head;
     const clock = this.#clock.tick(this.#context.wallMs(now));
-    const message = { sequence: before + 1, clock, publishedAtMs: now, encoding, payload };
+    const sequence = before + 1;
+    const message = { sequence, clock, publishedAtMs: now, arrivedAtMs: now, encoding, payload };
     log.retention = retention;
     log.add(message);
     this.#table.onGrown(held, heldBytesOf(payload), now);
