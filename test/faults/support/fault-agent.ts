@@ -15,6 +15,7 @@ import {
   type Member,
 } from "../../../packages/agent/src/gen/gossip/admin/v1/admin_pb.js";
 import type { Host } from "./network.js";
+import { TopicTraffic } from "./topic-traffic.js";
 
 const MAIN = fileURLToPath(new URL("../../../packages/agent/dist/cli/main.js", import.meta.url));
 const ADMIN = "127.0.0.1:7980";
@@ -37,6 +38,7 @@ export interface AgentSetup {
 
 /** A running agent. */
 export class FaultAgent implements AsyncDisposable {
+  readonly traffic: TopicTraffic = new TopicTraffic();
   readonly #setup: AgentSetup;
   readonly #socket: string;
   readonly #log: string;
@@ -87,7 +89,7 @@ export class FaultAgent implements AsyncDisposable {
     );
   }
 
-  /** Reads its events until it ends. */
+  /** Reads its events, and keeps a topic busy, until it ends. */
   follow(): void {
     const { onEvent } = this.#setup;
     const read = async (): Promise<void> => {
@@ -97,6 +99,7 @@ export class FaultAgent implements AsyncDisposable {
     };
     // The stream breaks when the agent is killed: that is what is tested.
     read().catch(() => undefined);
+    this.traffic.start(this.#client, this.#reading.signal);
   }
 
   signal(name: NodeJS.Signals): void {

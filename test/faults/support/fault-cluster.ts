@@ -199,6 +199,28 @@ export class FaultCluster {
     expect(others).toEqual([]);
   }
 
+  /** No message came twice or out of order, and each agent gets what each publishes from now on. */
+  async expectMessages(): Promise<void> {
+    const all = Array.from(this.#running, ([{ name }, { traffic }]) => ({
+      name,
+      traffic,
+      latest: traffic.published,
+    }));
+    await this.until(() => {
+      for (const { name, traffic } of all) {
+        const unheard = all.filter(
+          (other) => (traffic.heard.get(other.traffic.id) ?? 0) <= other.latest,
+        );
+        expect(
+          unheard.map((other) => other.name),
+          `unheard at ${name}`,
+        ).toEqual([]);
+      }
+    });
+    expect(all.flatMap(({ traffic }) => traffic.faults)).toEqual([]);
+    this.sightings.note("all get the messages of all");
+  }
+
   /** Ends all; the logs stay for those who look into a failure. */
   async end({ keepsLogs }: { readonly keepsLogs: boolean }): Promise<void> {
     await this.#endAgents();

@@ -32,6 +32,7 @@ export function faultTest(
     let hasPassed = false;
     try {
       await run(cluster);
+      await cluster.expectMessages();
       hasPassed = true;
     } finally {
       const where = hasPassed ? [] : [`FAILED; the agents' logs: ${cluster.folder}`];
