@@ -10,18 +10,19 @@ import { Simulations } from "./simulations.js";
 
 /** Counts, prints, and gives the lines for docs/MUTANTS.md. */
 export async function measureTable(
-  { seed, runs, cpuMs, only }: Options,
+  { seed, runs, cpuMs, only, isOneEnough }: Options,
   command: string,
 ): Promise<string[]> {
   const mutants = RULE_MUTANTS.filter(({ isInTable }) => isInTable === true).filter(
     ({ name }) => only.length === 0 || only.some((words) => name.includes(words)),
   );
   const simulations = await Simulations.of(mutants);
-  const randomRuns = await RandomRuns.without(simulations, { firstSeed: seed, runs, cpuMs });
+  const randomRuns = new RandomRuns(simulations, { firstSeed: seed, runs, cpuMs });
   const rows: string[][] = [];
   for (const [index, mutant] of mutants.entries()) {
-    const outcome = await randomRuns.of(index, false);
-    rows.push([mutant.name, `${outcome.failed} of ${outcome.runs}`, firstText(outcome)]);
+    const outcome = await randomRuns.of(index, isOneEnough);
+    const count = `${outcome.failed} of ${outcome.runs < runs ? "the first " : ""}${outcome.runs}`;
+    rows.push([mutant.name, count, firstText(outcome)]);
     console.log(rows.at(-1)?.join(": "));
   }
   simulations.close();

@@ -27,30 +27,34 @@ export interface RandomRunsOutcome {
 /** The random runs from a seed on, and how they are without a mutant. */
 export class RandomRuns {
   readonly #simulations: Simulations;
-  readonly #cpuMs: number;
-  readonly #sound: ReadonlyMap<number, SimulationOutcome>;
+  readonly #order: RunsOrder;
+  readonly #sound = new Map<number, SimulationOutcome>();
+  #soundCpuMs = 0;
 
-  private constructor(
-    simulations: Simulations,
-    cpuMs: number,
-    sound: ReadonlyMap<number, SimulationOutcome>,
-  ) {
+  /** Makes each run without a mutant only once a mutant needs it. */
+  constructor(simulations: Simulations, order: RunsOrder) {
     this.#simulations = simulations;
-    this.#cpuMs = cpuMs;
-    this.#sound = sound;
+    this.#order = order;
   }
 
-  /** Makes the runs without a mutant; as many as there are then bound those of each. */
+  /** Makes all runs without a mutant first. */
   static async without(simulations: Simulations, order: RunsOrder): Promise<RandomRuns> {
-    const { firstSeed, runs, cpuMs } = order;
-    const sound = new Map<number, SimulationOutcome>();
-    let leftMs = cpuMs;
-    for (let seed = firstSeed; seed < firstSeed + runs && leftMs > 0; seed += 1) {
-      const outcome = await simulations.without({ seed });
-      leftMs -= outcome.cpuMs;
-      sound.set(seed, outcome);
+    const randomRuns = new RandomRuns(simulations, order);
+    for await (const _ of randomRuns.#soundRuns());
+    return randomRuns;
+  }
+
+  /** The runs without a mutant, by seed; as many as there is time for bound those of each mutant. */
+  async *#soundRuns(): AsyncGenerator<readonly [number, SimulationOutcome]> {
+    const { firstSeed, runs, cpuMs } = this.#order;
+    yield* this.#sound;
+    while (this.#sound.size < runs && this.#soundCpuMs < cpuMs) {
+      const seed = firstSeed + this.#sound.size;
+      const outcome = await this.#simulations.without({ seed });
+      this.#soundCpuMs += outcome.cpuMs;
+      this.#sound.set(seed, outcome);
+      yield [seed, outcome];
     }
-    return new RandomRuns(simulations, cpuMs, sound);
   }
 
   /** How many runs there are without a mutant, and how many of them fail. */
@@ -63,8 +67,8 @@ export class RandomRuns {
   async of(mutant: number, isForKill: boolean): Promise<RandomRunsOutcome> {
     const outcome = { runs: 0, failed: 0, unchanged: 0 };
     let first: RandomRunsOutcome["first"];
-    let leftMs = this.#cpuMs;
-    for (const [seed, sound] of this.#sound) {
+    let leftMs = this.#order.cpuMs;
+    for await (const [seed, sound] of this.#soundRuns()) {
       if (leftMs <= 0) break;
       const { traceHash, fault, cpuMs } = await this.#simulations.with(mutant, { seed });
       leftMs -= cpuMs;
