@@ -19,22 +19,30 @@ import {
   type TextTable,
 } from "./peers/document.js";
 import { type FloorCosts, measureFloors } from "./peers/floors.js";
+import { compareMessaging } from "./peers/messaging/compare.js";
 import { canMakeNamespaces } from "./peers/namespace.js";
 import { plan, type Session, type Wanted } from "./peers/plan.js";
 import { type Findings, measureContender } from "./peers/work.js";
-import { BENCHMARKS_FILE, describeMachine, README_FILE, writeSection } from "./section.js";
+import {
+  BENCHMARKS_FILE,
+  describeMachine,
+  markdownTable,
+  README_FILE,
+  writeSection,
+} from "./section.js";
 
 const PLOTS = new URL("../docs/plots/", import.meta.url);
 const DEFAULT_RUNS = 2;
 const FLOOR_REPETITIONS = 4;
 /** After so long no cluster is begun any more, so that a full run has an end. */
 const LAST_START_MS = 17.5 * 60_000;
-const HELP = `npm run bench:peers -- [--runs 2] [--peers 10,50,100,200] [--contender name]... [--floors] [--write]
+const HELP = `npm run bench:peers -- [--runs 2] [--peers 10,50,100,200] [--contender name]... [--floors | --messages] [--write]
 
   --runs       how often; the first run has all, those after it what the goals are about
   --peers      other sizes; all contenders are then run at each of them, in every run
   --contender  only this one, once for each: ${CONTENDERS.map(({ name }) => name).join(", ")}
   --floors     only what a message costs, over raw HTTP/2 frames and raw UDP
+  --messages   in place of membership: messages and questions to all of 100, beside serf and Redis
   --write      puts the figures into docs/BENCHMARKS.md and docs/plots
 
 It has to be root for the bytes at rest, since each cluster has a network namespace of its own.`;
@@ -42,6 +50,7 @@ It has to be root for the bytes at rest, since each cluster has a network namesp
 interface Flags extends Wanted {
   readonly contenders: readonly Contender[];
   readonly onlyFloors: boolean;
+  readonly onlyMessages: boolean;
   readonly isWriting: boolean;
 }
 
@@ -50,6 +59,7 @@ async function main(): Promise<void> {
   if (flags === undefined) return;
   const startedAtMs = performance.now();
   console.log(describeMachine());
+  if (flags.onlyMessages) return measureMessages(flags);
   const contenders = flags.onlyFloors ? [] : flags.contenders.filter(isThere);
   buildHosts(contenders);
   const hasNamespaces = canMakeNamespaces();
@@ -73,6 +83,19 @@ async function main(): Promise<void> {
   else console.log("Not written; --write puts it into docs/BENCHMARKS.md.");
 }
 
+async function measureMessages({ runs, peers = [100], isWriting }: Flags): Promise<void> {
+  if (!canMakeNamespaces()) throw new Error("--messages needs root, for network namespaces");
+  const lines = [
+    `\`npm run bench:peers -- --messages --runs ${runs} --write\`; ${describeMachine()}.`,
+  ];
+  for (const members of peers) {
+    const table = await compareMessaging(members, runs);
+    print(table);
+    lines.push("", ...markdownTable(table.head, table.rows));
+  }
+  if (isWriting) await writeSection("messages", lines);
+}
+
 function parseFlags(): Flags | undefined {
   const { values } = parseArgs({
     options: {
@@ -80,6 +103,7 @@ function parseFlags(): Flags | undefined {
       peers: { type: "string" },
       contender: { type: "string", multiple: true },
       floors: { type: "boolean", default: false },
+      messages: { type: "boolean", default: false },
       write: { type: "boolean", default: false },
       help: { type: "boolean", default: false },
     },
@@ -96,7 +120,14 @@ function parseFlags(): Flags | undefined {
   }
   const contenders =
     names === undefined ? CONTENDERS : CONTENDERS.filter(({ name }) => names.includes(name));
-  return { runs, peers, contenders, onlyFloors: values.floors, isWriting: values.write };
+  return {
+    runs,
+    peers,
+    contenders,
+    onlyFloors: values.floors,
+    onlyMessages: values.messages,
+    isWriting: values.write,
+  };
 }
 
 function isThere(contender: Contender): boolean {

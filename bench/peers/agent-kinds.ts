@@ -6,7 +6,7 @@ import type { AgentKind, Told } from "./agents.js";
 
 const GOSSIP = fileURLToPath(new URL("../../packages/agent/dist/cli/main.js", import.meta.url));
 /** From an agent's port to that of its admin service. */
-const ADMIN_OFFSET = 1_000;
+export const ADMIN_OFFSET = 1_000;
 const UPDATED_KEY = "updated";
 
 /** What `gossip agent --json` logs, as far as it is read. */

@@ -148,7 +148,8 @@ function debianVersion(name: string): string {
   }
 }
 
-function hasCommand(name: string): boolean {
+/** Whether that program is installed. */
+export function hasCommand(name: string): boolean {
   try {
     execFileSync("sh", ["-c", `command -v ${name}`], { stdio: "ignore" });
     return true;

@@ -43,7 +43,11 @@ export interface Summary {
 
 /** Undefined where nothing was measured. */
 export function summarize(name: FigureName, runs: readonly Findings[]): Summary | undefined {
-  const values = runs.flatMap((findings) => FIGURES[name].read(findings));
+  return summaryOf(runs.flatMap((findings) => FIGURES[name].read(findings)));
+}
+
+/** The same of any values, undefined where one was not in time. */
+export function summaryOf(values: readonly (number | undefined)[]): Summary | undefined {
   if (values.length === 0) return;
   const endless = values.map((value) => value ?? Number.POSITIVE_INFINITY);
   return {
@@ -60,7 +64,7 @@ export function summaryText(summary: Summary | undefined): string {
   if (summary === undefined) return "";
   const { median: middle, least, most, count, unfinished } = summary;
   const late = unfinished > 0 ? `, ${unfinished} of ${count} not in time` : "";
-  if (!Number.isFinite(middle)) return `not within 60 s${count > 1 ? late : ""}`;
+  if (!Number.isFinite(middle)) return count > 1 ? late.slice(2) : "not in time";
   if (count === 1) return significant(middle);
   const top = Number.isFinite(most) ? significant(most) : "…";
   return `${significant(middle)} (${significant(least)}–${top}${late})`;

@@ -54,6 +54,10 @@ const TELLING: Readonly<Record<"ALGORITHM" | "SEED-DIALECT", readonly string[]>>
     "There is no retransmission",
     "`npm run bench:difference` measures",
     "Most differences are small",
+    "`npm run bench:spread -- --write` measures",
+    "- A tree is slow under loss",
+    "The table keeps the latest version",
+    "The table is quicker",
     // What is promised is what the checkers of random runs hold every mutant to.
     "`gossip simulate` checks these promises",
     "| what happens",
@@ -86,12 +90,12 @@ const TELLING: Readonly<Record<"ALGORITHM" | "SEED-DIALECT", readonly string[]>>
 /** A paragraph that ends in a colon includes the table or list that it introduces. */
 const PARAGRAPH_END = /(?<!:)\n\n+/;
 
-/** The paragraphs and tables of a document, without headings, diagrams and the summary. */
+/** The paragraphs and tables of a document, without headings, diagrams, measurements and the summary. */
 function paragraphsOf(document: keyof typeof TELLING): string[] {
   const [head = "", ...sections] = DOCUMENTS[document].split(/^## /m);
   const rules = sections.filter((section) => !section.startsWith("In short"));
   return [head.replace(/^# .*\n/, ""), ...rules.map((section) => section.replace(/.*\n/, ""))]
-    .map((section) => section.replace(/^### .*|^```mermaid[^`]*```/gm, ""))
+    .map((section) => section.replace(/^### .*|^```mermaid[^`]*```|^<!-- begin[^<]*<.*/gm, ""))
     .flatMap((section) => section.split(PARAGRAPH_END))
     .map((paragraph) => oneLine(paragraph).trim())
     .filter((paragraph) => paragraph !== "" && !isFigures(paragraph));

@@ -52,4 +52,19 @@ export const TOPICS = rulesOf("ALGORITHM", [
     to: "        ",
     test: "packages/gossip/src/core/messages/topic-overlay.test.ts",
   },
+  {
+    name: "a message that comes late is dropped before it is passed on",
+    rule: "A peer keeps each message for 5 s from its arrival",
+    file: "packages/gossip/src/core/messages/topic-log.ts",
+    from: "this.get(this.#first)?.arrivedAtMs",
+    to: "this.get(this.#first)?.publishedAtMs",
+  },
+  {
+    name: "a burst is dropped while a neighbour catches up",
+    rule: "It keeps them longer while such a neighbour is catching up.",
+    file: "packages/gossip/src/core/messages/topic-spread.ts",
+    from: "    log.onSent(first, now);\n",
+    to: "",
+    test: "test/native/topics.test.ts",
+  },
 ]);
