@@ -1,7 +1,7 @@
 // The parts of one core, wired as in a node but without its timers: a test sets up links and members
 // by hand, calls one part, and sees what the others make of it.
 
-import { DEFAULT_LIMITS } from "../../packages/gossip/src/core/base/limits.js";
+import { DEFAULT_LIMITS, type Limits } from "../../packages/gossip/src/core/base/limits.js";
 import { DEFAULT_TIMING } from "../../packages/gossip/src/core/base/timing.js";
 import type { LinkState } from "../../packages/gossip/src/core/links/link-table.js";
 import { NodeParts } from "../../packages/gossip/src/core/node-parts.js";
@@ -13,7 +13,7 @@ export const ALICE = "10.0.0.2:7946";
 export const BOB = "10.0.0.3:7946";
 
 /** Those of a peer that is started at the time 0. */
-export function loneParts(): NodeParts {
+export function loneParts(limits: Partial<Limits> = {}): NodeParts {
   return new NodeParts(
     {
       address: "10.0.0.1:7946",
@@ -21,7 +21,7 @@ export function loneParts(): NodeParts {
       info: { name: "me" },
       generation: GENERATION,
       version: 1,
-      limits: DEFAULT_LIMITS,
+      limits: { ...DEFAULT_LIMITS, ...limits },
       timing: DEFAULT_TIMING,
       probeTimeoutMs: 500,
       random: seededRandom(1),

@@ -112,7 +112,6 @@ export const LIARS = rulesOf("ALGORITHM", [
   },
   {
     name: "whoever says that it is us keeps us still",
-    test: "test/native/targeted-lies.test.ts",
     rule: "That process keeps the address",
     file: "packages/gossip/src/core/links/handshake.ts",
     from: "    const isAtOurs = link.isOutbound && link.address === address;\n",
@@ -176,6 +175,7 @@ export const LIARS = rulesOf("ALGORITHM", [
   },
   {
     name: "one that has a link to the peer is dialled",
+    test: "test/native/splits.test.ts",
     rule: "A member that the peer gave up without an answer is no candidate if it now has a link to the peer.",
     file: NEWCOMERS,
     from: "this.#silent.has(address) && links.readyTo(address) === undefined",
@@ -191,7 +191,6 @@ export const LIARS = rulesOf("ALGORITHM", [
   },
   {
     name: "a peer that joins suspects whoever lets it join as soon as any other",
-    test: "test/native/joining.test.ts",
     rule: "joining peers give it five periods to answer",
     file: "packages/gossip/src/core/detection/probe-rounds.ts",
     from: "if (newcomers.teacher(now) === address) {",

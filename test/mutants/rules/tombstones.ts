@@ -131,7 +131,6 @@ export const TOMBSTONES = rulesOf("ALGORITHM", [
   },
   {
     name: "who failed is looked for no more once too many are gone",
-    test: "test/native/targeted-lies.test.ts",
     rule: "It keeps looking for evicted members that had answered it before they failed.",
     file: "packages/gossip/src/core/membership/table-changes.ts",
     from: "    if (after === undefined && before !== undefined) this.#onForgotten(before);\n",

@@ -1,7 +1,13 @@
 // What a missed probe says of the link that it was sent on.
 
 import { expect, test } from "vitest";
-import { ALICE, BOB, linkedMember, loneParts } from "../../../../../test/support/lone-parts.js";
+import {
+  ALICE,
+  BOB,
+  linkedMember,
+  loneParts,
+  readyLink,
+} from "../../../../../test/support/lone-parts.js";
 
 test("a missed probe counts against a link only if nothing else came on it", () => {
   const parts = loneParts();
@@ -11,4 +17,15 @@ test("a missed probe counts against a link only if nothing else came on it", () 
   busy.heardAtMs = 1;
   parts.probeRounds.onTimeout(1_000);
   expect([silent.missed, busy.missed]).toEqual([1, 0]);
+});
+
+test("the member by which a peer joins has five periods to answer", () => {
+  const parts = loneParts();
+  const link = readyLink(parts, ALICE);
+  parts.newcomers.onLinked(link, ALICE, 0);
+  parts.probeRounds.probeOver(link, ALICE, false, 0);
+  parts.probeRounds.onTimeout(4_999);
+  expect(link.missed).toBe(0);
+  parts.probeRounds.onTimeout(5_000);
+  expect(link.missed).toBe(1);
 });

@@ -31,3 +31,12 @@ test("a peer that was given no originals names none in its hello", () => {
   const parts = loneParts();
   expect(parts.control.hello(readyLink(parts, ALICE)).originals).toEqual([]);
 });
+
+test("a peer yields its address only to a process that answers at that address", () => {
+  const parts = loneParts();
+  const hello = { ...olderHello(parts.address, GENERATION + 1), process: 2 };
+  parts.handshake.onHello(parts.links.addOutbound(ALICE, 0), hello, 0);
+  expect(parts.ownAddress.hasYielded).toBe(false);
+  parts.handshake.onHello(parts.links.addOutbound(parts.address, 0), hello, 0);
+  expect(parts.ownAddress.hasYielded).toBe(true);
+});

@@ -195,3 +195,23 @@ test("the first member reached teaches us until the lists agree, and not for eve
   newcomers.onAgreed(1);
   expect(newcomers.teacher(1)).toBeUndefined();
 });
+
+test.each([
+  [30, true],
+  [50, false],
+])(
+  "after a join with %i others, of 100 at most, a reporter is believed: %s",
+  (count, isBelieved) => {
+    const parts = loneParts({ maxMembers: 100 });
+    const { newcomers, table } = parts;
+    const reporter = "10.0.2.2:7946";
+    newcomers.onLinked(readyLink(parts, ALICE), ALICE, 0);
+    for (let index = 0; index < count; index += 1) {
+      const record = forged(`10.1.0.${index}:7946`);
+      table.merge(record);
+      newcomers.onMerged(record, reporter, 0);
+    }
+    newcomers.onAgreed(6_000);
+    expect(newcomers.admits(forged("10.3.0.1:7946"), reporter, 6_000)).toBe(isBelieved);
+  },
+);

@@ -57,3 +57,18 @@ test("only so many members are remembered", () => {
   }
   expect(disputed.has(MEMBER, NOW + 9_000)).toBe(false);
 });
+
+test.each([
+  [255, true],
+  [256, false],
+])("a change, and those of %i others: it is remembered: %s", (others, isRemembered) => {
+  const disputed = takenBack(2, 10);
+  const atMs = NOW + 6_000;
+  disputed.onChanged(TRUE, FALSE, atMs);
+  for (let index = 0; index < others; index += 1) {
+    const address = `10.1.0.${index}:7946`;
+    disputed.onChanged({ ...TRUE, address }, { ...FALSE, address }, atMs);
+  }
+  disputed.onChanged(FALSE, TRUE, atMs);
+  expect(disputed.has(MEMBER, atMs)).toBe(isRemembered);
+});
