@@ -1,5 +1,5 @@
 // Lines of the core and the wire that random runs do not reach, each with the reason why. `npm run unreached` holds
-// the list against what ten thousand runs reached; a person starts it, since no test has the time.
+// the list against what the runs of docs/SIMULATOR.md reached; a person starts it, since no test has the time.
 
 import type { FileCoverage } from "../../packages/agent/src/cli/line-coverage.js";
 
@@ -50,7 +50,7 @@ const BEYOND_RUNS: readonly ExplainedLines[] = [
     { "src/core/links/link-table.ts": ["setRemoteIp"] },
   ),
   ...inFunctions("callers have IP addresses on real sockets alone; caller-accounts.test.ts", {
-    "src/core/base/address.ts": ["bareIp"],
+    "src/core/base/address.ts": ["bareIp", "isLoopback"],
     "src/core/base/caller-accounts.ts": ["callerAt"],
   }),
   ...inFunctions("a simulated link does not tell whose it is; caller-shares.test.ts", {
@@ -59,10 +59,6 @@ const BEYOND_RUNS: readonly ExplainedLines[] = [
   ...inFunctions("advice to people who write an address that cannot be read; address.test.ts", {
     "src/core/base/address.ts": ["addressHint", "bracketsHint"],
   }),
-  ...inFunctions(
-    "no simulated machine has an IPv6 address that ends like one of IPv4; address.test.ts",
-    { "src/core/base/address.ts": ["countGroups"] },
-  ),
   ...inFunctions("for the command line and the log, or for what is no error; thrown.test.ts", {
     "src/core/base/thrown.ts": [
       "thrownText",
@@ -75,12 +71,12 @@ const BEYOND_RUNS: readonly ExplainedLines[] = [
   ...inFunctions("tests and experiments alone ask for it", {
     "src/core/detection/checks.ts": ["get size"],
     "src/core/discovery/seed-schedule.ts": ["has"],
-    "src/core/messages/log-table.ts": ["topics"],
+    "src/core/messages/log-table.ts": ["topics", "get size"],
     "src/core/node-view.ts": ["get neighbours"],
     "src/core/replication/failure-reports.ts": ["get size"],
   }),
   ...inFunctions("a ReadonlyMap has it, and the core does not need it; packed-metadata.test.ts", {
-    "src/wire/packed-metadata.ts": ["has", "forEach", "keys", "values"],
+    "src/wire/packed-metadata.ts": ["has", "forEach", "keys"],
   }),
   ...inFunctions("two members have the same hash for a key once in four billion times", {
     "src/core/ownership/owner-set.ts": ["ranked", "#isBefore"],
@@ -89,6 +85,21 @@ const BEYOND_RUNS: readonly ExplainedLines[] = [
 
 /** What takes more than a small cluster does in the minutes of a run; the limits for it are not lowered. */
 const TOO_MUCH: readonly ExplainedLines[] = [
+  ...inFunctions("no run fills a map of the latest entries, or merges 256 clusters", {
+    "src/core/base/latest-entries.ts": ["setLatest"],
+    "src/core/discovery/cluster-ids.ts": ["merge"],
+  }),
+  ...inFunctions("no burst takes 4 MiB, and no log has to make room with early messages alone", {
+    "src/core/messages/topic-spread.ts": ["isOverrun"],
+    "src/core/messages/topic-log.ts": ["dropOldest"],
+  }),
+  ...inFunctions("no publisher restarts so often that its former lives have to make room", {
+    "src/core/messages/log-table.ts": ["#dropFormerLife"],
+  }),
+  ...inFunctions(
+    "two lists of like size never differ in more than 512 symbols tell; exchanges.test.ts",
+    { "src/core/replication/exchanges.ts": ["#onDifference"] },
+  ),
   ...inFunctions("64 MiB never wait on all links of a peer together; caller-shares.test.ts", {
     "src/core/base/caller-shares.ts": ["#takeBack", "#letGo", "largest"],
   }),
@@ -102,9 +113,6 @@ const TOO_MUCH: readonly ExplainedLines[] = [
     "no topic has 65,536 publishers (topic-positions.test.ts), and no subscriber reads 256 messages",
     { "src/core/messages/topic-positions.ts": ["moveTo"] },
   ),
-  ...inFunctions("nobody publishes so much in a second that copies for safety are too many", {
-    "src/core/messages/topic-spread.ts": ["#isSpare"],
-  }),
   ...inFunctions("no run has 8 MiB of short records that all differ; byte-memory.test.ts", {
     "src/wire/byte-memory.ts": ["#makeRoom"],
   }),
@@ -125,6 +133,10 @@ const TOO_MUCH: readonly ExplainedLines[] = [
 
 /** What worse liars would reach: that of a run speaks through the codecs, and of members alone. */
 const UNSAID: readonly ExplainedLines[] = [
+  ...inFunctions(
+    "no liar of the random world withholds its hello, or asks beyond the rate of a link",
+    { "src/core/links/link-lifetime.ts": ["careFor"], "src/core/node.ts": ["#asksTooMuch"] },
+  ),
   ...inFunctions("no fault of the random world sends bytes that are malformed; decoding.test.ts", {
     "src/wire/byte-reader.ts": ["number", "int32", "skip"],
     "src/wire/message-codec.ts": ["decode"],
@@ -154,16 +166,12 @@ const UNSAID: readonly ExplainedLines[] = [
       "src/wire/native-records-reader.ts": ["readRecords"],
     },
   ),
-  ...inFunctions(
-    "no liar of the random world stops in the midst of an exchange; exchanges.test.ts",
-    { "src/core/replication/exchanges.ts": ["isBusy"] },
-  ),
   ...inFunctions("no liar of the random world says anything about topics; topic-codec.test.ts", {
     "src/wire/topic-codec.ts": ["#readRun", "readHead"],
   }),
   ...inFunctions("no liar of the random world says anything about topics; topics-hostile.test.ts", {
     "src/core/messages/topic-spread.ts": ["onFrame", "#logOf"],
-    "src/core/messages/topics.ts": ["#ownLog", "#onOvertaken"],
+    "src/core/messages/topics.ts": ["#ownLog"],
   }),
   ...inFunctions("no liar of the random world speaks the seed dialect; seed-dialect.test.ts", {
     "src/wire/seed-dialect.ts": ["decodeRecord"],
@@ -206,6 +214,23 @@ const ALL_ALIKE: readonly ExplainedLines[] = [
 
 /** What a better random world would reach. */
 const MISSING_FAULTS: readonly ExplainedLines[] = [
+  ...inFunctions(
+    "a sleep or a deadline has to fall into the moment in which a request or an inquiry waits",
+    {
+      "src/core/messages/incoming-requests.ts": ["onSlept", "#serveNext"],
+      "src/core/links/link-inquiries.ts": ["onTimeout"],
+    },
+  ),
+  ...inFunctions("a peer that hands a question on hardly ever sends its own answer apart", {
+    "src/core/messages/relayed-questions.ts": ["#answerAlone"],
+  }),
+  ...inFunctions("a subscriber has to know a publisher by a life from the future alone", {
+    "src/core/messages/subscriber-queue.ts": ["#begin"],
+    "src/core/messages/topic-positions.ts": ["forgetAfter"],
+  }),
+  ...inFunctions("no subscriber of the random world leaves two like gaps in a row unread", {
+    "src/core/messages/subscriber-queue.ts": ["#addGap"],
+  }),
   ...inFunctions("no fault of the random world starts another program at a member's address", {
     "src/core/detection/checks.ts": ["onReplaced"],
     "src/core/detection/detector.ts": ["onReplaced"],
@@ -223,6 +248,7 @@ const MISSING_FAULTS: readonly ExplainedLines[] = [
     "no run of the random world lowers limits.maxCandidates; dial-queue.test.ts, legacy-core.test.ts",
     {
       "src/core/discovery/dial-queue.ts": ["suggest"],
+      "src/core/membership/newcomers.ts": ["#onCandidate"],
       "src/core/legacy/third-party-records.ts": ["suggestDial"],
     },
   ),
@@ -230,7 +256,7 @@ const MISSING_FAULTS: readonly ExplainedLines[] = [
     "no run of the random world lowers limits.maxMembers or limits.maxMetadataOfAllBytes; limits.test.ts",
     {
       "src/core/replication/updates.ts": ["#isTakenIn"],
-      "src/core/self/self-care.ts": ["#warnOfMetadata"],
+      "src/core/self/self-care.ts": ["onRefused", "#rejectionOf"],
     },
   ),
   ...inFunctions(
@@ -241,13 +267,6 @@ const MISSING_FAULTS: readonly ExplainedLines[] = [
     "no application of the random world has more topics than the lowest limit; topics-hostile.test.ts",
     { "src/core/messages/log-table.ts": ["#makePlace", "#idleTopic", "areIdleAt"] },
   ),
-  ...inFunctions(
-    "no application of the random world asks a member that is gone; outgoing-requests.test.ts",
-    { "src/core/messages/outgoing-requests.ts": ["#isLive"] },
-  ),
-  ...inFunctions("no application of the random world retains messages for less than a minute", {
-    "src/core/messages/topic-spread.ts": ["#onWanted", "#onHead"],
-  }),
 ];
 
 /** To be kept short: what a better world would reach belongs into the world. */
