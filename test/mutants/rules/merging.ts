@@ -172,9 +172,16 @@ export const MERGING = rulesOf("ALGORITHM", [
     name: "the clock of the furthest ahead is taken",
     rule: "The median covers the machine's own clock and those of the peers that this peer dialled.",
     file: CALENDAR,
+    from: "2 * away.length > clocks.length && this.#take(median)",
+    to: "this.#take(Math.max(...clocks))",
+    isInTable: true,
+  },
+  {
+    name: "where most clocks are far off, the furthest ahead is taken",
+    rule: "The median covers the machine's own clock and those of the peers that this peer dialled.",
+    file: CALENDAR,
     from: "return sorted[Math.floor((sorted.length - 1) / 2)] ?? Number.NaN;",
     to: "return sorted.at(-1) ?? Number.NaN;",
-    isInTable: true,
   },
   {
     name: "one other clock is enough",

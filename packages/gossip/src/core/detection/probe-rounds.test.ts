@@ -1,6 +1,6 @@
 // What a missed probe says of the link that it was sent on.
 
-import { expect, test } from "vitest";
+import { expect, test, vi } from "vitest";
 import {
   ALICE,
   BOB,
@@ -28,4 +28,14 @@ test("the member by which a peer joins has five periods to answer", () => {
   expect(link.missed).toBe(0);
   parts.probeRounds.onTimeout(5_000);
   expect(link.missed).toBe(1);
+});
+
+test("a probe is missed also where its link was refused meanwhile", () => {
+  const parts = loneParts();
+  const link = parts.links.addInbound(-1, 0);
+  const onMissed = vi.spyOn(parts.probeRounds, "onMissed");
+  parts.probeRounds.probeOver(link, ALICE, false, 0);
+  parts.control.refuse(link, "another cluster");
+  parts.probeRounds.onTimeout(10_000);
+  expect(onMissed).toHaveBeenCalledWith(ALICE, 10_000);
 });
