@@ -19,7 +19,7 @@ const LONG = [
   "test/docs/guide.test.ts",
   "test/fuzz/attacks.test.ts",
   "test/interop/forged.test.ts",
-  "test/interop/gone-peers.test.ts",
+  "test/interop/dead-peers.test.ts",
   "test/interop/harmless.test.ts",
   "test/mutants/tools.test.ts",
   "test/native/found-faults.test.ts",

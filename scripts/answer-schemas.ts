@@ -1,7 +1,7 @@
 // The JSON schemas of what the commands print with `--json`, by the file that each is in.
 
 import { type DescEnum, type DescField, type DescMessage, ScalarType } from "@bufbuild/protobuf";
-import { ANSWER_SHAPES } from "../packages/agent/src/cli/answer-shapes.js";
+import { ANSWER_SHAPES } from "../packages/agent/src/cli/output/answer-shapes.js";
 import {
   GetHealthResponseSchema,
   ListMembersResponseSchema,

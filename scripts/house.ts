@@ -5,7 +5,7 @@ import { readdirSync, readFileSync } from "node:fs";
 import { fileURLToPath } from "node:url";
 import { cruise, type ICruiseResult } from "dependency-cruiser";
 import ts from "typescript";
-import { plainTable } from "../packages/agent/src/cli/output.js";
+import { plainTable } from "../packages/agent/src/cli/output/output.js";
 
 const ROOT = fileURLToPath(new URL("..", import.meta.url));
 const TREES = ["packages/gossip/src", "packages/agent/src"];

@@ -97,30 +97,6 @@ const ROW = object(
     goal: object({}, { atMost: NUMBER, atLeast: NUMBER }),
   },
 );
-const EXPERIMENT = object({
-  experiment: TEXT,
-  summary: TEXT,
-  anchor: TEXT,
-  parameters: map({}),
-  command: TEXT,
-  seed: NUMBER,
-  scale: TEXT,
-  budgetMs: NUMBER,
-  tookMs: NUMBER,
-  rows: list(ROW),
-  runs: list(
-    object({
-      label: TEXT,
-      peers: NUMBER,
-      isFinished: FLAG,
-      virtualMs: NUMBER,
-      perPeer: map(NUMBER),
-    }),
-  ),
-  charts: list(
-    object({ title: TEXT, series: list(object({ name: TEXT, points: list(list(NUMBER)) })) }),
-  ),
-});
 
 /** By the command, as it is typed after `gossip`. All commands under `certs` print the same. */
 export const OWN_SCHEMAS = {
@@ -128,5 +104,5 @@ export const OWN_SCHEMAS = {
   "agent --check": map(object({ value: {}, from: TEXT })),
   certs: CERTIFICATE,
   demo: { oneOf: DEMO_LINES },
-  simulate: { oneOf: [RUN, RUNS, EXPERIMENT] },
+  simulate: { oneOf: [RUN, RUNS] },
 };

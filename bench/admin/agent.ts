@@ -5,7 +5,7 @@ import { monitorEventLoopDelay } from "node:perf_hooks";
 import { startAdmin } from "../../packages/agent/src/admin/admin.js";
 import { NativeBase } from "../../packages/gossip/src/core/membership/shared-members.js";
 import { realEnvironment } from "../../packages/gossip/src/peer/environment.js";
-import { resolveOptions } from "../../packages/gossip/src/peer/options.js";
+import { resolveOptions } from "../../packages/gossip/src/peer/options/options.js";
 import { Peer } from "../../packages/gossip/src/peer/peer.js";
 import { NativeCodec } from "../../packages/gossip/src/wire/native-dialect.js";
 import { RecordCodec } from "../../packages/gossip/src/wire/record-codec.js";

@@ -3,13 +3,13 @@
 // measured.
 
 import { RejectionCounter } from "../../packages/gossip/src/core/base/rejection.js";
+import type { Frame } from "../../packages/gossip/src/core/links/frames.js";
 import type { MemberRecord } from "../../packages/gossip/src/core/membership/member-record.js";
 import {
   firstRecord,
   wholeRecord,
   writeInfo,
 } from "../../packages/gossip/src/core/membership/own-member.js";
-import type { Frame } from "../../packages/gossip/src/core/replication/frames.js";
 import type {
   Link,
   LinkListener,

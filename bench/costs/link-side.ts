@@ -4,7 +4,7 @@
 import { setTimeout } from "node:timers/promises";
 import { DEFAULT_LIMITS } from "../../packages/gossip/src/core/base/limits.js";
 import type { RejectionCounter } from "../../packages/gossip/src/core/base/rejection.js";
-import type { Frame } from "../../packages/gossip/src/core/replication/frames.js";
+import type { Frame } from "../../packages/gossip/src/core/links/frames.js";
 import type {
   Link,
   LinkListener,

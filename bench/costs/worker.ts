@@ -7,7 +7,7 @@ import type { PeerRecord } from "../../packages/gossip/src/core/base/record.js";
 import { RejectionCounter } from "../../packages/gossip/src/core/base/rejection.js";
 import { MemberBase } from "../../packages/gossip/src/core/legacy/shared-peers.js";
 import { type Environment, realEnvironment } from "../../packages/gossip/src/peer/environment.js";
-import { resolveOptions } from "../../packages/gossip/src/peer/options.js";
+import { resolveOptions } from "../../packages/gossip/src/peer/options/options.js";
 import { Peer } from "../../packages/gossip/src/peer/peer.js";
 import { GrpcTransport } from "../../packages/gossip/src/transport/grpc.js";
 import type { CallHandler, ListenOptions } from "../../packages/gossip/src/transport/transport.js";

@@ -2,9 +2,9 @@
 
 import { DEFAULT_LIMITS } from "../../packages/gossip/src/core/base/limits.js";
 import { RejectionCounter } from "../../packages/gossip/src/core/base/rejection.js";
+import type { Frame } from "../../packages/gossip/src/core/links/frames.js";
 import type { MemberRecord } from "../../packages/gossip/src/core/membership/member-record.js";
 import { NativeBase } from "../../packages/gossip/src/core/membership/shared-members.js";
-import type { Frame } from "../../packages/gossip/src/core/replication/frames.js";
 import { NativeCodec } from "../../packages/gossip/src/wire/native-dialect.js";
 import { ExchangeSide } from "../../test/support/exchange-pair.js";
 import { addressOf, nativeRecord } from "../../test/support/native-records.js";

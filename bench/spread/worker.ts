@@ -1,11 +1,11 @@
 // Bundled by `bench/spread.ts` with the variants of the thresholds: puts loads on simulated clusters, and prints
 // what they cost as JSON. Argument: how many variants there are.
 
-import { Audience } from "../../packages/gossip/src/simulator/experiments/audience.js";
-import { Budget } from "../../packages/gossip/src/simulator/experiments/budget.js";
-import { quantile } from "../../packages/gossip/src/simulator/experiments/statistics.js";
 import type { SimPeer } from "../../packages/gossip/src/simulator/sim-peer.js";
 import { USE_MUTANT, type UseMutant } from "../../scripts/mutants/bundle.js";
+import { Audience } from "../experiments/audience.js";
+import { Budget } from "../experiments/budget.js";
+import { quantile } from "../experiments/statistics.js";
 import { type Cost, LOADS, type Load, PEERS, type Spread, STEADY } from "./loads.js";
 
 const KEY = "latest";

@@ -6,7 +6,7 @@ import {
   SETTING_KEYS,
   settingOf,
   variableOf,
-} from "../../packages/agent/src/cli/agent-settings.js";
+} from "../../packages/agent/src/cli/agent/agent-settings.js";
 import { EXIT_MEANINGS } from "../../packages/agent/src/cli/exit-codes.js";
 import { program } from "../../packages/agent/src/cli/program.js";
 import { code, type Sections, table } from "./sections.js";

@@ -2,14 +2,14 @@
 
 import { DEFAULT_LIMITS } from "gossip";
 import { DEFAULT_ADMIN_LIMITS } from "../../packages/agent/src/admin/limits.js";
-import { resolveOptions } from "../../packages/gossip/src/peer/options.js";
+import { resolveOptions } from "../../packages/gossip/src/peer/options/options.js";
 import { docComments } from "./doc-comments.js";
 import { code, type Sections, table } from "./sections.js";
 
 type Comments = Iterable<readonly [name: string, comment: string]>;
 type Defaults = Readonly<Record<string, number>>;
 
-const PEER_OPTIONS = docComments("packages/gossip/src/peer/options.ts", "PeerOptions");
+const PEER_OPTIONS = docComments("packages/gossip/src/peer/options/options.ts", "PeerOptions");
 const DEFAULT = / Default (2\^)?(\d+(?:,\d{3})*)( MiB)?(\.)?/;
 const RANGE = / From ([\d,]+ to [\d,]+)\./;
 

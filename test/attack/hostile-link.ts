@@ -3,9 +3,9 @@
 import { type ClientHttp2Session, type ClientHttp2Stream, connect } from "node:http2";
 import { DEFAULT_LIMITS } from "../../packages/gossip/src/core/base/limits.js";
 import { RejectionCounter } from "../../packages/gossip/src/core/base/rejection.js";
+import type { Frame, Hello } from "../../packages/gossip/src/core/links/frames.js";
 import type { MemberRecord } from "../../packages/gossip/src/core/membership/member-record.js";
 import { wholeRecord } from "../../packages/gossip/src/core/membership/own-member.js";
-import type { Frame, Hello } from "../../packages/gossip/src/core/replication/frames.js";
 import { LINK_METHOD, NativeCodec } from "../../packages/gossip/src/wire/native-dialect.js";
 import { framed } from "../transport/http2-caller.js";
 

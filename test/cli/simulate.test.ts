@@ -9,7 +9,7 @@ import { join } from "node:path";
 import { text } from "node:stream/consumers";
 import { fileURLToPath } from "node:url";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
-import type { FileCoverage } from "../../packages/agent/src/cli/line-coverage.js";
+import type { FileCoverage } from "../../packages/agent/src/cli/simulate/line-coverage.js";
 import { printedJson } from "../support/printed-json.js";
 
 const MAIN = fileURLToPath(new URL("../../packages/agent/dist/cli/main.js", import.meta.url));
@@ -22,6 +22,10 @@ interface Ended {
 
 function simulate(...flags: string[]): Promise<Ended> {
   return runNode([MAIN, "simulate", ...flags]);
+}
+
+function experiment(...flags: string[]): Promise<Ended> {
+  return runNode(["--import", "tsx", "bench/experiment.ts", ...flags]);
 }
 
 /** The same with a checker that takes every crash for a broken invariant. */
@@ -237,7 +241,7 @@ describe("the coverage of random runs", () => {
     const byName = new Map(files.map((file) => [file.file, file]));
     // Types alone; what every run needs; what none calls.
     expect(byName.has("src/core/legacy/legacy-messages.ts")).toBe(false);
-    expect(byName.get("src/core/detection/last-contacts.ts")?.unreached).toEqual([]);
+    expect(byName.get("src/core/detection/exchange-partner.ts")?.unreached).toEqual([]);
     const reflection = byName.get("src/wire/server-reflection.ts");
     expect(reflection?.unreached.length).toBeGreaterThan(20);
     expect(reflection?.unreached.map(({ functionName }) => functionName)).toContain("writeFailure");
@@ -299,7 +303,7 @@ describe("runs that fail", () => {
 
 describe("experiments", () => {
   test("are listed with what they do", async () => {
-    const { code, stdout } = await simulate("--list");
+    const { code, stdout } = await experiment();
     expect(code).toBe(0);
     const names = stdout
       .trimEnd()
@@ -326,16 +330,16 @@ describe("experiments", () => {
 
   test("give their rows as JSON and a plot in one command, within the budget", async () => {
     const plot = join(folder, "churn.svg");
-    const flags = ["--experiment", "churn", "--budget", "1s", "--seed", "5"];
-    const { code, stdout, stderr } = await simulate(...flags, "--json", "--plot", plot);
+    const flags = ["churn", "--budget", "1s", "--seed", "5"];
+    const { code, stdout, stderr } = await experiment(...flags, "--json", "--plot", plot);
     expect({ code, stderr }).toEqual({ code: 0, stderr: "" });
-    const report = printedJson("simulate", stdout) as { rows: { what: string; note: string }[] };
+    const report = JSON.parse(stdout) as { rows: { what: string; note: string }[] };
     expect(report).toMatchObject({
       experiment: "churn",
       seed: 5,
       scale: "part",
       budgetMs: 1_000,
-      command: "gossip simulate --experiment churn --seed 5 --budget 1000ms",
+      command: "npm run experiment -- churn --seed 5 --budget 1000ms",
     });
     expect(report.rows[0]?.what).toContain("5,000 peers");
     expect(report.rows[0]?.note).toContain("not finished");
@@ -343,7 +347,7 @@ describe("experiments", () => {
   });
 
   test("print a table of what was published and what is measured", async () => {
-    const { code, stdout } = await simulate("--experiment", "join", "--budget", "1s");
+    const { code, stdout } = await experiment("join", "--budget", "1s");
     expect(code).toBe(0);
     for (const text of ["anchor", "ours", "ratio", "95 s", "not finished"]) {
       expect(stdout).toContain(text);
@@ -353,7 +357,6 @@ describe("experiments", () => {
 
 describe("bad input", () => {
   const CASES: readonly (readonly [flags: string, message: string])[] = [
-    ["--experiment nonsense", 'there is no experiment "nonsense"'],
     ["--peers -3", "--peers must be a whole number from 1 to 1000 (it is -3)"],
     ["--peers 0", "--peers must be"],
     ["--peers many", "--peers must be"],
@@ -364,22 +367,11 @@ describe("bad input", () => {
     ["--runs 2 --seed 4294967295", "go beyond the highest seed"],
     ["--runs 2 --workers 0", "--workers must be a whole number from 1 to 256 (it is 0)"],
     ["--workers 2", "--workers needs --runs"],
-    ["--experiment idle --workers 2", "--workers needs --runs"],
     ["--seed 2 --coverage", "--coverage needs --runs"],
-    ["--experiment idle --coverage", "--coverage needs --runs"],
     ["--faults 1,,4", "--faults must be numbers"],
     ["--seed 7 --faults 99", "there is no fault 99: the plan of seed 7 has 0 to"],
     ["--runs 5 --faults 1", "--faults names the faults of one run"],
-    ["--experiment idle --runs 5", "--runs and --experiment cannot both be given"],
-    ["--experiment idle --peers 5", "--peers cannot be given with --experiment"],
-    ["--experiment idle --faults none", "--faults cannot be given with --experiment"],
-    ["--experiment idle --tenth --full", "--tenth and --full cannot both be given"],
-    ["--tenth", "--tenth needs --experiment"],
-    ["--full", "--full needs --experiment"],
-    ["--budget 5s", "--budget needs --experiment"],
-    ["--experiment idle --budget soon", "--budget must be a duration"],
-    ["--list --json", "--list cannot be given with --json"],
-    ["--plot run.svg", "--plot needs --experiment or --runs"],
+    ["--plot run.svg", "--plot needs --runs"],
     ["--runs 1 --plot run.png", "must end in .svg"],
     ["--runs 1 --plot no-such-folder/run.svg", "cannot be written"],
   ];

@@ -7,9 +7,9 @@ import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { parseAllDocuments } from "yaml";
-import { STOP_GRACE_MS } from "../../packages/agent/src/cli/agent-run.js";
+import { STOP_GRACE_MS } from "../../packages/agent/src/cli/agent/agent-run.js";
 import { EXIT_USAGE } from "../../packages/agent/src/cli/exit-codes.js";
-import { resolveOptions } from "../../packages/gossip/src/peer/options.js";
+import { resolveOptions } from "../../packages/gossip/src/peer/options/options.js";
 import { type CommandSetup, gossip } from "../support/command.js";
 
 const ROOT = fileURLToPath(new URL("../../", import.meta.url));

@@ -6,7 +6,7 @@ import { LinkControl } from "../../packages/gossip/src/core/links/link-control.j
 import { MemberViews } from "../../packages/gossip/src/core/membership/member-views.js";
 import { TableChanges } from "../../packages/gossip/src/core/membership/table-changes.js";
 import { RumorQueue } from "../../packages/gossip/src/core/replication/rumor-queue.js";
-import { EventQueue } from "../../packages/gossip/src/peer/event-queue.js";
+import { EventQueue } from "../../packages/gossip/src/peer/members/event-queue.js";
 import { FrameWriter } from "../../packages/gossip/src/transport/frame-writer.js";
 import { MessageReader } from "../../packages/gossip/src/transport/grpc-message.js";
 import { InboundStream } from "../../packages/gossip/src/transport/inbound-stream.js";
@@ -25,7 +25,7 @@ function newRecorder(): WalkRecorder {
   const recorder = new WalkRecorder();
   recorder.traceAt(ByteReader.prototype, "text", "wire/byte-reader.ts");
   recorder.traceAt(TableChanges.prototype, "onChange", "core/membership/table-changes.ts");
-  recorder.traceAt(EventQueue.prototype, "push", "peer/event-queue.ts");
+  recorder.traceAt(EventQueue.prototype, "push", "peer/members/event-queue.ts");
   recorder.traceAt(MemberViews.prototype, "members", "core/membership/member-views.ts");
   recorder.traceAt(RumorQueue.prototype, "add", "core/replication/rumor-queue.ts");
   recorder.traceAt(LinkControl.prototype, "send", "core/links/link-control.ts");

@@ -11,22 +11,23 @@ import { afterEach, describe, expect, test, vi } from "vitest";
 import { ActionGuard } from "../../packages/agent/src/admin/action-guard.js";
 import { resolveAdminOptions } from "../../packages/agent/src/admin/options.js";
 import { readToken } from "../../packages/agent/src/cli/admin-token.js";
-import { commandCheck } from "../../packages/agent/src/cli/command-check.js";
-import { readConfigFile } from "../../packages/agent/src/cli/config-file.js";
+import { commandCheck } from "../../packages/agent/src/cli/agent/command-check.js";
+import { readConfigFile } from "../../packages/agent/src/cli/agent/config-file.js";
 import { parseAddress } from "../../packages/gossip/src/core/base/address.js";
 import { CallerShares } from "../../packages/gossip/src/core/base/caller-shares.js";
-import { mayBeOriginals } from "../../packages/gossip/src/core/base/original.js";
+import { mayBeOriginals } from "../../packages/gossip/src/core/base/legacy-versions.js";
 import { RejectionCounter } from "../../packages/gossip/src/core/base/rejection.js";
 import type { MemberRecord } from "../../packages/gossip/src/core/membership/member-record.js";
 import { wholeRecord } from "../../packages/gossip/src/core/membership/own-member.js";
-import { ReporterTrust } from "../../packages/gossip/src/core/replication/reporter-trust.js";
 import { WallClock } from "../../packages/gossip/src/core/self/wall-clock.js";
-import { EngineLog } from "../../packages/gossip/src/peer/engine-log.js";
+import { ReporterTrust } from "../../packages/gossip/src/core/updates/reporter-trust.js";
 import { realEnvironment } from "../../packages/gossip/src/peer/environment.js";
-import { resolveOptions } from "../../packages/gossip/src/peer/options.js";
+import { type HandlerOptions, Requests } from "../../packages/gossip/src/peer/messages/requests.js";
+import { EngineLog } from "../../packages/gossip/src/peer/monitoring/engine-log.js";
+import { resolveOptions } from "../../packages/gossip/src/peer/options/options.js";
 import { Peer } from "../../packages/gossip/src/peer/peer.js";
-import { PeerTls } from "../../packages/gossip/src/peer/peer-tls.js";
-import { type HandlerOptions, Requests } from "../../packages/gossip/src/peer/requests.js";
+import { PeerTls } from "../../packages/gossip/src/peer/security/tls-reload.js";
+import { Inbox } from "../../packages/gossip/src/transport/call-inbox.js";
 import { callError } from "../../packages/gossip/src/transport/grpc-errors.js";
 import {
   framed,
@@ -35,7 +36,6 @@ import {
 } from "../../packages/gossip/src/transport/grpc-message.js";
 import { InboundLink } from "../../packages/gossip/src/transport/inbound-link.js";
 import { InboundStream } from "../../packages/gossip/src/transport/inbound-stream.js";
-import { Inbox } from "../../packages/gossip/src/transport/inbox.js";
 import { MemoryNetwork, MemoryTransport } from "../../packages/gossip/src/transport/memory.js";
 import * as platformTimers from "../../packages/gossip/src/transport/platform-timers.js";
 import { ByteWriter } from "../../packages/gossip/src/wire/byte-writer.js";
@@ -396,33 +396,33 @@ const BOUNDS: Readonly<Record<string, readonly Row[]>> = {
   ],
   "Bytes of a file of certificates, or of a key": [
     elsewhere(
-      "packages/gossip/src/peer/tls-files.test.ts",
+      "packages/gossip/src/peer/security/tls-files.test.ts",
       "is read when it has as many bytes as it may, and refused when it has one more",
     ),
   ],
   "Bytes of a snapshot, 4,096 and 320 for each of maxFormerMembers, but at least": [
     elsewhere(
-      "packages/gossip/src/peer/snapshot-format.test.ts",
+      "packages/gossip/src/peer/storage/snapshot-format.test.ts",
       "is as large as its members may be, within bounds",
     ),
     elsewhere(
-      "packages/gossip/src/peer/data-dir.test.ts",
+      "packages/gossip/src/peer/storage/data-dir.test.ts",
       "is read up to a size, and not at all beyond it",
     ),
   ],
   "Bytes of a snapshot at most": [
     elsewhere(
-      "packages/gossip/src/peer/snapshot-format.test.ts",
+      "packages/gossip/src/peer/storage/snapshot-format.test.ts",
       "is as large as its members may be, within bounds",
     ),
     elsewhere(
-      "packages/gossip/src/peer/snapshot-format.test.ts",
+      "packages/gossip/src/peer/storage/snapshot-format.test.ts",
       "has the first of the members where not all fit",
     ),
   ],
   "Files kept aside in dataDir": [
     elsewhere(
-      "packages/gossip/src/peer/data-dir.test.ts",
+      "packages/gossip/src/peer/storage/data-dir.test.ts",
       "is as much as is allowed, and then the oldest makes room",
     ),
   ],
@@ -461,7 +461,7 @@ const BOUNDS: Readonly<Record<string, readonly Row[]>> = {
   ],
   "Bytes of an agent's log that wait for its reader": [
     elsewhere(
-      "packages/agent/src/cli/log-output.test.ts",
+      "packages/agent/src/cli/agent/log-output.test.ts",
       "as many bytes wait for a reader as may, and what comes then is lost, and told of once there is room",
     ),
   ],
@@ -480,7 +480,7 @@ const BOUNDS: Readonly<Record<string, readonly Row[]>> = {
   ],
   "Callers whose use in a second is remembered": [
     elsewhere(
-      "packages/gossip/src/core/base/shared-rate.test.ts",
+      "packages/gossip/src/core/base/caller-rates.test.ts",
       "so many callers are remembered, and the first is forgotten for one more",
     ),
   ],
@@ -520,7 +520,7 @@ const BOUNDS: Readonly<Record<string, readonly Row[]>> = {
   "Originals that a hello tells of": [fixed(64, dialsOriginals)],
   "Members listed by the word of one reporter in 30 s": [
     elsewhere(
-      "packages/gossip/src/core/membership/newcomers.test.ts",
+      "packages/gossip/src/core/updates/newcomers.test.ts",
       "has few of them listed, and a part of the candidates",
     ),
   ],
@@ -538,7 +538,7 @@ const BOUNDS: Readonly<Record<string, readonly Row[]>> = {
   ],
   "Peers that wait for one finding about a member": [
     elsewhere(
-      "packages/gossip/src/core/detection/checks.test.ts",
+      "packages/gossip/src/core/detection/reachability-checks.test.ts",
       "so many may ask, and not more, of %i",
     ),
     elsewhere(
@@ -579,19 +579,19 @@ const BOUNDS: Readonly<Record<string, readonly Row[]>> = {
   "Members whose last change of name or metadata is remembered, and those that took such words back":
     [
       elsewhere(
-        "packages/gossip/src/core/replication/disputed-info.test.ts",
+        "packages/gossip/src/core/updates/disputed-info.test.ts",
         "only so many members are remembered",
       ),
     ],
   "Bytes of metadata that one member changes within a second": [
     elsewhere(
-      "packages/gossip/src/core/replication/change-rates.test.ts",
+      "packages/gossip/src/core/updates/change-rates.test.ts",
       "a quarter of a mebibyte a second of one member, whatever others change",
     ),
   ],
   "Members whose changes are counted for that": [
     elsewhere(
-      "packages/gossip/src/core/replication/change-rates.test.ts",
+      "packages/gossip/src/core/updates/change-rates.test.ts",
       "of too many members the one that changed longest ago begins anew",
     ),
   ],
@@ -607,13 +607,13 @@ const BOUNDS: Readonly<Record<string, readonly Row[]>> = {
   ],
   "Lines of one kind in the log within 60 s": [
     elsewhere(
-      "packages/gossip/src/peer/collapsed-log.test.ts",
+      "packages/gossip/src/peer/monitoring/repeated-log-lines.test.ts",
       "the first lines of one kind are written, and of the others it is told once, with the last of them",
     ),
   ],
   "Kinds of lines that are counted at once": [
     elsewhere(
-      "packages/gossip/src/peer/collapsed-log.test.ts",
+      "packages/gossip/src/peer/monitoring/repeated-log-lines.test.ts",
       "however many kinds there are, their lines are bounded, and rare types are seen among them",
     ),
   ],
@@ -686,19 +686,19 @@ const BOUNDS: Readonly<Record<string, readonly Row[]>> = {
   ],
   "Characters of the reason for which a check of a service fails": [
     elsewhere(
-      "packages/agent/src/cli/service-health.test.ts",
+      "packages/agent/src/cli/agent/service-health.test.ts",
       "has a reason of one line and of bounded length",
     ),
   ],
   "Programs of one --handle that run at once": [
     elsewhere(
-      "packages/agent/src/cli/program-handler.test.ts",
+      "packages/agent/src/cli/agent/program-handler.test.ts",
       "runs as many at once as it may, and the others in their turn",
     ),
   ],
   "Bytes that such a program may write as its answer": [
     elsewhere(
-      "packages/agent/src/cli/program-handler.test.ts",
+      "packages/agent/src/cli/agent/program-handler.test.ts",
       "may write so many bytes, and not one more",
     ),
   ],
@@ -799,36 +799,36 @@ const DURATIONS: Readonly<Record<string, readonly Row[] | typeof BY_THE_SYSTEM>>
   ],
   "From a change of the list until it is written to dataDir": [
     elsewhere(
-      "packages/gossip/src/peer/snapshot-keeper.test.ts",
+      "packages/gossip/src/peer/storage/snapshot-saving.test.ts",
       "what changed is written a second later, and what did not once a minute",
     ),
   ],
   "Between two writes to dataDir when nothing changes": [
     elsewhere(
-      "packages/gossip/src/peer/snapshot-keeper.test.ts",
+      "packages/gossip/src/peer/storage/snapshot-saving.test.ts",
       "what changed is written a second later, and what did not once a minute",
     ),
   ],
   "How far the clock may be behind the time in dataDir without a warning": [
     elsewhere(
-      "packages/gossip/src/peer/snapshot-keeper.test.ts",
+      "packages/gossip/src/peer/storage/snapshot-saving.test.ts",
       "a clock that is %s worth a warning",
     ),
   ],
   "Until a lock in dataDir that nobody answers is taken for one that a crash left": [
     elsewhere(
-      "packages/gossip/src/peer/data-dir.test.ts",
+      "packages/gossip/src/peer/storage/data-dir.test.ts",
       "takes over a socket that nobody listens on for 75 ms, and not one sooner",
     ),
   ],
   "From the time of a wake-up until it is taken for lost, and set anew at the next thing that happens":
     [
       elsewhere(
-        "packages/gossip/src/peer/wake-up.test.ts",
+        "packages/gossip/src/peer/engine/wake-up-timer.test.ts",
         "that is late by less than is taken for lost is waited for",
       ),
       elsewhere(
-        "packages/gossip/src/peer/wake-up.test.ts",
+        "packages/gossip/src/peer/engine/wake-up-timer.test.ts",
         "that is later is set a second time, beside the first, whichever of both comes",
       ),
     ],
@@ -877,13 +877,13 @@ const DURATIONS: Readonly<Record<string, readonly Row[] | typeof BY_THE_SYSTEM>>
   ],
   "Between two times that a peer outdoes what is said of its address": [
     elsewhere(
-      "packages/gossip/src/core/self/own-address.test.ts",
+      "packages/gossip/src/core/self/address-conflict.test.ts",
       "two that both reach themselves outdo each other twice a second at most, and are told",
     ),
   ],
   "Until a peer that has yielded its address looks again who is there": [
     elsewhere(
-      "packages/gossip/src/core/self/own-address.test.ts",
+      "packages/gossip/src/core/self/address-conflict.test.ts",
       "looks again after 30 s, and then ever more rarely, up to 5 min",
     ),
   ],
@@ -934,7 +934,7 @@ const DURATIONS: Readonly<Record<string, readonly Row[] | typeof BY_THE_SYSTEM>>
   ],
   "For the last lines of an agent's log to be read as it ends": [
     elsewhere(
-      "packages/agent/src/cli/log-output.test.ts",
+      "packages/agent/src/cli/agent/log-output.test.ts",
       "the end waits for the reader, and no longer than it may",
     ),
   ],

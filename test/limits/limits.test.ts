@@ -20,8 +20,8 @@ import {
   DEFAULT_RETENTION,
   heldBytesOf,
 } from "../../packages/gossip/src/core/messages/topic-log.js";
-import { EventQueue } from "../../packages/gossip/src/peer/event-queue.js";
-import { Inbox } from "../../packages/gossip/src/transport/inbox.js";
+import { EventQueue } from "../../packages/gossip/src/peer/members/event-queue.js";
+import { Inbox } from "../../packages/gossip/src/transport/call-inbox.js";
 import { NativeCodec } from "../../packages/gossip/src/wire/native-dialect.js";
 import { LoneCore, record } from "../support/lone-core.js";
 import { LoneMessagesCore, requestOf, runOf } from "../support/lone-messages-core.js";
@@ -186,7 +186,7 @@ const LIMITS = {
     return lone.refusals.length === 0;
   }, 32),
   maxUnsentBytes: elsewhere(
-    "packages/gossip/src/peer/native-driver.test.ts",
+    "packages/gossip/src/peer/engine/native-driver.test.ts",
     "as many bytes as maxUnsentBytes may wait on a link, and one more closes it",
   ),
   maxUnsentBytesOfAll: few((bytes, maxUnsentBytesOfAll) => {
@@ -285,7 +285,7 @@ const LIMITS = {
     "as many calls at once as maxCallsPerSecond are answered, and one more cuts them off",
   ),
   maxFramesPerSecond: elsewhere(
-    "packages/gossip/src/peer/native-driver.test.ts",
+    "packages/gossip/src/peer/engine/native-driver.test.ts",
     "as many frames at once as maxFramesPerSecond are taken, and one more closes the link",
   ),
   maxQueuedEvents: few((count, maxQueuedEvents) => {

@@ -2,10 +2,10 @@
 // hear each other's updates, and notice each other's crashes.
 
 import { describe, expect, test } from "vitest";
+import type { Frame } from "../../packages/gossip/src/core/links/frames.js";
 import type { MemberRecord } from "../../packages/gossip/src/core/membership/member-record.js";
-import { FEW_NEWCOMERS } from "../../packages/gossip/src/core/membership/newcomers.js";
 import { wholeRecord } from "../../packages/gossip/src/core/membership/own-member.js";
-import type { Frame } from "../../packages/gossip/src/core/replication/frames.js";
+import { FEW_NEWCOMERS } from "../../packages/gossip/src/core/updates/newcomers.js";
 import { DECEIT_NAMES, deceive } from "../../packages/gossip/src/simulator/deceits.js";
 import type { HostileMember } from "../../packages/gossip/src/simulator/hostile-member.js";
 import { type SimPeer, Simulator } from "../../packages/gossip/src/simulator/index.js";

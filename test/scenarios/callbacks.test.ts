@@ -6,7 +6,7 @@ import { Peer } from "gossip";
 import { startAdmin } from "gossip-agent";
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
 import { Callbacks } from "../../packages/gossip/src/peer/callbacks.js";
-import { readTls } from "../../packages/gossip/src/peer/tls-files.js";
+import { readTls } from "../../packages/gossip/src/peer/security/tls-files.js";
 import { eventually } from "../support/eventually.js";
 import { unusedAddress } from "../support/hosts.js";
 import { addressesSeenBy, errorCodeOf, errorOf, startPeer } from "../support/peers.js";

@@ -9,7 +9,7 @@ import { type AddressInfo, createServer, type Server } from "node:net";
 import { join } from "node:path";
 import tls, { createServer as createTlsServer } from "node:tls";
 import { beforeAll, describe, expect, onTestFinished, test, vi } from "vitest";
-import { httpCheck } from "../../packages/agent/src/cli/http-check.js";
+import { httpCheck } from "../../packages/agent/src/cli/agent/http-check.js";
 import { DEFAULT_LIMITS } from "../../packages/gossip/src/core/base/limits.js";
 import { GrpcTransport } from "../../packages/gossip/src/transport/grpc.js";
 import type { TlsFailure } from "../../packages/gossip/src/transport/tls-refusal.js";

@@ -5,7 +5,7 @@ import type { Peer } from "gossip";
 import { describe, expect, onTestFinished, test } from "vitest";
 import { DEFAULT_LIMITS } from "../../packages/gossip/src/core/base/limits.js";
 import { RejectionCounter } from "../../packages/gossip/src/core/base/rejection.js";
-import type { Frame } from "../../packages/gossip/src/core/replication/frames.js";
+import type { Frame } from "../../packages/gossip/src/core/links/frames.js";
 import { GrpcTransport } from "../../packages/gossip/src/transport/grpc.js";
 import type { LinkEnd } from "../../packages/gossip/src/transport/transport.js";
 import {

@@ -5,7 +5,7 @@ import { connect as connectTcp } from "node:net";
 import { connect as connectTls } from "node:tls";
 import type { TlsRefusalCause } from "gossip";
 import { describe, expect, onTestFinished, test } from "vitest";
-import { REPEATS_WRITTEN } from "../../packages/gossip/src/peer/collapsed-log.js";
+import { REPEATS_WRITTEN } from "../../packages/gossip/src/peer/monitoring/repeated-log-lines.js";
 import type { TlsMaterial } from "../../packages/gossip/src/transport/transport-tls.js";
 import { TestAuthority } from "../support/certificates.js";
 import { eventually } from "../support/eventually.js";

@@ -76,7 +76,7 @@ describe("applications of a random run", () => {
   });
 
   test("notice a request that runs at another than the owner of its epoch", async () => {
-    const { Ownership } = await import("../../packages/gossip/src/peer/ownership.js");
+    const { Ownership } = await import("../../packages/gossip/src/peer/routing/ownership.js");
     vi.spyOn(Ownership.prototype, "refusalOf").mockReturnValue(undefined);
     expect(await brokenInvariants()).toEqual([MESSAGE_PROMISES[2]]);
   });

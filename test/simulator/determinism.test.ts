@@ -2,7 +2,7 @@
 // machine. The hashes below are of all that happened in a run, in order and with its time.
 
 import { describe, expect, test } from "vitest";
-import type { FailureDetection } from "../../packages/gossip/src/peer/options.js";
+import type { FailureDetection } from "../../packages/gossip/src/peer/options/options.js";
 import type { Costs } from "../../packages/gossip/src/simulator/costs.js";
 import { runRandom } from "../../packages/gossip/src/simulator/random-run.js";
 import { Simulator } from "../../packages/gossip/src/simulator/simulator.js";

@@ -2,21 +2,18 @@
 // that each of them runs.
 
 import { describe, expect, test } from "vitest";
-import { Budget } from "../../packages/gossip/src/simulator/experiments/budget.js";
-import { Cluster, Removals } from "../../packages/gossip/src/simulator/experiments/cluster.js";
-import type { Row } from "../../packages/gossip/src/simulator/experiments/experiment.js";
-import { drawPart } from "../../packages/gossip/src/simulator/experiments/grid.js";
-import { runLadder } from "../../packages/gossip/src/simulator/experiments/ladder.js";
-import { budgetMs, EXPERIMENTS } from "../../packages/gossip/src/simulator/experiments/registry.js";
-import { Spread } from "../../packages/gossip/src/simulator/experiments/spread.js";
-import {
-  quantile,
-  scaleCount,
-} from "../../packages/gossip/src/simulator/experiments/statistics.js";
-import { formatRow } from "../../packages/gossip/src/simulator/report/format.js";
-import { scoreboardSection } from "../../packages/gossip/src/simulator/report/markdown.js";
-import { makeReport } from "../../packages/gossip/src/simulator/report/report.js";
-import { drawSvg } from "../../packages/gossip/src/simulator/report/svg.js";
+import { Budget } from "../../bench/experiments/budget.js";
+import { Cluster, Removals } from "../../bench/experiments/cluster.js";
+import type { Row } from "../../bench/experiments/experiment.js";
+import { drawPart } from "../../bench/experiments/grid.js";
+import { runLadder } from "../../bench/experiments/ladder.js";
+import { budgetMs, EXPERIMENTS } from "../../bench/experiments/registry.js";
+import { Spread } from "../../bench/experiments/spread.js";
+import { quantile, scaleCount } from "../../bench/experiments/statistics.js";
+import { formatRow } from "../../bench/scoreboard/format.js";
+import { scoreboardSection } from "../../bench/scoreboard/markdown.js";
+import { makeReport } from "../../bench/scoreboard/report.js";
+import { drawSvg } from "../../packages/agent/src/cli/simulate/chart.js";
 import type { SimulatorOptions } from "../../packages/gossip/src/simulator/simulator-options.js";
 
 type PeerOptions = NonNullable<SimulatorOptions["options"]>;
@@ -243,7 +240,7 @@ describe("each experiment", { timeout: 120_000 }, () => {
       }
       const run = { seed: 3, scale: "part", budgetMs: 1, tookMs: 1 } as const;
       const report = makeReport(experiment, run, result);
-      const command = `gossip simulate --experiment ${experiment.name} --seed 3`;
+      const command = `npm run experiment -- ${experiment.name} --seed 3`;
       expect(report.command).toBe(`${command} --budget 1ms`);
       const defaults = { ...run, budgetMs: budgetMs(experiment, "part") };
       expect(makeReport(experiment, defaults, result).command).toBe(command);

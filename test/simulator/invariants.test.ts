@@ -8,14 +8,14 @@ import type * as OwnRecordModule from "../../packages/gossip/src/core/base/own-r
 import type { PeerRecord } from "../../packages/gossip/src/core/base/record.js";
 import type * as DialQueueModule from "../../packages/gossip/src/core/discovery/dial-queue.js";
 import type * as CallsModule from "../../packages/gossip/src/core/legacy/calls.js";
+import type { MemberEntry } from "../../packages/gossip/src/core/legacy/legacy-entry.js";
 import type { LegacyState } from "../../packages/gossip/src/core/legacy/legacy-state.js";
 import type * as MemberTableModule from "../../packages/gossip/src/core/legacy/legacy-table.js";
+import type * as SendingModule from "../../packages/gossip/src/core/legacy/outgoing-records.js";
 import type * as PrecedenceModule from "../../packages/gossip/src/core/legacy/precedence.js";
 import type { Claim } from "../../packages/gossip/src/core/legacy/precedence.js";
-import type * as SendingModule from "../../packages/gossip/src/core/legacy/sending.js";
-import type { MemberEntry } from "../../packages/gossip/src/core/legacy/table-entry.js";
 import type * as ThirdPartyRecordsModule from "../../packages/gossip/src/core/legacy/third-party-records.js";
-import type { InvariantChecker } from "../../packages/gossip/src/simulator/checkers/seed-invariants.js";
+import type { InvariantChecker } from "../../packages/gossip/src/simulator/checkers/legacy-rules.js";
 import {
   type Invariant,
   STATE_INVARIANTS,
@@ -354,7 +354,7 @@ const BROKEN: readonly Broken[] = [
   {
     invariant: "original-unharmed",
     how: "sends originals what it holds of them",
-    module: "legacy/sending",
+    module: "legacy/outgoing-records",
     replace: (_sound: typeof SendingModule) => {
       type Sender = (own: PeerRecord, members: MemberTableModule.MemberTable) => PeerRecord[];
       const all: Sender = (own, members) => {
@@ -376,7 +376,7 @@ const BROKEN: readonly Broken[] = [
 async function violationsOf({ options, scenario }: Broken): Promise<string[]> {
   const { Simulator } = await import("../../packages/gossip/src/simulator/simulator.js");
   const { InvariantChecker } = await import(
-    "../../packages/gossip/src/simulator/checkers/seed-invariants.js"
+    "../../packages/gossip/src/simulator/checkers/legacy-rules.js"
   );
   const sim = new Simulator({
     seed: 1,

@@ -5,7 +5,8 @@ import { afterEach, describe, expect, test, vi } from "vitest";
 import { DEFAULT_LIMITS } from "../../packages/gossip/src/core/base/limits.js";
 import type { PeerInfo } from "../../packages/gossip/src/core/base/record.js";
 import type * as DetectorModule from "../../packages/gossip/src/core/detection/detector.js";
-import type * as SendingModule from "../../packages/gossip/src/core/legacy/sending.js";
+import type * as SendingModule from "../../packages/gossip/src/core/legacy/outgoing-records.js";
+import type { Ask } from "../../packages/gossip/src/core/links/frames.js";
 import type * as LinkTableModule from "../../packages/gossip/src/core/links/link-table.js";
 import type { LinkState } from "../../packages/gossip/src/core/links/link-table.js";
 import type { MemberRecord } from "../../packages/gossip/src/core/membership/member-record.js";
@@ -15,9 +16,8 @@ import type * as OwnMemberModule from "../../packages/gossip/src/core/membership
 import type * as RecordHashModule from "../../packages/gossip/src/core/membership/record-hash.js";
 import type * as NativeCoreModule from "../../packages/gossip/src/core/node.js";
 import type * as RosterSumModule from "../../packages/gossip/src/core/replication/digest.js";
-import type { Ask } from "../../packages/gossip/src/core/replication/frames.js";
 import type * as SketchModule from "../../packages/gossip/src/core/replication/sketch.js";
-import type { NativeInvariantChecker } from "../../packages/gossip/src/simulator/checkers/native-invariants.js";
+import type { NativeInvariantChecker } from "../../packages/gossip/src/simulator/checkers/native-rules.js";
 import {
   type Invariant,
   STATE_INVARIANTS,
@@ -424,7 +424,7 @@ const BROKEN: readonly Broken[] = [
   {
     invariant: "original-unharmed",
     how: "sends originals what it holds of them",
-    module: "legacy/sending",
+    module: "legacy/outgoing-records",
     replace: (_sound: typeof SendingModule) => {
       type Held = Parameters<typeof SendingModule.answerTo>;
       const all = (own: Held[1], members: Held[2]) => {
@@ -446,7 +446,7 @@ const BROKEN: readonly Broken[] = [
 async function violationsOf({ options, scenario }: Broken): Promise<string[]> {
   const { Simulator } = await import("../../packages/gossip/src/simulator/simulator.js");
   const { NativeInvariantChecker } = await import(
-    "../../packages/gossip/src/simulator/checkers/native-invariants.js"
+    "../../packages/gossip/src/simulator/checkers/native-rules.js"
   );
   const limits = { ...LIMITS, ...options?.options?.limits };
   const sim = new Simulator({

@@ -6,11 +6,11 @@ import type * as CountersModule from "../../packages/gossip/src/core/base/counte
 import type * as TimingModule from "../../packages/gossip/src/core/base/detection-timing.js";
 import type { PeerInfo } from "../../packages/gossip/src/core/base/record.js";
 import type { Timing } from "../../packages/gossip/src/core/base/timing.js";
-import type * as ChecksModule from "../../packages/gossip/src/core/detection/checks.js";
 import type * as DetectorModule from "../../packages/gossip/src/core/detection/detector.js";
-import type * as SuspicionTimeModule from "../../packages/gossip/src/core/detection/suspicion-time.js";
-import type * as CorrectionsModule from "../../packages/gossip/src/core/legacy/gone-corrections.js";
-import type * as HelloModule from "../../packages/gossip/src/core/links/hello.js";
+import type * as ChecksModule from "../../packages/gossip/src/core/detection/reachability-checks.js";
+import type * as SuspicionTimeModule from "../../packages/gossip/src/core/detection/suspicion-timeout.js";
+import type * as CorrectionsModule from "../../packages/gossip/src/core/legacy/dead-corrections.js";
+import type * as HelloModule from "../../packages/gossip/src/core/links/hello-validation.js";
 import type * as OverlayModule from "../../packages/gossip/src/core/links/neighbour-links.js";
 import type * as HistoryModule from "../../packages/gossip/src/core/membership/history.js";
 import type { MemberEvent } from "../../packages/gossip/src/core/membership/member.js";
@@ -21,7 +21,7 @@ import type * as OwnMemberModule from "../../packages/gossip/src/core/membership
 import type * as RumorQueueModule from "../../packages/gossip/src/core/replication/rumor-queue.js";
 import type * as StandingModule from "../../packages/gossip/src/core/self/refutation.js";
 import type * as CalendarModule from "../../packages/gossip/src/core/self/wall-clock.js";
-import type * as NativeEngineModule from "../../packages/gossip/src/peer/native-engine.js";
+import type * as NativeEngineModule from "../../packages/gossip/src/peer/engine/native-engine.js";
 import type * as PeerModule from "../../packages/gossip/src/peer/peer.js";
 import {
   type Invariant,
@@ -173,7 +173,7 @@ const BROKEN: readonly Broken[] = [
   {
     invariant: "promised-times",
     how: "does not look at a member whose link broke",
-    module: "core/detection/checks",
+    module: "core/detection/reachability-checks",
     replace: ({ Checks }: typeof ChecksModule) => ({
       Checks: class extends Checks {
         override onLinkBroken(): void {}
@@ -184,7 +184,7 @@ const BROKEN: readonly Broken[] = [
   {
     invariant: "declared-by-most",
     how: "takes one watcher for most",
-    module: "core/detection/suspicion-time",
+    module: "core/detection/suspicion-timeout",
     replace: (_sound: typeof SuspicionTimeModule) => ({ confirmationsNeeded: () => 1 }),
     options: FEW_NEAR,
     scenario: crashing,
@@ -333,10 +333,10 @@ const BROKEN: readonly Broken[] = [
   {
     invariant: "truth",
     how: "counts one member more than it lists",
-    module: "peer/native-engine",
-    replace: ({ NativeEngine }: typeof NativeEngineModule) => {
-      const { stats } = NativeEngine.prototype;
-      NativeEngine.prototype.stats = function (
+    module: "peer/engine/native-engine",
+    replace: ({ Engine }: typeof EngineModule) => {
+      const { stats } = Engine.prototype;
+      Engine.prototype.stats = function (
         ...parameters: Parameters<typeof stats>
       ): ReturnType<typeof stats> {
         const told = stats.apply(this, parameters);
@@ -363,7 +363,7 @@ const BROKEN: readonly Broken[] = [
   {
     invariant: "one-cluster",
     how: "does not ask of which cluster another is",
-    module: "core/links/hello",
+    module: "core/links/hello-validation",
     replace: ({ helloFault }: typeof HelloModule) => ({
       helloFault: (hello: Parameters<typeof helloFault>[0]) => helloFault(hello, hello.cluster),
     }),

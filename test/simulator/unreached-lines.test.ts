@@ -6,7 +6,7 @@ import { existsSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { describe, expect, test } from "vitest";
-import type { FileCoverage } from "../../packages/agent/src/cli/line-coverage.js";
+import type { FileCoverage } from "../../packages/agent/src/cli/simulate/line-coverage.js";
 import { testFolder } from "../support/folder.js";
 import { type ExplainedLines, UNREACHED_LINES, unexplained } from "./unreached-lines.js";
 

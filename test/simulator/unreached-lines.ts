@@ -1,7 +1,7 @@
 // Lines of the core and the wire that random runs do not reach, each with the reason why. `npm run unreached` holds
 // the list against what the runs of docs/SIMULATOR.md reached; a person starts it, since no test has the time.
 
-import type { FileCoverage } from "../../packages/agent/src/cli/line-coverage.js";
+import type { FileCoverage } from "../../packages/agent/src/cli/simulate/line-coverage.js";
 
 /** Why some lines of a file are not reached. Lines have no numbers here, since these move. */
 export type ExplainedLines = {
@@ -69,11 +69,11 @@ const BEYOND_RUNS: readonly ExplainedLines[] = [
     ],
   }),
   ...inFunctions("tests and experiments alone ask for it", {
-    "src/core/detection/checks.ts": ["get size"],
+    "src/core/detection/reachability-checks.ts": ["get size"],
     "src/core/discovery/seed-schedule.ts": ["has"],
     "src/core/messages/log-table.ts": ["topics", "get size"],
     "src/core/node-view.ts": ["get neighbours"],
-    "src/core/replication/failure-reports.ts": ["get size"],
+    "src/core/updates/failure-reports.ts": ["get size"],
   }),
   ...inFunctions("a ReadonlyMap has it, and the core does not need it; packed-metadata.test.ts", {
     "src/wire/packed-metadata.ts": ["has", "forEach", "keys"],
@@ -205,7 +205,10 @@ const ALL_ALIKE: readonly ExplainedLines[] = [
   }),
   ...inFunctions(
     "no peer of the random world has another option cluster (clusters.test.ts) or version (refusals.test.ts)",
-    { "src/core/links/handshake.ts": ["onHello"], "src/core/links/hello.ts": ["helloFault"] },
+    {
+      "src/core/links/handshake.ts": ["onHello"],
+      "src/core/links/hello-validation.ts": ["helloFault"],
+    },
   ),
   ...inFunctions("no peer of the random world has another limits.maxPayloadBytes; limits.test.ts", {
     "src/core/messages/incoming-requests.ts": ["#refusal"],
@@ -232,12 +235,12 @@ const MISSING_FAULTS: readonly ExplainedLines[] = [
     "src/core/messages/subscriber-queue.ts": ["#addGap"],
   }),
   ...inFunctions("no fault of the random world starts another program at a member's address", {
-    "src/core/detection/checks.ts": ["onReplaced"],
+    "src/core/detection/reachability-checks.ts": ["onReplaced"],
     "src/core/detection/detector.ts": ["onReplaced"],
   }),
   ...inFunctions("no machine of the random world has a second address; legacy-core.test.ts", {
     "src/core/base/address.ts": ["otherNamesOf"],
-    "src/core/base/original.ts": ["isUnwritten"],
+    "src/core/base/legacy-versions.ts": ["isUnwritten"],
     "src/core/legacy/first-hand-records.ts": ["onUnnamed", "#isOtherName"],
   }),
   ...inFunctions(
@@ -248,15 +251,15 @@ const MISSING_FAULTS: readonly ExplainedLines[] = [
     "no run of the random world lowers limits.maxCandidates; dial-queue.test.ts, legacy-core.test.ts",
     {
       "src/core/discovery/dial-queue.ts": ["suggest"],
-      "src/core/membership/newcomers.ts": ["#onCandidate"],
+      "src/core/updates/newcomers.ts": ["#onCandidate"],
       "src/core/legacy/third-party-records.ts": ["suggestDial"],
     },
   ),
   ...inFunctions(
     "no run of the random world lowers limits.maxMembers or limits.maxMetadataOfAllBytes; limits.test.ts",
     {
-      "src/core/replication/updates.ts": ["#isTakenIn"],
-      "src/core/self/self-care.ts": ["onRefused", "#rejectionOf"],
+      "src/core/updates/updates.ts": ["#isTakenIn"],
+      "src/core/self/self-correction.ts": ["onRefused", "#rejectionOf"],
     },
   ),
   ...inFunctions(

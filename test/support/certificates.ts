@@ -7,7 +7,7 @@ import {
   issueCertificate,
   makeAuthority,
   makeSelfSigned,
-} from "../../packages/agent/src/cli/certificates.js";
+} from "../../packages/agent/src/cli/certs/certificates.js";
 import type { TlsMaterial } from "../../packages/gossip/src/transport/transport-tls.js";
 
 const HOUR_MS = 3_600_000;

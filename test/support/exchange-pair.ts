@@ -3,12 +3,12 @@
 
 import { NodeCounters } from "../../packages/gossip/src/core/base/counters.js";
 import { DEFAULT_LIMITS } from "../../packages/gossip/src/core/base/limits.js";
+import type { Frame } from "../../packages/gossip/src/core/links/frames.js";
 import { type LinkState, LinkTable } from "../../packages/gossip/src/core/links/link-table.js";
 import type { MemberRecord } from "../../packages/gossip/src/core/membership/member-record.js";
 import { MembershipTable } from "../../packages/gossip/src/core/membership/membership-table.js";
 import type { NativeBase } from "../../packages/gossip/src/core/membership/shared-members.js";
 import { Exchanges } from "../../packages/gossip/src/core/replication/exchanges.js";
-import type { Frame } from "../../packages/gossip/src/core/replication/frames.js";
 import { seededRandom } from "./seeded-random.js";
 
 /** One side of a pair. */

@@ -3,9 +3,9 @@
 
 import { DEFAULT_LIMITS, type Limits } from "../../packages/gossip/src/core/base/limits.js";
 import { DEFAULT_TIMING } from "../../packages/gossip/src/core/base/timing.js";
+import type { Frame } from "../../packages/gossip/src/core/links/frames.js";
 import type { LinkState } from "../../packages/gossip/src/core/links/link-table.js";
 import { NodeParts } from "../../packages/gossip/src/core/node-parts.js";
-import type { Frame } from "../../packages/gossip/src/core/replication/frames.js";
 import { forged, GENERATION } from "./lone-node.js";
 import { seededRandom } from "./seeded-random.js";
 

@@ -25,8 +25,8 @@ import {
   toTexts,
   UNARY,
 } from "./calling.js";
-import { describePortProbes } from "./knock-conformance.js";
 import { describeLinkEnds, describeLinks } from "./link-conformance.js";
+import { describePortProbes } from "./port-probe-conformance.js";
 import type { TransportKind } from "./transport-kind.js";
 
 /** Runs the suite. */

@@ -12,8 +12,8 @@ import { callBy, closedAtEnd, message, textsOf } from "./calling.js";
 import { useFakeTimers } from "./fake-timers.js";
 import { Http2Caller } from "./http2-caller.js";
 import { answerNow, respondTo, TestHttp2Server } from "./http2-server.js";
-import { portProbeBy } from "./knock-conformance.js";
 import { hostLinks, LINK, TestLink } from "./linking.js";
+import { portProbeBy } from "./port-probe-conformance.js";
 
 /** Smaller than a window, so that some of them are sent. */
 const FRAME = new Uint8Array(10_000);

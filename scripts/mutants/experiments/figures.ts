@@ -1,10 +1,10 @@
 // Experiments that take figures of a cluster, built of what `packages/gossip/src/simulator/experiments` is built of: each has
 // a bound that the core as it is keeps with room to spare.
 
+import { Budget } from "../../../bench/experiments/budget.js";
+import { Cluster, Removals } from "../../../bench/experiments/cluster.js";
+import { mean } from "../../../bench/experiments/statistics.js";
 import type { PeerInfo } from "../../../packages/gossip/src/core/base/record.js";
-import { Budget } from "../../../packages/gossip/src/simulator/experiments/budget.js";
-import { Cluster, Removals } from "../../../packages/gossip/src/simulator/experiments/cluster.js";
-import { mean } from "../../../packages/gossip/src/simulator/experiments/statistics.js";
 import type { SimPeer } from "../../../packages/gossip/src/simulator/sim-peer.js";
 import type { SimulatorOptions } from "../../../packages/gossip/src/simulator/simulator-options.js";
 import type { Experiment } from "./stage.js";

@@ -2,6 +2,7 @@
 // number of addresses, so that a single peer can be told what no honest cluster would say.
 
 import { startGeneration } from "../../../packages/gossip/src/core/base/own-record.js";
+import type { Finding, Frame, Hello } from "../../../packages/gossip/src/core/links/frames.js";
 import type {
   MemberRecord,
   SentRecord,
@@ -9,11 +10,6 @@ import type {
 import { wholeRecord } from "../../../packages/gossip/src/core/membership/own-member.js";
 import type { Node } from "../../../packages/gossip/src/core/node.js";
 import type { NodeEffect, NodeInput } from "../../../packages/gossip/src/core/node-messages.js";
-import type {
-  Finding,
-  Frame,
-  Hello,
-} from "../../../packages/gossip/src/core/replication/frames.js";
 import { EPOCH_MS, type SimPeer } from "../../../packages/gossip/src/simulator/sim-peer.js";
 import { olderHello } from "../../../test/support/older-hello.js";
 

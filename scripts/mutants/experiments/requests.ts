@@ -1,7 +1,10 @@
 // Requests and questions between applications: each runs once, says why it failed, and is bounded.
 
 import type { Limits } from "../../../packages/gossip/src/core/base/limits.js";
-import type { AskOptions, HandlerOptions } from "../../../packages/gossip/src/peer/requests.js";
+import type {
+  AskOptions,
+  HandlerOptions,
+} from "../../../packages/gossip/src/peer/messages/requests.js";
 import type { SimPeer } from "../../../packages/gossip/src/simulator/sim-peer.js";
 import { type Experiment, experiment, type Stage } from "./stage.js";
 

@@ -2,7 +2,7 @@
 
 import type { Limits } from "../../../packages/gossip/src/core/base/limits.js";
 import type { NodeEffect } from "../../../packages/gossip/src/core/node-messages.js";
-import type { PeerOptions } from "../../../packages/gossip/src/peer/options.js";
+import type { PeerOptions } from "../../../packages/gossip/src/peer/options/options.js";
 import type { SimPeer } from "../../../packages/gossip/src/simulator/sim-peer.js";
 import { Forger } from "./forger.js";
 import { type Experiment, experiment, type Stage } from "./stage.js";

@@ -1,7 +1,7 @@
 // Topics: what a subscriber gets after a restart, a split or a flood, what that costs, and the limits.
 
 import type { Limits } from "../../../packages/gossip/src/core/base/limits.js";
-import type { TopicOptions } from "../../../packages/gossip/src/peer/topic.js";
+import type { TopicOptions } from "../../../packages/gossip/src/peer/messages/topic.js";
 import type { SimPeer } from "../../../packages/gossip/src/simulator/sim-peer.js";
 import { type Experiment, experiment, type Stage } from "./stage.js";
 

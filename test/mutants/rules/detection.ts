@@ -2,11 +2,11 @@
 
 import { rulesOf } from "../rule-mutant.js";
 
-const CHECKS = "packages/gossip/src/core/detection/checks.ts";
+const CHECKS = "packages/gossip/src/core/detection/reachability-checks.ts";
 const DETECTOR = "packages/gossip/src/core/detection/detector.ts";
-const NEWS = "packages/gossip/src/core/replication/updates.ts";
+const NEWS = "packages/gossip/src/core/updates/updates.ts";
 const SUSPICION = "packages/gossip/src/core/detection/suspicion.ts";
-const SUSPICION_TIME = "packages/gossip/src/core/detection/suspicion-time.ts";
+const SUSPICION_TIME = "packages/gossip/src/core/detection/suspicion-timeout.ts";
 const TIMING = "packages/gossip/src/core/base/detection-timing.ts";
 const TRIALS = "packages/gossip/src/core/detection/link-quality.ts";
 
@@ -14,7 +14,7 @@ export const DETECTION = rulesOf("ALGORITHM", [
   {
     name: "a probe that waits for its link has no more time than others",
     rule: "Every exchange is a probe. Its ack is due within `probeTimeoutMs`, or later if local health is bad or the link is still connecting.",
-    file: "packages/gossip/src/core/detection/probe-rounds.ts",
+    file: "packages/gossip/src/core/detection/prober.ts",
     from: "return isReady ? timeoutMs : Math.max(timeoutMs, DIAL_PATIENCE_MS);",
     to: "return isReady ? timeoutMs : Math.min(timeoutMs, DIAL_PATIENCE_MS);",
   },

@@ -2,7 +2,7 @@
 
 import { rulesOf } from "../rule-mutant.js";
 
-const CONTACTS = "packages/gossip/src/core/detection/last-contacts.ts";
+const CONTACTS = "packages/gossip/src/core/detection/exchange-partner.ts";
 const EXCHANGES = "packages/gossip/src/core/replication/exchanges.ts";
 
 export const EXCHANGE = rulesOf("ALGORITHM", [

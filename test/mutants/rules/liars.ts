@@ -2,9 +2,9 @@
 
 import { rulesOf } from "../rule-mutant.js";
 
-const CREDIT = "packages/gossip/src/core/replication/reporter-trust.ts";
-const NEWCOMERS = "packages/gossip/src/core/membership/newcomers.ts";
-const NEWS = "packages/gossip/src/core/replication/updates.ts";
+const CREDIT = "packages/gossip/src/core/updates/reporter-trust.ts";
+const NEWCOMERS = "packages/gossip/src/core/updates/newcomers.ts";
+const NEWS = "packages/gossip/src/core/updates/updates.ts";
 
 export const LIARS = rulesOf("ALGORITHM", [
   {
@@ -66,7 +66,7 @@ export const LIARS = rulesOf("ALGORITHM", [
   {
     name: "any number of failure reports of one teller waits",
     rule: "It bounds the pending failure reports of each reporter.",
-    file: "packages/gossip/src/core/replication/failure-reports.ts",
+    file: "packages/gossip/src/core/updates/failure-reports.ts",
     from: '    if (from !== undefined && (this.#counts.get(from) ?? 0) >= this.#limit) return "too-many";\n',
     to: "",
   },
@@ -192,7 +192,7 @@ export const LIARS = rulesOf("ALGORITHM", [
   {
     name: "a peer that joins suspects whoever lets it join as soon as any other",
     rule: "joining peers give it five periods to answer",
-    file: "packages/gossip/src/core/detection/probe-rounds.ts",
+    file: "packages/gossip/src/core/detection/prober.ts",
     from: "if (newcomers.teacher(now) === address) {",
     to: 'if (newcomers.teacher(now) === "") {',
   },

@@ -14,7 +14,7 @@ export const LINKS = rulesOf("ALGORITHM", [
   {
     name: "a peer of another cluster is let in",
     rule: "A peer refuses a peer of another cluster, and gives the reason.",
-    file: "packages/gossip/src/core/links/hello.ts",
+    file: "packages/gossip/src/core/links/hello-validation.ts",
     from: "  if (cluster !== ownCluster) {\n",
     to: '  if (cluster !== ownCluster && cluster === "") {\n',
   },

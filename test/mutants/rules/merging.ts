@@ -4,9 +4,9 @@ import { rulesOf } from "../rule-mutant.js";
 
 const MERGE = "packages/gossip/src/core/membership/merge.ts";
 const OWN_MEMBER = "packages/gossip/src/core/membership/own-member.ts";
-const CLOCK_CARE = "packages/gossip/src/core/self/clock-watch.ts";
+const CLOCK_CARE = "packages/gossip/src/core/self/clock-comparison.ts";
 const CLUSTER_IDS = "packages/gossip/src/core/discovery/cluster-ids.ts";
-const OWN_ADDRESS = "packages/gossip/src/core/self/own-address.ts";
+const OWN_ADDRESS = "packages/gossip/src/core/self/address-conflict.ts";
 const CALENDAR = "packages/gossip/src/core/self/wall-clock.ts";
 
 export const MERGING = rulesOf("ALGORITHM", [
@@ -207,7 +207,7 @@ export const MERGING = rulesOf("ALGORITHM", [
   {
     name: "a generation that nobody believes stays",
     rule: "starts a new generation in the present",
-    file: "packages/gossip/src/core/self/self-care.ts",
+    file: "packages/gossip/src/core/self/self-correction.ts",
     from: "    if (!this.#parts.wallClock.isAhead(own.generation, now)) return;\n",
     to: "    if (now >= 0) return;\n",
   },

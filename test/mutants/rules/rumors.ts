@@ -2,7 +2,7 @@
 
 import { rulesOf } from "../rule-mutant.js";
 
-const NEWS = "packages/gossip/src/core/replication/updates.ts";
+const NEWS = "packages/gossip/src/core/updates/updates.ts";
 const QUEUE = "packages/gossip/src/core/replication/rumor-queue.ts";
 const OWN_MEMBER = "packages/gossip/src/core/membership/own-member.ts";
 
@@ -143,7 +143,7 @@ export const RUMORS = rulesOf("ALGORITHM", [
   {
     name: "a peer that left is not believed on others",
     rule: "Peers believe a member that left when it reports another leave.",
-    file: "packages/gossip/src/core/replication/updates.ts",
+    file: "packages/gossip/src/core/updates/updates.ts",
     from: '    return verdict === "left" && table.get(from)?.record.verdict === "left";\n',
     to: "    return false;\n",
   },

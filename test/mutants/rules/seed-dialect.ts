@@ -4,14 +4,14 @@ import { rulesOf } from "../rule-mutant.js";
 
 const CALLS = "packages/gossip/src/core/legacy/calls.ts";
 const CORE = "packages/gossip/src/core/legacy/legacy-core.ts";
-const CORRECTIONS = "packages/gossip/src/core/legacy/gone-corrections.ts";
+const CORRECTIONS = "packages/gossip/src/core/legacy/dead-corrections.ts";
 const ROUNDS = "packages/gossip/src/core/legacy/exchange-rounds.ts";
 const DIALS = "packages/gossip/src/core/discovery/dial-queue.ts";
 const HEARSAY = "packages/gossip/src/core/legacy/third-party-records.ts";
 const JUDGEMENT = "packages/gossip/src/core/legacy/acceptance-rule.ts";
 const OWN_RECORD = "packages/gossip/src/core/base/own-record.ts";
 const PRECEDENCE = "packages/gossip/src/core/legacy/precedence.ts";
-const SENDING = "packages/gossip/src/core/legacy/sending.ts";
+const SENDING = "packages/gossip/src/core/legacy/outgoing-records.ts";
 const TABLE = "packages/gossip/src/core/legacy/legacy-table.ts";
 
 export const SEED_DIALECT = rulesOf("SEED-DIALECT", [
@@ -249,7 +249,7 @@ export const SEED_DIALECT = rulesOf("SEED-DIALECT", [
   {
     name: "who finds an original gone keeps it to itself",
     rule: "each of them pings that original at once",
-    file: "packages/gossip/src/peer/legacy-members.ts",
+    file: "packages/gossip/src/peer/engine/legacy-bridge.ts",
     from: "    this.#native.tellSilentOriginal(event.member.address);\n",
     to: "",
   },
@@ -298,7 +298,7 @@ export const SEED_DIALECT = rulesOf("SEED-DIALECT", [
   {
     name: "nobody is taken for an original",
     rule: "Who counts from below 2^24 is taken for an original",
-    file: "packages/gossip/src/core/base/original.ts",
+    file: "packages/gossip/src/core/base/legacy-versions.ts",
     from: "const ORIGINAL_VERSION_END = 2 ** 24;",
     to: "const ORIGINAL_VERSION_END = 0;",
   },

@@ -3,9 +3,9 @@
 import { rulesOf } from "../rule-mutant.js";
 
 const CALENDAR = "packages/gossip/src/core/self/wall-clock.ts";
-const NEWS = "packages/gossip/src/core/replication/updates.ts";
+const NEWS = "packages/gossip/src/core/updates/updates.ts";
 const ROSTER = "packages/gossip/src/core/membership/membership-table.ts";
-const ABSENCE = "packages/gossip/src/core/detection/absence.ts";
+const ABSENCE = "packages/gossip/src/core/detection/long-absence.ts";
 const CORE = "packages/gossip/src/core/node.ts";
 
 export const TOMBSTONES = rulesOf("ALGORITHM", [
@@ -55,7 +55,7 @@ export const TOMBSTONES = rulesOf("ALGORITHM", [
   {
     name: "who gave up its list looks for nobody who was on it",
     rule: "It dials the members of its old list.",
-    file: "packages/gossip/src/core/self/self-care.ts",
+    file: "packages/gossip/src/core/self/self-correction.ts",
     from: "    for (const address of addresses) this.#parts.former.add({ address, remainingMs }, now);\n",
     to: "",
   },
@@ -118,7 +118,7 @@ export const TOMBSTONES = rulesOf("ALGORITHM", [
   {
     name: "what is still on its way brings a member back whose tombstone is forgotten",
     rule: "Records still in flight do not revive a member.",
-    file: "packages/gossip/src/core/membership/newcomers.ts",
+    file: "packages/gossip/src/core/updates/newcomers.ts",
     from: "isSilent || this.#gone.isBeforeEnd(record)",
     to: "isSilent",
   },
@@ -139,7 +139,7 @@ export const TOMBSTONES = rulesOf("ALGORITHM", [
   {
     name: "a peer that missed a leave is not told of it",
     rule: "answers with the record of the leave.",
-    file: "packages/gossip/src/core/membership/newcomers.ts",
+    file: "packages/gossip/src/core/updates/newcomers.ts",
     from: "    this.#tellOfLeave(record, from);\n",
     to: "",
   },

@@ -4,7 +4,7 @@
 import { createHash, timingSafeEqual } from "node:crypto";
 import { Code, ConnectError } from "@connectrpc/connect";
 import { RateLimit } from "gossip/internal/core/base/rate-limit.js";
-import type { Logger } from "gossip/internal/peer/logger.js";
+import type { Logger } from "gossip/internal/peer/monitoring/logger.js";
 import { monotonicMs } from "gossip/internal/transport/platform-timers.js";
 
 /** Lines about refused actions in a second. */

@@ -2,12 +2,12 @@
 
 import { setMaxListeners } from "node:events";
 import { isLoopback, parseListenAddress } from "gossip/internal/core/base/address.js";
-import { Acceptance } from "gossip/internal/peer/acceptance.js";
 import { Callbacks, kept } from "gossip/internal/peer/callbacks.js";
-import { collapsed } from "gossip/internal/peer/collapsed-log.js";
+import { Acceptance } from "gossip/internal/peer/monitoring/accept-errors.js";
+import { collapsed } from "gossip/internal/peer/monitoring/repeated-log-lines.js";
 import type { Peer } from "gossip/internal/peer/peer.js";
-import { PeerTls } from "gossip/internal/peer/peer-tls.js";
-import type { TlsOptions } from "gossip/internal/peer/tls-files.js";
+import type { TlsOptions } from "gossip/internal/peer/security/tls-files.js";
+import { PeerTls } from "gossip/internal/peer/security/tls-reload.js";
 import { monotonicMs } from "gossip/internal/transport/platform-timers.js";
 import type { TransportTls } from "gossip/internal/transport/transport-tls.js";
 import { ActionGuard } from "./action-guard.js";

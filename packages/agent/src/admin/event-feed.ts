@@ -3,7 +3,7 @@
 
 import { create } from "@bufbuild/protobuf";
 import type { MemberDetail } from "gossip/internal/core/membership/member.js";
-import type { PeerEvent } from "gossip/internal/peer/event-queue.js";
+import type { PeerEvent } from "gossip/internal/peer/members/event-queue.js";
 import type { Peer } from "gossip/internal/peer/peer.js";
 import {
   type Event,

@@ -2,8 +2,8 @@
 
 import { randomBytes } from "node:crypto";
 import { thrownText } from "gossip/internal/core/base/thrown.js";
-import type { PeerEvent } from "gossip/internal/peer/event-queue.js";
-import type { Logger } from "gossip/internal/peer/logger.js";
+import type { PeerEvent } from "gossip/internal/peer/members/event-queue.js";
+import type { Logger } from "gossip/internal/peer/monitoring/logger.js";
 import type { Peer } from "gossip/internal/peer/peer.js";
 import { EventFeed } from "./event-feed.js";
 import type { AdminLimits } from "./limits.js";

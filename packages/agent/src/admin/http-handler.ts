@@ -2,7 +2,7 @@
 // ends that request, and nothing else.
 
 import { thrownText } from "gossip/internal/core/base/thrown.js";
-import type { KindLogger } from "gossip/internal/peer/logger.js";
+import type { KindLogger } from "gossip/internal/peer/monitoring/logger.js";
 import type { HostGuard } from "./host-guard.js";
 import type { AdminRequest, AdminResponse } from "./http-messages.js";
 import type { OpenCalls } from "./open-calls.js";

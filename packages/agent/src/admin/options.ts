@@ -2,9 +2,9 @@
 
 import { addressHint, isLoopback, parseListenAddress } from "gossip/internal/core/base/address.js";
 import { GossipError } from "gossip/internal/core/base/errors.js";
-import { checkedOptions } from "gossip/internal/peer/given.js";
-import { type Logger, SILENT_LOGGER } from "gossip/internal/peer/logger.js";
-import { isTlsOptions, type TlsOptions } from "gossip/internal/peer/tls-files.js";
+import { type Logger, SILENT_LOGGER } from "gossip/internal/peer/monitoring/logger.js";
+import { checkedOptions } from "gossip/internal/peer/options/read-once.js";
+import { isTlsOptions, type TlsOptions } from "gossip/internal/peer/security/tls-files.js";
 import * as v from "valibot";
 import { type AdminLimits, DEFAULT_ADMIN_LIMITS } from "./limits.js";
 

@@ -2,8 +2,8 @@
 
 import { randomUUID } from "node:crypto";
 import { create } from "@bufbuild/protobuf";
+import type { RequestContext } from "gossip/internal/peer/messages/requests.js";
 import type { Peer } from "gossip/internal/peer/peer.js";
-import type { RequestContext } from "gossip/internal/peer/requests.js";
 import {
   type AnswerRequest,
   type IncomingRequest,

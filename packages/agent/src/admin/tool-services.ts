@@ -9,7 +9,7 @@ import {
   toBinary,
 } from "@bufbuild/protobuf";
 import { Code, ConnectError, type ConnectRouter } from "@connectrpc/connect";
-import { HealthChecks } from "gossip/internal/peer/grpc-health.js";
+import { HealthChecks } from "gossip/internal/peer/monitoring/grpc-health.js";
 import type { Peer } from "gossip/internal/peer/peer.js";
 import { SERVING_STATUSES, type ServingStatus } from "gossip/internal/wire/health-check.js";
 import { type ReflectedFile, ServerReflection } from "gossip/internal/wire/server-reflection.js";

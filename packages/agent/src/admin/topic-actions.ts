@@ -1,9 +1,9 @@
 // The methods of the admin service that read topics: the stream, the long poll and the figures.
 
 import { create, toBinary } from "@bufbuild/protobuf";
+import type { TopicEvent, TopicSubscription } from "gossip/internal/peer/messages/subscription.js";
+import type { RetainedMessage } from "gossip/internal/peer/messages/topic-stats.js";
 import type { Peer } from "gossip/internal/peer/peer.js";
-import type { TopicEvent, TopicSubscription } from "gossip/internal/peer/subscription.js";
-import type { RetainedMessage } from "gossip/internal/peer/topic-stats.js";
 import {
   type GetTopicRequest,
   GetTopicResponseSchema,

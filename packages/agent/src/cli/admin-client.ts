@@ -10,10 +10,10 @@ import { DEFAULT_ADMIN_ADDRESS } from "../admin/options.js";
 import { AdminService } from "../gen/gossip/admin/v1/admin_pb.js";
 import { adminFailure } from "./admin-failure.js";
 import { readToken } from "./admin-token.js";
-import { type OutputFlags, withOutputFlags } from "./answer-output.js";
 import { parseAdminAddress, parseDuration } from "./arguments.js";
 import { directConnection } from "./direct-connection.js";
 import { readText } from "./file-text.js";
+import { type OutputFlags, withOutputFlags } from "./output/answer-output.js";
 import { usage } from "./usage.js";
 
 /** The agent says by then which member did not answer. */

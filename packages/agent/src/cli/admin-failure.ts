@@ -2,10 +2,10 @@
 
 import { Code, ConnectError } from "@connectrpc/connect";
 import { thrownCause, thrownCode, thrownTogether } from "gossip/internal/core/base/thrown.js";
-import { printable } from "gossip/internal/peer/printable.js";
+import { printable } from "gossip/internal/peer/monitoring/printable-text.js";
 import { CommandFailed } from "./command-failed.js";
 import { EXIT_FAILURE, EXIT_NO_AGENT, EXIT_REFUSED } from "./exit-codes.js";
-import { formatDuration } from "./output.js";
+import { formatDuration } from "./output/output.js";
 
 /** The agent answered, and the answer is no. */
 export class AdminRefusal extends CommandFailed {

@@ -2,7 +2,7 @@
 // those that are gone one kind is meant first: who came back under another address is remembered under the old one too.
 
 import { bracketsHint } from "gossip/internal/core/base/address.js";
-import { printable } from "gossip/internal/peer/printable.js";
+import { printable } from "gossip/internal/peer/monitoring/printable-text.js";
 import { type Member, MemberStatus } from "../gen/gossip/admin/v1/admin_pb.js";
 import { type ClientFlags, isAddress } from "./admin-client.js";
 import { AdminRefusal } from "./admin-failure.js";

@@ -4,9 +4,9 @@ import { parseAddress } from "../core/base/address.js";
 import { GossipError } from "../core/base/errors.js";
 import type { Member } from "../core/membership/member.js";
 import { withoutDegraded } from "../core/routing/degraded-members.js";
-import type { MemberFilter } from "../peer/member-filter.js";
-import { isTakingWork } from "../peer/ownership.js";
+import type { MemberFilter } from "../peer/members/member-filter.js";
 import type { Peer } from "../peer/peer.js";
+import { isTakingWork } from "../peer/routing/ownership.js";
 
 /** Which members serve, and where. */
 export interface BackendOptions {

@@ -2,7 +2,7 @@
 
 import { GossipError } from "../core/base/errors.js";
 import { setLatest } from "../core/base/latest-entries.js";
-import { type MemberFilter, withWhere } from "../peer/member-filter.js";
+import { type MemberFilter, withWhere } from "../peer/members/member-filter.js";
 import type { Peer } from "../peer/peer.js";
 
 /** What node-cron asks before each run. */

@@ -3,8 +3,8 @@
 import { type ChannelOptions, experimental, Metadata, status } from "@grpc/grpc-js";
 import { thrownText } from "../core/base/thrown.js";
 import type { AsyncItems } from "../peer/async-items.js";
-import type { MemberChange } from "../peer/list-watchers.js";
-import type { MemberMap } from "../peer/member-list.js";
+import type { MemberChange } from "../peer/members/list-watchers.js";
+import type { MemberMap } from "../peer/members/member-list.js";
 import type { Peer } from "../peer/peer.js";
 import { type Backend, type BackendOptions, backendsOf, hostOf } from "./backends.js";
 import { BALANCER_NAME, ROUTES_KEY, type Routes, registerBalancer } from "./grpc-balancer.js";

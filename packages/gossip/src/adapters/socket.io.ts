@@ -8,9 +8,9 @@ import {
   MessageType,
 } from "socket.io-adapter";
 import { setLatest } from "../core/base/latest-entries.js";
+import type { ReceivedMessage, Subscription } from "../peer/messages/subscription.js";
+import type { Topic } from "../peer/messages/topic.js";
 import type { Peer } from "../peer/peer.js";
-import type { ReceivedMessage, Subscription } from "../peer/subscription.js";
-import type { Topic } from "../peer/topic.js";
 import { Assembly, piecesOf } from "./pieces.js";
 
 /** Of the names that adapters draw for themselves. */

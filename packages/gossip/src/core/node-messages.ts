@@ -3,9 +3,9 @@
 import type { Rejection } from "./base/rejection.js";
 import type { SeedLookup, SeedResolved } from "./discovery/seed-dials.js";
 import type { SeedOutcome } from "./discovery/seed-schedule.js";
+import type { Frame } from "./links/frames.js";
 import type { LinkDetail } from "./links/link-details.js";
 import type { MemberEvent } from "./membership/member.js";
-import type { Frame } from "./replication/frames.js";
 
 /** How a link ended; `unserved`: whoever is there does not speak the native protocol. */
 export type LinkEndType = "closed" | "refused" | "unserved" | "broken" | "timed-out";

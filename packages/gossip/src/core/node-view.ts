@@ -3,10 +3,10 @@
 import type { NodeCounters } from "./base/counters.js";
 import type { Fingerprint } from "./base/fingerprint.js";
 import type { HistogramFigures } from "./base/histogram.js";
-import type { Absence } from "./detection/absence.js";
 import type { Detector } from "./detection/detector.js";
 import type { LocalHealth } from "./detection/local-health.js";
-import type { ExchangeOutcomes, Probes } from "./detection/probes.js";
+import type { Absence } from "./detection/long-absence.js";
+import type { ExchangeOutcomes, Probes } from "./detection/pending-probes.js";
 import type { ClusterIds } from "./discovery/cluster-ids.js";
 import type { DialQueue } from "./discovery/dial-queue.js";
 import type { FormerMembers } from "./discovery/former-members.js";
@@ -24,11 +24,11 @@ import type { PeerStatistics } from "./membership/peer-statistics.js";
 import type { TableEntry } from "./membership/table-entry.js";
 import type { RumorQueue } from "./replication/rumor-queue.js";
 import type { CodedSymbol } from "./replication/sketch.js";
-import type { Updates } from "./replication/updates.js";
+import type { OwnAddress } from "./self/address-conflict.js";
 import type { Leaving } from "./self/leaving.js";
-import type { OwnAddress } from "./self/own-address.js";
 import type { WallClock } from "./self/wall-clock.js";
 import type { Warnings } from "./self/warnings.js";
+import type { Updates } from "./updates/updates.js";
 
 /** What a view stands on. */
 export interface ViewContext {

@@ -8,6 +8,7 @@ import {
 } from "./base/detection-timing.js";
 import { randomIndex } from "./base/random.js";
 import type { PeerInfo } from "./base/record.js";
+import type { Frame, Hello, ProbeAnswer } from "./links/frames.js";
 import { isHung, type LinkState } from "./links/link-table.js";
 import { goneRecord } from "./membership/member-record.js";
 import { wholeRecord, writeInfo } from "./membership/own-member.js";
@@ -15,7 +16,6 @@ import type { NodeEffect, NodeInput } from "./node-messages.js";
 import type { NodeOptions } from "./node-options.js";
 import { NodeParts } from "./node-parts.js";
 import { NodeView } from "./node-view.js";
-import type { Frame, Hello, ProbeAnswer } from "./replication/frames.js";
 import { Stalls } from "./self/stalls.js";
 
 /** One peer's knowledge of its cluster, and what it does next. */

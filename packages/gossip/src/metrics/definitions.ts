@@ -2,9 +2,9 @@
 // lists them in docs/METRICS.md.
 
 import type { HistogramFigures } from "../core/base/histogram.js";
+import type { TopicStats } from "../peer/messages/topic-stats.js";
+import type { PeerStats } from "../peer/monitoring/stats.js";
 import type { Peer } from "../peer/peer.js";
-import type { PeerStats } from "../peer/stats.js";
-import type { TopicStats } from "../peer/topic-stats.js";
 import { OTHER_TOPICS } from "./topic-labels.js";
 
 /** A value with what tells it from the others of its metric. */

@@ -2,9 +2,9 @@
 // counted.
 
 import { thrownText } from "../core/base/thrown.js";
-import type { LinkCandidate } from "./admission.js";
-import { type KindLogger, type Logger, SILENT_LOGGER } from "./logger.js";
-import { printable } from "./printable.js";
+import { type KindLogger, type Logger, SILENT_LOGGER } from "./monitoring/logger.js";
+import { printable } from "./monitoring/printable-text.js";
+import type { LinkCandidate } from "./security/link-admission.js";
 
 const LEVELS = ["debug", "info", "warn", "error"] as const;
 

@@ -10,7 +10,7 @@ import type {
   Transport,
 } from "../transport/transport.js";
 import type { Environment } from "./environment.js";
-import type { KindLogger } from "./logger.js";
+import type { KindLogger } from "./monitoring/logger.js";
 
 /** How long after a fault in what a timer called for it is tried again. */
 const RETRY_MS = 1_000;

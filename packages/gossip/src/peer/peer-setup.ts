@@ -7,17 +7,17 @@ import type { NativeBase } from "../core/membership/shared-members.js";
 import type { CallHandler, LinkService } from "../transport/transport.js";
 import type { NativeCodec } from "../wire/native-dialect.js";
 import type { RecordCodec } from "../wire/record-codec.js";
-import type { Acceptance } from "./acceptance.js";
 import type { Callbacks } from "./callbacks.js";
-import type { CordonFile } from "./cordon-file.js";
+import type { NativeEngine } from "./engine/native-engine.js";
+import type { SeedEngine } from "./engine/seed-engine.js";
 import type { Environment } from "./environment.js";
 import type { FaultBarrier } from "./fault-barrier.js";
-import type { NativeEngine } from "./native-engine.js";
-import type { ResolvedOptions } from "./options.js";
+import type { Acceptance } from "./monitoring/accept-errors.js";
+import type { ResolvedOptions } from "./options/options.js";
 import type { PeerObserver } from "./peer-observer.js";
-import type { PeerTls } from "./peer-tls.js";
-import type { SeedEngine } from "./seed-engine.js";
-import type { SnapshotKeeper } from "./snapshot-keeper.js";
+import type { PeerTls } from "./security/tls-reload.js";
+import type { CordonFile } from "./storage/cordon-file.js";
+import type { SnapshotKeeper } from "./storage/snapshot-saving.js";
 
 /** What a peer is made from, once it is known at which port calls come. */
 export interface PeerSetup {

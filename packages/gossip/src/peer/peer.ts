@@ -9,24 +9,16 @@ import type { LinkDetail } from "../core/links/link-details.js";
 import type { CallOutcome } from "../core/membership/availability.js";
 import type { Member, MemberDetail } from "../core/membership/member.js";
 import type { AsyncItems } from "./async-items.js";
-import { knownOptions } from "./call-options.js";
 import { kept } from "./callbacks.js";
 import type { Environment } from "./environment.js";
-import type { PeerEvent } from "./event-queue.js";
-import type { ExplainedStep } from "./explained-step.js";
-import { healthOf, type PeerHealth } from "./health.js";
-import { changedInfo, type InfoChange } from "./info.js";
-import type { AskLinksOptions } from "./link-askers.js";
-import type { MemberChange, MovesOptions, WatchOptions } from "./list-watchers.js";
-import { type MemberFilter, memberPredicateOf, withWhere } from "./member-filter.js";
-import type { MemberMap } from "./member-list.js";
-import type { PeerOptions } from "./options.js";
-import { askOwner, type OwnerRequestOptions } from "./owner-request.js";
-import type { KeyMove, OwnersOptions } from "./ownership.js";
-import { PeerRuntime } from "./peer-runtime.js";
-import type { PeerParts, PeerSetup } from "./peer-setup.js";
-import { Question } from "./question.js";
-import type { CordonOptions } from "./readiness.js";
+import type { PeerEvent } from "./members/event-queue.js";
+import type { ExplainedStep } from "./members/explained-step.js";
+import type { AskLinksOptions } from "./members/link-requests.js";
+import type { MemberChange, MovesOptions, WatchOptions } from "./members/list-watchers.js";
+import { type MemberFilter, memberPredicateOf, withWhere } from "./members/member-filter.js";
+import type { MemberMap } from "./members/member-list.js";
+import type { SeenOptions } from "./members/update-acks.js";
+import { Question } from "./messages/question.js";
 import type {
   AnswerOf,
   AskOptions,
@@ -37,15 +29,23 @@ import type {
   RequestOptions,
   ResultOf,
   TaskOf,
-} from "./requests.js";
+} from "./messages/requests.js";
+import type { StandardSchema } from "./messages/standard-schema.js";
+import type { Topic, TopicOptions } from "./messages/topic.js";
+import type { TopicStats } from "./messages/topic-stats.js";
+import { healthOf, type PeerHealth } from "./monitoring/peer-health.js";
+import type { PeerStats } from "./monitoring/stats.js";
+import { knownOptions } from "./options/call-options.js";
+import { changedInfo, type InfoChange } from "./options/info-validation.js";
+import type { PeerOptions } from "./options/options.js";
+import { PeerRuntime } from "./peer-runtime.js";
+import type { PeerParts, PeerSetup } from "./peer-setup.js";
+import { askOwner, type OwnerRequestOptions } from "./routing/owner-request.js";
+import type { KeyMove, OwnersOptions } from "./routing/ownership.js";
+import type { CordonOptions } from "./routing/readiness.js";
+import type { TlsOptions } from "./security/tls-files.js";
 import type { SeedAttempt } from "./seeds.js";
-import type { SeenOptions } from "./sightings.js";
-import type { StandardSchema } from "./standard-schema.js";
 import { startListening } from "./start.js";
-import type { PeerStats } from "./stats.js";
-import type { TlsOptions } from "./tls-files.js";
-import type { Topic, TopicOptions } from "./topic.js";
-import type { TopicStats } from "./topic-stats.js";
 import type { WaitOptions } from "./waits.js";
 
 /**

@@ -3,9 +3,9 @@
 import { GossipError } from "../core/base/errors.js";
 import { SEED_BACKOFF } from "../core/base/timing.js";
 import type { SeedOutcome } from "../core/discovery/seed-schedule.js";
-import type { Engine } from "./engine.js";
+import type { Engine } from "./engine/engine.js";
 import type { Environment } from "./environment.js";
-import { checkDialAddress } from "./options.js";
+import { checkDialAddress } from "./options/options.js";
 import type { WaitOptions } from "./waits.js";
 
 /** A seed, and how the latest attempt at it ended. */

@@ -11,8 +11,8 @@ import {
 import { NATIVE_SERVICE } from "../wire/native-dialect.js";
 import { SEED_SERVICE } from "../wire/seed-dialect.js";
 import { REFLECTION_METHODS, ServerReflection } from "../wire/server-reflection.js";
-import { HealthChecks } from "./grpc-health.js";
-import type { PeerHealth } from "./health.js";
+import { HealthChecks } from "./monitoring/grpc-health.js";
+import type { PeerHealth } from "./monitoring/peer-health.js";
 
 const MALFORMED: StreamRefusal = { type: "malformed", reason: "the request cannot be read" };
 

@@ -13,24 +13,24 @@ import type { CallHandler, LinkService, ListenOptions } from "../transport/trans
 import { LINK_METHOD, NativeCodec } from "../wire/native-dialect.js";
 import { RecordCodec } from "../wire/record-codec.js";
 import { PING_METHOD, SHARE_DATA_METHOD } from "../wire/seed-dialect.js";
-import { Acceptance } from "./acceptance.js";
 import { Callbacks, kept } from "./callbacks.js";
-import { collapsed } from "./collapsed-log.js";
-import { CordonFile } from "./cordon-file.js";
 import { type Environment, realEnvironment } from "./environment.js";
 import { DEAF, FaultBarrier } from "./fault-barrier.js";
-import type { PeerHealth } from "./health.js";
+import { Acceptance } from "./monitoring/accept-errors.js";
+import type { PeerHealth } from "./monitoring/peer-health.js";
+import { collapsed } from "./monitoring/repeated-log-lines.js";
+import { sourcesOf } from "./options/custom-lookup.js";
 import {
   advertisedAddress,
   type PeerOptions,
   type ResolvedOptions,
   resolveOptions,
-} from "./options.js";
-import { sourcesOf } from "./own-lookup.js";
+} from "./options/options.js";
 import type { PeerParts, PeerSetup } from "./peer-setup.js";
-import { PeerTls } from "./peer-tls.js";
-import { SnapshotKeeper } from "./snapshot-keeper.js";
+import { PeerTls } from "./security/tls-reload.js";
 import { refusedService, standardServices } from "./standard-services.js";
+import { CordonFile } from "./storage/cordon-file.js";
+import { SnapshotKeeper } from "./storage/snapshot-saving.js";
 import type { WaitOptions } from "./waits.js";
 
 /** How long a caller may take to send its records; an original is answered within 2 s whatever. */

@@ -2,8 +2,8 @@
 
 import { GossipError } from "../core/base/errors.js";
 import { MAX_TIMER_MS } from "../transport/platform-timers.js";
-import { knownOptions } from "./call-options.js";
 import type { Environment } from "./environment.js";
+import { knownOptions } from "./options/call-options.js";
 
 declare global {
   /** Merges with that of Node or the DOM, and lets our types compile in a project that has neither. */

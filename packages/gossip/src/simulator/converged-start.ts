@@ -4,7 +4,7 @@ import { startGeneration, startVersion } from "../core/base/own-record.js";
 import { MemberBase } from "../core/legacy/shared-peers.js";
 import { firstRecord, wholeRecord } from "../core/membership/own-member.js";
 import { NativeBase } from "../core/membership/shared-members.js";
-import type { FailureDetection } from "../peer/options.js";
+import type { FailureDetection } from "../peer/options/options.js";
 import { EPOCH_MS, type SimPeer } from "./sim-peer.js";
 
 /** Starts all peers, each listing all. Seeds are for a restart, unless they are to keep them. */

@@ -2,9 +2,9 @@
 // deceit is drawn alone or with others, and says something again and again.
 
 import { type Random, randomIndex } from "../core/base/random.js";
+import type { Frame } from "../core/links/frames.js";
 import type { MemberRecord, Verdict } from "../core/membership/member-record.js";
 import { MAX_COUNTER } from "../core/membership/own-member.js";
-import type { Frame } from "../core/replication/frames.js";
 import type { HostileMember } from "./hostile-member.js";
 
 /** One way to deceive. */

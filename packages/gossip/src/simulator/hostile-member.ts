@@ -1,12 +1,12 @@
 // A peer of a simulation that has gone over to the enemy: it speaks the protocol perfectly, holds its
 // links and answers probes as all do, and besides says whatever it is told to say.
 
-import { PROTOCOL_VERSION } from "../core/links/hello.js";
+import type { Frame, Hello } from "../core/links/frames.js";
+import { PROTOCOL_VERSION } from "../core/links/hello-validation.js";
 import type { MemberRecord } from "../core/membership/member-record.js";
 import { wholeRecord } from "../core/membership/own-member.js";
 import type { Node } from "../core/node.js";
 import type { NodeEffect, NodeInput } from "../core/node-messages.js";
-import type { Frame, Hello } from "../core/replication/frames.js";
 import type { SimPeer } from "./sim-peer.js";
 
 /** The time that a hostile member goes by. */

@@ -2,7 +2,7 @@
 // agreement, and then some acts in a calm world.
 
 import { OUTCOME_KEPT_MS } from "../core/routing/routing-timing.js";
-import type { FailureDetection } from "../peer/options.js";
+import type { FailureDetection } from "../peer/options/options.js";
 import { Applications } from "./applications.js";
 import { CheckerSet } from "./checkers/checker-set.js";
 import type { Violation } from "./checkers/violation.js";

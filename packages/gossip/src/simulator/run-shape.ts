@@ -3,7 +3,7 @@
 
 import { DEFAULT_LIMITS, type Limits } from "../core/base/limits.js";
 import { type Random, randomIndex } from "../core/base/random.js";
-import type { FailureDetection } from "../peer/options.js";
+import type { FailureDetection } from "../peer/options/options.js";
 import type { NetworkOptions } from "./network.js";
 import { forkRandom } from "./random.js";
 

@@ -2,8 +2,8 @@
 
 import * as v from "valibot";
 import { GossipError } from "../core/base/errors.js";
-import { checkedOptions } from "../peer/given.js";
-import type { PeerOptions } from "../peer/options.js";
+import type { PeerOptions } from "../peer/options/options.js";
+import { checkedOptions } from "../peer/options/read-once.js";
 import type { Costs } from "./costs.js";
 import type { NetworkOptions } from "./network.js";
 

@@ -2,7 +2,7 @@
 // the others; virtual time passes as asked; and what does not agree is named.
 
 import { describe, expect, test } from "vitest";
-import type { PeerEvent } from "../peer/event-queue.js";
+import type { PeerEvent } from "../peer/members/event-queue.js";
 import type { FaultKind } from "./observers.js";
 import type { SimPeer } from "./sim-peer.js";
 import { Simulator } from "./simulator.js";

@@ -3,7 +3,7 @@
 
 import { DEFAULT_LIMITS, type Limits } from "../core/base/limits.js";
 import { linkMessageBytes } from "../core/replication/frame-batches.js";
-import type { FailureDetection } from "../peer/options.js";
+import type { FailureDetection } from "../peer/options/options.js";
 import { NativeCodec } from "../wire/native-dialect.js";
 import { RecordCodec } from "../wire/record-codec.js";
 import { firstDifference, listEachOther } from "./agreement.js";

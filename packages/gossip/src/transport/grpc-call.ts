@@ -1,12 +1,12 @@
 // One call of ours on gRPC, from the wait for a connection to its end.
 
 import { GossipError } from "../core/base/errors.js";
+import { Inbox } from "./call-inbox.js";
 import { ClientStream } from "./client-stream.js";
 import { FrameWriter } from "./frame-writer.js";
 import { callError } from "./grpc-errors.js";
 import type { GrpcPool, PooledConnection } from "./grpc-pool.js";
 import { type GrpcStatus, STATUS } from "./grpc-status.js";
-import { Inbox } from "./inbox.js";
 import { clearTimeout, queueMicrotask, setImmediate, setTimeout } from "./platform-timers.js";
 import type { CallOutcome, CallRequest } from "./transport.js";
 

@@ -14,27 +14,27 @@ import { createServer, type Server as NetServer, type Socket } from "node:net";
 import { type CallerAccounts, callerAt } from "../core/base/caller-accounts.js";
 import type { CallerShares } from "../core/base/caller-shares.js";
 import type { AddressFilter } from "./address-filter.js";
+import { InboundPlace } from "./connection-slot.js";
 import { WINDOW_BYTES } from "./flow-control.js";
 import { MAX_HELLO_BYTES } from "./grpc-message.js";
 import { STATUS } from "./grpc-status.js";
 import { InboundCall } from "./inbound-call.js";
 import { InboundConnection, type InboundPatience } from "./inbound-connection.js";
 import { InboundLink } from "./inbound-link.js";
-import { InboundPlace } from "./inbound-place.js";
 import {
   acceptStream,
   InboundStream,
   type ReadingOptions,
   refuseStream,
 } from "./inbound-stream.js";
-import { InboundStreams, MAX_TOOL_REQUEST_BYTES } from "./inbound-streams.js";
 import { listenAt } from "./listening.js";
 import type { NameResolver } from "./name-resolver.js";
 import { monotonicMs } from "./platform-timers.js";
 import { ReadingTurns } from "./reading-turns.js";
-import { TlsDoor } from "./tls-door.js";
+import { TlsDoor } from "./tls-accept.js";
 import type { TlsIdentity } from "./tls-identity.js";
 import { endedByOther } from "./tls-refusal.js";
+import { InboundStreams, MAX_TOOL_REQUEST_BYTES } from "./tool-calls.js";
 import type { LinkService, ListenOptions } from "./transport.js";
 import type { TransportTls } from "./transport-tls.js";
 

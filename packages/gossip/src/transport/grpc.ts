@@ -9,9 +9,9 @@ import { GrpcLink } from "./grpc-link.js";
 import { GrpcPool } from "./grpc-pool.js";
 import { GrpcServer } from "./grpc-server.js";
 import { handlesClosed } from "./handles-closed.js";
-import { PortProbe } from "./knock.js";
 import { NameResolver } from "./name-resolver.js";
 import { monotonicMs } from "./platform-timers.js";
+import { PortProbe } from "./port-probe.js";
 import {
   type CallOutcome,
   type CallRequest,

@@ -1,9 +1,9 @@
 // A call that another makes to us: takes in its messages for a bounded time, has it answered, and
 // sends the answer, for a bounded time too, no faster than it is read.
 
+import { Inbox } from "./call-inbox.js";
 import type { InboundConnection } from "./inbound-connection.js";
 import type { InboundStream, InboundStreamListener } from "./inbound-stream.js";
-import { Inbox } from "./inbox.js";
 import { clearTimeout, monotonicMs, setTimeout } from "./platform-timers.js";
 import type { ReadingTurns } from "./reading-turns.js";
 import type { ListenOptions } from "./transport.js";

@@ -8,7 +8,7 @@ import {
   parseListenAddress,
 } from "../core/base/address.js";
 import { GossipError, type GossipErrorCode } from "../core/base/errors.js";
-import { Inbox } from "./inbox.js";
+import { Inbox } from "./call-inbox.js";
 import { MemoryLink } from "./memory-link.js";
 import { clearTimeout, queueMicrotask, setImmediate, setTimeout } from "./platform-timers.js";
 import {

@@ -3,7 +3,7 @@
 // be called off, and holds up the process's end. Other sources that it may have (mDNS, NIS) are not asked.
 
 import { Resolver } from "node:dns";
-import { NameFiles } from "./name-files.js";
+import { NameFiles } from "./hosts-and-resolv-conf.js";
 import { clearTimeout, queueMicrotask, setTimeout } from "./platform-timers.js";
 
 /** How many look-ups are under way at once; further ones wait. */

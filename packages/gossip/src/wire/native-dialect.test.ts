@@ -12,8 +12,8 @@ import {
 } from "../../../../test/gen/gossip/v1/gossip_pb.js";
 import { DEFAULT_LIMITS, type Limits } from "../core/base/limits.js";
 import { type Rejection, RejectionCounter, type RejectionReason } from "../core/base/rejection.js";
+import type { Frame } from "../core/links/frames.js";
 import type { MemberRecord, SentRecord } from "../core/membership/member-record.js";
-import type { Frame } from "../core/replication/frames.js";
 import { NativeCodec } from "./native-dialect.js";
 
 type TheirRecord = Exclude<MessageInitShape<typeof MemberRecordSchema>, { $typeName: string }>;

@@ -5,7 +5,7 @@
 import { ANY_INFLATION, type Inflation } from "../core/base/caller-accounts.js";
 import type { RejectionCounter } from "../core/base/rejection.js";
 import { thrownText } from "../core/base/thrown.js";
-import type { Frame } from "../core/replication/frames.js";
+import type { Frame } from "../core/links/frames.js";
 import { NativeFrameReader } from "./native-frame-reader.js";
 import { NativeFrameWriter } from "./native-frame-writer.js";
 import type { NativeLimits } from "./native-limits.js";

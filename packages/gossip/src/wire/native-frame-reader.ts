@@ -17,7 +17,7 @@ import type {
   SilentOriginal,
   Symbols,
   SymbolsRequest,
-} from "../core/replication/frames.js";
+} from "../core/links/frames.js";
 import { ByteReader } from "./byte-reader.js";
 import { NativeFields } from "./native-fields.js";
 import type { NativeLimits } from "./native-limits.js";

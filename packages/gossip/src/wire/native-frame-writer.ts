@@ -1,13 +1,6 @@
 // Frames of the native protocol to bytes, as packages/gossip/proto/gossip/v1/gossip.proto has them.
 
-import type {
-  Frame,
-  Hello,
-  Probe,
-  ProbeAnswer,
-  Records,
-  Rumors,
-} from "../core/replication/frames.js";
+import type { Frame, Hello, Probe, ProbeAnswer, Records, Rumors } from "../core/links/frames.js";
 import { ByteWriter } from "./byte-writer.js";
 import { deflated } from "./native-deflate.js";
 import { writeDurations } from "./native-durations.js";

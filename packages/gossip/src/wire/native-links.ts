@@ -1,8 +1,8 @@
 // What a peer tells of its links, to bytes and back.
 
 import type { RejectionCounter } from "../core/base/rejection.js";
+import type { Links } from "../core/links/frames.js";
 import type { LinkDetail } from "../core/links/link-details.js";
-import type { Links } from "../core/replication/frames.js";
 import type { ByteReader } from "./byte-reader.js";
 import type { ByteWriter } from "./byte-writer.js";
 import { microsecondsOf, millisecondsOf } from "./native-durations.js";

@@ -2,7 +2,7 @@
 
 import type { Inflation } from "../core/base/caller-accounts.js";
 import type { RejectionCounter } from "../core/base/rejection.js";
-import type { Records, Rumors } from "../core/replication/frames.js";
+import type { Records, Rumors } from "../core/links/frames.js";
 import { ByteReader } from "./byte-reader.js";
 import { inflated } from "./native-deflate.js";
 import { readDurations } from "./native-durations.js";

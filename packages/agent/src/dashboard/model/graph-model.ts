@@ -1,9 +1,9 @@
 // What the graph shows: members, the links between them, and their places.
 
 import { type Adjacency, adjacencyOf } from "./adjacency.js";
+import type { MembershipTable } from "./member-snapshot.js";
 import { layOut, type Place } from "./radial-layout.js";
 import { type Pair, pairs, type ReachMap } from "./reach.js";
-import type { MembershipTable } from "./roster.js";
 import { isPresent } from "./status.js";
 
 /** The graph, ready to be drawn. */

@@ -3,8 +3,8 @@
 
 import { type KeyField, valueIn } from "./fields.js";
 import { compareTexts } from "./member-list.js";
+import { countStatuses, type StatusCounts } from "./member-snapshot.js";
 import type { MemberView } from "./member-view.js";
-import { countStatuses, type StatusCounts } from "./roster.js";
 
 /** The row before a group. */
 export interface GroupRow {

@@ -16,10 +16,10 @@ import {
   ROUND_TRIPS_PERIOD_MS,
 } from "./limits.js";
 import { type AskedRoundTrips, lacksRoundTrip } from "./member-list.js";
+import { self, table } from "./member-snapshot.js";
 import { epochMs, lengthMs } from "./member-view.js";
 import { pause } from "./pause.js";
 import { reachMap, type Told, toldFrom, toldFromLinks } from "./reach.js";
-import { self, table } from "./roster.js";
 
 const SHOWN_EVERY_MS = 200;
 

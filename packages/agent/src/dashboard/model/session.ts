@@ -11,8 +11,8 @@ import { askForHealth, keepAskingForHealth } from "./connection.js";
 import { type Following, follow } from "./follow.js";
 import { takeEvent } from "./happening.js";
 import { EVENTS_KEPT, HIDDEN_GRACE_MS } from "./limits.js";
+import { RosterFeed } from "./member-snapshot.js";
 import { pause } from "./pause.js";
-import { RosterFeed } from "./roster.js";
 
 const feed = new RosterFeed();
 const onBreak = (): void => void askForHealth();

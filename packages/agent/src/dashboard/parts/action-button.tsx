@@ -1,6 +1,6 @@
 // Buttons that open the dialog of an action. A read-only agent shows none.
 
-import { self } from "../model/roster.js";
+import { self } from "../model/member-snapshot.js";
 import { type Action, begin, canAct, isReadOnly } from "./action.js";
 import { Icon, type IconName } from "./icon.js";
 

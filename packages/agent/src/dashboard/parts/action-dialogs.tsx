@@ -2,7 +2,7 @@
 
 import { admin, asked } from "../model/admin-client.js";
 import { askForHealth } from "../model/connection.js";
-import { self } from "../model/roster.js";
+import { self } from "../model/member-snapshot.js";
 import { goTo } from "../model/route.js";
 import { action, endAction } from "./action.js";
 import { Dialog } from "./dialog.js";

@@ -2,7 +2,7 @@
 
 import { useState } from "preact/hooks";
 import { admin, asked } from "../model/admin-client.js";
-import { self } from "../model/roster.js";
+import { self } from "../model/member-snapshot.js";
 import { endAction } from "./action.js";
 import { Dialog } from "./dialog.js";
 import { Icon } from "./icon.js";

@@ -1,6 +1,6 @@
 // The name of a member, wherever it stands: it leads to the member's page.
 
-import { table } from "../model/roster.js";
+import { table } from "../model/member-snapshot.js";
 import { hrefTo } from "../model/route.js";
 
 /** A link to the page of a member, by its name where it is known. */

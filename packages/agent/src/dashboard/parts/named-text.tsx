@@ -1,6 +1,6 @@
 // What the agent tells of others by their addresses, with the members' names in their place.
 
-import { table } from "../model/roster.js";
+import { table } from "../model/member-snapshot.js";
 import { withNames } from "../model/with-names.js";
 
 /** The text; its addresses are told by pointing at it. */

@@ -1,9 +1,9 @@
 // The side of the page, or on a phone its top and foot: where one can go, and which agent this is.
 
 import { connection, health } from "../model/connection.js";
-import { self } from "../model/roster.js";
+import { healthWords, standingOf, standingWords } from "../model/join-state.js";
+import { self } from "../model/member-snapshot.js";
 import { hrefTo, type Route, route } from "../model/route.js";
-import { healthWords, standingOf, standingWords } from "../model/standing.js";
 import { healthName } from "../model/status.js";
 import { chooseTheme, isDark } from "../model/theme.js";
 import { begin, canAct, isReadOnly } from "./action.js";

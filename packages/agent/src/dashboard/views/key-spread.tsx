@@ -3,7 +3,7 @@
 import type { CallOptions } from "@connectrpc/connect";
 import { admin } from "../model/admin-client.js";
 import { count, counted } from "../model/format.js";
-import { table } from "../model/roster.js";
+import { table } from "../model/member-snapshot.js";
 import { MemberLink } from "../parts/member-link.js";
 import { TableCard } from "../parts/table-card.js";
 import { usePolled } from "../parts/use-polled.js";

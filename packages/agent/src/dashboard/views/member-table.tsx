@@ -16,8 +16,8 @@ import {
 import { counted } from "../model/format.js";
 import { type GroupRow as Group, rowsOf } from "../model/list-rows.js";
 import type { ListQuery, SortField } from "../model/member-list.js";
+import { total } from "../model/member-snapshot.js";
 import type { MemberView } from "../model/member-view.js";
-import { total } from "../model/roster.js";
 import { hrefTo } from "../model/route.js";
 import { STATUS_NAMES, STATUSES } from "../model/status.js";
 import { SpacerBody } from "../parts/spacer-body.js";

@@ -4,7 +4,7 @@
 import { useMemo } from "preact/hooks";
 import { askedRoundTrips } from "../model/looking.js";
 import { type ListQuery, selectMembers } from "../model/member-list.js";
-import { table } from "../model/roster.js";
+import { table } from "../model/member-snapshot.js";
 import { showMembers } from "../model/route.js";
 import { begin, canAct, isReadOnly } from "../parts/action.js";
 import { Icon } from "../parts/icon.js";

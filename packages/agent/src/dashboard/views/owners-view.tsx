@@ -5,7 +5,7 @@ import { useCallback, useState } from "preact/hooks";
 import { admin } from "../model/admin-client.js";
 import { UNKNOWN } from "../model/format.js";
 import { OWNERS_SHOWN } from "../model/limits.js";
-import { table } from "../model/roster.js";
+import { table } from "../model/member-snapshot.js";
 import { conditionOf } from "../model/status.js";
 import { CordonButton } from "../parts/action-button.js";
 import { MemberLink } from "../parts/member-link.js";

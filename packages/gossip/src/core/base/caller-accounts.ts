@@ -2,9 +2,9 @@
 // address, or who its certificate names; with plenty left nobody is held back (docs/LIMITS.md).
 
 import { bareIp } from "./address.js";
+import { SharedRate } from "./caller-rates.js";
 import { CallerShares } from "./caller-shares.js";
 import type { Limits } from "./limits.js";
-import { SharedRate } from "./shared-rate.js";
 
 /** What callers have their shares of, by its name in `peer.stats()`. */
 export type SharedResource =

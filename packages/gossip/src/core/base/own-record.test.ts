@@ -3,8 +3,8 @@
 
 import fc from "fast-check";
 import { describe, expect, test } from "vitest";
+import { ORIGINAL_VERSION_END } from "./legacy-versions.js";
 import { DEFAULT_LIMITS, type Limits } from "./limits.js";
-import { ORIGINAL_VERSION_END } from "./original.js";
 import { OwnRecord, startVersion } from "./own-record.js";
 import type { PeerRecord } from "./record.js";
 

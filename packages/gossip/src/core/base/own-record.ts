@@ -1,8 +1,8 @@
 // What this peer says of itself: only its owner writes it, and its version rises above whatever
 // others say of it, within bounds.
 
+import { ORIGINAL_VERSION_END } from "./legacy-versions.js";
 import type { Limits } from "./limits.js";
-import { ORIGINAL_VERSION_END } from "./original.js";
 import { MAX_VERSION_ON_WIRE, type PeerInfo, type PeerRecord, sameRecord } from "./record.js";
 
 /** Where versions and generations begin: 2024-01-01T00:00:00Z, in milliseconds since 1970. */

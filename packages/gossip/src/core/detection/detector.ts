@@ -6,15 +6,15 @@ import type { NodeCounters } from "../base/counters.js";
 import { COLLECTOR_PATIENCE_MS, COLLECTOR_STEP_MS, RELAPSE_MS } from "../base/detection-timing.js";
 import { hashText } from "../base/fingerprint.js";
 import { randomIndex } from "../base/random.js";
+import type { Ask, Evidence, Finding, Frame } from "../links/frames.js";
 import type { LinkState } from "../links/link-table.js";
 import type { History } from "../membership/history.js";
 import type { MemberRecord } from "../membership/member-record.js";
 import type { TableEntry } from "../membership/table-entry.js";
-import type { Ask, Evidence, Finding, Frame } from "../replication/frames.js";
-import { type Asker, Checks } from "./checks.js";
 import { Isolation, type IsolationContext } from "./isolation.js";
 import { QualityChecks } from "./link-quality.js";
-import type { Probes } from "./probes.js";
+import type { Probes } from "./pending-probes.js";
+import { type Asker, Checks } from "./reachability-checks.js";
 import { type Confirmation, Suspicion, type SuspicionContext } from "./suspicion.js";
 
 /** Suspects at once of a peer that nobody answered lately. */

@@ -9,10 +9,10 @@ import {
   QUALITY_CHECK_STEP_MS,
   RELAPSE_MS,
 } from "../base/detection-timing.js";
+import type { Finding } from "../links/frames.js";
 import type { MembershipTable } from "../membership/membership-table.js";
-import type { Finding } from "../replication/frames.js";
-import { type Asker, MAX_ASKERS } from "./checks.js";
-import { confirmationsNeeded } from "./suspicion-time.js";
+import { type Asker, MAX_ASKERS } from "./reachability-checks.js";
+import { confirmationsNeeded } from "./suspicion-timeout.js";
 
 /** A row of probes under way. */
 interface QualityCheck {

@@ -8,12 +8,12 @@ import {
   REFUSED_ALONE_MS,
   VOUCH_PATIENCE_MS,
 } from "../base/detection-timing.js";
+import type { Evidence, Finding } from "../links/frames.js";
 import type { History } from "../membership/history.js";
 import type { MemberRecord } from "../membership/member-record.js";
-import type { Evidence, Finding } from "../replication/frames.js";
-import type { Checks } from "./checks.js";
 import type { Isolation, IsolationContext } from "./isolation.js";
-import { confirmationsNeeded, suspicionMs } from "./suspicion-time.js";
+import type { Checks } from "./reachability-checks.js";
+import { confirmationsNeeded, suspicionMs } from "./suspicion-timeout.js";
 
 /** So long after a member went, in periods, another may be about to leave too. */
 const JUST_GONE_PERIODS = 3;

@@ -1,5 +1,5 @@
 import { describe, expect, test } from "vitest";
-import { ORIGINAL_VERSION_END } from "../base/original.js";
+import { ORIGINAL_VERSION_END } from "../base/legacy-versions.js";
 import { GENERATION_EPOCH_MS, MAX_GENERATION_LEAD_MS } from "../base/own-record.js";
 import { beginningOf, keptMembers, type Snapshot } from "./snapshot.js";
 

@@ -4,8 +4,8 @@
 import { expect, test } from "vitest";
 import { DEFAULT_LIMITS } from "../base/limits.js";
 import { type Judgement, judgeRelayed } from "./acceptance-rule.js";
+import type { MemberEntry } from "./legacy-entry.js";
 import type { Claim } from "./precedence.js";
-import type { MemberEntry } from "./table-entry.js";
 
 const { maxVersion, maxVersionJump } = DEFAULT_LIMITS;
 const MAX_INT32 = 2 ** 31 - 1;

@@ -1,11 +1,11 @@
 // What a relayed record about a live member is worth: it may be news, a reason to ask the member
 // itself, or nothing.
 
+import { mayHaveReplaced } from "../base/legacy-versions.js";
 import type { Limits } from "../base/limits.js";
-import { mayHaveReplaced } from "../base/original.js";
 import type { PeerRecord } from "../base/record.js";
+import type { MemberEntry } from "./legacy-entry.js";
 import { comparePrecedence } from "./precedence.js";
-import type { MemberEntry } from "./table-entry.js";
 
 /** `accept`: newer, take it. `check`: dial the member and ask. `ignore`: nothing new. */
 export type Judgement = "accept" | "check" | "ignore";

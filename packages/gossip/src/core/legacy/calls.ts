@@ -3,7 +3,7 @@
 import type { PeerRecord } from "../base/record.js";
 import type { CallPurpose } from "./legacy-messages.js";
 import type { LegacyState } from "./legacy-state.js";
-import { recordsFor } from "./sending.js";
+import { recordsFor } from "./outgoing-records.js";
 
 /** A call under way. */
 export interface PendingCall {

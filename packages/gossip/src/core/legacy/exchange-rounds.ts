@@ -1,7 +1,7 @@
 // Whom this peer exchanges with, and when: with one member each period, by the seed's rule, and out of turn
 // with originals that have deleted us, or list peers of our kind that are gone.
 
-import { mayBeOriginals } from "../base/original.js";
+import { mayBeOriginals } from "../base/legacy-versions.js";
 import type { PeerRecord } from "../base/record.js";
 import type { Calls, PendingCall } from "./calls.js";
 import type { ExchangeAnswer } from "./legacy-messages.js";

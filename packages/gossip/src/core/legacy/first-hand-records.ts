@@ -2,13 +2,13 @@
 // itself when we dialled it is true, whatever we held.
 
 import { otherNamesOf } from "../base/address.js";
-import { isUnwritten } from "../base/original.js";
+import { isUnwritten } from "../base/legacy-versions.js";
 import type { PeerRecord } from "../base/record.js";
 import type { PendingCall } from "./calls.js";
-import type { FarewellCalls } from "./farewell-calls.js";
+import type { FarewellCalls } from "./leave-calls.js";
+import type { MemberEntry } from "./legacy-entry.js";
 import type { LegacyState } from "./legacy-state.js";
 import type { Claim } from "./precedence.js";
-import type { MemberEntry } from "./table-entry.js";
 import type { ThirdPartyRecords } from "./third-party-records.js";
 
 /** Takes in what the addresses that we called say of themselves. */

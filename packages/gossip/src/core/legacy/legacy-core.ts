@@ -2,18 +2,18 @@
 // do. It has no clock, timer, socket or randomness of its own. docs/SEED-DIALECT.md tells the rules.
 
 import { ECHO } from "../base/errors.js";
-import { mayBeOriginals } from "../base/original.js";
+import { mayBeOriginals } from "../base/legacy-versions.js";
 import type { PeerInfo, PeerRecord } from "../base/record.js";
 import { CANDIDATE_BACKOFF, CHECK_BACKOFF, GONE_BACKOFF } from "../base/timing.js";
 import { type DialFailure, SeedDials } from "../discovery/seed-dials.js";
 import { Calls, type PendingCall } from "./calls.js";
 import { ExchangeRounds } from "./exchange-rounds.js";
-import { FarewellCalls } from "./farewell-calls.js";
 import { FirstHandRecords } from "./first-hand-records.js";
+import { FarewellCalls } from "./leave-calls.js";
 import type { Effect, ExchangeAnswer, Input } from "./legacy-messages.js";
 import { type CoreOptions, LegacyState } from "./legacy-state.js";
 import { LegacyView } from "./legacy-view.js";
-import { answerTo } from "./sending.js";
+import { answerTo } from "./outgoing-records.js";
 import { ThirdPartyRecords } from "./third-party-records.js";
 
 /** One peer's knowledge of its cluster, and what it does next. */

@@ -12,7 +12,7 @@ import { FormerMembers } from "../discovery/former-members.js";
 import { SeedSchedule } from "../discovery/seed-schedule.js";
 import type { KeptMember } from "../discovery/snapshot.js";
 import { PeerStatistics } from "../membership/peer-statistics.js";
-import { GoneCorrections } from "./gone-corrections.js";
+import { GoneCorrections } from "./dead-corrections.js";
 import { CoreCounters } from "./legacy-counters.js";
 import type { Effect } from "./legacy-messages.js";
 import { MemberTable, type RecordChange } from "./legacy-table.js";

@@ -8,10 +8,10 @@ import { DEFAULT_LIMITS, type Limits } from "../base/limits.js";
 import type { PeerRecord } from "../base/record.js";
 import { AVAILABLE } from "../membership/availability.js";
 import type { MemberEvent } from "../membership/member.js";
+import type { MemberEntry } from "./legacy-entry.js";
 import { MemberTable } from "./legacy-table.js";
 import type { Claim } from "./precedence.js";
 import { MemberBase } from "./shared-peers.js";
-import type { MemberEntry } from "./table-entry.js";
 
 const OWN = "10.0.0.1:7946";
 const ALICE = "10.0.0.2:7946";

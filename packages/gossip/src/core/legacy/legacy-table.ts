@@ -6,10 +6,10 @@ import type { Limits } from "../base/limits.js";
 import { type Random, randomIndex } from "../base/random.js";
 import type { PeerRecord } from "../base/record.js";
 import type { Member, MemberEvent } from "../membership/member.js";
+import { type MemberEntry, memberOf, newEntry } from "./legacy-entry.js";
 import { type Claim, comparePrecedence } from "./precedence.js";
 import { Rotation } from "./rotation.js";
 import type { MemberBase } from "./shared-peers.js";
-import { type MemberEntry, memberOf, newEntry } from "./table-entry.js";
 
 /** Who stood still for less has missed nothing that others forget. */
 const AWAY_MS = 60_000;

@@ -7,9 +7,9 @@ import type { KeptMember } from "../discovery/snapshot.js";
 import { AVAILABLE } from "../membership/availability.js";
 import type { Member, MemberDetail } from "../membership/member.js";
 import type { CoreCounters } from "./legacy-counters.js";
+import { memberOf } from "./legacy-entry.js";
 import type { LegacyState } from "./legacy-state.js";
-import { answerTo } from "./sending.js";
-import { memberOf } from "./table-entry.js";
+import { answerTo } from "./outgoing-records.js";
 
 /** What one peer knows of its cluster, to be read. */
 export class LegacyView {

@@ -3,7 +3,7 @@
 
 import { RecordSum } from "../base/fingerprint.js";
 import type { PeerRecord } from "../base/record.js";
-import { type MemberEntry, newEntry } from "./table-entry.js";
+import { type MemberEntry, newEntry } from "./legacy-entry.js";
 
 /** An immutable list of live members, known first-hand. */
 export class MemberBase {

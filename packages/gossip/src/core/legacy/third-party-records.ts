@@ -3,9 +3,9 @@
 
 import type { PeerRecord } from "../base/record.js";
 import { judgeRelayed } from "./acceptance-rule.js";
+import type { MemberEntry } from "./legacy-entry.js";
 import type { LegacyState } from "./legacy-state.js";
 import { mergeClaims } from "./precedence.js";
-import type { MemberEntry } from "./table-entry.js";
 
 /** Takes in relayed records. */
 export class ThirdPartyRecords {

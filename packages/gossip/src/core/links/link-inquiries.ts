@@ -6,7 +6,7 @@ import type { RejectionCounter } from "../base/rejection.js";
 import type { MembershipTable } from "../membership/membership-table.js";
 import type { PeerStatistics } from "../membership/peer-statistics.js";
 import type { LinkInquiryEnded } from "../node-messages.js";
-import type { Frame, Links, LinksRequest } from "../replication/frames.js";
+import type { Frame, Links, LinksRequest } from "./frames.js";
 import { linkDetails } from "./link-details.js";
 import type { LinkState, LinkTable } from "./link-table.js";
 

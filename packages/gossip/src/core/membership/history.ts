@@ -1,7 +1,7 @@
 // What happened between this peer and each other, step by step, bounded: what `peer.explain` tells.
 
 import { setLatest } from "../base/latest-entries.js";
-import type { Finding } from "../replication/frames.js";
+import type { Finding } from "../links/frames.js";
 
 /** It did not answer our probe in time. */
 export interface ProbeMissed {

@@ -6,14 +6,14 @@ import type { FormerMembers } from "../discovery/former-members.js";
 import type { SeedDials } from "../discovery/seed-dials.js";
 import type { LinkControl } from "../links/link-control.js";
 import type { LinkTable } from "../links/link-table.js";
-import type { Updates } from "../replication/updates.js";
 import type { Leaving } from "../self/leaving.js";
 import type { WallClock } from "../self/wall-clock.js";
+import type { Newcomers } from "../updates/newcomers.js";
+import type { Updates } from "../updates/updates.js";
 import type { MemberEvents } from "./member-events.js";
 import { goneRecord, type MemberRecord } from "./member-record.js";
 import { isMember } from "./member-views.js";
 import type { MembershipTable, TableChange } from "./membership-table.js";
-import type { Newcomers } from "./newcomers.js";
 import type { PeerStatistics } from "./peer-statistics.js";
 
 /** What it stands on. */

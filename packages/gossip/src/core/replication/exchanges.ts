@@ -7,12 +7,6 @@ import { type Fingerprint, sameFingerprint } from "../base/fingerprint.js";
 import type { Limits } from "../base/limits.js";
 import { type Random, randomIndex } from "../base/random.js";
 import { RateLimit } from "../base/rate-limit.js";
-import type { LinkState } from "../links/link-table.js";
-import type { MemberRecord } from "../membership/member-record.js";
-import type { MembershipTable } from "../membership/membership-table.js";
-import { hashOf } from "../membership/record-hash.js";
-import { KEPT_SYMBOLS } from "./digest.js";
-import { frameBatches } from "./frame-batches.js";
 import type {
   Comparison,
   Frame,
@@ -23,7 +17,13 @@ import type {
   RecordsRequest,
   Symbols,
   SymbolsRequest,
-} from "./frames.js";
+} from "../links/frames.js";
+import type { LinkState } from "../links/link-table.js";
+import type { MemberRecord } from "../membership/member-record.js";
+import type { MembershipTable } from "../membership/membership-table.js";
+import { hashOf } from "../membership/record-hash.js";
+import { KEPT_SYMBOLS } from "./digest.js";
+import { frameBatches } from "./frame-batches.js";
 import { type CodedSymbol, type Difference, differenceOf } from "./sketch.js";
 
 /** A second, longer sketch, for when the first does not do. */

@@ -5,8 +5,8 @@ import type { NodeCounters } from "../base/counters.js";
 import { STALL_MS } from "../base/detection-timing.js";
 import type { Detector } from "../detection/detector.js";
 import type { LocalHealth } from "../detection/local-health.js";
-import type { Probes } from "../detection/probes.js";
-import type { Updates } from "../replication/updates.js";
+import type { Probes } from "../detection/pending-probes.js";
+import type { Updates } from "../updates/updates.js";
 
 /** Who has to know of a stall. */
 export interface StallsContext {

@@ -17,18 +17,18 @@ import { Calm } from "./calm.js";
 import { ClockChecker } from "./clock.js";
 import { DialChecker } from "./dials.js";
 import { EventStreamChecker } from "./event-stream.js";
+import { VerdictChecker } from "./failure-declarations.js";
 import { LeaveChecker } from "./leaves.js";
-import { NativeInvariantChecker } from "./native-invariants.js";
+import { InvariantChecker } from "./legacy-rules.js";
+import { NativeInvariantChecker } from "./native-rules.js";
 import { OneClusterChecker } from "./one-cluster.js";
 import { OriginalListsChecker } from "./original-lists.js";
-import { OwnWordsChecker } from "./own-words.js";
 import { PromisedTimesChecker } from "./promised-times.js";
 import { Reach } from "./reach.js";
 import { RestWatch } from "./rest.js";
-import { InvariantChecker } from "./seed-invariants.js";
 import { TruthChecker } from "./truth.js";
-import { VerdictChecker } from "./verdicts.js";
 import { DECEIVED, type Violate, type Violation } from "./violation.js";
+import { OwnWordsChecker } from "./written-info.js";
 
 /** What is checked, and against what. */
 export interface CheckerSetOptions {

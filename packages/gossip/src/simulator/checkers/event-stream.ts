@@ -6,8 +6,8 @@ import type { Member, MemberEvent } from "../../core/membership/member.js";
 import type { StepObserver } from "../observers.js";
 import type { SimPeer } from "../sim-peer.js";
 import type { Simulator } from "../simulator.js";
-import { sameInfo } from "./own-words.js";
 import type { Violate } from "./violation.js";
+import { sameInfo } from "./written-info.js";
 
 /** What the events of one process have told so far. */
 interface Told {

@@ -6,8 +6,8 @@ import type { SimOriginal } from "../original.js";
 import type { SimPeer } from "../sim-peer.js";
 import type { Simulator } from "../simulator.js";
 import type { Calm } from "./calm.js";
-import type { OwnWordsChecker } from "./own-words.js";
 import type { Violate } from "./violation.js";
+import type { OwnWordsChecker } from "./written-info.js";
 
 /** What is wrong for so many periods, while nothing happens and ours agree, does not mend itself. */
 const SETTLED_PERIODS = 10;

@@ -6,10 +6,10 @@ import type { SimProcess } from "../processes.js";
 import { SimPeer } from "../sim-peer.js";
 import type { Simulator } from "../simulator.js";
 import type { Calm } from "./calm.js";
-import type { OwnWordsChecker } from "./own-words.js";
-import { sameInfo } from "./own-words.js";
 import { type PromiseBasis, type PromisedAct, promisedMs } from "./promises.js";
 import type { Violate } from "./violation.js";
+import type { OwnWordsChecker } from "./written-info.js";
+import { sameInfo } from "./written-info.js";
 
 /** How long nothing may have been wrong before an act, for its time to be held to what is promised. */
 const SETTLED_MS = 5_000;

@@ -2,7 +2,7 @@
 
 import { expect, test } from "vitest";
 import type { FailureReason } from "../../core/base/errors.js";
-import type { QuestionReply } from "../../peer/requests.js";
+import type { QuestionReply } from "../../peer/messages/requests.js";
 import { QuestionAccount } from "./questions.js";
 
 const ASKER = "10.0.0.1:7946";

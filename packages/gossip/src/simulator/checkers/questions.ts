@@ -2,7 +2,7 @@
 // question runs at most once at each member, and one that is said not to have run never does.
 
 import type { FailureReason } from "../../core/base/errors.js";
-import type { QuestionReply } from "../../peer/requests.js";
+import type { QuestionReply } from "../../peer/messages/requests.js";
 
 /** With these nothing ran. */
 const NOT_RUN: ReadonlySet<FailureReason> = new Set([

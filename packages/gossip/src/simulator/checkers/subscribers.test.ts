@@ -1,7 +1,7 @@
 // The account of one subscriber: what may come after what.
 
 import { expect, test } from "vitest";
-import type { TopicEvent } from "../../peer/subscription.js";
+import type { TopicEvent } from "../../peer/messages/subscription.js";
 import { SubscriberAccount } from "./subscribers.js";
 
 const FROM = "10.0.0.1:7946";

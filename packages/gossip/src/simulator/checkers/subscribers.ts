@@ -1,7 +1,7 @@
 // What a subscriber is given of each publisher: every message once and in order, or a gap that tells how many
 // are missing.
 
-import type { TopicEvent } from "../../peer/subscription.js";
+import type { TopicEvent } from "../../peer/messages/subscription.js";
 
 /** One subscriber's account of what it was given. */
 export class SubscriberAccount {

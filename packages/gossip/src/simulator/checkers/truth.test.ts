@@ -1,8 +1,8 @@
 // What a peer may not say of itself: each is caught where a sound peer is made to say it.
 
 import { expect, test, vi } from "vitest";
-import type { PeerHealth } from "../../peer/health.js";
-import type { QueueName } from "../../peer/stats.js";
+import type { PeerHealth } from "../../peer/monitoring/peer-health.js";
+import type { QueueName } from "../../peer/monitoring/stats.js";
 import { Simulator } from "../simulator.js";
 import { TruthChecker } from "./truth.js";
 

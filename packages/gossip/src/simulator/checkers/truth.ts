@@ -2,8 +2,8 @@
 // world knows of it.
 
 import type { Member, MemberEvent } from "../../core/membership/member.js";
-import type { ExplainedStep } from "../../peer/explained-step.js";
-import type { QueueName } from "../../peer/stats.js";
+import type { ExplainedStep } from "../../peer/members/explained-step.js";
+import type { QueueName } from "../../peer/monitoring/stats.js";
 import type { FaultKind, StepObserver } from "../observers.js";
 import type { SimProcess } from "../processes.js";
 import type { SimPeer } from "../sim-peer.js";

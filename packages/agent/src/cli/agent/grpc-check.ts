@@ -1,0 +1,51 @@
+// A check by gRPC's own health service (grpc.health.v1), without TLS: it passes while the service says SERVING.
+
+import type { Duplex } from "node:stream";
+import { createClient } from "@connectrpc/connect";
+import { createGrpcTransport, Http2SessionManager } from "@connectrpc/connect-node";
+import { thrownText } from "gossip/internal/core/base/thrown.js";
+import { MAX_TIMER_MS } from "gossip/internal/transport/platform-timers.js";
+import {
+  Health,
+  HealthCheckResponse_ServingStatus as Status,
+} from "../../gen/grpc/health/v1/health_pb.js";
+import { directConnection } from "../direct-connection.js";
+import type { CheckResult } from "./service-health.js";
+
+const MAX_ANSWER_BYTES = 4_096;
+
+/** Asks `host:port` about the whole server, or `host:port/service` about one service. */
+export async function checkByGrpc(target: string, signal: AbortSignal): Promise<CheckResult> {
+  const { host, hostname, port, pathname } = new URL(`grpc://${target}`);
+  const baseUrl = `http://${host}`;
+  let sessionManager: Http2SessionManager | undefined;
+  try {
+    const socket = await connect(hostname, port, signal);
+    sessionManager = new Http2SessionManager(baseUrl, {}, { createConnection: () => socket });
+    const transport = createGrpcTransport({
+      baseUrl,
+      sessionManager,
+      readMaxBytes: MAX_ANSWER_BYTES,
+    });
+    const { status } = await createClient(Health, transport).check(
+      { service: pathname.slice(1) },
+      { signal },
+    );
+    if (status === Status.SERVING) return { type: "passing" };
+    return { type: "failing", reason: Status[status] ?? `status ${status}` };
+  } catch (error) {
+    return { type: "failing", reason: thrownText(error) };
+  } finally {
+    sessionManager?.abort();
+  }
+}
+
+/** The check has its own time, and ends this by its signal. */
+function connect(host: string, port: string, signal: AbortSignal): Promise<Duplex> {
+  return new Promise((resolve, reject) => {
+    directConnection({ timeoutMs: MAX_TIMER_MS, signal })({ host, port }, (error, socket) => {
+      if (error === null) resolve(socket);
+      else reject(error);
+    });
+  });
+}

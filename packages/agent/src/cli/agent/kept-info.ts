@@ -1,0 +1,131 @@
+// What `gossip info set` changed lasts over a restart: it is kept in the data directory, with what the settings said
+// then. So a setting that was changed since counts, as it does when a running agent reads its settings again.
+
+import { unlink } from "node:fs/promises";
+import { join } from "node:path";
+import { isDeepStrictEqual } from "node:util";
+import type { PeerInfo } from "gossip/internal/core/base/record.js";
+import { thrownCode, thrownText } from "gossip/internal/core/base/thrown.js";
+import type { Logger } from "gossip/internal/peer/monitoring/logger.js";
+import { resolveOptions } from "gossip/internal/peer/options/options.js";
+import type { Peer } from "gossip/internal/peer/peer.js";
+import { readRegularFile, replaceRegularFile } from "gossip/internal/peer/storage/regular-file.js";
+import * as v from "valibot";
+import { type FullSettings, peerOptionsOf } from "./agent-settings.js";
+import { type InfoSettings, infoAfter } from "./own-info.js";
+import { HEALTH_KEY, REASON_KEY } from "./service-health.js";
+import { record } from "./setting-types.js";
+import type { GivenSettings } from "./settings-precedence.js";
+
+const FILE_MODE = 0o600;
+/** Metadata of the greatest size, with its bytes as base64. */
+const MAX_BYTES = 2_097_152;
+
+const BYTES = v.pipe(
+  v.object({ base64: v.string() }),
+  v.transform(({ base64 }): Uint8Array => new Uint8Array(Buffer.from(base64, "base64"))),
+);
+const KEPT = v.object({
+  settings: v.object({ name: v.string(), metadata: record(v.string()) }),
+  info: v.object({ name: v.string(), metadata: record(v.union([v.string(), BYTES])) }),
+});
+
+/** Where the info is kept. */
+function fileIn(dataDir: string): string {
+  return join(dataDir, "info.json");
+}
+
+/** What an agent starts with where something is kept. */
+export interface KeptInfo {
+  readonly info: PeerInfo;
+  readonly file: string;
+}
+
+/** What is kept for an agent of these settings, if anything. What cannot be used is told, and does not count. */
+export async function readKeptInfo(
+  settings: FullSettings,
+  tell: (fault: string) => void,
+): Promise<KeptInfo | undefined> {
+  const { dataDir, forgetInfo } = settings;
+  if (dataDir === undefined || forgetInfo) return undefined;
+  const file = fileIn(dataDir);
+  try {
+    const found = await readRegularFile(file, { maxBytes: MAX_BYTES, followsLinks: false });
+    if (found.type === "unfit") throw new TypeError(found.fault);
+    const kept = v.parse(KEPT, JSON.parse(found.bytes.toString("utf8")));
+    const info = infoAfter(kept.info, kept.settings, settings);
+    // A limit may be lower than it was.
+    resolveOptions({ ...peerOptionsOf(settings), info });
+    return { info, file };
+  } catch (error) {
+    const isMissing = ["ENOENT", "ENOTDIR"].includes(thrownCode(error) ?? "");
+    if (!isMissing)
+      tell(`${file} does not count, what gossip info set changed is lost: ${thrownText(error)}`);
+    return undefined;
+  }
+}
+
+/** The settings as the agent would start with them, with what is kept, and where that is from. */
+export async function withKeptInfo(given: GivenSettings): Promise<GivenSettings> {
+  const { settings, origins } = given;
+  const kept = await readKeptInfo(settings, (fault) => console.error(`gossip: ${fault}`));
+  if (kept === undefined) return given;
+  const { info, file } = kept;
+  const values = Object.entries(info.metadata ?? {}).map(([key, value]) => {
+    return [key, typeof value === "string" ? value : `(${value.length} bytes)`];
+  });
+  const shown = { name: info.name, metadata: Object.fromEntries(values) };
+  const changed = (["name", "metadata"] as const).filter((key) => {
+    return !isDeepStrictEqual(shown[key], settings[key]);
+  });
+  return {
+    settings: { ...settings, ...shown },
+    origins: new Map([...origins, ...changed.map((key) => [key, file] as const)]),
+  };
+}
+
+/** What is followed. */
+export interface KeptInfoContext {
+  readonly peer: Pick<Peer, "address" | "info" | "watch">;
+  readonly dataDir: string;
+  /** Has the settings that are in force. */
+  readonly reload: { readonly settings: InfoSettings };
+  readonly logger: Logger;
+}
+
+/** Keeps the info of the peer until that has stopped. Never rejects. */
+export async function keepInfo(context: KeptInfoContext): Promise<void> {
+  const { peer, dataDir, logger } = context;
+  const file = fileIn(dataDir);
+  const isOwn = ({ address }: { readonly address: string }): boolean => address === peer.address;
+  let last: string | undefined;
+  for await (const _change of peer.watch({ where: isOwn })) {
+    const text = keptText(context);
+    if (text === last) continue;
+    last = text;
+    try {
+      if (text !== "") await replaceRegularFile(file, text, FILE_MODE);
+      else await unlink(file);
+    } catch (error) {
+      if (text === "" && thrownCode(error) === "ENOENT") continue;
+      const fault = `${file} cannot be written (${thrownText(error)})`;
+      logger.warn({ file }, `${fault}: a restart loses what gossip info set changed`);
+    }
+  }
+}
+
+/** Empty where the info is that of the settings. */
+function keptText({ peer, reload }: KeptInfoContext): string {
+  const { name, metadata } = reload.settings;
+  // The check of the service says that anew.
+  const { [HEALTH_KEY]: _health, [REASON_KEY]: _reason, ...rest } = peer.info.metadata ?? {};
+  if (peer.info.name === name && isDeepStrictEqual(rest, metadata)) return "";
+  const values = Object.entries(rest).map(([key, value]) => {
+    return [
+      key,
+      typeof value === "string" ? value : { base64: Buffer.from(value).toString("base64") },
+    ];
+  });
+  const info = { name: peer.info.name, metadata: Object.fromEntries(values) };
+  return `${JSON.stringify({ settings: { name, metadata }, info }, undefined, 2)}\n`;
+}

@@ -1,0 +1,125 @@
+// `gossip agent --handle` and `--on`: a program answers the requests of one name, or runs for each message of a
+// topic. It gets the value on its standard input; what it writes to its standard output is the answer.
+
+import { spawn } from "node:child_process";
+import { thrownText } from "gossip/internal/core/base/thrown.js";
+import type { RequestHandler } from "gossip/internal/peer/messages/requests.js";
+import type { Subscription } from "gossip/internal/peer/messages/subscription.js";
+import type { KindLogger } from "gossip/internal/peer/monitoring/logger.js";
+import { jsonOrBytes } from "../given-value.js";
+import { formatDuration } from "../output/output.js";
+import { failureText } from "./command-check.js";
+import { programEnd } from "./program-run.js";
+
+/** Programs of one handler that run at once; further requests wait for their turn. */
+export const PROGRAM_CONCURRENCY = 4;
+/** As much as one answer can carry. */
+const MAX_ANSWER_BYTES = 1_048_576;
+/** Enough of its errors for a reason. */
+const MAX_ERROR_CHARACTERS = 1_024;
+/** What it has of the agent's own environment, in which there may be secrets. */
+const PASSED_VARIABLES = ["PATH", "HOME", "USER", "LANG", "TZ", "TMPDIR"];
+
+/** Runs that program for each request of that name: its words are parted by spaces, and no shell sees them. */
+export function programHandler(
+  name: string,
+  command: string,
+  timeoutMs: number,
+): RequestHandler<Uint8Array, unknown> {
+  return async (task, { from, signal }) => {
+    const variables = { GOSSIP_REQUEST: name, GOSSIP_FROM: from };
+    const output = await runProgram(command, { input: task, variables, timeoutMs, signal });
+    return output.length === 0 ? undefined : jsonOrBytes(output);
+  };
+}
+
+/** What there is beside a program that runs for the messages of a topic. */
+export interface ListenerParts {
+  readonly topic: string;
+  readonly command: string;
+  readonly timeoutMs: number;
+  readonly logger: KindLogger;
+}
+
+/** Runs that program for each message, one after the other; one that fails is told of in the log. */
+export async function runForEach(
+  messages: Subscription<Uint8Array>,
+  { topic, command, timeoutMs, logger }: ListenerParts,
+): Promise<void> {
+  for await (const message of messages) {
+    if (message.type === "gap" && message.missed > 0) {
+      const { from, missed } = message;
+      const kind = `messages on ${topic} were missed`;
+      logger.warn({ topic, from, missed }, `${missed} ${kind}`, kind);
+    }
+    if (message.type !== "message") continue;
+    const { from, id, value: input } = message;
+    const variables = { GOSSIP_TOPIC: topic, GOSSIP_FROM: from, GOSSIP_MESSAGE: id };
+    try {
+      // No signal: the peer waits for nobody when it stops, and a program runs to its end, or its time.
+      await runProgram(command, { input, variables, timeoutMs });
+    } catch (error) {
+      const reason = thrownText(error);
+      const kind = `the program for ${topic} failed`;
+      logger.warn({ topic, id, reason }, `${kind}: ${reason}`, kind);
+    }
+  }
+}
+
+/** What a program is run with. */
+interface ProgramTask {
+  /** For its standard input. */
+  readonly input: Uint8Array;
+  readonly variables: Readonly<Record<string, string>>;
+  readonly timeoutMs: number;
+  /** Ends it. */
+  readonly signal?: AbortSignal;
+}
+
+/** Runs a program to its end, and gives what it wrote; rejects where it fails. */
+async function runProgram(command: string, task: ProgramTask): Promise<Buffer> {
+  const { input, variables, timeoutMs, signal } = task;
+  const [program = "", ...words] = command.split(/\s+/).filter((word) => word !== "");
+  const timeOut = AbortSignal.timeout(timeoutMs);
+  const tooMuch = new AbortController();
+  const child = spawn(program, words, {
+    stdio: ["pipe", "pipe", "pipe"],
+    detached: true,
+    env: { ...passedVariables(), ...variables },
+  });
+  const chunks: Buffer[] = [];
+  let byteLength = 0;
+  let errors = "";
+  child.stdout?.on("data", (chunk: Buffer) => {
+    byteLength += chunk.length;
+    if (byteLength > MAX_ANSWER_BYTES) tooMuch.abort();
+    else chunks.push(chunk);
+  });
+  child.stderr?.setEncoding("utf8").on("data", (text: string) => {
+    errors = (errors + text).slice(-MAX_ERROR_CHARACTERS);
+  });
+  // It need not read what it is given.
+  child.stdin?.on("error", () => {}).end(input);
+  const ends = [timeOut, tooMuch.signal, ...(signal === undefined ? [] : [signal])];
+  const end = await programEnd(child, AbortSignal.any(ends));
+  if (end.type === "not-run") throw failure("NOT_RUN", `${program}: ${end.error.message}`);
+  if (tooMuch.signal.aborted) {
+    throw failure("TOO_MUCH_OUTPUT", `${program} wrote more than ${MAX_ANSWER_BYTES} bytes`);
+  }
+  if (end.code === null && timeOut.aborted) {
+    throw failure("TIMED_OUT", `${program} ran for longer than ${formatDuration(timeoutMs)}`);
+  }
+  if (end.code !== 0) throw failure(`EXIT_${end.code ?? end.signalName}`, failureText(end, errors));
+  return Buffer.concat(chunks);
+}
+
+function passedVariables(): Record<string, string> {
+  const { env } = process;
+  return Object.fromEntries(
+    PASSED_VARIABLES.flatMap((name) => (env[name] === undefined ? [] : [[name, env[name]]])),
+  );
+}
+
+function failure(code: string, message: string): Error {
+  return Object.assign(new Error(message), { code });
+}

@@ -1,0 +1,80 @@
+// `gossip ask`: asks the handlers of all members, or of some, and prints each reply as it comes.
+
+import type { Command } from "commander";
+import { printable } from "gossip/internal/peer/monitoring/printable-text.js";
+import { durationOf } from "../../admin/messages.js";
+import type { Reply } from "../../gen/gossip/admin/v1/admin_pb.js";
+import { type ClientFlags, clientCommand, follow } from "../admin-client.js";
+import { parseFilter } from "../arguments.js";
+import { CommandFailed } from "../command-failed.js";
+import { givenValue, takingValue, type ValueFlags } from "../given-value.js";
+import { teach } from "../help.js";
+import { endOnSignal } from "../interrupt.js";
+import { StreamPrinter } from "../output/answer-output.js";
+import { ANSWER_TIMEOUT_MS, valueText } from "./request.js";
+
+interface AskFlags extends ClientFlags, ValueFlags {
+  readonly where?: string;
+}
+
+/** The command, to be added to the program. */
+export function askCommand(): Command {
+  const command = clientCommand("ask", { timeoutMs: ANSWER_TIMEOUT_MS })
+    .description("ask all members something, and print the reply of each as it comes")
+    .argument("<name>", "of the handlers")
+    .option(
+      "--where <filter>",
+      "only members that it picks, like role=api and not cordoned",
+      parseFilter,
+    );
+  takingValue(command).action((name: string, value: string | undefined, flags: AskFlags) =>
+    askMembers(name, value, flags),
+  );
+  return teach(command, {
+    examples: [
+      ["gossip ask cache-size", "everyone"],
+      ["gossip ask cache-size --where role=api --json", "some, with a line of JSON each"],
+    ],
+    text: `It ends as soon as each member has answered, failed or left. Members answer by peer.handle, or by
+gossip agent --handle.`,
+    failure: "a member did not answer, and its line says why; or nobody was asked",
+    asksAgent: true,
+  });
+}
+
+async function askMembers(name: string, text: string | undefined, flags: AskFlags): Promise<void> {
+  endOnSignal();
+  const { where = "" } = flags;
+  const value = await givenValue(text, flags);
+  const timeout = durationOf(flags.timeout);
+  const replies = follow(flags, (client, options) => {
+    return client.ask({ name, value, where, timeout }, options);
+  });
+  const printer = new StreamPrinter("ask", flags);
+  let asked = 0;
+  let failed = 0;
+  for await (const answer of replies) {
+    const { reply } = answer;
+    if (reply === undefined) continue;
+    asked += 1;
+    if (reply.outcome.case === "failure") failed += 1;
+    printer.print(answer, () => console.log(replyLine(reply)));
+  }
+  if (asked === 0) {
+    throw new CommandFailed(
+      `nobody was asked: no live member is picked by ${JSON.stringify(where)}`,
+    );
+  }
+  if (failed === 0) return;
+  throw new CommandFailed(
+    `${failed} of ${asked} ${asked === 1 ? "member" : "members"} did not answer`,
+  );
+}
+
+function replyLine({ from, outcome }: Reply): string {
+  if (outcome.case === "answer") {
+    return `${printable(from)}  ${printable(valueText(outcome.value).trimEnd())}`;
+  }
+  const { reason = "", message = "" } = outcome.value ?? {};
+  return `${printable(from)}  ${printable(`${reason}: ${message}`)}`;
+}

@@ -1,0 +1,76 @@
+// `gossip cordon`, `gossip uncordon` and `gossip ready`: an agent's peer takes no new work, takes it again, or takes it
+// from now on.
+
+import type { Command } from "commander";
+import { durationOf } from "../../admin/messages.js";
+import { AGENT_GRACE_MS, ask, type ClientFlags, clientCommand } from "../admin-client.js";
+import { teach } from "../help.js";
+import { printAnswer } from "../output/answer-output.js";
+
+/** The others may still be starting. */
+const READY_TIMEOUT_MS = 10_000;
+
+/** The command, to be added to the program. */
+export function cordonCommand(): Command {
+  const command = clientCommand("cordon")
+    .description("have an agent's peer take no new work; it stays a member")
+    .argument("[reason]", "why, for all members to see")
+    .action((reason: string | undefined, flags: ClientFlags) => cordon(reason ?? "", flags));
+  return teach(command, {
+    examples: [
+      ['gossip cordon "new disks"', "it owns no keys from now on"],
+      ["gossip members --where cordoned", "who is"],
+    ],
+    text: "What it works on is not touched. gossip uncordon ends it.",
+    asksAgent: true,
+  });
+}
+
+/** The command, to be added to the program. */
+export function uncordonCommand(): Command {
+  const command = clientCommand("uncordon")
+    .description("have an agent's peer take work again")
+    .action((flags: ClientFlags) => uncordon(flags));
+  return teach(command, {
+    examples: [["gossip uncordon", "after gossip cordon"]],
+    asksAgent: true,
+  });
+}
+
+/** The command, to be added to the program. */
+export function readyCommand(): Command {
+  const command = clientCommand("ready", { timeoutMs: READY_TIMEOUT_MS })
+    .description("say that the service beside an agent takes work, and wait until its peer does")
+    .action((flags: ClientFlags) => ready(flags));
+  return teach(command, {
+    examples: [
+      ["gossip ready && ./start.sh", "once the agent is part of its cluster"],
+      ["gossip ready --timeout 1m", "where the others take long to start"],
+    ],
+    text: "An agent that was started with --ready manual owns no keys before that.",
+    asksAgent: true,
+  });
+}
+
+async function cordon(reason: string, flags: ClientFlags): Promise<void> {
+  const answer = await ask(flags, (client, options) => client.cordon({ reason }, options));
+  printAnswer("cordon", answer, flags, () => {
+    console.log(`the peer of the agent at ${flags.admin} takes no new work`);
+  });
+}
+
+async function ready(flags: ClientFlags): Promise<void> {
+  const timeout = durationOf(flags.timeout);
+  const patient = { ...flags, timeout: flags.timeout + AGENT_GRACE_MS };
+  const answer = await ask(patient, (client, options) => client.setReady({ timeout }, options));
+  printAnswer("ready", answer, flags, () => {
+    console.log(`the peer of the agent at ${flags.admin} takes work`);
+  });
+}
+
+async function uncordon(flags: ClientFlags): Promise<void> {
+  const answer = await ask(flags, (client, options) => client.uncordon({}, options));
+  printAnswer("uncordon", answer, flags, () => {
+    console.log(`the peer of the agent at ${flags.admin} takes work`);
+  });
+}

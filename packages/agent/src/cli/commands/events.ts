@@ -1,0 +1,83 @@
+// `gossip events`: what happens in the cluster, a line each.
+
+import { timestampMs } from "@bufbuild/protobuf/wkt";
+import { type Command, InvalidArgumentError } from "commander";
+import { agentNowMs, type ClientFlags, clientCommand, follow } from "../admin-client.js";
+import { durationMsOf, parseCount } from "../arguments.js";
+import { teach } from "../help.js";
+import { endOnSignal } from "../interrupt.js";
+import { StreamPrinter } from "../output/answer-output.js";
+import { eventLine } from "../output/member-table.js";
+import { formatTime } from "../output/output.js";
+
+/** As many as an agent may hold. */
+const ALL_EVENTS = 2 ** 32 - 1;
+
+interface EventsFlags extends ClientFlags {
+  readonly since?: string;
+  readonly last?: number;
+  readonly count?: number;
+  readonly follow: boolean;
+}
+
+/** The command, to be added to the program. */
+export function eventsCommand(): Command {
+  const command = clientCommand("events")
+    .description("print what happens: joins, updates, suspicions, refutations, failures, leaves")
+    .option(
+      "--since <when>",
+      "begin so long ago, like 10m, or after a cursor, as --json prints it",
+      parseSince,
+    )
+    .option("--last <n>", "begin with so many of the latest events", parseCount)
+    .option("--count <n>", "end after so many events", parseCount)
+    .option("--no-follow", "end with what has happened by now")
+    .action((flags: EventsFlags) => showEvents(flags));
+  return teach(command, {
+    examples: [
+      ["gossip events", "until Ctrl-C"],
+      ["gossip events --last 20", "with what happened before"],
+      ["gossip events --since 10m --no-follow", "what happened in ten minutes"],
+      ["gossip events --count 1", "wait for the next one"],
+      ["gossip events --json | jq .event.type", "a line of JSON each"],
+    ],
+    text: `A cursor is good for the latest events of that agent's boot; with one that is too old, the
+first line says how many are missing.`,
+    asksAgent: true,
+  });
+}
+
+/** A duration, or a cursor as agents give it: its boot, and a number. */
+function parseSince(text: string): string {
+  if (durationMsOf(text) !== undefined || /^\S+\.\d+$/.test(text)) return text;
+  throw new InvalidArgumentError("Write how long ago, like 10m, or the cursor of an event.");
+}
+
+async function showEvents(flags: EventsFlags): Promise<void> {
+  endOnSignal();
+  const { since = "", last, count = Number.POSITIVE_INFINITY } = flags;
+  const agoMs = durationMsOf(since);
+  const isPast = agoMs !== undefined || !flags.follow;
+  const request = {
+    cursor: agoMs === undefined ? since : "",
+    latest: last ?? (isPast ? ALL_EVENTS : 0),
+    pastOnly: !flags.follow,
+  };
+  const printer = new StreamPrinter("events", flags);
+  let fromMs: number | undefined;
+  let shown = 0;
+  const answers = follow(flags, (client, options) => client.watchEvents(request, options));
+  for await (const answer of answers) {
+    const { event } = answer;
+    if (event === undefined) continue;
+    // The agent has said by now what time it is there.
+    fromMs ??= agoMs === undefined ? 0 : agentNowMs(flags) - agoMs;
+    const atMs = event.at === undefined ? agentNowMs(flags) : timestampMs(event.at);
+    if (atMs < fromMs) continue;
+    printer.print(answer, () => {
+      console.log(`${formatTime(atMs)}  ${eventLine(event)}`);
+    });
+    shown += 1;
+    if (shown >= count) return;
+  }
+}

@@ -1,0 +1,203 @@
+// `gossip members`: the members that an agent lists, once or as they change.
+
+import { styleText } from "node:util";
+import { type Command, Option } from "commander";
+import { printable } from "gossip/internal/peer/monitoring/printable-text.js";
+import {
+  type Member,
+  MemberStatus,
+  type WatchMembersResponse,
+} from "../../gen/gossip/admin/v1/admin_pb.js";
+import { agentNowMs, ask, type ClientFlags, clientCommand, follow } from "../admin-client.js";
+import { parseFilter } from "../arguments.js";
+import { CommandFailed } from "../command-failed.js";
+import { teach } from "../help.js";
+import { endOnSignal } from "../interrupt.js";
+import { listAll } from "../member-list.js";
+import { printAnswer, StreamPrinter } from "../output/answer-output.js";
+import {
+  countsText,
+  memberTable,
+  metadataText,
+  STATUS_NAMES,
+  statusNamed,
+  statusText,
+} from "../output/member-table.js";
+import { fitted, formatTime, hasColors } from "../output/output.js";
+import { usage } from "../usage.js";
+
+interface MembersFlags extends ClientFlags {
+  readonly status?: readonly (typeof STATUS_NAMES)[number][];
+  readonly filter?: string;
+  readonly where?: string;
+  readonly limit?: number;
+  readonly watch?: true;
+  readonly requireMatch?: true;
+}
+
+/** The command, to be added to the program. */
+export function membersCommand(): Command {
+  const command = clientCommand("members")
+    .description("list the members of the cluster, as one agent sees them")
+    .addOption(
+      new Option("--status <status...>", "only members of these statuses").choices(STATUS_NAMES),
+    )
+    .option("--filter <text>", "only members whose address or name contains the text")
+    .option(
+      "--where <filter>",
+      "only members that it picks, like role=api and not cordoned",
+      parseFilter,
+    )
+    .option("--require-match", "fail where there is no such member")
+    .option("--watch", "then go on with each change, until Ctrl-C")
+    .action((flags: MembersFlags) => {
+      return flags.watch === true ? watchMembers(flags) : listMembers(flags);
+    });
+  return teach(command, {
+    examples: [
+      ["gossip members", "the agent itself is marked with *"],
+      ["gossip members --status failed left", "those that are gone"],
+      ['gossip members --where "role=api and zone in (a, b)"', "by what they say of themselves"],
+      ["gossip members --watch", "the list, then a line for each change"],
+      ["gossip members --watch --where joining", "who starts just now"],
+      ["gossip members --json | jq -r '.members[].address'", "for scripts"],
+      ["gossip members --format csv > members.csv", "for a spreadsheet"],
+      ["gossip members --admin 10.0.0.5:7980", "what another agent sees"],
+    ],
+    text: "With --watch and --json, each line is one answer of WatchMembers.",
+    asksAgent: true,
+  });
+}
+
+async function listMembers(flags: MembersFlags): Promise<void> {
+  const wanted = wantedBy(flags);
+  const answer = await listAll(wanted, flags);
+  if (answer.counts?.live === 1) await tellWhyAlone(flags);
+  printAnswer("members", answer, flags, () => {
+    console.log(shownTable(answer.members, flags));
+    const picked = isFiltered(flags) ? `${answer.members.length} picked, of ` : "";
+    const hint = answer.members.length === 0 ? noMatchHint(flags) : "";
+    if (flags.header) console.log(`\n${picked}${countsText(answer.counts)}${hint}`);
+  });
+  if (flags.requireMatch === true && answer.members.length === 0) {
+    throw new CommandFailed("there is no such member");
+  }
+}
+
+/** An agent that lists nobody else may be cut off, or may not have found its cluster: the list does not say so. */
+async function tellWhyAlone(flags: MembersFlags): Promise<void> {
+  const asked = ask(flags, (client, options) => client.getHealth({}, options));
+  // The list itself was answered.
+  const health = await asked.catch(() => undefined);
+  if (health?.joined !== false) return;
+  console.error(`gossip: this agent is part of no cluster: ${printable(health.reason)}`);
+  for (const { seed, reason } of health.seeds) {
+    if (reason !== "") console.error(`gossip: seed ${printable(seed)}: ${printable(reason)}`);
+  }
+}
+
+/** What people most often overlook where nothing is picked. */
+function noMatchHint({ filter = "", where = "" }: MembersFlags): string {
+  if (filter.includes("=")) return "\n--filter looks for text; --where compares keys.";
+  if (where === "") return "";
+  return "\nKeys and values have to match exactly, and members that failed or left have no metadata.";
+}
+
+function wantedBy({ status = [], filter = "", where = "" }: MembersFlags) {
+  return { statuses: status.map(statusNamed), contains: filter, where };
+}
+
+function isFiltered({ status = [], filter = "", where = "" }: MembersFlags): boolean {
+  return status.length > 0 || filter !== "" || where !== "";
+}
+
+async function watchMembers(flags: MembersFlags): Promise<void> {
+  endOnSignal();
+  const { requireMatch, format } = flags;
+  if (requireMatch !== undefined)
+    throw usage("--watch waits for matches: leave out --require-match");
+  if (format === "csv") throw usage("--watch has no columns: take --format jsonl");
+  const printer = new StreamPrinter("members --watch", flags);
+  const watched: Watched = { snapshot: [], shown: new Map() };
+  const wanted = wantedBy(flags);
+  const answers = follow(flags, (client, options) => client.watchMembers(wanted, options));
+  for await (const answer of answers) {
+    printer.print(answer, () => {
+      watched.snapshot = showAnswer(answer, watched, flags);
+    });
+  }
+}
+
+/** What was printed so far. */
+interface Watched {
+  /** The part of a list that is not whole yet. */
+  snapshot: readonly Member[];
+  /** What was last said of each member, by its address: the agent tells of changes too that no line shows. */
+  readonly shown: Map<string, string>;
+}
+
+/** Prints what the answer tells; returns the part of a list that is not whole yet. */
+function showAnswer(
+  { kind }: WatchMembersResponse,
+  { snapshot, shown }: Watched,
+  flags: MembersFlags,
+): Member[] {
+  switch (kind.case) {
+    case "snapshot": {
+      const members = [...(kind.value.first ? [] : snapshot), ...kind.value.members];
+      if (!kind.value.last) return members;
+      console.log(shownTable(members, flags));
+      for (const member of members) shown.set(member.address, textOf(member));
+      return [];
+    }
+    case "changes":
+      for (const member of kind.value.members) {
+        const text = textOf(member);
+        if (shown.get(member.address) !== text) console.log(`${formatTime(Date.now())}  ${text}`);
+        shown.set(member.address, text);
+      }
+      for (const address of kind.value.removed) {
+        shown.delete(address);
+        const what = isFiltered(flags) ? "no match" : "forgotten";
+        console.log(`${formatTime(Date.now())}  ${said(what, address)}`);
+      }
+      return [];
+    case undefined:
+      return [];
+    default:
+      kind satisfies never;
+      return [];
+  }
+}
+
+/** The members on this terminal: who needs a look stands out. */
+function shownTable(members: readonly Member[], flags: MembersFlags): string {
+  const { header } = flags;
+  const lines = fitted(memberTable(members, agentNowMs(flags), { header })).split("\n");
+  if (!hasColors()) return lines.join("\n");
+  const offset = header ? 1 : 0;
+  return lines.map((line, index) => colored(line, members[index - offset]?.status)).join("\n");
+}
+
+function colored(line: string, status: MemberStatus | undefined): string {
+  switch (status) {
+    case MemberStatus.SUSPECTED:
+      return styleText("yellow", line);
+    case MemberStatus.FAILED:
+      return styleText("red", line);
+    case MemberStatus.LEFT:
+      return styleText("dim", line);
+    default:
+      return line;
+  }
+}
+
+function textOf({ address, info, status }: Member): string {
+  const name = info?.name ?? "";
+  const text = [address, name === "" ? "" : `(${name})`].filter((part) => part !== "").join(" ");
+  return `${said(statusText(status satisfies MemberStatus), text)} ${metadataText(info)}`.trimEnd();
+}
+
+function said(what: string, text: string): string {
+  return `${what.padEnd(9)}  ${printable(text)}`;
+}

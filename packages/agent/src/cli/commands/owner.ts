@@ -1,0 +1,46 @@
+// `gossip owner`: whose key it is.
+
+import type { Command } from "commander";
+import { printable } from "gossip/internal/peer/monitoring/printable-text.js";
+import { ask, type ClientFlags, clientCommand } from "../admin-client.js";
+import { AdminRefusal } from "../admin-failure.js";
+import { parseCount, parseFilter } from "../arguments.js";
+import { teach } from "../help.js";
+import { printAnswer } from "../output/answer-output.js";
+
+interface OwnerFlags extends ClientFlags {
+  readonly count: number;
+  readonly where?: string;
+  readonly spread?: string;
+}
+
+/** The command, to be added to the program. */
+export function ownerCommand(): Command {
+  const command = clientCommand("owner")
+    .description("say which member owns a key, among those that take work")
+    .argument("<key>", "any text")
+    .option("--count <n>", "so many owners, in their order", parseCount, 1)
+    .option("--where <filter>", "only members that it picks, like role=api", parseFilter)
+    .option("--spread <key>", "members with different values of that metadata key first")
+    .action((key: string, flags: OwnerFlags) => owner(key, flags));
+  return teach(command, {
+    examples: [
+      ["gossip owner cart-17", "one address"],
+      ["gossip owner cart-17 --count 3 --spread zone", "for copies in several zones"],
+    ],
+    text: "All members that list the same name the same owners.",
+    asksAgent: true,
+  });
+}
+
+async function owner(key: string, flags: OwnerFlags): Promise<void> {
+  const { count, where = "", spread = "" } = flags;
+  const request = { key, count, where, spread };
+  const answer = await ask(flags, (client, options) => client.getOwners(request, options));
+  printAnswer("owner", answer, flags, () => {
+    if (answer.owners.length === 0) {
+      throw new AdminRefusal("nobody owns that key: no member takes work, or none is picked");
+    }
+    for (const { address } of answer.owners) console.log(printable(address));
+  });
+}

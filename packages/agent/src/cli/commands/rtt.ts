@@ -1,0 +1,51 @@
+// `gossip rtt`: the links of a peer, with the latest round trip of a probe over each.
+
+import type { Command } from "commander";
+import { printable } from "gossip/internal/peer/monitoring/printable-text.js";
+import type { Link } from "../../gen/gossip/admin/v1/admin_pb.js";
+import { ask, type ClientFlags, clientCommand } from "../admin-client.js";
+import { teach } from "../help.js";
+import { addressOf } from "../member-argument.js";
+import { printAnswer } from "../output/answer-output.js";
+import { fitted, formatDuration, plainTable, spanMs } from "../output/output.js";
+
+const HEAD = ["TO", "ROUND TRIP", "SILENT FOR", "DIALLED BY", "NEIGHBOUR"];
+
+/** The agent says by then which member has not told its links. */
+const RTT_TIMEOUT_MS = 7_000;
+
+/** The command, to be added to the program. */
+export function rttCommand(): Command {
+  const command = clientCommand("rtt", { timeoutMs: RTT_TIMEOUT_MS })
+    .description("show the links of a peer, and the latest round trip over each")
+    .argument("[member]", "whose links: an address or a name (default: the agent's own peer)")
+    .action((member: string | undefined, flags: ClientFlags) => showLinks(member, flags));
+  return teach(command, {
+    examples: [
+      ["gossip rtt", "the links of the agent's own peer"],
+      ["gossip rtt worker-3", "those of another, which is asked for them over a link"],
+    ],
+    text: "Round trips are those of probes: a link that has not been probed yet has none.",
+    asksAgent: true,
+  });
+}
+
+async function showLinks(member: string | undefined, flags: ClientFlags): Promise<void> {
+  const address = member === undefined ? "" : await addressOf(member, flags);
+  const answer = await ask(flags, (client, options) => client.listLinks({ address }, options));
+  printAnswer("rtt", answer, flags, () => {
+    if (flags.header) console.log(`links of ${printable(answer.address)}`);
+    const rows = answer.links.map(linkRow);
+    console.log(fitted(plainTable(HEAD, rows, flags)));
+  });
+}
+
+function linkRow({ address, roundTrip, silentFor, outbound, neighbour }: Link): string[] {
+  return [
+    printable(address),
+    roundTrip === undefined ? "-" : formatDuration(spanMs(roundTrip)),
+    silentFor === undefined ? "-" : formatDuration(spanMs(silentFor)),
+    outbound ? "us" : "them",
+    neighbour ? "yes" : "no",
+  ];
+}

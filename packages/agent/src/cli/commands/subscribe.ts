@@ -1,0 +1,59 @@
+// `gossip subscribe`: what is published on a topic, a line each.
+
+import type { Command } from "commander";
+import { printable } from "gossip/internal/peer/monitoring/printable-text.js";
+import type { SubscribeResponse } from "../../gen/gossip/admin/v1/admin_pb.js";
+import { type ClientFlags, clientCommand, follow } from "../admin-client.js";
+import { parseCount } from "../arguments.js";
+import { teach } from "../help.js";
+import { endOnSignal } from "../interrupt.js";
+import { StreamPrinter } from "../output/answer-output.js";
+import { valueText } from "./request.js";
+
+interface SubscribeFlags extends ClientFlags {
+  readonly from: string;
+  readonly count?: number;
+}
+
+/** The command, to be added to the program. */
+export function subscribeCommand(): Command {
+  const command = clientCommand("subscribe")
+    .description("print what is published on a topic, by any member")
+    .argument("<topic>", "its name")
+    .option("--from <place>", "now, retained, or a cursor as --json prints it", "now")
+    .option("--count <n>", "end after so many messages", parseCount)
+    .action((topic: string, flags: SubscribeFlags) => subscribe(topic, flags));
+  return teach(command, {
+    examples: [
+      ["gossip subscribe deploys", "until Ctrl-C"],
+      ["gossip subscribe deploys --from retained --count 1", "the oldest that is still there"],
+      ["gossip subscribe deploys --json | jq .message.value", "a line of JSON each"],
+    ],
+    text: "What can no longer be had is told in a line of its own, with how many messages it was.",
+    asksAgent: true,
+  });
+}
+
+async function subscribe(topic: string, flags: SubscribeFlags): Promise<void> {
+  endOnSignal();
+  const { from, count = Number.POSITIVE_INFINITY } = flags;
+  const printer = new StreamPrinter("subscribe", flags);
+  let shown = 0;
+  const request = { topic, from, omitCursors: flags.format === "table" };
+  const answers = follow(flags, (client, options) => client.subscribe(request, options));
+  for await (const answer of answers) {
+    printer.print(answer, () => console.log(answerLine(answer)));
+    if (answer.event.case === "message") shown += 1;
+    if (shown >= count) return;
+  }
+}
+
+function answerLine({ from, event }: SubscribeResponse): string {
+  if (event.case === "message") {
+    const { value } = event.value;
+    const text = value === undefined ? "" : valueText(value);
+    return `${printable(from)}  ${printable(text.trimEnd())}`;
+  }
+  const { missed = 0n, reason = "" } = event.value ?? {};
+  return `${printable(from)}  ${missed} missed: ${printable(reason)}`;
+}

@@ -1,0 +1,115 @@
+// How a command prints what an agent answered: as text for people, or as JSON, a line for each row, or CSV for
+// programs.
+
+import type { DescMessage, JsonObject, JsonValue, MessageShape } from "@bufbuild/protobuf";
+import { type Command, Option } from "commander";
+import { stringify } from "csv-stringify/sync";
+import { printable } from "gossip/internal/peer/monitoring/printable-text.js";
+import { ANSWER_SHAPES, type AnsweredCommand, type AnswerShape } from "./answer-shapes.js";
+import { isPlainValue, plainJson } from "./plain-json.js";
+
+const FORMATS = ["table", "json", "jsonl", "csv"] as const;
+
+/** The flags that say how to print. */
+export interface OutputFlags {
+  readonly format: (typeof FORMATS)[number];
+  /** Whether tables have a head, and a summary below. */
+  readonly header: boolean;
+}
+
+type Answer<Name extends AnsweredCommand> = MessageShape<(typeof ANSWER_SHAPES)[Name]["schema"]>;
+
+/** Adds the flags that say how to print. */
+export function withOutputFlags(command: Command): Command {
+  return command
+    .addOption(
+      new Option("--format <format>", "how to print the answer").choices(FORMATS).default("table"),
+    )
+    .addOption(new Option("--json", "the same as --format json").implies({ format: "json" }))
+    .option("--no-header", "print neither the head of a table nor what sums it up");
+}
+
+/** Prints an answer of an agent; `show` does it for people. */
+export function printAnswer<Name extends AnsweredCommand>(
+  name: Name,
+  answer: Answer<Name>,
+  { format, header }: OutputFlags,
+  show: () => void,
+): void {
+  const shape: AnswerShape = ANSWER_SHAPES[name];
+  const json = plainJson(shape.schema, answer);
+  switch (format) {
+    case "table":
+      show();
+      return;
+    case "json":
+      console.log(harmless(JSON.stringify(json, undefined, 2)));
+      return;
+    case "jsonl":
+      for (const row of rowsOf(shape, json)) console.log(harmless(JSON.stringify(row)));
+      return;
+    case "csv":
+      process.stdout.write(harmless(csvOf(shape, json, header)));
+      return;
+    default:
+      format satisfies never;
+  }
+}
+
+/** Prints the answers of a stream as they come: `json` is a line for each, as `jsonl`. */
+export class StreamPrinter<Name extends AnsweredCommand> {
+  readonly #name: Name;
+  #flags: OutputFlags;
+
+  constructor(name: Name, flags: OutputFlags) {
+    this.#name = name;
+    this.#flags = { ...flags, format: flags.format === "json" ? "jsonl" : flags.format };
+  }
+
+  print(answer: Answer<Name>, show: () => void): void {
+    printAnswer(this.#name, answer, this.#flags, show);
+    // The head of a table stands above its first row alone.
+    this.#flags = { ...this.#flags, header: false };
+  }
+}
+
+/** Programs get what others wrote as it is; a terminal is not to be steered by it. */
+function harmless(text: string): string {
+  return process.stdout.isTTY ? text.split("\n").map(printable).join("\n") : text;
+}
+
+/** The entries of the answer's list; an answer without one is a row by itself. */
+function rowsOf({ rows }: AnswerShape, json: JsonObject): readonly JsonValue[] {
+  if (rows === undefined) return [json];
+  const list = json[rows] ?? [];
+  if (Array.isArray(list)) return list;
+  return Object.entries(list).map(([name, value]) => ({ name, value }));
+}
+
+function csvOf(shape: AnswerShape, json: JsonObject, header: boolean): string {
+  return stringify([...rowsOf(shape, json)], {
+    header,
+    columns: columnsOf(shape),
+    cast: { boolean: String },
+    // Other peers wrote these texts, and a spreadsheet would run them.
+    escape_formulas: true,
+  });
+}
+
+/** The columns of a row, which are the same whatever the rows hold. */
+function columnsOf({ schema, rows }: AnswerShape): string[] {
+  const list = schema.fields.find(({ jsonName }) => jsonName === rows);
+  if (list === undefined) return fieldsOf(schema);
+  return list.fieldKind === "list" && list.message !== undefined
+    ? fieldsOf(list.message)
+    : ["name", "value"];
+}
+
+/** `info.name` is the name of the message within. */
+function fieldsOf(schema: DescMessage): string[] {
+  return schema.fields.flatMap((field) => {
+    const isWithin = field.fieldKind === "message" && !isPlainValue(field.message);
+    if (!isWithin) return [field.jsonName];
+    return fieldsOf(field.message).map((name) => `${field.jsonName}.${name}`);
+  });
+}

@@ -1,0 +1,35 @@
+// What V8 counts as lines that were reached.
+
+import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { pathToFileURL } from "node:url";
+import { afterAll, expect, test, vi } from "vitest";
+import { LineCoverage } from "./line-coverage.js";
+import { LIBRARY } from "./run-coverage.js";
+
+const CODE = vi.hoisted(() => "run();");
+
+// The library as it is built, with one line of code.
+vi.mock("./run-coverage.js", () => {
+  const folder = mkdtempSync(join(tmpdir(), "gossip-"));
+  mkdirSync(join(folder, "dist/core"), { recursive: true });
+  const map = { version: 3, sources: ["../../core/a.ts"], sourcesContent: [CODE], names: [] };
+  writeFileSync(join(folder, "dist/core/a.js"), CODE);
+  writeFileSync(join(folder, "dist/core/a.js.map"), JSON.stringify({ ...map, mappings: "AAAA" }));
+  return { LIBRARY: pathToFileURL(join(folder, "dist/")), COVERED_FOLDERS: ["core"] };
+});
+afterAll(() => rmSync(new URL("../", LIBRARY), { recursive: true }));
+
+test.each([
+  ["never", 0, [CODE]],
+  ["once", 1, []],
+  ["more often than V8 can count", -(2 ** 31), []],
+])("a line that was entered %s", (_, count, unreached) => {
+  const ranges = [{ startOffset: 0, endOffset: CODE.length, count }];
+  const functions = [{ functionName: "", isBlockCoverage: true, ranges }];
+  const coverage = new LineCoverage();
+  coverage.add([{ scriptId: "1", url: new URL("core/a.js", LIBRARY).href, functions }]);
+  const files = coverage.files().map((file) => [file.file, file.unreached.map(({ text }) => text)]);
+  expect(files).toEqual([["src/core/a.ts", unreached]]);
+});

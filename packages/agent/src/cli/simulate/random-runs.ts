@@ -1,0 +1,222 @@
+// Random runs: one with its result, or many with a summary; those that fail are shrunk and named by
+// the command that repeats them.
+
+import { createHash } from "node:crypto";
+import { availableParallelism } from "node:os";
+import { thrownStack } from "gossip/internal/core/base/thrown.js";
+import { PLANNED_KINDS, type PlannedKind } from "gossip/internal/simulator/fault-plan.js";
+import { type RandomRunResult, tryRandom } from "gossip/internal/simulator/random-run.js";
+import { replayCommand, shrink } from "gossip/internal/simulator/shrink.js";
+import { storyOf } from "gossip/internal/simulator/story.js";
+import { CommandFailed } from "../command-failed.js";
+import { startProgress } from "../output/progress.js";
+import { usage } from "../usage.js";
+import type { Chart } from "./chart.js";
+import { drawSvg } from "./chart.js";
+import { type CoverageReport, coverageReport, coverageText } from "./coverage-report.js";
+import { LineCoverage } from "./line-coverage.js";
+import { checkPlot, writePlot } from "./plot-file.js";
+import type { ScriptCoverage } from "./run-coverage.js";
+import type { RunOutcome } from "./run-messages.js";
+import { runInWorkers } from "./run-pool.js";
+import {
+  checkFlags,
+  DEFAULT_SEED,
+  type FaultChoice,
+  type SimulateFlags,
+} from "./simulate-flags.js";
+
+/** A run that failed, after it was shrunk. */
+interface Failure {
+  readonly seed: number;
+  readonly violations: RandomRunResult["violations"];
+  /** What was thrown, or how its process ended, where it did not come to its end. */
+  readonly error: string | undefined;
+  readonly replay: string;
+  /** What happened in the smallest run that fails like it, line by line. */
+  readonly story: readonly string[];
+}
+
+/** What came of many runs: the same, whatever the number of workers. */
+interface RunsSummary {
+  readonly runs: number;
+  readonly firstSeed: number;
+  readonly failures: readonly Failure[];
+  readonly fired: Readonly<Record<PlannedKind, number>>;
+  /** How many runs met each of the known failures, by its name. */
+  readonly known: Readonly<Record<string, number>>;
+  /** How often a member was removed that ran and was reached by some, but not by most. */
+  readonly doubtfulRemovals: number;
+  /** Of the traces of all runs, in the order of their seeds. */
+  readonly traceHash: string;
+  /** What of the core and the wire was run, where that was asked for. */
+  readonly coverage: CoverageReport | undefined;
+}
+
+/** Which run. */
+interface RunsOptions {
+  readonly seed: number;
+  readonly peers: number | undefined;
+  readonly json: boolean;
+}
+
+/** Which runs, and what is done with what comes of them. */
+interface ManyRunsOptions extends RunsOptions {
+  readonly runs: number;
+  readonly workers: number;
+  readonly coverage: boolean;
+  /** The file of a plot. */
+  readonly plot: string | undefined;
+}
+
+/** Does what the flags say. */
+export async function simulate(flags: SimulateFlags): Promise<void> {
+  checkFlags(flags);
+  const { seed = DEFAULT_SEED, runs, plot, faults = { numbers: undefined } } = flags;
+  const options = { seed, peers: flags.peers, json: flags.json === true };
+  if (runs === undefined) return simulateOne(options, faults, flags.faultsFor);
+  if (plot !== undefined) await checkPlot(plot);
+  const { workers = availableParallelism(), coverage = false } = flags;
+  await simulateMany({ ...options, runs, workers, coverage, plot });
+}
+
+/** Makes one run, and prints what came of it. */
+async function simulateOne(
+  options: RunsOptions,
+  faults: FaultChoice,
+  faultsForMs: number | undefined,
+): Promise<void> {
+  const { seed, peers, json } = options;
+  const result = await tryRandom({ seed, peers, faults: faults.numbers, faultsForMs });
+  checkFaults(result, faults);
+  const { thrown, violations, ...rest } = result;
+  const isFailed = violations.length > 0 || thrown !== undefined;
+  const error = thrown === undefined ? undefined : thrownStack(thrown.error);
+  const smallest = isFailed ? await shrink(result) : result;
+  const replay = replayCommand(smallest);
+  const story = await storyOf(smallest);
+  if (json) {
+    console.log(JSON.stringify({ ...rest, violations, error, replay, story }, undefined, 2));
+  } else printOne(result, { seed, violations, error, replay, story });
+  if (isFailed) throw new CommandFailed(`the run of seed ${seed} failed`);
+}
+
+/** Makes many runs, from a seed on. */
+async function simulateMany(options: ManyRunsOptions): Promise<void> {
+  const { runs, json, plot } = options;
+  const summary = await makeRuns(options);
+  if (plot !== undefined) await writePlot(plot, await drawSvg([firedChart(summary)]));
+  console.log(json ? JSON.stringify(summary, undefined, 2) : summaryText(summary));
+  const { failures } = summary;
+  if (failures.length > 0) throw new CommandFailed(`${failures.length} of ${runs} runs failed`);
+}
+
+/** Tells of each failure as soon as it is its turn. */
+async function makeRuns(options: ManyRunsOptions): Promise<RunsSummary> {
+  const { seed: firstSeed, runs, peers, workers, json } = options;
+  const lines = options.coverage ? new LineCoverage() : undefined;
+  const onCoverage =
+    lines === undefined
+      ? undefined
+      : (scripts: readonly ScriptCoverage[]): void => lines.add(scripts);
+  const fired = Object.fromEntries(PLANNED_KINDS.map((kind) => [kind, 0])) as Record<
+    PlannedKind,
+    number
+  >;
+  const failures: Failure[] = [];
+  const known: Record<string, number> = {};
+  let doubtfulRemovals = 0;
+  const hash = createHash("sha256");
+  const progress = startProgress("runs");
+  // The JSON comes at the end, which may be an hour away.
+  const tell = json ? console.error : progress.print;
+  try {
+    for await (const outcome of runInWorkers({ firstSeed, runs, peers, workers, onCoverage })) {
+      for (const kind of outcome.fired) fired[kind] += 1;
+      for (const name of outcome.known) known[name] = (known[name] ?? 0) + 1;
+      doubtfulRemovals += outcome.doubtfulRemovals;
+      hash.update(`${outcome.seed} ${outcome.traceHash}\n`);
+      const failure = failureOf(outcome);
+      if (failure !== undefined) failures.push(failure);
+      if (failure !== undefined) tell(failureText(failure));
+      progress.update(outcome.seed - firstSeed + 1, runs);
+    }
+  } finally {
+    progress.stop();
+  }
+  const traceHash = hash.digest("hex").slice(0, 16);
+  const coverage = lines === undefined ? undefined : coverageReport(lines.files());
+  return { runs, firstSeed, failures, fired, known, doubtfulRemovals, traceHash, coverage };
+}
+
+function checkFaults({ seed, planned }: RandomRunResult, { numbers = [] }: FaultChoice) {
+  const missing = numbers.find((number) => number >= planned);
+  if (missing === undefined) return;
+  throw usage(`there is no fault ${missing}: the plan of seed ${seed} has 0 to ${planned - 1}`);
+}
+
+function failureOf({ seed, violations, error, replay, story }: RunOutcome): Failure | undefined {
+  return replay === undefined ? undefined : { seed, violations, error, replay, story };
+}
+
+function printOne(result: RandomRunResult, { violations, error, replay, story }: Failure): void {
+  const { seed, peers, faults, planned, fired, known, traceHash, steps } = result;
+  const failures = [
+    ...violations.map(violationText),
+    ...(error === undefined ? [] : [`broke off: ${error}`]),
+  ];
+  console.log(
+    [
+      `seed ${seed}: ${peers} peers, ${faults.length} of ${planned} planned faults, ${steps} steps`,
+      `faults that fired: ${fired.length === 0 ? "none" : fired.join(", ")}`,
+      `trace: ${traceHash}`,
+      ...(failures.length === 0 ? ["all invariants held"] : failures),
+      ...(known.length === 0 ? [] : [`known failures: ${known.join(", ")}`]),
+      `replay: ${replay}`,
+      ...(story.length === 0 ? [] : ["what happened in it:", ...story]),
+    ].join("\n"),
+  );
+}
+
+function failureText({ seed, violations, error, replay, story }: Failure): string {
+  const [first] = violations;
+  const isBroken = error === undefined && first !== undefined;
+  const text = isBroken ? violationText(first) : `broke off: ${error}`;
+  const lines = story.map((line) => `  ${line}`);
+  return [`seed ${seed}: ${text}`, `  replay: ${replay}`, ...lines].join("\n");
+}
+
+function violationText({
+  invariant,
+  atMs,
+  message,
+}: RandomRunResult["violations"][number]): string {
+  return `violated: ${invariant} after ${Math.round(atMs)} ms: ${message}`;
+}
+
+function summaryText(summary: RunsSummary): string {
+  const { runs, firstSeed, failures, fired, known, doubtfulRemovals, traceHash, coverage } =
+    summary;
+  const widest = Math.max(...PLANNED_KINDS.map((kind) => kind.length));
+  const met = Object.entries(known).map(([name, count]) => `  ${name}: ${count} runs`);
+  return [
+    `${runs} runs from seed ${firstSeed}: ${failures.length} failed`,
+    ...(met.length === 0 ? [] : ["failed in a way that is known:", ...met]),
+    `doubtful removals: ${doubtfulRemovals}`,
+    `traces: ${traceHash}`,
+    "faults that fired:",
+    ...PLANNED_KINDS.map((kind) => `  ${kind.padEnd(widest)} ${fired[kind]}`),
+    ...(coverage === undefined ? [] : [coverageText(coverage)]),
+  ].join("\n");
+}
+
+function firedChart({ runs, fired }: RunsSummary): Chart {
+  return {
+    title: `Faults that fired in ${runs} runs`,
+    x: { label: "kind of fault", categories: PLANNED_KINDS },
+    y: { label: "times" },
+    series: [
+      { name: "fired", points: PLANNED_KINDS.map((kind, index) => [index, fired[kind]] as const) },
+    ],
+  };
+}

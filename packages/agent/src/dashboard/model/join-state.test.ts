@@ -1,0 +1,56 @@
+import { create } from "@bufbuild/protobuf";
+import { timestampFromMs } from "@bufbuild/protobuf/wkt";
+import { describe, expect, test } from "vitest";
+import { GetHealthResponseSchema, SeedAttemptSchema } from "../../gen/gossip/admin/v1/admin_pb.js";
+import { healthWords, nextTryWords, seedWords, standingOf } from "./join-state.js";
+
+interface Said {
+  readonly joined?: boolean;
+  readonly score?: number;
+  readonly warnings?: string[];
+  readonly counts?: { live?: number; suspected?: number; failed?: number };
+}
+
+function health(of: Said) {
+  return create(GetHealthResponseSchema, { joined: true, counts: { live: 3 }, ...of });
+}
+
+describe("an agent", () => {
+  test.each([
+    [{}, "among-others"],
+    [{ counts: { live: 1, suspected: 1 } }, "among-others"],
+    [{ counts: { live: 1 } }, "first"],
+    [{ counts: { live: 1, failed: 2 } }, "last"],
+    [{ joined: false, counts: { live: 1 } }, "not-joined"],
+  ])("that says %o stands %s", (of, type) => {
+    expect(standingOf(health(of)).type).toBe(type);
+  });
+
+  test("is in good health only where nothing else is wrong with it", () => {
+    expect(healthWords(health({}))).toBe("In good health");
+    expect(healthWords(health({ joined: false }))).toBeUndefined();
+    expect(healthWords(health({ warnings: ["its clock is off"] }))).toBeUndefined();
+    expect(healthWords(health({ joined: false, score: 2 }))).toBe("Strained: 2 points of 8");
+  });
+});
+
+test("a seed tells what it answered, and when it is tried next", () => {
+  const endedAt = timestampFromMs(10_000);
+  const nextBy = timestampFromMs(15_000);
+  const first = create(SeedAttemptSchema, { seed: "a:1" });
+  const silent = create(SeedAttemptSchema, {
+    seed: "a:1",
+    endedAt,
+    nextBy,
+    reason: "a:1: connect ECONNREFUSED",
+  });
+  const answering = create(SeedAttemptSchema, { endedAt, answered: true });
+  expect([first, silent, answering].map(seedWords)).toEqual([
+    "is being tried",
+    "did not answer: nothing listens there",
+    "answered",
+  ]);
+  expect(nextTryWords(silent, 11_200)).toBe("tried again within 4 s");
+  expect(nextTryWords(silent, 15_000)).toBe("being tried again");
+  expect(nextTryWords(answering, 11_200)).toBeUndefined();
+});

@@ -1,0 +1,83 @@
+// Tells why the agent is alone, what each of its seeds answered, and what else only people can mend.
+
+import type { GetHealthResponse, SeedAttempt } from "../../gen/gossip/admin/v1/admin_pb.js";
+import { nowMs } from "../model/clock.js";
+import { health } from "../model/connection.js";
+import { nextTryWords, type Standing, seedWords, standingOf } from "../model/join-state.js";
+import { Icon } from "./icon.js";
+
+/** The banner; empty while all is well, so that a screen reader notices when it is not. */
+export function StandingBanner() {
+  const its = health.value;
+  return (
+    <div role="status" aria-live="polite">
+      {its === undefined ? null : <Alone its={its} standing={standingOf(its)} />}
+      {its?.warnings.map((warning) => (
+        <p key={warning} class="banner is-mild">
+          <Icon name="alert" />
+          <span>{warning}</span>
+        </p>
+      ))}
+    </div>
+  );
+}
+
+interface AloneProps {
+  readonly its: GetHealthResponse;
+  readonly standing: Standing;
+}
+
+function Alone({ its, standing }: AloneProps) {
+  switch (standing.type) {
+    case "among-others":
+    case "last":
+      return null;
+    case "first":
+      return (
+        <p class="banner is-plain">
+          <Icon name="members" />
+          <span>
+            <strong>This agent is alone: nobody has joined yet.</strong> It was given no seeds.
+            Others join it with <code>--seed {its.address}</code>
+          </span>
+        </p>
+      );
+    case "not-joined":
+      return <NotJoined reason={standing.reason} seeds={its.seeds} />;
+    default:
+      standing satisfies never;
+      return null;
+  }
+}
+
+interface NotJoinedProps {
+  readonly reason: string;
+  readonly seeds: readonly SeedAttempt[];
+}
+
+function NotJoined({ reason, seeds }: NotJoinedProps) {
+  return (
+    <div class="banner is-mild">
+      <Icon name="alert" />
+      <div>
+        <p>
+          <strong>This agent is not part of a cluster{reason === "" ? "." : ":"}</strong> {reason}
+        </p>
+        <ul class="seeds">
+          {seeds.map((attempt) => (
+            <li key={attempt.seed}>
+              <strong>{attempt.seed}</strong> {seedWords(attempt)}
+              <NextTry attempt={attempt} />
+            </li>
+          ))}
+        </ul>
+      </div>
+    </div>
+  );
+}
+
+/** Hidden from screen readers, which would read it every second. */
+function NextTry({ attempt }: { readonly attempt: SeedAttempt }) {
+  const words = nextTryWords(attempt, nowMs.value);
+  return words === undefined ? null : <span aria-hidden="true">; {words}</span>;
+}

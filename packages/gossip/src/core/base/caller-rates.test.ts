@@ -1,0 +1,45 @@
+// Plenty for everybody, and shares once half is used up.
+
+import { expect, test } from "vitest";
+import { MAX_CALLERS, SharedRate } from "./caller-rates.js";
+
+const NOW = 5_000;
+
+function taken(rate: SharedRate, caller: string, now: number): number {
+  let count = 0;
+  while (count < 10_000 && rate.take(caller, 1, now)) count += 1;
+  return count;
+}
+
+test("a caller alone takes half at once, and from then on a quarter a second", () => {
+  const rate = new SharedRate(1_000, NOW);
+  expect(taken(rate, "greedy", NOW)).toBeGreaterThanOrEqual(500);
+  const later = taken(rate, "greedy", NOW + 1_000) + taken(rate, "greedy", NOW + 2_000);
+  expect(later).toBeLessThanOrEqual(1_100);
+  expect(rate.used(NOW + 2_000)).toBeGreaterThan(0);
+});
+
+test("another caller has its share while one wants all of it", () => {
+  const rate = new SharedRate(1_000, NOW);
+  for (let ms = 0; ms < 5_000; ms += 10) taken(rate, "greedy", NOW + ms);
+  expect(taken(rate, "modest", NOW + 5_000)).toBeGreaterThanOrEqual(250);
+});
+
+test("what is used beyond what there was is owed", () => {
+  const rate = new SharedRate(1_000, NOW);
+  expect(rate.take("greedy", 2_000, NOW)).toBe(true);
+  expect(rate.isOpenTo("greedy", NOW + 900)).toBe(false);
+  expect(rate.isOpenTo("modest", NOW + 900)).toBe(false);
+  expect(rate.isOpenTo("modest", NOW + 1_100)).toBe(true);
+  expect(rate.isOpenTo("greedy", NOW + 1_100)).toBe(false);
+});
+
+test("so many callers are remembered, and the first is forgotten for one more", () => {
+  const rate = new SharedRate(MAX_CALLERS * 8, NOW);
+  rate.take("first", MAX_CALLERS * 6, NOW);
+  expect(rate.isOpenTo("first", NOW)).toBe(false);
+  for (let index = 1; index < MAX_CALLERS; index += 1) rate.take(`${index}`, 1, NOW);
+  expect(rate.isOpenTo("first", NOW)).toBe(false);
+  rate.take("one more", 1, NOW);
+  expect(rate.isOpenTo("first", NOW)).toBe(true);
+});

@@ -1,0 +1,22 @@
+import { expect, test } from "vitest";
+import { Recurrence } from "./recent-counts.js";
+
+test("it is often while it happened so many times within the while", () => {
+  const recurrence = new Recurrence({ often: 2, withinMs: 10, maxSubjects: 8 });
+  recurrence.add("a", 0);
+  expect(recurrence.isOften("a", 0)).toBe(false);
+  recurrence.add("a", 5);
+  expect(recurrence.isOften("a", 9)).toBe(true);
+  expect(recurrence.isOften("a", 10)).toBe(false);
+  expect(recurrence.isOften("b", 9)).toBe(false);
+});
+
+test("those to whom it happened longest ago are forgotten", () => {
+  const recurrence = new Recurrence({ often: 1, withinMs: 10, maxSubjects: 2 });
+  for (const subject of ["a", "b", "a", "c"]) recurrence.add(subject, 0);
+  expect(["a", "b", "c"].map((subject) => recurrence.isOften(subject, 0))).toEqual([
+    true,
+    false,
+    true,
+  ]);
+});

@@ -1,0 +1,163 @@
+// Exchanges and probes that we begin: over which link, with how much time, and who is told of what
+// came of them.
+
+import type { NodeCounters } from "../base/counters.js";
+import {
+  DIAL_PATIENCE_MS,
+  type NativeTiming,
+  NEWCOMER_MS,
+  TAUGHT_PERIODS,
+} from "../base/detection-timing.js";
+import type { Frame, ProbeAnswer } from "../links/frames.js";
+import { isHung, type LinkState, type LinkTable } from "../links/link-table.js";
+import type { NeighbourLinks } from "../links/neighbour-links.js";
+import { isMember } from "../membership/member-views.js";
+import type { MembershipTable } from "../membership/membership-table.js";
+import type { PeerStatistics } from "../membership/peer-statistics.js";
+import type { Exchanges } from "../replication/exchanges.js";
+import type { Refutation } from "../self/refutation.js";
+import type { Newcomers } from "../updates/newcomers.js";
+import type { Detector } from "./detector.js";
+import type { LastContacts } from "./exchange-partner.js";
+import type { LocalHealth } from "./local-health.js";
+import type { PendingProbe, Probes } from "./pending-probes.js";
+
+/** What probing works on. */
+export interface ProbeRoundsContext {
+  readonly table: MembershipTable;
+  readonly links: LinkTable;
+  readonly probes: Probes;
+  readonly exchanges: Exchanges;
+  readonly health: LocalHealth;
+  readonly counters: NodeCounters;
+  readonly contacts: LastContacts;
+  readonly peerStatistics: PeerStatistics;
+  readonly detector: Detector;
+  readonly refutation: Refutation;
+  readonly newcomers: Newcomers;
+  readonly neighbourLinks: NeighbourLinks;
+  readonly timing: NativeTiming;
+  /** The link to that member, opened where there is none. */
+  linkTo(address: string, now: number): LinkState | undefined;
+  send(link: LinkState, frame: Frame): void;
+  /** Ends a link to a process that is no more. */
+  closeFormer(link: LinkState): void;
+}
+
+/** Probes others, and notes how they answer. */
+export class ProbeRounds {
+  readonly #context: ProbeRoundsContext;
+
+  constructor(context: ProbeRoundsContext) {
+    this.#context = context;
+  }
+
+  /** Probes a member over a link to it; with an exchange where that is wanted, and none is under way. */
+  probe(address: string, wantsExchange: boolean, now: number): void {
+    const { exchanges, linkTo } = this.#context;
+    const link = linkTo(address, now);
+    if (link === undefined) return;
+    this.probeOver(link, address, wantsExchange && !exchanges.isBusy(link, now), now);
+  }
+
+  /** Probes a member over that link; with an exchange, the lists are compared too. */
+  probeOver(link: LinkState, address: string, isExchange: boolean, now: number): void {
+    const { table, probes, counters, send } = this.#context;
+    link.usedAtMs = now;
+    const { seq } = probes.begin(
+      address,
+      link,
+      isExchange,
+      this.#timeoutMs(address, link, now),
+      now,
+    );
+    counters.probesSent += 1;
+    send(link, { type: "probe", seq, fingerprint: isExchange ? table.fingerprint : undefined });
+  }
+
+  /** Has the lists compared over that link: once for all that asks for it before the answer. */
+  compareOver(link: LinkState, address: string, now: number): void {
+    const { exchanges, probes } = this.#context;
+    const isUnderWay = exchanges.isBusy(link, now) || probes.isComparingOn(link.id);
+    if (!isUnderWay) this.probeOver(link, address, true, now);
+  }
+
+  #timeoutMs(address: string, { isReady }: LinkState, now: number): number {
+    const { timing, health, newcomers } = this.#context;
+    const timeoutMs = timing.probeTimeoutMs * health.factor;
+    // Those that join it all at once would else suspect it, and each dial it anew.
+    if (newcomers.teacher(now) === address) {
+      return Math.max(timeoutMs, Math.min(NEWCOMER_MS, TAUGHT_PERIODS * timing.pingPeriodMs));
+    }
+    return isReady ? timeoutMs : Math.max(timeoutMs, DIAL_PATIENCE_MS);
+  }
+
+  /** Takes in an answer; gives who answered, undefined where it was not asked. */
+  onAnswer(link: LinkState, answer: ProbeAnswer, now: number): string | undefined {
+    const { table, probes, counters, contacts, detector, refutation, newcomers } = this.#context;
+    const probe = probes.end(answer.seq, link.id);
+    const { address } = link;
+    if (probe === undefined || address === undefined) return undefined;
+    contacts.onAnswered(address, now);
+    this.#noteAnswer(probe, now);
+    probes.noteOutcome(probe, answer.comparison.type);
+    table.setUnreachable(address, false);
+    // Of one mind with another: whoever we could not reach is there, or would be held as gone.
+    const isAgreed = probe.isExchange && answer.comparison.type === "same";
+    if (isAgreed) {
+      table.setAllReachable();
+      newcomers.onAgreed(now);
+    }
+    if (probe.isMissed) {
+      detector.onLate(address, now);
+    } else {
+      counters.probesTimely += 1;
+      detector.onTimely(address, probe.sentAtMs, now);
+      refutation.onTimely(address, now);
+    }
+    return address;
+  }
+
+  #noteAnswer({ address, sentAtMs, isOnReadyLink, isMissed }: PendingProbe, now: number): void {
+    const { peerStatistics } = this.#context;
+    if (!this.#remembers(address)) return;
+    peerStatistics.onAnswered(address, isOnReadyLink ? now - sentAtMs : undefined, !isMissed);
+  }
+
+  /** Looks for probes whose time is over; a link that brings nothing at all is replaced. */
+  onTimeout(now: number): void {
+    const { links, probes, neighbourLinks, closeFormer } = this.#context;
+    for (const { address, linkId, sentAtMs } of probes.takeMissed(now)) {
+      const link = links.get(linkId);
+      if (link !== undefined && this.#isOfFormerBoot(link)) {
+        // A machine that vanished has ended none of its links: it was not asked, and is by another one.
+        closeFormer(link);
+        continue;
+      }
+      if (link !== undefined && link.heardAtMs <= sentAtMs) {
+        link.missed += 1;
+        if (isHung(link)) neighbourLinks.hurry(now);
+      }
+      this.onMissed(address, now);
+    }
+  }
+
+  /** Whether the process at its other end was started before the one that is listed. */
+  #isOfFormerBoot({ address, generation, isReady }: LinkState): boolean {
+    const record = address === undefined ? undefined : this.#context.table.get(address)?.record;
+    return isReady && record !== undefined && generation < record.generation;
+  }
+
+  /** A member did not answer in time. */
+  onMissed(address: string, now: number): void {
+    const { peerStatistics, counters, detector, refutation } = this.#context;
+    counters.probesLate += 1;
+    refutation.onMissed(address, now);
+    if (this.#remembers(address)) peerStatistics.onMissed(address);
+    detector.onMissed(address, now);
+  }
+
+  #remembers(address: string): boolean {
+    return isMember(this.#context.table.get(address)?.record);
+  }
+}

@@ -1,0 +1,89 @@
+// What an original lists of peers of our kind that are gone. An original finds out by itself only about
+// those that it dials, and it never again dials one that it deleted: a peer that left, started again and
+// then crashed would stay on its list for ever. So it is sent the deleted record of such a peer, but only
+// where it lists that peer: an address that it does not know it would ping, and wait for.
+
+import { mayBeOriginals, ORIGINAL_VERSION_END } from "../base/legacy-versions.js";
+import type { Limits } from "../base/limits.js";
+import { MAX_VERSION_ON_WIRE, type PeerRecord } from "../base/record.js";
+import type { MemberEntry } from "./legacy-entry.js";
+import type { MemberTable } from "./legacy-table.js";
+import type { Natives } from "./natives.js";
+
+/** What corrections are made from. */
+export interface GoneCorrectionsContext {
+  readonly members: MemberTable;
+  readonly natives: Natives | undefined;
+  readonly limits: Pick<Limits, "maxGoneMembers">;
+}
+
+/** Finds what an original has to be told. */
+export class GoneCorrections {
+  readonly #context: GoneCorrectionsContext;
+  /** Addresses of our kind where nobody answered, by the version that is out of date since then. */
+  readonly #absent = new Map<string, number>();
+
+  constructor(context: GoneCorrectionsContext) {
+    this.#context = context;
+  }
+
+  /**
+   * Nobody answered at that address, of which a live record of that version is told. Returns whether
+   * originals have to be told something new.
+   */
+  onAbsent(address: string, version: number): boolean {
+    const held = this.#goneVersion(address);
+    if (held === undefined || version <= Math.max(held, this.#absentVersion(address))) return false;
+    this.#absent.delete(address);
+    this.#absent.set(address, version);
+    const [oldest = address] = this.#absent.keys();
+    if (this.#absent.size > this.#context.limits.maxGoneMembers) this.#absent.delete(oldest);
+    return true;
+  }
+
+  /** Somebody answers at that address again. */
+  onPresent(address: string): void {
+    this.#absent.delete(address);
+  }
+
+  /** True for a record of a peer of our kind that left or failed since it was written. */
+  isOutdated({ address, version }: PeerRecord): boolean {
+    const held = this.#goneVersion(address);
+    return held !== undefined && version <= Math.max(held, this.#absentVersion(address));
+  }
+
+  /** The deleted records that end what the original at `address` lists of those that are gone. */
+  of(listed: readonly PeerRecord[], address: string): PeerRecord[] {
+    const wrong = listed.filter(
+      (record) =>
+        !record.deleted &&
+        record.address !== address &&
+        !mayBeOriginals(record) &&
+        record.version < MAX_VERSION_ON_WIRE &&
+        this.isOutdated(record),
+    );
+    return wrong.map((record) => ({ ...record, version: record.version + 1, deleted: true }));
+  }
+
+  #absentVersion(address: string): number {
+    return this.#absent.get(address) ?? -1;
+  }
+
+  /**
+   * Up to which version records of a peer of our kind are out of date, since it is gone; -1 where only a
+   * dial shows that; undefined for all others.
+   */
+  #goneVersion(address: string): number | undefined {
+    const { members, natives } = this.#context;
+    const entry = members.get(address);
+    return natives?.goneVersion(address) ?? (entry && goneVersionOf(entry));
+  }
+}
+
+function goneVersionOf({ claim, status, ceiling }: MemberEntry): number | undefined {
+  // An original that was started where one of our kind had been: what was held before is the ceiling.
+  if (mayBeOriginals(claim.record)) return ceiling < ORIGINAL_VERSION_END ? undefined : ceiling;
+  if (status === "live") return undefined;
+  // By the seed's rule one call without an answer is a failure: only a second one is told to others.
+  return status === "left" ? claim.record.version : -1;
+}

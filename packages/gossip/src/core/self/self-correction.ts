@@ -1,0 +1,246 @@
+// What a peer does about itself when its clock, its address or an earlier boot of it turn out wrong.
+
+import type { NativeTiming } from "../base/detection-timing.js";
+import type { Limits } from "../base/limits.js";
+import type { RejectionReason } from "../base/rejection.js";
+import type { ProbeRounds } from "../detection/prober.js";
+import type { FormerMembers } from "../discovery/former-members.js";
+import type { SeedDials } from "../discovery/seed-dials.js";
+import type { LinkControl } from "../links/link-control.js";
+import type { LinkTable } from "../links/link-table.js";
+import type { History } from "../membership/history.js";
+import type { MemberRecord } from "../membership/member-record.js";
+import type { MembershipTable } from "../membership/membership-table.js";
+import { MAX_COUNTER, versionAboveFormer, wholeRecord } from "../membership/own-member.js";
+import type { PeerStatistics } from "../membership/peer-statistics.js";
+import type { NodeView } from "../node-view.js";
+import type { RumorQueue } from "../replication/rumor-queue.js";
+import type { Updates } from "../updates/updates.js";
+import { leftLately } from "./leaving.js";
+import type { WallClock } from "./wall-clock.js";
+import type { Warnings } from "./warnings.js";
+
+/** People are told of a start of ours that is said to be so far in the future. */
+const FUTURE_WARNING_MS = 3_600_000;
+/** So often a peer follows what earlier boots at its address had written: two at one address would for ever. */
+const MAX_FORMER_BOOTS = 16;
+
+/** What it stands on. */
+export interface SelfCareContext {
+  readonly address: string;
+  readonly former: FormerMembers;
+  readonly history: History;
+  readonly limits: Limits;
+  readonly links: LinkTable;
+  now: number;
+  readonly peerStatistics: PeerStatistics;
+  pingAtMs: number;
+  readonly probeRounds: ProbeRounds;
+  readonly rumors: RumorQueue;
+  readonly seeds: SeedDials;
+  readonly table: MembershipTable;
+  readonly timing: NativeTiming;
+  readonly updates: Updates;
+  verdictReason: string;
+  readonly wallClock: WallClock;
+  readonly warnings: Warnings;
+  readonly control: LinkControl;
+  readonly view: NodeView;
+}
+
+/** A record that was not taken in, why, who told it, and when. */
+export type Refused = [record: MemberRecord, fault: RejectionReason, from: string, now: number];
+
+/** Sets this peer right. */
+export class SelfCare {
+  readonly #parts: SelfCareContext;
+  /** How often we rose above an earlier boot of ours. */
+  #formerBoots = 0;
+
+  constructor(parts: SelfCareContext) {
+    this.#parts = parts;
+  }
+
+  /** Raises our version: others hold us gone who know no incarnations. */
+  raiseVersion(version: number, now: number): void {
+    const { own } = this.#parts.table;
+    if (version <= own.version || version > MAX_COUNTER) return;
+    this.#parts.updates.tell({ ...own, version }, now);
+  }
+
+  /**
+   * Who heard from nobody for longer than the gone are remembered cannot tell who of its list went
+   * meanwhile, and was forgotten by the others: it learns the list anew, and looks for who was there.
+   */
+  forgetOfOld(now: number): void {
+    this.#parts.verdictReason = "nobody was heard for longer than the gone are remembered";
+    this.#seek(
+      this.#parts.table.forgetWhere(({ verdict }) => verdict === "live"),
+      now,
+    );
+  }
+
+  /** Those were members, and may still be. */
+  #seek(addresses: readonly string[], now: number): void {
+    const remainingMs = this.#parts.timing.goneRetentionMs;
+    for (const address of addresses) this.#parts.former.add({ address, remainingMs }, now);
+  }
+
+  /**
+   * We go by another time of day. Where by that one our own generation is from the far future, nobody
+   * believes it, and we begin anew in the present; and so do those that believed it, as their clocks
+   * were as wrong.
+   */
+  onClockChanged(now: number): void {
+    this.warnOfClock(now);
+    // Those who go by what we told before may follow us.
+    this.#parts.control.tellHello();
+    this.#parts.verdictReason = "its clock is far ahead";
+    // What was written by that clock, as when a tombstone expires, nobody would take from us.
+    const isRefused = (record: MemberRecord) =>
+      this.#parts.wallClock.faultOf(record, now) !== undefined;
+    this.#seek(this.#parts.table.forgetWhere(isRefused), now);
+    this.#beginInPresent(now);
+  }
+
+  #beginInPresent(now: number): void {
+    const { own } = this.#parts.table;
+    if (!this.#parts.wallClock.isAhead(own.generation, now)) return;
+    const generation = Math.max(1, Math.floor(this.#parts.wallClock.wallMs(now)));
+    this.#parts.table.restate({ ...own, generation, incarnation: 0 });
+    this.#parts.rumors.add(wholeRecord(this.#parts.table.own), undefined, false, now);
+  }
+
+  /** Originals take nothing from us that is older than what they hold of an earlier boot. */
+  riseAboveFormer(former: MemberRecord, now: number): void {
+    const version = versionAboveFormer(this.#parts.table.own, former);
+    if (
+      version === undefined ||
+      this.#parts.view.isLeaving ||
+      this.#formerBoots >= MAX_FORMER_BOOTS
+    )
+      return;
+    this.#formerBoots += 1;
+    this.raiseVersion(version, now);
+  }
+
+  /** To members that others dialled: they tell us the time as those do whom we chose. */
+  dialForClocks(count: number, now: number): void {
+    const dialled = new Set(
+      Array.from(this.#parts.links.values(), (link) =>
+        link.isOutbound ? link.address : undefined,
+      ),
+    );
+    const others = [...this.#parts.table.neighbours()].filter((address) => !dialled.has(address));
+    for (const address of others.slice(0, count)) this.#parts.control.openOther(address, now);
+  }
+
+  /**
+   * Once a period, with how far most of those that are linked to us go by another time; undefined where they do not. Who
+   * dialled us may say what it likes: it is not believed, but whoever reads this can find out.
+   */
+  onClocksCompared(leadMs: number | undefined, now: number): void {
+    // Clocks that lie hours apart may agree on a time by which our own start is from the far future.
+    this.#beginInPresent(now);
+    if (leadMs === undefined) return this.#parts.warnings.clear("clock-wrong", "doubted");
+    const hours = Math.abs(leadMs / 3_600_000).toFixed(1);
+    const message = `those that are linked to this peer go by a time that is ${hours} h ${leadMs > 0 ? "ahead of" : "behind"} its own, and do not list it, or it not them: set the clock that is wrong`;
+    this.#parts.warnings.raise("clock-wrong", "doubted", message, now, "stays");
+  }
+
+  warnOfClock(now: number): void {
+    const { systemFault } = this.#parts.wallClock;
+    if (systemFault === undefined) return this.#parts.warnings.clear("clock-wrong", "");
+    const message = `this machine's clock is ${systemFault} the clocks of most others, and this peer goes by theirs: set it`;
+    this.#parts.warnings.raise("clock-wrong", "", message, now, "stays");
+  }
+
+  /** No boot begins in the future: an earlier one had a clock that was ahead, or somebody lies. */
+  warnOfFuture({ generation }: MemberRecord, from: string, now: number): void {
+    const leadMs = generation - this.#parts.wallClock.wallMs(now);
+    if (leadMs <= FUTURE_WARNING_MS || generation <= this.#parts.table.own.generation) return;
+    const hours = (leadMs / 3_600_000).toFixed(1);
+    const message = `${from} tells of a start of this peer that is ${hours} h ahead: unless the clock of this machine was ahead before, that peer, or whom it heard it from, lies`;
+    this.#parts.warnings.raise("generation-ahead", "", message, now);
+  }
+
+  /** Another process answers at our address: who is told of us is told of it. */
+  onYield(now: number): void {
+    const reason = "another process goes by the address of this peer, which keeps still";
+    this.#parts.verdictReason = reason;
+    for (const link of [...this.#parts.links.values()]) this.#parts.control.close(link, reason);
+    for (const { address } of [...this.#parts.table.entries()]) {
+      if (address === this.#parts.address || !this.#parts.view.lists(address)) continue;
+      this.#parts.history.add(address, { type: "out-of-reach" }, now);
+      this.#parts.table.setUnreachable(address, true);
+    }
+    this.#parts.seeds.hurry(now);
+  }
+
+  /** We are the only ones at our address again, and begin anew. */
+  onResume(now: number): void {
+    this.#parts.warnings.clear("address-taken", "");
+    const generation = Math.max(
+      this.#parts.table.own.generation + 1,
+      Math.floor(this.#parts.wallClock.wallMs(now)),
+    );
+    this.#parts.updates.tell({ ...this.#parts.table.own, generation, incarnation: 0 }, now);
+    this.#parts.pingAtMs = now + this.#parts.timing.pingPeriodMs;
+    this.#parts.seeds.hurry(now);
+  }
+
+  /** Over links that are made for it; of the others that left just now, too, since all that heard may be gone. */
+  tellOfLeaving(addresses: readonly string[]): void {
+    const now = this.#parts.now;
+    const others = this.#parts.table
+      .records()
+      .filter(({ address }) => address !== this.#parts.address);
+    const changedAtMs = (address: string) => this.#parts.peerStatistics.of(address).changedAtMs;
+    const records = [...leftLately(others, changedAtMs, now), this.#parts.table.own].map(
+      wholeRecord,
+    );
+    for (const address of addresses) {
+      const link = this.#parts.control.open(address, { type: "other" }, false, now);
+      this.#parts.control.send(link, { type: "rumors", records, first: false, accusing: false });
+      this.#parts.probeRounds.probeOver(link, address, false, now);
+    }
+  }
+
+  /** What was told of a member was not taken in: `explain` tells why, and a warning where only people can help. */
+  onRefused(...[record, fault, from, now]: Refused): void {
+    const { address, verdict } = record;
+    if (verdict !== "live") return;
+    const reason = this.#rejectionOf(record, fault, now);
+    const isFirstHand = from === address;
+    // What others say of a member may be made up, but how much they say of it is so.
+    const isKept = isFirstHand || (fault === "metadata-full" && this.#parts.view.lists(address));
+    if (isKept && this.#parts.history.of(address).at(-1)?.type !== "rejected") {
+      this.#parts.history.add(address, { type: "rejected", reason, by: from }, now);
+    }
+    if (fault === "metadata-full") {
+      const message = `${reason}: members with more than their share of it are not listed, and changes that need more are not taken in`;
+      this.#parts.warnings.raise("metadata-full", "", message, now);
+    }
+    // Of what a member says itself: of what others tell, they are told.
+    if (fault !== "generation-out-of-range" || !isFirstHand) return;
+    const message = `${address} is not listed, since ${reason}`;
+    this.#parts.warnings.raise("clock-wrong", address, message, now);
+  }
+
+  #rejectionOf({ generation }: MemberRecord, fault: RejectionReason, now: number): string {
+    const { maxMetadataOfAllBytes, maxMembers } = this.#parts.limits;
+    switch (fault) {
+      case "generation-out-of-range": {
+        const leadMs = generation - this.#parts.wallClock.wallMs(now);
+        const hours = (leadMs / 3_600_000).toFixed(1);
+        return `it says that it was started ${hours} h from now: set the clock of its machine, and start it again`;
+      }
+      case "metadata-full":
+        return `the metadata of all members takes as much as it may (limits.maxMetadataOfAllBytes, ${maxMetadataOfAllBytes})`;
+      case "members-full":
+        return `there are as many members as there may be (limits.maxMembers, ${maxMembers})`;
+      default:
+        return `it breaks a rule (${fault})`;
+    }
+  }
+}

@@ -1,0 +1,51 @@
+// Whose name and metadata are in dispute: another says something else of a member, and the member takes it
+// back, again and again. Nobody signs what it says, so that this is how a lie is known.
+
+import { setLatest } from "../base/latest-entries.js";
+import { Recurrence } from "../base/recent-counts.js";
+import { compareWords } from "../membership/info-order.js";
+import type { MemberRecord } from "../membership/member-record.js";
+
+/** What is taken back, is so within that time: a member hears of it at once, and answers twice a second at most. */
+const TAKEN_BACK_MS = 2_000;
+/** Taken back so often within that time, it is in dispute. An application may change its mind now and then. */
+const OFTEN = 3;
+/** Who took something back so often stays in dispute for so long. */
+export const DISPUTE_MS = 15_000;
+/** Members whose last change is remembered, and that were seen to take something back. */
+const MAX_REMEMBERED = 256;
+
+interface Change {
+  readonly before: MemberRecord;
+  readonly atMs: number;
+}
+
+/** The members whose info is in dispute. */
+export class DisputedInfo {
+  /** The last change of each. */
+  readonly #changes = new Map<string, Change>();
+  readonly #takenBack = new Recurrence({
+    often: OFTEN,
+    withinMs: DISPUTE_MS,
+    maxSubjects: MAX_REMEMBERED,
+  });
+
+  /** What a member is said to say of itself is another now. */
+  onChanged(before: MemberRecord, after: MemberRecord, now: number): void {
+    const { address } = after;
+    if (compareWords(before, after) === 0) return;
+    const last = this.#changes.get(address);
+    setLatest(this.#changes, address, { before, atMs: now }, MAX_REMEMBERED);
+    if (last === undefined || now - last.atMs >= TAKEN_BACK_MS) return;
+    if (compareWords(last.before, after) === 0) this.onTakenBack(address, now);
+  }
+
+  /** Another said something of that member, and it said otherwise. */
+  onTakenBack(address: string, now: number): void {
+    this.#takenBack.add(address, now);
+  }
+
+  has(address: string, now: number): boolean {
+    return this.#takenBack.isOften(address, now);
+  }
+}

@@ -1,0 +1,274 @@
+// Members that are new to us. Nobody signs what it says, so that whoever tells of a member may have made it
+// up. It is listed at once all the same, or a join would wait for a dial of everyone by everyone; but no
+// reporter brings more than its share, and what is beyond that is a candidate: dialled, and listed once it
+// answers. Who is listed and has not answered us takes nobody's place (see `MembershipTable.neighbours`).
+
+import { NEWCOMER_MS } from "../base/detection-timing.js";
+import type { Limits } from "../base/limits.js";
+import type { RejectionCounter } from "../base/rejection.js";
+import type { LinkState, LinkTable } from "../links/link-table.js";
+import type { MemberRecord } from "../membership/member-record.js";
+import type { MembershipTable } from "../membership/membership-table.js";
+import { type Boot, isSaidAfter } from "../membership/merge.js";
+import { GoneBoots } from "../membership/recently-dead.js";
+import type { TableEntry } from "../membership/table-entry.js";
+import { Claims } from "./newcomer-claims.js";
+
+/** So many unproven members any reporter may tell of. */
+export const FEW_NEWCOMERS = 8;
+/** Or this part of all that we list, which joins of many at once need. */
+const MOST_OF_LIST = 1 / 2;
+/** Unless there are so many newcomers to each other member: else reporters would raise each other's shares. */
+const MOST_OF_OTHERS = 4;
+/** Unless more than this part of the list turned out to be silent newcomers. */
+const SILENT_OF_LIST = 1 / 8;
+/** A candidate that is said to have been started anew, or to have refuted, is dialled at once, at most so often. */
+const ANEW_MS = 5_000;
+/** The account of those that anybody told while we joined: once we have, they take nothing from a reporter's share. */
+const JOINED_WITH_US = "joined with us";
+/** The part of all candidates that one reporter may bring. */
+const CANDIDATES_OF_ALL = 1 / 8;
+
+/** What is known when somebody tells of a member that is new to us. */
+export interface Introduction {
+  /** The member says so itself, over a link. */
+  readonly isFirstHand: boolean;
+  /** Gone a short while ago, and forgotten since there were too many: others may not know that yet. */
+  readonly isGivenUp: boolean;
+  /** We join just now, by who tells this. */
+  readonly isJoining: boolean;
+  /** Members that we list on that reporter's word alone, or did in the last while. */
+  readonly told: number;
+  /** Members that we list. */
+  readonly listed: number;
+  /** Of these, newcomers by anybody's word since we joined. */
+  readonly newcomers: number;
+  /** Newcomers of the last while that were given up without ever having answered us. */
+  readonly silent: number;
+}
+
+/** Whether a member that is new to us is listed, or has to answer us first. */
+export function placeOf(introduction: Introduction): "listed" | "candidate" {
+  const { isFirstHand, isGivenUp, isJoining, told, listed, newcomers, silent } = introduction;
+  if (isFirstHand) return "listed";
+  if (isGivenUp) return "candidate";
+  if (isJoining) return "listed";
+  const isPlausible = silent <= Math.max(FEW_NEWCOMERS, listed * SILENT_OF_LIST);
+  const isRoom = newcomers < MOST_OF_OTHERS * (listed - newcomers);
+  const share = isPlausible && isRoom ? listed * MOST_OF_LIST : 0;
+  return told < Math.max(FEW_NEWCOMERS, share) ? "listed" : "candidate";
+}
+
+/** What newcomers work on. */
+export interface NewcomersContext {
+  readonly table: MembershipTable;
+  readonly links: LinkTable;
+  readonly rejections: RejectionCounter;
+  readonly limits: Limits;
+  /** How long a member is a newcomer: by then its watchers have found out whether it is there. */
+  readonly provingMs: number;
+  readonly pingPeriodMs: number;
+  /** A process that began then may be at that address. */
+  dial(address: string, generation: number, now: number): void;
+  /** Nobody was found there in time. */
+  giveUp(address: string): void;
+  tellEntry(link: LinkState, entry: Pick<TableEntry, "record" | "isDoubted">): void;
+}
+
+interface Dialled extends Boot {
+  readonly atMs: number;
+}
+
+/** Those who have not answered us yet, by who told us of them. */
+export class Newcomers {
+  readonly #context: NewcomersContext;
+  /** Listed, or given up since. */
+  readonly #told: Claims;
+  /** Of these, those that are listed. */
+  readonly #listed = new Set<string>();
+  readonly #candidates: Claims;
+  /** For what each candidate was last dialled at once, and when. */
+  readonly #dialled = new Map<string, Dialled>();
+  /** Given up without an answer. */
+  readonly #silent: Claims;
+  readonly #gone: GoneBoots;
+  /** Since when we join; undefined where we do not. */
+  #joiningSinceMs: number | undefined;
+  /** Who was there first: of all others anybody may say that it is one. */
+  #joinedBy = "";
+  /** Whether our list has been that of another since. */
+  #hasAgreed = false;
+
+  constructor(context: NewcomersContext) {
+    this.#context = context;
+    const { provingMs, limits } = context;
+    this.#told = new Claims(provingMs);
+    this.#candidates = new Claims(provingMs);
+    this.#silent = new Claims(provingMs);
+    this.#gone = new GoneBoots(provingMs, limits.maxMembers);
+  }
+
+  /**
+   * Our list is that of another: what changes from now on is told one by one. But of those that start
+   * together a few soon agree that they know nobody else.
+   */
+  onAgreed(now: number): void {
+    this.#hasAgreed = true;
+    const sinceMs = this.#joiningSinceMs ?? now;
+    const leastMs = Math.max(this.#context.pingPeriodMs, NEWCOMER_MS);
+    if (now - sinceMs > leastMs) this.#joiningSinceMs = undefined;
+  }
+
+  /** The member from which we learn who there is; undefined once we know. Where many do at once, it has much to do. */
+  teacher(now: number): string | undefined {
+    const isTaught = !this.#hasAgreed && this.#isJoiningBy(this.#joinedBy, now);
+    return isTaught ? this.#joinedBy : undefined;
+  }
+
+  /** Whether a member that `from` tells of may be listed. Where it may not, it is dialled. */
+  admits(record: MemberRecord, from: string, now: number): boolean {
+    const { table, links } = this.#context;
+    const { address } = record;
+    // Who is held as gone is not back by what was said before that, and nobody need be asked.
+    const held = table.get(address)?.record;
+    if (held !== undefined && !isSaidAfter(record, held)) return true;
+    this.#tellOfLeave(record, from);
+    // Over a link of its own it speaks for itself: there is nothing to dial it for.
+    const isSilent = this.#silent.has(address) && links.readyTo(address) === undefined;
+    const isGone = isSilent || this.#gone.isBeforeEnd(record);
+    const isGivenUp = isGone && table.live(address) === undefined;
+    // One that was said to be gone meanwhile, and counts already.
+    if (this.#told.has(address) && !isGivenUp) return true;
+    const joinedWithUs = this.#told.of(JOINED_WITH_US);
+    const isJoining = this.#isJoiningBy(this.#joinedBy, now);
+    const forgiven = !isJoining && this.#areFew ? joinedWithUs : 0;
+    const place = placeOf({
+      isFirstHand: address === from,
+      isGivenUp,
+      isJoining: this.#isJoiningBy(from, now) || this.#isWelcome(now),
+      told: this.#told.of(this.#reporter(from)) + joinedWithUs - forgiven,
+      listed: table.liveCount,
+      newcomers: this.#listed.size - forgiven,
+      silent: this.#silent.size,
+    });
+    if (place === "candidate") this.#onCandidate(record, from, now);
+    return place === "listed";
+  }
+
+  /** A peer that missed a leave learns of it from no exchange once the tombstone is forgotten. */
+  #tellOfLeave(record: MemberRecord, reporter: string): void {
+    const left = this.leftLately(record.address);
+    if (left === undefined || isSaidAfter(record, left)) return;
+    const link = this.#context.links.readyTo(reporter);
+    if (link !== undefined) this.#context.tellEntry(link, { record: left, isDoubted: false });
+  }
+
+  /** What is held of it from now on is the word of `from`. */
+  onMerged({ address, verdict }: MemberRecord, from: string, now: number): void {
+    if (verdict === "live") this.#onListed(address, from, now);
+    else this.#context.table.setUnproven(address, true);
+  }
+
+  #onListed(address: string, from: string, now: number): void {
+    this.#forgetCandidate(address);
+    if (this.#isJoiningBy(from, now)) return;
+    if (this.#context.links.isReached(address)) return this.#onReached(address, now);
+    const isFirstHand = address === from;
+    const reporter = this.#isWelcome(now) ? JOINED_WITH_US : this.#reporter(from);
+    this.#told.add(address, isFirstHand ? address : reporter, now);
+    this.#listed.add(address);
+    if (!isFirstHand) this.#context.table.setUnproven(address, true);
+  }
+
+  /** Somebody goes by that address on a link. Only where we dialled it, it cannot be one of many of one. */
+  onLinked({ isReached }: LinkState, address: string, now: number): void {
+    this.#context.table.setUnproven(address, false);
+    if (isReached) this.#onReached(address, now);
+  }
+
+  #onReached(address: string, now: number): void {
+    if (this.#context.table.liveCount === 1) {
+      this.#joiningSinceMs = now;
+      this.#joinedBy = address;
+      this.#hasAgreed = false;
+    }
+    this.#told.delete(address);
+    this.#listed.delete(address);
+    this.#silent.delete(address);
+  }
+
+  /** The record of a member that left a short while ago, though its tombstone may be forgotten. */
+  leftLately(address: string): MemberRecord | undefined {
+    const gone = this.#gone.get(address);
+    return gone?.verdict === "left" ? gone : undefined;
+  }
+
+  /** It is listed no longer. What was told of it counts on, or one that lies could begin anew at once. */
+  onGone(record: MemberRecord, now: number): void {
+    const { address, verdict } = record;
+    this.#gone.add(record, now);
+    this.#listed.delete(address);
+    if (verdict !== "left" && this.#told.has(address)) this.#silent.add(address, "", now);
+  }
+
+  /** Once a ping period. */
+  onPeriod(now: number): void {
+    const { table, giveUp } = this.#context;
+    for (const address of this.#told.takeDue(now)) {
+      this.#listed.delete(address);
+      if (table.live(address) !== undefined) table.setUnproven(address, false);
+    }
+    for (const address of this.#candidates.takeDue(now)) {
+      this.#forgetCandidate(address);
+      giveUp(address);
+    }
+    this.#silent.takeDue(now);
+    this.#gone.forgetDue(now);
+  }
+
+  #forgetCandidate(address: string): void {
+    this.#candidates.delete(address);
+    this.#dialled.delete(address);
+  }
+
+  #onCandidate(record: MemberRecord, from: string, now: number): void {
+    const { address, generation, incarnation } = record;
+    const { limits, rejections, dial } = this.#context;
+    const reporter = this.#reporter(from);
+    const most = Math.ceil(limits.maxCandidates * CANDIDATES_OF_ALL);
+    const dialled = this.#dialled.get(address);
+    if (dialled !== undefined) {
+      if (!isSaidAfter(record, dialled) || now - dialled.atMs < ANEW_MS) return;
+    } else if (this.#candidates.of(reporter) >= most) {
+      return rejections.add("candidates-full", address);
+    } else this.#candidates.add(address, reporter, now);
+    this.#dialled.set(address, { generation, incarnation, atMs: now });
+    dial(address, generation, now);
+  }
+
+  /**
+   * While many join at once, they hear of each other sooner than from whoever was there before, and cannot all dial each
+   * other. Whoever makes members up then does not fill the list.
+   */
+  #isWelcome(now: number): boolean {
+    return this.#isJoiningBy(this.#joinedBy, now) && this.#areFew;
+  }
+
+  /** Those whom we list by the word of others fill less than half of the table: beyond it, some may be made up. */
+  get #areFew(): boolean {
+    return this.#listed.size < this.#context.limits.maxMembers / 2;
+  }
+
+  /** True while we learn the list from that member. */
+  #isJoiningBy(from: string, now: number): boolean {
+    const { provingMs } = this.#context;
+    if (this.#joiningSinceMs === undefined || from !== this.#joinedBy) return false;
+    return now - this.#joiningSinceMs < provingMs;
+  }
+
+  /** Newcomers, and who is not listed, share one account: one may say that it is many. */
+  #reporter(from: string): string {
+    const isKnown = this.#context.table.live(from) !== undefined && !this.#told.has(from);
+    return isKnown ? from : "";
+  }
+}

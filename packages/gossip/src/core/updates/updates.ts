@@ -1,0 +1,450 @@
+// What others tell of members, and how it goes on from here: taken in where it is newer, and passed
+// on where it is news.
+
+import type { NodeCounters } from "../base/counters.js";
+import { Histogram } from "../base/histogram.js";
+import type { Limits } from "../base/limits.js";
+import type { RejectionCounter, RejectionReason } from "../base/rejection.js";
+import type { Frame, Rumors } from "../links/frames.js";
+import type { LinkState, LinkTable } from "../links/link-table.js";
+import type { History } from "../membership/history.js";
+import { compareWords } from "../membership/info-order.js";
+import type { MemberRecord, SentRecord } from "../membership/member-record.js";
+import type { MembershipTable } from "../membership/membership-table.js";
+import { compareLife, mergeRecords, sameMemberRecord } from "../membership/merge.js";
+import { completedRecord, wholeRecord } from "../membership/own-member.js";
+import { FULL_MESH_MEMBERS } from "../membership/rings.js";
+import type { TableEntry } from "../membership/table-entry.js";
+import { frameBatches } from "../replication/frame-batches.js";
+import type { RumorBatch, RumorKind, RumorQueue } from "../replication/rumor-queue.js";
+import type { Saying } from "../self/refutation.js";
+import type { WallClock } from "../self/wall-clock.js";
+import { ChangeRates } from "./change-rates.js";
+import { DisputedInfo } from "./disputed-info.js";
+import { FailureReports } from "./failure-reports.js";
+import type { Newcomers } from "./newcomers.js";
+import { ReporterTrust } from "./reporter-trust.js";
+
+/**
+ * The clocks by which members judge differ a little. Not more: a member whose clock was ahead by as much, and is set, would
+ * never rise above what we believed of it.
+ */
+const OWN_WORD_SLACK_MS = 60_000;
+
+/** What news works on. */
+export interface UpdatesContext {
+  readonly table: MembershipTable;
+  readonly newcomers: Newcomers;
+  readonly rumors: RumorQueue;
+  readonly links: LinkTable;
+  readonly wallClock: WallClock;
+  readonly history: History;
+  readonly counters: NodeCounters;
+  readonly rejections: RejectionCounter;
+  readonly limits: Limits;
+  /** How long an failure report waits for what the accused says. */
+  readonly graceMs: number;
+  send(link: LinkState, frame: Frame): void;
+  /** A rumor builds on what we do not have: the other side is asked for the whole. */
+  askForWhole(link: LinkState, from: string, now: number): void;
+  /** Someone holds this record of our address, which may be that of an earlier boot. */
+  onOwnAddress(record: MemberRecord, from: string, now: number): void;
+  /** Someone says this of us. */
+  onSaidOfSelf(record: MemberRecord, saying: Saying, from: string, now: number): void;
+  /** A record was not taken in, which people may have to know. */
+  onRefused(record: MemberRecord, fault: RejectionReason, from: string, now: number): void;
+  /** True when we watch a member, or heard it just now: then we know better than who says it is gone. */
+  isAnswering(address: string): boolean;
+  /** Why the verdicts that are taken in now were passed. */
+  setVerdictReason(reason: string): void;
+  /** How long the latest answer took of a peer that we are linked to. */
+  roundTripMs(address: string): number | undefined;
+}
+
+/** How news came. */
+interface Source {
+  readonly from: string;
+  /** Whether it is for us to pass it on. */
+  readonly passOn: boolean;
+  readonly saying: Saying;
+}
+
+/** Takes in news, and passes it on. */
+export class Updates {
+  /** How long news had been on its way when it came by rumor. */
+  readonly arrivals = new Histogram();
+  readonly #context: UpdatesContext;
+  readonly #failureReports: FailureReports;
+  readonly #reporterTrust: ReporterTrust;
+  readonly #disputedInfo = new DisputedInfo();
+  readonly #changeRates = new ChangeRates();
+
+  constructor(context: UpdatesContext) {
+    this.#context = context;
+    this.#failureReports = new FailureReports(context.graceMs, context.limits.maxFailureReports);
+    this.#reporterTrust = new ReporterTrust(context.limits.maxRefutedVerdicts);
+  }
+
+  /** Rumors came by a link. */
+  onRumors(link: LinkState, rumors: Rumors, now: number): void {
+    const { records, agesMs } = rumors;
+    for (let index = 0; index < records.length; index += 1) {
+      const record = records[index];
+      if (record !== undefined) this.#onRumor(link, record, rumors, agesMs?.[index], now);
+    }
+  }
+
+  /** `first`: it began at the other side. */
+  #onRumor(
+    link: LinkState,
+    sent: SentRecord,
+    { first, accusing }: RumorKind,
+    sentAgeMs: number | undefined,
+    now: number,
+  ): void {
+    const { table, counters, askForWhole } = this.#context;
+    counters.rumorsReceived += 1;
+    const from = link.address ?? "";
+    this.#noteOwnWord(sent, link);
+    const record = completedRecord(sent, table.get(sent.address)?.record);
+    if (record === undefined) return askForWhole(link, from, now);
+    // Where all are linked to all, who began it tells all. But who has no link to one that leaves, as
+    // right after its own start, would take it for dead before the next exchange.
+    const isToldToAll = table.liveCount <= FULL_MESH_MEMBERS && first && record.verdict !== "left";
+    const saying = accusing ? "reported" : "passed";
+    const isNews = this.#learn(record, sent, { from, passOn: !isToldToAll, saying }, now);
+    if (!isNews) return;
+    // No clock but our own is trusted: the way here took half of a round trip, as we measured it.
+    const roundTripMs = this.#context.roundTripMs(from);
+    if (sentAgeMs === undefined || roundTripMs === undefined) return;
+    const ageMs = sentAgeMs + roundTripMs / 2;
+    this.arrivals.add(ageMs);
+    if (!isToldToAll) this.#context.rumors.noteAge(record.address, ageMs);
+  }
+
+  /** An exchange told us of a record. Who agreed on a verdict in it cannot be told. */
+  onExchanged(record: MemberRecord, link: LinkState, now: number): void {
+    const { address: from } = link;
+    if (from === undefined) return;
+    this.#noteOwnWord(record, link);
+    this.#learn(record, wholeRecord(record), { from, passOn: true, saying: "exchanged" }, now);
+  }
+
+  #noteOwnWord({ address, verdict, generation }: MemberRecord, link: LinkState): void {
+    const isOwnWord = address === link.address && verdict === "live";
+    if (isOwnWord) this.#context.links.noteGeneration(link, generation);
+  }
+
+  /** Tells one peer what is held of a member: of itself, so that it can rise above that, or of another. */
+  tellEntry(
+    link: LinkState,
+    { record, isDoubted }: Pick<TableEntry, "record" | "isDoubted">,
+  ): void {
+    const records = [wholeRecord(record)];
+    this.#context.send(link, { type: "rumors", records, first: false, accusing: isDoubted });
+  }
+
+  /** Who heard by another what we say of ourselves, and is linked to us, waits for our own word. */
+  confirmOwn(asker: string): void {
+    const { table, links } = this.#context;
+    const [link, own] = [links.readyTo(asker), table.get(table.own.address)];
+    if (link !== undefined && own !== undefined) this.tellEntry(link, own);
+  }
+
+  /** Tells a peer what is held of an earlier boot at its address: what that one said is of no use. */
+  tellFormer(link: LinkState, { record }: TableEntry): void {
+    const records = [wholeRecord({ ...record, metadata: new Map() })];
+    this.#context.send(link, { type: "rumors", records, first: false, accusing: false });
+  }
+
+  /** Tells of a verdict of ours that most watchers have not agreed on. */
+  reportFailure(record: MemberRecord, reason: string, now: number): void {
+    this.#reportFailure(record, { from: undefined, passOn: true, saying: "reported" }, reason, now);
+  }
+
+  /** Lets take effect what nobody has contradicted in time. */
+  onTimeout(now: number): void {
+    const { table, rumors, setVerdictReason } = this.#context;
+    for (const { record, from, isDoubted, reason } of this.#failureReports.takeDue(now)) {
+      setVerdictReason(reason);
+      const merged = table.merge(record, isDoubted);
+      if (merged === undefined) continue;
+      this.#note(merged, from ?? table.own.address, now);
+      // A verdict was passed on when it came.
+      if (record.verdict === "live") rumors.add(wholeRecord(merged), from, false, now);
+    }
+  }
+
+  /**
+   * The last link to that member ended. Where others said that it left, or that it was started anew, and only its
+   * answers spoke against that, it did: nothing else is to be concluded from the end of the link.
+   */
+  onLinkBroken(address: string, now: number): void {
+    const waiting = this.#failureReports.of(address);
+    if (waiting?.from === undefined || waiting.record.verdict === "failed") return;
+    const { record, from } = waiting;
+    if (record.verdict === "left") {
+      const listed = this.#listedUnder(record);
+      if (listed === undefined || this.#isDoubtful(record, listed, from, now)) return;
+    }
+    this.#failureReports.hasten(waiting, now);
+    this.onTimeout(now);
+  }
+
+  nextAtMs(): number {
+    return this.#failureReports.nextAtMs();
+  }
+
+  /** Time in which nothing could be heard does not count. */
+  delayBy(durationMs: number): void {
+    this.#failureReports.delayBy(durationMs);
+  }
+
+  /**
+   * Takes in what another holds of a member, and passes it on where it is news. Returns whether it
+   * was.
+   */
+  #learn(told: MemberRecord, sent: SentRecord, source: Source, now: number): boolean {
+    const { from, saying } = source;
+    const record = this.#lasting(told, now);
+    if (!this.#isTakenIn(record, source, now)) return false;
+    const listed = this.#listedUnder(record);
+    if (listed !== undefined && from !== record.address) {
+      if (this.#isCutOff(from) && record.verdict === "failed") return false;
+      if (saying !== "passed" || this.#isDoubtful(record, listed, from, now)) {
+        return this.#reportFailure(record, source, `${from} says so`, now);
+      }
+      this.#reporterTrust.onBelieved(record, from);
+    } else if (record.verdict === "live") {
+      if (this.#isToWait(record, from, now)) return this.#holdWord(record, sent, source, now);
+      this.#reporterTrust.onLive(record, now);
+    }
+    return this.#takeIn(record, record === told ? sent : undefined, source, now);
+  }
+
+  /** Holds what is newer, and passes it on: as it was sent, unless undefined. Returns whether anything was newer. */
+  #takeIn(
+    record: MemberRecord,
+    sent: SentRecord | undefined,
+    { from, passOn }: Source,
+    now: number,
+  ): boolean {
+    const { table, rumors, links } = this.#context;
+    this.#context.setVerdictReason(`${from} says so`);
+    const waiting = rumors.waiting(record.address);
+    const isNew = table.isNew(record.address);
+    const before = table.get(record.address)?.record;
+    const isUnheard = isNew && record.incarnation === 0 && before === undefined;
+    const merged = table.merge(record);
+    if (merged === undefined) {
+      this.#onNoNews(record, from);
+      return false;
+    }
+    const settled = this.#failureReports.settle(merged);
+    if (settled?.verdict === "live" && compareWords(settled, merged) !== 0)
+      this.#disputedInfo.onTakenBack(merged.address, now);
+    if (before !== undefined && !isNew) this.#disputedInfo.onChanged(before, merged, now);
+    if (isNew) this.#context.newcomers.onMerged(merged, from, now);
+    this.#note(merged, from, now);
+    // A newcomer is given the whole list by the only one that it is linked to.
+    if (!passOn || !links.hasReadyBeside(from)) return true;
+    const isAsSent = waiting === undefined && merged.version === sent?.version;
+    rumors.add(isAsSent ? sent : wholeRecord(merged), from, false, now);
+    // Who joins hears of newcomers later than whoever lets it join.
+    const teacher = isUnheard ? this.#context.newcomers.teacher(now) : undefined;
+    if (teacher !== undefined) rumors.noteKnown(record.address, teacher);
+    return true;
+  }
+
+  /**
+   * Whoever says that a listed member is gone may have a clock by which that is forgotten already: it is
+   * remembered from now on, by ours.
+   */
+  #lasting(told: MemberRecord, now: number): MemberRecord {
+    const { wallClock } = this.#context;
+    const isExpired = told.verdict !== "live" && told.expiresAt <= wallClock.minutes(now);
+    if (!isExpired || this.#listedUnder(told) === undefined) return told;
+    return { ...told, expiresAt: wallClock.expiry(now) };
+  }
+
+  /** The listed member that this says is gone; undefined where it says nothing of the kind. */
+  #listedUnder(record: MemberRecord): MemberRecord | undefined {
+    const listed = this.#context.table.live(record.address)?.record;
+    if (listed === undefined || record.verdict === "live") return undefined;
+    const isNewer =
+      record.generation === listed.generation
+        ? compareLife(record, listed) > 0
+        : record.generation > listed.generation;
+    return isNewer ? listed : undefined;
+  }
+
+  /**
+   * True for another name or other metadata of a member that changes its own too quickly; and for those that others
+   * tell, where all are linked to all and the member tells us itself, or where it took such words back again and again.
+   */
+  #isToWait(record: MemberRecord, from: string, now: number): boolean {
+    const { table, isAnswering } = this.#context;
+    const { address, verdict } = record;
+    const listed = table.live(address)?.record;
+    if (verdict !== "live" || listed === undefined || mergeRecords(listed, record) === listed)
+      return false;
+    if (compareWords(listed, record) === 0) return false;
+    if (!this.#changeRates.allows(record, now)) return true;
+    if (from === address) return false;
+    if (this.#disputedInfo.has(address, now)) return true;
+    return table.liveCount <= FULL_MESH_MEMBERS && isAnswering(address);
+  }
+
+  /** It takes effect once the grace is over, unless the member says otherwise, which is to hear of it. */
+  #holdWord(record: MemberRecord, sent: SentRecord, { from, passOn }: Source, now: number): false {
+    const { rumors, links } = this.#context;
+    const word = { record, from, isDoubted: false, reason: `${from} says so` };
+    if (this.#failureReports.hold(word, now) !== "held" || from === record.address) return false;
+    if (links.readyTo(record.address) !== undefined) this.#tellAccused(record);
+    else if (passOn) rumors.add(sent, from, false, now);
+    return false;
+  }
+
+  /**
+   * True when a verdict on a listed member is not to be believed at once, whatever its teller says of
+   * who agreed: it answers us; nobody forgets a live one; we never heard of that boot of it; or the
+   * teller is no member that we list, or was wrong too often.
+   */
+  #isDoubtful(record: MemberRecord, listed: MemberRecord, from: string, now: number): boolean {
+    const { isAnswering, rejections } = this.#context;
+    if (record.verdict === "forgotten" || record.generation !== listed.generation) return true;
+    if (isAnswering(record.address) || !this.#isTeller(from, record)) return true;
+    if (!this.#reporterTrust.isSpent(from, now)) return false;
+    rejections.add("teller-often-wrong", from);
+    return true;
+  }
+
+  /** Who is itself held as failed may be cut off from all whom it holds as failed. */
+  #isCutOff(teller: string): boolean {
+    const record = this.#context.table.get(teller)?.record;
+    return record !== undefined && record.verdict !== "live";
+  }
+
+  /** Members are believed on others; and who left on those that leave with it: nobody else may have heard. */
+  #isTeller(from: string, { verdict }: MemberRecord): boolean {
+    const { table } = this.#context;
+    if (table.live(from) !== undefined) return true;
+    return verdict === "left" && table.get(from)?.record.verdict === "left";
+  }
+
+  /** Returns whether it was news. */
+  #reportFailure(
+    record: MemberRecord,
+    { from, passOn, saying }: Omit<Source, "from"> & { from: string | undefined },
+    reason: string,
+    now: number,
+  ): boolean {
+    const { table, rumors, rejections } = this.#context;
+    const failureReport = { record, from, isDoubted: saying !== "passed", reason };
+    const held = this.#failureReports.hold(failureReport, now);
+    if (held === "too-many") rejections.add("too-many-failure-reports", from ?? record.address);
+    if (held !== "held") return false;
+    if (from !== undefined) this.#tellAccused(record);
+    const known = table.get(record.address)?.record ?? record;
+    if (passOn) rumors.add(wholeRecord(mergeRecords(known, record)), from, true, now);
+    return true;
+  }
+
+  /** Whoever began it may have told all but the one whom it is about, which can contradict. */
+  #tellAccused(record: MemberRecord): void {
+    const accused = this.#context.links.readyTo(record.address);
+    if (accused === undefined) return;
+    const records = [wholeRecord(record)];
+    this.#context.send(accused, { type: "rumors", records, first: false, accusing: true });
+  }
+
+  /** Whether a record of another member may be merged; what is said of ourselves goes elsewhere. */
+  #isTakenIn(record: MemberRecord, { from, saying }: Source, now: number): boolean {
+    const { table, newcomers, rejections, wallClock } = this.#context;
+    const { address } = record;
+    const isOwn = address === table.own.address;
+    // Whatever the clocks say.
+    if (isOwn) this.#context.onOwnAddress(record, from, now);
+    // What we believe of a member that says so itself is more than it would rise to.
+    const slackMs = from === address ? OWN_WORD_SLACK_MS : 0;
+    const fault = isOwn
+      ? wallClock.ownFaultOf(record, now)
+      : wallClock.faultOf(record, now + slackMs);
+    if (fault !== undefined) {
+      rejections.add(fault, address);
+      if (!isOwn) this.#context.onRefused(record, fault, from, now);
+      return false;
+    }
+    if (isOwn) {
+      this.#context.onSaidOfSelf(record, saying, from, now);
+      return false;
+    }
+    if (record.verdict !== "live" && record.expiresAt <= wallClock.minutes(now)) return false;
+    const isNew = record.verdict === "live" && table.isNew(address);
+    if (isNew && table.isFull) {
+      rejections.add("members-full", address);
+      this.#context.onRefused(record, "members-full", from, now);
+      return false;
+    }
+    if (!table.hasRoomForMetadata(record)) {
+      rejections.add("metadata-full", address);
+      this.#context.onRefused(record, "metadata-full", from, now);
+      return false;
+    }
+    return !isNew || newcomers.admits(record, from, now);
+  }
+
+  /** Writes a record that begins here, and tells the others. */
+  tell(record: MemberRecord, now: number): void {
+    const { table, rumors } = this.#context;
+    const merged = table.merge(record);
+    if (merged !== undefined) rumors.add(wholeRecord(merged), undefined, false, now);
+  }
+
+  /** Sends the rumors that wait. */
+  flush(now: number): void {
+    const { table, links } = this.#context;
+    const neighbours = [...table.neighbours()];
+    this.flushTo(
+      neighbours.filter((address) => links.to(address) !== undefined),
+      now,
+    );
+  }
+
+  /** Sends the rumors that wait to these, to whom there are links. */
+  flushTo(addresses: readonly string[], now: number): void {
+    const { rumors, links } = this.#context;
+    for (const [address, batch] of rumors.take(addresses, now)) {
+      const link = links.to(address);
+      if (link !== undefined) this.#send(link, batch);
+    }
+  }
+
+  #send(link: LinkState, batch: RumorBatch): void {
+    const { counters, limits, send } = this.#context;
+    const { first, accusing } = batch;
+    counters.rumorsSent += batch.records.length;
+    for (const { begin, end } of frameBatches(batch.records, limits.maxRecordsPerFrame)) {
+      const records = batch.records.slice(begin, end);
+      const agesMs = batch.agesMs.slice(begin, end);
+      send(link, { type: "rumors", records, agesMs, first, accusing });
+    }
+  }
+
+  /** Who told us what we know need not be told. */
+  #onNoNews(record: MemberRecord, from: string): void {
+    const { table, rumors } = this.#context;
+    const held = table.get(record.address)?.record;
+    if (held !== undefined && sameMemberRecord(held, record)) {
+      rumors.noteKnown(record.address, from);
+    }
+  }
+
+  #note({ address, verdict, incarnation }: MemberRecord, by: string, now: number): void {
+    const { table, counters, history } = this.#context;
+    counters.rumorsNew += 1;
+    table.forgetExcess();
+    if (verdict === "live" && incarnation === 0) return;
+    history.add(address, { type: "changed", verdict, incarnation, by }, now);
+  }
+}

@@ -1,0 +1,110 @@
+// What changes for a reader that may be slow: of each thing the first state that it has not seen, and the newest.
+
+import type { AsyncItems } from "../async-items.js";
+/** What became of one thing since the reader was last told. */
+export interface Change<Value> {
+  /** As the reader knows it; undefined where it knows none. */
+  readonly before: Value | undefined;
+  /** As it is; undefined where it is no more. */
+  readonly after: Value | undefined;
+}
+
+interface Reading<Item> {
+  resolve(result: IteratorResult<Item, undefined>): void;
+  reject(fault: unknown): void;
+}
+
+/** One reader of changes, by key. What waits for it is never more than there are things. */
+export class Changes<Value, Item> implements AsyncItems<Item> {
+  readonly #itemOf: (key: string, change: Change<Value>) => Item;
+  readonly #onEnd: () => void;
+  readonly #isSame: (a: Value | undefined, b: Value | undefined) => boolean;
+  #known: ReadonlyMap<string, Value> = new Map();
+  readonly #pending = new Map<string, Change<Value>>();
+  #waiting: Reading<Item>[] = [];
+  #fault: unknown;
+  #isOver = false;
+
+  constructor(
+    itemOf: (key: string, change: Change<Value>) => Item,
+    isSame: (a: Value | undefined, b: Value | undefined) => boolean,
+    onEnd: () => void,
+  ) {
+    this.#itemOf = itemOf;
+    this.#isSame = isSame;
+    this.#onEnd = onEnd;
+  }
+
+  /** All things as they are now. */
+  update(present: ReadonlyMap<string, Value>): void {
+    if (this.#isOver) return;
+    for (const [key, after] of present) this.#note(key, this.#known.get(key), after);
+    for (const [key, before] of this.#known) {
+      if (!present.has(key)) this.#note(key, before, undefined);
+    }
+    this.#known = present;
+    this.#give();
+  }
+
+  /** No more changes come; a fault is told to the reader once. */
+  end(fault?: unknown): void {
+    if (this.#isOver) return;
+    this.#isOver = true;
+    this.#onEnd();
+    const [first, ...others] = this.#waiting;
+    if (first === undefined || fault === undefined) this.#fault = fault;
+    else first.reject(fault);
+    for (const { resolve } of fault === undefined ? this.#waiting : others) {
+      resolve({ value: undefined, done: true });
+    }
+    this.#waiting = [];
+  }
+
+  next(): Promise<IteratorResult<Item, undefined>> {
+    const item = this.#take();
+    if (item !== undefined) return Promise.resolve(item);
+    if (this.#fault !== undefined) {
+      const fault = this.#fault;
+      this.#fault = undefined;
+      return Promise.reject(fault);
+    }
+    if (this.#isOver) return Promise.resolve({ value: undefined, done: true });
+    return new Promise((resolve, reject) => this.#waiting.push({ resolve, reject }));
+  }
+
+  /** The reader stopped reading, as by `break`. */
+  return(): Promise<IteratorResult<Item, undefined>> {
+    this.#pending.clear();
+    this.end();
+    return Promise.resolve({ value: undefined, done: true });
+  }
+
+  [Symbol.asyncIterator](): this {
+    return this;
+  }
+
+  #note(key: string, known: Value | undefined, after: Value | undefined): void {
+    const pending = this.#pending.get(key);
+    const before = pending === undefined ? known : pending.before;
+    if (this.#isSame(before, after)) this.#pending.delete(key);
+    else if (pending !== undefined || !this.#isSame(known, after)) {
+      this.#pending.set(key, { before, after });
+    }
+  }
+
+  #give(): void {
+    while (this.#waiting.length > 0) {
+      const item = this.#take();
+      if (item === undefined) return;
+      this.#waiting.shift()?.resolve(item);
+    }
+  }
+
+  #take(): IteratorResult<Item, undefined> | undefined {
+    for (const [key, change] of this.#pending) {
+      this.#pending.delete(key);
+      return { value: this.#itemOf(key, change), done: false };
+    }
+    return undefined;
+  }
+}

@@ -1,0 +1,127 @@
+// The member list that applications are given.
+
+import { bracketsHint } from "../../core/base/address.js";
+import { GossipError } from "../../core/base/errors.js";
+import type { Member, MemberDetail, MemberEvent } from "../../core/membership/member.js";
+import type { Engine } from "../engine/engine.js";
+import type { CallerEvidence } from "../routing/call-reports.js";
+import { type MemberFilter, predicateOf, withDetail } from "./member-filter.js";
+
+/** Members by address. It does not change. */
+export interface MemberMap extends ReadonlyMap<string, Member> {
+  /** The members in their order, for `JSON.stringify`, which shows nothing of a plain map. */
+  toJSON(): readonly Member[];
+}
+
+/** Makes one. */
+export function memberMap(members: Iterable<Member>): MemberMap {
+  return new JsonMap(Array.from(members, (member) => [member.address, member] as const));
+}
+
+class JsonMap extends Map<string, Member> {
+  toJSON(): readonly Member[] {
+    return [...this.values()];
+  }
+}
+
+/** The members of one peer. */
+export class MemberList {
+  readonly #engine: Engine;
+  readonly #evidence: CallerEvidence;
+  readonly #checkWake: () => void;
+  #live: MemberMap | undefined;
+  /** What became of the others; undefined before there was one. */
+  #others: "present" | "left" | "failed" | undefined;
+
+  /** `checkWake` is called for each who looks. */
+  constructor(engine: Engine, evidence: CallerEvidence, checkWake: () => void) {
+    this.#evidence = evidence;
+    this.#engine = engine;
+    this.#checkWake = checkWake;
+  }
+
+  /** Whether it has listed others since it started. */
+  get hasMetOthers(): boolean {
+    return this.#others !== undefined;
+  }
+
+  /** All others that it listed have failed, and are remembered: they, or this peer itself is cut off. */
+  get hasLostAll(): boolean {
+    return this.#others === "failed" && this.#remembersFailed;
+  }
+
+  /** All others have left, or a person has forgotten them: this peer is what is left of the cluster. */
+  get isLast(): boolean {
+    return this.#others === "left";
+  }
+
+  get #remembersFailed(): boolean {
+    return this.#engine.details().some((member) => member.status === "failed");
+  }
+
+  /** The live members, or those that the filter picks. */
+  live(where?: MemberFilter): MemberMap {
+    this.#checkWake();
+    this.#live ??= memberMap(
+      Array.from(this.#engine.members("live"), (member) => this.#evidence.judged(member)),
+    );
+    if (where === undefined) return this.#live;
+    const isPicked = predicateOf(where);
+    const detailOf = (address: string) => this.#engine.detail(address);
+    return memberMap(
+      [...this.#live.values()].filter((member) =>
+        isPicked(typeof where === "string" ? withDetail(member, detailOf) : member),
+      ),
+    );
+  }
+
+  /** All that is known of each member, the dead included. */
+  details(): readonly MemberDetail[] {
+    this.#checkWake();
+    return this.#engine.details().map((member) => this.#evidence.judged(member));
+  }
+
+  detail(address: string): MemberDetail | undefined {
+    this.#checkWake();
+    const member = this.#engine.detail(address);
+    return member && this.#evidence.judged(member);
+  }
+
+  /**
+   * A member that is known, be it gone.
+   *
+   * @throws GossipError UNKNOWN_MEMBER.
+   */
+  known(address: string): MemberDetail {
+    const member = this.detail(address);
+    if (member !== undefined) return member;
+    const advice = bracketsHint(address) ?? "see its member list";
+    const message = `${address} is no member that this peer knows: ${advice}`;
+    throw new GossipError("UNKNOWN_MEMBER", message);
+  }
+
+  /**
+   * Takes a member that is gone off the list.
+   *
+   * @throws GossipError UNKNOWN_MEMBER, or MEMBER_LIVE.
+   */
+  forget(address: string): void {
+    if (this.known(address).status === "live") {
+      const message = `${address} is a live member: only one that failed or left can be forgotten`;
+      throw new GossipError("MEMBER_LIVE", message);
+    }
+    this.#engine.forget(address);
+    if (this.#others === "failed" && !this.#remembersFailed) this.#others = "left";
+  }
+
+  /** What was read before may be out of date. */
+  onChanged(): void {
+    this.#live = undefined;
+  }
+
+  onEvent({ type }: MemberEvent): void {
+    if (type === "member-joined" || this.#engine.listSize > 1) this.#others = "present";
+    else if (type === "member-left") this.#others = "left";
+    else if (type === "member-failed") this.#others = "failed";
+  }
+}

@@ -1,0 +1,35 @@
+import { expect, test } from "vitest";
+import type { Requests } from "../messages/requests.js";
+import { memberMap } from "./member-list.js";
+import { Sightings } from "./update-acks.js";
+
+/** Each question has a signal of its own. */
+const asker = (from = "10.0.0.2:7946") => ({ from, signal: new AbortController().signal });
+
+test("one member has so many questions wait here, and others are answered beside them", async () => {
+  let ask: (version: Uint8Array, by: ReturnType<typeof asker>) => Promise<void> = () =>
+    Promise.reject();
+  const requests = {
+    handle: (_name: string, _options: object, run: typeof ask) => {
+      ask = run;
+    },
+  };
+  let version = 0;
+  const sightings = new Sightings({
+    address: "10.0.0.1:7946",
+    requests: requests as unknown as Requests,
+    members: () => memberMap([]),
+    neighbours: () => [],
+    versionOf: () => version,
+    isSeeking: () => false,
+    environment: { now: () => 0, setTimer: () => () => {} },
+  });
+  const wanted = Buffer.from("7");
+  const waiting = Array.from({ length: 64 }, () => ask(wanted, asker()));
+  await expect(ask(wanted, asker())).rejects.toThrow("too many of yours wait here");
+  waiting.push(ask(wanted, asker("10.0.0.3:7946")));
+  version = 7;
+  sightings.onCoreChanged();
+  await Promise.all(waiting);
+  await ask(wanted, asker());
+});

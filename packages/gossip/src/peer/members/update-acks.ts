@@ -1,0 +1,133 @@
+// Who has heard of an update: asked of the members themselves, each of which answers once it has it.
+
+import { GossipError } from "../../core/base/errors.js";
+import { REQUEST_TIMEOUT_MS } from "../../core/messages/message-timing.js";
+import type { Environment } from "../environment.js";
+import { Question } from "../messages/question.js";
+import type { RequestOptions, Requests } from "../messages/requests.js";
+import { Waits } from "../waits.js";
+import type { MemberMap } from "./member-list.js";
+
+/** Options of {@link Peer.update}, for those who wait until others have it. */
+export interface SeenOptions extends Pick<RequestOptions, "signal" | "timeoutMs"> {
+  /**
+   * Who has to have it: all members that this peer is linked to, all members, or any so many of them. Those that fail or
+   * leave meanwhile are not waited for, nor those whose version, or protocol, cannot tell.
+   */
+  readonly seenBy: "neighbours" | "all" | number;
+}
+
+/** What it asks, and with what. */
+export interface SightingsContext {
+  readonly address: string;
+  readonly requests: Requests;
+  members(): MemberMap;
+  neighbours(): readonly string[];
+  /** The latest version of a member that is held here; 0 where none is. */
+  versionOf(address: string): number;
+  /** Whether this peer has not found its cluster yet: nobody has heard of it. */
+  isSeeking(): boolean;
+  readonly environment: Pick<Environment, "now" | "setTimer">;
+}
+
+const QUESTION = "gossip/seen";
+/** So many updates may be waited for at one member. */
+const CONCURRENCY = 1_024;
+/** And so many of one member's. */
+const MOST_OF_ONE = 64;
+/** So many are asked about at once; by the time that others have their turn, most have been seen. */
+const MOST_ASKED = MOST_OF_ONE / 2;
+/** Why a member may lack the update; the others cannot tell, or are gone. */
+const LATE: ReadonlySet<string> = new Set(["timed-out", "refused", "handler-failed"]);
+
+/** The questions of one peer, and its answers. */
+export class Sightings {
+  readonly #context: SightingsContext;
+  /** Who waits here for news: others, and whoever asks for its turn or for others to come. */
+  readonly #waits: Waits;
+  #asking = 0;
+
+  constructor(context: SightingsContext) {
+    this.#context = context;
+    this.#waits = new Waits(context.environment);
+    const waiting = new Map<string, number>();
+    context.requests.handle(
+      QUESTION,
+      { concurrency: CONCURRENCY },
+      async (version, { from, signal }) => {
+        const wanted = Number(Buffer.from(version).toString());
+        const count = waiting.get(from) ?? 0;
+        if (count >= MOST_OF_ONE) {
+          throw new GossipError("NOT_READY", "too many of yours wait here");
+        }
+        waiting.set(from, count + 1);
+        try {
+          const isHere = (): boolean => context.versionOf(from) >= wanted;
+          await this.#waits.until(isHere, { signal }, () => "it has not come");
+        } finally {
+          const left = (waiting.get(from) ?? 1) - 1;
+          if (left > 0) waiting.set(from, left);
+          else waiting.delete(from);
+        }
+      },
+    );
+  }
+
+  /** What is held of members may have changed. */
+  onCoreChanged(): void {
+    if (this.#waits.size > 0) this.#waits.look();
+  }
+
+  stop(): void {
+    this.#waits.stop();
+  }
+
+  /** Resolves once so many have what this peer says of itself now. */
+  async seen({ seenBy, timeoutMs = REQUEST_TIMEOUT_MS, signal }: SeenOptions): Promise<void> {
+    checkCount(seenBy);
+    if (seenBy === 0) return;
+    const { environment, members, isSeeking } = this.#context;
+    const endsAtMs = environment.now() + timeoutMs;
+    const others = typeof seenBy === "number" ? seenBy : 0;
+    const takesTurn = (): boolean => {
+      if (this.#asking >= MOST_ASKED || isSeeking() || members().size <= others) return false;
+      this.#asking += 1;
+      return true;
+    };
+    const wait = { timeoutMs, signal };
+    await this.#waits.until(takesTurn, wait, () => "nobody was there to hear of it");
+    try {
+      const leftMs = Math.max(1, endsAtMs - environment.now());
+      await this.#ask({ seenBy, timeoutMs: leftMs, signal });
+    } finally {
+      this.#asking -= 1;
+      this.#waits.look();
+    }
+  }
+
+  async #ask({ seenBy, timeoutMs, signal }: SeenOptions): Promise<void> {
+    const { address, requests, members, neighbours } = this.#context;
+    const listed = members();
+    const others = seenBy === "neighbours" ? neighbours() : [...listed.keys()];
+    const targets = others.filter((other) => other !== address && listed.has(other));
+    const value = Buffer.from(String(listed.get(address)?.version ?? 0));
+    const setup = { name: QUESTION, value, targets, timeoutMs, signal };
+    let [seen, late] = [0, 0];
+    for await (const reply of new Question(requests, setup, undefined)) {
+      if (reply.type === "answered") seen += 1;
+      else if (LATE.has(reply.reason)) late += 1;
+      if (seen === seenBy) return;
+    }
+    const missing = typeof seenBy === "number" ? seenBy - seen : late;
+    if (missing === 0) return;
+    const message = `${seen} members have the update, and ${missing} more were to have it: the others hear of it as soon as they can`;
+    throw new GossipError("NOT_READY", message);
+  }
+}
+
+function checkCount(seenBy: SeenOptions["seenBy"]): void {
+  if (seenBy === "neighbours" || seenBy === "all") return;
+  if (Number.isInteger(seenBy) && seenBy >= 0) return;
+  const message = `seenBy is ${String(seenBy)}: give "neighbours", "all" or a whole number`;
+  throw new GossipError("INVALID_OPTION", message);
+}

@@ -1,0 +1,305 @@
+// Drives the core of messages: what goes over the links of the native driver, the time, and what the
+// application is told. No promises, as in the native driver.
+
+import type { Limits } from "../../core/base/limits.js";
+import { RateLimit } from "../../core/base/rate-limit.js";
+import { type Rejection, RejectionCounter } from "../../core/base/rejection.js";
+import { thrownText } from "../../core/base/thrown.js";
+import type { ServedRequest } from "../../core/messages/incoming-requests.js";
+import type { MessagesCore, MessagesEffect } from "../../core/messages/messages-core.js";
+import type { Reply } from "../../core/messages/outgoing-requests.js";
+import type { ReadyLink } from "../../core/messages/ready-links.js";
+import { FRAME_BYTES } from "../../core/replication/frame-batches.js";
+import type { MessageCodec } from "../../wire/message-codec.js";
+import {
+  MAX_MESSAGE_STREAM_BYTES,
+  MessageInbox,
+  MessageOutbox,
+} from "../../wire/message-stream.js";
+import { WakeUp } from "../engine/wake-up-timer.js";
+import type { Environment } from "../environment.js";
+
+/** The most of messages that goes in one frame, and that waits before the next: probes go between them. */
+const WINDOW_BYTES = 65_536;
+/** What a frame takes beside its piece. */
+const FRAME_HEAD_BYTES = 16;
+/** Of the frames that may come over a link in a second, messages take this part; then they share frames. */
+const FRAMES_PART = 1 / 2;
+
+/** So many that came together may be of kinds that are not known here. */
+const MAX_UNREAD = 64;
+/** After so many messages that came together it is looked what they have us send. */
+const MESSAGES_AT_ONCE = 64;
+
+/** The links of the native driver, as messages use them. */
+export interface MessageLinks {
+  isOpen(linkId: number): boolean;
+  /** Bytes that wait for the network, or for a slow reader. */
+  unsentBytes(linkId: number): number;
+  send(linkId: number, data: Uint8Array): void;
+  /** So many bytes of messages wait for that link, or have come on it and are not complete. */
+  onHeld(linkId: number, bytes: number): void;
+  /** Tells all cores where the machine slept. */
+  checkClock(): void;
+  /** Sees to a link to that member. */
+  use(address: string): void;
+  /** What came on a link was not taken in. */
+  onRejected(linkId: number | undefined, rejection: Rejection): void;
+  /** Nothing of what comes on that link can be understood any more. */
+  close(linkId: number, reason: string): void;
+  /** Carries out what all cores ask for. */
+  drain(): void;
+}
+
+/** Who is told what the core tells. */
+export interface MessagesListener {
+  onServe(request: ServedRequest): void;
+  onAbort(serveId: number, reason: string): void;
+  onReply(id: number, reply: Reply): void;
+}
+
+/** What a messages driver is made from. */
+export interface MessagesDriverOptions {
+  readonly core: MessagesCore;
+  readonly environment: Environment;
+  readonly codec: MessageCodec;
+  readonly limits: Pick<Limits, "maxFramesPerSecond" | "maxUnsentBytes">;
+  readonly links: MessageLinks;
+  readonly listener: MessagesListener;
+}
+
+/** What goes over one link, both ways. */
+interface MessageStream {
+  readonly outbox: MessageOutbox;
+  readonly inbox: MessageInbox;
+  readonly rate: RateLimit;
+  /** Whether something waits that the link does not take. */
+  isFull: boolean;
+  cancelTimer: () => void;
+}
+
+/** Runs one messages core. */
+export class MessagesDriver {
+  readonly core: MessagesCore;
+  readonly #environment: Environment;
+  readonly #codec: MessageCodec;
+  readonly #links: MessageLinks;
+  readonly #listener: MessagesListener;
+  readonly #framesPerSecond: number;
+  /** What goes in one frame: no more than any link takes. */
+  readonly #pieceBytes: number;
+  /** With more than this on its way, messages wait. */
+  readonly #windowBytes: number;
+  readonly #wakeUp: WakeUp;
+  readonly #streams = new Map<number, MessageStream>();
+  /** Those with something new to send. */
+  readonly #unsent = new Set<number>();
+  /** Who waits until all is sent. */
+  #onSent: (() => void) | undefined;
+  #cancelOnSent = (): void => {};
+
+  constructor(options: MessagesDriverOptions) {
+    this.core = options.core;
+    this.#environment = options.environment;
+    this.#codec = options.codec;
+    this.#links = options.links;
+    this.#listener = options.listener;
+    this.#windowBytes = Math.min(WINDOW_BYTES, options.limits.maxUnsentBytes / 4);
+    this.#pieceBytes = Math.min(this.#windowBytes, FRAME_BYTES) - FRAME_HEAD_BYTES;
+    this.#framesPerSecond = Math.max(1, options.limits.maxFramesPerSecond * FRAMES_PART);
+    this.#wakeUp = new WakeUp(options.environment, () => {
+      this.core.onTimeout(this.#environment.now());
+      this.#links.drain();
+    });
+  }
+
+  /** The time at which the application does something. The machine may have slept, and nothing else happened since. */
+  now(): number {
+    this.#links.checkClock();
+    return this.#environment.now();
+  }
+
+  /** What the application did is carried out. */
+  drain(): void {
+    this.#links.drain();
+  }
+
+  onLinkReady(link: ReadyLink): void {
+    this.core.handle({ type: "link-ready", ...link }, this.#environment.now());
+  }
+
+  onLinkOver(linkId: number): void {
+    this.#streams.get(linkId)?.cancelTimer();
+    this.#streams.delete(linkId);
+    this.core.handle({ type: "link-over", linkId }, this.#environment.now());
+  }
+
+  onMemberGone(address: string, status: "failed" | "left"): void {
+    this.core.handle({ type: "member-gone", address, status }, this.#environment.now());
+  }
+
+  /** A piece of the other side's messages has come. */
+  onData(linkId: number, data: Uint8Array): void {
+    const { inbox, outbox } = this.#streamOf(linkId);
+    let messages: Uint8Array[];
+    try {
+      if (data.length > WINDOW_BYTES) throw new Error("Too many messages came at once.");
+      messages = inbox.add(data);
+    } catch (error) {
+      return this.#breakOff(linkId, thrownText(error));
+    }
+    this.#links.onHeld(linkId, outbox.byteLength + inbox.byteLength);
+    let unread = 0;
+    for (const [index, bytes] of messages.entries()) {
+      if (index > 0 && index % MESSAGES_AT_ONCE === 0) {
+        // A few bytes may ask for a great many: whoever reads no answers is to be let go meanwhile.
+        this.step();
+        this.settle();
+      }
+      if (!this.#links.isOpen(linkId)) return;
+      const rejections = new RejectionCounter();
+      const message = this.#codec.decode(bytes, rejections);
+      for (const rejection of rejections.take()) this.#links.onRejected(linkId, rejection);
+      if (message !== undefined) {
+        this.core.handle({ type: "message", linkId, message }, this.#environment.now());
+      } else if (unread < MAX_UNREAD) unread += 1;
+      else return this.#breakOff(linkId, "Too many messages cannot be read.");
+    }
+  }
+
+  #breakOff(linkId: number, fault: string): void {
+    this.#links.onRejected(linkId, { reason: "undecodable", count: 1, example: fault });
+    this.#links.close(linkId, fault);
+  }
+
+  /** The link has taken some of what was sent. */
+  onDrained(linkId: number): void {
+    const stream = this.#streams.get(linkId);
+    if (stream !== undefined && stream.outbox.byteLength > 0) this.#sendWaiting(linkId, stream);
+    this.#checkSent();
+  }
+
+  /** Calls back once the links have all that this peer published and answered, or that time is over. */
+  onceSent(onSent: () => void, withinMs: number): void {
+    if (!this.#isWaiting) return onSent();
+    this.#onSent = onSent;
+    this.#cancelOnSent = this.#environment.setTimer(() => {
+      this.#onSent = undefined;
+      onSent();
+    }, withinMs);
+  }
+
+  /** Carries out what the core asks for; false when that was nothing. */
+  step(): boolean {
+    this.core.update(this.#environment.now());
+    const effects = this.core.takeEffects();
+    for (const effect of effects) this.#carryOut(effect);
+    return effects.length > 0;
+  }
+
+  /** After the last step: what goes to one peer goes together. */
+  settle(): void {
+    for (const linkId of this.#unsent) {
+      const stream = this.#streams.get(linkId);
+      if (stream !== undefined) this.#sendWaiting(linkId, stream);
+    }
+    this.#unsent.clear();
+    this.#wakeUp.set(this.core.nextTimeoutMs());
+    this.#checkSent();
+  }
+
+  checkWake(): void {
+    this.#wakeUp.check();
+  }
+
+  /** Does nothing any more. */
+  stop(): void {
+    this.#wakeUp.cancel();
+    this.#cancelOnSent();
+    for (const { cancelTimer } of this.#streams.values()) cancelTimer();
+    this.#streams.clear();
+  }
+
+  get #isWaiting(): boolean {
+    if (this.core.topics.isOwnWaiting) return true;
+    for (const { outbox } of this.#streams.values()) if (outbox.byteLength > 0) return true;
+    return false;
+  }
+
+  #checkSent(): void {
+    const onSent = this.#onSent;
+    if (onSent === undefined || this.#isWaiting) return;
+    this.#onSent = undefined;
+    this.#cancelOnSent();
+    // Not within: whoever is called has something to send itself.
+    this.#cancelOnSent = this.#environment.setTimer(onSent, 0);
+  }
+
+  #carryOut(effect: MessagesEffect): void {
+    switch (effect.type) {
+      case "send":
+        this.#send(effect);
+        break;
+      case "use-link":
+        this.#links.use(effect.address);
+        break;
+      case "serve":
+        this.#listener.onServe(effect);
+        break;
+      case "abort":
+        this.#listener.onAbort(effect.serveId, effect.reason);
+        break;
+      case "reply":
+        this.#listener.onReply(effect.id, effect.reply);
+        break;
+      case "rejected":
+        this.#links.onRejected(undefined, effect.rejection);
+        break;
+      default:
+        effect satisfies never;
+    }
+  }
+
+  #send({ linkId, message }: Extract<MessagesEffect, { type: "send" }>): void {
+    if (!this.#links.isOpen(linkId)) return;
+    const bytes = this.#codec.encode(message);
+    // The other side would end the link. Only what another made as long as can be grows on its way.
+    if (bytes.length > MAX_MESSAGE_STREAM_BYTES) return;
+    this.#streamOf(linkId).outbox.add(bytes);
+    this.#unsent.add(linkId);
+  }
+
+  #streamOf(linkId: number): MessageStream {
+    const held = this.#streams.get(linkId);
+    if (held !== undefined) return held;
+    const stream: MessageStream = {
+      outbox: new MessageOutbox(),
+      inbox: new MessageInbox(),
+      rate: new RateLimit(this.#framesPerSecond, this.#environment.now()),
+      isFull: false,
+      cancelTimer: () => {},
+    };
+    this.#streams.set(linkId, stream);
+    return stream;
+  }
+
+  #sendWaiting(linkId: number, stream: MessageStream): void {
+    const { outbox, rate } = stream;
+    stream.cancelTimer();
+    while (outbox.byteLength > 0 && this.#links.unsentBytes(linkId) < this.#windowBytes) {
+      const now = this.#environment.now();
+      if (!rate.take(now)) {
+        const delayMs = rate.nextAtMs(now) - now;
+        const onTime = (): void => this.onDrained(linkId);
+        stream.cancelTimer = this.#environment.setTimer(onTime, delayMs);
+        break;
+      }
+      this.#links.send(linkId, outbox.take(this.#pieceBytes));
+    }
+    this.#links.onHeld(linkId, outbox.byteLength + stream.inbox.byteLength);
+    const isFull = outbox.byteLength > 0;
+    if (isFull === stream.isFull) return;
+    stream.isFull = isFull;
+    this.core.handle({ type: "link-full", linkId, isFull }, this.#environment.now());
+  }
+}

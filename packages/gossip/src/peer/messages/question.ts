@@ -1,0 +1,108 @@
+// A question to many members, as its asker reads the replies: as they come, until all have replied.
+
+import { thrownCode } from "../../core/base/thrown.js";
+import type { Reply } from "../../core/messages/outgoing-requests.js";
+import type { AsyncItems } from "../async-items.js";
+import { kept } from "../callbacks.js";
+import { type AskedQuestion, answerOf, type QuestionReply, type Requests } from "./requests.js";
+import type { StandardSchema } from "./standard-schema.js";
+
+/** What is asked, of whom. */
+export type QuestionSetup = Pick<
+  AskedQuestion,
+  "name" | "value" | "targets" | "timeoutMs" | "signal"
+>;
+
+/** Whoever waits for the next reply. */
+interface Reader {
+  resolve(result: IteratorResult<Reply, undefined>): void;
+  reject(reason: unknown): void;
+}
+
+const DONE = { value: undefined, done: true } as const;
+
+/** The replies to one question; asked at once. */
+export class Question<Answer = unknown> implements AsyncItems<QuestionReply<Answer>> {
+  readonly #schema: StandardSchema | undefined;
+  readonly #giveUp: () => void;
+  readonly #replies: Reply[] = [];
+  #readers: Reader[] = [];
+  /** Those who have not replied. */
+  readonly #left: Set<string>;
+  #failure: { readonly reason: unknown } | undefined;
+
+  constructor(requests: Requests, setup: QuestionSetup, schema: StandardSchema | undefined) {
+    this.#schema = schema;
+    this.#left = new Set(setup.targets);
+    this.#giveUp = requests.ask({
+      ...setup,
+      onReply: (reply) => this.#onReply(reply),
+      onGivenUp: (reason) => this.#onGivenUp(reason),
+    });
+  }
+
+  next(): Promise<IteratorResult<QuestionReply<Answer>, undefined>> {
+    return kept(this.#nextReply());
+  }
+
+  /** The reader stopped reading, as by `break`: nobody waits for the others. */
+  return(): Promise<IteratorResult<QuestionReply<Answer>, undefined>> {
+    this.#giveUp();
+    this.#end();
+    this.#replies.length = 0;
+    return Promise.resolve(DONE);
+  }
+
+  [Symbol.asyncIterator](): this {
+    return this;
+  }
+
+  async #nextReply(): Promise<IteratorResult<QuestionReply<Answer>, undefined>> {
+    const result = await this.#next();
+    if (result.done === true) return result;
+    const reply = await answerOf(result.value, this.#schema);
+    return { value: reply as QuestionReply<Answer>, done: false };
+  }
+
+  #next(): Promise<IteratorResult<Reply, undefined>> {
+    const reply = this.#replies.shift();
+    if (reply !== undefined) return Promise.resolve({ value: reply, done: false });
+    if (this.#failure !== undefined) {
+      const { reason } = this.#failure;
+      this.#end();
+      return Promise.reject(reason);
+    }
+    if (this.#left.size === 0) return Promise.resolve(DONE);
+    return new Promise((resolve, reject) => this.#readers.push({ resolve, reject }));
+  }
+
+  #onReply(reply: Reply): void {
+    this.#left.delete(reply.from);
+    const reader = this.#readers.shift();
+    if (reader === undefined) this.#replies.push(reply);
+    else reader.resolve({ value: reply, done: false });
+    if (this.#left.size === 0) this.#end();
+  }
+
+  /** Those who wait are told; else whoever reads next. One who reads in the background need not know that the peer ends. */
+  #onGivenUp(reason: unknown): void {
+    if (thrownCode(reason) === "STOPPED") {
+      const message = "this peer stopped before it answered";
+      for (const from of [...this.#left])
+        this.#onReply({ type: "failed", from, reason: "timed-out", code: "", message });
+      return;
+    }
+    const reader = this.#readers.shift();
+    if (reader === undefined) this.#failure = { reason };
+    else reader.reject(reason);
+    this.#left.clear();
+    if (reader !== undefined) this.#end();
+  }
+
+  #end(): void {
+    this.#left.clear();
+    this.#failure = undefined;
+    for (const { resolve } of this.#readers) resolve(DONE);
+    this.#readers = [];
+  }
+}

@@ -1,0 +1,73 @@
+// How a peer is: what decides whether work is given to it.
+
+import type { Engine } from "../engine/engine.js";
+import type { MemberList } from "../members/member-list.js";
+import type { PeerSetup } from "../peer-setup.js";
+import type { Seeds } from "../seeds.js";
+
+/** What {@link Peer.health} gives. */
+export interface PeerHealth {
+  /**
+   * Whether the peer is part of a cluster now: it lists another member, or it was given no seeds, and is
+   * the first, or all others have left. False while it has found nobody though it has seeds, or has lost others that
+   * failed, from the end of its certificate on, and once it leaves or stops.
+   */
+  readonly isJoined: boolean;
+  /** Why it is not joined, and what to do; undefined where it is. */
+  readonly reason?: string | undefined;
+  /** True while all others that it listed have failed, or it is cut off from them: it goes on by itself. Else undefined. */
+  readonly isCutOff?: boolean;
+  /**
+   * What is wrong now that only people can mend, and what to do: this machine's clock is far from that of
+   * most others, another process goes by this peer's address, or a peer of another cluster is met at
+   * an address that was a member's. Undefined where nothing is.
+   */
+  readonly warnings?: readonly string[] | undefined;
+  /** How far it distrusts its own timers, as in Lifeguard: 0 is good, 8 is worst. */
+  readonly score: number;
+}
+
+/** What tells how a peer is. */
+interface HealthSources {
+  readonly setup: Pick<PeerSetup, "environment" | "tls">;
+  readonly engine: Engine;
+  readonly members: MemberList;
+  readonly seeds: Seeds;
+  readonly isEnding: boolean;
+}
+
+/** The health of a peer now. */
+export function healthOf(sources: HealthSources): PeerHealth {
+  const { healthScore, warnings } = sources.engine;
+  const reason = whyNotJoined(sources);
+  return {
+    isJoined: reason === undefined,
+    ...(isCutOff(sources) ? { isCutOff: true } : {}),
+    score: healthScore,
+    ...(reason === undefined ? {} : { reason }),
+    ...(warnings.length === 0 ? {} : { warnings }),
+  };
+}
+
+/** Whether nothing keeps a peer from working but that it has lost all others. */
+function isCutOff(sources: HealthSources): boolean {
+  const { engine, members, isEnding } = sources;
+  if (isEnding || engine.listSize > 1 || !members.hasLostAll) return false;
+  return ownFault(sources) === undefined;
+}
+
+function ownFault({ setup: { environment, tls }, engine }: HealthSources): string | undefined {
+  return tls?.fault(environment.wallClockMs()) ?? engine.whyUnlisted;
+}
+
+/** Why a peer is not part of a cluster; undefined where it is. */
+export function whyNotJoined(sources: HealthSources): string | undefined {
+  const { engine, members, seeds } = sources;
+  if (sources.isEnding) return "it leaves or has stopped";
+  const fault = ownFault(sources);
+  if (fault !== undefined || engine.listSize > 1) return fault;
+  if (members.hasLostAll)
+    return "all others that it listed have failed, or it is cut off from them";
+  if (members.isLast || !seeds.leadToOthers) return undefined;
+  return "it lists nobody but itself: see that one of its seeds runs and can be reached from here";
+}

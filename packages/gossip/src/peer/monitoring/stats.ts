@@ -1,0 +1,172 @@
+// The figures that a peer gives of itself.
+
+import type { SharedResource } from "../../core/base/caller-accounts.js";
+import type { NodeCounters } from "../../core/base/counters.js";
+import type { FailureReason } from "../../core/base/errors.js";
+import type { HistogramFigures } from "../../core/base/histogram.js";
+import type { Limits } from "../../core/base/limits.js";
+import { REJECTION_REASONS, type RejectionReason } from "../../core/base/rejection.js";
+import type { ExchangeOutcomes } from "../../core/detection/pending-probes.js";
+import type { CoreCounters } from "../../core/legacy/legacy-counters.js";
+import type { CallOutcome } from "../../core/membership/availability.js";
+import type { TlsFigures } from "../security/tls-reload.js";
+import type { SnapshotFigures } from "../storage/snapshot-saving.js";
+import type { FrameCounts } from "./frame-counters.js";
+
+/** What is kept in a bounded number. */
+export type QueueName =
+  | SharedResource
+  | "members"
+  | "goneMembers"
+  | "candidates"
+  | "seeds"
+  | "links"
+  | "rumors"
+  | "connections"
+  /** Bytes that wait on one link; those of the link with the most. */
+  | "unsentBytes"
+  /** Topics that messages are kept of; those that the application has opened may be more than the limit. */
+  | "topics"
+  /** What all messages that are kept take, in bytes. */
+  | "retainedBytes"
+  /** Requests of this peer's own application that are under way. */
+  | "ownRequests"
+  /** Requests of others that are held here. */
+  | "heldRequests"
+  /** Requests of others that this peer has passed on. */
+  | "relayedRequests"
+  /** Events that wait for a reader of `events()`; those of the slowest. */
+  | "events";
+
+/** How full something is. */
+export interface QueueFill {
+  /** How much is in it. */
+  readonly length: number;
+  /** How much there may be. */
+  readonly limit: number;
+}
+
+/** What {@link Peer.stats} counts of ownership. */
+export interface OwnershipFigures {
+  /** How often a look-up of an owner found another {@link Peer.epoch} than the look-up before it. */
+  epochChanges: number;
+  /** Keys that readers of {@link Peer.moves} were told have left their owner. */
+  keysMoved: number;
+  /** Requests that this peer refused with NOT_OWNER. */
+  ownerRefusals: number;
+}
+
+/** The figures that an engine has: all but those of the readers of events. */
+export type EngineStats = Omit<
+  PeerStats,
+  | "eventsDropped"
+  | "callbacksFailed"
+  | "connectionsNotAccepted"
+  | "faults"
+  | "queues"
+  | "heldBack"
+  | "callsReported"
+  | keyof OwnershipFigures
+  | "requestsSent"
+  | "requestsHandled"
+  | keyof SnapshotFigures
+  | keyof TlsFigures
+> & {
+  readonly queues: Readonly<Record<Exclude<QueueName, "events" | SharedResource>, QueueFill>>;
+};
+
+/** What {@link Peer.stats} gives: counts since the start, and what is held at present. */
+export interface PeerStats
+  extends Readonly<CoreCounters & NodeCounters & OwnershipFigures>,
+    SnapshotFigures,
+    TlsFigures {
+  /** This peer's own requests that ended, by outcome. A question counts once for each member that it asks. */
+  readonly requestsSent: Readonly<Record<"answered" | "cancelled" | FailureReason, number>>;
+  /** Requests that got their turn at a handler of this peer, by outcome. */
+  readonly requestsHandled: Readonly<Record<"answered" | "failed", number>>;
+  /** Live members, this peer included. */
+  readonly liveMembers: number;
+  /** Members that failed or left and are remembered. */
+  readonly goneMembers: number;
+  /** Addresses that wait to be dialled. */
+  readonly candidates: number;
+  /** Seeds. */
+  readonly seeds: number;
+  /** Calls of this peer that have not ended. */
+  readonly callsUnderWay: number;
+  /** Links to and from others, of the native protocol. */
+  readonly links: number;
+  /** Connections to others, open or being made. */
+  readonly connections: number;
+  /** Frames that came over links, and that went, by kind; what could not be read is `rejected`. */
+  readonly framesIn: Readonly<FrameCounts>;
+  /** See {@link framesIn}. */
+  readonly framesOut: Readonly<FrameCounts>;
+  /** Their bytes, without those that gRPC, TLS and TCP add. */
+  readonly bytesIn: Readonly<FrameCounts>;
+  /** See {@link bytesIn}. */
+  readonly bytesOut: Readonly<FrameCounts>;
+  /** How the exchanges over links ended that this peer began. */
+  readonly exchanges: Readonly<ExchangeOutcomes>;
+  /** How full is what has a limit. */
+  readonly queues: Readonly<Record<QueueName, QueueFill>>;
+  /** How often a caller was held back, since it used more than its share, by what of. */
+  readonly heldBack: Readonly<Record<SharedResource, number>>;
+  /** Calls that {@link Peer.report} has counted, by outcome. */
+  readonly callsReported: Readonly<Record<CallOutcome, number>>;
+  /** How far this peer distrusts its own timers: 0 is good, 8 is worst. */
+  readonly healthScore: number;
+  /** How long answers took: of probes on links, and of calls in the protocol of the original. */
+  readonly roundTrips: HistogramFigures;
+  /**
+   * How long changes of members had been on their way when they came here as rumors: the time that
+   * each peer on the way kept them, and half a round trip for each link. No two clocks are compared.
+   * What came by an exchange, or over a link whose round trip is not known yet, is not in it.
+   */
+  readonly arrivals: HistogramFigures;
+  /** Events dropped because a reader of `events()` was too slow. */
+  readonly eventsDropped: number;
+  /** How often a function of the application failed: its logger, or the option `allow`. */
+  readonly callbacksFailed: number;
+  /**
+   * Connections of others that were not accepted, as when `limits.maxInboundConnections` were open. Where no file
+   * descriptor is left, the platform closes them unseen.
+   */
+  readonly connectionsNotAccepted: number;
+  /** How often something was not taken in by a fault of this package. */
+  readonly faults: number;
+  /** How often something that others sent was not taken in, by reason. */
+  readonly rejected: Readonly<Record<RejectionReason, number>>;
+}
+
+/** A count of zero for every reason. */
+export function newRejectedCounts(): Record<RejectionReason, number> {
+  return { ...NO_REJECTED };
+}
+
+const NO_REJECTED = Object.fromEntries(
+  REJECTION_REASONS.map((reason) => [reason, 0] as const),
+) as Record<RejectionReason, number>;
+
+/** How full is what an engine keeps; `held` is how much there is of each, and 0 of what is not named. */
+export function queuesOf(
+  limits: Limits,
+  held: Partial<Record<keyof EngineStats["queues"], number>>,
+): EngineStats["queues"] {
+  const fill = (name: keyof typeof held, limit: number) => ({ length: held[name] ?? 0, limit });
+  return {
+    members: fill("members", limits.maxMembers),
+    goneMembers: fill("goneMembers", limits.maxGoneMembers),
+    candidates: fill("candidates", limits.maxCandidates),
+    seeds: fill("seeds", limits.maxSeeds),
+    connections: fill("connections", limits.maxConnections),
+    links: fill("links", limits.maxLinks),
+    rumors: fill("rumors", limits.maxMembers),
+    unsentBytes: fill("unsentBytes", limits.maxUnsentBytes),
+    topics: fill("topics", limits.maxTopics),
+    retainedBytes: fill("retainedBytes", limits.maxRetainedBytes),
+    ownRequests: fill("ownRequests", limits.maxRequests),
+    heldRequests: fill("heldRequests", limits.maxRequests),
+    relayedRequests: fill("relayedRequests", limits.maxRequests),
+  };
+}

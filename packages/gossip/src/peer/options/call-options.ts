@@ -1,0 +1,43 @@
+// The options of the methods of a peer. One that no method knows is mistyped, and the call would do more than was
+// meant: ask all members, or wait for ever.
+
+import { GossipError } from "../../core/base/errors.js";
+import { mostLike } from "./typo-suggestions.js";
+
+/** Of all methods together: a call has few, and none is to take time for them. */
+const KNOWN: ReadonlySet<string> = new Set([
+  "where",
+  "signal",
+  "timeoutMs",
+  "answer",
+  "schema",
+  "key",
+  "epoch",
+  "idempotent",
+  "count",
+  "spread",
+  "keys",
+  "from",
+  "retain",
+  "concurrency",
+  "maxWaiting",
+  "seenBy",
+  "untilRestart",
+]);
+
+/**
+ * The options, where each is one that there is.
+ *
+ * @throws GossipError INVALID_OPTION
+ */
+export function knownOptions<Options extends object>(options: Options): Options {
+  for (const name in options) if (!KNOWN.has(name)) throw unknownOption(name, [...KNOWN]);
+  return options;
+}
+
+/** The error for an option that there is not, with the one that may be meant. */
+export function unknownOption(name: string, known: readonly string[]): GossipError {
+  const likely = mostLike(name, known);
+  const advice = likely === undefined ? `there are ${known.join(", ")}` : `is it ${likely}?`;
+  return new GossipError("INVALID_OPTION", `${name} is no option here: ${advice}`);
+}

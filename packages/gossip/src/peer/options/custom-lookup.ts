@@ -1,0 +1,40 @@
+// An application's own way from names to addresses, in the place of the hosts file and DNS.
+
+import { isIP } from "node:net";
+import { thrownCode, thrownText } from "../../core/base/thrown.js";
+import type { NameSources } from "../../transport/name-resolver.js";
+
+/** Gives the IP addresses of a host name; one that it does not know has none, or a rejection says why. */
+export type Lookup = (name: string) => Promise<readonly string[]>;
+
+type OnEnd = (addresses: readonly string[], code: string | undefined) => void;
+
+/** Where a resolver has its names from, with a lookup of the application's. */
+export function sourcesOf(lookup: Lookup): NameSources {
+  return {
+    files: { addressesOf: () => [], candidatesOf: (name) => [name] },
+    newQueries: () => {
+      let isOver = false;
+      const ask = async (name: string, onEnd: OnEnd): Promise<void> => {
+        let found: readonly string[] = [];
+        let code: string | undefined;
+        try {
+          found = (await lookup(name)).filter((address) => isIP(address) !== 0);
+        } catch (error) {
+          code = thrownCode(error) ?? thrownText(error);
+        }
+        if (!isOver) onEnd(found, code);
+      };
+      return {
+        // It gives the addresses of both families at once.
+        query: (name, family, onEnd) => {
+          if (family === 4) void ask(name, onEnd);
+          else onEnd([], undefined);
+        },
+        cancel: () => {
+          isOver = true;
+        },
+      };
+    },
+  };
+}

@@ -1,0 +1,103 @@
+// The check of an info that an application gave.
+
+import { isUint8Array } from "node:util/types";
+import { GossipError } from "../../core/base/errors.js";
+import type { Limits } from "../../core/base/limits.js";
+import type { MetadataValue, PeerInfo, PeerMetadata } from "../../core/base/record.js";
+import { RESERVED_PREFIX } from "../../core/membership/availability.js";
+import { utf8Length } from "../../wire/utf8.js";
+import { readGiven } from "./read-once.js";
+
+/** What {@link Peer.update} changes. */
+export interface InfoChange {
+  /** Another name. */
+  readonly name?: string | undefined;
+  /** Keys of the metadata; `undefined` deletes one. */
+  readonly metadata?: Readonly<Record<string, MetadataValue | undefined>> | undefined;
+}
+
+/** An info with a change. */
+export function changedInfo(info: PeerInfo, change: InfoChange): PeerInfo {
+  checkParts(change);
+  const { name = info.name, metadata } = change;
+  const merged = { ...info.metadata, ...metadata };
+  const kept = Object.entries(merged).filter(([, value]) => value !== undefined);
+  return kept.length === 0
+    ? { name }
+    : { name, metadata: Object.fromEntries(kept) as PeerMetadata };
+}
+
+/** Checks an info that a user gave, and copies it. */
+export function checkInfo(info: PeerInfo, limits: Limits): PeerInfo {
+  return readGiven("INVALID_INFO", "the info", () => checkedInfo(info, limits));
+}
+
+function checkedInfo(info: PeerInfo, limits: Limits): PeerInfo {
+  const { name, metadata } = (info ?? {}) as {
+    readonly name?: unknown;
+    readonly metadata?: unknown;
+  };
+  if (typeof name !== "string") {
+    throw new GossipError("INVALID_INFO", 'info.name must be a string: pass { name: "..." }');
+  }
+  if (!name.isWellFormed()) {
+    const message = "info.name holds half of a surrogate pair, which UTF-8 cannot carry: remove it";
+    throw new GossipError("INVALID_INFO", message);
+  }
+  const bytes = utf8Length(name);
+  if (bytes > limits.maxNameBytes) {
+    const message = `info.name takes ${bytes} bytes of UTF-8: shorten it to ${limits.maxNameBytes}, or others drop it`;
+    throw new GossipError("INVALID_INFO", message);
+  }
+  return metadata === undefined ? { name } : { name, metadata: checkMetadata(metadata, limits) };
+}
+
+/** What is neither name nor metadata would change nothing, without a word. */
+function checkParts(change: InfoChange): void {
+  const other = Object.keys(change).find((key) => key !== "name" && key !== "metadata");
+  if (other === undefined) return;
+  const key = JSON.stringify(other);
+  const message = `${key} is no part of an info: write it as { metadata: { ${key}: "..." } }`;
+  throw new GossipError("INVALID_INFO", message);
+}
+
+function checkMetadata(metadata: unknown, limits: Limits): Record<string, MetadataValue> {
+  if (typeof metadata !== "object" || metadata === null || Array.isArray(metadata)) {
+    throw new GossipError("INVALID_INFO", 'info.metadata must be an object: pass { key: "value" }');
+  }
+  const entries = Object.entries(metadata).map(([key, value]) => {
+    return [key, checkValue(key, value, limits)] as const;
+  });
+  if (entries.length > limits.maxMetadataKeys) {
+    const message = `info.metadata has ${entries.length} keys: keep to ${limits.maxMetadataKeys} (limits.maxMetadataKeys), or others drop it`;
+    throw new GossipError("INVALID_INFO", message);
+  }
+  let bytes = 0;
+  for (const [key, value] of entries) bytes += utf8Length(key) + sizeOf(value);
+  if (bytes > limits.maxMetadataBytes) {
+    const message = `info.metadata takes ${bytes} bytes: keep to ${limits.maxMetadataBytes} (limits.maxMetadataBytes), or others drop it`;
+    throw new GossipError("INVALID_INFO", message);
+  }
+  return Object.fromEntries(entries);
+}
+
+function checkValue(key: string, value: unknown, limits: Limits): MetadataValue {
+  if (key.startsWith(RESERVED_PREFIX)) {
+    const message = `info.metadata has the key ${JSON.stringify(key)}: those that begin with ${RESERVED_PREFIX} are the package's own`;
+    throw new GossipError("INVALID_INFO", message);
+  }
+  if (key === "" || !key.isWellFormed() || utf8Length(key) > limits.maxMetadataKeyBytes) {
+    const message = `info.metadata has the key ${JSON.stringify(key)}: keys are well-formed text of 1 to ${limits.maxMetadataKeyBytes} bytes of UTF-8`;
+    throw new GossipError("INVALID_INFO", message);
+  }
+  if (typeof value === "string" && value.isWellFormed()) return value;
+  // A copy, since the application may go on writing into its own.
+  if (isUint8Array(value)) return new Uint8Array(value);
+  const is = typeof value === "string" ? "half of a surrogate pair" : String(value).slice(0, 32);
+  const message = `info.metadata.${key} holds ${is}: give a well-formed string, like "3", or a Uint8Array; in peer.update undefined deletes a key`;
+  throw new GossipError("INVALID_INFO", message);
+}
+
+function sizeOf(value: MetadataValue): number {
+  return typeof value === "string" ? utf8Length(value) : value.length;
+}

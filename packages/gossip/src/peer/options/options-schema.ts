@@ -1,0 +1,160 @@
+// What each option of a peer may be, and what is said of one that is not.
+
+import { resolve } from "node:path";
+import * as v from "valibot";
+import { DEFAULT_LIMITS, MAX_PAYLOAD_BYTES } from "../../core/base/limits.js";
+import type { PeerInfo } from "../../core/base/record.js";
+import { networkOf } from "../../transport/address-filter.js";
+import { MAX_TIMER_MS } from "../../transport/platform-timers.js";
+import type { Logger } from "../monitoring/logger.js";
+import type { HealthCheckOptions } from "../routing/application-check.js";
+import type { LinkCandidate } from "../security/link-admission.js";
+import { isSource, type TlsSource } from "../security/tls-files.js";
+import type { Lookup } from "./custom-lookup.js";
+import { hasMethods } from "./read-once.js";
+
+const milliseconds = (minMs: number, maxMs: number) => {
+  const message = `must be a whole number of milliseconds from ${minMs} to ${maxMs}`;
+  return v.optional(
+    v.pipe(
+      v.number(message),
+      v.integer(message),
+      v.minValue(minMs, message),
+      v.maxValue(maxMs, message),
+    ),
+  );
+};
+
+const LOGGER_METHODS = ["debug", "info", "warn", "error"] as const;
+
+/** Our own version rises to one above `maxVersion`, which the wire's int32 has to hold. */
+const HIGHEST_MAX_VERSION = 2 ** 31 - 2;
+
+/** Limits that may not be as low as 1, or may be lower. */
+const LEAST_LIMITS: Readonly<Record<string, number>> = {
+  maxGoneMembers: 0,
+  maxLinks: 32,
+  maxUnsentBytes: 65_536,
+  maxRetainedBytes: 1_048_576,
+};
+
+/** Limits that have an end of their own. */
+const MOST_LIMITS: Readonly<Record<string, number>> = {
+  maxVersion: HIGHEST_MAX_VERSION,
+  maxPayloadBytes: MAX_PAYLOAD_BYTES,
+};
+
+const limitEntries = Object.fromEntries(
+  Object.keys(DEFAULT_LIMITS).map((name) => {
+    const least = LEAST_LIMITS[name] ?? 1;
+    const most = MOST_LIMITS[name] ?? Number.MAX_SAFE_INTEGER;
+    const message = `must be a whole number from ${least} to ${most}`;
+    return [
+      name,
+      v.optional(
+        v.pipe(
+          v.number(message),
+          v.integer(message),
+          v.minValue(least, message),
+          v.maxValue(most, message),
+        ),
+      ),
+    ];
+  }),
+);
+
+/** The path of a socket in it has to fit into the system's 104 bytes. */
+const MAX_DATA_DIR_BYTES = 90;
+
+const SOURCE = v.custom<TlsSource>(
+  (value) => isSource(value) && value.length > 0,
+  "must be the path of a PEM file, its text or its bytes",
+);
+const MEMBERS_FAULT = "must be a whole number from 1 to 1000000";
+const NETWORK_FAULT = "must be IP addresses or networks like 10.0.0.0/8";
+
+/** What {@link PeerOptions} may hold. */
+export const OPTIONS_SCHEMA = v.strictObject({
+  address: v.string("must be a string like 127.0.0.1:7946"),
+  advertiseAddress: v.optional(v.string("must be a string like 10.0.0.5:7946")),
+  pingPeriodMs: milliseconds(10, 3_600_000),
+  info: v.optional(v.custom<PeerInfo>(() => true)),
+  seeds: v.optional(v.array(v.string("must be a string like 10.0.0.5:7946"), "must be an array")),
+  cluster: v.optional(v.pipe(v.string("must be a string"), v.maxBytes(256, "must be short"))),
+  tls: v.optional(
+    v.strictObject({ ca: v.union([SOURCE, v.array(SOURCE)]), cert: SOURCE, key: SOURCE }),
+  ),
+  allowedAddresses: v.optional(
+    v.array(
+      v.pipe(
+        v.string(NETWORK_FAULT),
+        v.check((text) => networkOf(text) !== undefined, NETWORK_FAULT),
+      ),
+      "must be an array",
+    ),
+  ),
+  allow: v.optional(
+    v.custom<(candidate: LinkCandidate) => boolean>(
+      (value) => typeof value === "function",
+      "must be a function",
+    ),
+  ),
+  profile: v.optional(v.picklist(["lan", "wan", "local"], 'must be "lan", "wan" or "local"')),
+  probeTimeoutMs: milliseconds(10, 60_000),
+  failureDetection: v.optional(
+    v.picklist(["suspicion", "immediate"], 'must be "suspicion" or "immediate"'),
+  ),
+  exchangeTimeoutMs: milliseconds(10, 600_000),
+  pingTimeoutMs: milliseconds(10, 600_000),
+  goneRetentionMs: milliseconds(1_000, MAX_TIMER_MS),
+  leaveTimeoutMs: milliseconds(0, 600_000),
+  dataDir: v.optional(
+    v.pipe(
+      v.string("must be the path of a directory"),
+      v.nonEmpty("must not be empty"),
+      v.check((path) => !path.includes("\0"), "must not hold a NUL character"),
+      v.check(isShortPath, `must be at most ${MAX_DATA_DIR_BYTES} bytes long as an absolute path`),
+    ),
+  ),
+  ready: v.optional(v.picklist(["auto", "manual"], 'must be "auto" or "manual"')),
+  health: v.optional(
+    v.strictObject({
+      check: v.custom<HealthCheckOptions["check"]>(
+        (value) => typeof value === "function",
+        "must be a function",
+      ),
+      intervalMs: milliseconds(10, 3_600_000),
+      timeoutMs: milliseconds(10, 600_000),
+    }),
+  ),
+  minMembers: v.optional(
+    v.pipe(
+      v.number(MEMBERS_FAULT),
+      v.integer(MEMBERS_FAULT),
+      v.minValue(1, MEMBERS_FAULT),
+      v.maxValue(1_000_000, MEMBERS_FAULT),
+    ),
+  ),
+  waitForSeeds: v.optional(v.boolean("must be true or false")),
+  listenRetryMs: milliseconds(0, 600_000),
+  signal: v.optional(
+    v.custom<AbortSignal>(
+      (value) => hasMethods(value, ["throwIfAborted", "addEventListener"]),
+      "must be an AbortSignal",
+    ),
+  ),
+  lookup: v.optional(
+    v.custom<Lookup>((value) => typeof value === "function", "must be a function"),
+  ),
+  limits: v.optional(v.strictObject(limitEntries)),
+  logger: v.optional(
+    v.custom<Logger>(
+      (value) => hasMethods(value, LOGGER_METHODS),
+      "must have the methods debug, info, warn and error, as pino has",
+    ),
+  ),
+});
+
+function isShortPath(path: string): boolean {
+  return Buffer.byteLength(resolve(path)) <= MAX_DATA_DIR_BYTES;
+}

@@ -1,0 +1,66 @@
+// The file that says that a peer is to take no work after a restart either, with the reason in it.
+
+import { unlink } from "node:fs/promises";
+import { join } from "node:path";
+import { thrownCode, thrownText } from "../../core/base/thrown.js";
+import type { Logger } from "../monitoring/logger.js";
+import { readRegularFile, replaceRegularFile } from "./regular-file.js";
+
+const FILE_MODE = 0o600;
+const MAX_BYTES = 4_096;
+
+/** The file in one data directory, which has to be this peer's. */
+export class CordonFile {
+  readonly #file: string;
+  readonly #logger: Logger;
+  #reason: string | undefined;
+  #writing = Promise.resolve();
+
+  constructor(dataDir: string, logger: Logger) {
+    this.#file = join(dataDir, "cordoned");
+    this.#logger = logger;
+  }
+
+  /** Why the peer is to take no work, by what {@link read} found; undefined where it is to take it. */
+  get reason(): string | undefined {
+    return this.#reason;
+  }
+
+  /** Looks what an earlier boot left. Never rejects. */
+  async read(): Promise<void> {
+    try {
+      const found = await readRegularFile(this.#file, { maxBytes: MAX_BYTES, followsLinks: false });
+      if (found.type === "read") this.#reason = found.bytes.toString("utf8").trimEnd();
+      else this.#tell(found.fault);
+    } catch (error) {
+      // Without the directory there is no file either, and that is told where it is made.
+      const isMissing = ["ENOENT", "ENOTDIR"].includes(thrownCode(error) ?? "");
+      if (!isMissing) this.#tell(`cannot be read: ${thrownText(error)}`);
+    }
+  }
+
+  /** Puts the reason there, or takes the file away, after whatever was to be written before. */
+  write(reason: string | undefined): void {
+    const act = async (): Promise<void> => {
+      if (reason === undefined) await unlink(this.#file);
+      else await replaceRegularFile(this.#file, `${reason}\n`, FILE_MODE);
+    };
+    this.#writing = this.#writing.then(act).catch((error: unknown) => {
+      const isGone = reason === undefined && thrownCode(error) === "ENOENT";
+      if (!isGone) this.#tell(`cannot be written: ${thrownText(error)}`);
+    });
+  }
+
+  /** Once all is written. Never rejects. */
+  async settled(): Promise<void> {
+    await this.#writing;
+  }
+
+  #tell(fault: string): void {
+    const file = this.#file;
+    this.#logger.warn(
+      { file },
+      `${file} ${fault}: after a restart this peer may take work, or not`,
+    );
+  }
+}

@@ -1,0 +1,387 @@
+// What must hold after every step of a simulation of peers that speak the native protocol. Cheap
+// enough to be always on: each check looks only at what the step changed, and those of whole lists at
+// one step in so many.
+
+import {
+  MAX_REJOIN_BACKOFF_MS,
+  QUALITY_CHECK_PROBES,
+  QUALITY_CHECK_STEP_MS,
+  REJOIN_BACKOFF_BASE_MS,
+} from "../../core/base/detection-timing.js";
+import { DEFAULT_LIMITS, type Limits } from "../../core/base/limits.js";
+import { MAX_GENERATION_LEAD_MS } from "../../core/base/own-record.js";
+import { QUALITY_CHECK_VERDICT } from "../../core/detection/detector.js";
+import type { MemberRecord } from "../../core/membership/member-record.js";
+import type { TableChange } from "../../core/membership/membership-table.js";
+import type { FaultKind, StepObserver } from "../observers.js";
+import type { SimOriginal } from "../original.js";
+import type { SimProcess } from "../processes.js";
+import type { SimPeer } from "../sim-peer.js";
+import type { StepKind } from "../sim-transport.js";
+import type { Simulator } from "../simulator.js";
+import {
+  disputedBetween,
+  falseTwin,
+  keptWrongly,
+  MergeOrder,
+  othersMetadataBytes,
+} from "./list-checks.js";
+import { harmDone } from "./original-check.js";
+import { fallenBetween, OwnerWords, ownInfoText } from "./owner-records.js";
+import { Reach } from "./reach.js";
+import type { Concerned, Invariant, Violate, Violation } from "./violation.js";
+
+/** What most runs have, and the periods that a suspicion can take with all that leads to it. */
+const FAST_PERIOD_MS = 200;
+const SUSPECTED_PERIODS = 12;
+/** The costlier checks look at one step in so many, and as much more rarely in large clusters. */
+const SAMPLE_STEPS = 64;
+const SMALL_CLUSTER = 8;
+/** How long a trouble explains a removal that it led to. */
+const TROUBLE_MS = 5_000;
+/** A member that answers too rarely had two quality checks: one after the other, each of so many probes. */
+const QUALITY_CHECKS_MS = 2 * QUALITY_CHECK_PROBES * QUALITY_CHECK_STEP_MS + TROUBLE_MS;
+/** Who has heard nobody for so long may give up the others, for itself alone. */
+const SILENCE_MS = 500;
+/**
+ * How long a trouble explains that a peer doubts itself, and lists others no longer without a word to
+ * anyone: links that were cut hang in the back-off of TCP for a while.
+ */
+const OWN_DOUBT_MS = 15_000;
+/** Faults that a process does not notice, or has to get over by itself. */
+const HARMLESS: ReadonlySet<FaultKind> = new Set(["jump-clock", "drift-clock", "reset", "forget"]);
+const NETWORK_FAULTS: ReadonlySet<FaultKind> = new Set(["cut", "refuse", "lose", "heal"]);
+
+/** What is checked against, and who is told beside {@link NativeInvariantChecker.violations}. */
+export interface NativeInvariantOptions {
+  readonly limits?: Limits;
+  /** The ping period of all peers. Default 200: the troubles below are told for it. */
+  readonly pingPeriodMs?: number;
+  readonly reach?: Reach;
+  readonly violate?: Violate;
+}
+
+/** Checks a running simulation; violations are collected, the run goes on. */
+export class NativeInvariantChecker implements StepObserver {
+  readonly violations: Violation[] = [];
+  /**
+   * How often a member was removed that ran, with no other excuse than that half of the others or fewer reached
+   * it: most may have been right, and those who reached it know better.
+   */
+  doubtfulRemovals = 0;
+  readonly #sim: Simulator;
+  readonly #onViolation: Violate | undefined;
+  /** How much longer a trouble explains things than in runs with short ping periods. */
+  readonly #slowerMs: number;
+  readonly #limits: Limits;
+  readonly #reach: Reach;
+  readonly #words = new OwnerWords();
+  readonly #mergeOrder = new MergeOrder();
+  /** What each process holds of itself. */
+  readonly #own = new Map<SimPeer, { readonly life: number; readonly record: MemberRecord }>();
+  /** The verdicts that were passed on each address: who failed repeatedly is long on rejoin back-off. */
+  readonly #verdicts = new Map<string, Set<string>>();
+  readonly #clockSetAtMs = new Map<SimProcess, number>();
+  #otherFaultAtMs = Number.NEGATIVE_INFINITY;
+  /** When each peer last heard something. */
+  readonly #heardAtMs = new Map<SimPeer, number>();
+  readonly #sampleSteps: number;
+  #steps = 0;
+  #wasDeceived = false;
+
+  constructor(sim: Simulator, options: NativeInvariantOptions = {}) {
+    const { limits = DEFAULT_LIMITS, pingPeriodMs = FAST_PERIOD_MS, violate } = options;
+    this.#sim = sim;
+    this.#limits = limits;
+    this.#sampleSteps = SAMPLE_STEPS * Math.ceil(sim.peers.length / SMALL_CLUSTER);
+    this.#reach = options.reach ?? new Reach(sim);
+    this.#onViolation = violate;
+    this.#slowerMs = SUSPECTED_PERIODS * Math.max(0, pingPeriodMs - FAST_PERIOD_MS);
+    for (const peer of sim.peers) if (peer.native !== undefined) this.#onOwn(peer, peer.native.own);
+  }
+
+  onStep(peer: SimPeer, kind: StepKind): void {
+    if (peer.native === undefined) return;
+    if (kind === "request") this.#heardAtMs.set(peer, this.#sim.nowMs);
+    this.#checkLimits(peer);
+    this.#steps += 1;
+    if (this.#steps % this.#sampleSteps !== 0) return;
+    this.#checkLists(peer);
+  }
+
+  onOriginalStep(original: SimOriginal): void {
+    for (const harm of harmDone(this.#sim, original)) this.#violate("original-unharmed", harm);
+  }
+
+  onFault(kind: FaultKind, processes: readonly SimProcess[]): void {
+    if (kind === "hostile") this.#wasDeceived = true;
+    if (kind === "forget") for (const process of processes) this.#reach.noteForgotten(process);
+    if (kind === "jump-clock") {
+      for (const process of processes) this.#clockSetAtMs.set(process, this.#sim.nowMs);
+    } else this.#otherFaultAtMs = this.#sim.nowMs;
+    if (NETWORK_FAULTS.has(kind)) this.#reach.noteFaults();
+    else if (!HARMLESS.has(kind)) {
+      for (const process of processes) this.#reach.noteTrouble(process);
+    }
+  }
+
+  onTableChange(observer: SimPeer, change: TableChange): void {
+    const { address, before, after } = change;
+    if (after === undefined) return this.#checkForgotten(observer, before);
+    if (address === observer.advertised) return this.#onOwn(observer, after);
+    const subject = this.#sim.peerAt(address);
+    if (subject === undefined) {
+      // What a member that lied has invented is remembered as gone for a while.
+      if (this.#wasDeceived && !change.isListed) return;
+      this.#violate("returns-by-itself", `${observer.address} lists ${address}, which is no peer`);
+      return;
+    }
+    this.#checkWords(observer, before, after);
+    this.#checkMergeOrder(after);
+    if (change.wasListed && !change.isListed) this.#checkRemoval(observer, subject, after);
+    if (after.verdict === "failed") this.#noteVerdict(after);
+    // What a peer does not list, for whatever reason, a person can take off all lists.
+    if (after.verdict === "forgotten" && !change.wasListed) this.#noteVerdict(after);
+    if (after.verdict === "forgotten") this.#checkForgetting(observer, after);
+  }
+
+  /**
+   * The invariant that holds at the end: all live peers agree. Who has failed repeatedly takes as
+   * much longer as it is on rejoin back-off.
+   */
+  checkAgreement(withinMs: number, agree = () => this.#sim.agrees): number | undefined {
+    const startMs = this.#sim.nowMs;
+    for (;;) {
+      const leftMs = startMs + withinMs + this.#longestRejoinBackoffMs() - this.#sim.nowMs;
+      if (leftMs <= 0) break;
+      if (this.#sim.runUntil(agree, { withinMs: leftMs }) === undefined) continue;
+      for (const peer of this.#sim.running) this.#checkLists(peer);
+      return this.#sim.nowMs - startMs;
+    }
+    const tookMs = this.#sim.nowMs - startMs;
+    this.#violate(
+      "agreement",
+      `no agreement within ${tookMs} ms after the faults: ${this.#sim.describe()}`,
+    );
+    return undefined;
+  }
+
+  /** A peer says something of itself. */
+  #onOwn(peer: SimPeer, record: MemberRecord): void {
+    const { life } = peer.host;
+    const held = this.#own.get(peer);
+    this.#own.set(peer, { life, record });
+    this.#words.note(record);
+    this.#checkMergeOrder(record);
+    if (held?.life !== life) return;
+    const fallen = fallenBetween(held.record, record);
+    if (fallen !== undefined && !isBeyondBelief(peer, held.record))
+      this.#violate("owner-writes", `its own ${peer.address}: ${fallen}`);
+    this.#checkReturn(peer, held.record, record);
+    const isOneVersion =
+      record.generation === held.record.generation && record.version === held.record.version;
+    if (!isOneVersion || ownInfoText(record) === ownInfoText(held.record)) return;
+    this.#violate("owner-writes", `${peer.address} wrote twice at version ${record.version}`);
+  }
+
+  /** Only its owner raises a counter of a member, or writes its info; nobody sees a counter fall. */
+  #checkWords(observer: SimPeer, before: MemberRecord | undefined, after: MemberRecord): void {
+    const fault = this.#words.faultOf(after);
+    // Of who is gone nobody contradicts what a member said that lied: it is remembered until it expires.
+    const isLastingLie = this.#wasDeceived && after.verdict !== "live";
+    if (fault !== undefined && !isLastingLie) {
+      this.#violate("owner-writes", `${observer.address} holds ${fault}`);
+    }
+    if (before === undefined) return;
+    const fallen = fallenBetween(before, after);
+    const { address } = after;
+    if (fallen !== undefined && !this.#hasTwoOwners(address)) {
+      this.#violate("owner-writes", `${observer.address} saw of ${address}: ${fallen}`);
+    }
+    this.#checkReturn(observer, before, after);
+  }
+
+  /** Of two processes at one address, one may rise before it hears what the other wrote last. */
+  #hasTwoOwners(address: string): boolean {
+    return this.#sim.peers.filter(({ advertised }) => advertised === address).length > 1;
+  }
+
+  /** Who left or failed comes back by a higher incarnation or generation alone. */
+  #checkReturn(observer: SimPeer, before: MemberRecord, after: MemberRecord): void {
+    if (before.verdict === "live" || after.verdict !== "live") return;
+    if (after.generation !== before.generation || after.incarnation > before.incarnation) return;
+    this.#violate(
+      "returns-by-itself",
+      `${observer.address} lists ${after.address} again, which did not rise above ${before.verdict}`,
+    );
+  }
+
+  /** Who is gone is remembered until its time, or until there are too many. */
+  #checkForgotten(observer: SimPeer, before: MemberRecord | undefined): void {
+    const core = observer.native;
+    if (before === undefined || core === undefined) return;
+    if (core.sizes.gone >= this.#limits.maxGoneMembers) return;
+    const leftMs = before.expiresAt * 60_000 - core.commonMs(observer.host.monotonicMs());
+    if (leftMs <= 0 || isBeyondBelief(observer, before)) return;
+    const { address, verdict } = before;
+    this.#violate(
+      "returns-by-itself",
+      `${observer.address} forgot that ${address} is ${verdict} before its time`,
+    );
+  }
+
+  /** Only who failed or left can be taken off the lists. */
+  #checkForgetting(observer: SimPeer, record: MemberRecord): void {
+    if (this.#isKnown(record) || this.#words.hasLeft(record)) return;
+    const what = `forgot ${record.address}, which nobody held to be gone`;
+    this.#violate("no-false-removal", `${observer.address} ${what}`);
+  }
+
+  #checkMergeOrder(record: MemberRecord): void {
+    if (!this.#mergeOrder.holdsWith(record)) this.#violateMergeOrder(record.address);
+  }
+
+  #violateMergeOrder(address: string): void {
+    this.#violate("merge-order", `the order of merging decides what is held of ${address}`);
+  }
+
+  // Removals.
+
+  /** How long ago a trouble may lie that explains a removal. */
+  #explainedMs(observer: SimPeer, address: string, after: MemberRecord): number {
+    if (after.verdict === "live") return OWN_DOUBT_MS + this.#slowerMs;
+    return (isTried(observer, address) ? QUALITY_CHECKS_MS : TROUBLE_MS) + this.#slowerMs;
+  }
+
+  /** Who runs, was reached by most and did not stand still is removed by nobody that most reach. */
+  #checkRemoval(observer: SimPeer, subject: SimPeer, after: MemberRecord): void {
+    if (observer.hasYielded || subject.hasYielded) return;
+    if (after.verdict !== "live" && this.#isKnown(after)) return;
+    if (after.verdict === "left" || !this.#isAsItWas(subject, after)) return;
+    const withinMs = this.#explainedMs(observer, subject.address, after);
+    const { sound, reached } = this.#reach.othersOf(subject, withinMs);
+    if (!this.#reach.wasSound(subject, withinMs) || reached === 0) return;
+    if (this.#reach.wasForgotten(subject, withinMs)) return;
+    if (!this.#isConnected(observer, withinMs)) return;
+    const isOwnDoubt = after.verdict === "live";
+    if (isOwnDoubt && (this.#hearsNobody(observer) || !this.#reach.wasSound(observer, withinMs))) {
+      return;
+    }
+    if (isOwnDoubt && this.#mayHaveSlept(observer, withinMs)) return;
+    if (2 * reached <= sound) {
+      // What a member that lied is to blame for, nobody can tell.
+      if (!this.#wasDeceived) this.doubtfulRemovals += 1;
+      return;
+    }
+    const what = isOwnDoubt ? "gave up" : "declared-failed";
+    this.#violate(
+      "no-false-removal",
+      `${observer.address} ${what} ${subject.address}, which ran and was reached by ${reached} of ${sound}`,
+      { observer: observer.address, subject: subject.address },
+    );
+  }
+
+  /** Whose clock is set ahead while its links end, or do not answer, cannot tell that from a sleep. */
+  #mayHaveSlept(observer: SimPeer, withinMs: number): boolean {
+    const sinceMs = this.#sim.nowMs - withinMs;
+    const clockSetAtMs = this.#clockSetAtMs.get(observer) ?? Number.NEGATIVE_INFINITY;
+    return clockSetAtMs > sinceMs && this.#otherFaultAtMs > sinceMs;
+  }
+
+  /** True when that verdict was passed before: what is left is that all hear of it. */
+  #isKnown({ address, generation, incarnation }: MemberRecord): boolean {
+    return this.#verdicts.get(address)?.has(`${generation} ${incarnation}`) === true;
+  }
+
+  /** True when the process of which something is said still runs. */
+  #isAsItWas(subject: SimPeer, { generation }: MemberRecord): boolean {
+    return subject.isRunning && !subject.isLeaving && subject.native?.own.generation === generation;
+  }
+
+  /** True when an observer can reach most of those that are there. A stall is no excuse. */
+  #isConnected(observer: SimPeer, withinMs: number): boolean {
+    if (this.#reach.wasForgotten(observer, withinMs)) return false;
+    const { sound, reached } = this.#reach.othersOf(observer, withinMs);
+    return 2 * reached > sound;
+  }
+
+  #hearsNobody(observer: SimPeer): boolean {
+    const heardAtMs = this.#heardAtMs.get(observer) ?? Number.NEGATIVE_INFINITY;
+    return this.#sim.nowMs - heardAtMs > SILENCE_MS && !this.#reach.wasSound(observer, TROUBLE_MS);
+  }
+
+  #noteVerdict({ address, generation, incarnation }: MemberRecord): void {
+    const verdicts = this.#verdicts.get(address) ?? new Set();
+    this.#verdicts.set(address, verdicts.add(`${generation} ${incarnation}`));
+  }
+
+  #longestRejoinBackoffMs(): number {
+    const failures = Math.max(0, ...Array.from(this.#verdicts.values(), ({ size }) => size));
+    if (failures < 2) return 0;
+    return Math.min(MAX_REJOIN_BACKOFF_MS, REJOIN_BACKOFF_BASE_MS * 2 ** (failures - 2));
+  }
+
+  // Lists and limits.
+
+  #checkLists(peer: SimPeer): void {
+    const core = peer.native;
+    if (core === undefined) return;
+    for (const what of keptWrongly(core)) {
+      this.#violate("fingerprint", `the ${what} of ${peer.address} is not that of its list`);
+    }
+    const metadataBytes = othersMetadataBytes(core);
+    const { maxMetadataOfAllBytes } = this.#limits;
+    if (metadataBytes > maxMetadataOfAllBytes) {
+      const message = `${peer.address} holds ${metadataBytes} bytes of metadata, and may hold ${maxMetadataOfAllBytes}`;
+      this.#violate("limits", message, { observer: peer.address });
+    }
+    const twin = falseTwin(peer, this.#sim.peers);
+    if (twin !== undefined) {
+      const pair = `${peer.address} and ${twin.address}`;
+      this.#violate("fingerprint", `${pair} have equal fingerprints and different lists`);
+    }
+    // Each sample another one; never the peer itself, whatever the number of peers.
+    const { peers } = this.#sim;
+    const distance =
+      1 + (Math.floor(this.#steps / this.#sampleSteps) % Math.max(1, peers.length - 1));
+    const other = peers[(peer.index + distance) % peers.length]?.native;
+    const disputed = other === undefined ? undefined : disputedBetween(core, other);
+    if (disputed !== undefined) this.#violateMergeOrder(disputed);
+  }
+
+  #checkLimits(peer: SimPeer): void {
+    const { native: core, connectionCount } = peer;
+    if (core === undefined) return;
+    const { live, gone, candidates, seeds, links, rumors, suspected } = core.sizes;
+    const limits = this.#limits;
+    const isWithin =
+      live <= limits.maxMembers &&
+      gone <= limits.maxGoneMembers &&
+      candidates <= limits.maxCandidates &&
+      seeds <= limits.maxSeeds &&
+      links <= limits.maxLinks &&
+      rumors <= limits.maxMembers &&
+      suspected <= live &&
+      connectionCount <= limits.maxLinks + limits.maxConnections;
+    if (isWithin) return;
+    const held = JSON.stringify({ ...core.sizes, connectionCount });
+    this.#violate("limits", `${peer.address} holds more than its limits: ${held}`);
+  }
+
+  #violate(invariant: Invariant, message: string, concerned: Concerned = {}): void {
+    this.violations.push({ invariant, atMs: this.#sim.nowMs, message, ...concerned });
+    this.#onViolation?.(invariant, message, concerned);
+  }
+}
+
+/** True when the observer has just convicted that member for answering too rarely. */
+function isTried(observer: SimPeer, address: string): boolean {
+  const last = observer.native?.explain(address).at(-1);
+  return last?.type === "declared-failed" && last.reason === QUALITY_CHECK_VERDICT;
+}
+
+/** True when by the time that peer judges by a generation is one that nobody believes: it begins anew. */
+function isBeyondBelief(peer: SimPeer, { generation }: MemberRecord): boolean {
+  const commonMs = peer.native?.commonMs(peer.host.monotonicMs()) ?? generation;
+  return generation > commonMs + MAX_GENERATION_LEAD_MS;
+}
