@@ -29,7 +29,7 @@ function costOfOne(): Cost {
   const record = firstRecord("10.0.0.1:7946", { name: "peer-1" }, 60_000_000_000, 60_000_000);
   const codec = new NativeCodec(DEFAULT_LIMITS);
   const records = [wholeRecord(record)];
-  const bytes = codec.encode({ type: "rumors", records, first: true, accusing: false });
+  const bytes = codec.encode({ type: "rumors", records, first: true, unconfirmed: false });
   const { publicKey, privateKey } = generateKeyPairSync("ed25519");
   const signature = sign(null, bytes, privateKey);
   const signMs = timeOf(() => sign(null, bytes, privateKey));

@@ -60,7 +60,7 @@ export class Crowd implements Transport {
       type: "rumors",
       records: [wholeRecord(written.record)],
       first: false,
-      accusing: false,
+      unconfirmed: false,
     });
   }
 

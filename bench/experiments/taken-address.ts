@@ -102,13 +102,13 @@ function takeAddress(seed: number, budget: Budget): Taken | undefined {
     });
   }
   if (!cluster.pass(WATCHED_MS, budget)) return undefined;
-  const tellers = told.map(({ by, life, subject }) => `${by.address} ${life} ${subject}`);
+  const reporters = told.map(({ by, life, subject }) => `${by.address} ${life} ${subject}`);
   return {
     isMerged: sim.peers.some((peer) => {
       const size = isTheirs(peer) ? theirs + 1 : ours - 1;
       return peer.listSize !== size;
     }),
     isTold: new Set(told.map(({ by }) => isTheirs(by))).size === 2,
-    isRepeated: new Set(tellers).size < tellers.length,
+    isRepeated: new Set(reporters).size < reporters.length,
   };
 }

@@ -24,16 +24,16 @@ export function generationNow(): number {
 
 /** A record as a liar writes it. */
 export function lie(address: string, what: Partial<MemberRecord> = {}): MemberRecord {
-  const { verdict = "live", generation = generationNow() } = what;
+  const { status = "live", generation = generationNow() } = what;
   return {
     address,
     generation,
     incarnation: 0,
     version: 1,
-    verdict,
+    status,
     name: "forged",
     metadata: new Map(),
-    expiresAt: verdict === "live" ? 0 : Math.ceil(generation / 60_000) + DAY_MINUTES,
+    expiresAt: status === "live" ? 0 : Math.ceil(generation / 60_000) + DAY_MINUTES,
     ...what,
   };
 }
@@ -44,7 +44,7 @@ export interface HostileLinkOptions {
   /** Whether it reads what comes. Default true. */
   readonly reads?: boolean;
   /** What it answers a watcher's question. Default `answered`. */
-  readonly finding?: "answered" | "silent" | "refused";
+  readonly result?: "reachable" | "silent" | "refused";
   /** What it answers to a probe. Default `same`. */
   readonly busyWith?: readonly string[];
 }
@@ -82,7 +82,7 @@ export class HostileLink {
   tells(records: readonly MemberRecord[]): void {
     for (let at = 0; at < records.length; at += 200) {
       const part = records.slice(at, at + 200).map(wholeRecord);
-      this.says({ type: "rumors", records: part, first: false, accusing: false });
+      this.says({ type: "rumors", records: part, first: false, unconfirmed: false });
     }
   }
 
@@ -118,8 +118,9 @@ export class HostileLink {
   }
 
   #answer(frame: Frame): void {
-    const { finding = "answered", busyWith } = this.#options;
-    if (frame.type === "ask") this.says({ type: "evidence", seq: frame.seq, finding, late: 9 });
+    const { result = "reachable", busyWith } = this.#options;
+    if (frame.type === "indirect-probe")
+      this.says({ type: "indirect-result", seq: frame.seq, result, late: 9 });
     if (frame.type !== "probe") return;
     const comparison =
       busyWith === undefined

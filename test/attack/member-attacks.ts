@@ -2,7 +2,7 @@
 // member makes one.
 
 import { createServer, type Server } from "node:net";
-import type { Verdict } from "../../packages/gossip/src/core/membership/member-record.js";
+import type { RecordStatus } from "../../packages/gossip/src/core/membership/member-record.js";
 import { ringPositions } from "../../packages/gossip/src/core/membership/rings.js";
 import type { Attack, Round } from "./attack.js";
 import { generationNow, HostileLink, type HostileLinkOptions, lie } from "./hostile-link.js";
@@ -58,19 +58,19 @@ function repeats(
   };
 }
 
-const verdicts: readonly Verdict[] = ["failed", "left", "forgotten"];
+const declarations: readonly RecordStatus[] = ["failed", "left", "forgotten"];
 
 /** Each attack, by its name. */
 export const MEMBER_ATTACKS = {
-  "false verdicts on all, five times a second": repeats((one, { target }, step) => {
-    const verdict = verdicts[step % verdicts.length] ?? "failed";
-    one.tells(target.honest.map((address) => lie(address, { verdict })));
+  "false declarations on all, five times a second": repeats((one, { target }, step) => {
+    const status = declarations[step % declarations.length] ?? "failed";
+    one.tells(target.honest.map((address) => lie(address, { status })));
   }, 200),
   "a generation that is 47 h ahead": async (round) => {
     const [victim = "", ...others] = round.target.honest;
     const generation = generationNow() + 47 * HOUR_MS;
     link(round).tells([lie(victim, { generation })]);
-    const gone = others.map((address) => lie(address, { generation, verdict: "failed" }));
+    const gone = others.map((address) => lie(address, { generation, status: "failed" }));
     link(round, {}, "127.9.0.2:9").tells(gone);
     await round.wait(Number.POSITIVE_INFINITY);
     return undefined;
@@ -80,7 +80,7 @@ export const MEMBER_ATTACKS = {
     const links = Array.from({ length: 30 }, () => link(round, { hello: { clock } }));
     await round.wait(1_000);
     const gone = round.target.honest.map((address) =>
-      lie(address, { generation: clock, verdict: "failed" }),
+      lie(address, { generation: clock, status: "failed" }),
     );
     for (const each of links) each.tells(gone);
     await round.wait(Number.POSITIVE_INFINITY);
@@ -98,7 +98,7 @@ export const MEMBER_ATTACKS = {
   }, 200),
   "members that do not exist, told of first as failed": repeats((one, _round, step) => {
     const addresses = many(50, 9, 50 * step);
-    one.tells(addresses.map((address) => lie(address, { verdict: "failed" })));
+    one.tells(addresses.map((address) => lie(address, { status: "failed" })));
     one.tells(addresses.map((address) => lie(address, { incarnation: 1 })));
   }, 200),
   "one port under many names": async (round) => {
@@ -177,15 +177,15 @@ export const MEMBER_ATTACKS = {
     return undefined;
   },
   "tombstones of members that there never were": repeats((one, _round, step) => {
-    one.tells(many(200, 9, 200 * step).map((address) => lie(address, { verdict: "failed" })));
+    one.tells(many(200, 9, 200 * step).map((address) => lie(address, { status: "failed" })));
   }, 20),
   "100 false members that accuse one": async (round) => {
     const [, victim = ""] = round.target.honest;
     const addresses = many(100, 9);
-    const links = addresses.map((address) => link(round, { finding: "silent" }, address));
+    const links = addresses.map((address) => link(round, { result: "silent" }, address));
     for (const [index, each] of links.entries()) each.tells([lie(addresses[index] ?? "")]);
     while (!round.isOver()) {
-      for (const each of links) each.tells([lie(victim, { verdict: "failed" })]);
+      for (const each of links) each.tells([lie(victim, { status: "failed" })]);
       await round.wait(500);
     }
     return undefined;
@@ -199,13 +199,13 @@ export const MEMBER_ATTACKS = {
         .filter((other) => other !== victim)
         .map((other) => {
           const port = Number(other.split(":")[1]);
-          const one = new HostileLink(port, address, { finding: "silent" });
+          const one = new HostileLink(port, address, { result: "silent" });
           one.tells([lie(address)]);
           return one;
         }),
     );
     while (!round.isOver()) {
-      for (const each of links) each.tells([lie(victim, { verdict: "failed" })]);
+      for (const each of links) each.tells([lie(victim, { status: "failed" })]);
       await round.wait(300);
     }
     return undefined;

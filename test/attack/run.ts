@@ -18,7 +18,7 @@ const LONG: Durations = { attackMs: 10_000, restMs: 60_000 };
 const SHORT: Durations = { attackMs: 3_000, restMs: 2_000 };
 /** Of those with the greatest effect before they were answered, and of each part of a peer one. */
 const FEW: readonly string[] = [
-  "false verdicts on all, five times a second",
+  "false declarations on all, five times a second",
   "a generation that is 47 h ahead",
   "30 links with clocks ten years ahead",
   "1,000 members that do not exist",

@@ -6,8 +6,8 @@ import type { Comparison, Frame } from "../../packages/gossip/src/core/links/fra
 import type { LinkDetail } from "../../packages/gossip/src/core/links/link-details.js";
 import type {
   MemberRecord,
+  RecordStatus,
   SentRecord,
-  Verdict,
 } from "../../packages/gossip/src/core/membership/member-record.js";
 import type { CodedSymbol } from "../../packages/gossip/src/core/replication/sketch.js";
 import { GENERATION, GENERATION_MINUTES } from "../support/lone-node.js";
@@ -32,7 +32,7 @@ const memberRecord: fc.Arbitrary<MemberRecord> = fc
     generation,
     incarnation: counter,
     version: counter,
-    verdict: fc.constantFrom<Verdict>("live", "live", "failed", "left", "forgotten"),
+    status: fc.constantFrom<RecordStatus>("live", "live", "failed", "left", "forgotten"),
     name: text,
     keys: fc.uniqueArray(text.filter((key) => key !== "")),
     value: metadataValue,
@@ -118,19 +118,19 @@ export const drawnFrame: fc.Arbitrary<Frame> = fc.oneof(
     type: fc.constant("rumors" as const),
     records: fc.array(sentRecord, { maxLength: 20 }),
     first: fc.boolean(),
-    accusing: fc.boolean(),
+    unconfirmed: fc.boolean(),
   }),
   fc.record({
-    type: fc.constant("ask" as const),
+    type: fc.constant("indirect-probe" as const),
     seq: uint32,
     address,
     generation,
     qualityCheck: uint32,
   }),
   fc.record({
-    type: fc.constant("evidence" as const),
+    type: fc.constant("indirect-result" as const),
     seq: uint32,
-    finding: fc.constantFrom("answered" as const, "silent" as const, "refused" as const),
+    result: fc.constantFrom("reachable" as const, "silent" as const, "refused" as const),
     late: uint32,
   }),
   fc.record({ type: fc.constant("links-request" as const), seq: uint32 }),

@@ -9,7 +9,7 @@ import { testFolder } from "../support/folder.js";
 import { restartPeer, startCluster, startPeer } from "../support/peers.js";
 import { MixedCluster } from "./mixed-cluster.js";
 
-/** Long enough for gone members to be dialled several times. */
+/** Long enough for dead members to be dialled several times. */
 const WATCHED_MS = 5_000;
 
 function namesListedBy(peer: Peer): string[] {

@@ -31,7 +31,7 @@ export class MixedCluster {
   readonly #originals: OriginalPeer[] = [];
   readonly #exchanges = new Map<OriginalPeer, number>();
   /** Addresses whose peer went at some time. */
-  readonly #gone = new Set<string>();
+  readonly #dead = new Set<string>();
   /** All addresses that ever answered, by the kind of their peer. */
   readonly #kinds = new Map<string, "ours" | "original">();
   /** Called at each exchange of an original, with its name. */
@@ -129,7 +129,7 @@ export class MixedCluster {
 
   /** Expects a peer nowhere from now on: it is about to go. */
   forget(peer: AnyPeer): void {
-    this.#gone.add(addressOf(peer));
+    this.#dead.add(addressOf(peer));
     if (peer instanceof OriginalPeer) this.#originals.splice(this.#originals.indexOf(peer), 1);
     else this.#ours.delete(peer);
   }
@@ -229,7 +229,7 @@ export class MixedCluster {
     const givenUp = events.filter(
       (event) =>
         (event.type === "member-failed" || event.type === "member-left") &&
-        !this.#gone.has(event.member.address),
+        !this.#dead.has(event.member.address),
     );
     expect(givenUp, "members that ours gave up though they lived").toEqual([]);
     expect(this.#harm).toEqual([]);
@@ -289,7 +289,7 @@ export class MixedCluster {
   ): void {
     // Who went and came back may be found gone by a call that began in between.
     const lives = this.all.some((peer) => addressOf(peer) === dialled);
-    if (!lives || this.#gone.has(dialled)) return;
+    if (!lives || this.#dead.has(dialled)) return;
     this.#harm.push(`${nameOf(original)} deleted ${dialled}, which lives: ${error}`);
   }
 }

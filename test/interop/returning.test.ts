@@ -6,7 +6,7 @@ import { eventually } from "../support/eventually.js";
 import { forEachFailureDetection, restartPeer, startPeerBehindRoad } from "../support/peers.js";
 import { MixedCluster, namesListedBy } from "./mixed-cluster.js";
 
-/** A gone member is dialled again every few seconds. */
+/** A dead member is dialled again every few seconds. */
 const RETURN_BOUND_MS = 25_000;
 
 /** How soon a peer comes back: before anybody noticed that it was gone, or after all did. */

@@ -36,12 +36,12 @@ function ping(session: ClientHttp2Session): Promise<void> {
 
 /** The HTTP statuses of so many streams at once. */
 async function statusesOfStreams({ url }: Admin, count: number): Promise<number[]> {
-  const gone = new AbortController();
-  onTestFinished(() => gone.abort());
+  const dead = new AbortController();
+  onTestFinished(() => dead.abort());
   // Held until all are open: a response that nobody holds any more is collected, and its stream ends.
   const streams: Response[] = [];
   for (let opened = 0; opened < count; opened += 1) {
-    streams.push(await fetch(`${url}/v1/events`, { signal: gone.signal }));
+    streams.push(await fetch(`${url}/v1/events`, { signal: dead.signal }));
   }
   return streams.map(({ status }) => status);
 }

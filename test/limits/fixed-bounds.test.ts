@@ -254,24 +254,24 @@ function tellsLinks(count: number): boolean {
   return told?.type === "links" && told.links.length === count;
 }
 
-/** Whether the first of so many verdicts, each of another teller, is known when it is contradicted. */
+/** Whether the first of so many declarations, each of another reporter, is known when it is contradicted. */
 function remembersVerdicts(count: number): boolean {
   const credit = new ReporterTrust(1);
   for (let index = 0; index < count; index += 1) {
-    credit.onBelieved(nativeRecord(addressOf(index)), `teller ${index}`);
+    credit.onBelieved(nativeRecord(addressOf(index)), `reporter ${index}`);
   }
   credit.onLive(nativeRecord(addressOf(0), { incarnation: 1 }), 0);
-  return credit.isSpent("teller 0", 0);
+  return credit.isSpent("reporter 0", 0);
 }
 
-/** Whether the first of so many tellers that were wrong is known as such. */
+/** Whether the first of so many reporters that were wrong is known as such. */
 function remembersTellers(count: number): boolean {
   const credit = new ReporterTrust(1);
   for (let index = 0; index < count; index += 1) {
-    credit.onBelieved(nativeRecord(addressOf(index)), `teller ${index}`);
+    credit.onBelieved(nativeRecord(addressOf(index)), `reporter ${index}`);
     credit.onLive(nativeRecord(addressOf(index), { incarnation: 1 }), 0);
   }
-  return credit.isSpent("teller 0", 0);
+  return credit.isSpent("reporter 0", 0);
 }
 
 /** Whether the codec remembers a record of so many bytes, and gives the same one again. */
@@ -297,7 +297,7 @@ function remembersNativeRecord(bytes: number): boolean {
   const large = { ...bare, name: "x".repeat(bytes - sizeOf(bare) - 3) };
   expect(sizeOf(large)).toBe(bytes);
   const codec = new NativeCodec({ ...DEFAULT_LIMITS, maxNameBytes: bytes });
-  const rumors = { type: "rumors", first: true, accusing: false } as const;
+  const rumors = { type: "rumors", first: true, unconfirmed: false } as const;
   const frame = codec.encode({ ...rumors, records: [wholeRecord(large)] });
   const decode = () => {
     const decoded = codec.decode(frame.slice(), new RejectionCounter());
@@ -317,8 +317,8 @@ function isCorrected(leadMs: number): boolean {
 /** Whether people are told of a start of ours that another says lies so far in the future. */
 function isToldOfStart(leadMs: number): boolean {
   const lone = new LoneNode();
-  const teller = lone.meets("10.0.0.9:7946");
-  teller.tells(forged(lone.core.address, { generation: GENERATION + leadMs }));
+  const reporter = lone.meets("10.0.0.9:7946");
+  reporter.tells(forged(lone.core.address, { generation: GENERATION + leadMs }));
   return lone.core.warnings(lone.now).length > 0;
 }
 
@@ -536,7 +536,7 @@ const BOUNDS: Readonly<Record<string, readonly Row[]>> = {
       "names a few live others in place of one list too many, until it has time again",
     ),
   ],
-  "Peers that wait for one finding about a member": [
+  "Peers that wait for one result about a member": [
     elsewhere(
       "packages/gossip/src/core/detection/reachability-checks.test.ts",
       "so many may ask, and not more, of %i",
@@ -572,7 +572,7 @@ const BOUNDS: Readonly<Record<string, readonly Row[]>> = {
   "Answers about our links on one link": [
     elsewhere(LINK_INQUIRIES_TEST, "tells its links, at most once in a while on each link"),
   ],
-  "Verdicts remembered until contradicted, and tellers that were wrong": [
+  "Declarations remembered until contradicted, and reporters that were wrong": [
     fixed(1_024, remembersVerdicts),
     fixed(1_024, remembersTellers),
   ],
@@ -779,7 +779,7 @@ const BOUNDS: Readonly<Record<string, readonly Row[]>> = {
 };
 
 const DURATIONS: Readonly<Record<string, readonly Row[] | typeof BY_THE_SYSTEM>> = {
-  "Between two looks whether one gone member, drawn at random, is back": [
+  "Between two looks whether one dead member, drawn at random, is back": [
     elsewhere(
       "packages/gossip/src/core/legacy/legacy-core.test.ts",
       "is dialled with no word of it too, one of all every 2 s at most",
@@ -887,8 +887,8 @@ const DURATIONS: Readonly<Record<string, readonly Row[] | typeof BY_THE_SYSTEM>>
       "looks again after 30 s, and then ever more rarely, up to 5 min",
     ),
   ],
-  "How far ahead of our clock a gone member's record may expire": [
-    fixed(60 * 24 * 60, (expiresAt) => isBelieved({ verdict: "failed", expiresAt })),
+  "How far ahead of our clock a dead member's record may expire": [
+    fixed(60 * 24 * 60, (expiresAt) => isBelieved({ status: "failed", expiresAt })),
   ],
   "For a hello on a link of another, and for a link of ours that nobody needs": [
     elsewhere(

@@ -47,7 +47,7 @@ function isTakenIn(limits: Partial<Limits>, ...records: readonly MemberRecord[])
     Object.keys(DEFAULT_LIMITS).map((name) => [name, Number.MAX_SAFE_INTEGER]),
   );
   const sender = new NativeCodec(limited(boundless));
-  const sent = { type: "rumors", first: true, accusing: false } as const;
+  const sent = { type: "rumors", first: true, unconfirmed: false } as const;
   const bytes = sender.encode({ ...sent, records: records.map(wholeRecord) });
   const rejections = new RejectionCounter();
   const frame = new NativeCodec(limited(limits)).decode(bytes, rejections);
@@ -91,12 +91,12 @@ const LIMITS = {
     expect(lone.core.liveCount).toBe(Math.min(count, maxMembers));
     return lone.rejected("members-full") === 0;
   }),
-  maxGoneMembers: few((count, maxGoneMembers) => {
-    const lone = new LoneNode({ limits: { maxGoneMembers } });
-    const gone = addresses(count).map((address) => forged(address, { verdict: "failed" }));
-    lone.meets("10.9.9.9:7946").tells(...gone);
-    expect(lone.core.sizes.gone).toBeLessThanOrEqual(maxGoneMembers);
-    return lone.core.sizes.gone === count;
+  maxDeadMembers: few((count, maxDeadMembers) => {
+    const lone = new LoneNode({ limits: { maxDeadMembers } });
+    const dead = addresses(count).map((address) => forged(address, { status: "failed" }));
+    lone.meets("10.9.9.9:7946").tells(...dead);
+    expect(lone.core.sizes.dead).toBeLessThanOrEqual(maxDeadMembers);
+    return lone.core.sizes.dead === count;
   }),
   maxFormerMembers: few((count, maxFormerMembers) => {
     const members = addresses(count).map((address) => ({ address, remainingMs: 1_000 }));
@@ -215,7 +215,7 @@ const LIMITS = {
     const lone = new LoneNode({ limits: { maxRequestsPerSecond } });
     const asking = lone.meets("10.9.9.9:7946");
     const ask = {
-      type: "ask",
+      type: "indirect-probe",
       address: lone.core.address,
       generation: 1,
       qualityCheck: 0,
@@ -227,24 +227,24 @@ const LIMITS = {
     const accounts = new CallerAccounts(limited({ maxRequestsOfAllPerSecond }), NOW_MS);
     return addresses(count).every((caller) => accounts.takeRequest(caller, 1, NOW_MS));
   }),
-  maxRefutedVerdicts: few((count, maxRefutedVerdicts) => {
-    const lone = new LoneNode({ limits: { maxRefutedVerdicts } });
+  maxRefutedReports: few((count, maxRefutedReports) => {
+    const lone = new LoneNode({ limits: { maxRefutedReports } });
     const liar = lone.meets("10.9.9.9:7946");
     const [victim = "", ...others] = addresses(12);
     liar.tells(...[liar.address, victim, ...others].map((address) => forged(address)));
     for (let incarnation = 0; incarnation < count; incarnation += 1) {
-      liar.tells(forged(victim, { verdict: "failed", incarnation }));
+      liar.tells(forged(victim, { status: "failed", incarnation }));
       const back = lone.meets(victim);
       back.tells(forged(victim, { incarnation: incarnation + 1 }));
       back.sends({ type: "goodbye", reason: "no longer needed" });
     }
-    return lone.rejected("teller-often-wrong") === 0;
+    return lone.rejected("reporter-often-wrong") === 0;
   }),
   maxFailureReports: few((count, maxFailureReports) => {
     const lone = new LoneNode({ limits: { maxFailureReports } });
     const accuser = lone.meets("10.9.9.9:7946");
     accuser.tells(...addresses(count).map((address) => forged(address)));
-    accuser.exchanges(...addresses(count).map((address) => forged(address, { verdict: "failed" })));
+    accuser.exchanges(...addresses(count).map((address) => forged(address, { status: "failed" })));
     return lone.rejected("too-many-failure-reports") === 0;
   }),
   maxMetadataKeys: few((count, maxMetadataKeys) =>

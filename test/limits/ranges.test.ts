@@ -15,7 +15,7 @@ const MOST_TIMER_MS = 2 ** 31 - 1;
 
 /** Those of a peer that may be lower than 1, or not as low. */
 const LEAST: Partial<Limits> = {
-  maxGoneMembers: 0,
+  maxDeadMembers: 0,
   maxLinks: 32,
   maxUnsentBytes: 65_536,
   maxRetainedBytes: 1_048_576,
@@ -29,7 +29,7 @@ const DURATIONS = {
   probeTimeoutMs: [10, 60_000],
   exchangeTimeoutMs: [10, 600_000],
   pingTimeoutMs: [10, 600_000],
-  goneRetentionMs: [1_000, MOST_TIMER_MS],
+  deadRetentionMs: [1_000, MOST_TIMER_MS],
   leaveTimeoutMs: [0, 600_000],
 } as const satisfies Partial<Record<keyof PeerOptions, readonly [number, number]>>;
 

@@ -10,21 +10,21 @@ const [US, SUBJECT, OTHER] = ["10.0.0.1:7946", "10.0.0.9:7946", "10.0.0.2:7946"]
 const EXPIRED = GENERATION_MINUTES - DAY_MINUTES;
 
 describe("an anti-entropy round", () => {
-  test("does not revive a member that is held as gone", () => {
+  test("does not revive a member that is held as dead", () => {
     const lone = new LoneNode();
     const other = lone.meets(OTHER);
     other.tells(forged(OTHER), forged(SUBJECT));
     expect(lone.core.lists(SUBJECT)).toBe(true);
-    other.tells(forged(SUBJECT, { verdict: "failed" }));
+    other.tells(forged(SUBJECT, { status: "failed" }));
     expect(lone.core.lists(SUBJECT)).toBe(false);
 
     other.exchanges(forged(SUBJECT));
     other.exchanges(forged(SUBJECT, { version: 77 }));
     expect(lone.core.lists(SUBJECT)).toBe(false);
-    expect(lone.record(SUBJECT)?.verdict).toBe("failed");
+    expect(lone.record(SUBJECT)?.status).toBe("failed");
   });
 
-  test("brings the verdict to those who slept through it, and the dead to nobody", () => {
+  test("brings the declaration to those who slept through it, and the dead to nobody", () => {
     const sim = new Simulator({ seed: 1, peers: 20, start: "converged" });
     sim.runFor(5_000);
     const dead = sim.peer(10);
@@ -47,9 +47,9 @@ describe("failure reports that change nothing", () => {
     const lone = new LoneNode();
     const other = lone.meets(OTHER);
     other.tells(forged(OTHER), forged(SUBJECT, { incarnation: 1 }));
-    other.tells(forged(SUBJECT, { incarnation: 1, verdict: "failed" }));
+    other.tells(forged(SUBJECT, { incarnation: 1, status: "failed" }));
     // It is gone already, so for the list this is no news.
-    other.tells(forged(SUBJECT, { incarnation: 10, verdict: "failed" }));
+    other.tells(forged(SUBJECT, { incarnation: 10, status: "failed" }));
     other.tells(forged(SUBJECT, { incarnation: 2 }));
     expect(lone.core.lists(SUBJECT)).toBe(false);
 
@@ -66,23 +66,23 @@ describe("failure reports that change nothing", () => {
     const lone = new LoneNode();
     const [other, third] = [lone.meets(OTHER), lone.meets("10.0.0.3:7946")];
     other.tells(forged(OTHER), forged("10.0.0.3:7946"));
-    other.tells(forged(SUBJECT, { incarnation: 1, verdict: "failed" }));
-    other.tells(forged(SUBJECT, { incarnation: 10, verdict: "failed" }));
+    other.tells(forged(SUBJECT, { incarnation: 1, status: "failed" }));
+    other.tells(forged(SUBJECT, { incarnation: 10, status: "failed" }));
     lone.advance(10);
-    expect(third.heardOf(SUBJECT)).toMatchObject({ incarnation: 10, verdict: "failed" });
+    expect(third.heardOf(SUBJECT)).toMatchObject({ incarnation: 10, status: "failed" });
   });
 
-  test("are risen above by the accused, however high", () => {
+  test("are risen above by its subject, however high", () => {
     const lone = new LoneNode();
     const other = lone.meets(OTHER);
     other.tells(forged(OTHER));
     const { generation } = lone.core.own;
     for (const incarnation of [3, 10]) {
-      other.tells(forged(US, { generation, incarnation, verdict: "failed" }));
+      other.tells(forged(US, { generation, incarnation, status: "failed" }));
     }
     lone.advance(20_000);
-    expect(lone.core.own).toMatchObject({ generation, incarnation: 11, verdict: "live" });
-    expect(other.heardOf(US)).toMatchObject({ incarnation: 11, verdict: "live" });
+    expect(lone.core.own).toMatchObject({ generation, incarnation: 11, status: "live" });
+    expect(other.heardOf(US)).toMatchObject({ incarnation: 11, status: "live" });
   });
 });
 
@@ -90,10 +90,10 @@ describe("a tombstone", () => {
   test("that has expired is not learnt again from those who still hold it", () => {
     const lone = new LoneNode();
     const other = lone.meets(OTHER);
-    other.exchanges(forged(SUBJECT, { verdict: "failed", expiresAt: EXPIRED }));
-    other.exchanges(forged(SUBJECT, { verdict: "left", expiresAt: EXPIRED }));
+    other.exchanges(forged(SUBJECT, { status: "failed", expiresAt: EXPIRED }));
+    other.exchanges(forged(SUBJECT, { status: "left", expiresAt: EXPIRED }));
     expect(lone.core.remembers(SUBJECT)).toBe(false);
-    other.exchanges(forged(SUBJECT, { verdict: "failed" }));
+    other.exchanges(forged(SUBJECT, { status: "failed" }));
     expect(lone.core.remembers(SUBJECT)).toBe(true);
   });
 
@@ -103,7 +103,7 @@ describe("a tombstone", () => {
       seed: 1,
       peers: 6,
       start: "stopped",
-      options: { goneRetentionMs: 10 * minuteMs },
+      options: { deadRetentionMs: 10 * minuteMs },
     });
     sim.jumpClock(sim.peer(1), 5 * minuteMs);
     sim.jumpClock(sim.peer(2), -5 * minuteMs);
@@ -128,7 +128,7 @@ describe("a tombstone", () => {
 });
 
 describe("second-hand news of a dead peer", () => {
-  test("lets a newcomer list it only until the verdict is known", () => {
+  test("lets a newcomer list it only until the declaration is known", () => {
     const sim = new Simulator({ seed: 1, peers: 8, start: "stopped" });
     const [late, dead] = [sim.peer(7), sim.peer(5)];
     for (const peer of sim.peers.slice(0, 7)) sim.restart(peer);
@@ -149,7 +149,7 @@ describe("second-hand news of a dead peer", () => {
   test.each(["cut off", "paused"] as const)(
     "revives nobody when it comes from one who was %s until the dead was forgotten",
     (how) => {
-      const options = { goneRetentionMs: 60_000 };
+      const options = { deadRetentionMs: 60_000 };
       const sim = new Simulator({ seed: 1, peers: 10, start: "converged", options });
       sim.runFor(5_000);
       const [lone, dead] = [sim.peer(0), sim.peer(5)];

@@ -30,11 +30,11 @@ describe("one that says behind a member's back that it failed", () => {
 
   function failed(record: MemberRecord): MemberRecord {
     const expiresAt = Math.ceil(record.generation / 60_000) + 1_440;
-    return { ...record, verdict: "failed", expiresAt };
+    return { ...record, status: "failed", expiresAt };
   }
 
   function rumor(record: MemberRecord): Frame {
-    return { type: "rumors", records: [wholeRecord(record)], first: true, accusing: false };
+    return { type: "rumors", records: [wholeRecord(record)], first: true, unconfirmed: false };
   }
 
   /** What the liar holds of the victim. It is linked to all from now on. */
@@ -103,7 +103,7 @@ describe("one that invents members", () => {
         const records = fresh(liar);
         const expiresAt = Math.ceil(liar.own.generation / 60_000) + 1_440;
         liar.tells(
-          ...records.map((record) => ({ ...record, verdict: "failed" as const, expiresAt })),
+          ...records.map((record) => ({ ...record, status: "failed" as const, expiresAt })),
         );
         liar.tells(...records.map((record) => ({ ...record, incarnation: 1 })));
       });

@@ -1,5 +1,5 @@
 // What a peer tells of its doubts: each suspicion begins with a word and ends with one, and who rises
-// above a verdict on itself says so.
+// above a declaration on itself says so.
 
 import { expect, test } from "vitest";
 import { Simulator } from "../../packages/gossip/src/simulator/index.js";

@@ -110,13 +110,13 @@ describe("one core by itself", () => {
   test("tells others of whom it forgets, and is not told of them again", () => {
     const lone = new LoneNode();
     const other = lone.meets(OTHER);
-    other.tells(forged(OTHER), forged(SUBJECT, { verdict: "failed" }));
+    other.tells(forged(OTHER), forged(SUBJECT, { status: "failed" }));
     lone.core.forget(SUBJECT, lone.now);
     lone.advance(10);
-    expect(other.heardOf(SUBJECT)).toMatchObject({ verdict: "forgotten" });
+    expect(other.heardOf(SUBJECT)).toMatchObject({ status: "forgotten" });
     expect(lone.core.remembers(SUBJECT)).toBe(false);
 
-    other.tells(forged(SUBJECT, { verdict: "failed" }), forged(SUBJECT));
+    other.tells(forged(SUBJECT, { status: "failed" }), forged(SUBJECT));
     expect(lone.core.remembers(SUBJECT)).toBe(false);
     other.tells(forged(SUBJECT, { incarnation: 1 }));
     expect(lone.core.lists(SUBJECT)).toBe(true);

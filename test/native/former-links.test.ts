@@ -35,8 +35,8 @@ function vanishSeenMs(setBackMs: number): number {
   sim.restart(restarted);
   sim.runFor(20_000);
   sim.killHost(restarted);
-  const isGone = (): boolean => !watcher.peer.members().has(restarted.address);
-  return sim.runUntil(isGone, { withinMs: 20_000 }) ?? Number.POSITIVE_INFINITY;
+  const isDead = (): boolean => !watcher.peer.members().has(restarted.address);
+  return sim.runUntil(isDead, { withinMs: 20_000 }) ?? Number.POSITIVE_INFINITY;
 }
 
 test("a member that had to rise above its former boot has no links of that one", () => {

@@ -3,7 +3,7 @@
 
 import { describe, expect, test } from "vitest";
 import { DEFAULT_LIMITS } from "../../packages/gossip/src/core/base/limits.js";
-import type { Verdict } from "../../packages/gossip/src/core/membership/member-record.js";
+import type { RecordStatus } from "../../packages/gossip/src/core/membership/member-record.js";
 import { FULL_MESH_MEMBERS } from "../../packages/gossip/src/core/membership/rings.js";
 import { HostileMember } from "../../packages/gossip/src/simulator/hostile-member.js";
 import { type SimPeer, Simulator } from "../../packages/gossip/src/simulator/index.js";
@@ -43,9 +43,9 @@ function minutesOf(sim: Simulator): number {
 }
 
 /** That a member is gone which lives, as if most of its watchers had found so. */
-function reportFailure({ sim, liar }: Scene, victim: SimPeer, verdict: Verdict): void {
+function reportFailure({ sim, liar }: Scene, victim: SimPeer, status: RecordStatus): void {
   const expiresAt = minutesOf(sim) + DAY_MINUTES;
-  liar.tells({ ...liar.record(victim), verdict, expiresAt });
+  liar.tells({ ...liar.record(victim), status, expiresAt });
 }
 
 function nameOf(at: SimPeer, of: SimPeer): string | undefined {
@@ -54,22 +54,22 @@ function nameOf(at: SimPeer, of: SimPeer): string | undefined {
 
 describe.each(["failed", "left", "forgotten"] as const)(
   "one that says %s of live members",
-  (verdict) => {
+  (status) => {
     test("strikes nobody for longer than it takes to contradict, and soon nobody at all", () => {
       const it = scene();
       const { sim, liar, victim, honest } = it;
       const watch = new ListWatch(sim);
-      liar.every(ACCUSE_EVERY_MS, () => reportFailure(it, victim, verdict));
+      liar.every(ACCUSE_EVERY_MS, () => reportFailure(it, victim, status));
       sim.runFor(WARM_UP_MS);
       expect(absence(it, WATCHED_MS)).toBeLessThan(0.01);
       // Each peer believes so many, of each that tells it of them.
-      const tellers = 2 * FULL_MESH_MEMBERS;
-      const most = honest.length * tellers * DEFAULT_LIMITS.maxRefutedVerdicts;
+      const reporters = 2 * FULL_MESH_MEMBERS;
+      const most = honest.length * reporters * DEFAULT_LIMITS.maxRefutedReports;
       expect(watch.removals.length).toBeLessThanOrEqual(most);
       // By then most of them are known.
       const struck = watch.removals.length;
       expect(absence(it, WATCHED_MS)).toBeLessThan(0.01);
-      const rest = honest.length * DEFAULT_LIMITS.maxRefutedVerdicts;
+      const rest = honest.length * DEFAULT_LIMITS.maxRefutedReports;
       expect(watch.removals.length - struck).toBeLessThanOrEqual(rest);
       expect(victim.peer.stats().nativeRefutations).toBeGreaterThan(100);
       expect(isListedByAll(honest, victim)).toBe(true);
@@ -80,7 +80,7 @@ describe.each(["failed", "left", "forgotten"] as const)(
     test("where all watch each other, strikes nobody at all", () => {
       const it = scene(8);
       const watch = new ListWatch(it.sim);
-      it.liar.every(ACCUSE_EVERY_MS, () => reportFailure(it, it.victim, verdict));
+      it.liar.every(ACCUSE_EVERY_MS, () => reportFailure(it, it.victim, status));
       it.sim.runFor(20_000);
       expect(it.liar.sent).toBeGreaterThan(100);
       expect(watch.removals).toEqual([]);
@@ -90,13 +90,13 @@ describe.each(["failed", "left", "forgotten"] as const)(
       const it = scene();
       const { sim, liar, honest } = it;
       liar.every(1_000, () => {
-        for (const victim of honest) reportFailure(it, victim, verdict);
+        for (const victim of honest) reportFailure(it, victim, status);
       });
       sim.runFor(WARM_UP_MS);
       const watch = new ListWatch(sim);
       expect(absence(it, WATCHED_MS, honest)).toBeLessThan(0.001);
       // Each that has told of them is believed so often, and the honest ones pass on what they believe.
-      const most = honest.length * FULL_MESH_MEMBERS * DEFAULT_LIMITS.maxRefutedVerdicts;
+      const most = honest.length * FULL_MESH_MEMBERS * DEFAULT_LIMITS.maxRefutedReports;
       expect(watch.removals.length).toBeLessThanOrEqual(most);
       for (const peer of honest) expect(isListedByAll(honest, peer)).toBe(true);
     });
@@ -191,7 +191,7 @@ describe("the record of another", () => {
         { ...liar.record(victim), generation, name: "forged", sinceVersion: 0, deletedKeys: [] },
       ],
       first: true,
-      accusing: false,
+      unconfirmed: false,
     });
     sim.runFor(5_000);
     // By the one clock that is ahead alone, and by no other, that record is believed.
@@ -248,7 +248,7 @@ test("a tombstone of one that came back long since is not believed, however ofte
   expect(sim.runUntil(() => isListedByNone(others, victim), { withinMs: 30_000 })).toBeDefined();
   sim.runFor(1_000);
   const tombstone = liar.record(victim);
-  expect(tombstone.verdict).toBe("failed");
+  expect(tombstone.status).toBe("failed");
   sim.restart(victim);
   expect(sim.runUntil(() => isListedByAll(honest, victim), { withinMs: 30_000 })).toBeDefined();
   const watch = new ListWatch(sim);
@@ -260,13 +260,13 @@ test("a tombstone of one that came back long since is not believed, however ofte
 });
 
 describe("one that lies as a watcher", () => {
-  test.each(["answered", "silent", "refused"] as const)(
+  test.each(["reachable", "silent", "refused"] as const)(
     "and finds %s whatever it is asked: who is gone goes, and who lives stays",
-    (finding) => {
+    (result) => {
       const { sim, liar, victim, honest } = scene();
       liar.rewrite = (frame) =>
-        frame.type === "evidence"
-          ? { ...frame, finding, late: finding === "answered" ? 0 : 10 }
+        frame.type === "indirect-result"
+          ? { ...frame, result, late: result === "reachable" ? 0 : 10 }
           : frame;
       const watch = new ListWatch(sim);
       // Asked by a peer that cannot reach it, the others vouch.
@@ -295,14 +295,14 @@ describe("one that asks without end", () => {
     liar.tells(forged("10.0.0.9:7946"));
     for (let seq = 1; seq <= maxRequestsPerSecond + 1; seq += 1) {
       liar.sends({
-        type: "ask",
+        type: "indirect-probe",
         seq,
         address: lone.core.address,
         generation: GENERATION,
         qualityCheck: 0,
       });
     }
-    const answers = liar.received.filter(({ type }) => type === "evidence");
+    const answers = liar.received.filter(({ type }) => type === "indirect-result");
     expect(answers).toHaveLength(maxRequestsPerSecond);
     expect(lone.rejected("frame-too-often")).toBe(1);
   });
@@ -328,7 +328,7 @@ test("one that accuses more members at once than wait is cut short, and counted"
   const members = Array.from({ length: 12 }, (_, index) => `10.0.1.${index + 1}:7946`);
   liar.tells(...members.map((address) => forged(address)));
   const reportFailure = (addresses: readonly string[]): void => {
-    liar.exchanges(...addresses.map((address) => forged(address, { verdict: "failed" })));
+    liar.exchanges(...addresses.map((address) => forged(address, { status: "failed" })));
   };
   reportFailure(members.slice(0, limits.maxFailureReports));
   expect(lone.rejected("too-many-failure-reports")).toBe(0);
@@ -336,8 +336,8 @@ test("one that accuses more members at once than wait is cut short, and counted"
   expect(lone.rejected("too-many-failure-reports")).toBe(1);
 });
 
-test("a teller whose verdicts were contradicted so often is no longer believed at once", () => {
-  const limits = { maxRefutedVerdicts: 3 };
+test("a reporter whose declarations were contradicted so often is no longer believed at once", () => {
+  const limits = { maxRefutedReports: 3 };
   const lone = new LoneNode({ limits });
   const liar = lone.meets("10.0.0.9:7946");
   const honest = lone.meets("10.0.0.8:7946");
@@ -346,19 +346,19 @@ test("a teller whose verdicts were contradicted so often is no longer believed a
   const victim = members[0] ?? "";
   honest.tells(...members.map((address) => forged(address)));
   const isStruck = (incarnation: number): boolean => {
-    liar.tells(forged(victim, { verdict: "failed", incarnation }));
+    liar.tells(forged(victim, { status: "failed", incarnation }));
     const struck = !lone.core.lists(victim);
     const back = lone.meets(victim);
     back.tells(forged(victim, { incarnation: incarnation + 1 }));
     back.sends({ type: "goodbye", reason: "no longer needed" });
     return struck;
   };
-  const struck = Array.from({ length: limits.maxRefutedVerdicts + 1 }, (_, index) =>
+  const struck = Array.from({ length: limits.maxRefutedReports + 1 }, (_, index) =>
     isStruck(index),
   );
   expect(struck).toEqual([true, true, true, false]);
-  expect(lone.rejected("teller-often-wrong")).toBe(1);
+  expect(lone.rejected("reporter-often-wrong")).toBe(1);
   // Another is believed.
-  honest.tells(forged(members[1] ?? "", { verdict: "failed" }));
+  honest.tells(forged(members[1] ?? "", { status: "failed" }));
   expect(lone.core.lists(members[1] ?? "")).toBe(false);
 });

@@ -65,9 +65,9 @@ test("a newcomer is told nothing of the metadata of those that are gone", () => 
   sim.runFor(2_000);
   sim.restart(newcomer);
   sim.runFor(2_000);
-  const { goneMembers, bytesIn } = newcomer.peer.stats();
+  const { deadMembers, bytesIn } = newcomer.peer.stats();
   expect(newcomer.peer.members().size).toBe(4);
-  expect(goneMembers).toBe(leavers.length);
+  expect(deadMembers).toBe(leavers.length);
   expect(bytesIn["records"]).toBeLessThan(METADATA_BYTES);
 });
 

@@ -83,9 +83,9 @@ test("who joined just now through one that leaves is told so, listed or not", as
   }
 });
 
-test("who leaves by a clock that is further behind than the gone are remembered has left", async () => {
+test("who leaves by a clock that is further behind than the dead are remembered has left", async () => {
   const minuteMs = 60_000;
-  const options = { goneRetentionMs: 30 * minuteMs };
+  const options = { deadRetentionMs: 30 * minuteMs };
   const sim = new Simulator({ seed: 1, peers: 4, start: "converged", options });
   const leaver = sim.peer(3);
   sim.crash(leaver);
@@ -105,7 +105,7 @@ test("where others said that it left, the end of its link shows that it did", ()
   leaver.tells(forged(leaver.address));
   const other = lone.meets("10.0.0.3:7946");
   other.tells(forged(other.address));
-  other.tells(forged(leaver.address, { verdict: "left" }));
+  other.tells(forged(leaver.address, { status: "left" }));
   // It answers: it may not have left at all.
   expect(lone.events.map(({ type }) => type)).not.toContain("member-left");
   lone.act((core, now) => {

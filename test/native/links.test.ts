@@ -1,5 +1,5 @@
 // Links that are dialled from both sides at once, and links that break or cannot be dialled while the
-// peer at their end lives: a broken link is a reason to look, and never a verdict.
+// peer at their end lives: a broken link is a reason to look, and never a declaration.
 
 import { describe, expect, test } from "vitest";
 import { Simulator } from "../../packages/gossip/src/simulator/index.js";

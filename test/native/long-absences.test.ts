@@ -1,4 +1,4 @@
-// Who was away for longer than the gone are remembered brings back nobody that the others have forgotten,
+// Who was away for longer than the dead are remembered brings back nobody that the others have forgotten,
 // however it was away: asleep, alone or with others, or stopped with its list on disk.
 
 import { describe, expect, test } from "vitest";
@@ -13,7 +13,7 @@ const MINUTE_MS = 60_000;
 const HOUR_MS = 60 * MINUTE_MS;
 const PING_PERIOD_MS = 20_000;
 const AWAY_MS = 60 * MINUTE_MS;
-const OPTIONS = { pingPeriodMs: PING_PERIOD_MS, goneRetentionMs: 10 * MINUTE_MS };
+const OPTIONS = { pingPeriodMs: PING_PERIOD_MS, deadRetentionMs: 10 * MINUTE_MS };
 
 function clusterOf(peers: number, more: Partial<SimulatorOptions> = {}): Simulator {
   const sim = new Simulator({ seed: 1, peers, start: "converged", options: OPTIONS, ...more });

@@ -49,8 +49,8 @@ test("peers that lose most of what they send go, and take nobody with them, at 1
   const [lossy, sound] = [sim.peers.slice(0, 5), sim.peers.slice(5)];
   const lists = new ListWatch(sim);
   sim.lose(lossy, sound, 0.8);
-  const areGone = (): boolean => lossy.every((peer) => isListedByNone(sound, peer));
-  expect(sim.runUntil(areGone, { withinMs: 30_000 })).toBeDefined();
+  const areDead = (): boolean => lossy.every((peer) => isListedByNone(sound, peer));
+  expect(sim.runUntil(areDead, { withinMs: 30_000 })).toBeDefined();
   sim.runFor(200_000);
   const gone = new Set(lossy.map(({ name }) => name));
   expect(lists.removedByOthersThan(...lossy).filter((name) => !gone.has(name))).toEqual([]);

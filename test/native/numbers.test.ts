@@ -35,7 +35,7 @@ describe("what is said of another", () => {
     ],
     [
       "a tombstone that would last for ever",
-      { verdict: "left", expiresAt: GENERATION_MINUTES + 400 * DAY_MINUTES },
+      { status: "left", expiresAt: GENERATION_MINUTES + 400 * DAY_MINUTES },
       "generation-out-of-range",
     ],
   ] as const)("%s is not taken in", (_, what, reason) => {
@@ -49,11 +49,11 @@ describe("what is said of another", () => {
 
   test("at the very end of the range, it is overcome by a new generation", () => {
     const { lone, forger } = coreAndForger();
-    const end = { incarnation: MAX_COUNTER, version: MAX_COUNTER, verdict: "failed" } as const;
+    const end = { incarnation: MAX_COUNTER, version: MAX_COUNTER, status: "failed" } as const;
     forger.tells(forged(SUBJECT, end));
     expect(lone.core.lists(SUBJECT)).toBe(false);
     forger.tells(forged(SUBJECT, { generation: GENERATION + 1, name: "itself" }));
-    expect(lone.record(SUBJECT)).toMatchObject({ verdict: "live", name: "itself", version: 1 });
+    expect(lone.record(SUBJECT)).toMatchObject({ status: "live", name: "itself", version: 1 });
   });
 });
 
@@ -84,8 +84,8 @@ describe("why somebody is not listed", () => {
 
 describe("what is said of ourselves", () => {
   test.each([
-    ["a verdict at the highest incarnation", { incarnation: MAX_COUNTER, verdict: "failed" }],
-    ["a goodbye at the highest incarnation", { incarnation: MAX_COUNTER, verdict: "left" }],
+    ["a declaration at the highest incarnation", { incarnation: MAX_COUNTER, status: "failed" }],
+    ["a goodbye at the highest incarnation", { incarnation: MAX_COUNTER, status: "left" }],
     ["info of the highest version", { version: MAX_COUNTER }],
   ] as const)("%s makes us begin a new generation, as ourselves", (_, what) => {
     const { lone, forger } = coreAndForger();
@@ -94,10 +94,10 @@ describe("what is said of ourselves", () => {
     expect(lone.core.own).toMatchObject({
       generation: GENERATION + 1,
       incarnation: 0,
-      verdict: "live",
+      status: "live",
       name: "me",
     });
-    expect(forger.heardOf(US)).toMatchObject({ generation: GENERATION + 1, verdict: "live" });
+    expect(forger.heardOf(US)).toMatchObject({ generation: GENERATION + 1, status: "live" });
   });
 
   test("a generation somewhat ahead is passed by one", () => {

@@ -49,7 +49,7 @@ describe.each([
 });
 
 describe("the healing of a split", () => {
-  // Does not hold yet: the verdict of the other half counts until its subject has refuted it.
+  // Does not hold yet: the declaration of the other half counts until its subject has refuted it.
   test("strikes nobody of one's own half from a list", () => {
     const { sim, lists } = splitFor(60_000, [0]);
     const splitRemovals = lists.removals.length;

@@ -39,7 +39,7 @@ test("half of a cluster paused together: those go who slept, and all come back",
   for (const sleeper of sleepers) sim.resume(sleeper);
   sim.expectAgreement({ withinMs: 10_000 });
   sim.runFor(30_000);
-  // Those who slept are told of verdicts on each other: no one awake goes.
+  // Those who slept are told of declarations on each other: no one awake goes.
   expect(lists.removed).toEqual(namesOf(sleepers));
   expect(sim.agrees).toBe(true);
 });

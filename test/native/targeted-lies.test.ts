@@ -2,7 +2,7 @@
 
 import { expect, test } from "vitest";
 import {
-  goneRecord,
+  deadRecord,
   type MemberRecord,
 } from "../../packages/gossip/src/core/membership/member-record.js";
 import { wholeRecord } from "../../packages/gossip/src/core/membership/own-member.js";
@@ -35,7 +35,7 @@ function linkToVictim({ liar, victim }: Scene): void {
 
 function failed(record: MemberRecord): MemberRecord {
   const expiresAt = Math.ceil(record.generation / 60_000) + 1_440;
-  return goneRecord(record, "failed", expiresAt);
+  return deadRecord(record, "failed", expiresAt);
 }
 
 /** How often that is so of an honest peer, of all looks at one in so long. */
@@ -89,10 +89,11 @@ test(
       const { address, generation } = liar.own;
       for (const qualityCheck of [10, 0]) {
         seq += 1;
-        liar.says({ type: "ask", seq, address, generation, qualityCheck }, toVictim);
+        liar.says({ type: "indirect-probe", seq, address, generation, qualityCheck }, toVictim);
       }
       const records = [wholeRecord(failed(liar.record(victim)))];
-      if (seq > 20) liar.says({ type: "rumors", first: false, accusing: false, records }, toVictim);
+      if (seq > 20)
+        liar.says({ type: "rumors", first: false, unconfirmed: false, records }, toVictim);
     });
     const isMissing = ({ peer }: SimPeer): boolean => !peer.members().has(victim.address);
     expect(shareOf(it, 30_000, isMissing)).toBeLessThan(0.01);

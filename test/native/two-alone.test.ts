@@ -70,7 +70,7 @@ test("who has lost its only other member is alone, and no longer cut off, once t
     seed: 1,
     peers: 2,
     start: "converged",
-    options: { goneRetentionMs: 600_000 },
+    options: { deadRetentionMs: 600_000 },
   });
   const [first, second] = [sim.peer(0), sim.peer(1)];
   sim.runFor(2_000);

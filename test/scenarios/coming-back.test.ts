@@ -16,7 +16,7 @@ import {
 
 /** It lists only whom it can dial itself. */
 const SEEDS_RULE = { failureDetection: "immediate" } as const;
-/** A gone member is dialled again every now and then; this bounds how long that may take. */
+/** A dead member is dialled again every now and then; this bounds how long that may take. */
 const RETURN_BOUND_MS = 20_000;
 
 forEachFailureDetection(() => {
@@ -53,7 +53,7 @@ forEachFailureDetection(() => {
     await Promise.all(many.map((peer) => peer.stop()));
     await eventually(() => expectAllSeeAll([peer0]));
 
-    // One of the gone is looked after every two seconds, so that its turn alone would be far off.
+    // One of the dead is looked after every two seconds, so that its turn alone would be far off.
     const { address } = many[7] ?? expect.fail("no such peer");
     const restarted = await restartPeer(address, { name: "back", seeds: [peer0.address] });
     await eventually(() => expectAllSeeAll([restarted, peer0]));

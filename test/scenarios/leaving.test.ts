@@ -28,7 +28,7 @@ forEachFailureDetection((kind) => {
       expect(event).toMatchObject({ member: { address: peer2?.address, status: "left" } });
       expect(log.lines).toEqual(["member-left peer2"]);
     }
-    expect(peer0.stats()).toMatchObject({ liveMembers: 2, goneMembers: 1 });
+    expect(peer0.stats()).toMatchObject({ liveMembers: 2, deadMembers: 1 });
   });
 
   test("a peer that stops goes without a word, and is reported as one that failed", async () => {

@@ -247,12 +247,12 @@ test("a seed that comes back is found by the seed's rule also if it was gone for
     name: "peer",
     failureDetection,
     seeds: [seed.address],
-    goneRetentionMs: 1_000,
+    deadRetentionMs: 1_000,
   });
   await eventually(() => expectAllSeeAll([peer, seed]));
   await seed.stop();
-  await eventually(() => expect(peer.stats()).toMatchObject({ liveMembers: 1, goneMembers: 1 }));
-  await eventually(() => expect(peer.stats()).toMatchObject({ liveMembers: 1, goneMembers: 0 }));
+  await eventually(() => expect(peer.stats()).toMatchObject({ liveMembers: 1, deadMembers: 1 }));
+  await eventually(() => expect(peer.stats()).toMatchObject({ liveMembers: 1, deadMembers: 0 }));
 
   const restarted = await restartPeer(seed.address, { name: "seed, again", failureDetection });
   await eventually(() => expectAllSeeAll([peer, restarted]), SEED_BOUND_MS);

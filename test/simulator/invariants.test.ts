@@ -40,7 +40,7 @@ interface Broken {
   readonly scenario: (stage: Stage) => void;
 }
 
-const LIMITS = { maxCandidates: 4, maxGoneMembers: 2, maxDials: 4, maxExchanges: 4 };
+const LIMITS = { maxCandidates: 4, maxDeadMembers: 2, maxDials: 4, maxExchanges: 4 };
 
 /** All that wants to be known is asked at the end of every scenario. */
 function endWithAgreement({ sim, checker }: Stage): void {
@@ -65,7 +65,7 @@ function troubledHour(stage: Stage): void {
   endWithAgreement(stage);
 }
 
-/** One peer gone for good, while the others exchange on. */
+/** One peer dead for good, while the others exchange on. */
 function lastingCrash(stage: Stage): void {
   const { sim } = stage;
   sim.runFor(5_000);
@@ -248,7 +248,7 @@ const BROKEN: readonly Broken[] = [
   },
   {
     invariant: "agreement",
-    how: "never dials again who is gone",
+    how: "never dials again who is dead",
     module: "discovery/dial-queue",
     replace: ({ DialQueue }: typeof DialQueueModule) => ({
       DialQueue: class extends DialQueue {
@@ -330,7 +330,7 @@ const BROKEN: readonly Broken[] = [
     replace: ({ MemberTable }: typeof MemberTableModule) => ({
       MemberTable: class extends MemberTable {
         constructor(options: MemberTableModule.MemberTableOptions) {
-          const limits = { ...options.limits, maxGoneMembers: Number.MAX_SAFE_INTEGER };
+          const limits = { ...options.limits, maxDeadMembers: Number.MAX_SAFE_INTEGER };
           super({ ...options, limits });
         }
       },

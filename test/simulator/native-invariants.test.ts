@@ -6,7 +6,7 @@ import { DEFAULT_LIMITS } from "../../packages/gossip/src/core/base/limits.js";
 import type { PeerInfo } from "../../packages/gossip/src/core/base/record.js";
 import type * as DetectorModule from "../../packages/gossip/src/core/detection/detector.js";
 import type * as SendingModule from "../../packages/gossip/src/core/legacy/outgoing-records.js";
-import type { Ask } from "../../packages/gossip/src/core/links/frames.js";
+import type { IndirectProbe } from "../../packages/gossip/src/core/links/frames.js";
 import type * as LinkTableModule from "../../packages/gossip/src/core/links/link-table.js";
 import type { LinkState } from "../../packages/gossip/src/core/links/link-table.js";
 import type { MemberRecord } from "../../packages/gossip/src/core/membership/member-record.js";
@@ -42,7 +42,7 @@ interface Broken {
   readonly scenario: (stage: Stage) => void;
 }
 
-const LIMITS = { maxGoneMembers: 2, maxLinks: 32 };
+const LIMITS = { maxDeadMembers: 2, maxLinks: 32 };
 
 /** All that wants to be known is asked at the end of every scenario. */
 function endWithAgreement({ sim, checker }: Stage): void {
@@ -67,7 +67,7 @@ function troubledHour(stage: Stage): void {
   endWithAgreement(stage);
 }
 
-/** One peer gone for good, while the others go on. */
+/** One peer dead for good, while the others go on. */
 function lastingCrash(stage: Stage): void {
   const { sim } = stage;
   sim.runFor(3_000);
@@ -207,9 +207,9 @@ const BROKEN: readonly Broken[] = [
         override setUnreachable(address: string, isUnreachable: boolean): void {
           const record = this.get(address)?.record;
           super.setUnreachable(address, isUnreachable);
-          if (isUnreachable || record?.verdict !== "failed") return;
+          if (isUnreachable || record?.status !== "failed") return;
           const incarnation = record.incarnation + 1;
-          this.merge({ ...record, incarnation, verdict: "live", expiresAt: 0 });
+          this.merge({ ...record, incarnation, status: "live", expiresAt: 0 });
         }
       },
     }),
@@ -242,7 +242,7 @@ const BROKEN: readonly Broken[] = [
   },
   {
     invariant: "returns-by-itself",
-    how: "forgets who is gone before its time",
+    how: "forgets who is dead before its time",
     module: "membership/membership-table",
     replace: ({ MembershipTable }: typeof RosterModule) => ({
       MembershipTable: class extends MembershipTable {
@@ -255,11 +255,11 @@ const BROKEN: readonly Broken[] = [
   },
   {
     invariant: "merge-order",
-    how: "leaves the expiry of a verdict to whoever passed it first",
+    how: "leaves the expiry of a declaration to whoever passed it first",
     module: "membership/merge",
     replace: ({ mergeRecords }: typeof MergeModule) => ({
       mergeRecords: (a: MemberRecord, b: MemberRecord): MemberRecord => {
-        const isOneVerdict = a.verdict === b.verdict && a.incarnation === b.incarnation;
+        const isOneVerdict = a.status === b.status && a.incarnation === b.incarnation;
         return mergeRecords(a, isOneVerdict ? { ...b, expiresAt: a.expiresAt } : b);
       },
     }),
@@ -303,7 +303,7 @@ const BROKEN: readonly Broken[] = [
   },
   {
     invariant: "agreement",
-    how: "never dials again who is gone",
+    how: "never dials again who is dead",
     module: "discovery/dial-queue",
     replace: ({ DialQueue }: { DialQueue: new () => { suggest(): void } }) => ({
       DialQueue: class extends DialQueue {
@@ -322,8 +322,8 @@ const BROKEN: readonly Broken[] = [
         override merge(record: MemberRecord): MemberRecord | undefined {
           const held = this.get(record.address)?.record;
           const isOwn = record.address === this.own.address;
-          const isNews = held?.generation === record.generation && held.version < record.version;
-          return !isOwn && isNews ? undefined : super.merge(record);
+          const isUpdate = held?.generation === record.generation && held.version < record.version;
+          return !isOwn && isUpdate ? undefined : super.merge(record);
         }
       },
     }),
@@ -340,7 +340,7 @@ const BROKEN: readonly Broken[] = [
           super(context);
           this.#declareFailed = context.declareFailed;
         }
-        override onAsk(_link: LinkState, { address }: Ask, now: number): void {
+        override onIndirectProbe(_link: LinkState, { address }: IndirectProbe, now: number): void {
           this.#declareFailed(address, "another asks", true, now);
         }
       },
@@ -353,7 +353,7 @@ const BROKEN: readonly Broken[] = [
   },
   {
     invariant: "no-false-removal",
-    how: "takes a broken link for a verdict",
+    how: "takes a broken link for a declaration",
     module: "detection/detector",
     replace: ({ Detector }: typeof DetectorModule) => ({
       Detector: class extends Detector {

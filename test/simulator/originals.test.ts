@@ -6,7 +6,7 @@ import { Simulator } from "../../packages/gossip/src/simulator/simulator.js";
 const PING_PERIOD_MS = 1_000;
 
 test.each(["crash", "killHost"] as const)(
-  "who finds that an original is gone has the others look at once: %s",
+  "who finds that an original is dead has the others look at once: %s",
   (fault) => {
     const sim = new Simulator({
       seed: 7,
@@ -16,11 +16,11 @@ test.each(["crash", "killHost"] as const)(
     });
     sim.runFor(40_000);
     expect(sim.agrees).toBe(true);
-    const gone = sim.originals[4] ?? expect.fail("there is no such original");
-    const listing = () => sim.peers.filter((peer) => peer.peer.members().has(gone.address)).length;
+    const dead = sim.originals[4] ?? expect.fail("there is no such original");
+    const listing = () => sim.peers.filter((peer) => peer.peer.members().has(dead.address)).length;
     expect(listing()).toBe(sim.peers.length);
 
-    sim[fault](gone);
+    sim[fault](dead);
     const firstMs = sim.runUntil(() => listing() < sim.peers.length, { withinMs: 15_000 });
     expect(firstMs).toBeDefined();
     // Each has its turn with one of twelve in a period.

@@ -60,7 +60,7 @@ interface Broken {
   readonly scenario: (stage: Stage) => void;
 }
 
-/** What the promises hold, and the expiry of tombstones, which is checked where verdicts are. */
+/** What the promises hold, and the expiry of tombstones, which is checked where declarations are. */
 const TRIED: readonly Invariant[] = [...PROMISES, "returns-by-itself"];
 
 /** An announcer that tells what `emitAs` makes of each event. */
@@ -150,8 +150,8 @@ const BROKEN: readonly Broken[] = [
     replace: ({ MembershipTable }: typeof RosterModule) => ({
       MembershipTable: class extends MembershipTable {
         override merge(record: MemberRecord, isDoubted?: boolean): MemberRecord | undefined {
-          const hasLeft = record.verdict === "left" && record.address !== this.own.address;
-          return super.merge(hasLeft ? { ...record, verdict: "failed" } : record, isDoubted);
+          const hasLeft = record.status === "left" && record.address !== this.own.address;
+          return super.merge(hasLeft ? { ...record, status: "failed" } : record, isDoubted);
         }
       },
     }),
@@ -214,7 +214,7 @@ const BROKEN: readonly Broken[] = [
   },
   {
     invariant: "returns-by-itself",
-    how: "remembers who is gone until a minute of its own",
+    how: "remembers who is dead until a minute of its own",
     module: "core/self/wall-clock",
     replace: ({ WallClock }: typeof CalendarModule) => ({
       WallClock: class extends WallClock {
@@ -373,10 +373,10 @@ const BROKEN: readonly Broken[] = [
   },
   {
     invariant: "original-lists",
-    how: "tells no original who is gone",
-    module: "core/legacy/gone-corrections",
-    replace: ({ GoneCorrections }: typeof CorrectionsModule) => ({
-      GoneCorrections: class extends GoneCorrections {
+    how: "tells no original who is dead",
+    module: "core/legacy/dead-corrections",
+    replace: ({ DeadCorrections }: typeof CorrectionsModule) => ({
+      DeadCorrections: class extends DeadCorrections {
         override of(): [] {
           return [];
         }

@@ -193,7 +193,12 @@ const ALL_ALIKE: readonly ExplainedLines[] = [
       "src/wire/message-codec.ts": ["#read"],
       "src/wire/metadata-entry.ts": ["readField"],
       "src/wire/native-fields.ts": ["#read"],
-      "src/wire/native-frame-reader.ts": ["read", "#readKind", "#readProbeAnswer", "readEvidence"],
+      "src/wire/native-frame-reader.ts": [
+        "read",
+        "#readKind",
+        "#readProbeAnswer",
+        "readIndirectResult",
+      ],
       "src/wire/native-record-codec.ts": ["readField"],
       "src/wire/native-records-reader.ts": ["readRumors", "#readField", "#readInflated"],
       "src/wire/seed-dialect.ts": ["readPeerData", "skipField"],
@@ -285,7 +290,7 @@ export const UNREACHED_LINES: readonly ExplainedLines[] = [
 export interface UnexplainedLines {
   /** Unreached lines that nothing explains, as in `src/core/legacy/legacy-core.ts:12: text`. */
   readonly unexplained: readonly string[];
-  /** Entries of the list that no unreached line fits: they are reached by now, or gone. */
+  /** Entries of the list that no unreached line fits: they are reached by now, or dead. */
   readonly stale: readonly ExplainedLines[];
 }
 

@@ -31,7 +31,7 @@ export interface Sample {
   /** What is in the bounded queues, by name, of all its peers together. */
   readonly queues: Readonly<Record<string, number>>;
   /** Members that are gone and remembered, of all its peers together. */
-  readonly goneMembers: number;
+  readonly deadMembers: number;
   readonly suspicions: number;
 }
 

@@ -98,7 +98,7 @@ function growthRows({ peers }: SoakPlan, { samples, window }: SoakResult): Row[]
   );
   const mib = (sample: Sample): number => sample.memoryBytes / BYTES_IN_MIB;
   const resident = summed("resident memory, MiB", 0, (s) => s.residentBytes / BYTES_IN_MIB);
-  const gone = summed("members remembered as gone", 0, (sample) => sample.goneMembers);
+  const gone = summed("members remembered as gone", 0, (sample) => sample.deadMembers);
   return [
     bounded(summed("memory, MiB", 0, mib), window),
     { ...bounded(resident, window), bound: "", isHeld: true },

@@ -109,17 +109,17 @@ function takeSample(): Sample {
   globalThis.gc?.();
   const { heapUsed, external, rss } = process.memoryUsage();
   const queues: Record<string, number> = {};
-  let goneMembers = 0;
+  let deadMembers = 0;
   let suspicions = suspicionsBefore;
   for (const { peer } of peers.values()) {
     const stats = peer.stats();
-    goneMembers += stats.goneMembers;
+    deadMembers += stats.deadMembers;
     suspicions += stats.suspicions;
     for (const name of QUEUES) queues[name] = (queues[name] ?? 0) + stats.queues[name].length;
   }
   const handles = readdirSync("/proc/self/fd").length;
   const memoryBytes = heapUsed + external;
-  return { memoryBytes, residentBytes: rss, handles, queues, goneMembers, suspicions };
+  return { memoryBytes, residentBytes: rss, handles, queues, deadMembers, suspicions };
 }
 
 function listAll(): PeerList[] {

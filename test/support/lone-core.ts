@@ -170,7 +170,7 @@ export class LoneCore {
     return this.listed().find((member) => member.address === address);
   }
 
-  /** Whether an address is listed, is remembered as gone, or is neither. */
+  /** Whether an address is listed, is remembered as dead, or is neither. */
   statusOf(address: string): string | undefined {
     for (const member of this.core.members("all")) {
       if (member.address === address) return member.status;

@@ -1,7 +1,7 @@
 // A messages core by itself, told of a few members, with what it says to them.
 
 import { DEFAULT_LIMITS, type Limits } from "../../packages/gossip/src/core/base/limits.js";
-import type { MemberStanding } from "../../packages/gossip/src/core/messages/membership.js";
+import type { PeerStatus } from "../../packages/gossip/src/core/messages/membership.js";
 import {
   type Message,
   NO_PAYLOAD,
@@ -26,7 +26,7 @@ const OTHER_PROCESS = 2;
 /** The core, and all that it asked for and told. */
 export class LoneMessagesCore {
   readonly core: MessagesCore;
-  readonly standings = new Map<string, MemberStanding>([[OTHER, "live"]]);
+  readonly statuses = new Map<string, PeerStatus>([[OTHER, "live"]]);
   /** When each of the others began. */
   readonly generations = new Map<string, number>([[OTHER, GENERATION]]);
   /** Who is linked to whom. */
@@ -49,7 +49,7 @@ export class LoneMessagesCore {
         overlay: () => new Map(Object.entries(this.overlay)),
         wallMs: (now) => now,
         neighbours: () => this.neighbours,
-        standingOf: (address) => this.standings.get(address) ?? "unknown",
+        statusOf: (address) => this.statuses.get(address) ?? "unknown",
       },
     });
   }

@@ -38,16 +38,16 @@ interface LoneNativeOptions {
 
 /** A record as a forger writes it: of a first boot, live, and without a word, unless said otherwise. */
 export function forged(address: string, what: Partial<MemberRecord> = {}): MemberRecord {
-  const { verdict = "live" } = what;
+  const { status = "live" } = what;
   return {
     address,
     generation: GENERATION,
     incarnation: 0,
     version: 1,
-    verdict,
+    status,
     name: "forged",
     metadata: new Map(),
-    expiresAt: verdict === "live" ? 0 : GENERATION_MINUTES + DAY_MINUTES,
+    expiresAt: status === "live" ? 0 : GENERATION_MINUTES + DAY_MINUTES,
     ...what,
   };
 }
@@ -68,7 +68,12 @@ export class ForgedPeer {
 
   /** Tells rumors. */
   tells(...records: readonly MemberRecord[]): void {
-    this.#say({ type: "rumors", records: records.map(wholeRecord), first: false, accusing: false });
+    this.#say({
+      type: "rumors",
+      records: records.map(wholeRecord),
+      first: false,
+      unconfirmed: false,
+    });
   }
 
   /** Gives records as in an anti-entropy round. */

@@ -4,9 +4,9 @@
 import fc from "fast-check";
 import type { Random } from "../../packages/gossip/src/core/base/random.js";
 import {
-  goneRecord,
+  deadRecord,
   type MemberRecord,
-  type Verdict,
+  type RecordStatus,
 } from "../../packages/gossip/src/core/membership/member-record.js";
 
 /** The address of the member of that number. */
@@ -28,7 +28,7 @@ export function nativeRecord(
     generation: 1_000,
     incarnation: 0,
     version,
-    verdict: "live",
+    status: "live",
     name: "",
     expiresAt: 0,
     ...rest,
@@ -38,9 +38,9 @@ export function nativeRecord(
 
 /** What a member may have become of, with the time at which it is forgotten. */
 const lives = fc.oneof(
-  fc.constant({ verdict: "live" as const, expiresAt: 0 }),
+  fc.constant({ status: "live" as const, expiresAt: 0 }),
   fc.record({
-    verdict: fc.constantFrom<Verdict>("failed", "left", "forgotten"),
+    status: fc.constantFrom<RecordStatus>("failed", "left", "forgotten"),
     expiresAt: fc.constantFrom(100, 110, 120),
   }),
 );
@@ -59,7 +59,7 @@ export const recordsOfOne: fc.Arbitrary<MemberRecord> = fc
     lives,
   )
   .map(([generation, incarnation, version, name, metadata, life]) => {
-    const info = { name, metadata: life.verdict === "live" ? metadata : {} };
+    const info = { name, metadata: life.status === "live" ? metadata : {} };
     return nativeRecord(addressOf(1), { generation, incarnation, version, ...info, ...life });
   });
 
@@ -68,9 +68,9 @@ export function changed(record: MemberRecord, random: Random): MemberRecord {
   const { generation, incarnation, version } = record;
   const chance = random();
   if (chance < 0.1) return { ...record, generation: generation + 1, incarnation: 0 };
-  if (chance < 0.3) return goneRecord(record, "failed", 100);
+  if (chance < 0.3) return deadRecord(record, "failed", 100);
   if (chance < 0.5) {
-    return { ...record, incarnation: incarnation + 1, verdict: "live", expiresAt: 0 };
+    return { ...record, incarnation: incarnation + 1, status: "live", expiresAt: 0 };
   }
   return { ...record, version: version + 1, name: `name ${version + 1}` };
 }

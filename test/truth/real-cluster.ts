@@ -194,8 +194,8 @@ class RealCluster {
   async #crash(index: number): Promise<number> {
     const startMs = (await this.#ask({ type: "stop", index })).atMs;
     const address = this.#addresses[index] ?? "";
-    const isGone = (lists: Lists): boolean => listNowhere(lists, address, CRASHED);
-    return (await this.#until("a crash", isGone)) - startMs;
+    const isDead = (lists: Lists): boolean => listNowhere(lists, address, CRASHED);
+    return (await this.#until("a crash", isDead)) - startMs;
   }
 
   async #start(index: number, seeds: readonly string[]): Promise<void> {

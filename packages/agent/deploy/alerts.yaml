@@ -70,7 +70,7 @@ groups:
           action: The process is short of CPU, or blocked by other work in it.
       - alert: GossipNearLimit
         expr: >-
-          gossip_queue_length{queue!="goneMembers"} / gossip_queue_limit{queue!="goneMembers"} > 0.8
+          gossip_queue_length{queue!="deadMembers"} / gossip_queue_limit{queue!="deadMembers"} > 0.8
         for: 5m
         labels:
           severity: warning

@@ -13,7 +13,7 @@ export { DEFAULT_LIMITS, type Limits } from "./core/base/limits.js";
 export type { MetadataValue, PeerInfo, PeerMetadata } from "./core/base/record.js";
 export { REJECTION_REASONS, type RejectionReason } from "./core/base/rejection.js";
 export type { ExchangeOutcome, ExchangeOutcomes } from "./core/detection/pending-probes.js";
-export type { Finding } from "./core/links/frames.js";
+export type { ProbeResult } from "./core/links/frames.js";
 export type { LinkDetail } from "./core/links/link-details.js";
 export type {
   Availability,
@@ -24,10 +24,9 @@ export type {
 } from "./core/membership/availability.js";
 export type {
   DeclaredFailed,
-  EvidenceHeard,
   HistoryStep,
+  IndirectProbeAnswered,
   LinkBroken,
-  NewsRejected,
   OutOfReach,
   ProbeMissed,
   RecordChanged,
@@ -35,6 +34,7 @@ export type {
   Suspected,
   SuspicionCleared,
   TimedStep,
+  UpdateRejected,
   WatcherAsked,
 } from "./core/membership/history.js";
 export type {

@@ -12,8 +12,8 @@ const HOUR_MS = 3_600_000;
 
 /** How far the time that a peer goes by is from that of its machine. */
 function hoursOff(peer: SimPeer): number {
-  const goneByMs = peer.native?.wallMs(peer.host.monotonicMs()) ?? Number.NaN;
-  return Math.abs(goneByMs - peer.wallMs) / HOUR_MS;
+  const deadByMs = peer.native?.wallMs(peer.host.monotonicMs()) ?? Number.NaN;
+  return Math.abs(deadByMs - peer.wallMs) / HOUR_MS;
 }
 
 /** The links that it has opened: most lead nowhere. */
@@ -33,7 +33,7 @@ export const APART: readonly Experiment[] = [
     stage.sim.leave(subject);
     stage.pass(HEARD_MS);
     const hears = (link: (typeof links)[0]) =>
-      link.heardOf(subject.address).some(({ verdict }) => verdict === "left");
+      link.heardOf(subject.address).some(({ status }) => status === "left");
     stage.expect("all to whom it has links hear so", links.every(hears));
   }),
   alone("two leave at once", ({ stage, subject, forger }) => {
@@ -44,10 +44,10 @@ export const APART: readonly Experiment[] = [
     stage.sim.leave(subject);
     stage.pass(HEARD_MS);
     stage.expect("who has not answered is waited for", subject.isRunning);
-    leaver.tells([forged(leaver.address, { verdict: "left" })], { first: true });
+    leaver.tells([forged(leaver.address, { status: "left" })], { first: true });
     stage.until("unless it leaves too", () => !subject.isRunning, LINKED_MS);
     stage.pass(HEARD_MS);
-    const said = listener.heardOf(leaver.address).at(-1)?.verdict;
+    const said = listener.heardOf(leaver.address).at(-1)?.status;
     stage.expect("who stays hears that both left", said === "left");
   }),
   alone("all leave but one to whom there is no link", ({ stage, subject, forger }) => {
@@ -65,11 +65,11 @@ export const APART: readonly Experiment[] = [
     const before = forger.accepted.length;
     stage.sim.leave(subject);
     stage.pass(1);
-    leaver.tells([forged(leaver.address, { verdict: "left" })], { first: true });
+    leaver.tells([forged(leaver.address, { status: "left" })], { first: true });
     stage.pass(LINKED_MS);
     const late = forger.accepted.slice(before);
     const verdictsOf = (of: string) =>
-      late.flatMap((link) => link.heardOf(of).map(({ verdict }) => verdict));
+      late.flatMap((link) => link.heardOf(of).map(({ status }) => status));
     stage.expect("that one is told", verdictsOf(subject.address).includes("left"));
     stage.expect("of the other, too", verdictsOf(leaver.address).includes("left"));
   }),
@@ -137,7 +137,7 @@ export const APART: readonly Experiment[] = [
     stage.pass(3 * SECOND_MS);
     stage.atMost("hours that it is behind", hoursOff(subject), 1);
   }),
-  alone("a machine may have slept for longer than the gone are remembered", (scene) => {
+  alone("a machine may have slept for longer than the dead are remembered", (scene) => {
     const { stage, subject, forger } = scene;
     const asker = nth(forger.members(subject, 3), 0);
     stage.pass(3 * SECOND_MS);
@@ -183,13 +183,13 @@ export const APART: readonly Experiment[] = [
     stage.expect("it is told of once it has not settled", warnings() === 1);
   }),
   alone(
-    "one that listed 20 heard nobody for longer than the gone are remembered",
+    "one that listed 20 heard nobody for longer than the dead are remembered",
     ({ stage, subject, forger }) => {
       const links = forger.members(subject, 20);
       stage.pass(SECOND_MS);
       for (const link of links) link.sends({ type: "goodbye", reason: "no longer needed" });
       stage.pass(200 * SECOND_MS);
-      const teller = nth(forger.members(subject, 1, 100), 0);
+      const reporter = nth(forger.members(subject, 1, 100), 0);
       stage.pass(HEARD_MS);
       stage.expect("it gave up its list", !lists(subject, nowhere(3)) && subject.listSize === 2);
       stage.atMost("former members that it looks for", kept(subject) - 1, 5);
@@ -197,13 +197,13 @@ export const APART: readonly Experiment[] = [
       const before = dials(subject);
       stage.pass(4 * SECOND_MS);
       stage.atMost("dials of them in four seconds", dials(subject) - before, 3);
-      const former = links.map(({ address }) => forged(address, { verdict: "left" }));
-      teller.tells(former);
+      const former = links.map(({ address }) => forged(address, { status: "left" }));
+      reporter.tells(former);
       stage.pass(HEARD_MS);
       stage.atMost("former members once all are known again", kept(subject) - 1, 0);
     },
     { maxFormerMembers: 5 },
-    { goneRetentionMs: 180_000 },
+    { deadRetentionMs: 180_000 },
   ),
   alone(
     "former members are looked for until their time is over",
@@ -223,14 +223,14 @@ export const APART: readonly Experiment[] = [
       stage.atMost("dials once their time is over", dials(subject) - after, 0);
     },
     {},
-    { goneRetentionMs: 180_000 },
+    { deadRetentionMs: 180_000 },
   ),
   alone(
     "a newcomer hears of a member",
     ({ stage, subject, forger }) => {
-      const teller = nth(forger.members(subject, 1), 0);
+      const reporter = nth(forger.members(subject, 1), 0);
       stage.pass(HEARD_MS);
-      teller.tells([forged(forger.peer.address)]);
+      reporter.tells([forged(forger.peer.address)]);
       stage.until("it links to it at once", () => forger.accepted.length > 0, 1_200);
     },
     {},
@@ -250,16 +250,16 @@ export const APART: readonly Experiment[] = [
       const { sim } = stage;
       const forger = new Forger(sim.peer(0));
       const subject = sim.peer(1);
-      const teller = nth(forger.members(subject, 1), 0);
+      const reporter = nth(forger.members(subject, 1), 0);
       stage.pass(8 * SECOND_MS);
-      teller.tells([forged(forger.peer.address)]);
+      reporter.tells([forged(forger.peer.address)]);
       stage.pass(800);
       stage.atMost("links that the larger address opens at once", forger.accepted.length, 0);
       stage.until("it does in the end", () => forger.accepted.length > 0, 1_500);
     },
   ),
   alone(
-    "most neighbours turn out to be gone",
+    "most neighbours turn out to be dead",
     ({ stage, subject, forger }) => {
       const links = forger.members(subject, 30);
       stage.pass(6 * SECOND_MS);
@@ -267,7 +267,7 @@ export const APART: readonly Experiment[] = [
       const opened = effectsOf(subject, "open-link");
       for (let step = 0; step < 75; step += 1) {
         const last = opened.at(-1)?.address;
-        if (last !== undefined) nth(links, 0).tells([forged(last, { verdict: "failed" })]);
+        if (last !== undefined) nth(links, 0).tells([forged(last, { status: "failed" })]);
         stage.pass(40);
       }
       stage.expect("the next ones are tried at once", opened.length > 20);
@@ -278,7 +278,7 @@ export const APART: readonly Experiment[] = [
   alone("one of 60 has failed", ({ stage, subject, forger }) => {
     const links = forger.members(subject, 60);
     stage.pass(SECOND_MS);
-    nth(links, 0).tells([forged(nowhere(99), { verdict: "failed" })]);
+    nth(links, 0).tells([forged(nowhere(99), { status: "failed" })]);
     const before = dials(subject);
     for (let round = 0; round < 10; round += 1) {
       stage.pass(30 * SECOND_MS);
@@ -318,13 +318,13 @@ export const APART: readonly Experiment[] = [
   experiment("a member with metadata crashes", { peers: 3 }, (stage) => {
     const { sim } = stage;
     stage.pass(3 * SECOND_MS);
-    const gone = sim.peer(1);
-    gone.peer.updateInfo({ name: "one", metadata: { key: "value" } });
+    const dead = sim.peer(1);
+    dead.peer.updateInfo({ name: "one", metadata: { key: "value" } });
     stage.pass(3 * SECOND_MS);
-    sim.crash(gone);
+    sim.crash(dead);
     stage.untilAgreed(SECOND_MS);
     for (const { native } of sim.running) {
-      const held = native?.records().find(({ address }) => address === gone.address);
+      const held = native?.records().find(({ address }) => address === dead.address);
       stage.expect("nobody keeps its metadata", held?.metadata.size === 0);
     }
   }),

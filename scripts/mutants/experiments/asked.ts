@@ -11,7 +11,7 @@ const LINKED_MS = 200;
 /** Addresses of which it is said that they failed. */
 function tombstones(count: number, from = 1_000) {
   return Array.from({ length: count }, (_, index) =>
-    forged(nowhere(from + index), { verdict: "failed" }),
+    forged(nowhere(from + index), { status: "failed" }),
   );
 }
 
@@ -81,9 +81,9 @@ export const ASKED: readonly Experiment[] = [
     "more news at once than there are members",
     ({ stage, subject, forger }) => {
       const links = forger.members(subject, 2);
-      const [teller, listener] = [nth(links, 0), nth(links, 1)];
+      const [reporter, listener] = [nth(links, 0), nth(links, 1)];
       stage.pass(LINKED_MS);
-      teller.tells(tombstones(100));
+      reporter.tells(tombstones(100));
       stage.pass(HEARD_MS);
       const heard = listener.got("rumors").map(({ records }) => records.length);
       stage.atMost(
@@ -98,9 +98,10 @@ export const ASKED: readonly Experiment[] = [
     "frames of ten records",
     ({ stage, subject, forger }) => {
       const links = forger.members(subject, 2);
-      const [teller, listener] = [nth(links, 0), nth(links, 1)];
+      const [reporter, listener] = [nth(links, 0), nth(links, 1)];
       stage.pass(LINKED_MS);
-      for (let batch = 0; batch < 12; batch += 1) teller.tells(tombstones(10, 1_000 + 10 * batch));
+      for (let batch = 0; batch < 12; batch += 1)
+        reporter.tells(tombstones(10, 1_000 + 10 * batch));
       stage.pass(HEARD_MS);
       const counts = listener.got("rumors").map(({ records }) => records.length);
       stage.atMost("records of a frame", Math.max(...counts), 10);
@@ -108,18 +109,18 @@ export const ASKED: readonly Experiment[] = [
     },
     { maxRecordsPerFrame: 10 },
   ),
-  alone("50 ask for one finding", ({ stage, subject, forger }) => {
+  alone("50 ask for one result", ({ stage, subject, forger }) => {
     const links = forger.members(subject, 3);
     const [asker, silent] = [nth(links, 0), nth(links, 1)];
     stage.pass(LINKED_MS);
     silent.answers = false;
     for (let seq = 1; seq <= 50; seq += 1) {
       const about = { address: silent.address, generation: GENERATION, qualityCheck: 0 };
-      asker.sends({ type: "ask", seq, ...about });
+      asker.sends({ type: "indirect-probe", seq, ...about });
     }
     stage.pass(3_000);
-    stage.atMost("answers", asker.got("evidence").length, 32);
-    stage.expect("there are some", asker.got("evidence").length > 0);
+    stage.atMost("answers", asker.got("indirect-result").length, 32);
+    stage.expect("there are some", asker.got("indirect-result").length > 0);
   }),
   alone("what is remembered of what happened", ({ stage, subject, forger }) => {
     const member = nth(forger.members(subject, 1), 0);
@@ -251,7 +252,7 @@ export const ASKED: readonly Experiment[] = [
     const before = member.got("probe").length;
     const record = forged(member.address, { version: 9 });
     const changed = { ...record, sinceVersion: 8, deletedKeys: [] };
-    member.sends({ type: "rumors", records: [changed], first: true, accusing: false });
+    member.sends({ type: "rumors", records: [changed], first: true, unconfirmed: false });
     stage.pass(5);
     const asked = member.got("probe").slice(before);
     stage.expect(
@@ -261,32 +262,32 @@ export const ASKED: readonly Experiment[] = [
   }),
   alone("news on its way through one peer", ({ stage, subject, forger }) => {
     const links = forger.members(subject, 3);
-    const [teller, listener, third] = [nth(links, 0), nth(links, 1), nth(links, 2)];
+    const [reporter, listener, third] = [nth(links, 0), nth(links, 1), nth(links, 2)];
     stage.pass(5_000);
-    teller.tells(tombstones(1));
+    reporter.tells(tombstones(1));
     stage.pass(HEARD_MS);
     const [untimed] = listener.got("rumors").slice(-1);
     stage.expect(
       "nobody makes up how old it is",
       (untimed?.agesMs ?? []).every((age) => age === undefined),
     );
-    teller.tells([forged(teller.address, { verdict: "left" })], { first: true });
+    reporter.tells([forged(reporter.address, { status: "left" })], { first: true });
     stage.pass(HEARD_MS);
-    const said = listener.heardOf(teller.address).at(-1);
-    stage.expect("all pass on that one leaves", said?.verdict === "left");
+    const said = listener.heardOf(reporter.address).at(-1);
+    stage.expect("all pass on that one leaves", said?.status === "left");
     const before = third.received.length;
     listener.sends({
-      type: "ask",
+      type: "indirect-probe",
       seq: 7,
-      address: teller.address,
+      address: reporter.address,
       generation: GENERATION,
       qualityCheck: 0,
     });
-    const heard = listener.heardOf(teller.address).length;
+    const heard = listener.heardOf(reporter.address).length;
     stage.pass(HEARD_MS);
     stage.expect(
       "who asks about one that left is told so",
-      listener.heardOf(teller.address).length > heard,
+      listener.heardOf(reporter.address).length > heard,
     );
     stage.expect("and nobody else", third.received.length === before);
   }),

@@ -216,6 +216,6 @@ export const CLOCKS: readonly Experiment[] = [
 
 /** How far the time that a peer goes by is from that of its machine. */
 function hoursOff(peer: SimPeer): number {
-  const goneByMs = peer.native?.wallMs(peer.host.monotonicMs()) ?? Number.NaN;
-  return Math.abs(goneByMs - peer.wallMs) / HOUR_MS;
+  const deadByMs = peer.native?.wallMs(peer.host.monotonicMs()) ?? Number.NaN;
+  return Math.abs(deadByMs - peer.wallMs) / HOUR_MS;
 }

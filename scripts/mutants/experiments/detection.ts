@@ -75,10 +75,10 @@ export const DETECTION: readonly Experiment[] = [
     stage.pass(CALM_MS);
     const before = counted(sim);
     sim.killHost(sim.peer(7));
-    stage.until("it is gone", () => sim.agrees, 5_000);
+    stage.until("it is dead", () => sim.agrees, 5_000);
     stage.pass(1_000);
-    const { asksServed, probesLate, differencesFound } = grown(before, counted(sim));
-    stage.atMost("questions among its watchers", asksServed, 18);
+    const { indirectProbesServed, probesLate, differencesFound } = grown(before, counted(sim));
+    stage.atMost("questions among its watchers", indirectProbesServed, 18);
     stage.atMost("probes that are not answered", probesLate, 19);
     stage.atMost("lists that differ", differencesFound, 2);
   }),
@@ -87,11 +87,11 @@ export const DETECTION: readonly Experiment[] = [
     stage.pass(CALM_MS);
     const before = counted(sim);
     sim.crash(sim.peer(7));
-    const tookMs = stage.until("it is gone", () => sim.agrees, 200);
+    const tookMs = stage.until("it is dead", () => sim.agrees, 200);
     stage.expect("its port was refused twice, 50 ms apart", tookMs > 50);
     stage.pass(1_000);
-    const { asksServed, probesServed } = grown(before, counted(sim));
-    stage.atMost("questions among its watchers", asksServed, 14);
+    const { indirectProbesServed, probesServed } = grown(before, counted(sim));
+    stage.atMost("questions among its watchers", indirectProbesServed, 14);
     stage.atMost("exchanges in that second", probesServed, 12);
   }),
   experiment("one of 16 starts anew at once", { peers: 16 }, (stage) => {
@@ -115,8 +115,8 @@ export const DETECTION: readonly Experiment[] = [
     sim.resume(sim.peer(7));
     stage.until("it is back", () => sim.agrees, 180);
     stage.pass(3_000);
-    const { asksServed, differencesFound } = grown(before, counted(sim));
-    stage.atMost("questions among its watchers", asksServed, 14);
+    const { indirectProbesServed, differencesFound } = grown(before, counted(sim));
+    stage.atMost("questions among its watchers", indirectProbesServed, 14);
     stage.atMost("lists that differ", differencesFound, 5);
   }),
   experiment("half of what one of 12 sends gets lost", { peers: 12 }, (stage) => {
@@ -125,8 +125,8 @@ export const DETECTION: readonly Experiment[] = [
     const before = counted(sim);
     sim.lose([sim.peer(3)], sim.peers, 0.5);
     stage.pass(30_000);
-    const { asksServed, probesLate, rumorsNew } = grown(before, counted(sim));
-    stage.atMost("questions among watchers", asksServed, 50);
+    const { indirectProbesServed, probesLate, rumorsNew } = grown(before, counted(sim));
+    stage.atMost("questions among watchers", indirectProbesServed, 50);
     stage.atMost("probes that are answered late", probesLate, 30);
     stage.atMost("changes of lists", rumorsNew, 0);
   }),
@@ -157,7 +157,11 @@ export const DETECTION: readonly Experiment[] = [
       const between = counted(sim);
       sim.forgetConnections(sim.peer(5));
       stage.pass(25_000);
-      stage.atMost("questions among watchers", grown(between, counted(sim)).asksServed, 24);
+      stage.atMost(
+        "questions among watchers",
+        grown(between, counted(sim)).indirectProbesServed,
+        24,
+      );
     },
   ),
   experiment("5 of 16 leave together", { peers: 16 }, (stage) => {
@@ -195,9 +199,9 @@ export const DETECTION: readonly Experiment[] = [
     sim.refuse(others.slice(0, 8), [subject]);
     sim.resetConnections(subject);
     stage.pass(5_000);
-    const { asksServed, rumorsNew } = grown(before, counted(sim));
+    const { indirectProbesServed, rumorsNew } = grown(before, counted(sim));
     stage.atMost("changes of lists", rumorsNew, 0);
-    stage.atMost("questions among watchers", asksServed, 13);
+    stage.atMost("questions among watchers", indirectProbesServed, 13);
   }),
   experiment("of two one vanishes", { peers: 2 }, (stage) => {
     const { sim } = stage;
@@ -307,11 +311,11 @@ export const DETECTION: readonly Experiment[] = [
   experiment("most of 12 crash together, and start anew", { peers: 12 }, (stage) => {
     const { sim } = stage;
     stage.pass(CALM_MS);
-    const gone = sim.peers.slice(4);
-    for (const peer of gone) sim.crash(peer);
+    const dead = sim.peers.slice(4);
+    for (const peer of dead) sim.crash(peer);
     stage.untilAgreed(5_000);
     stage.pass(5_000);
-    for (const peer of gone) sim.restart(peer);
+    for (const peer of dead) sim.restart(peer);
     stage.until("all are back", () => sim.agrees && sim.peer(0).listSize === 12, 3_000);
   }),
 ];

@@ -164,8 +164,8 @@ const mesh: Scenario = {
     sim.restart(leaver);
     sim.observe({
       onTableChange: (observer, { address, wasListed, isListed, after }) => {
-        const isGone = wasListed && !isListed && after?.verdict === "failed";
-        if (observer !== leaver && address === leaver.address && isGone) takenForDead += 1;
+        const isDead = wasListed && !isListed && after?.status === "failed";
+        if (observer !== leaver && address === leaver.address && isDead) takenForDead += 1;
       },
     });
     cluster.pass(40, ENDLESS);
@@ -199,7 +199,7 @@ const join: Scenario = {
   },
 };
 
-const goneFor: Scenario = {
+const deadFor: Scenario = {
   name: "12 of 48 vanish for a minute",
   atMost: {
     "dials of a peer in that minute": 45,
@@ -209,14 +209,14 @@ const goneFor: Scenario = {
   run: (seed) => {
     const cluster = converged(seed, 48);
     const { sim, anomalous } = cluster;
-    const gone = cluster.draw(12, "gone", sim.peers.slice(1));
-    for (const peer of gone) {
+    const dead = cluster.draw(12, "gone", sim.peers.slice(1));
+    for (const peer of dead) {
       anomalous.add(peer);
       sim.killHost(peer);
     }
     cluster.pass(60_000, ENDLESS);
     const dials = sim.running.reduce((sum, { host }) => sum + host.counters.dials, 0);
-    for (const peer of gone) sim.restart(peer);
+    for (const peer of dead) sim.restart(peer);
     const isOne = (): boolean => sim.agrees && sim.peers.every(({ listSize }) => listSize === 48);
     return {
       "dials of a peer in that minute": dials / sim.running.length,
@@ -250,7 +250,7 @@ export const FIGURES: readonly Experiment[] = [
   vanish,
   stall,
   mesh,
-  goneFor,
+  deadFor,
   join,
   update,
 ].map(({ name, atMost, run }) => ({

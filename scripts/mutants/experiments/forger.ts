@@ -2,7 +2,7 @@
 // number of addresses, so that a single peer can be told what no honest cluster would say.
 
 import { startGeneration } from "../../../packages/gossip/src/core/base/own-record.js";
-import type { Finding, Frame, Hello } from "../../../packages/gossip/src/core/links/frames.js";
+import type { Frame, Hello, ProbeResult } from "../../../packages/gossip/src/core/links/frames.js";
 import type {
   MemberRecord,
   SentRecord,
@@ -23,13 +23,13 @@ const LINK_TIMEOUT_MS = 100_000;
 
 /** A record as a forger writes it: of a first boot, live, and without a word, unless said otherwise. */
 export function forged(address: string, what: Partial<MemberRecord> = {}): MemberRecord {
-  const isLive = (what.verdict ?? "live") === "live";
+  const isLive = (what.status ?? "live") === "live";
   return {
     address,
     generation: GENERATION,
     incarnation: 0,
     version: 5,
-    verdict: "live",
+    status: "live",
     name: "forged",
     metadata: new Map(),
     expiresAt: isLive ? 0 : GENERATION_MINUTES + DAY_MINUTES,
@@ -52,7 +52,7 @@ export class ForgedLink {
   /** Whether it answers probes: that the lists are the same. */
   answers = true;
   /** What it finds where it is asked about another; it does not answer that unless it is said. */
-  finds: Finding | undefined;
+  finds: ProbeResult | undefined;
   /** How many probes of a quality check it finds late. */
   late = 0;
   readonly #say: (frame: Frame) => void;
@@ -69,10 +69,10 @@ export class ForgedLink {
   /** Passes on what most watchers are said to have agreed on, unless it accuses. */
   tells(
     records: readonly MemberRecord[],
-    more: { first?: boolean; accusing?: boolean } = {},
+    more: { first?: boolean; unconfirmed?: boolean } = {},
   ): void {
     const whole = records.map(wholeRecord);
-    this.#say({ type: "rumors", records: whole, first: false, accusing: false, ...more });
+    this.#say({ type: "rumors", records: whole, first: false, unconfirmed: false, ...more });
   }
 
   /** Gives records as in an exchange. */
@@ -182,8 +182,8 @@ export class Forger {
     if (this.isEcho) return link.sends(frame);
     if (frame.type === "goodbye") this.#end(linkId);
     if (frame.type === "hello" && linkId < 0) link.sends(olderHello(link.address, GENERATION));
-    if (frame.type === "ask" && link.finds !== undefined) {
-      link.sends({ type: "evidence", seq: frame.seq, finding: link.finds, late: link.late });
+    if (frame.type === "indirect-probe" && link.finds !== undefined) {
+      link.sends({ type: "indirect-result", seq: frame.seq, result: link.finds, late: link.late });
     }
     if (frame.type === "probe" && link.answers) link.agrees(frame.seq);
   }

@@ -1,6 +1,6 @@
 // Limits that are low, and members that lie.
 
-import type { Verdict } from "../../../packages/gossip/src/core/membership/member-record.js";
+import type { RecordStatus } from "../../../packages/gossip/src/core/membership/member-record.js";
 import { HostileMember } from "../../../packages/gossip/src/simulator/hostile-member.js";
 import type { SimPeer } from "../../../packages/gossip/src/simulator/sim-peer.js";
 import { EPOCH_MS } from "../../../packages/gossip/src/simulator/sim-peer.js";
@@ -9,17 +9,17 @@ import { type Experiment, experiment, type Stage } from "./stage.js";
 const YEAR_2024_MS = Date.UTC(2024, 0, 1);
 const DAY_MINUTES = 1_440;
 
-/** Somebody's word that a member is gone, as if most of its watchers had found so. */
+/** Somebody's word that a member is dead, as if most of its watchers had found so. */
 function reportFailure(
   { sim }: Stage,
   liar: HostileMember,
   victim: SimPeer,
-  verdict: Verdict,
+  status: RecordStatus,
   more = {},
 ): void {
   const minutes = Math.floor((EPOCH_MS - YEAR_2024_MS + sim.nowMs) / 60_000);
   const expiresAt = Math.ceil((minutes + DAY_MINUTES) / 10) * 10;
-  liar.tells({ ...liar.record(victim), verdict, expiresAt, ...more });
+  liar.tells({ ...liar.record(victim), status, expiresAt, ...more });
 }
 
 /** The share of the time for which honest peers do not list the victim. */
@@ -38,8 +38,8 @@ function absence(
   return missed / (others.length * (durationMs / 50));
 }
 
-function lying(verdict: Verdict, more = {}): Experiment {
-  const what = Object.keys(more).length > 0 ? `of a later boot ${verdict}` : verdict;
+function lying(status: RecordStatus, more = {}): Experiment {
+  const what = Object.keys(more).length > 0 ? `of a later boot ${status}` : status;
   return experiment(
     `one of 16 says that a live member is ${what}`,
     { peers: 16, isChecked: false },
@@ -52,13 +52,13 @@ function lying(verdict: Verdict, more = {}): Experiment {
       const neighbours = honest.filter(({ peer }) =>
         peer.watchersOf(victim.address).includes(peer.address),
       );
-      reportFailure(stage, liar, victim, verdict, more);
+      reportFailure(stage, liar, victim, status, more);
       stage.atMost(
         "share of time that its neighbours miss it at first",
         absence(stage, victim, neighbours, 1_000),
         0,
       );
-      liar.every(200, () => reportFailure(stage, liar, victim, verdict, more));
+      liar.every(200, () => reportFailure(stage, liar, victim, status, more));
       stage.atMost("share of time that it is missed", absence(stage, victim, honest, 6_000), 0.02);
       stage.atMost(
         "share of time that it is missed later",

@@ -139,7 +139,7 @@ export const LINKS: readonly Experiment[] = [
     stage.pass(20_000);
     stage.atMost("links of a peer", links(sim.peer(0)), 2);
     sim.crash(sim.peer(1));
-    stage.until("it is gone", () => sim.peer(0).listSize === 2, 500);
+    stage.until("it is dead", () => sim.peer(0).listSize === 2, 500);
   }),
   experiment("one of 40 asks others for their links", { peers: 40 }, (stage) => {
     const { sim } = stage;

@@ -1,4 +1,4 @@
-// One peer that speaks the seed dialect, and what it makes of answers and of hearsay: all others are made
+// One peer that speaks the seed dialect, and what it makes of answers and of a third-party record: all others are made
 // by hand.
 
 import type { Limits } from "../../../packages/gossip/src/core/base/limits.js";
@@ -104,7 +104,7 @@ export const RELAYED: readonly Experiment[] = [
     call(subject, said(member.address, OUR_VERSION + 1, { deleted: true }));
     member.release(said(member.address, OUR_VERSION));
     member.fallSilent();
-    stage.until("it is gone", () => !lists(subject, member.address), 10 * SECOND_MS);
+    stage.until("it is dead", () => !lists(subject, member.address), 10 * SECOND_MS);
     stage.expect("it left", subject.peer.detail(member.address)?.status === "left");
   }),
   between("a ping fails, and another call was answered since", [1, 0], (scene) => {
@@ -121,10 +121,10 @@ export const RELAYED: readonly Experiment[] = [
       stage.expect("it stays on the list", lists(subject, member.address));
     }
   }),
-  between("a gone member is said to live", [1, 0], ({ stage, subject, members }) => {
+  between("a dead member is said to live", [1, 0], ({ stage, subject, members }) => {
     const member = nth(members, 0);
     member.fallSilent();
-    stage.until("it is gone", () => !lists(subject, member.address), 10 * SECOND_MS);
+    stage.until("it is dead", () => !lists(subject, member.address), 10 * SECOND_MS);
     member.answer = () => [said(member.address, OUR_VERSION)];
     call(subject, said(member.address, OUR_VERSION));
     stage.pass(SOON_MS);
@@ -204,7 +204,7 @@ export const RELAYED: readonly Experiment[] = [
     ];
     call(subject, said(leaver.address, OUR_VERSION + 1, { deleted: true }));
     leaver.fallSilent();
-    stage.until("it is gone", () => !lists(subject, leaver.address), 10 * SECOND_MS);
+    stage.until("it is dead", () => !lists(subject, leaver.address), 10 * SECOND_MS);
     call(subject, said(original.address, 9));
     const isDeleted = ({ address }: StandIn) => {
       return original.heardOf(address).some(({ deleted }) => deleted);
@@ -228,7 +228,7 @@ export const RELAYED: readonly Experiment[] = [
     call(subject, said(original.address, 9));
     stage.pass(3 * SECOND_MS);
     const isDeleted = original.heardOf(replaced.address).some(({ deleted }) => deleted);
-    stage.expect("no other is told that it is gone", !isDeleted);
+    stage.expect("no other is told that it is dead", !isDeleted);
   }),
   between("a version near the end of the range", [1, 0], ({ stage, subject, members }) => {
     const member = nth(members, 0);
@@ -351,11 +351,11 @@ export const RELAYED: readonly Experiment[] = [
       const isKnown = () => natives.every(({ listSize }) => listSize === 12);
       stage.until("all are known to all", isKnown, 30 * SECOND_MS);
       stage.pass(3 * SECOND_MS);
-      const gone = sim.peer(4);
-      sim.crash(gone);
-      stage.until("it is gone", () => !lists(sim.peer(0), gone.address), SECOND_MS);
+      const dead = sim.peer(4);
+      sim.crash(dead);
+      stage.until("it is dead", () => !lists(sim.peer(0), dead.address), SECOND_MS);
       const isTold = (original: StandIn) =>
-        original.heardOf(gone.address).some(({ deleted }) => deleted);
+        original.heardOf(dead.address).some(({ deleted }) => deleted);
       stage.until("all originals are told soon", () => originals.every(isTold), 300);
     },
   ),

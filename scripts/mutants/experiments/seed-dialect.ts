@@ -46,7 +46,7 @@ export const SEED_DIALECT: readonly Experiment[] = [
       sim.restart(sim.peer(5), "back");
       stage.until("it is back", () => sim.agrees && isNamed(stage, sim.peer(5), "back"), 6_000);
       sim.leave(sim.peer(6));
-      stage.until("it is gone", () => sim.agrees && sim.running.length === 7, 5_000);
+      stage.until("it is dead", () => sim.agrees && sim.running.length === 7, 5_000);
       for (const { peer } of sim.running) {
         stage.expect("it left", peer.detail(sim.peer(6).address)?.status === "left");
       }
@@ -181,24 +181,24 @@ export const SEED_DIALECT: readonly Experiment[] = [
     },
   ),
   experiment(
-    "of 8 of the seed dialect four are gone where one is remembered",
+    "of 8 of the seed dialect four are dead where one is remembered",
     {
       peers: 8,
-      options: { ...IMMEDIATE, limits: { maxGoneMembers: 1 } },
+      options: { ...IMMEDIATE, limits: { maxDeadMembers: 1 } },
     },
     (stage) => {
       const { sim } = stage;
       stage.pass(5_000);
       for (const peer of sim.peers.slice(4)) sim.crash(peer);
       stage.pass(15_000);
-      for (const { peer } of sim.running) stage.atMost("gone members", peer.stats().goneMembers, 1);
+      for (const { peer } of sim.running) stage.atMost("dead members", peer.stats().deadMembers, 1);
     },
   ),
   experiment(
-    "the seed dialect forgets the gone",
+    "the seed dialect forgets the dead",
     {
       peers: 4,
-      options: { ...IMMEDIATE, goneRetentionMs: 60_000 },
+      options: { ...IMMEDIATE, deadRetentionMs: 60_000 },
     },
     (stage) => {
       const { sim } = stage;
@@ -226,7 +226,7 @@ export const SEED_DIALECT: readonly Experiment[] = [
         sim.resume(sim.peer(3));
         stage.pass(3_000);
       }
-      stage.atMost("times that it is taken for gone", removals.count, 0);
+      stage.atMost("times that it is taken for dead", removals.count, 0);
     },
   ),
   experiment("one leaves 40 of the seed dialect", { peers: 40, options: IMMEDIATE }, (stage) => {

@@ -115,14 +115,14 @@ export const SEEDS: readonly Experiment[] = [
   experiment("while one of 24 is suspected, others take its place", { peers: 24 }, (stage) => {
     const { sim } = stage;
     stage.pass(CALM_MS);
-    const gone = sim.peer(7);
-    sim.killHost(gone);
+    const dead = sim.peer(7);
+    sim.killHost(dead);
     const suspecting = () => sim.running.find(({ native }) => (native?.sizes.suspected ?? 0) > 0);
     stage.until("somebody suspects it", () => suspecting() !== undefined, 5_000);
     const peer = suspecting()?.peer;
     stage.expect(
       "it watches nobody",
-      peer?.watchersOf(peer.address).includes(gone.address) === false,
+      peer?.watchersOf(peer.address).includes(dead.address) === false,
     );
   }),
   experiment("100 write while they are two halves", { peers: 100 }, (stage) => {

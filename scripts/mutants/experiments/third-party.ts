@@ -64,7 +64,7 @@ export const THIRD_PARTY: readonly Experiment[] = [
     subject.peer.updateInfo({ name: "new" });
     stage.pass(HEARD_MS);
     const heard = member.heardOf(subject.address);
-    member.tells(heard.slice(-1), { accusing: true });
+    member.tells(heard.slice(-1), { unconfirmed: true });
     stage.pass(HEARD_MS);
     stage.equal("confirmations", member.heardOf(subject.address).length - heard.length, 1);
   }),
@@ -83,14 +83,14 @@ export const THIRD_PARTY: readonly Experiment[] = [
   }),
   alone("one tells of a tombstone that has expired", (scene) => {
     const [reporter, other] = twoOf(scene, 2);
-    tell(scene, reporter, forged(nowhere(9), { verdict: "left", expiresAt: NOW_MINUTES - 1 }));
+    tell(scene, reporter, forged(nowhere(9), { status: "left", expiresAt: NOW_MINUTES - 1 }));
     scene.stage.equal("rumors of it", other.heardOf(nowhere(9)).length, 0);
   }),
   alone("one tombstone comes with three expiries", (scene) => {
     const [reporter, other] = twoOf(scene, 2);
     for (const days of [1, 3, 2]) {
       const expiresAt = NOW_MINUTES + (days * DAY_MINUTES) / 4;
-      tell(scene, reporter, forged(nowhere(9), { verdict: "left", expiresAt }));
+      tell(scene, reporter, forged(nowhere(9), { status: "left", expiresAt }));
     }
     const passedOn = other.heardOf(nowhere(9)).map(({ expiresAt }) => expiresAt - NOW_MINUTES);
     scene.stage.equal("minutes that are passed on", passedOn, [360, 1_080]);
@@ -102,21 +102,27 @@ export const THIRD_PARTY: readonly Experiment[] = [
       const links = forger.members(subject, 5);
       const [late, leavers] = [nth(links, 0), links.slice(1)];
       stage.pass(LINKED_MS);
-      for (const link of leavers) tell(scene, link, forged(link.address, { verdict: "left" }));
+      for (const link of leavers) tell(scene, link, forged(link.address, { status: "left" }));
       const { address } = nth(
         leavers.filter((link) => !subject.remembers(link.address)),
         0,
       );
       late.received.length = 0;
-      const told = () => late.heardOf(address).map(({ verdict }) => verdict);
+      const told = () => late.heardOf(address).map(({ status }) => status);
       tell(scene, late, forged(address));
       stage.expect("the leaver is not back", !lists(subject, address));
       stage.equal("the answer to its rumor", told(), ["left"]);
-      late.sends({ type: "ask", seq: 1, address, generation: GENERATION, qualityCheck: 0 });
+      late.sends({
+        type: "indirect-probe",
+        seq: 1,
+        address,
+        generation: GENERATION,
+        qualityCheck: 0,
+      });
       stage.pass(HEARD_MS);
       stage.equal("and to its indirect probe", told(), ["left", "left"]);
     },
-    { maxGoneMembers: 1 },
+    { maxDeadMembers: 1 },
   ),
   alone("three clusters became one", ({ stage, subject, forger }) => {
     const hello = { process: 1, clusterIds: [3, 5, 7], isMerging: true };

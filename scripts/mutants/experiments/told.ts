@@ -55,7 +55,7 @@ export const TOLD: readonly Experiment[] = [
       stage.expect("it is known as before", name === "forged");
     }
     const expiresAt = GENERATION / 60_000 + 61 * DAY_MINUTES;
-    other.tells([forged(nowhere(9), { verdict: "failed", expiresAt })]);
+    other.tells([forged(nowhere(9), { status: "failed", expiresAt })]);
     stage.pass(HEARD_MS);
     stage.expect("nobody is remembered for months", !subject.remembers(nowhere(9)));
   }),
@@ -87,27 +87,27 @@ export const TOLD: readonly Experiment[] = [
     stage.expect("the fingerprint is another", subject.fingerprint?.lanes.join() !== before);
   }),
   alone(
-    "one tells of more verdicts than are remembered",
+    "one tells of more declarations than are remembered",
     ({ stage, subject, forger }) => {
       subject.peer.addSeed(forger.peer.address).catch(() => {});
       stage.pass(HEARD_MS);
-      const teller = nth(forger.accepted, 0);
+      const reporter = nth(forger.accepted, 0);
       const members = Array.from({ length: 1_100 }, (_, index) => forged(nowhere(index)));
-      teller.tells([forged(teller.address)], { first: true });
-      for (const from of [0, 550]) teller.tells(members.slice(from, from + 550));
+      reporter.tells([forged(reporter.address)], { first: true });
+      for (const from of [0, 550]) reporter.tells(members.slice(from, from + 550));
       stage.pass(LINKED_MS);
       stage.expect("who joins learns all", subject.listSize === 1_102);
-      const failed = members.map(({ address }) => forged(address, { verdict: "failed" }));
-      for (const from of [0, 515]) teller.tells(failed.slice(from, from + 515));
+      const failed = members.map(({ address }) => forged(address, { status: "failed" }));
+      for (const from of [0, 515]) reporter.tells(failed.slice(from, from + 515));
       stage.pass(LINKED_MS);
       stage.expect("it is believed", subject.listSize === 72);
-      teller.tells([forged(nowhere(0), { incarnation: 1 })]);
+      reporter.tells([forged(nowhere(0), { incarnation: 1 })]);
       stage.pass(HEARD_MS);
-      teller.tells(failed.slice(1_050, 1_051));
+      reporter.tells(failed.slice(1_050, 1_051));
       stage.pass(HEARD_MS);
       stage.expect("of the first nobody knows who said it", !lists(subject, nowhere(1_050)));
     },
-    { maxRefutedVerdicts: 1, maxGoneMembers: 2_000 },
+    { maxRefutedReports: 1, maxDeadMembers: 2_000 },
   ),
   alone("what is said of members that nobody watches", (scene) => {
     const { stage, subject, forger } = scene;
@@ -117,45 +117,45 @@ export const TOLD: readonly Experiment[] = [
     const [one, two, three] = [nth(others, 0), nth(others, 1), nth(others, 2)];
     const [four, five] = [nth(others, 3), nth(others, 4)];
     const near = watched(scene, links);
-    const [teller, leaver] = [nth(near, 0), nth(near, 1)];
-    teller.tells([forged(one, { verdict: "forgotten" })]);
-    teller.tells([forged(two, { verdict: "failed", generation: GENERATION + 1_000 })]);
-    forger.links(subject, nowhere(99)).tells([forged(three, { verdict: "failed" })]);
-    teller.tells([forged(four, { verdict: "failed" })]);
+    const [reporter, leaver] = [nth(near, 0), nth(near, 1)];
+    reporter.tells([forged(one, { status: "forgotten" })]);
+    reporter.tells([forged(two, { status: "failed", generation: GENERATION + 1_000 })]);
+    forger.links(subject, nowhere(99)).tells([forged(three, { status: "failed" })]);
+    reporter.tells([forged(four, { status: "failed" })]);
     stage.pass(HEARD_MS);
     stage.expect("that a live one is forgotten waits", lists(subject, one));
     stage.expect("that a boot failed of which nobody heard waits", lists(subject, two));
     stage.expect("the word of who is no member waits", lists(subject, three));
     stage.expect("that of a member does not", !lists(subject, four));
-    leaver.tells([forged(leaver.address, { verdict: "left" })], { first: true });
+    leaver.tells([forged(leaver.address, { status: "left" })], { first: true });
     stage.pass(HEARD_MS);
-    leaver.tells([forged(five, { verdict: "left" })]);
+    leaver.tells([forged(five, { status: "left" })]);
     stage.pass(HEARD_MS);
     stage.expect("who left is believed that another left too", !lists(subject, five));
   }),
   alone("what is said of a member that answers", ({ stage, subject, forger }) => {
     const links = forger.members(subject, 4);
-    const [teller, member] = [nth(links, 0), nth(links, 1)];
+    const [reporter, member] = [nth(links, 0), nth(links, 1)];
     const [failed, third] = [nth(links, 2), nth(links, 3)];
     stage.pass(2_500);
-    teller.tells([forged(member.address, { verdict: "left" })]);
+    reporter.tells([forged(member.address, { status: "left" })]);
     stage.pass(HEARD_MS);
     stage.expect("that it left waits for its own word", lists(subject, member.address));
     member.tells([forged(member.address, { incarnation: 1 })], { first: true });
     stage.pass(2 * GRACE_MS);
     stage.expect("which it gave", lists(subject, member.address));
-    teller.tells([forged(failed.address, { verdict: "failed" })], { accusing: true });
+    reporter.tells([forged(failed.address, { status: "failed" })], { unconfirmed: true });
     stage.pass(HEARD_MS);
     stage.expect("a failure report waits", lists(subject, failed.address));
     stage.pass(GRACE_MS);
     stage.expect("and takes effect where nobody contradicts", !lists(subject, failed.address));
-    failed.tells([forged(third.address, { verdict: "failed" })]);
+    failed.tells([forged(third.address, { status: "failed" })]);
     stage.pass(2 * GRACE_MS);
     stage.expect("who is held as failed is not believed on others", lists(subject, third.address));
   }),
   alone("a member that is suspected is not defended", ({ stage, subject, forger }) => {
     const links = forger.members(subject, 6);
-    const [teller, member] = [nth(links, 0), nth(links, 1)];
+    const [reporter, member] = [nth(links, 0), nth(links, 1)];
     stage.pass(2_500);
     member.answers = false;
     const isSuspected = () => subject.peer.detail(member.address)?.isSuspected === true;
@@ -165,7 +165,7 @@ export const TOLD: readonly Experiment[] = [
       member.tells([]);
     }
     stage.expect("it is suspected", isSuspected());
-    teller.tells([forged(member.address, { verdict: "failed" })]);
+    reporter.tells([forged(member.address, { status: "failed" })]);
     stage.pass(HEARD_MS);
     stage.expect("it is given up at once", !lists(subject, member.address));
   }),
@@ -177,7 +177,7 @@ export const TOLD: readonly Experiment[] = [
     const near = watched(scene, links);
     const [liar, honest] = [nth(near, 0), nth(near, 1)];
     for (const [index, { address }] of victims.slice(0, 5).entries()) {
-      liar.tells([forged(address, { verdict: "failed" })]);
+      liar.tells([forged(address, { status: "failed" })]);
       stage.pass(HEARD_MS);
       stage.expect(`it is believed ${index} times`, lists(subject, address) === index >= 4);
       honest.tells([forged(address, { incarnation: 1 })]);
@@ -191,37 +191,37 @@ export const TOLD: readonly Experiment[] = [
       stage.pass(HEARD_MS);
       const accused = links.slice(1, 6);
       for (const { address } of accused) {
-        nth(links, 0).tells([forged(address, { verdict: "failed" })], { accusing: true });
+        nth(links, 0).tells([forged(address, { status: "failed" })], { unconfirmed: true });
       }
       stage.pass(GRACE_MS + HEARD_MS);
-      const gone = accused.filter(({ address }) => !lists(subject, address));
-      stage.atMost("failure reports that took effect", gone.length, 3);
-      stage.expect("three did", gone.length === 3);
+      const dead = accused.filter(({ address }) => !lists(subject, address));
+      stage.atMost("failure reports that took effect", dead.length, 3);
+      stage.expect("three did", dead.length === 3);
     },
     { maxFailureReports: 3 },
   ),
   alone("a member is told what is held of it", ({ stage, subject, forger }) => {
     const links = forger.members(subject, 3);
-    const [teller, member] = [nth(links, 0), nth(links, 1)];
+    const [reporter, member] = [nth(links, 0), nth(links, 1)];
     stage.pass(HEARD_MS);
     const { address } = member;
     member.sends({ type: "goodbye", reason: "it sleeps" });
-    teller.tells([forged(address, { verdict: "failed" })], { accusing: true });
+    reporter.tells([forged(address, { status: "failed" })], { unconfirmed: true });
     stage.pass(GRACE_MS + 2 * HEARD_MS);
     stage.expect("it is held as failed", !lists(subject, address));
     const back = forger.links(subject, address);
     stage.pass(HEARD_MS);
-    stage.expect("it hears so", back.heardOf(address).at(-1)?.verdict === "failed");
+    stage.expect("it hears so", back.heardOf(address).at(-1)?.status === "failed");
     const later = forger.links(subject, address, { generation: GENERATION + 5_000 });
     stage.pass(HEARD_MS);
     const [former] = later.heardOf(address);
     stage.expect("its next boot hears of the one before", former?.generation === GENERATION);
   }),
   alone("an earlier boot of one's own had a higher version", ({ stage, subject, forger }) => {
-    const teller = nth(forger.members(subject, 1), 0);
+    const reporter = nth(forger.members(subject, 1), 0);
     stage.pass(HEARD_MS);
     const version = (subject.native?.own.version ?? 0) + 1_000;
-    teller.tells([forged(subject.address, { generation: GENERATION - 60_000, version })]);
+    reporter.tells([forged(subject.address, { generation: GENERATION - 60_000, version })]);
     stage.pass(HEARD_MS);
     stage.expect("it rises to three above that", subject.native?.own.version === version + 3);
   }),
@@ -265,7 +265,7 @@ export const TOLD: readonly Experiment[] = [
     liar.tells(invented.map((address) => forged(address)));
     stage.pass(HEARD_MS);
     stage.expect("they are listed at first", subject.listSize === 57);
-    other.tells(invented.map((address) => forged(address, { verdict: "failed" })));
+    other.tells(invented.map((address) => forged(address, { status: "failed" })));
     stage.pass(GRACE_MS + HEARD_MS);
     stage.expect("they are given up", subject.listSize === 41);
     const next = Array.from({ length: 16 }, (_, index) => nowhere(200 + index));

@@ -7,7 +7,7 @@ import { changesIn } from "./tally.js";
 
 const MINUTE_MS = 60_000;
 const HOUR_MS = 60 * MINUTE_MS;
-const SLOW = { pingPeriodMs: 100_000, goneRetentionMs: HOUR_MS };
+const SLOW = { pingPeriodMs: 100_000, deadRetentionMs: HOUR_MS };
 
 /** Those that know anything of it. */
 function holders({ running }: Simulator, { address }: SimPeer): number {
@@ -90,8 +90,8 @@ export const TOMBSTONES: readonly Experiment[] = [
       sim.wake(lone);
       stage.pass(30 * MINUTE_MS);
       stage.expect("it gave up its old list", forgotten.count > 0);
-      const goneByMs = lone.native?.wallMs(lone.host.monotonicMs()) ?? 0;
-      stage.atMost("ms that its time is wrong", Math.abs(goneByMs - lone.wallMs), MINUTE_MS);
+      const deadByMs = lone.native?.wallMs(lone.host.monotonicMs()) ?? 0;
+      stage.atMost("ms that its time is wrong", Math.abs(deadByMs - lone.wallMs), MINUTE_MS);
       stage.expect("all agree", sim.agrees && lone.listSize === 5);
     },
   ),
@@ -125,19 +125,19 @@ export const TOMBSTONES: readonly Experiment[] = [
   experiment("a person has a failed member forgotten", { peers: 12 }, (stage) => {
     const { sim } = stage;
     stage.pass(CALM_MS);
-    const gone = sim.peer(7);
-    sim.killHost(gone);
-    stage.until("it is gone", () => sim.agrees, 14_000);
-    sim.peer(3).peer.forget(gone.address);
-    const isShown = (peer: SimPeer) => peer.peer.detail(gone.address) !== undefined;
+    const dead = sim.peer(7);
+    sim.killHost(dead);
+    stage.until("it is dead", () => sim.agrees, 14_000);
+    sim.peer(3).peer.forget(dead.address);
+    const isShown = (peer: SimPeer) => peer.peer.detail(dead.address) !== undefined;
     stage.until("nobody shows it", () => !sim.running.some(isShown), 500);
     stage.pass(15_000);
     const before = dialsOf(sim);
     stage.pass(60_000);
     stage.atMost("dials of all in a minute", dialsOf(sim) - before, 16);
     stage.expect("nobody shows it", !sim.running.some(isShown));
-    sim.restart(gone);
-    stage.until("it is back", () => sim.agrees && gone.listSize === 12, 3_000);
+    sim.restart(dead);
+    stage.until("it is back", () => sim.agrees && dead.listSize === 12, 3_000);
   }),
   experiment("a member that left is not dialled", { peers: 6 }, (stage) => {
     const { sim } = stage;
@@ -160,11 +160,11 @@ export const TOMBSTONES: readonly Experiment[] = [
     stage.expect("it is dialled", dials > 60);
   }),
   experiment(
-    "of 12 three are gone where two are remembered",
+    "of 12 three are dead where two are remembered",
     {
       peers: 12,
       // One remembers all, and would tell the others for ever.
-      optionsOf: (index) => (index === 0 ? undefined : { limits: { maxGoneMembers: 2 } }),
+      optionsOf: (index) => (index === 0 ? undefined : { limits: { maxDeadMembers: 2 } }),
       isChecked: false,
     },
     (stage) => {
@@ -180,7 +180,7 @@ export const TOMBSTONES: readonly Experiment[] = [
       stage.pass(30_000);
       stage.atMost("changes of lists at rest", rumors() - before, 0);
       for (const { peer } of sim.running.slice(1))
-        stage.atMost("gone members", peer.stats().goneMembers, 2);
+        stage.atMost("dead members", peer.stats().deadMembers, 2);
     },
   ),
 ];

@@ -24,15 +24,15 @@ function suspected({ stage, subject, forger }: Scene, finds?: ForgedLink["finds"
 /** Two watchers of that peer say that it failed. */
 function condemn({ stage, subject }: Scene, links: readonly ForgedLink[]): void {
   const { incarnation = 0 } = subject.native?.own ?? {};
-  const verdict = forged(subject.address, {
+  const status = forged(subject.address, {
     generation: subject.native?.own.generation ?? GENERATION,
     incarnation,
     version: subject.native?.own.version ?? 0,
     name: subject.name,
-    verdict: "failed",
+    status: "failed",
     expiresAt: Math.ceil((GENERATION + stage.sim.nowMs) / 600_000) * 10 + 1_440,
   });
-  for (const link of links) link.tells([verdict]);
+  for (const link of links) link.tells([status]);
 }
 
 function incarnation({ subject }: Scene): number {
@@ -53,22 +53,22 @@ export const WATCHED: readonly Experiment[] = [
     const { address } = nth(links, 0);
     const [one, ...others] = links.slice(1);
     if (one !== undefined) one.finds = "silent";
-    for (const { seq } of one?.got("ask") ?? []) {
-      one?.sends({ type: "evidence", seq, finding: "silent", late: 0 });
+    for (const { seq } of one?.got("indirect-probe") ?? []) {
+      one?.sends({ type: "indirect-result", seq, result: "silent", late: 0 });
     }
     stage.pass(400);
     stage.expect(
       "all watchers are asked",
-      others.every((link) => link.got("ask").length > 0),
+      others.every((link) => link.got("indirect-probe").length > 0),
     );
     stage.pass(4 * SECOND_MS);
     stage.expect("it is listed for a while", lists(subject, address));
     const isLookedAt = (link: ForgedLink) =>
       link.got("probe").some(({ fingerprint }) => fingerprint === undefined);
     stage.expect("those that say nothing are looked at", others.some(isLookedAt));
-    const isAccused = () =>
-      others.some((link) => link.got("rumors").some(({ accusing }) => accusing));
-    stage.until("all hear that it is accused", isAccused, 15 * SECOND_MS);
+    const isDeclaredFailed = () =>
+      others.some((link) => link.got("rumors").some(({ unconfirmed }) => unconfirmed));
+    stage.until("all hear that it is accused", isDeclaredFailed, 15 * SECOND_MS);
     stage.until("it goes", () => !lists(subject, address), 2 * SECOND_MS);
   }),
   alone("a suspected member answers late", (scene) => {
@@ -103,12 +103,13 @@ export const WATCHED: readonly Experiment[] = [
       for (let step = 0; step < 400 && accusedAtMs === Number.POSITIVE_INFINITY; step += 1) {
         if (step % 10 === 0) {
           const about = { address: silent.address, generation: GENERATION, qualityCheck: 0 };
-          asker.sends({ type: "ask", seq: step + 1, ...about });
+          asker.sends({ type: "indirect-probe", seq: step + 1, ...about });
         }
         stage.pass(25);
         const now = stage.sim.nowMs;
-        if (links.some((link) => link.got("ask").length > 0)) askedAtMs = Math.min(askedAtMs, now);
-        if (links.some((link) => link.got("rumors").some(({ accusing }) => accusing))) {
+        if (links.some((link) => link.got("indirect-probe").length > 0))
+          askedAtMs = Math.min(askedAtMs, now);
+        if (links.some((link) => link.got("rumors").some(({ unconfirmed }) => unconfirmed))) {
           accusedAtMs = now;
         }
       }
@@ -123,7 +124,7 @@ export const WATCHED: readonly Experiment[] = [
     stage.pass(2 * SECOND_MS);
     const silent = nth(links, 0);
     silent.answers = false;
-    for (const link of links) link.finds = "answered";
+    for (const link of links) link.finds = "reachable";
     nth(links, 1).late = 10;
     let most = 0;
     for (let step = 0; step < 200; step += 1) {
@@ -134,7 +135,7 @@ export const WATCHED: readonly Experiment[] = [
       most = Math.max(most, silent.got("probe").length - before);
     }
     const isTried = links.some((link) =>
-      link.got("ask").some(({ qualityCheck }) => qualityCheck > 0),
+      link.got("indirect-probe").some(({ qualityCheck }) => qualityCheck > 0),
     );
     stage.expect("others are asked to try it", isTried);
     stage.atMost("probes of it in a fifth of a second", most, 4);
@@ -189,14 +190,20 @@ export const WATCHED: readonly Experiment[] = [
     const pass = (durationMs: number): void => {
       for (let ms = 0; ms < durationMs; ms += 250) {
         const { address } = nth(links, 3);
-        asker.sends({ type: "ask", seq: 1, address, generation: GENERATION, qualityCheck: 0 });
+        asker.sends({
+          type: "indirect-probe",
+          seq: 1,
+          address,
+          generation: GENERATION,
+          qualityCheck: 0,
+        });
         stage.pass(250);
       }
     };
     pass(5 * SECOND_MS);
     late.answers = false;
     asker.sends({
-      type: "ask",
+      type: "indirect-probe",
       seq: 2,
       address: late.address,
       generation: GENERATION,
@@ -217,7 +224,13 @@ export const WATCHED: readonly Experiment[] = [
     const asker = nth(links, 0);
     for (const [seq, { address }] of links.slice(10).entries()) {
       nth(links, seq + 10).answers = false;
-      asker.sends({ type: "ask", seq: seq + 1, address, generation: GENERATION, qualityCheck: 0 });
+      asker.sends({
+        type: "indirect-probe",
+        seq: seq + 1,
+        address,
+        generation: GENERATION,
+        qualityCheck: 0,
+      });
     }
     let most = 0;
     for (let step = 0; step < 20; step += 1) {
@@ -236,7 +249,7 @@ export const WATCHED: readonly Experiment[] = [
     const records = links.flatMap((link) => link.got("rumors").flatMap((each) => each.records));
     stage.expect(
       "nobody is told so",
-      records.every(({ verdict }) => verdict === "live"),
+      records.every(({ status }) => status === "live"),
     );
   }),
   alone("the last but one goes where another had left", ({ stage, subject, forger }) => {
@@ -244,7 +257,7 @@ export const WATCHED: readonly Experiment[] = [
     const { address } = forger.peer;
     forger.links(subject, address).tells([forged(address)], { first: true });
     stage.pass(2 * SECOND_MS);
-    leaver.tells([forged(leaver.address, { verdict: "left" })], { first: true });
+    leaver.tells([forged(leaver.address, { status: "left" })], { first: true });
     stage.pass(LINKED_MS);
     stage.sim.crash(forger.peer);
     stage.pass(600);
@@ -305,7 +318,7 @@ export const WATCHED: readonly Experiment[] = [
     stage.pass(6 * SECOND_MS);
     stage.expect("it is still held as failed", incarnation(scene) === 1);
     stage.expect("it suspects the silent one", (subject.native?.counters.suspicions ?? 0) > 0);
-    const said = nth(links, 7).heardOf(silent.address).at(-1)?.verdict ?? "live";
+    const said = nth(links, 7).heardOf(silent.address).at(-1)?.status ?? "live";
     stage.expect("and accuses nobody", said === "live");
   }),
   experiment("another program takes a member's port", { peers: 4, isChecked: false }, (stage) => {
@@ -318,6 +331,6 @@ export const WATCHED: readonly Experiment[] = [
       Object.defineProperty(replaced, service, { get: () => undefined });
     }
     const isListed = () => sim.peers.slice(0, 3).some((peer) => lists(peer, replaced.address));
-    stage.until("it is gone", () => !isListed(), SECOND_MS);
+    stage.until("it is dead", () => !isListed(), SECOND_MS);
   }),
 ];

@@ -31,7 +31,7 @@ function mockFigures(seconds: number, members: number): Record<string, number> {
   const swell = Math.sin(seconds / 11) + Math.sin(seconds / 3.1) / 3;
   return {
     liveMembers: members,
-    goneMembers: 0,
+    deadMembers: 0,
     bytesIn: seconds * 1_310 + wave * 1_700,
     bytesOut: seconds * 1_570 + wave * 2_300,
     "arrivals.sumMs": seconds * 5.2 + swell * 9,

@@ -47,8 +47,8 @@ export const HEALING = rulesOf("ALGORITHM", [
     name: "members that left are dialled",
     rule: "Every 2 s a peer may dial one failed member, drawn at random",
     file: "packages/gossip/src/core/membership/membership-table.ts",
-    from: 'if (this.get(address)?.record.verdict === "failed") failed.push(address);',
-    to: 'if (this.get(address)?.record.verdict !== "forgotten") failed.push(address);',
+    from: 'if (this.get(address)?.record.status === "failed") failed.push(address);',
+    to: 'if (this.get(address)?.record.status !== "forgotten") failed.push(address);',
   },
   {
     name: "all dial each failed member",

@@ -74,14 +74,14 @@ export const RUMORS = rulesOf("ALGORITHM", [
     name: "in a full mesh all pass everything on",
     rule: "In a full mesh, of up to nine, only the originator sends.",
     file: NEWS,
-    from: 'table.liveCount <= FULL_MESH_MEMBERS && first && record.verdict !== "left";',
+    from: 'table.liveCount <= FULL_MESH_MEMBERS && first && record.status !== "left";',
     to: "table.liveCount === 0 && first;",
   },
   {
     name: "in a full mesh nobody passes on that one leaves",
     rule: "The others still forward a leave.",
     file: NEWS,
-    from: 'table.liveCount <= FULL_MESH_MEMBERS && first && record.verdict !== "left";',
+    from: 'table.liveCount <= FULL_MESH_MEMBERS && first && record.status !== "left";',
     to: "table.liveCount <= FULL_MESH_MEMBERS && first;",
   },
   {
@@ -123,7 +123,7 @@ export const RUMORS = rulesOf("ALGORITHM", [
     name: "who leaves waits for those that leave too",
     rule: "It does not wait for peers that are leaving too.",
     file: "packages/gossip/src/core/membership/table-changes.ts",
-    from: '    if (after?.verdict !== "live") this.#parts.leaving.onGone(address);\n',
+    from: '    if (after?.status !== "live") this.#parts.leaving.onDead(address);\n',
     to: "",
   },
   {
@@ -144,14 +144,14 @@ export const RUMORS = rulesOf("ALGORITHM", [
     name: "a peer that left is not believed on others",
     rule: "Peers believe a member that left when it reports another leave.",
     file: "packages/gossip/src/core/updates/updates.ts",
-    from: '    return verdict === "left" && table.get(from)?.record.verdict === "left";\n',
+    from: '    return status === "left" && table.get(from)?.record.status === "left";\n',
     to: "    return false;\n",
   },
   {
     name: "a watcher keeps for itself that one left",
     rule: "A watcher answers an indirect probe of a member that left with that leave.",
     file: "packages/gossip/src/core/detection/detector.ts",
-    from: '    if (entry.record.verdict === "left") this.#context.tellEntry(link, entry);\n',
+    from: '    if (entry.record.status === "left") this.#context.tellEntry(link, entry);\n',
     to: "",
   },
 ]);

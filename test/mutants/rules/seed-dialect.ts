@@ -72,8 +72,8 @@ export const SEED_DIALECT = rulesOf("SEED-DIALECT", [
     to: "    // Not remembered",
   },
   {
-    name: "a gone member that is said to live is not dialled",
-    rule: "a gone member",
+    name: "a dead member that is said to live is not dialled",
+    rule: "a dead member",
     file: HEARSAY,
     from: "    else this.#dialWith(record, now);\n",
     to: "    else if (entry === undefined) this.#dialWith(record, now);\n",
@@ -163,14 +163,14 @@ export const SEED_DIALECT = rulesOf("SEED-DIALECT", [
     to: "",
   },
   {
-    name: "in the seed dialect gone members are remembered for ever",
+    name: "in the seed dialect dead members are remembered for ever",
     rule: "Gone members, 1,024 at most, are remembered for a day.",
     file: CORE,
-    from: "    members.forgetGoneBefore(now - timing.goneRetentionMs);\n",
+    from: "    members.forgetDeadBefore(now - timing.deadRetentionMs);\n",
     to: "",
   },
   {
-    name: "in the seed dialect gone members are not dialled",
+    name: "in the seed dialect dead members are not dialled",
     rule: "One of them, drawn at random, is dialled every 2 s",
     file: CORE,
     from: "    if (address !== undefined) this.#thirdParty.suggestDial(address, now);\n    this.#seekFormer(now);\n",
@@ -247,7 +247,7 @@ export const SEED_DIALECT = rulesOf("SEED-DIALECT", [
     to: "  return version > own.version + 1e9 ? version : undefined;\n",
   },
   {
-    name: "who finds an original gone keeps it to itself",
+    name: "who finds an original dead keeps it to itself",
     rule: "each of them pings that original at once",
     file: "packages/gossip/src/peer/engine/legacy-bridge.ts",
     from: "    this.#native.tellSilentOriginal(event.member.address);\n",
@@ -268,14 +268,14 @@ export const SEED_DIALECT = rulesOf("SEED-DIALECT", [
     to: "",
   },
   {
-    name: "originals are not told who is gone",
+    name: "originals are not told who is dead",
     rule: "it is sent the deleted record of that peer at once, one version above the listed one",
     file: ROUNDS,
     from: "    if (records.length === 0 || !hasRoom) return;\n",
     to: "    if (records.length >= 0 || !hasRoom) return;\n",
   },
   {
-    name: "originals are told who is gone at their turn",
+    name: "originals are told who is dead at their turn",
     rule: "When a native member goes, four of the others exchange with each original without waiting for its turn.",
     file: ROUNDS,
     from: "    for (const { address } of originals) if (random() < share) this.#hurried.add(address);\n",
@@ -283,7 +283,7 @@ export const SEED_DIALECT = rulesOf("SEED-DIALECT", [
   },
   {
     name: "by the seed's rule originals are told of a failure at once",
-    rule: "a member counts as gone here only after one more dial was in vain",
+    rule: "a member counts as dead here only after one more dial was in vain",
     file: CORRECTIONS,
     from: '  return status === "left" ? claim.record.version : -1;\n',
     to: "  return claim.record.version;\n",

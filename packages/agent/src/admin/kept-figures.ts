@@ -15,7 +15,7 @@ const OF_PROCESS: Readonly<Record<string, (delay: Delay) => number>> = {
 
 const OF_PEER: Readonly<Record<string, (stats: PeerStats) => number>> = {
   liveMembers: (stats) => stats.liveMembers,
-  goneMembers: (stats) => stats.goneMembers,
+  deadMembers: (stats) => stats.deadMembers,
   bytesIn: (stats) => sumOf(stats.bytesIn),
   bytesOut: (stats) => sumOf(stats.bytesOut),
   "arrivals.sumMs": ({ arrivals }) => arrivals.sumMs,

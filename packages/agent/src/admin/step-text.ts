@@ -19,8 +19,8 @@ export function stepText(step: HistoryStep): StepText {
       return { text: `we began to suspect it: ${step.reason}` };
     case "asked":
       return { text: `we asked ${step.watcher} whether it answers`, other: step.watcher };
-    case "evidence":
-      return { text: `${step.watcher} found it ${FOUND[step.finding]}`, other: step.watcher };
+    case "indirect-result":
+      return { text: `${step.watcher} found it ${FOUND[step.result]}`, other: step.watcher };
     case "cleared":
       return { text: `we no longer suspect it: ${step.reason}` };
     case "declared-failed":
@@ -29,7 +29,7 @@ export function stepText(step: HistoryStep): StepText {
       return { text: "we do not reach it, but hear from nobody else either: it may be us" };
     case "changed":
       return {
-        text: `${step.by} told that it is ${step.verdict}, at incarnation ${step.incarnation}`,
+        text: `${step.by} told that it is ${step.status}, at incarnation ${step.incarnation}`,
         other: step.by,
       };
     case "rejected":
@@ -38,14 +38,14 @@ export function stepText(step: HistoryStep): StepText {
         other: step.by,
       };
     case "refuted":
-      return { text: `it rose against a verdict, to incarnation ${step.incarnation}` };
+      return { text: `it rose against a declaration, to incarnation ${step.incarnation}` };
     default:
       return step satisfies never;
   }
 }
 
 const FOUND = {
-  answered: "answering",
+  reachable: "answering",
   silent: "silent",
   refused: "refusing connections",
 } as const;

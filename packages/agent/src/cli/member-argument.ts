@@ -1,5 +1,5 @@
 // The argument `<member>` of a command: an address, or a name that only one member has. Of those that are there and
-// those that are gone one kind is meant first: who came back under another address is remembered under the old one too.
+// those that are dead one kind is meant first: who came back under another address is remembered under the old one too.
 
 import { bracketsHint } from "gossip/internal/core/base/address.js";
 import { printable } from "gossip/internal/peer/monitoring/printable-text.js";
@@ -12,12 +12,12 @@ import { listAll } from "./member-list.js";
 export async function addressOf(
   member: string,
   flags: ClientFlags,
-  meant: "live" | "gone" = "live",
+  meant: "live" | "dead" = "live",
 ): Promise<string> {
   if (isAddress(member)) return member;
   const { members } = await listAll({ contains: member }, flags);
   const named = members.filter(({ info }) => info?.name === member);
-  const likely = named.filter((each) => isGone(each) === (meant === "gone"));
+  const likely = named.filter((each) => isDead(each) === (meant === "dead"));
   const [found, ...others] = likely.length > 0 ? likely : named;
   if (found === undefined) {
     const advice = bracketsHint(member) ?? "gossip members lists them";
@@ -31,6 +31,6 @@ export async function addressOf(
   throw new AdminRefusal(message);
 }
 
-function isGone({ status }: Member): boolean {
+function isDead({ status }: Member): boolean {
   return status === MemberStatus.FAILED || status === MemberStatus.LEFT;
 }

@@ -4,7 +4,7 @@ import { WHOLE_LIST } from "./model/member-list.js";
 import { route } from "./model/route.js";
 import { ActionDialogs } from "./parts/action-dialogs.js";
 import { ConnectionBanner } from "./parts/connection-banner.js";
-import { StandingBanner } from "./parts/join-state-banner.js";
+import { JoinStateBanner } from "./parts/join-state-banner.js";
 import { Notices } from "./parts/notice.js";
 import { Sidebar } from "./parts/sidebar.js";
 import { ChartsView } from "./views/charts-view.js";
@@ -26,7 +26,7 @@ export function App() {
       <Sidebar />
       <main id="main" tabIndex={-1}>
         <ConnectionBanner />
-        <StandingBanner />
+        <JoinStateBanner />
         <CurrentView />
       </main>
       <Notices />

@@ -156,7 +156,7 @@ class Servers {
   async #watch(signal: AbortSignal): Promise<void> {
     for await (const event of this.#peer.events({ signal })) {
       if (event.type !== "member-left" && event.type !== "member-failed") continue;
-      for (const adapter of this.#adapters.values()) adapter.onGone(event.member.address);
+      for (const adapter of this.#adapters.values()) adapter.onDead(event.member.address);
     }
   }
 
@@ -213,7 +213,7 @@ class GossipAdapter extends ClusterAdapter {
   }
 
   /** That member is gone, and its sockets with it. */
-  onGone(address: string): void {
+  onDead(address: string): void {
     for (const [requestId, untold] of this.#untold) {
       if (!untold.delete(address)) continue;
       const data = { requestId, sockets: [] };
@@ -238,7 +238,7 @@ class GossipAdapter extends ClusterAdapter {
     const published = this.#servers.publish(message);
     if (message.type === MessageType.FETCH_SOCKETS) {
       setLatest(this.#untold, message.data.requestId, new Set(this.#others), MAX_UNTOLD);
-      for (const address of this.#others) if (!this.#servers.isThere(address)) this.onGone(address);
+      for (const address of this.#others) if (!this.#servers.isThere(address)) this.onDead(address);
     }
     return published;
   }

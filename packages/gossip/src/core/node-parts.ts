@@ -8,11 +8,11 @@ import { RequestRates } from "./base/link-request-rates.js";
 import { type Random, randomIndex } from "./base/random.js";
 import { RejectionCounter } from "./base/rejection.js";
 import { Detector } from "./detection/detector.js";
-import { LastContacts } from "./detection/exchange-partner.js";
+import { ExchangePartner } from "./detection/exchange-partner.js";
 import { LocalHealth } from "./detection/local-health.js";
 import { Absence } from "./detection/long-absence.js";
 import { Probes } from "./detection/pending-probes.js";
-import { ProbeRounds } from "./detection/prober.js";
+import { Prober } from "./detection/prober.js";
 import { ClusterIds } from "./discovery/cluster-ids.js";
 import { DialQueue } from "./discovery/dial-queue.js";
 import { FormerMembers } from "./discovery/former-members.js";
@@ -39,11 +39,11 @@ import type { NativeObserver, NodeOptions } from "./node-options.js";
 import { NodeView } from "./node-view.js";
 import { Exchanges } from "./replication/exchanges.js";
 import { RumorQueue } from "./replication/rumor-queue.js";
-import { OwnAddress } from "./self/address-conflict.js";
-import { ClockWatch } from "./self/clock-comparison.js";
+import { AddressConflict } from "./self/address-conflict.js";
+import { ClockComparison } from "./self/clock-comparison.js";
 import { Leaving } from "./self/leaving.js";
-import { Refutation, type Saying } from "./self/refutation.js";
-import { type Refused, SelfCare } from "./self/self-correction.js";
+import { type ClaimKind, Refutation } from "./self/refutation.js";
+import { type Refused, SelfCorrection } from "./self/self-correction.js";
 import { WallClock } from "./self/wall-clock.js";
 import { Warnings } from "./self/warnings.js";
 import { Newcomers } from "./updates/newcomers.js";
@@ -57,7 +57,7 @@ export class NodeParts {
   readonly view = new NodeView(this);
   readonly control = new LinkControl(this);
   readonly handshake = new Handshake(this);
-  readonly selfCare = new SelfCare(this);
+  readonly selfCorrection = new SelfCorrection(this);
   readonly tableChanges = new TableChanges(this);
   readonly counters = new NodeCounters();
   readonly address: string;
@@ -66,7 +66,7 @@ export class NodeParts {
   readonly timing: NativeTiming;
   readonly random: Random;
   readonly wallClock: WallClock;
-  readonly clockWatch: ClockWatch;
+  readonly clockComparison: ClockComparison;
   readonly originals: () => readonly string[];
   readonly observer: NativeObserver | undefined;
   readonly rejections = new RejectionCounter();
@@ -81,7 +81,7 @@ export class NodeParts {
   readonly peerStatistics: PeerStatistics;
   readonly health = new LocalHealth();
   readonly probes = new Probes();
-  readonly probeRounds: ProbeRounds;
+  readonly prober: Prober;
   readonly links: LinkTable;
   readonly purposes: LinkPurposes;
   readonly table: MembershipTable;
@@ -96,24 +96,24 @@ export class NodeParts {
   readonly dials: DialQueue;
   readonly former: FormerMembers;
   readonly neighbourLinks: NeighbourLinks;
-  readonly ownAddress: OwnAddress;
+  readonly addressConflict: AddressConflict;
   readonly clusterIds: ClusterIds;
   readonly uniqueId: () => number;
   readonly process: number;
   /** Members are remembered, and not of which cluster: a version before this one kept them. */
   readonly isMemoryWithoutIds: boolean;
-  readonly lastContacts: LastContacts;
+  readonly exchangePartner: ExchangePartner;
   readonly absence: Absence;
   readonly inquiries: LinkInquiries;
   readonly requestRates: RequestRates;
-  /** Reasons of the verdicts that are being taken in. */
+  /** Reasons of the declarations that are being taken in. */
   verdictReason = "";
   effects: NodeEffect[] = [];
   now: number;
   /** When the next exchange of a period is due. */
   pingAtMs: number;
   readonly leaving = new Leaving({
-    tell: (addresses) => this.selfCare.tellOfLeaving(addresses),
+    tell: (addresses) => this.selfCorrection.tellOfLeaving(addresses),
     listed: () => this.table.neighbours(),
     onEnded: (end) => {
       // What was heard meanwhile, as of others that leave too, is for us to pass on.
@@ -130,7 +130,7 @@ export class NodeParts {
     this.random = random;
     this.timing = nativeTiming(options.timing, options.probeTimeoutMs);
     const { generation, wallMs = generation, systemMs = wallMs } = options;
-    this.wallClock = new WallClock(wallMs, systemMs, options.timing.goneRetentionMs, now);
+    this.wallClock = new WallClock(wallMs, systemMs, options.timing.deadRetentionMs, now);
     this.observer = options.observer;
     this.originals = options.originals ?? (() => []);
     this.now = now;
@@ -142,8 +142,8 @@ export class NodeParts {
     this.clusterIds = new ClusterIds(options.clusterIds ?? (options.base ? BASE_IDS : []));
     this.isMemoryWithoutIds =
       options.clusterIds === undefined && (options.formerMembers ?? []).length > 0;
-    this.ownAddress = new OwnAddress(this.#ownAddressContext());
-    this.clockWatch = new ClockWatch(this.#clockWatchContext());
+    this.addressConflict = new AddressConflict(this.#ownAddressContext());
+    this.clockComparison = new ClockComparison(this.#clockWatchContext());
     this.requestRates = new RequestRates(limits.maxRequestsPerSecond);
     this.rumors = new RumorQueue(limits.maxMembers);
     const schedule = new SeedSchedule(limits, options.timing, random);
@@ -165,9 +165,9 @@ export class NodeParts {
     this.newcomers = new Newcomers(this.#newcomersContext());
     this.updates = new Updates(this.#updatesContext());
     this.neighbourLinks = new NeighbourLinks(this.#neighbourLinksContext(), now);
-    this.lastContacts = new LastContacts(this.table, this.probes);
+    this.exchangePartner = new ExchangePartner(this.table, this.probes);
     this.inquiries = new LinkInquiries(this.#inquiriesContext(), now);
-    this.probeRounds = new ProbeRounds(this.#probingContext());
+    this.prober = new Prober(this.#probingContext());
     // A random phase, so that peers started together do not act together for ever.
     this.pingAtMs = now + random() * this.timing.pingPeriodMs;
   }
@@ -175,7 +175,7 @@ export class NodeParts {
   /** Asks whether anybody is at the other end of our link to that member, if there is one. */
   probeLinkTo(address: string): void {
     const link = this.links.readyTo(address);
-    if (link !== undefined) this.probeRounds.probeOver(link, address, false, this.now);
+    if (link !== undefined) this.prober.probeOver(link, address, false, this.now);
   }
 
   /** Someone may be at that address. */
@@ -185,9 +185,9 @@ export class NodeParts {
   }
 
   /** True for a member that was declared failed, or left. */
-  #isGone(address: string): boolean {
+  #isDead(address: string): boolean {
     const record = this.table.get(address)?.record;
-    return record !== undefined && record.verdict !== "live";
+    return record !== undefined && record.status !== "live";
   }
 
   #seedsContext(seeds: SeedSchedule) {
@@ -198,7 +198,7 @@ export class NodeParts {
       isKnown: (address: string) =>
         this.links.readyTo(address) !== undefined || this.view.lists(address),
       isAlone: () => this.view.liveCount === 1,
-      hasYielded: () => this.ownAddress.hasYielded,
+      hasYielded: () => this.addressConflict.hasYielded,
       open: (address: string, seed: string, now: number): void => {
         this.control.open(address, { type: "seed", seed }, true, now);
       },
@@ -211,9 +211,9 @@ export class NodeParts {
       links: this.links,
       probes: this.probes,
       timing: this.timing,
-      isGone: (address: string) => this.#isGone(address),
+      isDead: (address: string) => this.#isDead(address),
       probe: (link: LinkState, now: number): void => {
-        if (link.address !== undefined) this.probeRounds.probeOver(link, link.address, false, now);
+        if (link.address !== undefined) this.prober.probeOver(link, link.address, false, now);
       },
     };
   }
@@ -271,23 +271,24 @@ export class NodeParts {
       limits: this.limits,
       send: (link: LinkState, frame: Frame) => this.control.send(link, frame),
       askForWhole: (link: LinkState, from: string, now: number) =>
-        this.probeRounds.compareOver(link, from, now),
+        this.prober.compareOver(link, from, now),
       graceMs: 2 * this.timing.probeTimeoutMs,
       onOwnAddress: (record: MemberRecord, from: string, now: number) => {
-        this.selfCare.warnOfFuture(record, from, now);
-        this.selfCare.riseAboveFormer(record, now);
+        this.selfCorrection.warnOfFuture(record, from, now);
+        this.selfCorrection.riseAboveFormer(record, now);
       },
-      onSaidOfSelf: (record: MemberRecord, saying: Saying, from: string, now: number) => {
+      onSaidOfSelf: (record: MemberRecord, claimKind: ClaimKind, from: string, now: number) => {
         if (this.view.isLeaving) return;
         // Who lives otherwise than we do, or began later, is another at our address, or a boot with a wrong clock.
         const isLater = record.generation > this.table.own.generation;
-        const isOther = (record.verdict === "live" || isLater) && !this.refutation.isAccused;
+        const isOther = (record.status === "live" || isLater) && !this.refutation.isDeclaredFailed;
         const isOutdone = isOther && risenAbove(this.table.own, record) !== undefined;
-        if (isOutdone) this.ownAddress.onOutdone(record, now);
-        else if (record.verdict === "live" && saying === "reported") this.updates.confirmOwn(from);
-        else this.refutation.onClaim(record, saying, from, now);
+        if (isOutdone) this.addressConflict.onOutdone(record, now);
+        else if (record.status === "live" && claimKind === "reported")
+          this.updates.confirmOwn(from);
+        else this.refutation.onClaim(record, claimKind, from, now);
       },
-      onRefused: (...refused: Refused) => this.selfCare.onRefused(...refused),
+      onRefused: (...refused: Refused) => this.selfCorrection.onRefused(...refused),
       isAnswering: (address: string) => {
         const link = this.links.readyTo(address);
         if (link === undefined || isHung(link) || !this.detector.isTrusted(address)) return false;
@@ -308,10 +309,10 @@ export class NodeParts {
       links: this.links,
       pingPeriodMs: this.timing.pingPeriodMs,
       isAlone: () => this.view.liveCount === 1,
-      onChanged: (now: number) => this.selfCare.onClockChanged(now),
-      dialOthers: (count: number, now: number) => this.selfCare.dialForClocks(count, now),
+      onChanged: (now: number) => this.selfCorrection.onClockChanged(now),
+      dialOthers: (count: number, now: number) => this.selfCorrection.dialForClocks(count, now),
       onDoubt: (leadMs: number | undefined, now: number) =>
-        this.selfCare.onClocksCompared(leadMs, now),
+        this.selfCorrection.onClocksCompared(leadMs, now),
     };
   }
 
@@ -334,7 +335,7 @@ export class NodeParts {
       seeds: this.seeds,
       dials: this.dials,
       isKnown: (address: string) => this.view.remembers(address) || this.former.has(address),
-      onNoAnswer: (now: number) => this.ownAddress.onNoAnswer(now),
+      onNoAnswer: (now: number) => this.addressConflict.onNoAnswer(now),
       onEffect: (effect: NodeEffect) => void this.effects.push(effect),
     };
   }
@@ -347,7 +348,7 @@ export class NodeParts {
       exchanges: this.exchanges,
       health: this.health,
       counters: this.counters,
-      contacts: this.lastContacts,
+      contacts: this.exchangePartner,
       peerStatistics: this.peerStatistics,
       detector: this.detector,
       refutation: this.refutation,
@@ -382,8 +383,8 @@ export class NodeParts {
         const risen = risenAbove(this.table.own, claim);
         if (risen !== undefined) this.updates.tell(risen, now);
       },
-      onYield: (now: number) => this.selfCare.onYield(now),
-      onResume: (now: number) => this.selfCare.onResume(now),
+      onYield: (now: number) => this.selfCorrection.onYield(now),
+      onResume: (now: number) => this.selfCorrection.onResume(now),
       onConflict: (message: string, now: number) =>
         // Who keeps still looks again, and so renews it at both ends for as long as both run.
         this.warnings.raise("address-taken", "", message, now),
@@ -397,7 +398,7 @@ export class NodeParts {
       counters: this.counters,
       hasAnswered: (address: string) =>
         this.view.lists(address) && this.peerStatistics.of(address).roundTripMs !== undefined,
-      probe: (address: string, now: number) => this.probeRounds.probe(address, false, now),
+      probe: (address: string, now: number) => this.prober.probe(address, false, now),
       setOwn: (record: MemberRecord, now: number) => this.updates.tell(record, now),
     };
   }
@@ -424,11 +425,11 @@ export class NodeParts {
       leftLately: (address: string) => this.newcomers.leftLately(address),
       probe: (address: string, now: number) => {
         this.neighbourLinks.forgetFailure(address);
-        this.probeRounds.probe(address, false, now);
+        this.prober.probe(address, false, now);
       },
       probeAfresh: (address: string, now: number) => {
         const link = this.control.openBeside(address, now);
-        if (link !== undefined) this.probeRounds.probeOver(link, address, false, now);
+        if (link !== undefined) this.prober.probeOver(link, address, false, now);
       },
       probePort: (address: string) => {
         this.effects.push({ type: "port-probe", address, timeoutMs: this.timing.probeTimeoutMs });
@@ -436,7 +437,7 @@ export class NodeParts {
       declareFailed: (address: string, reason: string, isAgreed: boolean, now: number) =>
         this.tableChanges.declareFailed(address, reason, isAgreed, now),
       linked: () => this.links.readyAddresses(),
-      isAccused: () => this.refutation.isAccused,
+      isDeclaredFailed: () => this.refutation.isDeclaredFailed,
       setOutOfReach: (address: string) => {
         this.verdictReason = "we hear from nobody";
         this.table.setUnreachable(address, true);

@@ -24,7 +24,7 @@ import type { PeerStatistics } from "./membership/peer-statistics.js";
 import type { TableEntry } from "./membership/table-entry.js";
 import type { RumorQueue } from "./replication/rumor-queue.js";
 import type { CodedSymbol } from "./replication/sketch.js";
-import type { OwnAddress } from "./self/address-conflict.js";
+import type { AddressConflict } from "./self/address-conflict.js";
 import type { Leaving } from "./self/leaving.js";
 import type { WallClock } from "./self/wall-clock.js";
 import type { Warnings } from "./self/warnings.js";
@@ -44,7 +44,7 @@ export interface ViewContext {
   readonly history: History;
   readonly leaving: Leaving;
   readonly links: LinkTable;
-  readonly ownAddress: OwnAddress;
+  readonly addressConflict: AddressConflict;
   readonly peerStatistics: PeerStatistics;
   readonly probes: Probes;
   readonly process: number;
@@ -108,7 +108,7 @@ export class NodeView {
     return this.#parts.peerStatistics.roundTrips.figures;
   }
 
-  /** How long news had been on its way when it came by rumor. */
+  /** How long updates had been on their way when they came by rumor. */
   get arrivals(): HistogramFigures {
     return this.#parts.updates.arrivals.figures;
   }
@@ -178,10 +178,10 @@ export class NodeView {
    * The last version of a member that left or was declared failed; -1 for one that we cannot reach, which
    * may be our own fault; undefined for all others.
    */
-  goneVersion(address: string): number | undefined {
+  deadVersion(address: string): number | undefined {
     const entry = this.#parts.table.get(address);
     if (entry === undefined) return undefined;
-    if (entry.record.verdict !== "live") return entry.record.version;
+    if (entry.record.status !== "live") return entry.record.version;
     return entry.isUnreachable ? -1 : undefined;
   }
 
@@ -190,7 +190,7 @@ export class NodeView {
     return this.#parts.table.records();
   }
 
-  /** True when that address is a member, live or gone. */
+  /** True when that address is a member, live or dead. */
   remembers(address: string): boolean {
     return isMember(this.#parts.table.get(address)?.record);
   }
@@ -234,7 +234,7 @@ export class NodeView {
   get sizes() {
     return {
       live: this.#parts.table.liveCount,
-      gone: this.#parts.table.goneCount,
+      dead: this.#parts.table.deadCount,
       candidates: this.#parts.dials.waiting,
       seeds: this.#parts.seeds.size,
       links: this.#parts.links.size,
@@ -246,7 +246,7 @@ export class NodeView {
 
   /** True while another process goes by our address, and this one keeps still. */
   get hasYielded(): boolean {
-    return this.#parts.ownAddress.hasYielded;
+    return this.#parts.addressConflict.hasYielded;
   }
 
   /** Our neighbours in the overlay; another set once they have changed. */

@@ -10,7 +10,7 @@ test("a peer does not forget itself, even once it has left", () => {
   const lone = new LoneNode();
   lone.act((core, now) => core.leave(now));
   lone.act((core, now) => core.forget(core.address, now));
-  expect(lone.core.own.verdict).toBe("left");
+  expect(lone.core.own.status).toBe("left");
 });
 
 test("a member whose link hangs is told of our leaving over a new one", () => {
@@ -26,7 +26,7 @@ test("a member whose link hangs is told of our leaving over a new one", () => {
       (effect) =>
         effect.type === "send" && effect.linkId !== alice.linkId && effect.frame.type === "rumors",
     );
-  expect(told).toMatchObject([{ frame: { records: [{ verdict: "left" }] } }]);
+  expect(told).toMatchObject([{ frame: { records: [{ status: "left" }] } }]);
 });
 
 test("evidence that was asked for before a sleep does not count after it", () => {
@@ -38,11 +38,13 @@ test("evidence that was asked for before a sleep does not count after it", () =>
     bob.tells(forged(BOB));
     bob.onFrame = (): void => {};
     const asked = (): number | undefined =>
-      alice.received.find((frame) => frame.type === "ask")?.seq;
+      alice.received.find((frame) => frame.type === "indirect-probe")?.seq;
     for (let step = 0; step < 100 && asked() === undefined; step += 1) lone.advance(100);
     lone.act((core, now) => core.onClockStep(stepMs, now));
-    alice.sends({ type: "evidence", seq: asked() ?? 0, finding: "silent", late: 0 });
-    expect(lone.core.explain(BOB).some(({ type }) => type === "evidence")).toBe(stepMs === 0);
+    alice.sends({ type: "indirect-result", seq: asked() ?? 0, result: "silent", late: 0 });
+    expect(lone.core.explain(BOB).some(({ type }) => type === "indirect-result")).toBe(
+      stepMs === 0,
+    );
   }
 });
 

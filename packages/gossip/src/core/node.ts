@@ -10,7 +10,7 @@ import { randomIndex } from "./base/random.js";
 import type { PeerInfo } from "./base/record.js";
 import type { Frame, Hello, ProbeAnswer } from "./links/frames.js";
 import { isHung, type LinkState } from "./links/link-table.js";
-import { goneRecord } from "./membership/member-record.js";
+import { deadRecord } from "./membership/member-record.js";
 import { wholeRecord, writeInfo } from "./membership/own-member.js";
 import type { NodeEffect, NodeInput } from "./node-messages.js";
 import type { NodeOptions } from "./node-options.js";
@@ -49,8 +49,8 @@ export class Node extends NodeView {
     const waiting = this.#parts.rumors.waiting(this.#parts.address);
     const { record, sent } = writeInfo(this.#parts.table.own, info);
     this.#parts.table.merge(record);
-    const news = waiting === undefined ? sent : wholeRecord(record);
-    this.#parts.rumors.add(news, undefined, false, now);
+    const update = waiting === undefined ? sent : wholeRecord(record);
+    this.#parts.rumors.add(update, undefined, false, now);
     this.#parts.event({ type: "member-updated", member: this.self });
   }
 
@@ -60,14 +60,14 @@ export class Node extends NodeView {
     return this.#parts.seeds.add(seed, now);
   }
 
-  /** Takes a member that is gone off all lists: ours and, as that spreads, those of the others. */
+  /** Takes a member that is dead off all lists: ours and, as that spreads, those of the others. */
   forget(address: string, now: number): void {
     const record = this.#parts.table.get(address)?.record;
     if (record === undefined || address === this.#parts.address || this.lists(address)) return;
     this.#enter(now);
     // It outlasts what others hold of the member, so that nobody learns it again from them.
     const expiresAt = Math.max(record.expiresAt, this.#parts.wallClock.expiry(now));
-    this.#parts.updates.tell(goneRecord(record, "forgotten", expiresAt), now);
+    this.#parts.updates.tell(deadRecord(record, "forgotten", expiresAt), now);
   }
 
   /** Asks a member for its links; ends with a `links-told` or `links-untold` effect of that id. */
@@ -105,9 +105,9 @@ export class Node extends NodeView {
     }
   }
 
-  /** Raises our version: others hold us gone who know no incarnations. */
+  /** Raises our version: others hold us dead who know no incarnations. */
   raiseVersion(version: number, now: number): void {
-    this.#parts.selfCare.raiseVersion(version, now);
+    this.#parts.selfCorrection.raiseVersion(version, now);
   }
 
   /**
@@ -124,7 +124,7 @@ export class Node extends NodeView {
     this.#enter(now);
     this.#parts.seeds.end();
     this.#parts.updates.tell(
-      { ...this.#parts.table.own, verdict: "left", expiresAt: this.#parts.wallClock.expiry(now) },
+      { ...this.#parts.table.own, status: "left", expiresAt: this.#parts.wallClock.expiry(now) },
       now,
     );
     // Whoever sees a link of ours end has heard why before, neighbour or not: who joined through us just now lists
@@ -139,9 +139,9 @@ export class Node extends NodeView {
     for (const address of told) {
       const link = this.#parts.links.to(address);
       // Where nothing comes back on a link, what was said on it is not heard either.
-      if (link === undefined || isHung(link)) this.#parts.selfCare.tellOfLeaving([address]);
+      if (link === undefined || isHung(link)) this.#parts.selfCorrection.tellOfLeaving([address]);
       // Answered after what was sent before it.
-      else this.#parts.probeRounds.probe(address, false, now);
+      else this.#parts.prober.probe(address, false, now);
     }
     this.#parts.leaving.endIfTold();
   }
@@ -149,11 +149,9 @@ export class Node extends NodeView {
   /** Whether somebody is at the other end of our link to that member, as far as we know. */
   #isPresent(address: string): boolean {
     const { table, newcomers } = this.#parts;
-    const verdict =
-      (table.get(address)?.record ?? newcomers.leftLately(address))?.verdict ?? "live";
+    const status = (table.get(address)?.record ?? newcomers.leftLately(address))?.status ?? "live";
     return (
-      verdict === "live" ||
-      (verdict === "failed" && this.#parts.links.readyTo(address) !== undefined)
+      status === "live" || (status === "failed" && this.#parts.links.readyTo(address) !== undefined)
     );
   }
 
@@ -164,8 +162,8 @@ export class Node extends NodeView {
   onClockStep(byMs: number, now: number): void {
     this.#parts.absence.onStep(byMs, now);
     if (byMs > 0) this.#parts.detector.onSlept(now);
-    this.#parts.clockWatch.onStep(byMs, now);
-    this.#parts.selfCare.warnOfClock(now);
+    this.#parts.clockComparison.onStep(byMs, now);
+    this.#parts.selfCorrection.warnOfClock(now);
   }
 
   // Inputs.
@@ -210,7 +208,7 @@ export class Node extends NodeView {
   }
 
   #nextAtMs(now: number): number {
-    if (this.#parts.ownAddress.hasYielded) return this.#parts.ownAddress.nextAtMs();
+    if (this.#parts.addressConflict.hasYielded) return this.#parts.addressConflict.nextAtMs();
     if (this.isLeaving) {
       return Math.min(
         this.#parts.leaving.endsAtMs,
@@ -220,9 +218,9 @@ export class Node extends NodeView {
     return Math.min(
       this.#parts.pingAtMs,
       this.#catchUp.atMs,
-      // Without any gone there is no need to wake up for them; once one goes it may be long due,
+      // Without any dead there is no need to wake up for them; once one goes it may be long due,
       // which is not to be taken for a stall.
-      this.#parts.table.goneCount + this.#parts.former.size > 0
+      this.#parts.table.deadCount + this.#parts.former.size > 0
         ? Math.max(now, this.#reconnectAtMs)
         : Number.POSITIVE_INFINITY,
       this.#parts.neighbourLinks.dueAtMs,
@@ -231,7 +229,7 @@ export class Node extends NodeView {
       this.#parts.detector.nextAtMs(),
       this.#parts.inquiries.nextAtMs(),
       this.#parts.updates.nextAtMs(),
-      this.#parts.ownAddress.nextAtMs(),
+      this.#parts.addressConflict.nextAtMs(),
       this.#parts.dials.nextAtMs(now) ?? Number.POSITIVE_INFINITY,
       this.#parts.seeds.nextAtMs() ?? Number.POSITIVE_INFINITY,
     );
@@ -248,12 +246,12 @@ export class Node extends NodeView {
   onTimeout(now: number): void {
     if (this.hasLeft) return;
     this.#enter(now);
-    this.#parts.ownAddress.onTimeout(now);
-    if (this.#parts.ownAddress.hasYielded && !this.isLeaving) return;
+    this.#parts.addressConflict.onTimeout(now);
+    if (this.#parts.addressConflict.hasYielded && !this.isLeaving) return;
     const flushAtMs = this.#parts.rumors.flushAtMs;
     if (flushAtMs !== undefined && now >= flushAtMs) this.#parts.updates.flush(now);
     if (this.isLeaving) return this.#parts.leaving.onTimeout(now);
-    this.#parts.probeRounds.onTimeout(now);
+    this.#parts.prober.onTimeout(now);
     if (now >= this.#parts.pingAtMs) this.#onPingPeriodTimeout(now);
     if (now >= this.#catchUp.atMs) this.#onCatchUpTimeout(now);
     if (now >= this.#reconnectAtMs) this.#onReconnectTimeout(now);
@@ -267,7 +265,7 @@ export class Node extends NodeView {
 
   /** Keeps the links to our neighbours, unless we go, or have yielded our address. */
   #maintain(now: number): void {
-    if (!this.isLeaving && !this.#parts.ownAddress.hasYielded)
+    if (!this.isLeaving && !this.#parts.addressConflict.hasYielded)
       this.#parts.neighbourLinks.maintain(now);
   }
 
@@ -290,15 +288,15 @@ export class Node extends NodeView {
     this.#parts.newcomers.onPeriod(now);
     this.#parts.detector.onPeriod(now);
     this.#parts.refutation.onPeriod(now);
-    this.#parts.clockWatch.onPeriod(now);
+    this.#parts.clockComparison.onPeriod(now);
     this.#periods += 1;
-    const { lastContacts, random } = this.#parts;
+    const { exchangePartner, random } = this.#parts;
     const isFar = this.#periods % FAR_EXCHANGE_PERIODS === 0;
-    const far = isFar ? lastContacts.untouchedFar(random) : undefined;
-    const address = far ?? lastContacts.dueNeighbour(pingPeriodMs, now);
+    const far = isFar ? exchangePartner.untouchedFar(random) : undefined;
+    const address = far ?? exchangePartner.dueNeighbour(pingPeriodMs, now);
     if (address === undefined) return;
-    if (far !== undefined) lastContacts.touch(far, now);
-    this.#parts.probeRounds.probe(address, true, now);
+    if (far !== undefined) exchangePartner.touch(far, now);
+    this.#parts.prober.probe(address, true, now);
   }
 
   /**
@@ -310,11 +308,11 @@ export class Node extends NodeView {
     const isLast = 2 * waitMs >= this.#parts.timing.pingPeriodMs;
     const atMs = isLast ? Number.POSITIVE_INFINITY : now + 2 * waitMs;
     this.#catchUp = { atMs, waitMs: 2 * waitMs };
-    const address = this.#parts.lastContacts.dueNeighbour(waitMs, now);
-    if (address !== undefined) this.#parts.probeRounds.probe(address, true, now);
+    const address = this.#parts.exchangePartner.dueNeighbour(waitMs, now);
+    if (address !== undefined) this.#parts.prober.probe(address, true, now);
   }
 
-  /** Forgets who is gone for long, and looks whether one of the failed is back, where it is our turn. */
+  /** Forgets who is dead for long, and looks whether one of the failed is back, where it is our turn. */
   #onReconnectTimeout(now: number): void {
     const { table, wallClock, dials, random, timing } = this.#parts;
     this.#reconnectAtMs = now + timing.reconnectPeriodMs;
@@ -344,7 +342,7 @@ export class Node extends NodeView {
       }
       // It reaches us; whether we reach it, its answer tells.
       this.#parts.dials.end(address);
-      this.#parts.probeRounds.probe(address, true, now);
+      this.#parts.prober.probe(address, true, now);
     }
   }
 
@@ -356,7 +354,8 @@ export class Node extends NodeView {
     link.heardAtMs = now;
     link.missed = 0;
     const answered = frame.type === "probe-answer" ? frame.seq : undefined;
-    if (this.#parts.absence.onHeard(link, answered, now)) this.#parts.selfCare.forgetOfOld(now);
+    if (this.#parts.absence.onHeard(link, answered, now))
+      this.#parts.selfCorrection.forgetOfOld(now);
     this.#parts.detector.onHeard(now);
     if (frame.type === "hello") return this.#parts.handshake.onHello(link, frame, now);
     if (!link.isReady) return this.#parts.control.refuse(link, "the first frame has to be a hello");
@@ -368,7 +367,7 @@ export class Node extends NodeView {
       case "probe":
         this.#parts.exchanges.onProbe(link, frame, now);
         if (frame.fingerprint !== undefined && link.address !== undefined) {
-          this.#parts.lastContacts.onBegun(link.address, now);
+          this.#parts.exchangePartner.onBegun(link.address, now);
         }
         break;
       case "probe-answer":
@@ -391,11 +390,11 @@ export class Node extends NodeView {
       case "rumors":
         this.#parts.updates.onRumors(link, frame, now);
         break;
-      case "ask":
-        this.#parts.detector.onAsk(link, frame, now);
+      case "indirect-probe":
+        this.#parts.detector.onIndirectProbe(link, frame, now);
         break;
-      case "evidence":
-        this.#parts.detector.onEvidence(link, frame, now);
+      case "indirect-result":
+        this.#parts.detector.onIndirectResult(link, frame, now);
         break;
       case "links-request":
         this.#parts.inquiries.onRequest(link, frame, now);
@@ -423,7 +422,7 @@ export class Node extends NodeView {
   /** True for a question that is not taken in, since that link asks too many. */
   #asksTooMuch({ id, address }: LinkState, { type }: Frame, now: number): boolean {
     const isPass = type === "symbols-request" || type === "records-request";
-    const isQuestion = type === "ask" || type === "probe" || type === "silent-original";
+    const isQuestion = type === "indirect-probe" || type === "probe" || type === "silent-original";
     if (!isPass && !isQuestion) return false;
     const records = isPass ? this.#parts.table.fingerprint.count : 0;
     if (this.#parts.requestRates.take(id, records, now)) return false;
@@ -432,7 +431,7 @@ export class Node extends NodeView {
   }
 
   #onProbeAnswer(link: LinkState, answer: ProbeAnswer, now: number): void {
-    const address = this.#parts.probeRounds.onAnswer(link, answer, now);
+    const address = this.#parts.prober.onAnswer(link, answer, now);
     if (address === undefined) return;
     this.#parts.leaving.onAnswered(address, answer.seq);
     this.#parts.exchanges.onProbeAnswer(link, answer, now);

@@ -60,13 +60,13 @@ export const METRIC_DEFINITIONS: readonly MetricDefinition[] = [
   counter("suspicions", "Members that this peer began to suspect", "suspicions"),
   counter("suspicions_cleared", "Suspicions that were false alarms", "suspicionsCleared"),
   counter(
-    "convictions",
-    "Suspicions that ended with the verdict that the member failed",
-    "convictions",
+    "failures_declared",
+    "Suspicions that ended with the declaration that the member failed",
+    "failuresDeclared",
   ),
   counterBy(
     "refutations",
-    "Times that this peer rose above a verdict on itself",
+    "Times that this peer rose above a declaration on itself",
     "dialect",
     (stats) => ({
       native: stats.nativeRefutations,
@@ -79,9 +79,9 @@ export const METRIC_DEFINITIONS: readonly MetricDefinition[] = [
     "otherClustersMet",
   ),
   counter(
-    "asks_served",
+    "indirect_probes_served",
     "Questions about a silent member that this peer looked into",
-    "asksServed",
+    "indirectProbesServed",
   ),
   counter("epoch_changes", "Look-ups of an owner that found a new set of owners", "epochChanges"),
   counter("keys_moved", "Watched keys that left their owner", "keysMoved"),
@@ -96,7 +96,7 @@ export const METRIC_DEFINITIONS: readonly MetricDefinition[] = [
   ),
   counter("stalls", "Times that the process or its machine stood still", "stalls"),
   counter("rumors_received", "Rumors that came in", "rumorsReceived"),
-  counter("rumors_new", "Rumors that came in and were news", "rumorsNew"),
+  counter("rumors_new", "Rumors that came in and were new", "rumorsNew"),
   counter("rumors_sent", "Rumors that were passed on, one for each link", "rumorsSent"),
   traffic("frames", "Frames over links", (stats) => [stats.framesIn, stats.framesOut]),
   traffic("frame_bytes", "Bytes of frames over links, without those of gRPC and TCP", (stats) => [
@@ -218,7 +218,7 @@ export const HISTOGRAM_DEFINITIONS: readonly {
   },
   {
     name: "gossip_arrival_seconds",
-    help: "How long news had been on its way when it came here",
+    help: "How long updates had been on their way when they came here",
     read: (stats) => stats.arrivals,
   },
 ];

@@ -9,10 +9,10 @@ import type { EngineListener } from "./engine/engine.js";
 import { NativeEngine } from "./engine/native-engine.js";
 import { SeedEngine } from "./engine/seed-engine.js";
 import { EventReaders } from "./members/event-queue.js";
-import { LinkAskers } from "./members/link-requests.js";
+import { LinkRequests } from "./members/link-requests.js";
 import { ListWatchers } from "./members/list-watchers.js";
 import { MemberList } from "./members/member-list.js";
-import { Sightings } from "./members/update-acks.js";
+import { UpdateAcks } from "./members/update-acks.js";
 import { Requests } from "./messages/requests.js";
 import { Topics } from "./messages/topic.js";
 import { whyNotJoined } from "./monitoring/peer-health.js";
@@ -20,7 +20,7 @@ import type { PeerStats } from "./monitoring/stats.js";
 import { checkInfo } from "./options/info-validation.js";
 import { advertisedAddress } from "./options/options.js";
 import type { PeerSetup } from "./peer-setup.js";
-import { CallerEvidence } from "./routing/call-reports.js";
+import { CallReports } from "./routing/call-reports.js";
 import { Ownership } from "./routing/ownership.js";
 import { Readiness } from "./routing/readiness.js";
 import { NO_TLS } from "./security/tls-reload.js";
@@ -34,14 +34,14 @@ export class PeerRuntime {
   readonly callbacks: Callbacks;
   readonly engine: NativeEngine | SeedEngine;
   readonly events: EventReaders;
-  readonly evidence: CallerEvidence;
-  readonly linkAskers: LinkAskers;
+  readonly callReports: CallReports;
+  readonly linkRequests: LinkRequests;
   readonly members: MemberList;
   readonly ownership: Ownership;
   readonly readiness: Readiness;
   readonly requests: Requests;
   readonly seeds: Seeds;
-  readonly sightings: Sightings;
+  readonly updateAcks: UpdateAcks;
   readonly topics: Topics;
   readonly watchers: ListWatchers;
   #info: PeerInfo;
@@ -61,7 +61,7 @@ export class PeerRuntime {
     this.callbacks = setup.guards?.callbacks ?? new Callbacks();
     this.events = new EventReaders(limits.maxQueuedEvents, environment.wallClockMs);
     this.readiness = this.#newReadiness(address);
-    this.evidence = new CallerEvidence({
+    this.callReports = new CallReports({
       address,
       environment,
       isLive: (member) => this.members.live().has(member),
@@ -72,8 +72,8 @@ export class PeerRuntime {
     this.requests.begin(this.engine.messages);
     this.topics = new Topics(limits, this.engine.messages);
     this.seeds = new Seeds(this.engine, limits.maxSeeds, environment);
-    this.members = new MemberList(this.engine, this.evidence, () => this.checkWake());
-    this.linkAskers = new LinkAskers(this.engine, this.members);
+    this.members = new MemberList(this.engine, this.callReports, () => this.checkWake());
+    this.linkRequests = new LinkRequests(this.engine, this.members);
     const members = () => this.members.live();
     this.ownership = new Ownership({
       members,
@@ -83,7 +83,7 @@ export class PeerRuntime {
       minMembers: options.minMembers,
     });
     this.watchers = new ListWatchers({ members, ownership: this.ownership, environment });
-    this.sightings = new Sightings({
+    this.updateAcks = new UpdateAcks({
       address,
       requests: this.requests,
       members,
@@ -134,7 +134,7 @@ export class PeerRuntime {
   checkWake(): void {
     this.engine.checkWake();
     this.readiness.checkWake();
-    this.evidence.checkWake();
+    this.callReports.checkWake();
   }
 
   /** The figures of the engine, with those of all that stands beside it. */
@@ -149,7 +149,7 @@ export class PeerRuntime {
       ...(tls?.figures ?? NO_TLS),
       queues: { ...stats.queues, ...shared, events: this.events.fill },
       heldBack: this.accounts.heldBack,
-      callsReported: { ...this.evidence.counts },
+      callsReported: { ...this.callReports.counts },
       ...this.ownership.figures,
       eventsDropped: this.events.dropped,
       callbacksFailed: this.callbacks.failed,
@@ -212,14 +212,14 @@ export class PeerRuntime {
     return {
       onCoreChanged: () => {
         this.members.onChanged();
-        this.sightings.onCoreChanged();
+        this.updateAcks.onCoreChanged();
         this.#checkListed();
         this.readiness.checkWake();
       },
       onMemberEvent: (event) => this.#onMemberEvent(event),
       onSeedOutcome: (outcome) => this.seeds.onOutcome(outcome),
       onLeaveEnded: () => this.#onLeaveEnded(),
-      onLinkInquiryEnded: (end) => this.linkAskers.onEnded(end),
+      onLinkInquiryEnded: (end) => this.linkRequests.onEnded(end),
     };
   }
 
@@ -228,14 +228,14 @@ export class PeerRuntime {
     this.setup.keeper?.onChange();
     if (event.type === "member-joined") this.readiness.onMemberJoined();
     this.members.onEvent(event);
-    const judgedAnew = this.evidence.onMemberEvent(event);
+    const judgedAnew = this.callReports.onMemberEvent(event);
     this.#onOwnersChanged();
     this.#tellReaders(event);
     if (judgedAnew.length > 0) this.#onDegradedChanged(judgedAnew);
   }
 
   #tellReaders(event: MemberEvent): void {
-    const member = this.evidence.judged(event.member);
+    const member = this.callReports.judged(event.member);
     this.events.onEvent(member === event.member ? event : { ...event, member });
   }
 
@@ -272,7 +272,7 @@ export class PeerRuntime {
       const ended = new Promise<void>((resolve) => {
         this.#onLeaveEnded = resolve;
       });
-      this.evidence.stop();
+      this.callReports.stop();
       this.engine.leave();
       await ended;
     }
@@ -285,14 +285,14 @@ export class PeerRuntime {
     this.requests.stop();
     this.topics.stop();
     this.readiness.stop();
-    this.evidence.stop();
+    this.callReports.stop();
     this.watchers.stop();
-    this.sightings.stop();
+    this.updateAcks.stop();
     this.engine.stop();
     tls?.close();
     this.#onLeaveEnded();
     this.seeds.stop();
-    this.linkAskers.stop();
+    this.linkRequests.stop();
     await environment.transport.close();
     await snapshotKept;
     this.events.close();

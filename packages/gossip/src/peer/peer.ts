@@ -121,7 +121,7 @@ export class Peer implements AsyncDisposable {
   update(change: InfoChange, options: SeenOptions): Promise<void>;
   update(change: InfoChange, options?: SeenOptions): Promise<void> | void {
     this.setInfo(changedInfo(this.#runtime.info, change));
-    if (options !== undefined) return kept(this.#runtime.sightings.seen(options));
+    if (options !== undefined) return kept(this.#runtime.updateAcks.seen(options));
   }
 
   /**
@@ -178,7 +178,7 @@ export class Peer implements AsyncDisposable {
    * @throws {@link GossipError} INVALID_OPTION.
    */
   report(address: string, outcome: CallOutcome): void {
-    this.#runtime.evidence.report(address, outcome);
+    this.#runtime.callReports.report(address, outcome);
   }
 
   /**
@@ -316,7 +316,7 @@ export class Peer implements AsyncDisposable {
    * reached; CALL_UNSUPPORTED for one that speaks the protocol of the original; CALL_TIMEOUT; STOPPED.
    */
   askLinks(address: string, options: AskLinksOptions = {}): Promise<readonly LinkDetail[]> {
-    return kept(this.#whileRunning(({ linkAskers }) => linkAskers.ask(address, options)));
+    return kept(this.#whileRunning(({ linkRequests }) => linkRequests.ask(address, options)));
   }
 
   /**
@@ -460,7 +460,7 @@ export class Peer implements AsyncDisposable {
   /**
    * What this peer knows of that member, and why: who was asked about it, who confirmed that it is
    * silent and who contradicted, what was decided, and when. The latest 32 steps, oldest first, of
-   * the 256 members with the latest news. Empty for one of which there is nothing to tell.
+   * the 256 members with the latest change. Empty for one of which there is nothing to tell.
    */
   explain(address: string): readonly ExplainedStep[] {
     return this.#watched.engine.explain(address);

@@ -304,7 +304,7 @@ export class Applications implements StepObserver {
     try {
       await peer.askLinks(address, { timeoutMs: QUESTION_TIMEOUT_MS });
     } catch (error) {
-      // It may be gone, too far away, or an original.
+      // It may be dead, too far away, or an original.
       if (!(error instanceof GossipError)) throw error;
     }
   }

@@ -3,7 +3,7 @@
 
 import { type Random, randomIndex } from "../core/base/random.js";
 import type { Frame } from "../core/links/frames.js";
-import type { MemberRecord, Verdict } from "../core/membership/member-record.js";
+import type { MemberRecord, RecordStatus } from "../core/membership/member-record.js";
 import { MAX_COUNTER } from "../core/membership/own-member.js";
 import type { HostileMember } from "./hostile-member.js";
 
@@ -22,7 +22,7 @@ const DAY_MINUTES = 1_440;
 const INVENTED_AT_ONCE = 20;
 const NOWHERE = 100;
 const QUESTIONS_AT_ONCE = 40;
-const VERDICTS: readonly Verdict[] = ["failed", "left", "forgotten"];
+const STATUSES: readonly RecordStatus[] = ["failed", "left", "forgotten"];
 
 function pick<T>(items: readonly T[], random: Random): T | undefined {
   return items[randomIndex(items.length, random)];
@@ -40,9 +40,9 @@ function nowhere(random: Random): string {
   return `10.200.0.${1 + randomIndex(NOWHERE, random)}:7946`;
 }
 
-function gone(record: MemberRecord, random: Random): MemberRecord {
-  const verdict = pick(VERDICTS, random) ?? "failed";
-  return { ...record, verdict, expiresAt: Math.ceil(record.generation / 60_000) + DAY_MINUTES };
+function dead(record: MemberRecord, random: Random): MemberRecord {
+  const status = pick(STATUSES, random) ?? "failed";
+  return { ...record, status, expiresAt: Math.ceil(record.generation / 60_000) + DAY_MINUTES };
 }
 
 function invented(liar: HostileMember, random: Random): MemberRecord[] {
@@ -67,11 +67,11 @@ function named<Name extends string>(
 
 /** All deceits, by their names. */
 const DECEITS = named({
-  /** Live members are gone, and most watchers agreed. */
-  verdicts: {
+  /** Live members are dead, and most watchers agreed. */
+  declarations: {
     says(liar, random) {
       const victim = victimOf(liar, random);
-      if (victim?.verdict === "live") liar.tells(gone(victim, random));
+      if (victim?.status === "live") liar.tells(dead(victim, random));
     },
   },
   /** Another name, by a higher version. */
@@ -112,15 +112,15 @@ const DECEITS = named({
   /** The tombstones of such, which take the places of true ones. */
   tombstones: {
     says(liar, random) {
-      liar.tells(...invented(liar, random).map((record) => gone(record, random)));
+      liar.tells(...invented(liar, random).map((record) => dead(record, random)));
     },
   },
   /** Its watchers' questions are answered by what is not so. */
-  findings: {
+  results: {
     rewrites(frame, random) {
-      if (frame.type !== "evidence") return frame;
-      const finding = pick(["answered", "silent", "refused"] as const, random) ?? "silent";
-      return { ...frame, finding, late: randomIndex(10, random) };
+      if (frame.type !== "indirect-result") return frame;
+      const result = pick(["reachable", "silent", "refused"] as const, random) ?? "silent";
+      return { ...frame, result, late: randomIndex(10, random) };
     },
   },
   /** It passes nothing on, and its list is always that of the other. */
@@ -155,7 +155,13 @@ const DECEITS = named({
       if (victim === undefined) return;
       const { address, generation } = victim;
       const seq = randomIndex(2 ** 31, random);
-      liar.says({ type: "ask", seq, address, generation, qualityCheck: random() < 0.5 ? 0 : 10 });
+      liar.says({
+        type: "indirect-probe",
+        seq,
+        address,
+        generation,
+        qualityCheck: random() < 0.5 ? 0 : 10,
+      });
     },
   },
   /** Others may have time, who are nowhere. */
@@ -215,5 +221,5 @@ export function deceive(
 /** Some of all deceits, and at least one. */
 export function drawDeceits(random: Random): DeceitName[] {
   const drawn = DECEIT_NAMES.filter(() => random() < 0.2);
-  return drawn.length > 0 ? drawn : [pick(DECEIT_NAMES, random) ?? "verdicts"];
+  return drawn.length > 0 ? drawn : [pick(DECEIT_NAMES, random) ?? "declarations"];
 }

@@ -103,7 +103,7 @@ export class HostileMember {
 
   /** Tells of records as if most watchers had agreed on them. */
   tells(...records: readonly MemberRecord[]): void {
-    const words = { records: records.map(wholeRecord), first: true, accusing: false };
+    const words = { records: records.map(wholeRecord), first: true, unconfirmed: false };
     this.says({ type: "rumors", ...words });
   }
 

@@ -2,7 +2,11 @@
 
 export type { PeerRecord } from "../core/base/record.js";
 export type { RecordChange } from "../core/legacy/legacy-table.js";
-export type { MemberRecord, MetadataEntry, Verdict } from "../core/membership/member-record.js";
+export type {
+  MemberRecord,
+  MetadataEntry,
+  RecordStatus,
+} from "../core/membership/member-record.js";
 export type { TableChange } from "../core/membership/membership-table.js";
 export { CheckerSet, type CheckerSetOptions } from "./checkers/checker-set.js";
 export type { RestWatch } from "./checkers/rest.js";

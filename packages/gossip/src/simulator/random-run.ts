@@ -237,7 +237,7 @@ class RandomWorld {
 
   #simulator(seed: number, costs: Costs): Simulator {
     const { peers, originals, strangers, hasTwin } = this.#shape;
-    const { pingPeriodMs, failureDetection, limits, goneRetentionMs, hasDisk } = this.#shape;
+    const { pingPeriodMs, failureDetection, limits, deadRetentionMs, hasDisk } = this.#shape;
     const ours = peers - strangers;
     const [seeds, strangerSeeds] = this.#seeds;
     return new Simulator({
@@ -255,7 +255,7 @@ class RandomWorld {
         pingPeriodMs,
         failureDetection,
         limits,
-        ...(goneRetentionMs === undefined ? {} : { goneRetentionMs }),
+        ...(deadRetentionMs === undefined ? {} : { deadRetentionMs }),
         ...(hasDisk ? { dataDir: "disk" } : {}),
       },
       optionsOf: (index) =>

@@ -135,16 +135,16 @@ describe("no run has", () => {
 
 test("runs of days are of few native peers, with as many ping periods of faults as others", () => {
   expect(SLOW.length).toBeGreaterThan(0);
-  for (const { peers, failureDetection, goneRetentionMs = 0, ...shape } of SLOW) {
+  for (const { peers, failureDetection, deadRetentionMs = 0, ...shape } of SLOW) {
     expect(peers).toBeLessThanOrEqual(5);
     expect(failureDetection).toBe("suspicion");
     expect(shape.faultsEndMs).toBeGreaterThan(3 * 24 * 3_600_000);
     // Some of the members are forgotten while the faults go on.
-    expect(goneRetentionMs).toBeGreaterThanOrEqual(10 * 60_000);
-    expect(goneRetentionMs).toBeLessThan(shape.faultsEndMs);
+    expect(deadRetentionMs).toBeGreaterThanOrEqual(10 * 60_000);
+    expect(deadRetentionMs).toBeLessThan(shape.faultsEndMs);
   }
   const fast = SHAPES.filter((shape) => !SLOW.includes(shape));
-  expect(shareOf(({ goneRetentionMs }) => goneRetentionMs !== undefined, fast)).toBe(0);
+  expect(shareOf(({ deadRetentionMs }) => deadRetentionMs !== undefined, fast)).toBe(0);
 });
 
 describe("what is given", () => {

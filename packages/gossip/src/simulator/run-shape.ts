@@ -24,7 +24,7 @@ export interface RunShape {
   readonly faultsEndMs: number;
   readonly network: NetworkOptions;
   readonly limits: Partial<Limits>;
-  readonly goneRetentionMs: number | undefined;
+  readonly deadRetentionMs: number | undefined;
   /** Whether peers keep what they know on a disk. */
   readonly hasDisk: boolean;
   /** Whether the seeds are given by a DNS name. */
@@ -87,7 +87,7 @@ export function drawShape({ seed, peers: given, failureDetection }: GivenShape):
     faultsEndMs,
     network: drawNetwork(random),
     limits: drawLimits(random),
-    goneRetentionMs: isSlow ? drawRetention(random) : undefined,
+    deadRetentionMs: isSlow ? drawRetention(random) : undefined,
     hasDisk: drawIf(random, 1 / 2),
     usesDns: drawIf(random, 1 / 6) && groups.originals === 0 && groups.strangers === 0,
     startOverMs: drawIf(random, 1 / 4) ? random() * 0.3 * FAST_END_MS : 0,
@@ -175,7 +175,7 @@ function drawLimits(random: Random): Partial<Limits> {
     maxMetadataKeys: 16,
     maxMessageBytes: 4 * maxMetadataBytes + DEFAULT_LIMITS.maxNameBytes,
     maxUnsentBytes: 65_536,
-    maxGoneMembers: 2 + Math.floor(draw * 16),
+    maxDeadMembers: 2 + Math.floor(draw * 16),
     maxQueuedEvents: 8,
     maxTopics: 4,
     maxPublishers: 16,

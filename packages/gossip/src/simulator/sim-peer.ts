@@ -221,7 +221,7 @@ export class SimPeer {
     return this.#parts?.engine.listSize ?? 0;
   }
 
-  /** True when that address is a member of it, live or gone. */
+  /** True when that address is a member of it, live or dead. */
   remembers(address: string): boolean {
     return this.#parts?.engine.remembers(address) ?? false;
   }
@@ -304,7 +304,7 @@ export class SimPeer {
     this.#formerSnapshot = this.#snapshot;
     this.#snapshot = this.#disk;
     this.#context.tellEach((each) => each.onEnd?.(this));
-    // The process is gone before its peer is stopped, so that nothing of the stop is seen outside.
+    // The process is dead before its peer is stopped, so that nothing of the stop is seen outside.
     this.#endConnections();
     this.host.endProcess();
     void this.#parts?.peer.stop();
@@ -330,7 +330,7 @@ export class SimPeer {
       address,
       before: wasListed ? listed(before) : undefined,
       after: isListed ? listed(after) : undefined,
-      wasGone: !wasListed && before !== undefined,
+      wasDead: !wasListed && before !== undefined,
     };
     tellEach((each) => each.onRecordChange?.(this, recordChange));
   }

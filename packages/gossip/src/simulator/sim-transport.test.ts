@@ -106,10 +106,10 @@ describe("a call that fails", () => {
     const world = new BareWorld();
     const notes = new Notes(world);
     const transport = world.transport(world.host());
-    const gone = world.server(echo);
-    gone.isUp = false;
+    const dead = world.server(echo);
+    dead.isUp = false;
     call(transport, world.server(neverRespond), notes, { timeoutMs: 300 });
-    call(transport, gone, notes, { timeoutMs: 400 });
+    call(transport, dead, notes, { timeoutMs: 400 });
     transport.call(
       { address: "10.9.9.9:1", method: "", messages: [], timeoutMs: 500, maxMessages: 1 },
       (outcome) => notes.note(textOf(outcome)),

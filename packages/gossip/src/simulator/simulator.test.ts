@@ -171,14 +171,14 @@ describe("faults of a process", () => {
     sim.resume(sim.peer(2));
     sim.runFor(10_000);
     expect(sim.agrees).toBe(true);
-    expect(sim.peer(0).peer.stats().goneMembers).toBe(0);
+    expect(sim.peer(0).peer.stats().deadMembers).toBe(0);
   });
 
   test("a blocked peer answers nobody, though its timers run", () => {
     const sim = cluster(3);
     sim.block(sim.peer(2));
     msUntilRemoved(sim, 0, 2);
-    // Its own deadlines have passed too: it takes the others for gone.
+    // Its own deadlines have passed too: it takes the others for dead.
     sim.runFor(5_000);
     expect(namesSeenBy(sim.peer(2))).toEqual(["peer-2"]);
     sim.unblock(sim.peer(2));

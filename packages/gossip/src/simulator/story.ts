@@ -18,7 +18,7 @@ const NAMED = 6;
 /** Steps between two peers that lead somewhere. */
 const TOLD_STEPS: ReadonlySet<HistoryStep["type"]> = new Set([
   "link-broken",
-  "evidence",
+  "indirect-result",
   "declared-failed",
   "out-of-reach",
 ]);
@@ -34,9 +34,9 @@ export async function storyOf(failed: RandomRunResult): Promise<string[]> {
   const ending = endingOf(failed);
   if (ending === undefined) return [];
   const { seed, peers, failureDetection, faults, faultsForMs } = failed;
-  const teller = new Storyteller(ending);
-  await tryRandom({ seed, peers, failureDetection, faults, faultsForMs, observer: teller });
-  return teller.lines();
+  const reporter = new Storyteller(ending);
+  await tryRandom({ seed, peers, failureDetection, faults, faultsForMs, observer: reporter });
+  return reporter.lines();
 }
 
 /** What was thrown concerns nobody in particular, so that all is told before it. */
@@ -92,7 +92,7 @@ class Storyteller implements StepObserver {
     const { observer, subject } = this.#ending;
     const isBetween = peer.address === observer && (subject === undefined || address === subject);
     if (!isBetween || !TOLD_STEPS.has(step.type)) return;
-    const what = "finding" in step ? `${step.watcher} finds ${step.finding}` : reasonOf(step);
+    const what = "result" in step ? `${step.watcher} finds ${step.result}` : reasonOf(step);
     this.#note(peer.host.trueMs, `${peer.name} on ${address}: ${step.type} ${what}`);
   }
 

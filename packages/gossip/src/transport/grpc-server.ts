@@ -34,7 +34,7 @@ import { ReadingTurns } from "./reading-turns.js";
 import { TlsDoor } from "./tls-accept.js";
 import type { TlsIdentity } from "./tls-identity.js";
 import { endedByOther } from "./tls-refusal.js";
-import { InboundStreams, MAX_TOOL_REQUEST_BYTES } from "./tool-calls.js";
+import { MAX_TOOL_REQUEST_BYTES, ToolCalls } from "./tool-calls.js";
 import type { LinkService, ListenOptions } from "./transport.js";
 import type { TransportTls } from "./transport-tls.js";
 
@@ -91,7 +91,7 @@ export class GrpcServer {
   readonly #sockets = new Map<string, { readonly socket: Socket; readonly place: InboundPlace }>();
   readonly #accounts: CallerAccounts;
   readonly #links = new Set<InboundLink>();
-  readonly #streams = new InboundStreams();
+  readonly #streams = new ToolCalls();
   readonly #turns = new ReadingTurns();
   #onClose: () => void = () => {};
   #isClosed = false;

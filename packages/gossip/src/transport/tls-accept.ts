@@ -7,9 +7,9 @@ import { createServer, type Server, type TLSSocket, type TlsOptions } from "node
 import { TlsIdentity } from "./tls-identity.js";
 import {
   TLS_REFUSAL_REASONS,
+  type TlsDecision,
   type TlsFailure,
-  type TlsVerdict,
-  tlsVerdict,
+  tlsDecision,
 } from "./tls-refusal.js";
 import type { TransportTls } from "./transport-tls.js";
 
@@ -101,11 +101,11 @@ export class TlsDoor {
     const refused = refusedFor(socket);
     // Nothing was said: a look whether the port is open.
     if (refused === undefined && raw.bytesRead === 0 && error.code === "ECONNRESET") return;
-    this.#tell(names.get(raw) ?? "a caller", tlsVerdict(error, refused));
+    this.#tell(names.get(raw) ?? "a caller", tlsDecision(error, refused));
   }
 
-  #tell(from: string, verdict: TlsVerdict): void {
-    const failure: TlsFailure = { ...verdict, direction: "inbound", from };
+  #tell(from: string, decision: TlsDecision): void {
+    const failure: TlsFailure = { ...decision, direction: "inbound", from };
     this.#options.tls.onFailure(failure);
   }
 }

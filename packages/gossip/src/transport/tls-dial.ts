@@ -6,7 +6,7 @@ import type { Socket } from "node:net";
 import { connect, type PeerCertificate, type TLSSocket } from "node:tls";
 import { parseAddress } from "../core/base/address.js";
 import { TlsIdentity } from "./tls-identity.js";
-import { endedByOther, TLS_REFUSAL_REASONS, type TlsVerdict, tlsVerdict } from "./tls-refusal.js";
+import { endedByOther, TLS_REFUSAL_REASONS, type TlsDecision, tlsDecision } from "./tls-refusal.js";
 import type { TransportTls } from "./transport-tls.js";
 
 /** Whom we dial. */
@@ -24,7 +24,7 @@ export class TlsDial {
   readonly #tls: TransportTls;
   readonly #target: TlsTarget;
   /** What the other side said of our certificate, which it sees after the handshake is over for us. */
-  #said: TlsVerdict | undefined;
+  #said: TlsDecision | undefined;
   #isSecured = false;
 
   constructor(tls: TransportTls, target: TlsTarget) {
@@ -63,9 +63,9 @@ export class TlsDial {
    */
   tellEnded(): string | undefined {
     if (!this.#isSecured) return undefined;
-    const verdict = this.#said ?? endedByOther();
-    this.#tell(verdict);
-    return verdict.reason;
+    const decision = this.#said ?? endedByOther();
+    this.#tell(decision);
+    return decision.reason;
   }
 
   /** In place of Node's own check, so that it has to be the whole of it. */
@@ -80,22 +80,22 @@ export class TlsDial {
 
   /** In TLS 1.3 the other side looks at our certificate when we have done with its own. */
   #onLateError(error: NodeJS.ErrnoException): void {
-    if (error.code?.includes("_ALERT_") === true) this.#said = tlsVerdict(error);
+    if (error.code?.includes("_ALERT_") === true) this.#said = tlsDecision(error);
   }
 
   #refuse(error: NodeJS.ErrnoException, socket: Socket): Error {
     // We gave it up ourselves, or there was no connection to begin with.
     if (error.name === "AbortError" || socket.bytesWritten === 0) return error;
-    const verdict: TlsVerdict =
+    const decision: TlsDecision =
       error instanceof WrongNameError
         ? { cause: "wrong-name", reason: error.message }
-        : tlsVerdict(error, faultOf(error));
-    this.#tell(verdict);
-    return new Error(verdict.reason, { cause: error });
+        : tlsDecision(error, faultOf(error));
+    this.#tell(decision);
+    return new Error(decision.reason, { cause: error });
   }
 
-  #tell(verdict: TlsVerdict): void {
-    this.#tls.onFailure({ ...verdict, direction: "outbound", from: this.#target.address });
+  #tell(decision: TlsDecision): void {
+    this.#tls.onFailure({ ...decision, direction: "outbound", from: this.#target.address });
   }
 }
 

@@ -30,7 +30,7 @@ export interface TlsFailure {
 }
 
 /** What was refused, and the words for it. */
-export interface TlsVerdict {
+export interface TlsDecision {
   readonly cause: TlsFailure["cause"];
   readonly reason: string;
 }
@@ -84,10 +84,10 @@ const HINT =
   "it may not trust our certificate, or not find its own name in ours; its log and the metric gossip_tls_refused_total there tell why";
 
 /** What to make of an error of a handshake; `refused` is the fault that Node found in a certificate. */
-export function tlsVerdict(
+export function tlsDecision(
   error: Error & { code?: string | undefined },
   refused?: string | undefined,
-): TlsVerdict {
+): TlsDecision {
   const code = refused ?? error.code ?? "";
   const ofCertificate = CERTIFICATE_CAUSES[code];
   const cause = ofCertificate ?? PROTOCOL_CAUSES[code];
@@ -99,7 +99,7 @@ export function tlsVerdict(
 }
 
 /** What TLS tells of a connection that the other side ended right after the handshake. */
-export function endedByOther(): TlsVerdict {
+export function endedByOther(): TlsDecision {
   return {
     cause: "by-other",
     reason: `it closed the connection right after the handshake, without a word: ${HINT}`,

@@ -21,7 +21,7 @@ const STATUSES: Readonly<Record<StreamRefusal["type"], StatusCode>> = {
 };
 
 /** The calls that are under way. */
-export class InboundStreams {
+export class ToolCalls {
   /** The oldest first. */
   readonly #open = new Set<InboundStream>();
 

@@ -6,7 +6,7 @@ import { create, fromBinary, type MessageInitShape, toBinary } from "@bufbuild/p
 import { describe, expect, test } from "vitest";
 import {
   FrameSchema,
-  type MemberRecord_Verdict,
+  type MemberRecord_Status,
   MemberRecordSchema,
   RecordsSchema,
 } from "../../../../test/gen/gossip/v1/gossip_pb.js";
@@ -53,13 +53,13 @@ function rejected(reason: RejectionReason, example: unknown = ADDRESS, count = 1
 }
 
 /** The record of {@link ADDRESS} at version 7. */
-const GOOD: TheirRecord = { address: ADDRESS, generation: 5n, version: 7, verdict: 1, name: "me" };
+const GOOD: TheirRecord = { address: ADDRESS, generation: 5n, version: 7, status: 1, name: "me" };
 const RECORD: SentRecord = {
   address: ADDRESS,
   generation: 5,
   incarnation: 0,
   version: 7,
-  verdict: "live",
+  status: "live",
   name: "me",
   metadata: new Map(),
   expiresAt: 0,
@@ -67,9 +67,9 @@ const RECORD: SentRecord = {
   deletedKeys: [],
 };
 
-/** A verdict that the contract may not have. */
-function verdict(number: number): TheirRecord {
-  return { verdict: number as MemberRecord_Verdict };
+/** A status that the contract may not have. */
+function status(number: number): TheirRecord {
+  return { status: number as MemberRecord_Status };
 }
 
 function entry(key: string, text: string, version = 0) {
@@ -102,9 +102,9 @@ describe("a record is dropped with its reason, and the others of its frame count
     ["version-out-of-range", "an incarnation", { incarnation: maxVersion + 1 }],
     ["version-out-of-range", "a change since later", { sinceVersion: 8 }],
     ["version-out-of-range", "a key written later", { metadata: [entry("a", "b", 8)] }],
-    ["verdict-unknown", "none", verdict(0)],
-    ["verdict-unknown", "one of a later version", verdict(5)],
-    ["verdict-unknown", "below 0", verdict(-1)],
+    ["status-unknown", "none", status(0)],
+    ["status-unknown", "one of a later version", status(5)],
+    ["status-unknown", "below 0", status(-1)],
     ["name-too-long", "a byte too long", { name: "a".repeat(1_025) }],
     ["name-too-long", "few characters of many bytes", { name: "é".repeat(513) }],
     ["key-malformed", "an empty key", { metadata: [entry("", "b")] }],
@@ -146,7 +146,7 @@ describe("a record is dropped with its reason, and the others of its frame count
           { ...RECORD, name: "after" },
         ],
         first: false,
-        accusing: false,
+        unconfirmed: false,
       },
       rejections: rejected(reason, example),
     });
@@ -170,13 +170,13 @@ describe("a record is dropped with its reason, and the others of its frame count
   test("key-malformed: a key that is no UTF-8", () => {
     const good = "0a0e 31302e302e332e31373a37393436 1005 2007 2801";
     const { frame, rejections } = decode(hex(`421f 0a1d ${good} 3a05 0a01ff 1200`));
-    expect(frame).toEqual({ type: "rumors", records: [], first: false, accusing: false });
+    expect(frame).toEqual({ type: "rumors", records: [], first: false, unconfirmed: false });
     expect(rejections).toEqual(rejected("key-malformed"));
   });
 
   test("undecodable: a record that is no protobuf", () => {
     const { frame, rejections } = decode(hex("4209 0a07 0a05 ff3a313a32"));
-    expect(frame).toEqual({ type: "rumors", records: [], first: false, accusing: false });
+    expect(frame).toEqual({ type: "rumors", records: [], first: false, unconfirmed: false });
     expect(rejections).toEqual(rejected("undecodable", expect.any(String)));
     // The name goes beyond the record, into the flag of the frame.
     expect(decode(hex("4207 0a03 3203 61 1001")).rejections).toEqual(
@@ -194,7 +194,7 @@ describe("a record is dropped with its reason, and the others of its frame count
   test("too-many-records: those that come after the limit, malformed ones counted too", () => {
     const bytes = rumors({ address: "" }, {}, {}, {});
     expect(decode(bytes, { maxRecordsPerFrame: 2 })).toEqual({
-      frame: { type: "rumors", records: [RECORD], first: false, accusing: false },
+      frame: { type: "rumors", records: [RECORD], first: false, unconfirmed: false },
       rejections: [...rejected("address-empty", ""), ...rejected("too-many-records", "", 2)],
     });
   });
@@ -210,10 +210,15 @@ describe("a frame is dropped with its reason", () => {
     ["frame-unknown", "nothing at all", hex("")],
     ["frame-unknown", "a kind of a later version", hex("fa0702 0801")],
     ["frame-unknown", "a comparison", hex("1a02 1004")],
-    ["frame-unknown", "a finding", hex("5202 1004")],
-    ["frame-unknown", "no finding", message({ case: "evidence", value: {} })],
+    ["frame-unknown", "a result", hex("5202 1004")],
+    ["frame-unknown", "no result", message({ case: "indirectResult", value: {} })],
     ["address-empty", "a hello of nobody", message({ case: "hello", value: {} }), ""],
-    ["address-malformed", "an ask", message({ case: "ask", value: { address: "me" } }), "me"],
+    [
+      "address-malformed",
+      "an ask",
+      message({ case: "indirectProbe", value: { address: "me" } }),
+      "me",
+    ],
     [
       "generation-out-of-range",
       "a hello",
@@ -258,7 +263,7 @@ describe("a frame is dropped with its reason", () => {
   });
 
   test("the last of two kinds counts", () => {
-    const ask: TheirKind = { case: "ask", value: { address: ADDRESS, seq: 4 } };
+    const ask: TheirKind = { case: "indirectProbe", value: { address: ADDRESS, seq: 4 } };
     const goodbye: TheirKind = { case: "goodbye", value: { reason: "leaving" } };
     const { frame } = decode(Buffer.concat([message(ask), message(goodbye)]));
     expect(frame).toEqual({ type: "goodbye", reason: "leaving" });
@@ -338,12 +343,12 @@ describe("the memory", () => {
   test("gives the same record for the same bytes, whatever frame they come in", () => {
     const codec = new NativeCodec(DEFAULT_LIMITS);
     const sent: Frame[] = [
-      { type: "rumors", records: [RECORD], first: true, accusing: false },
+      { type: "rumors", records: [RECORD], first: true, unconfirmed: false },
       {
         type: "rumors",
         records: [{ ...RECORD, version: 8 }, RECORD],
         first: false,
-        accusing: false,
+        unconfirmed: false,
       },
       { type: "records", seq: 1, records: [RECORD], last: true },
     ];
@@ -361,13 +366,13 @@ describe("the memory", () => {
     const metadata = new Map([["a", { value: "b", version: 7 }]]);
     const change: SentRecord = { ...RECORD, metadata, sinceVersion: 6, deletedKeys: ["c"] };
     const records = [{ ...RECORD, metadata }, change, { ...change, deletedKeys: [] }];
-    const bytes = codec.encode({ type: "rumors", records, first: true, accusing: false });
+    const bytes = codec.encode({ type: "rumors", records, first: true, unconfirmed: false });
     for (let time = 0; time < 2; time += 1) {
       expect(decodeWith(codec, bytes).frame).toEqual({
         type: "rumors",
         records,
         first: true,
-        accusing: false,
+        unconfirmed: false,
       });
     }
   });
@@ -378,7 +383,7 @@ describe("the memory", () => {
     const data = new Uint8Array([1, 2, 3]);
     for (let version = 1; version < 2_000; version += 1) {
       const record = { ...RECORD, version, metadata: new Map([["a", { value: data, version }]]) };
-      const frame: Frame = { type: "rumors", records: [record], first: true, accusing: false };
+      const frame: Frame = { type: "rumors", records: [record], first: true, unconfirmed: false };
       const bytes = codec.encode(frame);
       buffer.set(bytes);
       const decoded = decodeWith(codec, buffer.subarray(0, bytes.length));
@@ -389,9 +394,9 @@ describe("the memory", () => {
 
   test("holds nothing that is bad: it is dropped, and counted, each time", () => {
     const codec = new NativeCodec(DEFAULT_LIMITS);
-    const bytes = rumors(verdict(9));
+    const bytes = rumors(status(9));
     for (let time = 0; time < 3; time += 1) {
-      expect(decodeWith(codec, bytes).rejections).toEqual(rejected("verdict-unknown"));
+      expect(decodeWith(codec, bytes).rejections).toEqual(rejected("status-unknown"));
     }
   });
 });

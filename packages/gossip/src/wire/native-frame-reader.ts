@@ -5,11 +5,11 @@ import type { Inflation } from "../core/base/caller-accounts.js";
 import type { Fingerprint } from "../core/base/fingerprint.js";
 import type { RejectionCounter } from "../core/base/rejection.js";
 import type {
-  Ask,
   Comparison,
-  Evidence,
   Frame,
   Hello,
+  IndirectProbe,
+  IndirectResult,
   Messages,
   Probe,
   ProbeAnswer,
@@ -25,17 +25,17 @@ import { readLinks } from "./native-links.js";
 import { readHashes, readIds, readLanes, readSymbols } from "./native-packed.js";
 import type { NativeRecordsReader } from "./native-records-reader.js";
 import {
-  ASK,
   COMPARISONS,
-  EVIDENCE,
-  FINDINGS,
   FINGERPRINT,
   FRAME,
   GOODBYE,
   HELLO,
+  INDIRECT_PROBE,
+  INDIRECT_RESULT,
   MESSAGES,
   PROBE,
   PROBE_ANSWER,
+  PROBE_RESULTS,
   RECORDS_REQUEST,
   SEQ,
   SILENT_ORIGINAL,
@@ -114,10 +114,10 @@ export class NativeFrameReader {
         return readSymbolsFrame(reader, fields);
       case FRAME["records-request"]:
         return readRecordsRequest(reader, fields);
-      case FRAME.ask:
-        return this.#checked(readAsk(fields), rejections);
-      case FRAME.evidence:
-        return readEvidence(fields, rejections);
+      case FRAME["indirect-probe"]:
+        return this.#checked(readIndirectProbe(fields), rejections);
+      case FRAME["indirect-result"]:
+        return readIndirectResult(fields, rejections);
       case FRAME.goodbye:
         return { type: "goodbye", reason: fields.text(GOODBYE.reason) };
       case FRAME["links-request"]:
@@ -146,7 +146,10 @@ export class NativeFrameReader {
   }
 
   /** A frame that says who it is about; undefined, with a rejection, when that is malformed. */
-  #checked<Kind extends Hello | Ask>(frame: Kind, rejections: RejectionCounter): Kind | undefined {
+  #checked<Kind extends Hello | IndirectProbe>(
+    frame: Kind,
+    rejections: RejectionCounter,
+  ): Kind | undefined {
     const { address, generation } = frame;
     // Who says an address in a hello that is not allowed is refused, and told so.
     const { maxAddressLength } = this.#limits;
@@ -277,13 +280,13 @@ function readRecordsRequest(reader: ByteReader, fields: NativeFields): RecordsRe
   return { type: "records-request", seq: fields.uint32(SEQ), hashes, all };
 }
 
-function readAsk(fields: NativeFields): Ask {
+function readIndirectProbe(fields: NativeFields): IndirectProbe {
   return {
-    type: "ask",
+    type: "indirect-probe",
     seq: fields.uint32(SEQ),
-    address: fields.text(ASK.address),
-    generation: fields.number(ASK.generation),
-    qualityCheck: fields.uint32(ASK.qualityCheck),
+    address: fields.text(INDIRECT_PROBE.address),
+    generation: fields.number(INDIRECT_PROBE.generation),
+    qualityCheck: fields.uint32(INDIRECT_PROBE.qualityCheck),
   };
 }
 
@@ -293,10 +296,14 @@ function readMessages(reader: ByteReader, fields: NativeFields): Messages {
   return { type: "messages", data };
 }
 
-function readEvidence(fields: NativeFields, rejections: RejectionCounter): Evidence | undefined {
-  const finding = FINDINGS[fields.number(EVIDENCE.finding)];
-  const late = fields.uint32(EVIDENCE.late);
-  if (finding !== undefined) return { type: "evidence", seq: fields.uint32(SEQ), finding, late };
-  rejections.add("frame-unknown", "a finding that is not known here");
+function readIndirectResult(
+  fields: NativeFields,
+  rejections: RejectionCounter,
+): IndirectResult | undefined {
+  const result = PROBE_RESULTS[fields.number(INDIRECT_RESULT.result)];
+  const late = fields.uint32(INDIRECT_RESULT.late);
+  if (result !== undefined)
+    return { type: "indirect-result", seq: fields.uint32(SEQ), result, late };
+  rejections.add("frame-unknown", "a result that is not known here");
   return undefined;
 }

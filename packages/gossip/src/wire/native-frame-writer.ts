@@ -8,17 +8,17 @@ import { writeLinks } from "./native-links.js";
 import { writeHashes, writeIds, writeLanes, writeSymbols } from "./native-packed.js";
 import type { NativeRecordMemory } from "./native-record-memory.js";
 import {
-  ASK,
   COMPARISONS,
-  EVIDENCE,
-  FINDINGS,
   FINGERPRINT,
   FRAME,
   GOODBYE,
   HELLO,
+  INDIRECT_PROBE,
+  INDIRECT_RESULT,
   MESSAGES,
   PROBE,
   PROBE_ANSWER,
+  PROBE_RESULTS,
   RECORDS,
   RECORDS_REQUEST,
   RUMORS,
@@ -69,13 +69,13 @@ export class NativeFrameWriter {
         return this.#writeRecords(frame);
       case "rumors":
         return this.#writeRumors(frame);
-      case "ask":
-        writer.text(ASK.address, frame.address);
-        writer.number(ASK.generation, frame.generation);
-        return writer.number(ASK.qualityCheck, frame.qualityCheck);
-      case "evidence":
-        writer.number(EVIDENCE.finding, FINDINGS.indexOf(frame.finding));
-        return writer.number(EVIDENCE.late, frame.late);
+      case "indirect-probe":
+        writer.text(INDIRECT_PROBE.address, frame.address);
+        writer.number(INDIRECT_PROBE.generation, frame.generation);
+        return writer.number(INDIRECT_PROBE.qualityCheck, frame.qualityCheck);
+      case "indirect-result":
+        writer.number(INDIRECT_RESULT.result, PROBE_RESULTS.indexOf(frame.result));
+        return writer.number(INDIRECT_RESULT.late, frame.late);
       case "goodbye":
         return writer.text(GOODBYE.reason, frame.reason);
       case "links-request":
@@ -102,10 +102,10 @@ export class NativeFrameWriter {
     writer.flag(RECORDS.last, last);
   }
 
-  #writeRumors({ records, first, accusing, agesMs }: Rumors): void {
+  #writeRumors({ records, first, unconfirmed, agesMs }: Rumors): void {
     for (const record of records) this.#records.writeSent(this.#writer, RUMORS.records, record);
     this.#writer.flag(RUMORS.first, first);
-    this.#writer.flag(RUMORS.accusing, accusing);
+    this.#writer.flag(RUMORS.unconfirmed, unconfirmed);
     if (agesMs !== undefined) writeDurations(this.#writer, RUMORS.agesUs, agesMs);
   }
 }

@@ -4,11 +4,11 @@ import { create, fromBinary, type MessageInitShape, toBinary } from "@bufbuild/p
 import fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import {
-  Evidence_Finding,
   FrameSchema,
+  IndirectResult_Result,
   LinkReport_Probe,
   type LinkReportSchema,
-  MemberRecord_Verdict,
+  MemberRecord_Status,
   type MemberRecordSchema,
   type MetadataEntrySchema,
   ProbeAnswer_Comparison,
@@ -17,7 +17,7 @@ import { DEFAULT_LIMITS } from "../core/base/limits.js";
 import { RejectionCounter } from "../core/base/rejection.js";
 import type { Comparison, Frame, RecordHash } from "../core/links/frames.js";
 import type { LinkDetail } from "../core/links/link-details.js";
-import type { MetadataEntry, SentRecord, Verdict } from "../core/membership/member-record.js";
+import type { MetadataEntry, RecordStatus, SentRecord } from "../core/membership/member-record.js";
 import type { CodedSymbol } from "../core/replication/sketch.js";
 import { LINK_METHOD, NativeCodec } from "./native-dialect.js";
 
@@ -31,16 +31,16 @@ const COMPARISONS = {
   "whole-list": ProbeAnswer_Comparison.WHOLE_LIST,
   busy: ProbeAnswer_Comparison.BUSY,
 };
-const FINDINGS = {
-  answered: Evidence_Finding.ANSWERED,
-  silent: Evidence_Finding.SILENT,
-  refused: Evidence_Finding.REFUSED,
+const PROBE_RESULTS = {
+  reachable: IndirectResult_Result.REACHABLE,
+  silent: IndirectResult_Result.SILENT,
+  refused: IndirectResult_Result.REFUSED,
 };
-const VERDICTS = {
-  live: MemberRecord_Verdict.LIVE,
-  left: MemberRecord_Verdict.LEFT,
-  failed: MemberRecord_Verdict.FAILED,
-  forgotten: MemberRecord_Verdict.FORGOTTEN,
+const STATUSES = {
+  live: MemberRecord_Status.LIVE,
+  left: MemberRecord_Status.LEFT,
+  failed: MemberRecord_Status.FAILED,
+  forgotten: MemberRecord_Status.FORGOTTEN,
 };
 
 function decode(bytes: Uint8Array): Frame | undefined {
@@ -95,13 +95,13 @@ function theirEntry(
 }
 
 function theirRecord(record: SentRecord): MessageInitShape<typeof MemberRecordSchema> {
-  const { address, generation, incarnation, version, verdict, name, expiresAt } = record;
+  const { address, generation, incarnation, version, status, name, expiresAt } = record;
   return {
     address,
     generation: BigInt(generation),
     incarnation,
     version,
-    verdict: VERDICTS[verdict],
+    status: STATUSES[status],
     name,
     metadata: [
       ...Array.from(record.metadata, ([key, entry]) => theirEntry(key, entry)),
@@ -180,14 +180,14 @@ function theirKind(frame: Frame): TheirKind {
         value: {
           records: frame.records.map(theirRecord),
           first: frame.first,
-          accusing: frame.accusing,
+          unconfirmed: frame.unconfirmed,
           agesUs: (frame.agesMs ?? []).map((ageMs = 0) => Math.round(ageMs * 1_000)),
         },
       };
-    case "ask":
-      return { case: "ask", value: { ...frame, generation: BigInt(frame.generation) } };
-    case "evidence":
-      return { case: "evidence", value: { ...frame, finding: FINDINGS[frame.finding] } };
+    case "indirect-probe":
+      return { case: "indirectProbe", value: { ...frame, generation: BigInt(frame.generation) } };
+    case "indirect-result":
+      return { case: "indirectResult", value: { ...frame, result: PROBE_RESULTS[frame.result] } };
     case "goodbye":
       return { case: "goodbye", value: { reason: frame.reason } };
     case "links-request":
@@ -236,7 +236,7 @@ const live = fc.record({
   generation,
   incarnation: fc.nat(2 ** 30),
   version: fc.integer({ min: VERSION, max: 2 ** 30 }),
-  verdict: fc.constant<Verdict>("live"),
+  status: fc.constant<RecordStatus>("live"),
   name: text,
   metadata: fc.array(fc.tuple(key, entry), { maxLength: 4 }).map((entries) => new Map(entries)),
   expiresAt: fc.constant(0),
@@ -251,7 +251,7 @@ const gone = fc
     fc.constantFrom("left" as const, "failed" as const, "forgotten" as const),
     tenMinutes,
   )
-  .map(([record, verdict, expiresAt]) => ({ ...record, verdict, expiresAt, metadata: new Map() }));
+  .map(([record, status, expiresAt]) => ({ ...record, status, expiresAt, metadata: new Map() }));
 const whole: fc.Arbitrary<SentRecord> = fc.oneof(live, gone);
 const partial: fc.Arbitrary<SentRecord> = fc
   .tuple(live, fc.integer({ min: 1, max: VERSION }), fc.uniqueArray(key, { maxLength: 3 }))
@@ -318,7 +318,7 @@ const frames: fc.Arbitrary<Frame> = fc.oneof(
     type: of("rumors"),
     records: fc.array(fc.oneof(whole, partial), { maxLength: 5 }),
     first: fc.boolean(),
-    accusing: fc.boolean(),
+    unconfirmed: fc.boolean(),
   }),
   fc
     .tuple(
@@ -329,14 +329,14 @@ const frames: fc.Arbitrary<Frame> = fc.oneof(
       type: "rumors" as const,
       records: aged.map(([record]) => record),
       first,
-      accusing: false,
+      unconfirmed: false,
       agesMs: aged.map(([, ageMs]) => ageMs),
     })),
-  fc.record({ type: of("ask"), seq: uint32, address, generation, qualityCheck: uint32 }),
+  fc.record({ type: of("indirect-probe"), seq: uint32, address, generation, qualityCheck: uint32 }),
   fc.record({
-    type: of("evidence"),
+    type: of("indirect-result"),
     seq: uint32,
-    finding: fc.constantFrom("answered" as const, "silent" as const, "refused" as const),
+    result: fc.constantFrom("reachable" as const, "silent" as const, "refused" as const),
     late: uint32,
   }),
   fc.record({ type: of("goodbye"), reason: text }),
@@ -414,9 +414,9 @@ describe("every frame", () => {
 describe("of a member that is gone", () => {
   const info = { name: "me", metadata: new Map([["k", { value: "1", version: 2 }]]) };
   const numbers = { generation: 1, incarnation: 0, version: 2, expiresAt: 100 };
-  const told = { address: ADDRESS, verdict: "failed" as const, ...numbers, ...info };
+  const told = { address: ADDRESS, status: "failed" as const, ...numbers, ...info };
   const sent = { ...told, sinceVersion: 0, deletedKeys: [] };
-  const rumors = { type: "rumors" as const, first: false, accusing: false };
+  const rumors = { type: "rumors" as const, first: false, unconfirmed: false };
   const expected = { ...rumors, records: [{ ...sent, metadata: new Map() }] };
 
   test("no metadata is sent", () => {
@@ -466,7 +466,7 @@ describe("bytes that may be anything", () => {
 
   test("cut off in the middle of the frame are no frame", () => {
     const bytes = encode({
-      type: "ask",
+      type: "indirect-probe",
       seq: 1,
       address: ADDRESS,
       generation: 2 ** 40,

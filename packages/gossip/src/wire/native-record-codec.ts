@@ -6,8 +6,8 @@ import {
   agreedMetadata,
   type MemberRecord,
   NO_METADATA,
+  type RecordStatus,
   type SentRecord,
-  type Verdict,
 } from "../core/membership/member-record.js";
 import { sharedExpiry } from "../core/self/wall-clock.js";
 import type { ByteReader } from "./byte-reader.js";
@@ -23,19 +23,19 @@ const ADDRESS = 0x0a;
 const GENERATION = 0x10;
 const INCARNATION = 0x18;
 const VERSION = 0x20;
-const VERDICT = 0x28;
+const STATUS = 0x28;
 const NAME = 0x32;
 const METADATA = 0x3a;
 const EXPIRES_AT = 0x40;
 const SINCE_VERSION = 0x48;
 
-const VERDICT_NUMBERS: Readonly<Record<Verdict, number>> = {
+const STATUS_NUMBERS: Readonly<Record<RecordStatus, number>> = {
   live: 1,
   left: 2,
   failed: 3,
   forgotten: 4,
 };
-const VERDICTS: readonly (Verdict | undefined)[] = [
+const STATUSES: readonly (RecordStatus | undefined)[] = [
   undefined,
   "live",
   "left",
@@ -63,7 +63,7 @@ function writeFields(
   writer.number(GENERATION, record.generation);
   writer.number(INCARNATION, record.incarnation);
   writer.number(VERSION, record.version);
-  writer.number(VERDICT, VERDICT_NUMBERS[record.verdict]);
+  writer.number(STATUS, STATUS_NUMBERS[record.status]);
   writer.text(NAME, record.name);
   for (const [key, entry] of agreedMetadata(record)) writeEntry(writer, METADATA, key, entry);
   for (const key of deletedKeys) writeDeleted(writer, METADATA, key);
@@ -77,7 +77,7 @@ interface ReadRecord {
   generation: number;
   incarnation: number;
   version: number;
-  verdict: number;
+  status: number;
   name: string;
   expiresAt: number;
   sinceVersion: number;
@@ -99,7 +99,7 @@ export function readRecord(
     generation: 0,
     incarnation: 0,
     version: 0,
-    verdict: 0,
+    status: 0,
     name: "",
     expiresAt: 0,
     sinceVersion: 0,
@@ -107,24 +107,24 @@ export function readRecord(
   };
   while (reader.position < end) readField(reader, read);
   reader.expectEnd(end);
-  const verdict = VERDICTS[read.verdict];
+  const status = STATUSES[read.status];
   const reason = rejectionOf(read, limits);
-  if (reason === undefined && verdict !== undefined) return recordOf(read, verdict);
-  rejections.add(reason ?? "verdict-unknown", read.address);
+  if (reason === undefined && status !== undefined) return recordOf(read, status);
+  rejections.add(reason ?? "status-unknown", read.address);
   return undefined;
 }
 
 /** Field by field: to spread an object takes several times as long, and a join reads very many. */
-function recordOf(read: ReadRecord, verdict: Verdict): SentRecord {
+function recordOf(read: ReadRecord, status: RecordStatus): SentRecord {
   const { address, generation, incarnation, version, name, expiresAt, sinceVersion } = read;
   // Peers of earlier versions send metadata of those that are gone too, or what changed of it.
-  const isLive = verdict === "live";
+  const isLive = status === "live";
   return {
     address,
     generation,
     incarnation,
     version,
-    verdict,
+    status,
     name,
     metadata: isLive ? read.metadata.entries : NO_METADATA,
     // Another minute than all others use would have some forget it before the rest, and learn it again.
@@ -149,8 +149,8 @@ function readField(reader: ByteReader, read: ReadRecord): void {
     case VERSION:
       read.version = reader.number();
       break;
-    case VERDICT:
-      read.verdict = reader.number();
+    case STATUS:
+      read.status = reader.number();
       break;
     case NAME:
       read.name = reader.text(reader.size());

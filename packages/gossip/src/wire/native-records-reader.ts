@@ -59,13 +59,13 @@ export class NativeRecordsReader {
   readRumors(reader: ByteReader, end: number, rejections: RejectionCounter): Rumors {
     const read = noRecords();
     let first = false;
-    let accusing = false;
+    let unconfirmed = false;
     let agesMs: (number | undefined)[] = [];
     while (reader.position < end) {
       const tag = reader.number();
       if (tag === RUMORS.records) this.#codec.read(reader, reader.size(), read, rejections);
       else if (tag === RUMORS.first) first = reader.number() !== 0;
-      else if (tag === RUMORS.accusing) accusing = reader.number() !== 0;
+      else if (tag === RUMORS.unconfirmed) unconfirmed = reader.number() !== 0;
       else if (tag === RUMORS.agesUs) agesMs = readDurations(reader);
       else reader.skip(tag);
     }
@@ -74,8 +74,8 @@ export class NativeRecordsReader {
     // Where one was left out, nobody can tell whose they are.
     const isAgeOfEach = agesMs.length > 0 && agesMs.length === records.length;
     return isAgeOfEach
-      ? { type: "rumors", records, first, accusing, agesMs }
-      : { type: "rumors", records, first, accusing };
+      ? { type: "rumors", records, first, unconfirmed, agesMs }
+      : { type: "rumors", records, first, unconfirmed };
   }
 
   #readField(

@@ -11,8 +11,8 @@ export const FRAME = {
   "records-request": 0x32,
   records: 0x3a,
   rumors: 0x42,
-  ask: 0x4a,
-  evidence: 0x52,
+  "indirect-probe": 0x4a,
+  "indirect-result": 0x52,
   goodbye: 0x5a,
   "links-request": 0x62,
   links: 0x6a,
@@ -43,9 +43,9 @@ export const SYMBOLS_REQUEST = { from: 0x10, count: 0x18 } as const;
 export const SYMBOLS = { from: 0x10, symbols: 0x1a } as const;
 export const RECORDS_REQUEST = { hashes: 0x12, all: 0x18 } as const;
 export const RECORDS = { records: 0x12, deflated: 0x1a, last: 0x20 } as const;
-export const RUMORS = { records: 0x0a, first: 0x10, accusing: 0x18, agesUs: 0x22 } as const;
-export const ASK = { address: 0x12, generation: 0x18, qualityCheck: 0x20 } as const;
-export const EVIDENCE = { finding: 0x10, late: 0x18 } as const;
+export const RUMORS = { records: 0x0a, first: 0x10, unconfirmed: 0x18, agesUs: 0x22 } as const;
+export const INDIRECT_PROBE = { address: 0x12, generation: 0x18, qualityCheck: 0x20 } as const;
+export const INDIRECT_RESULT = { result: 0x10, late: 0x18 } as const;
 export const GOODBYE = { reason: 0x0a } as const;
 export const SILENT_ORIGINAL = { address: 0x0a } as const;
 export const MESSAGES = { data: 0x0a } as const;
@@ -63,4 +63,4 @@ export const LINK_REPORT = {
 /** How an answerer's list compares, by its number. */
 export const COMPARISONS = ["same", "different", "whole-list", "busy"] as const;
 /** What a watcher found, by its number. */
-export const FINDINGS = [undefined, "answered", "silent", "refused"] as const;
+export const PROBE_RESULTS = [undefined, "reachable", "silent", "refused"] as const;

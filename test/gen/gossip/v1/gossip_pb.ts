@@ -13,7 +13,7 @@ import type { Message as Message$1 } from "@bufbuild/protobuf";
  * Describes the file gossip/v1/gossip.proto.
  */
 export const file_gossip_v1_gossip: GenFile = /*@__PURE__*/
-  fileDesc("ChZnb3NzaXAvdjEvZ29zc2lwLnByb3RvEglnb3NzaXAudjEihwUKBUZyYW1lEiEKBWhlbGxvGAEgASgLMhAuZ29zc2lwLnYxLkhlbGxvSAASIQoFcHJvYmUYAiABKAsyEC5nb3NzaXAudjEuUHJvYmVIABIuCgxwcm9iZV9hbnN3ZXIYAyABKAsyFi5nb3NzaXAudjEuUHJvYmVBbnN3ZXJIABI0Cg9zeW1ib2xzX3JlcXVlc3QYBCABKAsyGS5nb3NzaXAudjEuU3ltYm9sc1JlcXVlc3RIABIlCgdzeW1ib2xzGAUgASgLMhIuZ29zc2lwLnYxLlN5bWJvbHNIABI0Cg9yZWNvcmRzX3JlcXVlc3QYBiABKAsyGS5nb3NzaXAudjEuUmVjb3Jkc1JlcXVlc3RIABIlCgdyZWNvcmRzGAcgASgLMhIuZ29zc2lwLnYxLlJlY29yZHNIABIjCgZydW1vcnMYCCABKAsyES5nb3NzaXAudjEuUnVtb3JzSAASHQoDYXNrGAkgASgLMg4uZ29zc2lwLnYxLkFza0gAEicKCGV2aWRlbmNlGAogASgLMhMuZ29zc2lwLnYxLkV2aWRlbmNlSAASJQoHZ29vZGJ5ZRgLIAEoCzISLmdvc3NpcC52MS5Hb29kYnllSAASMAoNbGlua3NfcmVxdWVzdBgMIAEoCzIXLmdvc3NpcC52MS5MaW5rc1JlcXVlc3RIABIhCgVsaW5rcxgNIAEoCzIQLmdvc3NpcC52MS5MaW5rc0gAEjQKD3NpbGVudF9vcmlnaW5hbBgOIAEoCzIZLmdvc3NpcC52MS5TaWxlbnRPcmlnaW5hbEgAEicKCG1lc3NhZ2VzGBQgASgLMhMuZ29zc2lwLnYxLk1lc3NhZ2VzSABCBgoEa2luZCIYCghNZXNzYWdlcxIMCgRkYXRhGAEgASgMIvQCCgdNZXNzYWdlEiUKB3JlcXVlc3QYASABKAsyEi5nb3NzaXAudjEuUmVxdWVzdEgAEiUKB2Fuc3dlcnMYAiABKAsyEi5nb3NzaXAudjEuQW5zd2Vyc0gAEiMKBmNhbmNlbBgDIAEoCzIRLmdvc3NpcC52MS5DYW5jZWxIABIyCg50b3BpY19tZXNzYWdlcxgIIAEoCzIYLmdvc3NpcC52MS5Ub3BpY01lc3NhZ2VzSAASLAoLdG9waWNfaGVhZHMYCSABKAsyFS5nb3NzaXAudjEuVG9waWNIZWFkc0gAEiwKC3RvcGljc19oYXNoGAogASgLMhUuZ29zc2lwLnYxLlRvcGljc0hhc2hIABIwCg10b3BpY19yZXF1ZXN0GAsgASgLMhcuZ29zc2lwLnYxLlRvcGljUmVxdWVzdEgAEiwKC3RvcGljX3BydW5lGAwgASgLMhUuZ29zc2lwLnYxLlRvcGljUHJ1bmVIAEIGCgRraW5kIjIKDVRvcGljTWVzc2FnZXMSIQoEcnVucxgBIAMoCzITLmdvc3NpcC52MS5Ub3BpY1J1biKGAgoIVG9waWNSdW4SDQoFdG9waWMYASABKAkSDgoGb3JpZ2luGAIgASgJEhIKCmdlbmVyYXRpb24YAyABKAQSDQoFZmlyc3QYBCABKAQSDAoEYmFzZRgFIAEoBBITCgtsb3N0X2FnZV9tcxgGIAEoBBITCgtib3JuX2FnZV9tcxgHIAEoBBIZChFyZXRhaW5lZF9tZXNzYWdlcxgIIAEoBBIWCg5yZXRhaW5lZF9ieXRlcxgJIAEoBBITCgtyZXRhaW5lZF9tcxgKIAEoBBINCgVzcGFyZRgLIAEoCBIpCghtZXNzYWdlcxgMIAMoCzIXLmdvc3NpcC52MS5Ub3BpY01lc3NhZ2UiagoMVG9waWNNZXNzYWdlEg0KBWNsb2NrGAEgASgEEg4KBmFnZV9tcxgCIAEoBBItCghlbmNvZGluZxgDIAEoDjIbLmdvc3NpcC52MS5QYXlsb2FkLkVuY29kaW5nEgwKBGRhdGEYBCABKAwiUQoKVG9waWNIZWFkcxIjCgVoZWFkcxgBIAMoCzIULmdvc3NpcC52MS5Ub3BpY0hlYWQSDgoGdXJnZW50GAIgASgIEg4KBmFza2luZxgDIAEoCCKEAQoJVG9waWNIZWFkEg0KBXRvcGljGAEgASgJEg4KBm9yaWdpbhgCIAEoCRISCgpnZW5lcmF0aW9uGAMgASgEEgwKBGhlYWQYBCABKAQSDAoEYmFzZRgFIAEoBBITCgtsb3N0X2FnZV9tcxgGIAEoBBITCgtib3JuX2FnZV9tcxgHIAEoBCIaCgpUb3BpY3NIYXNoEgwKBGhhc2gYASABKA0iNAoMVG9waWNSZXF1ZXN0EiQKBndhbnRlZBgBIAMoCzIULmdvc3NpcC52MS5XYW50ZWRMb2ciTAoJV2FudGVkTG9nEg0KBXRvcGljGAEgASgJEg4KBm9yaWdpbhgCIAEoCRISCgpnZW5lcmF0aW9uGAMgASgEEgwKBGZyb20YBCABKAQiLAoKVG9waWNQcnVuZRIeCgRsb2dzGAEgAygLMhAuZ29zc2lwLnYxLkxvZ0lkIjoKBUxvZ0lkEg0KBXRvcGljGAEgASgJEg4KBm9yaWdpbhgCIAEoCRISCgpnZW5lcmF0aW9uGAMgASgEIssBCgdSZXF1ZXN0Eg8KB3Byb2Nlc3MYASABKAQSCgoCaWQYAiABKAQSDQoFYXNrZXIYAyABKAkSDAoEbmFtZRgEIAEoCRIjCgdwYXlsb2FkGAUgASgLMhIuZ29zc2lwLnYxLlBheWxvYWQSEgoKdGltZW91dF9tcxgGIAEoDRINCgVlbmRlZBgHIAMoBBIdCgVyb3V0ZRgIIAMoCzIOLmdvc3NpcC52MS5Ib3ASDQoFZXBvY2gYCSABKAkSEAoIa2V5X2hhc2gYCiABKA0iTgoDSG9wEg8KB2FkZHJlc3MYASABKAkSDQoFYmVsb3cYAiABKA0SEwoLcmVsYXlzX29ubHkYAyABKAgSEgoKZ2VuZXJhdGlvbhgEIAEoBCKTAQoHUGF5bG9hZBItCghlbmNvZGluZxgBIAEoDjIbLmdvc3NpcC52MS5QYXlsb2FkLkVuY29kaW5nEgwKBGRhdGEYAiABKAwiSwoIRW5jb2RpbmcSGAoURU5DT0RJTkdfVU5TUEVDSUZJRUQQABISCg5FTkNPRElOR19CWVRFUxABEhEKDUVOQ09ESU5HX0pTT04QAiJKCgdBbnN3ZXJzEg8KB3Byb2Nlc3MYASABKAQSCgoCaWQYAiABKAQSIgoHYW5zd2VycxgDIAMoCzIRLmdvc3NpcC52MS5BbnN3ZXIitQIKBkFuc3dlchIPCgdhZGRyZXNzGAEgASgJEioKB291dGNvbWUYAiABKA4yGS5nb3NzaXAudjEuQW5zd2VyLk91dGNvbWUSIwoHcGF5bG9hZBgDIAEoCzISLmdvc3NpcC52MS5QYXlsb2FkEgwKBGNvZGUYBCABKAkSDgoGcmVhc29uGAUgASgJIqoBCgdPdXRjb21lEhcKE09VVENPTUVfVU5TUEVDSUZJRUQQABIUChBPVVRDT01FX0FOU1dFUkVEEAESFgoST1VUQ09NRV9OT19IQU5ETEVSEAISEwoPT1VUQ09NRV9SRUZVU0VEEAMSGgoWT1VUQ09NRV9IQU5ETEVSX0ZBSUxFRBAEEhAKDE9VVENPTUVfTE9TVBAFEhUKEU9VVENPTUVfUkVTVEFSVEVEEAYiJQoGQ2FuY2VsEg8KB3Byb2Nlc3MYASABKAQSCgoCaWQYAiABKAQi1gEKBUhlbGxvEg8KB2NsdXN0ZXIYASABKAkSDwoHYWRkcmVzcxgCIAEoCRISCgpnZW5lcmF0aW9uGAMgASgEEhMKC21pbl92ZXJzaW9uGAQgASgNEhMKC21heF92ZXJzaW9uGAUgASgNEhEKCW9yaWdpbmFscxgGIAMoCRINCgVjbG9jaxgHIAEoBBIPCgdwcm9jZXNzGAggASgEEhMKC2NsdXN0ZXJfaWRzGAkgAygEEg8KB21lcmdpbmcYCiABKAgSFAoMY2FwYWJpbGl0aWVzGAsgASgNIisKC0ZpbmdlcnByaW50Eg0KBWxhbmVzGAEgASgMEg0KBWNvdW50GAIgASgNIkEKBVByb2JlEgsKA3NlcRgBIAEoDRIrCgtmaW5nZXJwcmludBgCIAEoCzIWLmdvc3NpcC52MS5GaW5nZXJwcmludCLpAQoLUHJvYmVBbnN3ZXISCwoDc2VxGAEgASgNEjUKCmNvbXBhcmlzb24YAiABKA4yIS5nb3NzaXAudjEuUHJvYmVBbnN3ZXIuQ29tcGFyaXNvbhIPCgdzeW1ib2xzGAMgASgMEhEKCWFkZHJlc3NlcxgEIAMoCSJyCgpDb21wYXJpc29uEhoKFkNPTVBBUklTT05fVU5TUEVDSUZJRUQQABIYChRDT01QQVJJU09OX0RJRkZFUkVOVBABEhkKFUNPTVBBUklTT05fV0hPTEVfTElTVBACEhMKD0NPTVBBUklTT05fQlVTWRADIjoKDlN5bWJvbHNSZXF1ZXN0EgsKA3NlcRgBIAEoDRIMCgRmcm9tGAIgASgNEg0KBWNvdW50GAMgASgNIjUKB1N5bWJvbHMSCwoDc2VxGAEgASgNEgwKBGZyb20YAiABKA0SDwoHc3ltYm9scxgDIAEoDCI6Cg5SZWNvcmRzUmVxdWVzdBILCgNzZXEYASABKA0SDgoGaGFzaGVzGAIgASgMEgsKA2FsbBgDIAEoCCJgCgdSZWNvcmRzEgsKA3NlcRgBIAEoDRIoCgdyZWNvcmRzGAIgAygLMhcuZ29zc2lwLnYxLk1lbWJlclJlY29yZBIQCghkZWZsYXRlZBgDIAEoDBIMCgRsYXN0GAQgASgIImQKBlJ1bW9ycxIoCgdyZWNvcmRzGAEgAygLMhcuZ29zc2lwLnYxLk1lbWJlclJlY29yZBINCgVmaXJzdBgCIAEoCBIQCghhY2N1c2luZxgDIAEoCBIPCgdhZ2VzX3VzGAQgAygNIuMCCgxNZW1iZXJSZWNvcmQSDwoHYWRkcmVzcxgBIAEoCRISCgpnZW5lcmF0aW9uGAIgASgEEhMKC2luY2FybmF0aW9uGAMgASgNEg8KB3ZlcnNpb24YBCABKA0SMAoHdmVyZGljdBgFIAEoDjIfLmdvc3NpcC52MS5NZW1iZXJSZWNvcmQuVmVyZGljdBIMCgRuYW1lGAYgASgJEioKCG1ldGFkYXRhGAcgAygLMhguZ29zc2lwLnYxLk1ldGFkYXRhRW50cnkSEgoKZXhwaXJlc19hdBgIIAEoDRIVCg1zaW5jZV92ZXJzaW9uGAkgASgNInEKB1ZlcmRpY3QSFwoTVkVSRElDVF9VTlNQRUNJRklFRBAAEhAKDFZFUkRJQ1RfTElWRRABEhAKDFZFUkRJQ1RfTEVGVBACEhIKDlZFUkRJQ1RfRkFJTEVEEAMSFQoRVkVSRElDVF9GT1JHT1RURU4QBCJpCg1NZXRhZGF0YUVudHJ5EgsKA2tleRgBIAEoCRIOCgR0ZXh0GAIgASgJSAASDgoEZGF0YRgDIAEoDEgAEhEKB2RlbGV0ZWQYBCABKAhIABIPCgd2ZXJzaW9uGAUgASgNQgcKBXZhbHVlIk4KA0FzaxILCgNzZXEYASABKA0SDwoHYWRkcmVzcxgCIAEoCRISCgpnZW5lcmF0aW9uGAMgASgEEhUKDXF1YWxpdHlfY2hlY2sYBCABKA0itgEKCEV2aWRlbmNlEgsKA3NlcRgBIAEoDRIsCgdmaW5kaW5nGAIgASgOMhsuZ29zc2lwLnYxLkV2aWRlbmNlLkZpbmRpbmcSDAoEbGF0ZRgDIAEoDSJhCgdGaW5kaW5nEhcKE0ZJTkRJTkdfVU5TUEVDSUZJRUQQABIUChBGSU5ESU5HX0FOU1dFUkVEEAESEgoORklORElOR19TSUxFTlQQAhITCg9GSU5ESU5HX1JFRlVTRUQQAyIZCgdHb29kYnllEg4KBnJlYXNvbhgBIAEoCSIbCgxMaW5rc1JlcXVlc3QSCwoDc2VxGAEgASgNIiEKDlNpbGVudE9yaWdpbmFsEg8KB2FkZHJlc3MYASABKAkiOgoFTGlua3MSCwoDc2VxGAEgASgNEiQKBWxpbmtzGAIgAygLMhUuZ29zc2lwLnYxLkxpbmtSZXBvcnQi3gEKCkxpbmtSZXBvcnQSDwoHYWRkcmVzcxgBIAEoCRIQCghvdXRib3VuZBgCIAEoCBIRCgluZWlnaGJvdXIYAyABKAgSFQoNcm91bmRfdHJpcF91cxgEIAEoDRIVCg1zaWxlbnRfZm9yX21zGAUgASgNEioKBXByb2JlGAYgASgOMhsuZ29zc2lwLnYxLkxpbmtSZXBvcnQuUHJvYmUiQAoFUHJvYmUSFQoRUFJPQkVfVU5TUEVDSUZJRUQQABIQCgxQUk9CRV9USU1FTFkQARIOCgpQUk9CRV9MQVRFEAIyOAoGR29zc2lwEi4KBExpbmsSEC5nb3NzaXAudjEuRnJhbWUaEC5nb3NzaXAudjEuRnJhbWUoATABYgZwcm90bzM");
+  fileDesc("ChZnb3NzaXAvdjEvZ29zc2lwLnByb3RvEglnb3NzaXAudjEiqQUKBUZyYW1lEiEKBWhlbGxvGAEgASgLMhAuZ29zc2lwLnYxLkhlbGxvSAASIQoFcHJvYmUYAiABKAsyEC5nb3NzaXAudjEuUHJvYmVIABIuCgxwcm9iZV9hbnN3ZXIYAyABKAsyFi5nb3NzaXAudjEuUHJvYmVBbnN3ZXJIABI0Cg9zeW1ib2xzX3JlcXVlc3QYBCABKAsyGS5nb3NzaXAudjEuU3ltYm9sc1JlcXVlc3RIABIlCgdzeW1ib2xzGAUgASgLMhIuZ29zc2lwLnYxLlN5bWJvbHNIABI0Cg9yZWNvcmRzX3JlcXVlc3QYBiABKAsyGS5nb3NzaXAudjEuUmVjb3Jkc1JlcXVlc3RIABIlCgdyZWNvcmRzGAcgASgLMhIuZ29zc2lwLnYxLlJlY29yZHNIABIjCgZydW1vcnMYCCABKAsyES5nb3NzaXAudjEuUnVtb3JzSAASMgoOaW5kaXJlY3RfcHJvYmUYCSABKAsyGC5nb3NzaXAudjEuSW5kaXJlY3RQcm9iZUgAEjQKD2luZGlyZWN0X3Jlc3VsdBgKIAEoCzIZLmdvc3NpcC52MS5JbmRpcmVjdFJlc3VsdEgAEiUKB2dvb2RieWUYCyABKAsyEi5nb3NzaXAudjEuR29vZGJ5ZUgAEjAKDWxpbmtzX3JlcXVlc3QYDCABKAsyFy5nb3NzaXAudjEuTGlua3NSZXF1ZXN0SAASIQoFbGlua3MYDSABKAsyEC5nb3NzaXAudjEuTGlua3NIABI0Cg9zaWxlbnRfb3JpZ2luYWwYDiABKAsyGS5nb3NzaXAudjEuU2lsZW50T3JpZ2luYWxIABInCghtZXNzYWdlcxgUIAEoCzITLmdvc3NpcC52MS5NZXNzYWdlc0gAQgYKBGtpbmQiGAoITWVzc2FnZXMSDAoEZGF0YRgBIAEoDCL0AgoHTWVzc2FnZRIlCgdyZXF1ZXN0GAEgASgLMhIuZ29zc2lwLnYxLlJlcXVlc3RIABIlCgdhbnN3ZXJzGAIgASgLMhIuZ29zc2lwLnYxLkFuc3dlcnNIABIjCgZjYW5jZWwYAyABKAsyES5nb3NzaXAudjEuQ2FuY2VsSAASMgoOdG9waWNfbWVzc2FnZXMYCCABKAsyGC5nb3NzaXAudjEuVG9waWNNZXNzYWdlc0gAEiwKC3RvcGljX2hlYWRzGAkgASgLMhUuZ29zc2lwLnYxLlRvcGljSGVhZHNIABIsCgt0b3BpY3NfaGFzaBgKIAEoCzIVLmdvc3NpcC52MS5Ub3BpY3NIYXNoSAASMAoNdG9waWNfcmVxdWVzdBgLIAEoCzIXLmdvc3NpcC52MS5Ub3BpY1JlcXVlc3RIABIsCgt0b3BpY19wcnVuZRgMIAEoCzIVLmdvc3NpcC52MS5Ub3BpY1BydW5lSABCBgoEa2luZCIyCg1Ub3BpY01lc3NhZ2VzEiEKBHJ1bnMYASADKAsyEy5nb3NzaXAudjEuVG9waWNSdW4ihgIKCFRvcGljUnVuEg0KBXRvcGljGAEgASgJEg4KBm9yaWdpbhgCIAEoCRISCgpnZW5lcmF0aW9uGAMgASgEEg0KBWZpcnN0GAQgASgEEgwKBGJhc2UYBSABKAQSEwoLbG9zdF9hZ2VfbXMYBiABKAQSEwoLYm9ybl9hZ2VfbXMYByABKAQSGQoRcmV0YWluZWRfbWVzc2FnZXMYCCABKAQSFgoOcmV0YWluZWRfYnl0ZXMYCSABKAQSEwoLcmV0YWluZWRfbXMYCiABKAQSDQoFc3BhcmUYCyABKAgSKQoIbWVzc2FnZXMYDCADKAsyFy5nb3NzaXAudjEuVG9waWNNZXNzYWdlImoKDFRvcGljTWVzc2FnZRINCgVjbG9jaxgBIAEoBBIOCgZhZ2VfbXMYAiABKAQSLQoIZW5jb2RpbmcYAyABKA4yGy5nb3NzaXAudjEuUGF5bG9hZC5FbmNvZGluZxIMCgRkYXRhGAQgASgMIlEKClRvcGljSGVhZHMSIwoFaGVhZHMYASADKAsyFC5nb3NzaXAudjEuVG9waWNIZWFkEg4KBnVyZ2VudBgCIAEoCBIOCgZhc2tpbmcYAyABKAgihAEKCVRvcGljSGVhZBINCgV0b3BpYxgBIAEoCRIOCgZvcmlnaW4YAiABKAkSEgoKZ2VuZXJhdGlvbhgDIAEoBBIMCgRoZWFkGAQgASgEEgwKBGJhc2UYBSABKAQSEwoLbG9zdF9hZ2VfbXMYBiABKAQSEwoLYm9ybl9hZ2VfbXMYByABKAQiGgoKVG9waWNzSGFzaBIMCgRoYXNoGAEgASgNIjQKDFRvcGljUmVxdWVzdBIkCgZ3YW50ZWQYASADKAsyFC5nb3NzaXAudjEuV2FudGVkTG9nIkwKCVdhbnRlZExvZxINCgV0b3BpYxgBIAEoCRIOCgZvcmlnaW4YAiABKAkSEgoKZ2VuZXJhdGlvbhgDIAEoBBIMCgRmcm9tGAQgASgEIiwKClRvcGljUHJ1bmUSHgoEbG9ncxgBIAMoCzIQLmdvc3NpcC52MS5Mb2dJZCI6CgVMb2dJZBINCgV0b3BpYxgBIAEoCRIOCgZvcmlnaW4YAiABKAkSEgoKZ2VuZXJhdGlvbhgDIAEoBCLLAQoHUmVxdWVzdBIPCgdwcm9jZXNzGAEgASgEEgoKAmlkGAIgASgEEg0KBWFza2VyGAMgASgJEgwKBG5hbWUYBCABKAkSIwoHcGF5bG9hZBgFIAEoCzISLmdvc3NpcC52MS5QYXlsb2FkEhIKCnRpbWVvdXRfbXMYBiABKA0SDQoFZW5kZWQYByADKAQSHQoFcm91dGUYCCADKAsyDi5nb3NzaXAudjEuSG9wEg0KBWVwb2NoGAkgASgJEhAKCGtleV9oYXNoGAogASgNIk4KA0hvcBIPCgdhZGRyZXNzGAEgASgJEg0KBWJlbG93GAIgASgNEhMKC3JlbGF5c19vbmx5GAMgASgIEhIKCmdlbmVyYXRpb24YBCABKAQikwEKB1BheWxvYWQSLQoIZW5jb2RpbmcYASABKA4yGy5nb3NzaXAudjEuUGF5bG9hZC5FbmNvZGluZxIMCgRkYXRhGAIgASgMIksKCEVuY29kaW5nEhgKFEVOQ09ESU5HX1VOU1BFQ0lGSUVEEAASEgoORU5DT0RJTkdfQllURVMQARIRCg1FTkNPRElOR19KU09OEAIiSgoHQW5zd2VycxIPCgdwcm9jZXNzGAEgASgEEgoKAmlkGAIgASgEEiIKB2Fuc3dlcnMYAyADKAsyES5nb3NzaXAudjEuQW5zd2VyIrUCCgZBbnN3ZXISDwoHYWRkcmVzcxgBIAEoCRIqCgdvdXRjb21lGAIgASgOMhkuZ29zc2lwLnYxLkFuc3dlci5PdXRjb21lEiMKB3BheWxvYWQYAyABKAsyEi5nb3NzaXAudjEuUGF5bG9hZBIMCgRjb2RlGAQgASgJEg4KBnJlYXNvbhgFIAEoCSKqAQoHT3V0Y29tZRIXChNPVVRDT01FX1VOU1BFQ0lGSUVEEAASFAoQT1VUQ09NRV9BTlNXRVJFRBABEhYKEk9VVENPTUVfTk9fSEFORExFUhACEhMKD09VVENPTUVfUkVGVVNFRBADEhoKFk9VVENPTUVfSEFORExFUl9GQUlMRUQQBBIQCgxPVVRDT01FX0xPU1QQBRIVChFPVVRDT01FX1JFU1RBUlRFRBAGIiUKBkNhbmNlbBIPCgdwcm9jZXNzGAEgASgEEgoKAmlkGAIgASgEItYBCgVIZWxsbxIPCgdjbHVzdGVyGAEgASgJEg8KB2FkZHJlc3MYAiABKAkSEgoKZ2VuZXJhdGlvbhgDIAEoBBITCgttaW5fdmVyc2lvbhgEIAEoDRITCgttYXhfdmVyc2lvbhgFIAEoDRIRCglvcmlnaW5hbHMYBiADKAkSDQoFY2xvY2sYByABKAQSDwoHcHJvY2VzcxgIIAEoBBITCgtjbHVzdGVyX2lkcxgJIAMoBBIPCgdtZXJnaW5nGAogASgIEhQKDGNhcGFiaWxpdGllcxgLIAEoDSIrCgtGaW5nZXJwcmludBINCgVsYW5lcxgBIAEoDBINCgVjb3VudBgCIAEoDSJBCgVQcm9iZRILCgNzZXEYASABKA0SKwoLZmluZ2VycHJpbnQYAiABKAsyFi5nb3NzaXAudjEuRmluZ2VycHJpbnQi6QEKC1Byb2JlQW5zd2VyEgsKA3NlcRgBIAEoDRI1Cgpjb21wYXJpc29uGAIgASgOMiEuZ29zc2lwLnYxLlByb2JlQW5zd2VyLkNvbXBhcmlzb24SDwoHc3ltYm9scxgDIAEoDBIRCglhZGRyZXNzZXMYBCADKAkicgoKQ29tcGFyaXNvbhIaChZDT01QQVJJU09OX1VOU1BFQ0lGSUVEEAASGAoUQ09NUEFSSVNPTl9ESUZGRVJFTlQQARIZChVDT01QQVJJU09OX1dIT0xFX0xJU1QQAhITCg9DT01QQVJJU09OX0JVU1kQAyI6Cg5TeW1ib2xzUmVxdWVzdBILCgNzZXEYASABKA0SDAoEZnJvbRgCIAEoDRINCgVjb3VudBgDIAEoDSI1CgdTeW1ib2xzEgsKA3NlcRgBIAEoDRIMCgRmcm9tGAIgASgNEg8KB3N5bWJvbHMYAyABKAwiOgoOUmVjb3Jkc1JlcXVlc3QSCwoDc2VxGAEgASgNEg4KBmhhc2hlcxgCIAEoDBILCgNhbGwYAyABKAgiYAoHUmVjb3JkcxILCgNzZXEYASABKA0SKAoHcmVjb3JkcxgCIAMoCzIXLmdvc3NpcC52MS5NZW1iZXJSZWNvcmQSEAoIZGVmbGF0ZWQYAyABKAwSDAoEbGFzdBgEIAEoCCJnCgZSdW1vcnMSKAoHcmVjb3JkcxgBIAMoCzIXLmdvc3NpcC52MS5NZW1iZXJSZWNvcmQSDQoFZmlyc3QYAiABKAgSEwoLdW5jb25maXJtZWQYAyABKAgSDwoHYWdlc191cxgEIAMoDSLbAgoMTWVtYmVyUmVjb3JkEg8KB2FkZHJlc3MYASABKAkSEgoKZ2VuZXJhdGlvbhgCIAEoBBITCgtpbmNhcm5hdGlvbhgDIAEoDRIPCgd2ZXJzaW9uGAQgASgNEi4KBnN0YXR1cxgFIAEoDjIeLmdvc3NpcC52MS5NZW1iZXJSZWNvcmQuU3RhdHVzEgwKBG5hbWUYBiABKAkSKgoIbWV0YWRhdGEYByADKAsyGC5nb3NzaXAudjEuTWV0YWRhdGFFbnRyeRISCgpleHBpcmVzX2F0GAggASgNEhUKDXNpbmNlX3ZlcnNpb24YCSABKA0iawoGU3RhdHVzEhYKElNUQVRVU19VTlNQRUNJRklFRBAAEg8KC1NUQVRVU19MSVZFEAESDwoLU1RBVFVTX0xFRlQQAhIRCg1TVEFUVVNfRkFJTEVEEAMSFAoQU1RBVFVTX0ZPUkdPVFRFThAEImkKDU1ldGFkYXRhRW50cnkSCwoDa2V5GAEgASgJEg4KBHRleHQYAiABKAlIABIOCgRkYXRhGAMgASgMSAASEQoHZGVsZXRlZBgEIAEoCEgAEg8KB3ZlcnNpb24YBSABKA1CBwoFdmFsdWUiWAoNSW5kaXJlY3RQcm9iZRILCgNzZXEYASABKA0SDwoHYWRkcmVzcxgCIAEoCRISCgpnZW5lcmF0aW9uGAMgASgEEhUKDXF1YWxpdHlfY2hlY2sYBCABKA0ivAEKDkluZGlyZWN0UmVzdWx0EgsKA3NlcRgBIAEoDRIwCgZyZXN1bHQYAiABKA4yIC5nb3NzaXAudjEuSW5kaXJlY3RSZXN1bHQuUmVzdWx0EgwKBGxhdGUYAyABKA0iXQoGUmVzdWx0EhYKElJFU1VMVF9VTlNQRUNJRklFRBAAEhQKEFJFU1VMVF9SRUFDSEFCTEUQARIRCg1SRVNVTFRfU0lMRU5UEAISEgoOUkVTVUxUX1JFRlVTRUQQAyIZCgdHb29kYnllEg4KBnJlYXNvbhgBIAEoCSIbCgxMaW5rc1JlcXVlc3QSCwoDc2VxGAEgASgNIiEKDlNpbGVudE9yaWdpbmFsEg8KB2FkZHJlc3MYASABKAkiOgoFTGlua3MSCwoDc2VxGAEgASgNEiQKBWxpbmtzGAIgAygLMhUuZ29zc2lwLnYxLkxpbmtSZXBvcnQi3gEKCkxpbmtSZXBvcnQSDwoHYWRkcmVzcxgBIAEoCRIQCghvdXRib3VuZBgCIAEoCBIRCgluZWlnaGJvdXIYAyABKAgSFQoNcm91bmRfdHJpcF91cxgEIAEoDRIVCg1zaWxlbnRfZm9yX21zGAUgASgNEioKBXByb2JlGAYgASgOMhsuZ29zc2lwLnYxLkxpbmtSZXBvcnQuUHJvYmUiQAoFUHJvYmUSFQoRUFJPQkVfVU5TUEVDSUZJRUQQABIQCgxQUk9CRV9USU1FTFkQARIOCgpQUk9CRV9MQVRFEAIyOAoGR29zc2lwEi4KBExpbmsSEC5nb3NzaXAudjEuRnJhbWUaEC5nb3NzaXAudjEuRnJhbWUoATABYgZwcm90bzM");
 
 /**
  * One message on a link.
@@ -74,16 +74,16 @@ export type Frame = Message$1<"gossip.v1.Frame"> & {
     case: "rumors";
   } | {
     /**
-     * @generated from field: gossip.v1.Ask ask = 9;
+     * @generated from field: gossip.v1.IndirectProbe indirect_probe = 9;
      */
-    value: Ask;
-    case: "ask";
+    value: IndirectProbe;
+    case: "indirectProbe";
   } | {
     /**
-     * @generated from field: gossip.v1.Evidence evidence = 10;
+     * @generated from field: gossip.v1.IndirectResult indirect_result = 10;
      */
-    value: Evidence;
-    case: "evidence";
+    value: IndirectResult;
+    case: "indirectResult";
   } | {
     /**
      * @generated from field: gossip.v1.Goodbye goodbye = 11;
@@ -1241,12 +1241,12 @@ export type Rumors = Message$1<"gossip.v1.Rumors"> & {
   first: boolean;
 
   /**
-   * True when the verdicts in it are failure reports: they take effect only a while later, unless the
-   * accused contradicts.
+   * True when the declarations in it are failure reports: they take effect only a while later, unless the
+   * subject contradicts.
    *
-   * @generated from field: bool accusing = 3;
+   * @generated from field: bool unconfirmed = 3;
    */
-  accusing: boolean;
+  unconfirmed: boolean;
 
   /**
    * For each record how long it has been on its way, in microseconds; 0 where nobody knows. Each who
@@ -1282,7 +1282,7 @@ export type MemberRecord = Message$1<"gossip.v1.MemberRecord"> & {
   generation: bigint;
 
   /**
-   * Raised by its owner alone, against a verdict.
+   * Raised by its owner alone, against a declaration.
    *
    * @generated from field: uint32 incarnation = 3;
    */
@@ -1296,9 +1296,9 @@ export type MemberRecord = Message$1<"gossip.v1.MemberRecord"> & {
   version: number;
 
   /**
-   * @generated from field: gossip.v1.MemberRecord.Verdict verdict = 5;
+   * @generated from field: gossip.v1.MemberRecord.Status status = 5;
    */
-  verdict: MemberRecord_Verdict;
+  status: MemberRecord_Status;
 
   /**
    * @generated from field: string name = 6;
@@ -1333,41 +1333,41 @@ export const MemberRecordSchema: GenMessage<MemberRecord> = /*@__PURE__*/
   messageDesc(file_gossip_v1_gossip, 28);
 
 /**
- * @generated from enum gossip.v1.MemberRecord.Verdict
+ * @generated from enum gossip.v1.MemberRecord.Status
  */
-export enum MemberRecord_Verdict {
+export enum MemberRecord_Status {
   /**
-   * @generated from enum value: VERDICT_UNSPECIFIED = 0;
+   * @generated from enum value: STATUS_UNSPECIFIED = 0;
    */
   UNSPECIFIED = 0,
 
   /**
-   * @generated from enum value: VERDICT_LIVE = 1;
+   * @generated from enum value: STATUS_LIVE = 1;
    */
   LIVE = 1,
 
   /**
-   * @generated from enum value: VERDICT_LEFT = 2;
+   * @generated from enum value: STATUS_LEFT = 2;
    */
   LEFT = 2,
 
   /**
-   * @generated from enum value: VERDICT_FAILED = 3;
+   * @generated from enum value: STATUS_FAILED = 3;
    */
   FAILED = 3,
 
   /**
    * Taken out of the list by a person.
    *
-   * @generated from enum value: VERDICT_FORGOTTEN = 4;
+   * @generated from enum value: STATUS_FORGOTTEN = 4;
    */
   FORGOTTEN = 4,
 }
 
 /**
- * Describes the enum gossip.v1.MemberRecord.Verdict.
+ * Describes the enum gossip.v1.MemberRecord.Status.
  */
-export const MemberRecord_VerdictSchema: GenEnum<MemberRecord_Verdict> = /*@__PURE__*/
+export const MemberRecord_StatusSchema: GenEnum<MemberRecord_Status> = /*@__PURE__*/
   enumDesc(file_gossip_v1_gossip, 28, 0);
 
 /**
@@ -1422,9 +1422,9 @@ export const MetadataEntrySchema: GenMessage<MetadataEntry> = /*@__PURE__*/
 /**
  * Asks a watcher what it knows of a member that did not answer the asker.
  *
- * @generated from message gossip.v1.Ask
+ * @generated from message gossip.v1.IndirectProbe
  */
-export type Ask = Message$1<"gossip.v1.Ask"> & {
+export type IndirectProbe = Message$1<"gossip.v1.IndirectProbe"> & {
   /**
    * @generated from field: uint32 seq = 1;
    */
@@ -1449,27 +1449,27 @@ export type Ask = Message$1<"gossip.v1.Ask"> & {
 };
 
 /**
- * Describes the message gossip.v1.Ask.
- * Use `create(AskSchema)` to create a new message.
+ * Describes the message gossip.v1.IndirectProbe.
+ * Use `create(IndirectProbeSchema)` to create a new message.
  */
-export const AskSchema: GenMessage<Ask> = /*@__PURE__*/
+export const IndirectProbeSchema: GenMessage<IndirectProbe> = /*@__PURE__*/
   messageDesc(file_gossip_v1_gossip, 30);
 
 /**
  * What a watcher knows.
  *
- * @generated from message gossip.v1.Evidence
+ * @generated from message gossip.v1.IndirectResult
  */
-export type Evidence = Message$1<"gossip.v1.Evidence"> & {
+export type IndirectResult = Message$1<"gossip.v1.IndirectResult"> & {
   /**
    * @generated from field: uint32 seq = 1;
    */
   seq: number;
 
   /**
-   * @generated from field: gossip.v1.Evidence.Finding finding = 2;
+   * @generated from field: gossip.v1.IndirectResult.Result result = 2;
    */
-  finding: Evidence_Finding;
+  result: IndirectResult_Result;
 
   /**
    * Of a quality check: how many probes were not answered in time.
@@ -1480,47 +1480,47 @@ export type Evidence = Message$1<"gossip.v1.Evidence"> & {
 };
 
 /**
- * Describes the message gossip.v1.Evidence.
- * Use `create(EvidenceSchema)` to create a new message.
+ * Describes the message gossip.v1.IndirectResult.
+ * Use `create(IndirectResultSchema)` to create a new message.
  */
-export const EvidenceSchema: GenMessage<Evidence> = /*@__PURE__*/
+export const IndirectResultSchema: GenMessage<IndirectResult> = /*@__PURE__*/
   messageDesc(file_gossip_v1_gossip, 31);
 
 /**
- * @generated from enum gossip.v1.Evidence.Finding
+ * @generated from enum gossip.v1.IndirectResult.Result
  */
-export enum Evidence_Finding {
+export enum IndirectResult_Result {
   /**
-   * @generated from enum value: FINDING_UNSPECIFIED = 0;
+   * @generated from enum value: RESULT_UNSPECIFIED = 0;
    */
   UNSPECIFIED = 0,
 
   /**
    * It answered the watcher.
    *
-   * @generated from enum value: FINDING_ANSWERED = 1;
+   * @generated from enum value: RESULT_REACHABLE = 1;
    */
-  ANSWERED = 1,
+  REACHABLE = 1,
 
   /**
    * It did not answer in time.
    *
-   * @generated from enum value: FINDING_SILENT = 2;
+   * @generated from enum value: RESULT_SILENT = 2;
    */
   SILENT = 2,
 
   /**
    * Its port is closed.
    *
-   * @generated from enum value: FINDING_REFUSED = 3;
+   * @generated from enum value: RESULT_REFUSED = 3;
    */
   REFUSED = 3,
 }
 
 /**
- * Describes the enum gossip.v1.Evidence.Finding.
+ * Describes the enum gossip.v1.IndirectResult.Result.
  */
-export const Evidence_FindingSchema: GenEnum<Evidence_Finding> = /*@__PURE__*/
+export const IndirectResult_ResultSchema: GenEnum<IndirectResult_Result> = /*@__PURE__*/
   enumDesc(file_gossip_v1_gossip, 31, 0);
 
 /**

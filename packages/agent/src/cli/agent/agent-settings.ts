@@ -135,8 +135,8 @@ const SETTINGS = {
     flag: "--ping-timeout <duration>",
     description: "how long a ping in the seed dialect may take",
   }),
-  goneRetention: duration({
-    flag: "--gone-retention <duration>",
+  deadRetention: duration({
+    flag: "--dead-retention <duration>",
     description: "how long members that failed or left are remembered",
   }),
   leaveTimeout: duration({
@@ -314,7 +314,7 @@ export function peerOptionsOf(settings: FullSettings): PeerOptions {
     failureDetection: settings.failureDetection,
     exchangeTimeoutMs: settings.exchangeTimeout,
     pingTimeoutMs: settings.pingTimeout,
-    goneRetentionMs: settings.goneRetention,
+    deadRetentionMs: settings.deadRetention,
     leaveTimeoutMs: settings.leaveTimeout,
     dataDir: settings.dataDir,
     ready: settings.ready,
@@ -342,7 +342,7 @@ export const SETTING_OF_OPTION: Readonly<Record<string, SettingKey>> = {
   probeTimeoutMs: "probeTimeout",
   exchangeTimeoutMs: "exchangeTimeout",
   pingTimeoutMs: "pingTimeout",
-  goneRetentionMs: "goneRetention",
+  deadRetentionMs: "deadRetention",
   leaveTimeoutMs: "leaveTimeout",
   dataDir: "dataDir",
   minMembers: "minMembers",

@@ -46,7 +46,7 @@ function effectiveSettings(settings: FullSettings): AgentSettings {
     failureDetection,
     exchangeTimeout: timing.exchangeTimeoutMs,
     pingTimeout: timing.pingTimeoutMs,
-    goneRetention: timing.goneRetentionMs,
+    deadRetention: timing.deadRetentionMs,
     leaveTimeout: timing.leaveTimeoutMs,
   };
 }

@@ -26,7 +26,7 @@ export function forgetCommand(): Command {
 }
 
 async function forget(member: string, flags: ClientFlags): Promise<void> {
-  const address = await addressOf(member, flags, "gone");
+  const address = await addressOf(member, flags, "dead");
   const answer = await ask(flags, (client, options) => client.forget({ address }, options));
   printAnswer("forget", answer, flags, () => console.log(`${printable(address)} is forgotten`));
 }

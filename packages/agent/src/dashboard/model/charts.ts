@@ -99,7 +99,7 @@ const CHARTS: readonly ChartModel[] = [
     title: "Members",
     about: "Those on this agent's list.",
     needs: "liveMembers",
-    series: [value("Live", "liveMembers"), value("Gone", "goneMembers")],
+    series: [value("Live", "liveMembers"), value("Gone", "deadMembers")],
     format: count,
   },
 ];

@@ -2,7 +2,7 @@ import { create } from "@bufbuild/protobuf";
 import { timestampFromMs } from "@bufbuild/protobuf/wkt";
 import { describe, expect, test } from "vitest";
 import { GetHealthResponseSchema, SeedAttemptSchema } from "../../gen/gossip/admin/v1/admin_pb.js";
-import { healthWords, nextTryWords, seedWords, standingOf } from "./join-state.js";
+import { healthWords, joinStateOf, nextTryWords, seedWords } from "./join-state.js";
 
 interface Said {
   readonly joined?: boolean;
@@ -23,7 +23,7 @@ describe("an agent", () => {
     [{ counts: { live: 1, failed: 2 } }, "last"],
     [{ joined: false, counts: { live: 1 } }, "not-joined"],
   ])("that says %o stands %s", (of, type) => {
-    expect(standingOf(health(of)).type).toBe(type);
+    expect(joinStateOf(health(of)).type).toBe(type);
   });
 
   test("is in good health only where nothing else is wrong with it", () => {

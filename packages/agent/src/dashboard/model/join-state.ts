@@ -5,7 +5,7 @@ import { counted } from "./format.js";
 import { epochMs } from "./member-view.js";
 
 /** How an agent stands with its cluster. */
-export type Standing =
+export type JoinState =
   /** It is part of a cluster of several. */
   | { readonly type: "among-others" }
   /** It was given no seeds, and nobody has come yet. */
@@ -16,16 +16,16 @@ export type Standing =
   | { readonly type: "not-joined"; readonly reason: string };
 
 /** Reads it from what the agent says of itself. */
-export function standingOf({ joined, reason, counts }: GetHealthResponse): Standing {
+export function joinStateOf({ joined, reason, counts }: GetHealthResponse): JoinState {
   if (!joined) return { type: "not-joined", reason };
   const { live = 0, suspected = 0, failed = 0, left = 0 } = counts ?? {};
   if (counts === undefined || live + suspected > 1) return { type: "among-others" };
   return { type: failed + left === 0 ? "first" : "last" };
 }
 
-/** The standing in few words, for the card of the agent. */
-export function standingWords(standing: Standing): string {
-  switch (standing.type) {
+/** The joinState in few words, for the card of the agent. */
+export function joinStateWords(joinState: JoinState): string {
+  switch (joinState.type) {
     case "among-others":
       return "Part of the cluster";
     case "first":
@@ -35,7 +35,7 @@ export function standingWords(standing: Standing): string {
     case "not-joined":
       return "Not joined";
     default:
-      standing satisfies never;
+      joinState satisfies never;
       return "";
   }
 }

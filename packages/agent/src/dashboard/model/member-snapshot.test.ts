@@ -5,7 +5,7 @@ import {
   MemberStatus,
   WatchMembersResponseSchema,
 } from "../../gen/gossip/admin/v1/admin_pb.js";
-import { countStatuses, RosterBuilder, total } from "./member-snapshot.js";
+import { countStatuses, MemberSnapshotBuilder, total } from "./member-snapshot.js";
 
 type Init = MessageInitShape<typeof MemberSchema>;
 
@@ -24,13 +24,13 @@ function changes(members: Init[], removed: string[] = []) {
   });
 }
 
-function addresses(builder: RosterBuilder): string[] {
+function addresses(builder: MemberSnapshotBuilder): string[] {
   return [...builder.members().keys()];
 }
 
 describe("the list of members", () => {
   test("shows a snapshot once its last part is there", () => {
-    const builder = new RosterBuilder();
+    const builder = new MemberSnapshotBuilder();
     builder.apply(snapshot([member("a:1")], true, false));
     expect(builder.isPartial).toBe(true);
     expect(addresses(builder)).toEqual([]);
@@ -40,21 +40,21 @@ describe("the list of members", () => {
   });
 
   test("forgets with a snapshot what it knew before", () => {
-    const builder = new RosterBuilder();
+    const builder = new MemberSnapshotBuilder();
     builder.apply(snapshot([member("a:1")], true, true));
     builder.apply(snapshot([member("b:1")], true, true));
     expect(addresses(builder)).toEqual(["b:1"]);
   });
 
   test("begins anew with a first part, though the last one of the snapshot before never came", () => {
-    const builder = new RosterBuilder();
+    const builder = new MemberSnapshotBuilder();
     builder.apply(snapshot([member("a:1")], true, false));
     builder.apply(snapshot([member("b:1")], true, true));
     expect(addresses(builder)).toEqual(["b:1"]);
   });
 
   test("takes changes and removals in", () => {
-    const builder = new RosterBuilder();
+    const builder = new MemberSnapshotBuilder();
     builder.apply(snapshot([member("a:1"), member("b:1")], true, true));
     builder.apply(changes([member("b:1", MemberStatus.FAILED), member("c:1")], ["a:1"]));
     expect(addresses(builder)).toEqual(["b:1", "c:1"]);
@@ -62,14 +62,14 @@ describe("the list of members", () => {
   });
 
   test("passes over an answer that only a newer page knows", () => {
-    const builder = new RosterBuilder();
+    const builder = new MemberSnapshotBuilder();
     builder.apply(snapshot([member("a:1")], true, true));
     builder.apply(create(WatchMembersResponseSchema, {}));
     expect(addresses(builder)).toEqual(["a:1"]);
   });
 
   test("is counted by status", () => {
-    const builder = new RosterBuilder();
+    const builder = new MemberSnapshotBuilder();
     const status = MemberStatus.SUSPECTED;
     builder.apply(snapshot([member("a:1"), member("b:1", status)], true, true));
     const counts = countStatuses(builder.members().values());

@@ -35,7 +35,7 @@ export function total(counts: StatusCounts): number {
 }
 
 /** The list while it is put together. A snapshot shows only once it is whole. */
-export class RosterBuilder {
+export class MemberSnapshotBuilder {
   #members = new Map<string, MemberView>();
   #snapshot: Map<string, MemberView> | undefined;
 
@@ -77,8 +77,8 @@ export class RosterBuilder {
 }
 
 /** Takes answers in and shows them, at most once in {@link FLUSH_PERIOD_MS}. */
-export class RosterFeed {
-  readonly #builder = new RosterBuilder();
+export class MemberSnapshotFeed {
+  readonly #builder = new MemberSnapshotBuilder();
   #timer: ReturnType<typeof setTimeout> | undefined;
 
   /** Takes one answer in, to be shown soon. */

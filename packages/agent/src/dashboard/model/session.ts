@@ -11,10 +11,10 @@ import { askForHealth, keepAskingForHealth } from "./connection.js";
 import { type Following, follow } from "./follow.js";
 import { takeEvent } from "./happening.js";
 import { EVENTS_KEPT, HIDDEN_GRACE_MS } from "./limits.js";
-import { RosterFeed } from "./member-snapshot.js";
+import { MemberSnapshotFeed } from "./member-snapshot.js";
 import { pause } from "./pause.js";
 
-const feed = new RosterFeed();
+const feed = new MemberSnapshotFeed();
 const onBreak = (): void => void askForHealth();
 
 const members: Following<WatchMembersResponse> = {

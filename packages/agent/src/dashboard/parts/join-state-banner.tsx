@@ -3,15 +3,15 @@
 import type { GetHealthResponse, SeedAttempt } from "../../gen/gossip/admin/v1/admin_pb.js";
 import { nowMs } from "../model/clock.js";
 import { health } from "../model/connection.js";
-import { nextTryWords, type Standing, seedWords, standingOf } from "../model/join-state.js";
+import { type JoinState, joinStateOf, nextTryWords, seedWords } from "../model/join-state.js";
 import { Icon } from "./icon.js";
 
 /** The banner; empty while all is well, so that a screen reader notices when it is not. */
-export function StandingBanner() {
+export function JoinStateBanner() {
   const its = health.value;
   return (
     <div role="status" aria-live="polite">
-      {its === undefined ? null : <Alone its={its} standing={standingOf(its)} />}
+      {its === undefined ? null : <Alone its={its} joinState={joinStateOf(its)} />}
       {its?.warnings.map((warning) => (
         <p key={warning} class="banner is-mild">
           <Icon name="alert" />
@@ -24,11 +24,11 @@ export function StandingBanner() {
 
 interface AloneProps {
   readonly its: GetHealthResponse;
-  readonly standing: Standing;
+  readonly joinState: JoinState;
 }
 
-function Alone({ its, standing }: AloneProps) {
-  switch (standing.type) {
+function Alone({ its, joinState }: AloneProps) {
+  switch (joinState.type) {
     case "among-others":
     case "last":
       return null;
@@ -43,9 +43,9 @@ function Alone({ its, standing }: AloneProps) {
         </p>
       );
     case "not-joined":
-      return <NotJoined reason={standing.reason} seeds={its.seeds} />;
+      return <NotJoined reason={joinState.reason} seeds={its.seeds} />;
     default:
-      standing satisfies never;
+      joinState satisfies never;
       return null;
   }
 }

@@ -1,7 +1,7 @@
 // The side of the page, or on a phone its top and foot: where one can go, and which agent this is.
 
 import { connection, health } from "../model/connection.js";
-import { healthWords, standingOf, standingWords } from "../model/join-state.js";
+import { healthWords, joinStateOf, joinStateWords } from "../model/join-state.js";
 import { self } from "../model/member-snapshot.js";
 import { hrefTo, type Route, route } from "../model/route.js";
 import { healthName } from "../model/status.js";
@@ -91,7 +91,7 @@ function AgentCard() {
     <section class="agent-card" aria-label="This agent">
       <p class="agent-title">{own?.title ?? its.address}</p>
       {own?.name === "" ? null : <p class="address">{its.address}</p>}
-      <p class="muted">{standingWords(standingOf(its))}</p>
+      <p class="muted">{joinStateWords(joinStateOf(its))}</p>
       <p class="muted">
         {own === undefined || own.health === "serving" ? healthWords(its) : healthName(own.health)}
       </p>

@@ -16,7 +16,7 @@ export class NodeCounters {
   wholeListsSent = 0;
   /** Rumors that came in. */
   rumorsReceived = 0;
-  /** Of these, those that were news. */
+  /** Of these, those that were new. */
   rumorsNew = 0;
   /** Rumors that were sent, one for each link that one went over. */
   rumorsSent = 0;
@@ -26,14 +26,14 @@ export class NodeCounters {
   suspicions = 0;
   /** Of these, those that were cleared. */
   suspicionsCleared = 0;
-  /** Of these, those that ended with a verdict. */
-  convictions = 0;
+  /** Of these, those that ended with a declaration. */
+  failuresDeclared = 0;
   /** Questions of others about a member that did not answer them. */
-  asksServed = 0;
+  indirectProbesServed = 0;
   /** Times that this process, or its machine, stood still. */
   stalls = 0;
   /** Links with a peer of another cluster, which were refused. */
   otherClustersMet = 0;
-  /** Times that this peer rose above a verdict on itself. */
+  /** Times that this peer rose above a declaration on itself. */
   nativeRefutations = 0;
 }

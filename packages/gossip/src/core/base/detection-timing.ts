@@ -20,8 +20,8 @@ export interface NativeTiming {
   /** How long one to a seed may take: when all join at once it has much to do. */
   readonly seedTimeoutMs: number;
   /** How long a member that failed or left is remembered. */
-  readonly goneRetentionMs: number;
-  /** How often one gone member, picked at random, is dialled to see whether it is back. */
+  readonly deadRetentionMs: number;
+  /** How often one dead member, picked at random, is dialled to see whether it is back. */
   readonly reconnectPeriodMs: number;
   /** How often a seed that answers, but is not itself a member, is dialled. */
   readonly seedPeriodMs: number;
@@ -45,7 +45,7 @@ export function nativeTiming(timing: Timing, probeTimeoutMs: number): NativeTimi
     isolationMs: 60 * pingPeriodMs,
     linkTimeoutMs: Math.max(2_000, 4 * probeTimeoutMs),
     seedTimeoutMs: Math.max(5_000, 10 * probeTimeoutMs),
-    goneRetentionMs: timing.goneRetentionMs,
+    deadRetentionMs: timing.deadRetentionMs,
     reconnectPeriodMs: timing.reconnectPeriodMs,
     seedPeriodMs: timing.seedPeriodMs,
     leaveTimeoutMs: timing.leaveTimeoutMs,
@@ -75,15 +75,15 @@ export const ASK_ALL_MS = 250;
 /** A member suspected and cleared twice within this time is put on quality check. */
 export const RELAPSE_MS = 60_000;
 /** Between the two refused dials that tell of a closed port. */
-export const SECOND_KNOCK_MS = 50;
+export const SECOND_PORT_PROBE_MS = 50;
 /** How long a watcher that still looks is waited for once most have found the port closed. */
-export const VOUCH_PATIENCE_MS = 250;
+export const ACK_PATIENCE_MS = 250;
 /** How long a member is given whose port is closed, where nobody else is there: as in a cluster of two. */
 export const REFUSED_ALONE_MS = 100;
-/** Collectors of evidence begin one after another, so that mostly only one does. */
-export const COLLECTOR_STEP_MS = 20;
-/** How long another collector is waited for. */
-export const COLLECTOR_PATIENCE_MS = 1_500;
+/** Suspicion coordinators begin one after another, so that mostly only one does. */
+export const COORDINATOR_STEP_MS = 20;
+/** How long another coordinator is waited for. */
+export const COORDINATOR_PATIENCE_MS = 1_500;
 /** A wake-up so late means that this process, or its machine, stood still. */
 export const STALL_MS = 200;
 /** A link that no neighbour needs is closed after this time without use. */
@@ -104,7 +104,7 @@ export const QUALITY_CHECK_PROBES = 10;
 export const QUALITY_CHECK_STEP_MS = 350;
 /** From so many late answers on a member counts as one that does not answer. */
 export const QUALITY_CHECK_LATE = 5;
-/** How long a member is left in peace after a quality check that did not convict it. */
+/** How long a member is left in peace after a quality check that it passed. */
 export const QUALITY_CHECK_REST_MS = 30_000;
 /** Failures longer ago do not count for a rejoin back-off. */
 export const REJOIN_BACKOFF_MEMORY_MS = 10 * 60_000;
@@ -115,5 +115,5 @@ export const BAD_LINE_REJOIN_MS = 3_000;
 export const MAX_REJOIN_BACKOFF_MS = 300_000;
 /** How long a difference of two lists may take to be settled. */
 export const DIFFERENCE_TIMEOUT_MS = 10_000;
-/** How long it is remembered that a verdict which somebody told was contradicted. */
-export const CREDIT_MEMORY_MS = 600_000;
+/** How long it is remembered that a declaration which somebody told was contradicted. */
+export const REPORTER_TRUST_MEMORY_MS = 600_000;

@@ -11,10 +11,10 @@ export interface Limits {
    */
   readonly maxMembers: number;
   /**
-   * Failed and left members remembered. Default 1,024. At least 0. A gone member that is no longer
+   * Failed and left members remembered. Default 1,024. At least 0. A dead member that is no longer
    * remembered is not dialled again by itself; the oldest is forgotten first.
    */
-  readonly maxGoneMembers: number;
+  readonly maxDeadMembers: number;
   /**
    * Members of an earlier boot, known from `dataDir`, that are looked for until they answer or expire.
    * Default 1,024. At least 1. As many are kept for the next boot; one that answers knows the others.
@@ -65,7 +65,7 @@ export interface Limits {
    */
   readonly maxExchanges: number;
   /**
-   * Dials to addresses that are not live members (heard of, gone, to be checked) under way at once.
+   * Dials to addresses that are not live members (heard of, dead, to be checked) under way at once.
    * Default 16. At least 1. The rest waits. The peer dials as many again of seeds. It also bounds,
    * while leaving, the members that are being told.
    */
@@ -145,14 +145,14 @@ export interface Limits {
    */
   readonly maxRequestsOfAllPerSecond: number;
   /**
-   * Verdicts of one teller that their subjects contradicted, within ten minutes, after which what it
+   * Declarations of one reporter that their subjects contradicted, within ten minutes, after which what it
    * says of live members only takes effect when they do not contradict in time. Default 4. At least 1.
    * It bounds how often one member that lies can strike others, for the moment, from this peer's list.
-   * Each verdict that has to wait counts as `teller-often-wrong`.
+   * Each declaration that has to wait counts as `reporter-often-wrong`.
    */
-  readonly maxRefutedVerdicts: number;
+  readonly maxRefutedReports: number;
   /**
-   * Failure reports of one teller that wait at once for what the accused say. Default 1,024. At least
+   * Failure reports of one reporter that wait at once for what their subjects say. Default 1,024. At least
    * 1. One more is dropped as `too-many-failure-reports`; the exchanges bring it again.
    */
   readonly maxFailureReports: number;
@@ -263,7 +263,7 @@ export const MAX_PAYLOAD_BYTES = 1_048_576;
 /** The defaults of {@link Limits}. */
 export const DEFAULT_LIMITS: Limits = {
   maxMembers: 10_000,
-  maxGoneMembers: 1_024,
+  maxDeadMembers: 1_024,
   maxFormerMembers: 1_024,
   maxCandidates: 1_024,
   maxRecordsPerCall: 16_384,
@@ -288,7 +288,7 @@ export const DEFAULT_LIMITS: Limits = {
   maxRecordsPerFrame: 1_024,
   maxRequestsPerSecond: 500,
   maxRequestsOfAllPerSecond: 20_000,
-  maxRefutedVerdicts: 4,
+  maxRefutedReports: 4,
   maxFailureReports: 1_024,
   maxMetadataKeys: 128,
   maxMetadataBytes: 65_536,

@@ -59,7 +59,7 @@ export class OwnRecord {
     if (version > this.#record.version) this.#setVersion(version);
   }
 
-  /** From now on this peer says of itself that it is gone. */
+  /** From now on this peer says of itself that it is dead. */
   leave(): void {
     this.#write({ deleted: true });
   }
@@ -96,7 +96,7 @@ export class OwnRecord {
     return true;
   }
 
-  /** The original `by` lists us, or is gone. */
+  /** The original `by` lists us, or is dead. */
   onListed(by: string): void {
     this.#steps.delete(by);
   }

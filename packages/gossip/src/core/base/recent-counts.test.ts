@@ -1,8 +1,8 @@
 import { expect, test } from "vitest";
-import { Recurrence } from "./recent-counts.js";
+import { RecentCounts } from "./recent-counts.js";
 
 test("it is often while it happened so many times within the while", () => {
-  const recurrence = new Recurrence({ often: 2, withinMs: 10, maxSubjects: 8 });
+  const recurrence = new RecentCounts({ often: 2, withinMs: 10, maxSubjects: 8 });
   recurrence.add("a", 0);
   expect(recurrence.isOften("a", 0)).toBe(false);
   recurrence.add("a", 5);
@@ -12,7 +12,7 @@ test("it is often while it happened so many times within the while", () => {
 });
 
 test("those to whom it happened longest ago are forgotten", () => {
-  const recurrence = new Recurrence({ often: 1, withinMs: 10, maxSubjects: 2 });
+  const recurrence = new RecentCounts({ often: 1, withinMs: 10, maxSubjects: 2 });
   for (const subject of ["a", "b", "a", "c"]) recurrence.add(subject, 0);
   expect(["a", "b", "c"].map((subject) => recurrence.isOften(subject, 0))).toEqual([
     true,

@@ -12,7 +12,7 @@ export interface RecurrenceOptions {
 }
 
 /** Tells to whom something happens often. */
-export class Recurrence {
+export class RecentCounts {
   readonly #options: RecurrenceOptions;
   readonly #atMs = new Map<string, readonly number[]>();
 

@@ -11,7 +11,7 @@ export interface PeerRecord {
   readonly address: string;
   /** How often the owner wrote its record, counted from where its boot began. */
   readonly version: number;
-  /** True when the peer is said to be gone. */
+  /** True when the peer is said to be dead. */
   readonly deleted: boolean;
   /** The `name` of the peer's {@link PeerInfo}. */
   readonly name: string;

@@ -14,16 +14,16 @@ test("probes that go down with their link count as late in a quality check", () 
   const parts = loneParts();
   const asker = linkedMember(parts, ALICE);
   linkedMember(parts, BOB);
-  parts.detector.onAsk(
+  parts.detector.onIndirectProbe(
     asker,
-    { type: "ask", seq: 1, address: BOB, generation: GENERATION, qualityCheck: 10 },
+    { type: "indirect-probe", seq: 1, address: BOB, generation: GENERATION, qualityCheck: 10 },
     0,
   );
   for (let now = 0; now < 10_000; now += 1_000) {
     parts.detector.onTimeout(now);
     parts.detector.onLost(BOB, false, now);
   }
-  expect(framesOn(parts, asker)).toMatchObject([{ type: "evidence", late: 10 }]);
+  expect(framesOn(parts, asker)).toMatchObject([{ type: "indirect-result", late: 10 }]);
 });
 
 test("the history says that a suspect was cleared by its answer", () => {
@@ -37,18 +37,18 @@ test("the history says that a suspect was cleared by its answer", () => {
 test("who asks about a member that just left is told so, though its tombstone is dropped", () => {
   const parts = loneParts();
   const asker = linkedMember(parts, ALICE);
-  const left = forged(BOB, { verdict: "left" });
+  const left = forged(BOB, { status: "left" });
   parts.table.merge(forged(BOB));
   parts.table.merge(left);
   parts.table.forgetExpired(left.expiresAt + 1);
   expect(parts.table.get(BOB)).toBeUndefined();
-  parts.detector.onAsk(
+  parts.detector.onIndirectProbe(
     asker,
-    { type: "ask", seq: 1, address: BOB, generation: GENERATION, qualityCheck: 0 },
+    { type: "indirect-probe", seq: 1, address: BOB, generation: GENERATION, qualityCheck: 0 },
     0,
   );
   expect(framesOn(parts, asker)).toMatchObject([
-    { records: [{ address: BOB, verdict: "left" }] },
-    { type: "evidence" },
+    { records: [{ address: BOB, status: "left" }] },
+    { type: "indirect-result" },
   ]);
 });

@@ -1,12 +1,16 @@
 // Failure detection by suspicion: who does not answer is looked at by all its watchers at once, and
-// only what most of them find, or what nobody contradicts for long, is a verdict. SWIM's indirect
+// only what most of them find, or what nobody contradicts for long, is a declaration. SWIM's indirect
 // probe and suspicion in one, with Lifeguard's decay and local health.
 
 import type { NodeCounters } from "../base/counters.js";
-import { COLLECTOR_PATIENCE_MS, COLLECTOR_STEP_MS, RELAPSE_MS } from "../base/detection-timing.js";
+import {
+  COORDINATOR_PATIENCE_MS,
+  COORDINATOR_STEP_MS,
+  RELAPSE_MS,
+} from "../base/detection-timing.js";
 import { hashText } from "../base/fingerprint.js";
 import { randomIndex } from "../base/random.js";
-import type { Ask, Evidence, Finding, Frame } from "../links/frames.js";
+import type { Frame, IndirectProbe, IndirectResult, ProbeResult } from "../links/frames.js";
 import type { LinkState } from "../links/link-table.js";
 import type { History } from "../membership/history.js";
 import type { MemberRecord } from "../membership/member-record.js";
@@ -22,7 +26,7 @@ const FEW_SUSPECTS = 8;
 /** Suspects at once that are merely silent. */
 const MANY_SUSPECTS = 64;
 /** Why a member goes that answers now and then. */
-export const QUALITY_CHECK_VERDICT = "answers too rarely";
+export const QUALITY_CHECK_REASON = "answers too rarely";
 
 /** What the detector works on. */
 export interface DetectorContext extends IsolationContext {
@@ -37,10 +41,10 @@ export interface DetectorContext extends IsolationContext {
   /** Sends one over a fresh link too, where the one that there is brought no answer. */
   probeAfresh(address: string, now: number): void;
   probePort(address: string, now: number): void;
-  /** Passes a verdict; `isAgreed`: most of the other watchers found the same. */
+  /** Declares a failure; `isAgreed`: most of the other watchers found the same. */
   declareFailed(address: string, reason: string, isAgreed: boolean, now: number): void;
-  /** True while we are said to have failed ourselves: then we accuse nobody. */
-  isAccused(): boolean;
+  /** True while we are said to have failed ourselves: then we declare no failures. */
+  isDeclaredFailed(): boolean;
   /** Tells a peer what is held of a member. */
   tellEntry(link: LinkState, entry: Pick<TableEntry, "record" | "isDoubted">): void;
   /** The record of a member that left a short while ago, where its tombstone is forgotten already. */
@@ -55,12 +59,12 @@ export class Detector {
   readonly #suspicionContext: SuspicionContext;
   readonly #suspicions = new Map<string, Suspicion>();
   /** When a member last went, or was forgotten. */
-  #goneAtMs = Number.NEGATIVE_INFINITY;
+  #deadAtMs = Number.NEGATIVE_INFINITY;
   /** Periods with many suspects, since there last was none. */
   #busyPeriods = 0;
   readonly #checks: Checks;
   readonly #qualityChecks: QualityChecks;
-  /** When another asked us about a member: it collects the evidence. */
+  /** When another asked us about a member: it collects the results. */
   readonly #askedAtMs = new Map<string, number>();
   /** When a member was last suspected in vain. */
   readonly #clearedAtMs = new Map<string, number>();
@@ -68,20 +72,21 @@ export class Detector {
   constructor(context: DetectorContext) {
     this.#context = context;
     this.#isolation = new Isolation(context);
-    this.#checks = new Checks({ ...context, onFinding: (...found) => this.#onFinding(...found) });
+    this.#checks = new Checks({ ...context, onResult: (...found) => this.#onResult(...found) });
     this.#qualityChecks = new QualityChecks({
       ...context,
       answer: (...answer) => this.#answer(...answer),
       ask: (...asked) => this.#ask(...asked),
       declareFailed: (address, now) => {
-        if (!context.isAccused()) this.#declareFailed(address, QUALITY_CHECK_VERDICT, true, now);
+        if (!context.isDeclaredFailed())
+          this.#declareFailed(address, QUALITY_CHECK_REASON, true, now);
       },
     });
     this.#suspicionContext = {
       ...context,
       checks: this.#checks,
       isolation: this.#isolation,
-      lastGoneAtMs: () => this.#goneAtMs,
+      lastDeadAtMs: () => this.#deadAtMs,
       ask: (...asked) => this.#ask(...asked),
       clear: (...cleared) => this.#clear(...cleared),
       declareFailed: (...declared) => this.#declareFailed(...declared),
@@ -126,11 +131,11 @@ export class Detector {
   /** It did not answer in time. */
   onMissed(address: string, now: number): void {
     const { table, history } = this.#context;
-    // Of one that is gone it is no news, and would push out how it went.
+    // Of one that is dead it is nothing new, and would push out how it went.
     if (table.live(address) !== undefined) history.add(address, { type: "probe-missed" }, now);
     this.#qualityChecks.onResult(address, false, now);
     if (this.#checks.has(address)) this.#checks.onMissed(address, now);
-    else this.#onFinding(address, "silent", [], now);
+    else this.#onResult(address, "silent", [], now);
   }
 
   /** What we asked it went down with its link. */
@@ -170,45 +175,45 @@ export class Detector {
   }
 
   /** Another asks what we find. */
-  onAsk(link: LinkState, ask: Ask, now: number): void {
+  onIndirectProbe(link: LinkState, ask: IndirectProbe, now: number): void {
     const { table, counters } = this.#context;
-    counters.asksServed += 1;
+    counters.indirectProbesServed += 1;
     const { address, seq, qualityCheck } = ask;
     const asker: Asker = { linkId: link.id, seq };
-    if (address === table.own.address) return this.#answer(asker, "answered", 0);
+    if (address === table.own.address) return this.#answer(asker, "reachable", 0);
     const entry = table.get(address);
     if (entry === undefined) {
       const left = this.#context.leftLately(address);
       if (left !== undefined) this.#context.tellEntry(link, { record: left, isDoubted: false });
       return this.#answer(asker, "silent", 0);
     }
-    if (entry.record.generation > ask.generation) return this.#answer(asker, "answered", 0);
+    if (entry.record.generation > ask.generation) return this.#answer(asker, "reachable", 0);
     // It left, and the asker has seen no more than its links end.
-    if (entry.record.verdict === "left") this.#context.tellEntry(link, entry);
-    remember(this.#askedAtMs, address, COLLECTOR_PATIENCE_MS, now);
+    if (entry.record.status === "left") this.#context.tellEntry(link, entry);
+    remember(this.#askedAtMs, address, COORDINATOR_PATIENCE_MS, now);
     const suspicion = this.#suspicions.get(address);
-    suspicion?.onAsk(now);
+    suspicion?.onIndirectProbe(now);
     if (qualityCheck > 0) this.#qualityChecks.serve(address, asker, now);
-    else if (suspicion?.ownFinding === "refused") this.#answer(asker, "refused", 0);
+    else if (suspicion?.ownResult === "refused") this.#answer(asker, "refused", 0);
     else this.#checks.begin(address, asker, now);
   }
 
   /** A watcher answers us. */
-  onEvidence(link: LinkState, evidence: Evidence, now: number): void {
+  onIndirectResult(link: LinkState, answer: IndirectResult, now: number): void {
     const watcher = link.address;
     if (watcher === undefined) return;
-    if (this.#qualityChecks.onEvidence(watcher, evidence.seq, evidence.late, now)) return;
+    if (this.#qualityChecks.onIndirectResult(watcher, answer.seq, answer.late, now)) return;
     for (const suspicion of this.#suspicions.values()) {
-      if (suspicion.onEvidence(watcher, evidence, now)) return;
+      if (suspicion.onIndirectResult(watcher, answer, now)) return;
     }
   }
 
-  /** What is held of the member changed: an old suspicion has no object any more, nor has a quality check of who is gone. */
+  /** What is held of the member changed: an old suspicion has no object any more, nor has a quality check of who is dead. */
   onRecordChanged(address: string, isListed: boolean, now: number): void {
     if (isListed) this.#qualityChecks.onListed(address, now);
     else {
-      this.#goneAtMs = now;
-      this.#qualityChecks.onGone(address, now);
+      this.#deadAtMs = now;
+      this.#qualityChecks.onDead(address, now);
     }
     const { table, counters, history } = this.#context;
     const suspicion = this.#suspicions.get(address);
@@ -263,45 +268,45 @@ export class Detector {
 
   // Suspecting.
 
-  #onFinding(address: string, finding: Finding, askers: readonly Asker[], now: number): void {
-    for (const asker of askers) this.#answer(asker, finding, 0);
-    if (finding === "answered") return this.#onAnswered(address, now);
+  #onResult(address: string, result: ProbeResult, askers: readonly Asker[], now: number): void {
+    for (const asker of askers) this.#answer(asker, result, 0);
+    if (result === "reachable") return this.#onAnswered(address, now);
     const suspicion = this.#suspicions.get(address);
-    if (suspicion === undefined) return this.#suspect(address, finding, now);
-    suspicion.ownFinding = finding;
+    if (suspicion === undefined) return this.#suspect(address, result, now);
+    suspicion.ownResult = result;
     suspicion.evaluate(now);
   }
 
-  #suspect(address: string, finding: Confirmation, now: number): void {
-    const { table, history, counters, isAccused } = this.#context;
+  #suspect(address: string, result: Confirmation, now: number): void {
+    const { table, history, counters, isDeclaredFailed } = this.#context;
     const record = table.live(address)?.record;
     if (record === undefined || address === table.own.address) return;
     // Who hears from nobody, or is itself held as failed, looks to itself first.
-    const isInDoubt = isAccused() || !this.#isolation.isProven(now);
+    const isInDoubt = isDeclaredFailed() || !this.#isolation.isProven(now);
     if (this.#suspicions.size >= FEW_SUSPECTS && isInDoubt) return;
-    // More than can be convicted only make more traffic; a closed port is soon settled.
-    if (this.#suspicions.size >= MANY_SUSPECTS && finding !== "refused") return;
+    // More than can be declared failed only make more traffic; a closed port is soon settled.
+    if (this.#suspicions.size >= MANY_SUSPECTS && result !== "refused") return;
     counters.suspicions += 1;
-    const reason = finding === "refused" ? "its port is closed" : "it does not answer";
+    const reason = result === "refused" ? "its port is closed" : "it does not answer";
     history.add(address, { type: "suspected", reason }, now);
     table.setSuspected(address, true);
-    const askAtMs = now + this.#askDelayMs(address, finding, now);
-    const suspicion = new Suspicion(this.#suspicionContext, record, finding, askAtMs, now);
+    const askAtMs = now + this.#askDelayMs(address, result, now);
+    const suspicion = new Suspicion(this.#suspicionContext, record, result, askAtMs, now);
     this.#suspicions.set(address, suspicion);
     suspicion.evaluate(now);
   }
 
-  /** One collector of evidence is enough; the others wait for what becomes of it. */
-  #askDelayMs(address: string, finding: Confirmation, now: number): number {
+  /** One coordinator of results is enough; the others wait for what becomes of it. */
+  #askDelayMs(address: string, result: Confirmation, now: number): number {
     const askedAtMs = this.#askedAtMs.get(address) ?? Number.NEGATIVE_INFINITY;
-    if (now - askedAtMs < COLLECTOR_PATIENCE_MS) return COLLECTOR_PATIENCE_MS;
-    if (finding !== "refused") return 0;
+    if (now - askedAtMs < COORDINATOR_PATIENCE_MS) return COORDINATOR_PATIENCE_MS;
+    if (result !== "refused") return 0;
     // All that saw its link break begin one after the other.
     const { table } = this.#context;
     const hashOf = (watcher: string) => hashText(`${address} ${watcher}`, 0);
     const own = hashOf(table.own.address);
     const before = [...table.otherWatchersOf(address)].filter((watcher) => hashOf(watcher) < own);
-    return before.length * COLLECTOR_STEP_MS;
+    return before.length * COORDINATOR_STEP_MS;
   }
 
   #onAnswered(address: string, now: number): void {
@@ -319,7 +324,7 @@ export class Detector {
   }
 
   #declareFailed(address: string, reason: string, isAgreed: boolean, now: number): void {
-    this.#context.counters.convictions += 1;
+    this.#context.counters.failuresDeclared += 1;
     this.#context.history.add(address, { type: "declared-failed", reason }, now);
     this.#end(address);
     this.#context.declareFailed(address, reason, isAgreed, now);
@@ -339,12 +344,12 @@ export class Detector {
     if (link === undefined) return undefined;
     const seq = probes.nextSeq();
     const generation = table.get(address)?.record.generation ?? 0;
-    send(link, { type: "ask", seq, address, generation, qualityCheck });
+    send(link, { type: "indirect-probe", seq, address, generation, qualityCheck });
     return seq;
   }
 
-  #answer({ linkId, seq }: Asker, finding: Finding, late: number): void {
-    this.#context.answerOn(linkId, { type: "evidence", seq, finding, late });
+  #answer({ linkId, seq }: Asker, result: ProbeResult, late: number): void {
+    this.#context.answerOn(linkId, { type: "indirect-result", seq, result, late });
   }
 }
 

@@ -5,7 +5,7 @@ import { loneParts } from "../../../../../test/support/lone-parts.js";
 import { addressOf, nativeRecord } from "../../../../../test/support/native-records.js";
 import { DEFAULT_LIMITS } from "../base/limits.js";
 import { MembershipTable } from "../membership/membership-table.js";
-import { LastContacts } from "./exchange-partner.js";
+import { ExchangePartner } from "./exchange-partner.js";
 import { Probes } from "./pending-probes.js";
 
 const ME = "10.0.0.1:7946";
@@ -16,20 +16,20 @@ const ROUND_MS = OTHERS.length * PERIOD_MS;
 const START_MS = 123_456;
 
 /** A peer that was answered by all its neighbours at the start. */
-function contacts(): LastContacts {
+function contacts(): ExchangePartner {
   const table = new MembershipTable({
     own: nativeRecord(ME),
     limits: DEFAULT_LIMITS,
     onChange: () => {},
   });
   for (const address of OTHERS) table.merge(nativeRecord(address));
-  const made = new LastContacts(table, new Probes());
+  const made = new ExchangePartner(table, new Probes());
   for (const address of OTHERS) made.onAnswered(address, START_MS);
   return made;
 }
 
 /** Somebody who is no neighbour answers, so that only the turns of the neighbours are looked at. */
-function due(made: LastContacts, afterMs: number): string | undefined {
+function due(made: ExchangePartner, afterMs: number): string | undefined {
   made.onAnswered("10.0.9.9:7946", START_MS + afterMs);
   return made.dueNeighbour(PERIOD_MS, START_MS + afterMs);
 }
@@ -63,8 +63,8 @@ test("while nobody answers us, somebody is due each period", () => {
 });
 
 test("chance decides which of the untouched far members is first", () => {
-  const { table, lastContacts } = loneParts();
+  const { table, exchangePartner } = loneParts();
   for (let index = 2; index < 60; index += 1) table.merge(nativeRecord(addressOf(index)));
-  const chosen = [0, 0.25, 0.5].map((chance) => lastContacts.untouchedFar(() => chance));
+  const chosen = [0, 0.25, 0.5].map((chance) => exchangePartner.untouchedFar(() => chance));
   expect(new Set(chosen).size).toBe(3);
 });

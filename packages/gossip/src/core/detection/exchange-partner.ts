@@ -14,7 +14,7 @@ const OWN_ROUNDS = 2;
 const OWN_PERIODS = 1.5;
 
 /** The latest exchanges, by member. */
-export class LastContacts {
+export class ExchangePartner {
   readonly #table: MembershipTable;
   readonly #probes: Probes;
   /** When it last answered us, or had its turn. */
@@ -106,7 +106,7 @@ export class LastContacts {
     const neighbours = this.#table.neighbours();
     const own = this.#table.own.address;
     for (const { address, record, isUnreachable } of this.#table.entries()) {
-      if (record.verdict !== "live" || isUnreachable || neighbours.has(address)) continue;
+      if (record.status !== "live" || isUnreachable || neighbours.has(address)) continue;
       if (address !== own) yield address;
     }
   }

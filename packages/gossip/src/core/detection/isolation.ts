@@ -1,4 +1,4 @@
-// Whether it is this peer that is cut off, and not the others that are gone. Only a peer that gets answers may declare
+// Whether it is this peer that is cut off, and not the others that are dead. Only a peer that gets answers may declare
 // others failed; one that gets none asks some of them, and waits far longer.
 
 import type { NativeTiming } from "../base/detection-timing.js";
@@ -97,7 +97,7 @@ export class Isolation {
     this.#pauseMs = Math.min(2 * this.#pauseMs, MAX_PAUSE_MS);
     const candidates = this.answering();
     const others = Array.from(table.entries())
-      .filter(({ address, record }) => record.verdict === "live" && address !== table.own.address)
+      .filter(({ address, record }) => record.status === "live" && address !== table.own.address)
       .map(({ address }) => address);
     for (let count = 0; count < ASKED_AT_ONCE; count += 1) {
       const from = candidates.length > 0 ? candidates : others;

@@ -31,8 +31,8 @@ beforeEach(() => {
       otherWatchersOf: () => new Set(watchers.keys()),
     },
     probe: (address, now) => void done.push(`probe ${address} at ${now}`),
-    answer: ({ linkId, seq }, finding, late) =>
-      void done.push(`answer ${linkId}:${seq} ${finding} ${late}`),
+    answer: ({ linkId, seq }, result, late) =>
+      void done.push(`answer ${linkId}:${seq} ${result} ${late}`),
     ask: (watcher, address, probes) => {
       done.push(`ask ${watcher} about ${address}, ${probes} probes`);
       return watchers.get(watcher);
@@ -99,11 +99,11 @@ describe("on our own account", () => {
     expect(doneNow()).toEqual([`probe ${BOB} at ${endedAt + REST_MS}`]);
   });
 
-  test("ends when the member is gone, and begins anew once it is back", () => {
+  test("ends when the member is dead, and begins anew once it is back", () => {
     qualityChecks.beginOwn(BOB, START_MS);
     qualityChecks.onTimeout(START_MS);
     qualityChecks.onResult(BOB, false, START_MS);
-    qualityChecks.onGone(BOB, START_MS);
+    qualityChecks.onDead(BOB, START_MS);
     expect(qualityChecks.nextAtMs()).toBe(Number.POSITIVE_INFINITY);
     qualityChecks.onListed(BOB, START_MS);
     expect(qualityChecks.nextAtMs()).toBe(START_MS);
@@ -114,18 +114,18 @@ describe("on our own account", () => {
   test("begins at once when a member is back that was found late before it went", () => {
     qualityChecks.beginOwn(BOB, START_MS);
     const endedAt = hold(LATE);
-    qualityChecks.onGone(BOB, endedAt);
+    qualityChecks.onDead(BOB, endedAt);
     expect(qualityChecks.wasFoundLate(BOB)).toBe(false);
     qualityChecks.onListed(BOB, endedAt + 1);
     expect(qualityChecks.nextAtMs()).toBe(endedAt + 1);
   });
 
   test("does not begin for one that is back whose line nobody doubted, nor after a minute", () => {
-    qualityChecks.onGone(BOB, START_MS);
+    qualityChecks.onDead(BOB, START_MS);
     qualityChecks.onListed(BOB, START_MS);
     expect(qualityChecks.nextAtMs()).toBe(Number.POSITIVE_INFINITY);
     qualityChecks.beginOwn(BOB, START_MS);
-    qualityChecks.onGone(BOB, START_MS);
+    qualityChecks.onDead(BOB, START_MS);
     qualityChecks.onTimeout(START_MS + RELAPSE_MS);
     qualityChecks.onListed(BOB, START_MS + RELAPSE_MS);
     expect(qualityChecks.nextAtMs()).toBe(Number.POSITIVE_INFINITY);
@@ -135,13 +135,13 @@ describe("on our own account", () => {
 describe("for others", () => {
   test.each([
     ["silent", LATE],
-    ["answered", LATE - 1],
-  ])("the outcome is %s with %i late, and told to each that asked", (finding, late) => {
+    ["reachable", LATE - 1],
+  ])("the outcome is %s with %i late, and told to each that asked", (result, late) => {
     qualityChecks.serve(BOB, { linkId: 1, seq: 7 }, START_MS);
     qualityChecks.serve(BOB, { linkId: 2, seq: 9 }, START_MS);
     hold(late);
     const told = doneNow().filter((what) => !what.startsWith("probe"));
-    expect(told).toEqual([`answer 1:7 ${finding} ${late}`, `answer 2:9 ${finding} ${late}`]);
+    expect(told).toEqual([`answer 1:7 ${result} ${late}`, `answer 2:9 ${result} ${late}`]);
   });
 
   test("a quality check is held even while we leave the member in peace ourselves", () => {
@@ -166,7 +166,7 @@ describe("results", () => {
     qualityChecks.serve(BOB, { linkId: 1, seq: 7 }, START_MS);
     for (let extra = 0; extra < 20; extra += 1) qualityChecks.onResult(BOB, false, START_MS);
     hold(0);
-    expect(doneNow()).toContain("answer 1:7 answered 0");
+    expect(doneNow()).toContain("answer 1:7 reachable 0");
   });
 
   test("that never come are not waited for, and say nothing", () => {
@@ -181,7 +181,7 @@ describe("results", () => {
     qualityChecks.onTimeout(endAt - 1);
     expect(doneNow()).toEqual([]);
     qualityChecks.onTimeout(endAt);
-    expect(doneNow()).toEqual(["answer 1:7 answered 3"]);
+    expect(doneNow()).toEqual(["answer 1:7 reachable 3"]);
     expect(qualityChecks.nextAtMs()).toBe(Number.POSITIVE_INFINITY);
   });
 });
@@ -202,28 +202,28 @@ describe("all watchers together", () => {
   test("declare it failed when half of them find the member late, and not before", () => {
     const asked = [...watchers.keys()].map((one) => `ask ${one} about ${BOB}, ${PROBES} probes`);
     expect(doneNow()).toEqual(asked);
-    expect(qualityChecks.onEvidence("a", 100, LATE, START_MS)).toBe(true);
-    expect(qualityChecks.onEvidence("b", 101, LATE - 1, START_MS)).toBe(true);
+    expect(qualityChecks.onIndirectResult("a", 100, LATE, START_MS)).toBe(true);
+    expect(qualityChecks.onIndirectResult("b", 101, LATE - 1, START_MS)).toBe(true);
     expect(doneNow()).toEqual([]);
-    expect(qualityChecks.onEvidence("c", 102, PROBES, START_MS)).toBe(true);
+    expect(qualityChecks.onIndirectResult("c", 102, PROBES, START_MS)).toBe(true);
     expect(doneNow()).toEqual([`declareFailed ${BOB}`]);
-    expect(qualityChecks.onEvidence("d", 103, PROBES, START_MS)).toBe(false);
+    expect(qualityChecks.onIndirectResult("d", 103, PROBES, START_MS)).toBe(false);
   });
 
   test("each counts once, and only with the number that it was asked by", () => {
     doneNow();
-    expect(qualityChecks.onEvidence("a", 101, PROBES, START_MS)).toBe(false);
-    expect(qualityChecks.onEvidence("stranger", 100, PROBES, START_MS)).toBe(false);
-    expect(qualityChecks.onEvidence("a", 100, PROBES, START_MS)).toBe(true);
-    expect(qualityChecks.onEvidence("a", 100, PROBES, START_MS)).toBe(false);
+    expect(qualityChecks.onIndirectResult("a", 101, PROBES, START_MS)).toBe(false);
+    expect(qualityChecks.onIndirectResult("stranger", 100, PROBES, START_MS)).toBe(false);
+    expect(qualityChecks.onIndirectResult("a", 100, PROBES, START_MS)).toBe(true);
+    expect(qualityChecks.onIndirectResult("a", 100, PROBES, START_MS)).toBe(false);
     expect(doneNow()).toEqual([]);
   });
 
   test("do not declare who is not listed any more", () => {
     doneNow();
     isListed = false;
-    qualityChecks.onEvidence("a", 100, PROBES, START_MS);
-    qualityChecks.onEvidence("b", 101, PROBES, START_MS);
+    qualityChecks.onIndirectResult("a", 100, PROBES, START_MS);
+    qualityChecks.onIndirectResult("b", 101, PROBES, START_MS);
     expect(doneNow()).toEqual([]);
   });
 
@@ -231,9 +231,9 @@ describe("all watchers together", () => {
     const endAt = START_MS + 2 * PROBES * STEP_MS;
     expect(qualityChecks.nextAtMs()).toBe(endAt);
     qualityChecks.onTimeout(endAt - 1);
-    expect(qualityChecks.onEvidence("a", 100, PROBES, endAt - 1)).toBe(true);
+    expect(qualityChecks.onIndirectResult("a", 100, PROBES, endAt - 1)).toBe(true);
     qualityChecks.onTimeout(endAt);
-    expect(qualityChecks.onEvidence("b", 101, PROBES, endAt)).toBe(false);
+    expect(qualityChecks.onIndirectResult("b", 101, PROBES, endAt)).toBe(false);
     expect(doneNow()).not.toContain(`declareFailed ${BOB}`);
   });
 
@@ -242,7 +242,7 @@ describe("all watchers together", () => {
     qualityChecks.beginOwn(BOB, START_MS);
     qualityChecks.onTimeout(START_MS);
     expect(doneNow()).toEqual([]);
-    qualityChecks.onGone(BOB, START_MS);
+    qualityChecks.onDead(BOB, START_MS);
     qualityChecks.beginOwn(BOB, START_MS);
     qualityChecks.onTimeout(START_MS);
     expect(doneNow()).toEqual([`probe ${BOB} at ${START_MS}`]);

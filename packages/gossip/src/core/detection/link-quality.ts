@@ -1,5 +1,5 @@
 // A quality check of a member that answers now and then: a row of probes, counted. When most watchers find
-// most of theirs late, a member that nobody could convict of silence goes all the same, as in Rapid.
+// most of theirs late, a member that nobody finds silent goes all the same, as in Rapid.
 
 import {
   MAX_CHECK_MS,
@@ -9,7 +9,7 @@ import {
   QUALITY_CHECK_STEP_MS,
   RELAPSE_MS,
 } from "../base/detection-timing.js";
-import type { Finding } from "../links/frames.js";
+import type { ProbeResult } from "../links/frames.js";
 import type { MembershipTable } from "../membership/membership-table.js";
 import { type Asker, MAX_ASKERS } from "./reachability-checks.js";
 import { confirmationsNeeded } from "./suspicion-timeout.js";
@@ -40,7 +40,7 @@ interface JointQualityCheck {
 export interface QualityCheckContext {
   readonly table: Pick<MembershipTable, "live" | "otherWatchersOf">;
   probe(address: string, now: number): void;
-  answer(asker: Asker, finding: Finding, late: number): void;
+  answer(asker: Asker, result: ProbeResult, late: number): void;
   /** Asks a watcher for a quality check of so many probes; gives the number of the question, if there is a link. */
   ask(watcher: string, address: string, probes: number, now: number): number | undefined;
   declareFailed(address: string, now: number): void;
@@ -88,7 +88,7 @@ export class QualityChecks {
   }
 
   /** A watcher's outcome; false when the number is not that of a question of ours. */
-  onEvidence(watcher: string, seq: number, late: number, now: number): boolean {
+  onIndirectResult(watcher: string, seq: number, late: number, now: number): boolean {
     for (const [address, joint] of this.#joint) {
       if (joint.questions.get(watcher) !== seq) continue;
       joint.questions.delete(watcher);
@@ -115,8 +115,8 @@ export class QualityChecks {
     this.#joint.set(address, { questions, watchers: watchers.size, confirmations: 0, endAtMs });
   }
 
-  /** The member is gone: once it is back, what it did not answer before says nothing more of it. */
-  onGone(address: string, now: number): void {
+  /** The member is dead: once it is back, what it did not answer before says nothing more of it. */
+  onDead(address: string, now: number): void {
     const isInDoubt = this.#qualityChecks.has(address) || this.wasFoundLate(address);
     if (isInDoubt) this.#unsettled.set(address, now + RELAPSE_MS);
     this.#joint.delete(address);
@@ -185,7 +185,7 @@ export class QualityChecks {
     const isLate = qualityCheck.late >= QUALITY_CHECK_LATE;
     this.#rests.set(address, { untilMs: now + QUALITY_CHECK_REST_MS, isLate });
     for (const asker of qualityCheck.askers) {
-      this.#context.answer(asker, isLate ? "silent" : "answered", qualityCheck.late);
+      this.#context.answer(asker, isLate ? "silent" : "reachable", qualityCheck.late);
     }
     if (qualityCheck.isOwn && isLate) this.beginJoint(address, now);
   }

@@ -1,4 +1,4 @@
-// Whether a peer was away, asleep or cut off, for longer than the gone are remembered. Then it cannot tell
+// Whether a peer was away, asleep or cut off, for longer than the dead are remembered. Then it cannot tell
 // who of its list went meanwhile and was forgotten by the others, and tells nobody of its list.
 
 import type { NativeTiming } from "../base/detection-timing.js";
@@ -9,9 +9,9 @@ import type { Probes } from "./pending-probes.js";
 export interface AbsenceContext {
   readonly links: LinkTable;
   readonly probes: Probes;
-  readonly timing: Pick<NativeTiming, "goneRetentionMs" | "linkTimeoutMs">;
+  readonly timing: Pick<NativeTiming, "deadRetentionMs" | "linkTimeoutMs">;
   /** True for a member that was declared failed, or left: its links say nothing. */
-  isGone(address: string): boolean;
+  isDead(address: string): boolean;
   /** Asks whether anybody is still at the other end of a link. */
   probe(link: LinkState, now: number): void;
 }
@@ -37,7 +37,7 @@ export class Absence {
 
   /** True while what we hold of others is out of date, or may be. */
   isLong(now: number): boolean {
-    return now - this.#heardAtMs + this.#sleptMs > this.#context.timing.goneRetentionMs;
+    return now - this.#heardAtMs + this.#sleptMs > this.#context.timing.deadRetentionMs;
   }
 
   /** This machine's clock went ahead by so much: it slept, unless our links outlast that. */
@@ -80,10 +80,10 @@ export class Absence {
     return !this.#maySettle(silent, now);
   }
 
-  /** Those that have not answered, but for who is gone: a machine that vanished has ended none of its links. */
+  /** Those that have not answered, but for who is dead: a machine that vanished has ended none of its links. */
   #silent(asked: ReadonlyMap<number, string>): number[] {
     return Array.from(asked)
-      .filter(([, address]) => !this.#context.isGone(address))
+      .filter(([, address]) => !this.#context.isDead(address))
       .map(([id]) => id);
   }
 

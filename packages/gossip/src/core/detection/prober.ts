@@ -18,19 +18,19 @@ import type { Exchanges } from "../replication/exchanges.js";
 import type { Refutation } from "../self/refutation.js";
 import type { Newcomers } from "../updates/newcomers.js";
 import type { Detector } from "./detector.js";
-import type { LastContacts } from "./exchange-partner.js";
+import type { ExchangePartner } from "./exchange-partner.js";
 import type { LocalHealth } from "./local-health.js";
 import type { PendingProbe, Probes } from "./pending-probes.js";
 
 /** What probing works on. */
-export interface ProbeRoundsContext {
+export interface ProberContext {
   readonly table: MembershipTable;
   readonly links: LinkTable;
   readonly probes: Probes;
   readonly exchanges: Exchanges;
   readonly health: LocalHealth;
   readonly counters: NodeCounters;
-  readonly contacts: LastContacts;
+  readonly contacts: ExchangePartner;
   readonly peerStatistics: PeerStatistics;
   readonly detector: Detector;
   readonly refutation: Refutation;
@@ -45,10 +45,10 @@ export interface ProbeRoundsContext {
 }
 
 /** Probes others, and notes how they answer. */
-export class ProbeRounds {
-  readonly #context: ProbeRoundsContext;
+export class Prober {
+  readonly #context: ProberContext;
 
-  constructor(context: ProbeRoundsContext) {
+  constructor(context: ProberContext) {
     this.#context = context;
   }
 
@@ -102,7 +102,7 @@ export class ProbeRounds {
     this.#noteAnswer(probe, now);
     probes.noteOutcome(probe, answer.comparison.type);
     table.setUnreachable(address, false);
-    // Of one mind with another: whoever we could not reach is there, or would be held as gone.
+    // Of one mind with another: whoever we could not reach is there, or would be held as dead.
     const isAgreed = probe.isExchange && answer.comparison.type === "same";
     if (isAgreed) {
       table.setAllReachable();

@@ -6,7 +6,7 @@ import { type Asker, Checks } from "./reachability-checks.js";
 
 const [BOB, CAROL] = [addressOf(2), addressOf(3)];
 const NOW = 1_000;
-const SECOND_KNOCK_MS = 50;
+const SECOND_PORT_PROBE_MS = 50;
 const MAX_CHECK_MS = 5_000;
 const MAX_ASKERS = 32;
 
@@ -20,8 +20,8 @@ beforeEach(() => {
   checks = new Checks({
     probe: (address) => void done.push(`probe ${address}`),
     probePort: (address) => void done.push(`probePort ${address}`),
-    onFinding: (address, finding, askers) => {
-      done.push(`${finding} ${address}`);
+    onResult: (address, result, askers) => {
+      done.push(`${result} ${address}`);
       told.push(askers);
     },
   });
@@ -43,7 +43,7 @@ test("a look is a probe, and its answer ends it", () => {
   checks.onAnswered(CAROL, NOW);
   expect(doneNow()).toEqual([]);
   checks.onAnswered(BOB, NOW);
-  expect(doneNow()).toEqual([`answered ${BOB}`]);
+  expect(doneNow()).toEqual([`reachable ${BOB}`]);
   checks.onAnswered(BOB, NOW);
   checks.onMissed(BOB, NOW);
   expect(doneNow()).toEqual([]);
@@ -87,10 +87,10 @@ describe("a link that breaks", () => {
     checks.onLinkBroken(BOB, NOW);
     expect(doneNow()).toEqual([`probePort ${BOB}`]);
     checks.onPortProbe(BOB, "refused", NOW + 1);
-    expect(checks.nextAtMs()).toBe(NOW + 1 + SECOND_KNOCK_MS);
-    checks.onTimeout(NOW + SECOND_KNOCK_MS);
+    expect(checks.nextAtMs()).toBe(NOW + 1 + SECOND_PORT_PROBE_MS);
+    checks.onTimeout(NOW + SECOND_PORT_PROBE_MS);
     expect(doneNow()).toEqual([]);
-    checks.onTimeout(NOW + 1 + SECOND_KNOCK_MS);
+    checks.onTimeout(NOW + 1 + SECOND_PORT_PROBE_MS);
     expect(doneNow()).toEqual([`probePort ${BOB}`]);
     // Not again before the outcome.
     checks.onTimeout(NOW + 1_000);
@@ -124,11 +124,11 @@ describe("a link that breaks", () => {
   test("between two refusals the port may open again: that is no closed port", () => {
     checks.onLinkBroken(BOB, NOW);
     checks.onPortProbe(BOB, "refused", NOW);
-    checks.onTimeout(NOW + SECOND_KNOCK_MS);
-    checks.onPortProbe(BOB, "accepted", NOW + SECOND_KNOCK_MS);
+    checks.onTimeout(NOW + SECOND_PORT_PROBE_MS);
+    checks.onPortProbe(BOB, "accepted", NOW + SECOND_PORT_PROBE_MS);
     expect(doneNow()).toEqual([`probePort ${BOB}`, `probePort ${BOB}`, `probe ${BOB}`]);
-    checks.onAnswered(BOB, NOW + SECOND_KNOCK_MS);
-    expect(doneNow()).toEqual([`answered ${BOB}`]);
+    checks.onAnswered(BOB, NOW + SECOND_PORT_PROBE_MS);
+    expect(doneNow()).toEqual([`reachable ${BOB}`]);
   });
 });
 
@@ -166,7 +166,7 @@ describe("a look that nothing comes of", () => {
     checks.onPortProbe(CAROL, "refused", NOW);
     doneNow();
     checks.delayBy(60_000);
-    expect(checks.nextAtMs()).toBe(NOW + SECOND_KNOCK_MS + 60_000);
+    expect(checks.nextAtMs()).toBe(NOW + SECOND_PORT_PROBE_MS + 60_000);
     checks.onTimeout(NOW + 60_000);
     expect(doneNow()).toEqual([]);
     checks.onTimeout(NOW + 60_000 + MAX_CHECK_MS);

@@ -1,16 +1,16 @@
 // A look at one member: a probe over a link, and where the link breaks, a probe of its port. It ends
-// with a finding, for this peer itself and for those who asked.
+// with a result, for this peer itself and for those who asked.
 
-import { MAX_CHECK_MS, SECOND_KNOCK_MS } from "../base/detection-timing.js";
-import type { Finding } from "../links/frames.js";
+import { MAX_CHECK_MS, SECOND_PORT_PROBE_MS } from "../base/detection-timing.js";
+import type { ProbeResult } from "../links/frames.js";
 
-/** So many may wait for one finding: more than any member has watchers. */
+/** So many may wait for one result: more than any member has watchers. */
 export const MAX_ASKERS = 32;
 
 /** Links that break one after another before that counts as silence: the first may be of a reset. */
 const MAX_RELINKS = 2;
 
-/** Whoever waits for the finding of a check. */
+/** Whoever waits for the result of a check. */
 export interface Asker {
   readonly linkId: number;
   readonly seq: number;
@@ -34,7 +34,7 @@ export interface CheckContext {
   /** Sends a probe, opening a link where there is none. */
   probe(address: string, now: number): void;
   probePort(address: string, now: number): void;
-  onFinding(address: string, finding: Finding, askers: readonly Asker[], now: number): void;
+  onResult(address: string, result: ProbeResult, askers: readonly Asker[], now: number): void;
 }
 
 /** The checks under way, one for each member. */
@@ -102,13 +102,13 @@ export class Checks {
     } else {
       check.refusals += 1;
       if (check.refusals >= 2) this.#end(check, "refused", now);
-      else check.portProbeAtMs = now + SECOND_KNOCK_MS;
+      else check.portProbeAtMs = now + SECOND_PORT_PROBE_MS;
     }
   }
 
   onAnswered(address: string, now: number): void {
     const check = this.#checks.get(address);
-    if (check !== undefined) this.#end(check, "answered", now);
+    if (check !== undefined) this.#end(check, "reachable", now);
   }
 
   /** A probe of that member was not answered in time. */
@@ -161,8 +161,8 @@ export class Checks {
     this.#context.probePort(check.address, now);
   }
 
-  #end(check: Check, finding: Finding, now: number): void {
+  #end(check: Check, result: ProbeResult, now: number): void {
     this.#checks.delete(check.address);
-    this.#context.onFinding(check.address, finding, check.askers, now);
+    this.#context.onResult(check.address, result, check.askers, now);
   }
 }

@@ -2,13 +2,13 @@
 // is over. SWIM's indirect probes and suspicion in one, with Lifeguard's decay.
 
 import {
+  ACK_PATIENCE_MS,
   ASK_ALL_MS,
-  COLLECTOR_PATIENCE_MS,
+  COORDINATOR_PATIENCE_MS,
   FIRST_ASKED,
   REFUSED_ALONE_MS,
-  VOUCH_PATIENCE_MS,
 } from "../base/detection-timing.js";
-import type { Evidence, Finding } from "../links/frames.js";
+import type { IndirectResult, ProbeResult } from "../links/frames.js";
 import type { History } from "../membership/history.js";
 import type { MemberRecord } from "../membership/member-record.js";
 import type { Isolation, IsolationContext } from "./isolation.js";
@@ -16,12 +16,12 @@ import type { Checks } from "./reachability-checks.js";
 import { confirmationsNeeded, suspicionMs } from "./suspicion-timeout.js";
 
 /** So long after a member went, in periods, another may be about to leave too. */
-const JUST_GONE_PERIODS = 3;
+const JUST_DEAD_PERIODS = 3;
 /** How much more slowly a peer looks at its suspects while nobody answers it. */
 const UNPROVEN_PAUSE = 4;
 
-/** A finding that confirms a suspicion. */
-export type Confirmation = Exclude<Finding, "answered">;
+/** A result that confirms a suspicion. */
+export type Confirmation = Exclude<ProbeResult, "reachable">;
 
 /** A question to a watcher, until it is answered. */
 interface Question {
@@ -34,17 +34,17 @@ export interface SuspicionContext extends IsolationContext {
   readonly history: History;
   readonly checks: Checks;
   readonly isolation: Isolation;
-  /** True while we are said to have failed ourselves: then we accuse nobody. */
-  isAccused(): boolean;
+  /** True while we are said to have failed ourselves: then we declare no failures. */
+  isDeclaredFailed(): boolean;
   /** When another member last went, or was forgotten. */
-  lastGoneAtMs(): number;
+  lastDeadAtMs(): number;
   /** Sends a probe over a fresh link too, where the one that there is brought no answer. */
   probeAfresh(address: string, now: number): void;
   /** Asks a watcher what it finds. Returns the number of the question, where there is a link. */
   ask(watcher: string, address: string, qualityCheck: number, now: number): number | undefined;
   /** Ends the suspicion: the member is there. */
   clear(address: string, reason: string, now: number): void;
-  /** Ends it with a verdict; `isAgreed`: most of the other watchers found the same. */
+  /** Ends it with a declaration; `isAgreed`: most of the other watchers found the same. */
   declareFailed(address: string, reason: string, isAgreed: boolean, now: number): void;
   /** Ends it without one: it is we who are cut off. */
   setOutOfReach(address: string, now: number): void;
@@ -55,7 +55,7 @@ export class Suspicion {
   /** When there is something to do about it. */
   dueAtMs = 0;
   /** What we found ourselves. */
-  ownFinding: Confirmation;
+  ownResult: Confirmation;
   readonly #context: SuspicionContext;
   /** What was held of the member when it began. */
   readonly #record: MemberRecord;
@@ -85,18 +85,18 @@ export class Suspicion {
   constructor(
     context: SuspicionContext,
     record: MemberRecord,
-    ownFinding: Confirmation,
+    ownResult: Confirmation,
     askAtMs: number,
     now: number,
   ) {
     this.#context = context;
     this.#record = record;
-    this.ownFinding = ownFinding;
+    this.ownResult = ownResult;
     this.#startedAtMs = now;
     this.#soundSinceMs = now;
     this.#askAtMs = askAtMs;
     // A closed port is to be settled at once.
-    this.#askAllAtMs = askAtMs + (ownFinding === "refused" ? 0 : ASK_ALL_MS);
+    this.#askAllAtMs = askAtMs + (ownResult === "refused" ? 0 : ASK_ALL_MS);
     this.#lookAtMs = now + context.timing.probeTimeoutMs;
   }
 
@@ -106,27 +106,27 @@ export class Suspicion {
   }
 
   /** Another watcher asks us about the member: whoever asks first collects. */
-  onAsk(now: number): void {
+  onIndirectProbe(now: number): void {
     if (this.#questions.size > 0) return;
-    this.#askAtMs = Math.max(this.#askAtMs, now + COLLECTOR_PATIENCE_MS);
+    this.#askAtMs = Math.max(this.#askAtMs, now + COORDINATOR_PATIENCE_MS);
   }
 
   /** A watcher answers; false where that was no question of ours. */
-  onEvidence(watcher: string, { seq, finding }: Evidence, now: number): boolean {
+  onIndirectResult(watcher: string, { seq, result }: IndirectResult, now: number): boolean {
     const { history, isolation, clear } = this.#context;
     const { address } = this.#record;
     const question = this.#questions.get(watcher);
     if (question?.seq !== seq) return false;
     this.#questions.delete(watcher);
-    history.add(address, { type: "evidence", watcher, finding }, now);
+    history.add(address, { type: "indirect-result", watcher, result }, now);
     if (now <= question.deadlineMs) isolation.onTimely(now - 1);
-    if (finding === "answered") {
+    if (result === "reachable") {
       // Others reach it and we do not: the fault may be ours.
       isolation.onOwnFault(now);
       clear(address, `${watcher} reaches it`, now);
       return true;
     }
-    this.#confirmations.set(watcher, finding);
+    this.#confirmations.set(watcher, result);
     this.evaluate(now);
     return true;
   }
@@ -177,7 +177,7 @@ export class Suspicion {
     const isProven = isolation.isProven(now);
     const isBack = isProven && !this.#wasProven;
     if (now < this.#lookAtMs && !isBack) return;
-    // Others answer us again, and it was not asked since: that comes before any verdict.
+    // Others answer us again, and it was not asked since: that comes before any declaration.
     if (isBack) this.#soundSinceMs = now;
     this.#wasProven = isProven;
     this.#lookAtMs = now + (isProven ? 1 : UNPROVEN_PAUSE) * timing.probeTimeoutMs;
@@ -217,13 +217,13 @@ export class Suspicion {
   }
 
   #decide(watchers: ReadonlySet<string>, now: number): void {
-    const { isolation, isAccused, declareFailed } = this.#context;
+    const { isolation, isDeclaredFailed, declareFailed } = this.#context;
     const { address } = this.#record;
     const needed = confirmationsNeeded(watchers.size);
-    const isRefused = this.ownFinding === "refused";
+    const isRefused = this.ownResult === "refused";
     const refusals = [...this.#confirmations.values()].filter((one) => one === "refused").length;
     const isClosed = isRefused && refusals >= needed && watchers.size > 0;
-    if (isClosed && !isAccused() && this.#isVouchedByNone(watchers, now)) {
+    if (isClosed && !isDeclaredFailed() && this.#isAckedByNone(watchers, now)) {
       return declareFailed(address, "its port is closed", true, now);
     }
     const isConfirmed = this.#confirmations.size >= needed;
@@ -238,7 +238,7 @@ export class Suspicion {
       if (now - this.#startedAtMs >= waitMs) this.#doubtOurselves(watchers, now);
       return;
     }
-    if (now < this.#decideAtMs || isAccused()) return;
+    if (now < this.#decideAtMs || isDeclaredFailed()) return;
     if (!isConfirmed) {
       // Somebody else collects, or answers are on their way: nobody is given up alone unasked.
       this.#askAtMs = Math.min(this.#askAtMs, now);
@@ -259,9 +259,9 @@ export class Suspicion {
   }
 
   /** Most found its port closed; one that still looks may yet reach it, past a firewall. */
-  #isVouchedByNone(watchers: ReadonlySet<string>, now: number): boolean {
+  #isAckedByNone(watchers: ReadonlySet<string>, now: number): boolean {
     this.#refusedAtMs = Math.min(this.#refusedAtMs, now);
-    if (now >= this.#refusedAtMs + VOUCH_PATIENCE_MS) return true;
+    if (now >= this.#refusedAtMs + ACK_PATIENCE_MS) return true;
     return ![...watchers].some((watcher) => this.#questions.has(watcher));
   }
 
@@ -276,11 +276,11 @@ export class Suspicion {
 
   /** How long we wait before we decide. */
   #waitMs(watchers: number, now: number): number {
-    const { timing, health, lastGoneAtMs } = this.#context;
+    const { timing, health, lastDeadAtMs } = this.#context;
     let waitMs = suspicionMs(this.#confirmations.size, confirmationsNeeded(watchers), timing);
-    if (this.ownFinding === "refused" && watchers === 0) {
+    if (this.ownResult === "refused" && watchers === 0) {
       // Others that have just left watch no longer, but may yet tell that this one left, too.
-      const isAfterOther = now - lastGoneAtMs() < JUST_GONE_PERIODS * timing.pingPeriodMs;
+      const isAfterOther = now - lastDeadAtMs() < JUST_DEAD_PERIODS * timing.pingPeriodMs;
       waitMs = isAfterOther ? timing.pingPeriodMs : REFUSED_ALONE_MS;
     }
     return waitMs * health.factor;
@@ -288,16 +288,16 @@ export class Suspicion {
 
   /** Why the member is given up, for people. */
   #reason(watchers: number): string {
-    const own = this.ownFinding === "refused" ? "its port is closed" : "it does not answer us";
+    const own = this.ownResult === "refused" ? "its port is closed" : "it does not answer us";
     if (watchers === 0) return own;
     return `${own}, and ${this.#confirmations.size} of ${watchers} watchers agree`;
   }
 
   #nextAtMs(now: number): number {
     const deadlinesMs = Array.from(this.#questions.values(), ({ deadlineMs }) => deadlineMs);
-    const vouchedAtMs = this.#refusedAtMs + VOUCH_PATIENCE_MS;
+    const ackedByMs = this.#refusedAtMs + ACK_PATIENCE_MS;
     // Once the time is over it is looked at with each step of the rest.
-    const stepsMs = [this.#askAtMs, this.#askAllAtMs, this.#decideAtMs, vouchedAtMs];
+    const stepsMs = [this.#askAtMs, this.#askAllAtMs, this.#decideAtMs, ackedByMs];
     return Math.min(this.#lookAtMs, ...deadlinesMs, ...stepsMs.filter((atMs) => atMs > now));
   }
 }

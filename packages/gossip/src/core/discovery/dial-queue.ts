@@ -1,4 +1,4 @@
-// Addresses that there is a reason to dial, other than their turn in the rotation: heard of, gone
+// Addresses that there is a reason to dial, other than their turn in the rotation: heard of, dead
 // but said to live, or live but said to be otherwise. Nothing is believed before such a dial.
 
 import { setLatest } from "../base/latest-entries.js";

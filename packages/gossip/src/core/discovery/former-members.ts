@@ -1,5 +1,5 @@
 // The members of an earlier boot, or of a time too long ago, that were not met since. They are looked for as those who are
-// gone are, until they expire: so a cluster that was restarted whole finds itself again.
+// dead are, until they expire: so a cluster that was restarted whole finds itself again.
 
 import type { Limits } from "../base/limits.js";
 import { type Random, randomIndex } from "../base/random.js";

@@ -16,10 +16,10 @@ export function* keptOf(
   const nowMs = wallClock.wallMs(now);
   for (const { address, record } of table.entries()) {
     if (address === table.own.address) continue;
-    const { verdict, expiresAt } = record;
+    const { status, expiresAt } = record;
     // Who is live now has as long as one that goes now.
-    const expiryMinutes = verdict === "live" ? wallClock.expiry(now) : expiresAt;
-    if (verdict !== "live" && verdict !== "failed") continue;
+    const expiryMinutes = status === "live" ? wallClock.expiry(now) : expiresAt;
+    if (status !== "live" && status !== "failed") continue;
     yield { address, remainingMs: expiryMinutes * MINUTE_MS - nowMs };
   }
 }

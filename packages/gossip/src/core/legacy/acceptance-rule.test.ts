@@ -3,7 +3,7 @@
 
 import { expect, test } from "vitest";
 import { DEFAULT_LIMITS } from "../base/limits.js";
-import { type Judgement, judgeRelayed } from "./acceptance-rule.js";
+import { type Acceptance, judgeRelayed } from "./acceptance-rule.js";
 import type { MemberEntry } from "./legacy-entry.js";
 import type { Claim } from "./precedence.js";
 
@@ -17,7 +17,7 @@ interface Case {
   readonly held: readonly [version: number, name: string, evidence: Claim["evidence"]];
   readonly ceiling?: number;
   readonly relayed: readonly [version: number, name: string];
-  readonly judgement: Judgement;
+  readonly acceptance: Acceptance;
 }
 
 const CASES: readonly Case[] = [
@@ -25,112 +25,112 @@ const CASES: readonly Case[] = [
     what: "a lower version is old news",
     held: [10, "m", "first-hand"],
     relayed: [9, "z"],
-    judgement: "ignore",
+    acceptance: "ignore",
   },
   {
     what: "a lower version is old news also below a ceiling",
     held: [10, "m", "first-hand"],
     ceiling: 50,
     relayed: [9, "z"],
-    judgement: "ignore",
+    acceptance: "ignore",
   },
   {
     what: "the same is nothing new",
     held: [10, "m", "first-hand"],
     relayed: [10, "m"],
-    judgement: "ignore",
+    acceptance: "ignore",
   },
   {
     what: "the same is nothing new, below a ceiling neither",
     held: [10, "m", "first-hand"],
     ceiling: 10,
     relayed: [10, "m"],
-    judgement: "ignore",
+    acceptance: "ignore",
   },
   {
-    what: "a higher version is news",
+    what: "a higher version is new",
     held: [10, "m", "first-hand"],
     relayed: [11, "z"],
-    judgement: "accept",
+    acceptance: "accept",
   },
   {
-    what: "a higher version with the same name is news",
+    what: "a higher version with the same name is new",
     held: [10, "m", "relayed"],
     relayed: [11, "m"],
-    judgement: "accept",
+    acceptance: "accept",
   },
   {
     what: "another name at the version that the member itself gave is to be asked about",
     held: [10, "m", "first-hand"],
     relayed: [10, "z"],
-    judgement: "check",
+    acceptance: "check",
   },
   {
     what: "of two relayed names at one version the one that wins is taken",
     held: [10, "m", "relayed"],
     relayed: [10, "z"],
-    judgement: "accept",
+    acceptance: "accept",
   },
   {
     what: "of two relayed names at one version the one that loses is to be asked about",
     held: [10, "m", "relayed"],
     relayed: [10, "a"],
-    judgement: "check",
+    acceptance: "check",
   },
   {
     what: "after a fall, what is below the ceiling may be of the boot before",
     held: [3, "m", "first-hand"],
     ceiling: 10,
     relayed: [9, "z"],
-    judgement: "check",
+    acceptance: "check",
   },
   {
     what: "after a fall, what is at the ceiling may be of the boot before",
     held: [3, "m", "first-hand"],
     ceiling: 10,
     relayed: [10, "z"],
-    judgement: "check",
+    acceptance: "check",
   },
   {
-    what: "after a fall, what is above the ceiling is news",
+    what: "after a fall, what is above the ceiling is new",
     held: [3, "m", "first-hand"],
     ceiling: 10,
     relayed: [11, "z"],
-    judgement: "accept",
+    acceptance: "accept",
   },
   {
     what: "the longest jump that is believed",
     held: [10, "m", "first-hand"],
     relayed: [10 + maxVersionJump, "z"],
-    judgement: "accept",
+    acceptance: "accept",
   },
   {
     what: "an absurd jump is to be asked about",
     held: [10, "m", "first-hand"],
     relayed: [11 + maxVersionJump, "z"],
-    judgement: "check",
+    acceptance: "check",
   },
   {
     what: "the highest version that is believed",
     held: [maxVersion - 1, "m", "first-hand"],
     relayed: [maxVersion, "z"],
-    judgement: "accept",
+    acceptance: "accept",
   },
   {
     what: "a version out of range is to be asked about, however near",
     held: [maxVersion, "m", "first-hand"],
     relayed: [maxVersion + 1, "z"],
-    judgement: "check",
+    acceptance: "check",
   },
   {
     what: "the end of int32 is to be asked about",
     held: [10, "m", "relayed"],
     relayed: [MAX_INT32, "z"],
-    judgement: "check",
+    acceptance: "check",
   },
 ];
 
-test.each(CASES)("$what", ({ held, ceiling, relayed, judgement }) => {
+test.each(CASES)("$what", ({ held, ceiling, relayed, acceptance }) => {
   const address = "10.0.0.1:7946";
   const [version, name, evidence] = held;
   const entry: MemberEntry = {
@@ -139,8 +139,8 @@ test.each(CASES)("$what", ({ held, ceiling, relayed, judgement }) => {
     status: "live",
     ceiling: ceiling ?? NO_CEILING,
     saidToLeave: false,
-    goneAtMs: 0,
+    deadAtMs: 0,
   };
   const record = { address, version: relayed[0], deleted: false, name: relayed[1] };
-  expect(judgeRelayed(entry, record, DEFAULT_LIMITS)).toBe(judgement);
+  expect(judgeRelayed(entry, record, DEFAULT_LIMITS)).toBe(acceptance);
 });

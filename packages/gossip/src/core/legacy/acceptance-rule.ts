@@ -1,4 +1,4 @@
-// What a relayed record about a live member is worth: it may be news, a reason to ask the member
+// What a relayed record about a live member is worth: it may be an update, a reason to ask the member
 // itself, or nothing.
 
 import { mayHaveReplaced } from "../base/legacy-versions.js";
@@ -8,13 +8,13 @@ import type { MemberEntry } from "./legacy-entry.js";
 import { comparePrecedence } from "./precedence.js";
 
 /** `accept`: newer, take it. `check`: dial the member and ask. `ignore`: nothing new. */
-export type Judgement = "accept" | "check" | "ignore";
+export type Acceptance = "accept" | "check" | "ignore";
 
 /**
- * Judges a relayed live record about a live member. A relayed record is never more than hearsay, so
+ * Judges a relayed live record about a live member. A relayed record is never more than a claim, so
  * it decides nothing where the member itself may have said otherwise.
  */
-export function judgeRelayed(entry: MemberEntry, record: PeerRecord, limits: Limits): Judgement {
+export function judgeRelayed(entry: MemberEntry, record: PeerRecord, limits: Limits): Acceptance {
   const held = entry.claim.record;
   if (mayHaveReplaced(record, held)) return "check";
   if (record.version < held.version) return "ignore";

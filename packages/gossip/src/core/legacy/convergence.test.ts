@@ -8,7 +8,7 @@ import type { PeerRecord } from "../base/record.js";
 
 const ADDRESSES = Array.from({ length: 6 }, (_, index) => `10.0.0.${index + 1}:7946`);
 const [FIRST = ""] = ADDRESSES;
-/** Virtual time: seeds and gone members are dialled every few seconds. */
+/** Virtual time: seeds and dead members are dialled every few seconds. */
 const CALM_MS = 60_000;
 
 type Action =

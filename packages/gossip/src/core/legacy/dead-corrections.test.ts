@@ -1,4 +1,4 @@
-// What originals are told of peers of our kind that are gone: only what they list, and never anything of
+// What originals are told of peers of our kind that are dead: only what they list, and never anything of
 // another original.
 
 import { describe, expect, test } from "vitest";
@@ -6,7 +6,7 @@ import { LoneCore, record } from "../../../../../test/support/lone-core.js";
 import { DEFAULT_LIMITS } from "../base/limits.js";
 import { MAX_VERSION_ON_WIRE, type PeerRecord } from "../base/record.js";
 import { DEFAULT_TIMING } from "../base/timing.js";
-import { GoneCorrections } from "./dead-corrections.js";
+import { DeadCorrections } from "./dead-corrections.js";
 import { MemberTable } from "./legacy-table.js";
 
 const ORIGINAL = "10.0.0.2:7946";
@@ -17,17 +17,17 @@ const V = 60_000_000;
 const { pingPeriodMs } = DEFAULT_TIMING;
 
 describe("beside the native protocol", () => {
-  /** The native members that are gone, by their last version; -1 where only we cannot reach them. */
-  function correctionsWith(gone: Readonly<Record<string, number>>): GoneCorrections {
+  /** The native members that are dead, by their last version; -1 where only we cannot reach them. */
+  function correctionsWith(dead: Readonly<Record<string, number>>): DeadCorrections {
     const members = new MemberTable({ own: "", limits: DEFAULT_LIMITS, onEvent: () => {} });
     const natives = {
       lists: () => false,
       recordOf: () => undefined,
       records: (): PeerRecord[] => [],
       count: () => 1,
-      goneVersion: (address: string) => gone[address],
+      deadVersion: (address: string) => dead[address],
     };
-    return new GoneCorrections({ members, natives, limits: DEFAULT_LIMITS });
+    return new DeadCorrections({ members, natives, limits: DEFAULT_LIMITS });
   }
 
   test("one that left or failed is deleted one above what the original lists", () => {

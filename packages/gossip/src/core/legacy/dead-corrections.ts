@@ -1,4 +1,4 @@
-// What an original lists of peers of our kind that are gone. An original finds out by itself only about
+// What an original lists of peers of our kind that are dead. An original finds out by itself only about
 // those that it dials, and it never again dials one that it deleted: a peer that left, started again and
 // then crashed would stay on its list for ever. So it is sent the deleted record of such a peer, but only
 // where it lists that peer: an address that it does not know it would ping, and wait for.
@@ -11,19 +11,19 @@ import type { MemberTable } from "./legacy-table.js";
 import type { Natives } from "./natives.js";
 
 /** What corrections are made from. */
-export interface GoneCorrectionsContext {
+export interface DeadCorrectionsContext {
   readonly members: MemberTable;
   readonly natives: Natives | undefined;
-  readonly limits: Pick<Limits, "maxGoneMembers">;
+  readonly limits: Pick<Limits, "maxDeadMembers">;
 }
 
 /** Finds what an original has to be told. */
-export class GoneCorrections {
-  readonly #context: GoneCorrectionsContext;
+export class DeadCorrections {
+  readonly #context: DeadCorrectionsContext;
   /** Addresses of our kind where nobody answered, by the version that is out of date since then. */
   readonly #absent = new Map<string, number>();
 
-  constructor(context: GoneCorrectionsContext) {
+  constructor(context: DeadCorrectionsContext) {
     this.#context = context;
   }
 
@@ -32,12 +32,12 @@ export class GoneCorrections {
    * originals have to be told something new.
    */
   onAbsent(address: string, version: number): boolean {
-    const held = this.#goneVersion(address);
+    const held = this.#deadVersion(address);
     if (held === undefined || version <= Math.max(held, this.#absentVersion(address))) return false;
     this.#absent.delete(address);
     this.#absent.set(address, version);
     const [oldest = address] = this.#absent.keys();
-    if (this.#absent.size > this.#context.limits.maxGoneMembers) this.#absent.delete(oldest);
+    if (this.#absent.size > this.#context.limits.maxDeadMembers) this.#absent.delete(oldest);
     return true;
   }
 
@@ -48,11 +48,11 @@ export class GoneCorrections {
 
   /** True for a record of a peer of our kind that left or failed since it was written. */
   isOutdated({ address, version }: PeerRecord): boolean {
-    const held = this.#goneVersion(address);
+    const held = this.#deadVersion(address);
     return held !== undefined && version <= Math.max(held, this.#absentVersion(address));
   }
 
-  /** The deleted records that end what the original at `address` lists of those that are gone. */
+  /** The deleted records that end what the original at `address` lists of those that are dead. */
   of(listed: readonly PeerRecord[], address: string): PeerRecord[] {
     const wrong = listed.filter(
       (record) =>
@@ -70,17 +70,17 @@ export class GoneCorrections {
   }
 
   /**
-   * Up to which version records of a peer of our kind are out of date, since it is gone; -1 where only a
+   * Up to which version records of a peer of our kind are out of date, since it is dead; -1 where only a
    * dial shows that; undefined for all others.
    */
-  #goneVersion(address: string): number | undefined {
+  #deadVersion(address: string): number | undefined {
     const { members, natives } = this.#context;
     const entry = members.get(address);
-    return natives?.goneVersion(address) ?? (entry && goneVersionOf(entry));
+    return natives?.deadVersion(address) ?? (entry && deadVersionOf(entry));
   }
 }
 
-function goneVersionOf({ claim, status, ceiling }: MemberEntry): number | undefined {
+function deadVersionOf({ claim, status, ceiling }: MemberEntry): number | undefined {
   // An original that was started where one of our kind had been: what was held before is the ceiling.
   if (mayBeOriginals(claim.record)) return ceiling < ORIGINAL_VERSION_END ? undefined : ceiling;
   if (status === "live") return undefined;

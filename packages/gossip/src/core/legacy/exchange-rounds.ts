@@ -1,5 +1,5 @@
 // Whom this peer exchanges with, and when: with one member each period, by the seed's rule, and out of turn
-// with originals that have deleted us, or list peers of our kind that are gone.
+// with originals that have deleted us, or list peers of our kind that are dead.
 
 import { mayBeOriginals } from "../base/legacy-versions.js";
 import type { PeerRecord } from "../base/record.js";
@@ -7,8 +7,8 @@ import type { Calls, PendingCall } from "./calls.js";
 import type { ExchangeAnswer } from "./legacy-messages.js";
 import type { LegacyState } from "./legacy-state.js";
 
-/** So many peers of our kind tell each original of one of them that is gone. */
-const TELLERS = 4;
+/** So many peers of our kind tell each original of one of them that is dead. */
+const REPORTERS = 4;
 
 /** Begins the exchanges with members. */
 export class ExchangeRounds {
@@ -54,10 +54,10 @@ export class ExchangeRounds {
     }
   }
 
-  /** Peers of our kind are gone: a few of us look at once whether originals still list them. */
-  onGone(now: number): void {
+  /** Peers of our kind are dead: a few of us look at once whether originals still list them. */
+  onDead(now: number): void {
     const { members, natives, random } = this.#state;
-    const share = TELLERS / (natives?.count() ?? members.liveCount + 1);
+    const share = REPORTERS / (natives?.count() ?? members.liveCount + 1);
     const originals: PeerRecord[] = [];
     members.appendRecords(originals, (record) => !mayBeOriginals(record));
     for (const { address } of originals) if (random() < share) this.#hurried.add(address);
@@ -73,7 +73,7 @@ export class ExchangeRounds {
     this.#correct(call, records, now);
   }
 
-  /** Tells an original at once which of those that it lists are peers of our kind that are gone. */
+  /** Tells an original at once which of those that it lists are peers of our kind that are dead. */
   #correct({ address, purpose }: PendingCall, listed: readonly PeerRecord[], now: number): void {
     const { corrections, limits } = this.#state;
     if (purpose.type === "correction" || this.#calls.isInRotation(address)) return;

@@ -15,7 +15,7 @@ const CAROL = "10.0.0.4:7946";
 const V = 60_000_000;
 const MAX_INT32 = 2 ** 31 - 1;
 const { maxVersion, maxVersionJump } = DEFAULT_LIMITS;
-const { pingPeriodMs, reconnectPeriodMs, goneRetentionMs, leaveTimeoutMs } = DEFAULT_TIMING;
+const { pingPeriodMs, reconnectPeriodMs, deadRetentionMs, leaveTimeoutMs } = DEFAULT_TIMING;
 const LONG_PERIOD_MS = 3_600_000;
 
 function addressesOf(records: readonly PeerRecord[]): string[] {
@@ -342,7 +342,7 @@ describe("an address that others relay", () => {
     }
     expect(peer.statusOf(ALICE)).toBeUndefined();
     expect(peer.events).toEqual([]);
-    expect(peer.core.sizes).toMatchObject({ live: 1, gone: 0, candidates: 0, calls: 0 });
+    expect(peer.core.sizes).toMatchObject({ live: 1, dead: 0, candidates: 0, calls: 0 });
   });
 
   test("that answers a ping only is listed as others describe it: it may be busy", () => {
@@ -424,7 +424,7 @@ describe("what a member says of itself when it is dialled is true", () => {
     },
   );
 
-  test("after a fall from 7 to 0, a relayed version 8 is news", () => {
+  test("after a fall from 7 to 0, a relayed version 8 is new", () => {
     const peer = fallen();
     const before = peer.dialsOf(ALICE);
     peer.ask(record(ALICE, 8, "relayed"));
@@ -529,7 +529,7 @@ describe("an absurd version", () => {
     },
   );
 
-  test("of a gone member does not bring it back", () => {
+  test("of a dead member does not bring it back", () => {
     const peer = new LoneCore();
     peer.meet(record(ALICE, V, "alice"));
     peer.behave(ALICE, "refuses");
@@ -594,8 +594,8 @@ describe("a relayed deletion", () => {
   });
 });
 
-describe("a gone member", () => {
-  function withGone(behaviour: "refuses" | "is silent" = "refuses"): LoneCore {
+describe("a dead member", () => {
+  function withDead(behaviour: "refuses" | "is silent" = "refuses"): LoneCore {
     const peer = new LoneCore();
     peer.meet(record(ALICE, V, "alice"));
     peer.behave(ALICE, behaviour);
@@ -605,7 +605,7 @@ describe("a gone member", () => {
   }
 
   test("is not brought back by what others say", () => {
-    const peer = withGone();
+    const peer = withDead();
     for (let second = 0; second < 60; second += 1) {
       peer.ask(record(ALICE, V + second, "alice"));
       peer.advance(1_000);
@@ -616,7 +616,7 @@ describe("a gone member", () => {
 
   test("comes back on its own word, at whatever version", () => {
     for (const version of [0, V - 1, V, V + 1, MAX_INT32]) {
-      const peer = withGone();
+      const peer = withDead();
       peer.behave(ALICE, () => [record(ALICE, version, "alice is back"), peer.self]);
       peer.advance(10_000);
       expect(peer.listed()).toEqual([record(ALICE, version, "alice is back")]);
@@ -629,7 +629,7 @@ describe("a gone member", () => {
   });
 
   test("comes back though nobody else knows of it, within seconds", () => {
-    const peer = withGone();
+    const peer = withDead();
     peer.advance(600_000);
     peer.behave(ALICE, () => [record(ALICE, V + 600, "alice"), peer.self]);
     peer.advance(5_000 + reconnectPeriodMs);
@@ -649,14 +649,14 @@ describe("a gone member", () => {
   });
 
   test("that answers only a ping comes back as it was", () => {
-    const peer = withGone("is silent");
+    const peer = withDead("is silent");
     peer.behave(ALICE, "only pongs");
     peer.advance(10_000);
     expect(peer.listed()).toEqual([record(ALICE, V, "alice")]);
   });
 
   test("said to live is a reason to dial it, at a bounded rate", () => {
-    const peer = withGone();
+    const peer = withDead();
     const before = peer.dialsOf(ALICE);
     for (let time = 0; time < 6_000; time += 1) {
       peer.ask(record(ALICE, V + 1, "alice"));
@@ -675,7 +675,7 @@ describe("a gone member", () => {
       peer.behave(address, "refuses");
     }
     peer.advance(60 * pingPeriodMs);
-    expect(peer.core.sizes).toMatchObject({ live: 1, gone: 50 });
+    expect(peer.core.sizes).toMatchObject({ live: 1, dead: 50 });
     const before = peer.exchanges.length;
     peer.advance(200 * reconnectPeriodMs);
     const dialled = peer.exchanges.slice(before);
@@ -685,8 +685,8 @@ describe("a gone member", () => {
   });
 
   test("is forgotten after the retention, and not dialled any more", () => {
-    const peer = withGone();
-    peer.advance(goneRetentionMs - 10_000);
+    const peer = withDead();
+    peer.advance(deadRetentionMs - 10_000);
     expect(peer.statusOf(ALICE)).toBe("failed");
     peer.advance(10_000 + reconnectPeriodMs);
     expect(peer.statusOf(ALICE)).toBeUndefined();
@@ -767,7 +767,7 @@ describe("an alias is never a member", () => {
 });
 
 describe("what it holds is bounded", () => {
-  test("members: what does not fit is counted, and fits when another is gone", () => {
+  test("members: what does not fit is counted, and fits when another is dead", () => {
     const peer = new LoneCore({ limits: { maxMembers: 3 } });
     for (const address of [ALICE, BOB, CAROL]) {
       peer.behave(address, () => [record(address, V), peer.self]);
@@ -804,15 +804,15 @@ describe("what it holds is bounded", () => {
     expect(peer.listed()).toEqual([]);
   });
 
-  test("gone members: the one that went first is forgotten first", () => {
-    const peer = new LoneCore({ limits: { maxGoneMembers: 2 } });
+  test("dead members: the one that went first is forgotten first", () => {
+    const peer = new LoneCore({ limits: { maxDeadMembers: 2 } });
     for (const address of [ALICE, BOB, CAROL]) {
       peer.meet(record(address, V));
       peer.behave(address, "refuses");
       peer.advance(pingPeriodMs);
       expect(peer.statusOf(address)).toBe("failed");
     }
-    expect(peer.core.sizes.gone).toBe(2);
+    expect(peer.core.sizes.dead).toBe(2);
     expect(peer.statusOf(ALICE)).toBeUndefined();
     expect(peer.statusOf(CAROL)).toBe("failed");
   });
@@ -1087,7 +1087,7 @@ describe("leaving", () => {
     expect(peer.others).toEqual([{ type: "leave-ended", told: 0, untold: 0 }]);
   });
 
-  test("does not tell those that are gone or only heard of", () => {
+  test("does not tell those that are dead or only heard of", () => {
     const peer = withMembers(1, 16);
     peer.meet(record(ALICE, V));
     peer.behave(ALICE, "refuses");

@@ -4,7 +4,7 @@
 import { ECHO } from "../base/errors.js";
 import { mayBeOriginals } from "../base/legacy-versions.js";
 import type { PeerInfo, PeerRecord } from "../base/record.js";
-import { CANDIDATE_BACKOFF, CHECK_BACKOFF, GONE_BACKOFF } from "../base/timing.js";
+import { CANDIDATE_BACKOFF, CHECK_BACKOFF, DEAD_BACKOFF } from "../base/timing.js";
 import { type DialFailure, SeedDials } from "../discovery/seed-dials.js";
 import { Calls, type PendingCall } from "./calls.js";
 import { ExchangeRounds } from "./exchange-rounds.js";
@@ -70,7 +70,7 @@ export class Core extends LegacyView {
   get sizes() {
     return {
       live: this.liveCount,
-      gone: this.#state.members.goneCount,
+      dead: this.#state.members.deadCount,
       candidates: this.#state.dials.waiting,
       seeds: this.#seeds.size,
       calls: this.#calls.size,
@@ -95,8 +95,8 @@ export class Core extends LegacyView {
    * process.
    */
   get #isAlone(): boolean {
-    const { liveCount, goneCount } = this.#state.members;
-    return this.#state.natives !== undefined && liveCount === 0 && goneCount === 0;
+    const { liveCount, deadCount } = this.#state.members;
+    return this.#state.natives !== undefined && liveCount === 0 && deadCount === 0;
   }
 
   /** Gives what is to be done since the last call, in order. */
@@ -152,7 +152,7 @@ export class Core extends LegacyView {
     if (!this.#calls.isInRotation(address)) this.#calls.ping(address, now);
   }
 
-  /** Takes a member that is gone off our list; by this dialect nobody else can be told. */
+  /** Takes a member that is dead off our list; by this dialect nobody else can be told. */
   forget(address: string): void {
     this.#state.members.forget(address);
   }
@@ -167,9 +167,9 @@ export class Core extends LegacyView {
     this.#state.own.raiseTo(version);
   }
 
-  /** Peers of our kind are gone: a few of us look at once whether originals still list them. */
-  onGone(now: number): void {
-    if (!this.#farewell.isBegun) this.#rounds.onGone(now);
+  /** Peers of our kind are dead: a few of us look at once whether originals still list them. */
+  onDead(now: number): void {
+    if (!this.#farewell.isBegun) this.#rounds.onDead(now);
   }
 
   /** That address speaks the native protocol now. */
@@ -222,13 +222,13 @@ export class Core extends LegacyView {
     this.#onDialTimeout(now);
   }
 
-  /** Forgets who is gone for long, and looks whether one of the others is back. */
+  /** Forgets who is dead for long, and looks whether one of the others is back. */
   #onReconnectTimeout(now: number): void {
     const { members, peerStatistics, timing, random } = this.#state;
     this.#reconnectAtMs = now + timing.reconnectPeriodMs;
-    members.forgetGoneBefore(now - timing.goneRetentionMs);
+    members.forgetDeadBefore(now - timing.deadRetentionMs);
     peerStatistics.prune((address) => this.remembers(address));
-    const address = members.pickGone(random);
+    const address = members.pickDead(random);
     if (address !== undefined) this.#thirdParty.suggestDial(address, now);
     this.#seekFormer(now);
   }
@@ -353,11 +353,11 @@ export class Core extends LegacyView {
     } else if (purpose.type === "dial") {
       this.#onTried(address, failure.reason);
       const said = this.#thirdParty.candidate(address)?.version ?? heldVersion;
-      if (corrections.onAbsent(address, said)) this.onGone(now);
+      if (corrections.onAbsent(address, said)) this.onDead(now);
       this.#thirdParty.forgetCandidate(address);
       dials.end(address);
-      const isGone = this.remembers(address) || former.has(address);
-      dials.rest(address, isGone ? GONE_BACKOFF : CANDIDATE_BACKOFF, now);
+      const isDead = this.remembers(address) || former.has(address);
+      dials.rest(address, isDead ? DEAD_BACKOFF : CANDIDATE_BACKOFF, now);
     }
   }
 }

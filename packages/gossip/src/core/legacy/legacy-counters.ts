@@ -18,7 +18,7 @@ export class CoreCounters {
   exchangesServed = 0;
   /** Records that others sent and that were well-formed. */
   recordsReceived = 0;
-  /** Dials to addresses heard of, gone, or to be checked. */
+  /** Dials to addresses heard of, dead, or to be checked. */
   dialsStarted = 0;
   /** Times that this peer raised its version above what was said of it. */
   refutations = 0;

@@ -17,12 +17,12 @@ export interface MemberEntry {
   /** It is said to have left, and has not been asked yet. */
   saidToLeave: boolean;
   /** When it failed or left. */
-  goneAtMs: number;
+  deadAtMs: number;
 }
 
 /** An entry of a live member. */
 export function newEntry(address: string, claim: Claim): MemberEntry {
-  return { address, claim, status: "live", ceiling: -1, saidToLeave: false, goneAtMs: 0 };
+  return { address, claim, status: "live", ceiling: -1, saidToLeave: false, deadAtMs: 0 };
 }
 
 /** As applications see it. */

@@ -12,7 +12,7 @@ import { FormerMembers } from "../discovery/former-members.js";
 import { SeedSchedule } from "../discovery/seed-schedule.js";
 import type { KeptMember } from "../discovery/snapshot.js";
 import { PeerStatistics } from "../membership/peer-statistics.js";
-import { GoneCorrections } from "./dead-corrections.js";
+import { DeadCorrections } from "./dead-corrections.js";
 import { CoreCounters } from "./legacy-counters.js";
 import type { Effect } from "./legacy-messages.js";
 import { MemberTable, type RecordChange } from "./legacy-table.js";
@@ -49,7 +49,7 @@ export class LegacyState {
   readonly members: MemberTable;
   readonly former: FormerMembers;
   readonly peerStatistics: PeerStatistics;
-  readonly corrections: GoneCorrections;
+  readonly corrections: DeadCorrections;
   readonly dials: DialQueue;
   readonly seeds: SeedSchedule;
   readonly rejections = new RejectionCounter();
@@ -78,13 +78,13 @@ export class LegacyState {
     });
     this.former = new FormerMembers(options.formerMembers ?? [], limits, now);
     this.peerStatistics = new PeerStatistics(now);
-    this.corrections = new GoneCorrections(this);
+    this.corrections = new DeadCorrections(this);
     this.dials = new DialQueue(limits, random, now);
     this.seeds = new SeedSchedule(limits, timing, random);
   }
 
-  #onRecordChange({ address, before, after, wasGone }: RecordChange): void {
-    this.peerStatistics.onChange(address, before !== undefined || wasGone, true, this.now);
+  #onRecordChange({ address, before, after, wasDead }: RecordChange): void {
+    this.peerStatistics.onChange(address, before !== undefined || wasDead, true, this.now);
     this.former.delete(address);
     if (after !== undefined) return this.corrections.onPresent(address);
     this.own.onListed(address);

@@ -84,9 +84,9 @@ describe("a member", () => {
     });
     expect(Array.from(members.snapshots("live"))).toEqual([]);
     expect(Array.from(members.snapshots("all"))).toEqual([member]);
-    expect([members.liveCount, members.goneCount]).toEqual([0, 1]);
+    expect([members.liveCount, members.deadCount]).toEqual([0, 1]);
     expect(members.live(ALICE)).toBeUndefined();
-    expect(members.get(ALICE)?.goneAtMs).toBe(50);
+    expect(members.get(ALICE)?.deadAtMs).toBe(50);
     expect(recordsOf(members)).toEqual([]);
   });
 
@@ -101,14 +101,14 @@ describe("a member", () => {
     }
   });
 
-  test("that is gone already is not removed again", () => {
+  test("that is dead already is not removed again", () => {
     const { members, events } = table();
     members.join(ALICE, firstHand(record(ALICE, 3)));
     members.remove(ALICE, "connection refused", 50);
     members.remove(ALICE, "connection refused", 60);
     members.remove(BOB, "connection refused", 60);
     expect(events.length).toBe(2);
-    expect(members.get(ALICE)?.goneAtMs).toBe(50);
+    expect(members.get(ALICE)?.deadAtMs).toBe(50);
   });
 
   test("whose name changes is told of, one whose version alone changes is not", () => {
@@ -137,7 +137,7 @@ describe("the ceiling", () => {
     ["a fall makes the version before it the ceiling", [7, 0], 7],
     ["a second, lower fall leaves it where it is", [7, 2, 0], 7],
     ["below it, it stays", [7, 0, 6, 7], 7],
-    ["above it, it is gone", [7, 0, 8], -1],
+    ["above it, it is dead", [7, 0, 8], -1],
   ])("%s", (_, versions, ceiling) => {
     const { members } = table();
     const [first = 0, ...later] = versions;
@@ -162,7 +162,7 @@ describe("the ceiling", () => {
     members.remove(ALICE, "connection refused", 50);
     members.join(ALICE, firstHand(record(ALICE, 0)));
     expect(entryOf(members, ALICE).ceiling).toBe(7);
-    expect(members.goneCount).toBe(0);
+    expect(members.deadCount).toBe(0);
   });
 });
 
@@ -201,8 +201,8 @@ describe("its limits", () => {
     expect(members.join(CAROL, firstHand(record(CAROL, 1)))).toBe(true);
   });
 
-  test("of the gone the one that went first is forgotten first", () => {
-    const { members } = table({ maxGoneMembers: 2 });
+  test("of the dead the one that went first is forgotten first", () => {
+    const { members } = table({ maxDeadMembers: 2 });
     for (const [index, address] of [CAROL, ALICE, BOB].entries()) {
       members.join(address, firstHand(record(address, 1)));
       members.remove(address, "connection refused", index);
@@ -210,11 +210,11 @@ describe("its limits", () => {
     expect(Array.from(members.snapshots("all"), (member) => member.address)).toEqual([ALICE, BOB]);
   });
 
-  test("without a place for the gone none is remembered", () => {
-    const { members } = table({ maxGoneMembers: 0 });
+  test("without a place for the dead none is remembered", () => {
+    const { members } = table({ maxDeadMembers: 0 });
     members.join(ALICE, firstHand(record(ALICE, 1)));
     members.remove(ALICE, "connection refused", 50);
-    expect(members.goneCount).toBe(0);
+    expect(members.deadCount).toBe(0);
     expect(members.get(ALICE)).toBeUndefined();
   });
 
@@ -225,21 +225,21 @@ describe("its limits", () => {
       members.remove(address, "connection refused", index * 100);
     }
     members.join(ALICE, firstHand(record(ALICE, 2)));
-    members.forgetGoneBefore(200);
+    members.forgetDeadBefore(200);
     expect(members.get(BOB)).toBeUndefined();
     expect(members.get(CAROL)?.status).toBe("failed");
     expect(members.live(ALICE)).toBeDefined();
   });
 });
 
-test("a gone member is picked at random, all equally likely", () => {
+test("a dead member is picked at random, all equally likely", () => {
   const { members } = table();
-  expect(members.pickGone(() => 0)).toBeUndefined();
+  expect(members.pickDead(() => 0)).toBeUndefined();
   for (const address of [ALICE, BOB, CAROL]) {
     members.join(address, firstHand(record(address, 1)));
     members.remove(address, "connection refused", 0);
   }
-  const picked = [0, 0.34, 0.67, 0.999].map((chance) => members.pickGone(() => chance));
+  const picked = [0, 0.34, 0.67, 0.999].map((chance) => members.pickDead(() => chance));
   expect(picked).toEqual([ALICE, BOB, CAROL, CAROL]);
 });
 
@@ -265,7 +265,7 @@ describe("a base", () => {
     const entry = members.live(address);
     const said = record(address, version, name);
     if (type === "join" && entry === undefined) members.join(address, firstHand(said));
-    if (type === "forget") members.forgetGoneBefore(version);
+    if (type === "forget") members.forgetDeadBefore(version);
     if (entry === undefined) return;
     if (type === "adopt") members.adoptFirstHand(entry, said, askedVersion);
     if (type === "accept") members.acceptRelayed(entry, said);
@@ -276,10 +276,10 @@ describe("a base", () => {
   function stateOf(members: MemberTable) {
     const entries = [ALICE, BOB, CAROL].map((address) => members.get(address));
     const addresses = members.liveAddresses().sort();
-    const { liveCount, goneCount, isFull } = members;
+    const { liveCount, deadCount, isFull } = members;
     const fingerprint = members.fingerprint(record(OWN, 1));
     const records = recordsOf(members);
-    return { entries, addresses, liveCount, goneCount, isFull, fingerprint, records };
+    return { entries, addresses, liveCount, deadCount, isFull, fingerprint, records };
   }
 
   function expectFingerprintOfRecords(members: MemberTable): void {

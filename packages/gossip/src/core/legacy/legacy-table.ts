@@ -1,4 +1,4 @@
-// The members a peer knows: the live ones, each of which has answered it, and the gone ones, which
+// The members a peer knows: the live ones, each of which has answered it, and the dead ones, which
 // it remembers for a while. All changes go through here, and each makes its event.
 
 import { type Fingerprint, RecordSum } from "../base/fingerprint.js";
@@ -22,8 +22,8 @@ export interface RecordChange {
   readonly before: PeerRecord | undefined;
   /** What is held from now on; undefined where the member is no longer live. */
   readonly after: PeerRecord | undefined;
-  /** Whether the member was remembered as gone before. */
-  readonly wasGone: boolean;
+  /** Whether the member was remembered as dead before. */
+  readonly wasDead: boolean;
 }
 
 /** What a table is made from. */
@@ -51,7 +51,7 @@ export class MemberTable {
   /** Live members that are not as in the base. */
   readonly #live = new Map<string, MemberEntry>();
   /** In the order in which they went. */
-  readonly #gone = new Map<string, MemberEntry>();
+  readonly #dead = new Map<string, MemberEntry>();
   /** Live members that have not answered since we were away: others may have forgotten them. */
   readonly #unheard = new Set<string>();
   readonly #sum = new RecordSum();
@@ -79,8 +79,8 @@ export class MemberTable {
     return this.liveCount + 1 >= this.#limits.maxMembers;
   }
 
-  get goneCount(): number {
-    return this.#gone.size;
+  get deadCount(): number {
+    return this.#dead.size;
   }
 
   /** The fingerprint of the live members' records together with our own. */
@@ -89,7 +89,7 @@ export class MemberTable {
   }
 
   get(address: string): MemberEntry | undefined {
-    return this.live(address) ?? this.#gone.get(address);
+    return this.live(address) ?? this.#dead.get(address);
   }
 
   /** A live member; only this table changes what it gives. */
@@ -103,10 +103,10 @@ export class MemberTable {
     return Array.from(this.#liveEntries(), (entry) => entry.address);
   }
 
-  /** Snapshots of the live members, or of all with `gone` included. */
+  /** Snapshots of the live members, or of all with `dead` included. */
   *snapshots(include: "live" | "all"): Generator<Member> {
     for (const entry of this.#liveEntries()) yield memberOf(entry);
-    if (include === "all") for (const entry of this.#gone.values()) yield memberOf(entry);
+    if (include === "all") for (const entry of this.#dead.values()) yield memberOf(entry);
   }
 
   /** Adds the live members' records to `records`, but for those that `isWithheld`. */
@@ -131,7 +131,7 @@ export class MemberTable {
   }
 
   /**
-   * This machine slept, or stood still, for so long. An original that is told of one that is gone lists it
+   * This machine slept, or stood still, for so long. An original that is told of one that is dead lists it
    * for ever, so each member that has not answered since then has to before others are told of it again.
    */
   onAway(forMs: number, sinceMs: number): void {
@@ -148,11 +148,11 @@ export class MemberTable {
     return records.filter(({ address }) => !this.#unheard.has(address));
   }
 
-  /** A gone member, all equally likely. */
-  pickGone(random: Random): string | undefined {
-    if (this.#gone.size === 0) return undefined;
-    const index = randomIndex(this.#gone.size, random);
-    return Array.from(this.#gone.keys())[index];
+  /** A dead member, all equally likely. */
+  pickDead(random: Random): string | undefined {
+    if (this.#dead.size === 0) return undefined;
+    const index = randomIndex(this.#dead.size, random);
+    return Array.from(this.#dead.keys())[index];
   }
 
   /**
@@ -161,13 +161,13 @@ export class MemberTable {
    */
   join(address: string, claim: Claim): boolean {
     if (this.isFull || address === this.#own) return false;
-    const gone = this.#gone.get(address);
-    this.#gone.delete(address);
+    const dead = this.#dead.get(address);
+    this.#dead.delete(address);
     const entry = newEntry(address, claim);
-    if (gone !== undefined) entry.ceiling = raisedCeiling(gone, claim.record);
+    if (dead !== undefined) entry.ceiling = raisedCeiling(dead, claim.record);
     this.#live.set(address, entry);
     this.#sum.add(claim.record);
-    this.#changed(address, undefined, claim.record, gone !== undefined);
+    this.#changed(address, undefined, claim.record, dead !== undefined);
     this.rotation.addUntouched(address);
     this.#onEvent({ type: "member-joined", member: memberOf(entry) });
     return true;
@@ -175,7 +175,7 @@ export class MemberTable {
 
   /**
    * Takes what a live member said of itself when we dialled it: true whatever version we held. What
-   * we held before is a ceiling from then on. But an answer can be overtaken by news that left the
+   * we held before is a ceiling from then on. But an answer can be overtaken by an update that left the
    * member after it: what is newer than all that we held when we dialled, `askedVersion`, stays.
    */
   adoptFirstHand(held: MemberEntry, record: PeerRecord, askedVersion: number): void {
@@ -189,7 +189,7 @@ export class MemberTable {
     this.#setClaim(entry, claim);
   }
 
-  /** Takes a relayed record that was judged to be news. */
+  /** Takes a relayed record that was judged to be an update. */
   acceptRelayed(held: MemberEntry, record: PeerRecord): void {
     this.#setClaim(this.#changeable(held), { record, evidence: "relayed" });
   }
@@ -210,30 +210,30 @@ export class MemberTable {
     this.rotation.remove(address);
     this.#unheard.delete(address);
     entry.status = entry.saidToLeave ? "left" : "failed";
-    entry.goneAtMs = now;
-    this.#gone.set(address, entry);
+    entry.deadAtMs = now;
+    this.#dead.set(address, entry);
     const member = memberOf(entry);
     this.#onEvent(
       entry.status === "left"
         ? { type: "member-left", member }
         : { type: "member-failed", member, reason },
     );
-    this.#forgetGone((_, count) => count > this.#limits.maxGoneMembers);
+    this.#forgetDead((_, count) => count > this.#limits.maxDeadMembers);
   }
 
   /** Forgets the members that went before `beforeMs`. */
-  forgetGoneBefore(beforeMs: number): void {
-    this.#forgetGone((entry) => entry.goneAtMs < beforeMs);
+  forgetDeadBefore(beforeMs: number): void {
+    this.#forgetDead((entry) => entry.deadAtMs < beforeMs);
   }
 
   /** The members that went without a word. */
   *failed(): Generator<Readonly<MemberEntry>> {
-    for (const entry of this.#gone.values()) if (entry.status === "failed") yield entry;
+    for (const entry of this.#dead.values()) if (entry.status === "failed") yield entry;
   }
 
-  /** Remembers a gone member no longer. */
+  /** Remembers a dead member no longer. */
   forget(address: string): void {
-    this.#gone.delete(address);
+    this.#dead.delete(address);
   }
 
   *#liveEntries(): Generator<MemberEntry> {
@@ -273,15 +273,15 @@ export class MemberTable {
     address: string,
     before: PeerRecord | undefined,
     after: PeerRecord | undefined,
-    wasGone: boolean,
+    wasDead: boolean,
   ): void {
-    this.#onRecordChange?.({ address, before, after, wasGone });
+    this.#onRecordChange?.({ address, before, after, wasDead });
   }
 
-  #forgetGone(isOver: (oldest: MemberEntry, count: number) => boolean): void {
-    for (const entry of this.#gone.values()) {
-      if (!isOver(entry, this.#gone.size)) return;
-      this.#gone.delete(entry.address);
+  #forgetDead(isOver: (oldest: MemberEntry, count: number) => boolean): void {
+    for (const entry of this.#dead.values()) {
+      if (!isOver(entry, this.#dead.size)) return;
+      this.#dead.delete(entry.address);
     }
   }
 }

@@ -83,7 +83,7 @@ export class LegacyView {
     return this.#state.members.fingerprint(this.own);
   }
 
-  /** True when that address is a member, live or gone. */
+  /** True when that address is a member, live or dead. */
   remembers(address: string): boolean {
     return this.#state.members.get(address) !== undefined;
   }
@@ -107,10 +107,10 @@ export class LegacyView {
   *keptMembers(now: number): Generator<KeptMember> {
     const { members, former, timing } = this.#state;
     for (const address of members.liveAddresses()) {
-      yield { address, remainingMs: timing.goneRetentionMs };
+      yield { address, remainingMs: timing.deadRetentionMs };
     }
-    for (const { address, goneAtMs } of members.failed()) {
-      yield { address, remainingMs: goneAtMs + timing.goneRetentionMs - now };
+    for (const { address, deadAtMs } of members.failed()) {
+      yield { address, remainingMs: deadAtMs + timing.deadRetentionMs - now };
     }
     yield* former.kept(now);
   }

@@ -16,5 +16,5 @@ export interface Natives {
    * Up to which version what is said of one is out of date, since it left or was declared failed; -1 for
    * one that only we cannot reach; undefined for all others.
    */
-  goneVersion(address: string): number | undefined;
+  deadVersion(address: string): number | undefined;
 }

@@ -1,4 +1,4 @@
-// What others say of peers, ourselves included. It is never more than hearsay: it can bring a newer
+// What others say of peers, ourselves included. It is never more than a claim: it can bring a newer
 // record of a live member, or be a reason to dial, and that is all.
 
 import type { PeerRecord } from "../base/record.js";
@@ -37,7 +37,7 @@ export class ThirdPartyRecords {
     if (entry?.status === "live") this.#onLive(entry, record, now);
     else if (record.deleted) return;
     else if (entry === undefined && members.isFull) rejections.add("members-full", record.address);
-    // Of one that is gone too: where nobody answers, that record is out of date, and who holds it is told.
+    // Of one that is dead too: where nobody answers, that record is out of date, and who holds it is told.
     else this.#dialWith(record, now);
   }
 
@@ -76,9 +76,9 @@ export class ThirdPartyRecords {
       this.suggestDial(record.address, now);
       return;
     }
-    const judgement = judgeRelayed(entry, record, limits);
-    if (judgement === "ignore") return;
-    if (judgement === "accept") return members.acceptRelayed(entry, record);
+    const acceptance = judgeRelayed(entry, record, limits);
+    if (acceptance === "ignore") return;
+    if (acceptance === "accept") return members.acceptRelayed(entry, record);
     const isOutOfRange = this.#rejectIfOutOfRange(record);
     const isJump = record.version > heldVersion + limits.maxVersionJump;
     if (isJump && !isOutOfRange) rejections.add("version-jump", record.address);

@@ -97,15 +97,15 @@ export interface Rumors {
   readonly records: readonly SentRecord[];
   /** True when the sender is where the rumors began. */
   readonly first: boolean;
-  /** True when the verdicts in it wait for what the accused say. */
-  readonly accusing: boolean;
+  /** True when the declarations in it wait for what their subjects say. */
+  readonly unconfirmed: boolean;
   /** How long each of them had been on its way when it was sent, as far as that is known. */
   readonly agesMs?: readonly (number | undefined)[] | undefined;
 }
 
 /** Asks a watcher what it knows of a member that did not answer the asker. */
-export interface Ask {
-  readonly type: "ask";
+export interface IndirectProbe {
+  readonly type: "indirect-probe";
   readonly seq: number;
   readonly address: string;
   readonly generation: number;
@@ -114,13 +114,13 @@ export interface Ask {
 }
 
 /** What a watcher found. */
-export type Finding = "answered" | "silent" | "refused";
+export type ProbeResult = "reachable" | "silent" | "refused";
 
-/** The answer to an ask. */
-export interface Evidence {
-  readonly type: "evidence";
+/** The answer to an indirect probe. */
+export interface IndirectResult {
+  readonly type: "indirect-result";
   readonly seq: number;
-  readonly finding: Finding;
+  readonly result: ProbeResult;
   /** Of a quality check: how many probes were not answered in time. */
   readonly late: number;
 }
@@ -166,8 +166,8 @@ export type Frame =
   | RecordsRequest
   | Records
   | Rumors
-  | Ask
-  | Evidence
+  | IndirectProbe
+  | IndirectResult
   | Goodbye
   | LinksRequest
   | Links

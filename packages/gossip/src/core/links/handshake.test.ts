@@ -36,7 +36,7 @@ test("a peer yields its address only to a process that answers at that address",
   const parts = loneParts();
   const hello = { ...olderHello(parts.address, GENERATION + 1), process: 2 };
   parts.handshake.onHello(parts.links.addOutbound(ALICE, 0), hello, 0);
-  expect(parts.ownAddress.hasYielded).toBe(false);
+  expect(parts.addressConflict.hasYielded).toBe(false);
   parts.handshake.onHello(parts.links.addOutbound(parts.address, 0), hello, 0);
-  expect(parts.ownAddress.hasYielded).toBe(true);
+  expect(parts.addressConflict.hasYielded).toBe(true);
 });

@@ -9,8 +9,8 @@ import type { MembershipTable } from "../membership/membership-table.js";
 import type { NodeEffect } from "../node-messages.js";
 import type { NodeView } from "../node-view.js";
 import type { Exchanges } from "../replication/exchanges.js";
-import type { OwnAddress } from "../self/address-conflict.js";
-import type { ClockWatch } from "../self/clock-comparison.js";
+import type { AddressConflict } from "../self/address-conflict.js";
+import type { ClockComparison } from "../self/clock-comparison.js";
 import type { Warnings } from "../self/warnings.js";
 import type { Newcomers } from "../updates/newcomers.js";
 import type { Updates } from "../updates/updates.js";
@@ -24,7 +24,7 @@ import type { NeighbourLinks } from "./neighbour-links.js";
 /** What it stands on. */
 export interface HandshakeContext {
   readonly address: string;
-  readonly clockWatch: ClockWatch;
+  readonly clockComparison: ClockComparison;
   readonly cluster: string;
   readonly clusterIds: ClusterIds;
   readonly detector: Detector;
@@ -33,7 +33,7 @@ export interface HandshakeContext {
   readonly links: LinkTable;
   readonly neighbourLinks: NeighbourLinks;
   readonly newcomers: Newcomers;
-  readonly ownAddress: OwnAddress;
+  readonly addressConflict: AddressConflict;
   readonly probes: Probes;
   readonly process: number;
   readonly purposes: LinkPurposes;
@@ -71,7 +71,7 @@ export class Handshake {
     this.#parts.control.closeBefore(address, generation);
     this.#parts.neighbourLinks.onLinked(address);
     this.#parts.newcomers.onLinked(link, address, now);
-    this.#parts.clockWatch.onTold(link, hello.clock, now);
+    this.#parts.clockComparison.onTold(link, hello.clock, now);
     if (!isFirst) return;
     if (!link.isOutbound) this.#parts.control.send(link, this.#parts.control.hello(link));
     const { process, capabilities } = hello;
@@ -89,7 +89,7 @@ export class Handshake {
     const held = this.#parts.table.get(address);
     if (held !== undefined && held.record.generation !== generation) {
       this.#parts.updates.tellFormer(link, held);
-    } else if (held !== undefined && held.record.verdict !== "live") {
+    } else if (held !== undefined && held.record.status !== "live") {
       this.#parts.updates.tellEntry(link, held);
     }
     const own = this.#parts.table.get(this.#parts.address);
@@ -100,7 +100,7 @@ export class Handshake {
 
   /** Who answers goes by our own address: ourselves, by an alias of it as a seed too, or another. */
   #onOwnAddress(link: LinkState, isOurs: boolean, generation: number, now: number): void {
-    const { address, control, purposes, ownAddress } = this.#parts;
+    const { address, control, purposes, addressConflict } = this.#parts;
     // Our other end has to see that too.
     if (!link.isOutbound) control.send(link, control.hello(link));
     purposes.serve(link, now);
@@ -108,7 +108,7 @@ export class Handshake {
     // Whoever answers elsewhere proves nothing of who is at our address.
     const isAtOurs = link.isOutbound && link.address === address;
     const ip = link.isOutbound ? undefined : link.host;
-    ownAddress.onAnswer({ isOurs, generation, ip }, isAtOurs, now);
+    addressConflict.onAnswer({ isOurs, generation, ip }, isAtOurs, now);
   }
 
   /** Whether the other side is of our cluster, from now on too. Who is not is told so, and refused. */

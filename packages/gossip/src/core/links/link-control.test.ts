@@ -21,9 +21,9 @@ test("a second link is opened only beside one that missed an answer", () => {
 test("closing a link on which nothing was asked repeats no probe", () => {
   const parts = loneParts();
   linkedMember(parts, BOB);
-  parts.detector.onAsk(
+  parts.detector.onIndirectProbe(
     linkedMember(parts, ALICE),
-    { type: "ask", seq: 1, address: BOB, generation: GENERATION, qualityCheck: 0 },
+    { type: "indirect-probe", seq: 1, address: BOB, generation: GENERATION, qualityCheck: 0 },
     0,
   );
   parts.control.close(readyLink(parts, BOB), "no longer needed");

@@ -6,9 +6,9 @@ import type { NativeTiming } from "../base/detection-timing.js";
 import type { Limits } from "../base/limits.js";
 import type { RequestRates } from "../base/link-request-rates.js";
 import type { Detector } from "../detection/detector.js";
-import type { LastContacts } from "../detection/exchange-partner.js";
+import type { ExchangePartner } from "../detection/exchange-partner.js";
 import type { Probes } from "../detection/pending-probes.js";
-import type { ProbeRounds } from "../detection/prober.js";
+import type { Prober } from "../detection/prober.js";
 import type { ClusterIds } from "../discovery/cluster-ids.js";
 import type { FormerMembers } from "../discovery/former-members.js";
 import type { SeedDials } from "../discovery/seed-dials.js";
@@ -16,7 +16,7 @@ import type { MembershipTable } from "../membership/membership-table.js";
 import type { LinkEndType, NodeEffect } from "../node-messages.js";
 import type { NodeView } from "../node-view.js";
 import type { Exchanges } from "../replication/exchanges.js";
-import type { OwnAddress } from "../self/address-conflict.js";
+import type { AddressConflict } from "../self/address-conflict.js";
 import type { Leaving } from "../self/leaving.js";
 import type { WallClock } from "../self/wall-clock.js";
 import type { Updates } from "../updates/updates.js";
@@ -39,15 +39,15 @@ export interface LinkControlContext {
   readonly former: FormerMembers;
   readonly inquiries: LinkInquiries;
   readonly isMemoryWithoutIds: boolean;
-  readonly lastContacts: LastContacts;
+  readonly exchangePartner: ExchangePartner;
   readonly leaving: Leaving;
   readonly limits: Limits;
   readonly links: LinkTable;
   readonly neighbourLinks: NeighbourLinks;
   now: number;
   readonly originals: () => readonly string[];
-  readonly ownAddress: OwnAddress;
-  readonly probeRounds: ProbeRounds;
+  readonly addressConflict: AddressConflict;
+  readonly prober: Prober;
   readonly probes: Probes;
   readonly process: number;
   readonly purposes: LinkPurposes;
@@ -80,7 +80,7 @@ export class LinkControl {
     const foundBy = purpose.type === "seed" ? parseAddress(purpose.seed)?.host : undefined;
     this.#parts.effects.push({ type: "open-link", linkId: link.id, address, timeoutMs, foundBy });
     this.send(link, this.hello(link));
-    if (exchange) this.#parts.probeRounds.probeOver(link, address, true, now);
+    if (exchange) this.#parts.prober.probeOver(link, address, true, now);
     return link;
   }
 
@@ -183,11 +183,11 @@ export class LinkControl {
       if (care.type === "close") this.close(link, care.reason);
       else if (care.type === "refuse") this.refuse(link, care.reason);
     }
-    this.#parts.lastContacts.prune();
+    this.#parts.exchangePartner.prune();
   }
 
   onAccepted(linkId: number, now: number): void {
-    if (this.#parts.ownAddress.hasYielded) {
+    if (this.#parts.addressConflict.hasYielded) {
       const reason = "another process goes by the address of this peer, which keeps still";
       this.#parts.effects.push({ type: "refuse-link", linkId, reason });
       return;
@@ -222,7 +222,7 @@ export class LinkControl {
     this.forget(link, reason, isUnserved ? { type: "served-otherwise" } : undefined);
     for (const probe of this.#parts.probes.endAllOn(linkId)) {
       if (probe.isMissed) continue;
-      if (end === "timed-out") this.#parts.probeRounds.onMissed(probe.address, now);
+      if (end === "timed-out") this.#parts.prober.onMissed(probe.address, now);
       else
         this.#parts.detector.onLost(
           probe.address,

@@ -1,6 +1,6 @@
 // Why a link was opened, beyond its use by the overlay: who waits for what comes of it is told once.
 
-import { CANDIDATE_BACKOFF, GONE_BACKOFF } from "../base/timing.js";
+import { CANDIDATE_BACKOFF, DEAD_BACKOFF } from "../base/timing.js";
 import type { DialQueue } from "../discovery/dial-queue.js";
 import type { SeedDials } from "../discovery/seed-dials.js";
 import type { NodeEffect } from "../node-messages.js";
@@ -96,7 +96,7 @@ export class LinkPurposes {
       }
     } else if (purpose?.type === "dial") {
       dials.end(address);
-      dials.rest(address, isKnown(address) ? GONE_BACKOFF : CANDIDATE_BACKOFF, now);
+      dials.rest(address, isKnown(address) ? DEAD_BACKOFF : CANDIDATE_BACKOFF, now);
     }
   }
 }

@@ -63,7 +63,7 @@ describe("one link a second", () => {
   test("does not count one to a member that then is suspected, or goes", () => {
     table.setSuspected(theOpened(), true);
     overlay.maintain(START_MS + 1);
-    table.merge(nativeRecord(theOpened(), { verdict: "failed", expiresAt: 10_000 }));
+    table.merge(nativeRecord(theOpened(), { status: "failed", expiresAt: 10_000 }));
     overlay.maintain(START_MS + 2);
     theOpened();
   });

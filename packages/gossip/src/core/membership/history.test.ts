@@ -1,4 +1,4 @@
-// The steps kept of each member: the latest ones, of those members that there is news of.
+// The steps kept of each member: the latest ones, of the members that changed last.
 
 import { expect, test } from "vitest";
 import { addressOf } from "../../../../../test/support/native-records.js";

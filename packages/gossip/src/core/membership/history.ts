@@ -1,7 +1,7 @@
 // What happened between this peer and each other, step by step, bounded: what `peer.explain` tells.
 
 import { setLatest } from "../base/latest-entries.js";
-import type { Finding } from "../links/frames.js";
+import type { ProbeResult } from "../links/frames.js";
 
 /** It did not answer our probe in time. */
 export interface ProbeMissed {
@@ -34,13 +34,13 @@ export interface WatcherAsked {
 }
 
 /** A watcher told us what it found. */
-export interface EvidenceHeard {
+export interface IndirectProbeAnswered {
   /** The tag of the union. */
-  readonly type: "evidence";
+  readonly type: "indirect-result";
   /** The address of the watcher. */
   readonly watcher: string;
-  /** `answered` vouches, the others confirm. */
-  readonly finding: Finding;
+  /** `reachable` is an ack, the others confirm. */
+  readonly result: ProbeResult;
 }
 
 /** We no longer suspect it. */
@@ -70,7 +70,7 @@ export interface RecordChanged {
   /** The tag of the union. */
   readonly type: "changed";
   /** What became of it: live, failed, left, or forgotten. */
-  readonly verdict: string;
+  readonly status: string;
   /** Its incarnation. */
   readonly incarnation: number;
   /** The address of the peer that told us. */
@@ -78,7 +78,7 @@ export interface RecordChanged {
 }
 
 /** What was told of it was not taken in, and is told again: only the first time is kept. */
-export interface NewsRejected {
+export interface UpdateRejected {
   /** The tag of the union. */
   readonly type: "rejected";
   /** Why, for people. */
@@ -87,7 +87,7 @@ export interface NewsRejected {
   readonly by: string;
 }
 
-/** It raised its incarnation against a verdict. */
+/** It raised its incarnation against a declaration. */
 export interface Refuted {
   /** The tag of the union. */
   readonly type: "refuted";
@@ -101,12 +101,12 @@ export type HistoryStep =
   | LinkBroken
   | Suspected
   | WatcherAsked
-  | EvidenceHeard
+  | IndirectProbeAnswered
   | SuspicionCleared
   | DeclaredFailed
   | OutOfReach
   | RecordChanged
-  | NewsRejected
+  | UpdateRejected
   | Refuted;
 
 /** A step with its time. */
@@ -119,7 +119,7 @@ export type TimedStep = HistoryStep & {
 const MAX_STEPS = 32;
 const MAX_SUBJECTS = 256;
 
-/** The latest steps by member; those of the member with the oldest news are forgotten first. */
+/** The latest steps by member; those of the member with the oldest change are forgotten first. */
 export class History {
   readonly #steps = new Map<string, TimedStep[]>();
   readonly #onStep: (address: string, step: HistoryStep) => void;

@@ -7,7 +7,7 @@ import type { MemberRecord, MetadataEntry } from "./member-record.js";
 type KeyAndEntry = readonly [string, MetadataEntry];
 
 /** Orders the names and metadata of two records: 0 for the same, whatever the order of the keys. */
-export function compareWords(a: MemberRecord, b: MemberRecord): number {
+export function compareContent(a: MemberRecord, b: MemberRecord): number {
   if (a.name !== b.name) return a.name < b.name ? -1 : 1;
   if (a.metadata === b.metadata) return 0;
   if (a.metadata.size !== b.metadata.size) return a.metadata.size - b.metadata.size;

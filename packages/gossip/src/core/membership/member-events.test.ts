@@ -6,18 +6,18 @@ import { ALICE, loneParts } from "../../../../../test/support/lone-parts.js";
 import { nativeRecord } from "../../../../../test/support/native-records.js";
 import type { MemberEvent } from "./member.js";
 import { MemberEvents } from "./member-events.js";
-import type { Verdict } from "./member-record.js";
+import type { RecordStatus } from "./member-record.js";
 import type { MembershipTable } from "./membership-table.js";
 
 const ADDRESS = "127.0.0.1:1";
 
-function toldOf(before: Verdict, after: Verdict): string[] {
+function toldOf(before: RecordStatus, after: RecordStatus): string[] {
   const events: MemberEvent[] = [];
   const announcer = new MemberEvents((event) => void events.push(event));
   const change = {
     address: ADDRESS,
-    before: nativeRecord(ADDRESS, { verdict: before }),
-    after: nativeRecord(ADDRESS, { verdict: after }),
+    before: nativeRecord(ADDRESS, { status: before }),
+    after: nativeRecord(ADDRESS, { status: after }),
     wasListed: before === "live",
     isListed: after === "live",
   };
@@ -49,8 +49,8 @@ function storyOf(act: (announcer: MemberEvents, change: (was: Told, is: Told) =>
         address: ADDRESS,
         before: nativeRecord(ADDRESS, was),
         after: nativeRecord(ADDRESS, is),
-        wasListed: was.verdict === "live",
-        isListed: is.verdict === "live",
+        wasListed: was.status === "live",
+        isListed: is.status === "live",
       },
       "",
     );
@@ -59,16 +59,16 @@ function storyOf(act: (announcer: MemberEvents, change: (was: Told, is: Told) =>
   return events.map(({ type }) => type);
 }
 
-type Told = { readonly verdict: Verdict; readonly incarnation?: number };
+type Told = { readonly status: RecordStatus; readonly incarnation?: number };
 
-const LIVE: Told = { verdict: "live" };
-const FAILED: Told = { verdict: "failed" };
+const LIVE: Told = { status: "live" };
+const FAILED: Told = { status: "failed" };
 
 test("who failed before our eyes, and had left, is told of as having left", () => {
   const told = storyOf((_announcer, change) => {
     change(LIVE, FAILED);
-    change(FAILED, { verdict: "left" });
-    change({ verdict: "left" }, { verdict: "left" });
+    change(FAILED, { status: "left" });
+    change({ status: "left" }, { status: "left" });
   });
   expect(told).toEqual(["member-failed", "member-left"]);
 });
@@ -97,8 +97,8 @@ describe("a suspicion", () => {
     const told = storyOf((announcer, change) => {
       suspect(announcer);
       change(LIVE, LIVE);
-      change(LIVE, { verdict: "live", incarnation: 1 });
-      change(LIVE, { verdict: "live", incarnation: 2 });
+      change(LIVE, { status: "live", incarnation: 1 });
+      change(LIVE, { status: "live", incarnation: 2 });
     });
     expect(told).toEqual(["member-suspected", "suspicion-cleared"]);
   });
@@ -121,11 +121,11 @@ describe("a suspicion", () => {
 
 test("nothing is told of the leaving of a failed member that was dropped meanwhile", () => {
   const { table, effects } = loneParts();
-  const failed = forged(ALICE, { verdict: "failed" });
+  const failed = forged(ALICE, { status: "failed" });
   table.merge(forged(ALICE));
   table.merge(failed);
   table.forgetExpired(failed.expiresAt + 1);
   effects.length = 0;
-  table.merge(forged(ALICE, { verdict: "left" }));
+  table.merge(forged(ALICE, { status: "left" }));
   expect(effects).toEqual([]);
 });

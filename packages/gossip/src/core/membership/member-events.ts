@@ -2,9 +2,9 @@
 // in the history of a member that matter to it.
 
 import type { HistoryStep } from "./history.js";
-import { compareWords } from "./info-order.js";
+import { compareContent } from "./info-order.js";
 import type { MemberEvent } from "./member.js";
-import type { MemberRecord, Verdict } from "./member-record.js";
+import type { MemberRecord, RecordStatus } from "./member-record.js";
 import { memberOf } from "./member-views.js";
 import type { MembershipTable, TableChange } from "./membership-table.js";
 
@@ -23,7 +23,7 @@ export class MemberEvents {
     this.#emit = emit;
   }
 
-  /** What is held of a member changed; `reason` says why, where it is a verdict. */
+  /** What is held of a member changed; `reason` says why, where it is a declaration. */
   onChange({ address, before, after, wasListed, isListed }: TableChange, reason: string): void {
     if (!isListed) this.#suspected.delete(address);
     if (after === undefined || isListed) this.#failed.delete(address);
@@ -34,18 +34,18 @@ export class MemberEvents {
     if (isListed && !wasListed) {
       this.#emit({ type: "member-joined", member: memberOf(after, "live") });
     } else if (wasListed && !isListed) {
-      this.#onUnlisted(before ?? after, after.verdict, reason);
-    } else if (!isListed && after.verdict === "left" && this.#failed.delete(address)) {
+      this.#onUnlisted(before ?? after, after.status, reason);
+    } else if (!isListed && after.status === "left" && this.#failed.delete(address)) {
       // It had told others that it goes, and we took it for dead.
       this.#emit({ type: "member-left", member: memberOf(after, "left") });
-    } else if (isListed && before !== undefined && compareWords(before, after) !== 0) {
+    } else if (isListed && before !== undefined && compareContent(before, after) !== 0) {
       this.#emit({ type: "member-updated", member: memberOf(after, "live") });
     }
   }
 
   /** `listed`: as it was listed, since what is held from now on has no metadata. */
-  #onUnlisted(listed: MemberRecord, verdict: Verdict, reason: string): void {
-    if (verdict === "left") {
+  #onUnlisted(listed: MemberRecord, status: RecordStatus, reason: string): void {
+    if (status === "left") {
       this.#emit({ type: "member-left", member: memberOf(listed, "left") });
       return;
     }

@@ -4,7 +4,7 @@
 import type { MetadataValue } from "../base/record.js";
 
 /** What became of a member. */
-export type Verdict = "live" | "failed" | "left" | "forgotten";
+export type RecordStatus = "live" | "failed" | "left" | "forgotten";
 
 /** From so many keys on, metadata is held as bytes, and read each time that somebody asks. */
 export const MANY_KEYS = 8;
@@ -23,17 +23,17 @@ export interface MemberRecord {
   readonly address: string;
   /** When this boot of the peer began, in milliseconds since 2024; a later boot replaces. */
   readonly generation: number;
-  /** Raised by its owner alone, against a verdict. */
+  /** Raised by its owner alone, against a declaration. */
   readonly incarnation: number;
   /** Raised by its owner alone, with each write to its info. */
   readonly version: number;
   /** What became of it. */
-  readonly verdict: Verdict;
+  readonly status: RecordStatus;
   /** The name of its info. */
   readonly name: string;
-  /** The metadata of its info, by key; of a member that is gone its owner alone keeps it. */
+  /** The metadata of its info, by key; of a member that is dead its owner alone keeps it. */
   readonly metadata: ReadonlyMap<string, MetadataEntry>;
-  /** When a member that is gone is forgotten, in minutes since 2024; 0 while it is live. */
+  /** When a member that is dead is forgotten, in minutes since 2024; 0 while it is live. */
   readonly expiresAt: number;
 }
 
@@ -41,17 +41,17 @@ export interface MemberRecord {
 export const NO_METADATA: ReadonlyMap<string, MetadataEntry> = new Map();
 
 /** A tombstone of that member: nobody reads its metadata any more, and it is kept for a day. */
-export function goneRecord(
+export function deadRecord(
   record: MemberRecord,
-  verdict: Exclude<Verdict, "live">,
+  status: Exclude<RecordStatus, "live">,
   expiresAt: number,
 ): MemberRecord {
-  return { ...record, verdict, expiresAt, metadata: NO_METADATA };
+  return { ...record, status, expiresAt, metadata: NO_METADATA };
 }
 
-/** The metadata that peers have to agree on: none of a member that is gone. */
+/** The metadata that peers have to agree on: none of a member that is dead. */
 export function agreedMetadata(record: MemberRecord): ReadonlyMap<string, MetadataEntry> {
-  return record.verdict === "live" ? record.metadata : NO_METADATA;
+  return record.status === "live" ? record.metadata : NO_METADATA;
 }
 
 /** A record as it travels: whole, or only with what its owner changed after some version. */

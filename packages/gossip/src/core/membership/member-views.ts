@@ -83,15 +83,15 @@ export class MemberViews {
   }
 }
 
-/** True for what is held of a member, live or gone, and false once it was forgotten. */
+/** True for what is held of a member, live or dead, and false once it was forgotten. */
 export function isMember(record: MemberRecord | undefined): boolean {
-  return record !== undefined && record.verdict !== "forgotten";
+  return record !== undefined && record.status !== "forgotten";
 }
 
 /** What became of a member, as far as this peer knows; undefined once it was forgotten. */
 function statusOf({ record, isUnreachable }: TableEntry): Member["status"] | undefined {
-  if (record.verdict === "forgotten") return undefined;
-  return isUnreachable && record.verdict === "live" ? "failed" : record.verdict;
+  if (record.status === "forgotten") return undefined;
+  return isUnreachable && record.status === "live" ? "failed" : record.status;
 }
 
 /** The snapshot that applications see. */

@@ -102,7 +102,7 @@ export interface MemberSuspected {
   readonly reason: string;
 }
 
-/** A suspicion of this peer ended without a verdict. */
+/** A suspicion of this peer ended without a declaration. */
 export interface SuspicionEnded {
   /** The tag of the union. */
   readonly type: "suspicion-cleared";
@@ -112,7 +112,7 @@ export interface SuspicionEnded {
   readonly reason: string;
 }
 
-/** Others held that this peer is gone, and it rose above that. */
+/** Others held that this peer is dead, and it rose above that. */
 export interface SelfRefuted {
   /** The tag of the union. */
   readonly type: "self-refuted";

@@ -38,7 +38,7 @@ function entryOf(table: MembershipTable, address: string): TableEntry {
 }
 
 function isListed({ record, isUnreachable }: TableEntry): boolean {
-  return record.verdict === "live" && !isUnreachable;
+  return record.status === "live" && !isUnreachable;
 }
 
 /** The neighbours of a member by a search among all. */
@@ -66,9 +66,9 @@ function expectConsistent(table: MembershipTable): void {
   expect(table.symbols(100)).toEqual(long.symbols);
   expect(table.symbols(10)).toEqual(long.symbols.slice(0, 10));
   expect(table.liveCount).toBe(entries.filter(isListed).length);
-  expect(table.goneCount).toBe(records.filter(({ verdict }) => verdict !== "live").length);
+  expect(table.deadCount).toBe(records.filter(({ status }) => status !== "live").length);
   const mayBeBack = entries.filter(
-    ({ record, isUnreachable }) => record.verdict === "failed" || isUnreachable,
+    ({ record, isUnreachable }) => record.status === "failed" || isUnreachable,
   );
   expect(table.failed().sort()).toEqual(mayBeBack.map(({ address }) => address).sort());
   expect(table.neighbours()).toEqual(searchedAmongAll(table, OWN.address));
@@ -203,7 +203,7 @@ describe("what changes is told", () => {
     changes.length = 0;
     const address = addressOf(1);
     const live = nativeRecord(address);
-    const failed = { ...live, verdict: "failed" as const, expiresAt: 100 };
+    const failed = { ...live, status: "failed" as const, expiresAt: 100 };
     expect(table.merge(live)).toBe(live);
     expect(table.merge({ ...live })).toBeUndefined();
     expect(table.merge(failed)).toEqual(failed);
@@ -216,7 +216,7 @@ describe("what changes is told", () => {
     ]);
   });
 
-  test("when a member is out of reach, which no fingerprint shows, and when there is news of it", () => {
+  test("when a member is out of reach, which no fingerprint shows, and when its record changes", () => {
     const changes: TableChange[] = [];
     const table = rosterOf({ changes });
     const address = addressOf(1);
@@ -237,9 +237,9 @@ describe("what changes is told", () => {
 });
 
 describe("limits", () => {
-  const limits = { maxMembers: 5, maxGoneMembers: 3 };
-  const gone = (index: number, expiresAt: number) =>
-    nativeRecord(addressOf(index), { verdict: "failed", expiresAt });
+  const limits = { maxMembers: 5, maxDeadMembers: 3 };
+  const dead = (index: number, expiresAt: number) =>
+    nativeRecord(addressOf(index), { status: "failed", expiresAt });
 
   test("no more live members are listed than there may be, and those that are held change on", () => {
     const table = rosterOf({ limits });
@@ -247,71 +247,71 @@ describe("limits", () => {
     expect([table.liveCount, table.isFull]).toEqual([5, true]);
     expect(table.get(addressOf(5))).toBeUndefined();
     expect(table.merge(nativeRecord(addressOf(1), { version: 2 }))).toBeDefined();
-    expect(table.merge(gone(1, 100))).toBeDefined();
+    expect(table.merge(dead(1, 100))).toBeDefined();
     expect([table.liveCount, table.isFull]).toEqual([4, false]);
     expect(table.merge(nativeRecord(addressOf(5)))).toBeDefined();
-    // What is gone takes no room of the live ones.
-    expect(table.merge(gone(6, 100))).toBeDefined();
+    // What is dead takes no room of the live ones.
+    expect(table.merge(dead(6, 100))).toBeDefined();
     expectConsistent(table);
   });
 
   test("one that comes back finds no room where others took its place", () => {
     const table = rosterOf({ limits });
     for (let index = 1; index < 5; index += 1) table.merge(nativeRecord(addressOf(index)));
-    table.merge(gone(1, 100));
+    table.merge(dead(1, 100));
     table.merge(nativeRecord(addressOf(5)));
     expect(table.merge(nativeRecord(addressOf(1), { incarnation: 1 }))).toBeUndefined();
     expect(table.liveCount).toBe(5);
-    table.merge(gone(2, 100));
+    table.merge(dead(2, 100));
     expect(table.merge(nativeRecord(addressOf(1), { incarnation: 1 }))).toBeDefined();
   });
 
-  test("of too many that are gone those are forgotten that expire first, whatever their order", () => {
-    const records = [gone(1, 130), gone(2, 110), gone(3, 120), gone(4, 110), gone(5, 130)];
+  test("of too many that are dead those are forgotten that expire first, whatever their order", () => {
+    const records = [dead(1, 130), dead(2, 110), dead(3, 120), dead(4, 110), dead(5, 130)];
     for (const order of [records, records.toReversed()]) {
       const table = rosterOf({ limits });
       for (const record of order) table.merge(record);
       table.forgetExcess();
       expect(table.failed().sort()).toEqual([addressOf(1), addressOf(3), addressOf(5)]);
       table.forgetExcess();
-      expect(table.goneCount).toBe(3);
+      expect(table.deadCount).toBe(3);
       expectConsistent(table);
     }
   });
 
   test("what was forgotten as too many is not learnt again, unless there is room", () => {
     const table = rosterOf({ limits });
-    for (const index of [1, 2, 3, 4, 5]) table.merge(gone(index, 100 + 10 * index));
+    for (const index of [1, 2, 3, 4, 5]) table.merge(dead(index, 100 + 10 * index));
     table.forgetExcess();
-    expect(table.merge(gone(2, 120))).toBeUndefined();
-    expect(table.merge(gone(1, 110))).toBeUndefined();
-    expect(table.merge(gone(6, 160))).toBeDefined();
+    expect(table.merge(dead(2, 120))).toBeUndefined();
+    expect(table.merge(dead(1, 110))).toBeUndefined();
+    expect(table.merge(dead(6, 160))).toBeDefined();
     table.forgetExcess();
-    // Of a live one it is news that it is gone, and then it is one too many.
+    // Of a live one it is new that it is dead, and then it is one too many.
     table.merge(nativeRecord(addressOf(7)));
-    expect(table.merge(gone(7, 90))).toBeDefined();
+    expect(table.merge(dead(7, 90))).toBeDefined();
     table.forgetExcess();
-    expect(table.merge(gone(3, 130))).toBeUndefined();
+    expect(table.merge(dead(3, 130))).toBeUndefined();
     table.merge(nativeRecord(addressOf(6), { incarnation: 1 }));
-    expect(table.merge(gone(2, 120))).toBeDefined();
+    expect(table.merge(dead(2, 120))).toBeDefined();
     expectConsistent(table);
   });
 
   test("which of many stay does not depend on what was there before", () => {
     const table = rosterOf({ limits });
-    for (const index of [4, 5, 6, 7]) table.merge(gone(index, 100));
+    for (const index of [4, 5, 6, 7]) table.merge(dead(index, 100));
     table.forgetExcess();
     for (const index of [5, 6, 7]) {
       table.merge(nativeRecord(addressOf(index), { incarnation: 1 }));
     }
-    for (const index of [1, 2, 3, 4]) table.merge(gone(index, 100));
+    for (const index of [1, 2, 3, 4]) table.merge(dead(index, 100));
     table.forgetExcess();
     expect(table.failed().sort()).toEqual([addressOf(2), addressOf(3), addressOf(4)]);
   });
 
   test("what has expired is forgotten, and what has not is kept", () => {
     const table = rosterOf();
-    for (const record of [gone(1, 99), gone(2, 100), gone(3, 101)]) table.merge(record);
+    for (const record of [dead(1, 99), dead(2, 100), dead(3, 101)]) table.merge(record);
     table.merge(nativeRecord(addressOf(4)));
     table.forgetExpired(100);
     const addresses = table.records().map(({ address }) => address);
@@ -320,18 +320,18 @@ describe("limits", () => {
   });
 
   test("its owner is never forgotten, not even after it left", () => {
-    const table = rosterOf({ limits: { maxGoneMembers: 0 } });
-    table.merge({ ...OWN, verdict: "left", expiresAt: 10 });
+    const table = rosterOf({ limits: { maxDeadMembers: 0 } });
+    table.merge({ ...OWN, status: "left", expiresAt: 10 });
     table.forgetExpired(100);
     table.forgetExcess();
-    expect(table.own.verdict).toBe("left");
+    expect(table.own.status).toBe("left");
   });
 });
 
 test("an address is new unless a live record of it is held", () => {
   const parts = loneParts();
   parts.table.merge(forged(addressOf(2)));
-  parts.table.merge(forged(addressOf(3), { verdict: "failed" }));
+  parts.table.merge(forged(addressOf(3), { status: "failed" }));
   expect([2, 3, 4].map((index) => parts.table.isNew(addressOf(index)))).toEqual([
     false,
     true,

@@ -45,7 +45,7 @@ export class MembershipTable {
   /** Members of the base that are held apart from it. */
   readonly #overridden = new Set<string>();
   readonly #entries = new Map<string, TableEntry>();
-  readonly #gone = new Tombstones();
+  readonly #dead = new Tombstones();
   readonly #unreachable = new Set<string>();
   readonly #sum = new TableDigest();
   #liveCount = 0;
@@ -67,13 +67,13 @@ export class MembershipTable {
     this.#replace(this.get(own.address), own, false);
   }
 
-  /** Members that are neither gone nor unreachable, ourselves included. */
+  /** Members that are neither dead nor unreachable, ourselves included. */
   get liveCount(): number {
-    return this.own.verdict === "live" ? this.#liveCount : this.#liveCount + 1;
+    return this.own.status === "live" ? this.#liveCount : this.#liveCount + 1;
   }
 
-  get goneCount(): number {
-    return this.#gone.size;
+  get deadCount(): number {
+    return this.#dead.size;
   }
 
   /** Changes whenever {@link neighbours} may have. */
@@ -106,7 +106,7 @@ export class MembershipTable {
   /** True for an address at which we list nobody: whoever is said to be there, or back there, may be made up. */
   isNew(address: string): boolean {
     const entry = this.get(address);
-    return entry === undefined || entry.record.verdict !== "live";
+    return entry === undefined || entry.record.status !== "live";
   }
 
   /** The entry of a member that is listed. */
@@ -137,8 +137,8 @@ export class MembershipTable {
   /** The addresses of those that failed, or that we cannot reach: they may be back. */
   failed(): string[] {
     const failed = [...this.#unreachable];
-    for (const address of this.#gone.addresses) {
-      if (this.get(address)?.record.verdict === "failed") failed.push(address);
+    for (const address of this.#dead.addresses) {
+      if (this.get(address)?.record.status === "failed") failed.push(address);
     }
     return failed;
   }
@@ -153,19 +153,19 @@ export class MembershipTable {
 
   /**
    * Takes in a record. Returns what is held from then on where that changed, and undefined where the
-   * record held nothing newer, or nothing that there is room for. A verdict may be doubted.
+   * record held nothing newer, or nothing that there is room for. A declaration may be doubted.
    */
   merge(record: MemberRecord, isDoubted = false): MemberRecord | undefined {
     const entry = this.get(record.address);
     if (entry === undefined) {
-      if (record.verdict === "live" && this.isFull) return undefined;
-      if (record.verdict !== "live" && this.#isExcess(record)) return undefined;
+      if (record.status === "live" && this.isFull) return undefined;
+      if (record.status !== "live" && this.#isExcess(record)) return undefined;
       this.#replace(undefined, record, isDoubted);
       return record;
     }
     const merged = mergeRecords(entry.record, record);
     if (sameMemberRecord(merged, entry.record)) return undefined;
-    const isBack = merged.verdict === "live" && entry.record.verdict !== "live";
+    const isBack = merged.status === "live" && entry.record.status !== "live";
     if (isBack && this.isFull && record.address !== this.#own) return undefined;
     this.#replace(entry, merged, isDoubted);
     return merged;
@@ -197,8 +197,8 @@ export class MembershipTable {
   setUnreachable(address: string, isUnreachable: boolean): void {
     const entry = this.get(address);
     if (entry === undefined || entry.isUnreachable === isUnreachable) return;
-    // Who is gone is not listed anyway, and dialled as one that is gone.
-    if (entry.record.verdict !== "live") return;
+    // Who is dead is not listed anyway, and dialled as one that is dead.
+    if (entry.record.status !== "live") return;
     const wasListed = isListed(entry);
     const own = this.#changeable(entry);
     own.isUnreachable = isUnreachable;
@@ -233,7 +233,7 @@ export class MembershipTable {
 
   /** Forgets the tombstones that have expired by then. */
   forgetExpired(nowMinutes: number): void {
-    for (const address of this.#gone.addresses) {
+    for (const address of this.#dead.addresses) {
       const entry = this.get(address);
       if (entry === undefined) continue;
       if (entry.record.expiresAt <= nowMinutes) this.#forget(entry);
@@ -260,8 +260,8 @@ export class MembershipTable {
 
   /** Forgets the tombstones beyond the limit, those first that expire first. */
   forgetExcess(): void {
-    while (this.#gone.size > this.#limits.maxGoneMembers) {
-      const entry = this.get(this.#gone.first?.address ?? "");
+    while (this.#dead.size > this.#limits.maxDeadMembers) {
+      const entry = this.get(this.#dead.first?.address ?? "");
       if (entry === undefined) return;
       this.#forget(entry);
     }
@@ -272,7 +272,7 @@ export class MembershipTable {
    * before says nothing: peers with another past would hold others for ever.
    */
   #isExcess(record: MemberRecord): boolean {
-    return this.#gone.size >= this.#limits.maxGoneMembers && this.#gone.isBeforeAll(record);
+    return this.#dead.size >= this.#limits.maxDeadMembers && this.#dead.isBeforeAll(record);
   }
 
   /** True when it is listed and not suspected, so that it may be a neighbour. */
@@ -361,15 +361,15 @@ export class MembershipTable {
     this.#sum.add(record);
     // What is said of ourselves is no tombstone: we are never forgotten.
     const isOwn = record.address === this.#own;
-    if (record.verdict === "live" || isOwn) this.#gone.delete(record.address);
-    else this.#gone.set(record);
+    if (record.status === "live" || isOwn) this.#dead.delete(record.address);
+    else this.#dead.set(record);
     this.#onListed(entry, wasListed, before);
   }
 
   #forget(entry: TableEntry): void {
     this.#changeable(entry);
     this.#entries.delete(entry.address);
-    this.#gone.delete(entry.address);
+    this.#dead.delete(entry.address);
     this.#unreachable.delete(entry.address);
     this.#sum.subtract(entry.record);
     const { address, record: before } = entry;
@@ -422,7 +422,7 @@ export class MembershipTable {
 }
 
 function isListed(entry: TableEntry): boolean {
-  return entry.record.verdict === "live" && !entry.isUnreachable;
+  return entry.record.status === "live" && !entry.isUnreachable;
 }
 
 function isEligible(entry: TableEntry): boolean {

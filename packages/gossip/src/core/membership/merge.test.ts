@@ -8,10 +8,10 @@ import {
   nativeRecord,
   recordsOfOne,
 } from "../../../../../test/support/native-records.js";
-import type { MemberRecord, Verdict } from "./member-record.js";
+import type { MemberRecord, RecordStatus } from "./member-record.js";
 import { compareLife, mergeRecords, sameMemberRecord } from "./merge.js";
 
-type Life = readonly [incarnation: number, verdict: Verdict, expiresAt: number];
+type Life = readonly [incarnation: number, status: RecordStatus, expiresAt: number];
 type Info = readonly [version: number, name: string, metadata: Record<string, string | Uint8Array>];
 
 const ADDRESS = addressOf(1);
@@ -55,16 +55,16 @@ const INFOS: readonly Info[] = [
 const GENERATIONS = [0, 1, 2 ** 40] as const;
 
 function recordOf(generation: number, life: Life, info: Info): MemberRecord {
-  const [incarnation, verdict, expiresAt] = life;
+  const [incarnation, status, expiresAt] = life;
   const [version, name, metadata] = info;
   return nativeRecord(ADDRESS, {
     generation,
     incarnation,
-    verdict,
+    status,
     expiresAt,
     version,
     name,
-    metadata: verdict === "live" ? metadata : {},
+    metadata: status === "live" ? metadata : {},
   });
 }
 
@@ -119,7 +119,7 @@ describe("each case against every other", () => {
     }
   });
 
-  test("a later boot replaces all of an earlier one, its verdict and its higher counters too", () => {
+  test("a later boot replaces all of an earlier one, its declaration and its higher counters too", () => {
     for (const [earlier, later] of pairs(GENERATIONS)) {
       if (earlier === later) continue;
       for (const [life, higherLife] of pairs(LIVES)) {
@@ -152,7 +152,7 @@ test("records are the same when neither has anything newer, and only then", () =
   // Most of the above differ in their counters: here only what the owner says may differ.
   fc.assert(
     fc.property(recordsOfOne, recordsOfOne, (a, other) => {
-      const metadata = a.verdict === "live" ? other.metadata : a.metadata;
+      const metadata = a.status === "live" ? other.metadata : a.metadata;
       const b = { ...a, name: other.name, metadata };
       const isEqual = infoOf(a) === infoOf(b);
       expect(sameMemberRecord(a, b)).toBe(isEqual);
@@ -211,11 +211,11 @@ describe("merging", () => {
     );
   });
 
-  test("leaves nothing but the name of a member that is gone", () => {
+  test("leaves nothing but the name of a member that is dead", () => {
     fc.assert(
       fc.property(recordsOfOne, recordsOfOne, (a, b) => {
         const merged = mergeRecords(a, b);
-        if (merged.verdict !== "live") expect(merged.metadata.size).toBe(0);
+        if (merged.status !== "live") expect(merged.metadata.size).toBe(0);
       }),
       { numRuns: 1_000 },
     );

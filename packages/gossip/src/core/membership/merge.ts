@@ -3,11 +3,16 @@
 // became of the member and what its owner says merge apart, and each is totally ordered. So merging is
 // commutative, associative and idempotent (see the property tests).
 
-import { compareWords } from "./info-order.js";
-import { goneRecord, type MemberRecord, type Verdict } from "./member-record.js";
+import { compareContent } from "./info-order.js";
+import { deadRecord, type MemberRecord, type RecordStatus } from "./member-record.js";
 
-/** Of two verdicts on the same incarnation the more final one wins. */
-const FINALITY: Readonly<Record<Verdict, number>> = { live: 0, failed: 1, left: 2, forgotten: 3 };
+/** Of two declarations on the same incarnation the more final one wins. */
+const FINALITY: Readonly<Record<RecordStatus, number>> = {
+  live: 0,
+  failed: 1,
+  left: 2,
+  forgotten: 3,
+};
 
 /** The record that holds what is newer in either; `a` itself when `b` has nothing newer. */
 export function mergeRecords(a: MemberRecord, b: MemberRecord): MemberRecord {
@@ -19,9 +24,9 @@ export function mergeRecords(a: MemberRecord, b: MemberRecord): MemberRecord {
   if (life >= 0 && info >= 0) return a;
   if (life <= 0 && info <= 0) return b;
   const [newerLife, newerInfo] = life > 0 ? [a, b] : [b, a];
-  const { verdict, expiresAt } = newerLife;
-  if (verdict === "live") return { ...newerInfo, verdict, expiresAt };
-  return goneRecord(newerInfo, verdict, expiresAt);
+  const { status, expiresAt } = newerLife;
+  if (status === "live") return { ...newerInfo, status, expiresAt };
+  return deadRecord(newerInfo, status, expiresAt);
 }
 
 /** What orders all that a member ever said of itself. */
@@ -36,7 +41,7 @@ export function isSaidAfter(a: Boot, b: Boot): boolean {
 /** Orders what became of one boot of a member. */
 export function compareLife(a: MemberRecord, b: MemberRecord): number {
   if (a.incarnation !== b.incarnation) return a.incarnation - b.incarnation;
-  if (a.verdict !== b.verdict) return FINALITY[a.verdict] - FINALITY[b.verdict];
+  if (a.status !== b.status) return FINALITY[a.status] - FINALITY[b.status];
   return a.expiresAt - b.expiresAt;
 }
 
@@ -44,8 +49,8 @@ export function compareLife(a: MemberRecord, b: MemberRecord): number {
 export function compareInfo(a: MemberRecord, b: MemberRecord): number {
   if (a.version !== b.version) return a.version - b.version;
   // A tombstone has no metadata to compare.
-  const isOfBothLive = a.verdict === "live" && b.verdict === "live";
-  return isOfBothLive || a.name !== b.name ? compareWords(a, b) : 0;
+  const isOfBothLive = a.status === "live" && b.status === "live";
+  return isOfBothLive || a.name !== b.name ? compareContent(a, b) : 0;
 }
 
 /** True when both say the same, and are summed as the same. */

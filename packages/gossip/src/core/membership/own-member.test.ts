@@ -5,7 +5,7 @@ import fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { addressOf, nativeRecord } from "../../../../../test/support/native-records.js";
 import type { PeerInfo } from "../base/record.js";
-import { goneRecord, type MemberRecord } from "./member-record.js";
+import { deadRecord, type MemberRecord } from "./member-record.js";
 import { compareLife, mergeRecords } from "./merge.js";
 import {
   completedRecord,
@@ -68,7 +68,7 @@ describe("a write", () => {
     );
   });
 
-  test("sends only the keys that changed, and names those that are gone", () => {
+  test("sends only the keys that changed, and names those that are dead", () => {
     const own = firstRecord(ADDRESS, { name: "a", metadata: { k: "1", l: "1", m: "1" } }, 1_000, 4);
     const { sent } = writeInfo(own, { name: "b", metadata: { k: "1", l: "2", n: "1" } });
     expect(sent).toMatchObject({ sinceVersion: 4, version: 5, name: "b", deletedKeys: ["m"] });
@@ -140,16 +140,16 @@ describe("what was sent", () => {
     const [, writes] = written([{ name: "a" }, { name: "b", metadata: { k: "1" } }, { name: "c" }]);
     const [second, third] = writes;
     if (second === undefined || third === undefined) throw new Error("two were written");
-    const gone = goneRecord(second.record, "failed", 100);
-    expect(completedRecord({ ...third.sent, incarnation: 1 }, gone)).toBeUndefined();
-    const beaten = completedRecord(third.sent, gone) ?? gone;
-    expect(mergeRecords(gone, beaten)).toEqual({ ...gone, name: "c", version: third.sent.version });
+    const dead = deadRecord(second.record, "failed", 100);
+    expect(completedRecord({ ...third.sent, incarnation: 1 }, dead)).toBeUndefined();
+    const beaten = completedRecord(third.sent, dead) ?? dead;
+    expect(mergeRecords(dead, beaten)).toEqual({ ...dead, name: "c", version: third.sent.version });
   });
 
-  test("while others hold its owner as gone is whole, since they kept nothing to build on", () => {
+  test("while others hold its owner as dead is whole, since they kept nothing to build on", () => {
     const own = nativeRecord(ADDRESS, { version: 3, metadata: { k: "1", l: "1" } });
-    const accused = { ...own, verdict: "failed" as const, expiresAt: 100 };
-    const { record, sent } = writeInfo(accused, { name: "b", metadata: { k: "1" } });
+    const subject = { ...own, status: "failed" as const, expiresAt: 100 };
+    const { record, sent } = writeInfo(subject, { name: "b", metadata: { k: "1" } });
     expect(sent.sinceVersion).toBe(0);
     expect([...record.metadata.keys()]).toEqual(["k"]);
   });
@@ -171,18 +171,18 @@ describe("rising above what is said of us", () => {
   test.each<[string, Partial<MemberRecord>]>([
     ["our own words", {}],
     ["an older version", { version: 4, name: "old" }],
-    ["an older verdict", { incarnation: 1, verdict: "failed", expiresAt: 100 }],
+    ["an older declaration", { incarnation: 1, status: "failed", expiresAt: 100 }],
     ["whatever was said of an earlier boot", { generation: 999, incarnation: 9, version: 9 }],
   ])("%s needs no answer", (_, claim) => {
     expect(risenAbove(own, { ...own, ...claim })).toBeUndefined();
   });
 
   test.each<[string, Partial<MemberRecord>, Partial<MemberRecord>]>([
-    ["a verdict", { verdict: "failed", expiresAt: 100 }, { incarnation: 3 }],
+    ["a declaration", { status: "failed", expiresAt: 100 }, { incarnation: 3 }],
     ["a later incarnation", { incarnation: 7 }, { incarnation: 8 }],
     ["a later version", { version: 9, name: "other" }, { version: 10 }],
     ["other words in the same version", { name: "other" }, { version: 6 }],
-    ["both", { verdict: "left", expiresAt: 9, version: 6 }, { incarnation: 3, version: 7 }],
+    ["both", { status: "left", expiresAt: 9, version: 6 }, { incarnation: 3, version: 7 }],
     ["a later boot", { generation: 2_000, incarnation: 9 }, { generation: 2_001, incarnation: 0 }],
     // The last ones that are believed are answered with a new boot.
     ["the last version", { version: MAX_COUNTER }, { generation: 1_001, incarnation: 0 }],
@@ -202,7 +202,7 @@ describe("rising above what is said of us", () => {
       incarnation: fc.constantFrom(1, 2, 3, MAX_COUNTER),
       version: fc.constantFrom(4, 5, 6, MAX_COUNTER),
       name: fc.constantFrom("", "me", "other"),
-      verdict: fc.constantFrom("live" as const, "failed" as const, "left" as const),
+      status: fc.constantFrom("live" as const, "failed" as const, "left" as const),
     });
     fc.assert(
       fc.property(claims, (claim) => {
@@ -210,7 +210,7 @@ describe("rising above what is said of us", () => {
         const answer = risenAbove(own, said) ?? own;
         const held = mergeRecords(mergeRecords(own, said), answer);
         expect(held).toEqual(answer);
-        expect(held).toMatchObject({ verdict: "live", name: "me" });
+        expect(held).toMatchObject({ status: "live", name: "me" });
         if (answer.generation === own.generation) {
           expect(compareLife(answer, own)).toBeGreaterThanOrEqual(0);
           expect(Math.max(answer.version, answer.incarnation)).toBeLessThanOrEqual(MAX_COUNTER);

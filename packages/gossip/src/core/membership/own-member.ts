@@ -45,7 +45,7 @@ export function firstRecord(
     generation,
     incarnation: 0,
     version,
-    verdict: "live",
+    status: "live",
     name: info.name,
     metadata: new Map(
       Object.entries(info.metadata ?? {}).map(([key, value]) => [key, { value, version }]),
@@ -73,8 +73,8 @@ export function writeInfo(own: MemberRecord, info: PeerInfo): OwnWrite {
   const deletedKeys = Array.from(own.metadata.keys()).filter((key) => !metadata.has(key));
   const record = { ...own, name: info.name, version, metadata };
   // Version 0 is no version to build on: in a sent record it says that it is whole. And on what they
-  // hold as gone the others cannot build.
-  if (own.version === 0 || own.verdict !== "live") return { record, sent: wholeRecord(record) };
+  // hold as dead the others cannot build.
+  if (own.version === 0 || own.status !== "live") return { record, sent: wholeRecord(record) };
   const sent = { ...record, metadata: changed, sinceVersion: own.version, deletedKeys };
   return { record, sent };
 }
@@ -123,7 +123,7 @@ export function completedRecord(
   const { sinceVersion, deletedKeys, ...record } = sent;
   if (held === undefined || held.generation !== sent.generation) return undefined;
   // A tombstone has no metadata to build on; but what it beats need not be complete.
-  if (held.verdict !== "live") return sent.incarnation > held.incarnation ? undefined : record;
+  if (held.status !== "live") return sent.incarnation > held.incarnation ? undefined : record;
   if (held.version < sinceVersion) return undefined;
   if (held.version >= sent.version) return { ...held, incarnation: sent.incarnation };
   const metadata = new Map(held.metadata);

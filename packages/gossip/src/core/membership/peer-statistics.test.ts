@@ -1,4 +1,4 @@
-// What a peer notes of each member for itself: times and answers, and that the gone are forgotten.
+// What a peer notes of each member for itself: times and answers, and that the dead are forgotten.
 
 import { expect, test } from "vitest";
 import { PeerStatistics } from "./peer-statistics.js";

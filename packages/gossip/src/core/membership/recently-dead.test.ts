@@ -2,13 +2,13 @@
 
 import { describe, expect, test } from "vitest";
 import { forged } from "../../../../../test/support/lone-node.js";
-import { GoneBoots } from "./recently-dead.js";
+import { RecentlyDead } from "./recently-dead.js";
 
 const LASTING_MS = 1_000;
-const GONE = forged("10.0.0.1:7946", { generation: 100, incarnation: 2, verdict: "left" });
+const GONE = forged("10.0.0.1:7946", { generation: 100, incarnation: 2, status: "left" });
 
-function goneAt(nowMs: number, limit = 10): GoneBoots {
-  const boots = new GoneBoots(LASTING_MS, limit);
+function deadAt(nowMs: number, limit = 10): RecentlyDead {
+  const boots = new RecentlyDead(LASTING_MS, limit);
   boots.add(GONE, nowMs);
   return boots;
 }
@@ -22,12 +22,12 @@ describe("a record of a member that went", () => {
     ["a later boot", { ...GONE, generation: 101, incarnation: 0 }, false],
     ["another member", { ...GONE, address: "10.0.0.2:7946" }, false],
   ])("is from before that or not: %s", (_, record, isBefore) => {
-    expect(goneAt(0).isBeforeEnd(record)).toBe(isBefore);
+    expect(deadAt(0).isBeforeEnd(record)).toBe(isBefore);
   });
 });
 
 test("a boot is forgotten once its time is over", () => {
-  const boots = goneAt(0);
+  const boots = deadAt(0);
   boots.forgetDue(LASTING_MS - 1);
   expect(boots.isBeforeEnd(GONE)).toBe(true);
   boots.forgetDue(LASTING_MS);
@@ -35,14 +35,14 @@ test("a boot is forgotten once its time is over", () => {
 });
 
 test("a boot that went again counts from then on", () => {
-  const boots = goneAt(0);
+  const boots = deadAt(0);
   boots.add(GONE, LASTING_MS / 2);
   boots.forgetDue(LASTING_MS);
   expect(boots.isBeforeEnd(GONE)).toBe(true);
 });
 
 test("there are no more than may be, and the first ones go", () => {
-  const boots = goneAt(0, 2);
+  const boots = deadAt(0, 2);
   for (const address of ["10.0.0.2:7946", "10.0.0.3:7946"]) boots.add({ ...GONE, address }, 1);
   expect(boots.isBeforeEnd(GONE)).toBe(false);
   expect(boots.isBeforeEnd({ ...GONE, address: "10.0.0.2:7946" })).toBe(true);

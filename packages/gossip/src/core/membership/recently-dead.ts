@@ -1,21 +1,21 @@
 // Boots of members that went a short while ago, their tombstones forgotten or not: what is still on its way of
-// them must not bring them back. Where more leave at once than there is room for tombstones, the news that
-// they live and the news that they left would else chase each other through the cluster for ever.
+// them must not bring them back. Where more leave at once than there is room for tombstones, the rumor that
+// they live and the rumor that they left would else chase each other through the cluster for ever.
 
 import type { MemberRecord } from "./member-record.js";
 import { type Boot, isSaidAfter } from "./merge.js";
 
-interface GoneBoot {
+interface DeadBoot {
   readonly record: MemberRecord;
   readonly untilMs: number;
 }
 
 /** The last boot that went of each address, for a while. */
-export class GoneBoots {
+export class RecentlyDead {
   readonly #lastingMs: number;
   readonly #limit: number;
   /** In the order of their end. */
-  readonly #boots = new Map<string, GoneBoot>();
+  readonly #boots = new Map<string, DeadBoot>();
 
   constructor(lastingMs: number, limit: number) {
     this.#lastingMs = lastingMs;
@@ -36,8 +36,8 @@ export class GoneBoots {
 
   /** True when a record says no more than that the member was there before it went. */
   isBeforeEnd(boot: Boot & { readonly address: string }): boolean {
-    const gone = this.get(boot.address);
-    return gone !== undefined && !isSaidAfter(boot, gone);
+    const dead = this.get(boot.address);
+    return dead !== undefined && !isSaidAfter(boot, dead);
   }
 
   /** Forgets those whose time is over. */

@@ -39,7 +39,7 @@ describe("a difference shows", () => {
     ["in the generation", { ...record, generation: record.generation + 2 ** 32 }],
     ["in the incarnation", { ...record, incarnation: 1 }],
     ["in the version", { ...record, version: 2 }],
-    ["in the verdict", { ...record, verdict: "failed" }],
+    ["in the declaration", { ...record, status: "failed" }],
     ["in the name", { ...record, name: "b" }],
     ["between incarnation and version", { ...record, incarnation: 1, version: 0 }],
     ["in a value", nativeRecord(ADDRESS, { name: "a", metadata: { k: "02" } })],

@@ -24,8 +24,8 @@ const HASHES = new WeakMap<MemberRecord, HashedRecord>();
 export function hashOf(record: MemberRecord): HashedRecord {
   let hashed = HASHES.get(record);
   if (hashed === undefined) {
-    const { address, generation, incarnation, version, verdict } = record;
-    const head = `${address}\0${generation}\0${incarnation}\0${version}\0${verdict}\0`;
+    const { address, generation, incarnation, version, status } = record;
+    const head = `${address}\0${generation}\0${incarnation}\0${version}\0${status}\0`;
     hashed = isPlain(record) ? hashedOf(hashLanes(head + record.name), 0) : hashAll(head, record);
     HASHES.set(record, hashed);
   }

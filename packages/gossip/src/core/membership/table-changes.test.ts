@@ -19,11 +19,11 @@ test("a link is probed when its member restarts, and not when it only changes", 
 });
 
 test("a failed member that had answered is looked for, also without room for its tombstone", () => {
-  const lone = new LoneNode({ limits: { maxGoneMembers: 0 } });
+  const lone = new LoneNode({ limits: { maxDeadMembers: 0 } });
   const member = lone.meets(ALICE);
   member.tells(forged(ALICE));
   lone.advance(60_000);
-  member.tells(forged(ALICE, { verdict: "failed" }));
+  member.tells(forged(ALICE, { status: "failed" }));
   member.sends({ type: "goodbye", reason: "it ends" });
   expect(lone.record(ALICE)).toBeUndefined();
   lone.opened.length = 0;

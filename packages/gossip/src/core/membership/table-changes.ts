@@ -11,7 +11,7 @@ import type { WallClock } from "../self/wall-clock.js";
 import type { Newcomers } from "../updates/newcomers.js";
 import type { Updates } from "../updates/updates.js";
 import type { MemberEvents } from "./member-events.js";
-import { goneRecord, type MemberRecord } from "./member-record.js";
+import { deadRecord, type MemberRecord } from "./member-record.js";
 import { isMember } from "./member-views.js";
 import type { MembershipTable, TableChange } from "./membership-table.js";
 import type { PeerStatistics } from "./peer-statistics.js";
@@ -35,7 +35,7 @@ export interface TableChangesContext {
   readonly wallClock: WallClock;
   /** Asks whether anybody is at the other end of our link to that member, if there is one. */
   probeLinkTo(address: string): void;
-  /** Why the verdicts that are taken in now were passed. */
+  /** Why the declarations that are taken in now were passed. */
   verdictReason: string;
   now: number;
 }
@@ -65,38 +65,38 @@ export class TableChanges {
     // Others may say so of one that is there as before: a link to an earlier boot is asked, and not closed.
     if (after !== undefined && before !== undefined && after.generation > before.generation)
       this.#parts.probeLinkTo(address);
-    if (after?.verdict !== "live") this.#parts.leaving.onGone(address);
-    if (after !== undefined && wasListed && !isListed) this.#onGone(after);
+    if (after?.status !== "live") this.#parts.leaving.onDead(address);
+    if (after !== undefined && wasListed && !isListed) this.#onDead(after);
   }
 
-  /** Who answered us before it failed is looked for until its time is over, however many others are gone. */
-  #onForgotten({ address, verdict, expiresAt }: MemberRecord): void {
+  /** Who answered us before it failed is looked for until its time is over, however many others are dead. */
+  #onForgotten({ address, status, expiresAt }: MemberRecord): void {
     const { former, peerStatistics, wallClock, now } = this.#parts;
     const remainingMs = wallClock.untilMinuteMs(expiresAt, now);
     const hasAnswered = peerStatistics.of(address).roundTripMs !== undefined;
-    if (verdict === "failed" && remainingMs > 0 && hasAnswered)
+    if (status === "failed" && remainingMs > 0 && hasAnswered)
       former.add({ address, remainingMs }, now);
   }
 
-  #onGone(record: MemberRecord): void {
-    const { address, verdict } = record;
+  #onDead(record: MemberRecord): void {
+    const { address, status } = record;
     this.#parts.seeds.hurry(this.#parts.now);
-    this.#parts.newcomers.onGone(record, this.#parts.now);
+    this.#parts.newcomers.onDead(record, this.#parts.now);
     // A link that is still there is told, and not used any more: should the member come back, a
     // fresh one does not wait for what this one has not got through. One that leaves closes its own.
     const link = this.#parts.links.to(address);
-    if (link === undefined || verdict === "left") return;
+    if (link === undefined || status === "left") return;
     const entry = this.#parts.table.get(address);
     if (entry !== undefined) this.#parts.updates.tellEntry(link, entry);
-    if (link.isOutbound) this.#parts.control.close(link, verdict);
+    if (link.isOutbound) this.#parts.control.close(link, status);
   }
 
-  /** Passes a verdict, or, where most watchers have not agreed, lets it wait as a failure report. */
+  /** Declares a failure, or, where most watchers have not agreed, lets it wait as a failure report. */
   declareFailed(address: string, reason: string, isAgreed: boolean, now: number): void {
     const entry = this.#parts.table.live(address);
     if (entry === undefined) return;
     const expiresAt = this.#parts.wallClock.expiry(now, entry.isUnproven);
-    const record = goneRecord(entry.record, "failed", expiresAt);
+    const record = deadRecord(entry.record, "failed", expiresAt);
     if (!isAgreed) return this.#parts.updates.reportFailure(record, reason, now);
     this.#parts.verdictReason = reason;
     this.#parts.updates.tell(record, now);

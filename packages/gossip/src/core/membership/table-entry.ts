@@ -15,7 +15,7 @@ export interface TableEntry {
   isUnreachable: boolean;
   /** Under suspicion: not counted among the watchers of others meanwhile. */
   isSuspected: boolean;
-  /** It is gone because nobody contradicted in time, and not because its watchers agreed. */
+  /** It is dead because nobody contradicted in time, and not because its watchers agreed. */
   isDoubted: boolean;
   /** Others told of it, and it has not answered us: it may be an invention. */
   isUnproven: boolean;

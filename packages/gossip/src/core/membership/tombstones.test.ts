@@ -2,13 +2,13 @@ import { expect, test } from "vitest";
 import type { MemberRecord } from "./member-record.js";
 import { Tombstones } from "./tombstones.js";
 
-function gone(address: string, expiresAt: number): MemberRecord {
+function dead(address: string, expiresAt: number): MemberRecord {
   return {
     address,
     generation: 1,
     incarnation: 0,
     version: 1,
-    verdict: "failed",
+    status: "failed",
     name: "",
     metadata: new Map(),
     expiresAt,
@@ -33,20 +33,20 @@ test("tombstones are forgotten as they expire, and by address where they expire 
     ["d", 3],
     ["b", 5],
   ] as const) {
-    tombstones.set(gone(address, expiresAt));
+    tombstones.set(dead(address, expiresAt));
   }
   expect([...tombstones.addresses]).toEqual(["c", "a", "d", "b"]);
-  expect(tombstones.isBeforeAll(gone("e", 3))).toBe(false);
-  expect(tombstones.isBeforeAll(gone("c", 3))).toBe(true);
+  expect(tombstones.isBeforeAll(dead("e", 3))).toBe(false);
+  expect(tombstones.isBeforeAll(dead("c", 3))).toBe(true);
   expect(forgotten(tombstones)).toEqual(["d", "b", "c", "a"]);
   expect(tombstones.size).toBe(0);
 });
 
 test("a tombstone takes the place of the one that was held of its address", () => {
   const tombstones = new Tombstones();
-  for (const expiresAt of [5, 9, 2]) tombstones.set(gone("a", expiresAt));
-  tombstones.set(gone("b", 4));
-  tombstones.set(gone("a", 6));
+  for (const expiresAt of [5, 9, 2]) tombstones.set(dead("a", expiresAt));
+  tombstones.set(dead("b", 4));
+  tombstones.set(dead("a", 6));
   expect(tombstones.size).toBe(2);
   expect(forgotten(tombstones)).toEqual(["b", "a"]);
 });

@@ -1,4 +1,4 @@
-// The records of members that are gone, in the order in which they are forgotten: whoever tells of more of them
+// The records of members that are dead, in the order in which they are forgotten: whoever tells of more of them
 // than there is room for costs a search for each, and not a look at all.
 
 import type { MemberRecord } from "./member-record.js";

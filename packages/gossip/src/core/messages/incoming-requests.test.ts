@@ -145,7 +145,7 @@ describe("a request of another", () => {
     expect(served(answer(lone, first))).toEqual([first + 2]);
   });
 
-  test("is aborted when the asker cancels it, is gone, or its time is over", () => {
+  test("is aborted when the asker cancels it, is dead, or its time is over", () => {
     const aborted = (end: (lone: LoneMessagesCore) => readonly MessagesEffect[]) => {
       const lone = serving();
       const [serveId] = served(lone.hear(requestOf(1, { timeoutMs: 5_000 })));
@@ -153,7 +153,7 @@ describe("a request of another", () => {
       expect(effects).toEqual([{ type: "abort", serveId, reason: expect.any(String) }]);
     };
     aborted((lone) => lone.hear({ type: "cancel", process: requestOf(1).process, id: 1 }));
-    aborted((lone) => lone.handle({ type: "member-gone", address: OTHER, status: "left" }));
+    aborted((lone) => lone.handle({ type: "member-dead", address: OTHER, status: "left" }));
     aborted((lone) => lone.wait(5_000));
   });
 

@@ -169,10 +169,10 @@ export class IncomingRequests {
     if (incoming !== undefined) this.#abort(incoming, "the asker waits no longer", now);
   }
 
-  /** Who asked is gone, and nobody waits. */
-  onMemberGone(address: string, now: number): void {
+  /** Who asked is dead, and nobody waits. */
+  onMemberDead(address: string, now: number): void {
     for (const incoming of this.#all()) {
-      if (incoming.asker === address) this.#abort(incoming, `${address} is gone`, now);
+      if (incoming.asker === address) this.#abort(incoming, `${address} is dead`, now);
     }
   }
 

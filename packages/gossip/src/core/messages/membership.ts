@@ -3,13 +3,13 @@
 import type { Overlay } from "./routes.js";
 
 /** Where a member stands: `legacy` for one that speaks the seed dialect, and knows no messages. */
-export type MemberStanding = "live" | "legacy" | "failed" | "left" | "unknown";
+export type PeerStatus = "live" | "legacy" | "failed" | "left" | "unknown";
 
 /** The member list, as messages see it. */
 export interface Membership {
   /** Our advertised address. */
   readonly address: string;
-  standingOf(address: string): MemberStanding;
+  statusOf(address: string): PeerStatus;
   /** When this boot of ours began, in milliseconds since 2024: another time once our clock was corrected. */
   generation(): number;
   /** The same of a member, as far as we know; 0 where we do not. */

@@ -24,7 +24,7 @@ export type MessagesInput =
   | { readonly type: "message"; readonly linkId: number; readonly message: Message }
   /** So much waits for a link that no more should come; or there is room again. */
   | { readonly type: "link-full"; readonly linkId: number; readonly isFull: boolean }
-  | { readonly type: "member-gone"; readonly address: string; readonly status: "failed" | "left" };
+  | { readonly type: "member-dead"; readonly address: string; readonly status: "failed" | "left" };
 
 /** What the core asks for, and what it tells. */
 export type MessagesEffect =
@@ -77,7 +77,7 @@ export class MessagesCore {
     this.#topicOverlay = new TopicOverlay({
       topics: this.topics,
       neighbours: () => membership.neighbours(),
-      isLive: (address) => membership.standingOf(address) === "live",
+      isLive: (address) => membership.statusOf(address) === "live",
     });
     this.#links = new ReadyLinks((address) => this.#effects.push({ type: "use-link", address }));
     const overLinks = {
@@ -196,9 +196,9 @@ export class MessagesCore {
         else if (link !== undefined) this.#onMessage(link.address, message, now);
         break;
       }
-      case "member-gone":
-        this.#outgoing.onMemberGone(input.address, input.status, now);
-        this.#incoming.onMemberGone(input.address, now);
+      case "member-dead":
+        this.#outgoing.onMemberDead(input.address, input.status, now);
+        this.#incoming.onMemberDead(input.address, now);
         break;
       default:
         input satisfies never;
@@ -246,7 +246,7 @@ export class MessagesCore {
         limits,
         wallMs: (at) => membership.wallMs(at),
         generationOf: (address) => membership.generationOf(address),
-        isLive: (address) => membership.standingOf(address) === "live",
+        isLive: (address) => membership.statusOf(address) === "live",
         send: (linkId, message) => this.#send(linkId, message),
         hasRoom: (linkId) => !this.#fullLinks.has(linkId),
         reject: (reason, example) => {

@@ -122,7 +122,7 @@ describe("a question to one member", () => {
     expect(lone.core.sizes.ownRequests).toBe(0);
   });
 
-  test("fails by whether it was sent when its time is over, or the member is gone", () => {
+  test("fails by whether it was sent when its time is over, or the member is dead", () => {
     const failure = (
       isLinked: boolean,
       end: (lone: LoneMessagesCore) => readonly MessagesEffect[],
@@ -132,22 +132,22 @@ describe("a question to one member", () => {
       lone.ask([OTHER], { timeoutMs: 100 });
       return replies(end(lone))[OTHER];
     };
-    const gone = (status: "failed" | "left") => (lone: LoneMessagesCore) =>
-      lone.handle({ type: "member-gone", address: OTHER, status });
+    const dead = (status: "failed" | "left") => (lone: LoneMessagesCore) =>
+      lone.handle({ type: "member-dead", address: OTHER, status });
     const timeOut = (lone: LoneMessagesCore) => lone.wait(100);
     expect([failure(false, timeOut), failure(true, timeOut)]).toEqual(["not-sent", "timed-out"]);
-    expect([failure(false, gone("left")), failure(true, gone("left"))]).toEqual([
+    expect([failure(false, dead("left")), failure(true, dead("left"))]).toEqual([
       "not-sent",
       "member-left",
     ]);
-    expect(failure(true, gone("failed"))).toBe("member-failed");
+    expect(failure(true, dead("failed"))).toBe("member-failed");
   });
 
   test("fails at once where it cannot be answered", () => {
     const lone = new LoneMessagesCore();
-    lone.standings.set(addressOf(3), "legacy");
-    lone.standings.set(addressOf(4), "failed");
-    lone.standings.set(addressOf(5), "live");
+    lone.statuses.set(addressOf(3), "legacy");
+    lone.statuses.set(addressOf(4), "failed");
+    lone.statuses.set(addressOf(5), "live");
     lone.link(5, addressOf(5), 0);
     const { effects } = lone.ask([3, 4, 5, 6].map(addressOf).concat(OWN));
     expect(replies(effects)).toEqual({
@@ -215,7 +215,7 @@ describe("a question to many", () => {
         others.map((address, index) => [address, [others[(index + half) % others.length] ?? ""]]),
       ),
     };
-    for (const address of all) lone.standings.set(address, "live");
+    for (const address of all) lone.statuses.set(address, "live");
     lone.link(1, first);
     lone.link(2, second);
     return { lone, all, first, second, others, half };
@@ -248,7 +248,7 @@ describe("a question to many", () => {
     const far = Array.from({ length: MAX_ASKED_BY_OWN_LINK + 1 }, (_, index) =>
       addressOf(100 + index),
     );
-    for (const address of far) lone.standings.set(address, "live");
+    for (const address of far) lone.statuses.set(address, "live");
     lone.overlay = { ...lone.overlay, [first]: [OWN, ...others], [OWN]: far };
     expect(requests(lone.ask(far).effects)).toEqual(new Map());
   });

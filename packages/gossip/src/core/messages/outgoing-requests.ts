@@ -166,11 +166,11 @@ export class OutgoingRequests {
     }
   }
 
-  onMemberGone(address: string, status: "failed" | "left", now: number): void {
+  onMemberDead(address: string, status: "failed" | "left", now: number): void {
     this.#ended.delete(address);
     for (const asked of this.#asked.values()) {
       const target = asked.targets.get(address);
-      if (target !== undefined) this.#failGone(asked, target, status);
+      if (target !== undefined) this.#failDead(asked, target, status);
       this.#askAnew(asked, new Set([address]), now, ({ way }) => way.includes(address));
     }
   }
@@ -220,14 +220,15 @@ export class OutgoingRequests {
       this.#context.sendToSelf({ ...request, payload }, now);
       return false;
     }
-    const standing = membership.standingOf(address);
-    if (standing === "live") return true;
-    if (standing === "legacy") {
+    const peerStatus = membership.statusOf(address);
+    if (peerStatus === "live") return true;
+    if (peerStatus === "legacy") {
       const message = `${address} speaks the protocol of the original program, which has no requests`;
       this.#fail(asked, address, "unsupported", message);
       return false;
     }
-    const what = standing === "unknown" ? "is no member that this peer knows" : `has ${standing}`;
+    const what =
+      peerStatus === "unknown" ? "is no member that this peer knows" : `has ${peerStatus}`;
     const advice = ["nothing was sent", bracketsHint(address)].filter((each) => each !== undefined);
     this.#fail(asked, address, "not-sent", `${address} ${what}: ${advice.join("; ")}`);
     return false;
@@ -377,7 +378,7 @@ export class OutgoingRequests {
     else if (ended.length < MAX_ENDED) ended.push(id);
   }
 
-  #failGone(asked: Asked, target: Target, status: "failed" | "left"): void {
+  #failDead(asked: Asked, target: Target, status: "failed" | "left"): void {
     const { address, generation } = target;
     if (generation === undefined) {
       const message = `${address} has ${status} before the request was sent`;

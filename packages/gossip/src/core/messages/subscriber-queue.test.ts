@@ -29,22 +29,22 @@ function readerUpTo(latestGeneration: () => number): SubscriberQueue {
 test("whoever was heard as of a far later time, by a clock that was wrong, is heard again", () => {
   let latest = 1_000;
   const reader = readerUpTo(() => latest);
-  reader.onNews({ ...LOG, generation: 500 }, message(1, 1), 1);
-  reader.onNews(LOG, message(1, 2), 2);
+  reader.onUpdate({ ...LOG, generation: 500 }, message(1, 1), 1);
+  reader.onUpdate(LOG, message(1, 2), 2);
   expect([reader.take()?.type, reader.take()?.type]).toEqual(["message", "message"]);
   latest = 100;
-  reader.onNews(LOG, message(2, 3), 3);
+  reader.onUpdate(LOG, message(2, 3), 3);
   expect(reader.take()?.type).toBe("message");
 });
 
 test("what was heard by a clock that was right later counts as of the future while our own is behind", () => {
   let latest = 1_000;
   const reader = readerUpTo(() => latest);
-  reader.onNews({ ...LOG, generation: 500 }, message(1, 1), 1);
+  reader.onUpdate({ ...LOG, generation: 500 }, message(1, 1), 1);
   latest = 100;
   reader.onClockBack(2);
   latest = 1_000;
-  reader.onNews(LOG, message(1, 3), 3);
+  reader.onUpdate(LOG, message(1, 3), 3);
   expect([reader.take()?.type, reader.take()?.type]).toEqual(["message", "message"]);
 });
 
@@ -62,7 +62,7 @@ function givenOf(publishedAtMs: readonly number[]): number[] {
     () => {},
   );
   for (const [index, atMs] of publishedAtMs.entries()) {
-    reader.onNews(LOG, message(index + 1, atMs), SUBSCRIBED_MS + 100);
+    reader.onUpdate(LOG, message(index + 1, atMs), SUBSCRIBED_MS + 100);
   }
   const given: number[] = [];
   for (let item = reader.take(); item !== undefined; item = reader.take()) {
@@ -89,7 +89,7 @@ test("a cursor is before whatever the reader was not told of yet", () => {
   const reader = new SubscriberQueue(start, { maxQueuedMessages: 1, maxQueuedBytes: 10 }, () => {});
   const other = { ...LOG, origin: "10.0.0.2:7946" };
   for (const log of [LOG, other]) {
-    for (const sequence of [1, 2]) reader.onNews(log, message(sequence, 1), 1);
+    for (const sequence of [1, 2]) reader.onUpdate(log, message(sequence, 1), 1);
   }
   expect(reader.take()).toMatchObject({ type: "gap", origin: LOG.origin, missed: 2 });
   const { positions } = reader.cursor;

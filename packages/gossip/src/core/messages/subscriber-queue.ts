@@ -2,7 +2,7 @@
 // it missed. What waits for it is bounded.
 
 import type { LogId } from "./topic-frames.js";
-import { isLost, type LogNews, type LostMessages, type TopicMessage } from "./topic-log.js";
+import { isLost, type LogUpdate, type LostMessages, type TopicMessage } from "./topic-log.js";
 import {
   type Cursor,
   MAX_POSITIONS,
@@ -108,9 +108,9 @@ export class SubscriberQueue {
   }
 
   /** Something became of a log; `now` is when. */
-  onNews(log: LogId, news: LogNews, now: number): void {
-    if (isLost(news)) this.#onLost(log, news, now);
-    else this.#onMessage(log, news, now);
+  onUpdate(log: LogId, update: LogUpdate, now: number): void {
+    if (isLost(update)) this.#onLost(log, update, now);
+    else this.#onMessage(log, update, now);
   }
 
   /** The next item; undefined when none waits. */

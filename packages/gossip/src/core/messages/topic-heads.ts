@@ -24,10 +24,10 @@ export class TopicHeads {
   }
 
   /** The other side is told of that log soon. */
-  later(link: TopicLink, held: HeldLog, standing: Standing, now: number): void {
+  later(link: TopicLink, held: HeldLog, peerStatus: Standing, now: number): void {
     link.toAnnounce.add(held);
     // Who has not said that it gets them from elsewhere is to ask at once.
-    const isUrgent = standing.mode === "untried";
+    const isUrgent = peerStatus.mode === "untried";
     link.announceAtMs = isUrgent ? now : Math.min(link.announceAtMs, now + ANNOUNCE_PERIOD_MS);
   }
 
@@ -37,11 +37,11 @@ export class TopicHeads {
     const urgent: TopicHead[] = [];
     const others: TopicHead[] = [];
     for (const held of link.toAnnounce) {
-      const standing = link.standingOf(held, held.log.head);
+      const peerStatus = link.statusOf(held, held.log.head);
       const { head } = held.log;
-      if (standing.has >= head || standing.toldHead >= head) continue;
-      standing.toldHead = head;
-      (standing.mode === "untried" ? urgent : others).push(headOf(held, now));
+      if (peerStatus.has >= head || peerStatus.toldHead >= head) continue;
+      peerStatus.toldHead = head;
+      (peerStatus.mode === "untried" ? urgent : others).push(headOf(held, now));
     }
     link.toAnnounce.clear();
     this.tell(link, urgent, true);

@@ -40,7 +40,7 @@ export class TopicLink {
   readonly address: string;
   /** Since when the other side is linked to us. */
   readonly sinceMs: number;
-  readonly standings = new Map<HeldLog, Standing>();
+  readonly statuses = new Map<HeldLog, Standing>();
   /** Logs with messages that the other side may lack. */
   readonly toPush = new Set<HeldLog>();
   readonly toAnnounce = new Set<HeldLog>();
@@ -57,10 +57,10 @@ export class TopicLink {
   }
 
   /** `has`: how far the other side has the log, where nothing is known of it yet. */
-  standingOf(log: HeldLog, has: number): Standing {
-    let standing = this.standings.get(log);
-    if (standing === undefined) {
-      standing = {
+  statusOf(log: HeldLog, has: number): Standing {
+    let peerStatus = this.statuses.get(log);
+    if (peerStatus === undefined) {
+      peerStatus = {
         has,
         base: 1,
         lostAtMs: undefined,
@@ -72,9 +72,9 @@ export class TopicLink {
         prunedAtMs: undefined,
         unanswered: 0,
       };
-      this.standings.set(log, standing);
+      this.statuses.set(log, peerStatus);
     }
-    return standing;
+    return peerStatus;
   }
 
   /** Whether one more hash is to be compared: that costs a pass over all logs. */
@@ -84,7 +84,7 @@ export class TopicLink {
   }
 
   forget(log: HeldLog): void {
-    this.standings.delete(log);
+    this.statuses.delete(log);
     this.toPush.delete(log);
     this.toAnnounce.delete(log);
   }

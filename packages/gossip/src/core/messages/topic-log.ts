@@ -60,11 +60,11 @@ export interface LostMessages {
 }
 
 /** What became of a log, in its order. */
-export type LogNews = TopicMessage | LostMessages;
+export type LogUpdate = TopicMessage | LostMessages;
 
 /** True for messages that were lost. */
-export function isLost(news: LogNews): news is LostMessages {
-  return "count" in news;
+export function isLost(update: LogUpdate): update is LostMessages {
+  return "count" in update;
 }
 
 /** The log of one publisher on one topic. */
@@ -73,7 +73,7 @@ export class TopicLog {
   retention: Retention;
   /** When its first message was published; undefined where nobody knows. */
   bornAtMs: number | undefined;
-  /** From `#first` on; those before `#start` are gone. */
+  /** From `#first` on; those before `#start` are dead. */
   #messages: (TopicMessage | undefined)[] = [];
   #start = 0;
   #first = 1;
@@ -85,7 +85,7 @@ export class TopicLog {
   #laggedAtMs = Number.NEGATIVE_INFINITY;
   readonly #early = new Map<number, TopicMessage>();
   #earlyBytes = 0;
-  #news: LogNews[] = [];
+  #updates: LogUpdate[] = [];
 
   constructor(id: LogId, retention: Retention = DEFAULT_RETENTION) {
     this.id = id;
@@ -180,17 +180,17 @@ export class TopicLog {
       while ((early.at(-1) ?? first) < first) early.pop();
       const end = Math.min(early.at(-1) ?? sequence, sequence);
       const { bornAtMs } = this;
-      this.#news.push({ first, count: end - first, publishedAtMs, bornAtMs });
+      this.#updates.push({ first, count: end - first, publishedAtMs, bornAtMs });
       this.#startAt(end, publishedAtMs);
       this.#appendEarly();
     }
   }
 
   /** What became of the log since this was last asked. */
-  takeNews(): readonly LogNews[] {
-    const news = this.#news;
-    if (news.length > 0) this.#news = [];
-    return news;
+  takeUpdates(): readonly LogUpdate[] {
+    const updates = this.#updates;
+    if (updates.length > 0) this.#updates = [];
+    return updates;
   }
 
   /** A neighbour is sent the messages from that one on. While it catches up, none of the rest is let go for its age. */
@@ -244,7 +244,7 @@ export class TopicLog {
     this.#messages.push(message);
     this.#bytes += message.payload.length;
     this.#retainedBytes += message.payload.length;
-    this.#news.push(message);
+    this.#updates.push(message);
   }
 
   #appendEarly(): void {

@@ -25,7 +25,7 @@ it("sends messages to neighbours that know topics, and to nobody else", () => {
 
 it("uses the link of a member that takes us for its neighbour, for a while", () => {
   const lone = new LoneMessagesCore();
-  lone.standings.set("10.0.0.3:7946", "live");
+  lone.statuses.set("10.0.0.3:7946", "live");
   lone.link(2, "10.0.0.3:7946");
   lone.hear({ type: "topic-messages", runs: [runOf()] }, 2);
   expect(linksUsed(lone)).toEqual([2]);
@@ -60,7 +60,7 @@ it("takes few for neighbours that say so, and none that is no member", () => {
   expect(linksUsed(lone)).toEqual([]);
   for (let index = 2; index < 100; index += 1) {
     const address = `10.0.1.${index}:7946`;
-    lone.standings.set(address, "live");
+    lone.statuses.set(address, "live");
     lone.link(index, address);
     lone.hear({ type: "topic-prune", logs: [] }, index);
   }

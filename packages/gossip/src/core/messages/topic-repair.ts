@@ -20,7 +20,7 @@ export interface RepairContext {
 /** One that claims to have more than we have. */
 interface Claim {
   readonly link: TopicLink;
-  readonly standing: Standing;
+  readonly peerStatus: Standing;
 }
 
 /** The logs of which something is missing. */
@@ -54,11 +54,11 @@ export class TopicRepair {
   }
 
   /** Whoever was asked said something: it may have given what comes next, or no longer have it. */
-  onAnswer(held: HeldLog, standing: Standing, hasGiven: boolean, now: number): void {
-    if (standing.base > held.log.head + 1) held.asked = undefined;
+  onAnswer(held: HeldLog, peerStatus: Standing, hasGiven: boolean, now: number): void {
+    if (peerStatus.base > held.log.head + 1) held.asked = undefined;
     else if (!hasGiven) return;
     else if (held.asked !== undefined) held.asked.atMs = now;
-    standing.unanswered = 0;
+    peerStatus.unanswered = 0;
   }
 
   /** Messages came. */
@@ -67,12 +67,12 @@ export class TopicRepair {
     if (held.log.firstEarly === undefined && this.#claims(held).length === 0) this.forget(held);
   }
 
-  /** Has another neighbour bring the messages of a log, since the one that did is gone. */
+  /** Has another neighbour bring the messages of a log, since the one that did is dead. */
   graft(held: HeldLog): void {
     let best: Claim | undefined;
     for (const link of this.#context.links.values()) {
-      const standing = link.standingOf(held, 0);
-      if (standing.has > (best?.standing.has ?? -1)) best = { link, standing };
+      const peerStatus = link.statusOf(held, 0);
+      if (peerStatus.has > (best?.peerStatus.has ?? -1)) best = { link, peerStatus };
     }
     if (best !== undefined) this.#ask(held, best);
   }
@@ -130,8 +130,8 @@ export class TopicRepair {
     const before = log.head;
     let end = log.firstEarly ?? Number.POSITIVE_INFINITY;
     let lostAtMs: number | undefined;
-    for (const { standing } of claims) {
-      if (standing.base < end) [end, lostAtMs] = [standing.base, standing.lostAtMs];
+    for (const { peerStatus } of claims) {
+      if (peerStatus.base < end) [end, lostAtMs] = [peerStatus.base, peerStatus.lostAtMs];
     }
     log.loseBefore(end, lostAtMs);
     held.behindSinceMs = now;
@@ -141,25 +141,25 @@ export class TopicRepair {
   }
 
   #noteUnanswered(held: HeldLog): void {
-    const standing = this.#context.links.get(held.asked?.linkId ?? 0)?.standings.get(held);
+    const peerStatus = this.#context.links.get(held.asked?.linkId ?? 0)?.statuses.get(held);
     held.asked = undefined;
-    if (standing !== undefined) standing.unanswered += 1;
+    if (peerStatus !== undefined) peerStatus.unanswered += 1;
   }
 
   #claims(held: HeldLog): Claim[] {
     const claims: Claim[] = [];
     for (const link of this.#context.links.values()) {
-      const standing = link.standings.get(held);
-      if (standing === undefined || standing.has <= held.log.head) continue;
-      if (standing.unanswered < MAX_UNANSWERED) claims.push({ link, standing });
+      const peerStatus = link.statuses.get(held);
+      if (peerStatus === undefined || peerStatus.has <= held.log.head) continue;
+      if (peerStatus.unanswered < MAX_UNANSWERED) claims.push({ link, peerStatus });
     }
     return claims;
   }
 
-  #ask(held: HeldLog, { link, standing }: Claim): void {
+  #ask(held: HeldLog, { link, peerStatus }: Claim): void {
     const { topic, origin, generation } = held.id;
     const { log } = held;
-    standing.prunedAtMs = undefined;
+    peerStatus.prunedAtMs = undefined;
     held.parent = link.id;
     const wanted = { topic, origin, generation, from: log.isFresh ? 0 : log.head + 1 };
     const others = this.#wanted.get(link);
@@ -172,9 +172,9 @@ export class TopicRepair {
 function giverOf(claims: readonly Claim[], { isFresh, head }: TopicLog): Claim | undefined {
   let giver: Claim | undefined;
   for (const claim of claims) {
-    const { base, has, unanswered } = claim.standing;
+    const { base, has, unanswered } = claim.peerStatus;
     if (base > (isFresh ? has : head + 1)) continue;
-    if (unanswered < (giver?.standing.unanswered ?? Number.POSITIVE_INFINITY)) giver = claim;
+    if (unanswered < (giver?.peerStatus.unanswered ?? Number.POSITIVE_INFINITY)) giver = claim;
   }
   return giver;
 }

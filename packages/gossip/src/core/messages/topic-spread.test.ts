@@ -14,7 +14,7 @@ const SMALL = { encoding: "bytes", payload: Uint8Array.of(1) } as const;
 /** A core with the links 1 and 2 to two neighbours. */
 function linked(): LoneMessagesCore {
   const lone = new LoneMessagesCore();
-  lone.standings.set(BOB, "live");
+  lone.statuses.set(BOB, "live");
   lone.neighbours = new Set([OTHER, BOB]);
   lone.link(1, OTHER);
   lone.link(2, BOB);

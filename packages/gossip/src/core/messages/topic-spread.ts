@@ -41,7 +41,7 @@ export interface SpreadContext {
   /** Whether a link takes more at present. */
   hasRoom(linkId: number): boolean;
   /** Something came into a log, or was lost. */
-  onNews(held: HeldLog, now: number): void;
+  onUpdate(held: HeldLog, now: number): void;
   /** Others hold messages in our name that we did not publish. */
   onOvertaken(id: LogId): void;
   /** No life of a publisher can have begun later. */
@@ -71,7 +71,7 @@ export class TopicSpread {
       request: (link, request) => context.send(link.id, request),
       onRepaired: (held, before, at) => {
         this.spread(held, before, at);
-        context.onNews(held, at);
+        context.onUpdate(held, at);
       },
     });
   }
@@ -152,9 +152,9 @@ export class TopicSpread {
   isOverrun(held: HeldLog, bytes: number): boolean {
     const { log } = held;
     if (log.repairBytes + bytes <= REPAIR_BYTES) return false;
-    for (const { standings } of this.#links.values()) {
-      const standing = standings.get(held);
-      if (standing !== undefined && standing.mode !== "lazy" && standing.has < log.first)
+    for (const { statuses } of this.#links.values()) {
+      const peerStatus = statuses.get(held);
+      if (peerStatus !== undefined && peerStatus.mode !== "lazy" && peerStatus.has < log.first)
         return true;
     }
     return false;
@@ -165,7 +165,7 @@ export class TopicSpread {
     const { log } = held;
     if (this.#isSpare(held, before, now)) held.spareHead = log.head;
     for (const link of this.#links.values()) {
-      if (link.standingOf(held, before).has < log.head) link.toPush.add(held);
+      if (link.statusOf(held, before).has < log.head) link.toPush.add(held);
     }
   }
 
@@ -237,7 +237,7 @@ export class TopicSpread {
         runs.push(run);
         room -= MESSAGE_BYTES + bytesOf(run);
         // A publisher's next life is not to come before the rest of this one.
-        if (link.standingOf(held, held.log.head).has < held.log.head) room = 0;
+        if (link.statusOf(held, held.log.head).has < held.log.head) room = 0;
         if (room <= 0) break;
       }
     }
@@ -248,23 +248,23 @@ export class TopicSpread {
   /** The next messages of a log for that link; undefined when there are none, or they are announced instead. */
   #nextRun(link: TopicLink, held: HeldLog, room: number, now: number): TopicRun | undefined {
     const { log, spareHead } = held;
-    const standing = link.standingOf(held, log.head);
-    if (standing.has >= log.head) return undefined;
-    const isAsked = standing.has < standing.askedTo;
+    const peerStatus = link.statusOf(held, log.head);
+    if (peerStatus.has >= log.head) return undefined;
+    const isAsked = peerStatus.has < peerStatus.askedTo;
     const isSpare = !isAsked && spareHead >= log.head;
-    const isLastWord = this.#isLeaving && held.isOwn && standing.mode === "untried";
-    if (!isAsked && !isSpare && !isLastWord && !isPushed(standing, held, now)) {
-      this.#heads.later(link, held, standing, now);
+    const isLastWord = this.#isLeaving && held.isOwn && peerStatus.mode === "untried";
+    if (!isAsked && !isSpare && !isLastWord && !isPushed(peerStatus, held, now)) {
+      this.#heads.later(link, held, peerStatus, now);
       return undefined;
     }
-    const first = Math.max(standing.has + 1, log.first);
+    const first = Math.max(peerStatus.has + 1, log.first);
     const run = runOf(
       held,
-      { first, base: Math.max(log.first, standing.givenFrom), room, isSpare },
+      { first, base: Math.max(log.first, peerStatus.givenFrom), room, isSpare },
       now,
     );
     log.onSent(first, now);
-    standing.has = first + run.messages.length - 1;
+    peerStatus.has = first + run.messages.length - 1;
     return run;
   }
 
@@ -275,26 +275,26 @@ export class TopicSpread {
     if (held === undefined) return;
     const { log, id } = held;
     log.trim(now);
-    const standing = link.standingOf(held, 0);
+    const peerStatus = link.statusOf(held, 0);
     const from = wanted.from === 0 ? log.firstSince(link.sinceMs) : wanted.from;
-    standing.givenFrom = wanted.from === 0 ? from : 1;
-    standing.mode = "eager";
+    peerStatus.givenFrom = wanted.from === 0 ? from : 1;
+    peerStatus.mode = "eager";
     if (from > log.head + 1) return;
-    standing.has = from - 1;
+    peerStatus.has = from - 1;
     if (from > log.head && wanted.from === 0) {
       // Nothing is retained: whoever asks is to know that it need not wait.
       const head = { ...id, ...baseOf(log, from, now), head: log.head };
       this.#heads.tell(link, [head], true);
       return;
     }
-    standing.askedTo = log.head;
+    peerStatus.askedTo = log.head;
     link.toPush.add(held);
     link.nextPushAtMs = 0;
   }
 
   #onPruned(link: TopicLink, id: LogId): void {
     const held = this.#context.table.find(id);
-    if (held !== undefined) link.standingOf(held, held.log.head).mode = "lazy";
+    if (held !== undefined) link.statusOf(held, held.log.head).mode = "lazy";
   }
 
   /** Another tells how far it has a log. */
@@ -305,13 +305,13 @@ export class TopicSpread {
     if (isOver && table.find(head) === undefined) return;
     const held = this.#logOf(link, head, head.head, now);
     if (held === undefined) return;
-    const standing = link.standingOf(held, head.head);
-    standing.has = Math.max(standing.has, head.head);
-    tellBase(standing, head, now);
+    const peerStatus = link.statusOf(held, head.head);
+    peerStatus.has = Math.max(peerStatus.has, head.head);
+    tellBase(peerStatus, head, now);
     if (head.base > 1) held.log.bornAtMs ??= now - head.bornAgeMs;
     const isEmpty = head.base > head.head;
     if (isEmpty && held.asked?.linkId === link.id) {
-      this.#repair.onAnswer(held, standing, false, now);
+      this.#repair.onAnswer(held, peerStatus, false, now);
     }
     if (head.head > held.log.head) this.#repair.begin(held, isUrgent ? 0 : GRAFT_DELAY_MS, now);
   }
@@ -328,27 +328,27 @@ export class TopicSpread {
     const held = this.#logOf(link, run, last, now);
     if (held === undefined) return false;
     const { log } = held;
-    const standing = link.standingOf(held, last);
-    standing.has = Math.max(standing.has, last);
+    const peerStatus = link.statusOf(held, last);
+    peerStatus.has = Math.max(peerStatus.has, last);
     // What we asked for was sent after that: an age is not to look less by the time that it was on its way.
     const askedAtMs = held.asked?.linkId === link.id ? held.asked.atMs : undefined;
-    tellBase(standing, run, now);
+    tellBase(peerStatus, run, now);
     if (run.base > 1) log.bornAtMs ??= (askedAtMs ?? now) - run.bornAgeMs;
     const before = log.head;
     log.retention = this.#retentionOf(held, link, run.retention);
     // Of a log that is new here, what the neighbour does not have is over.
-    if (log.isFresh && run.first === run.base) log.loseBefore(run.first, standing.lostAtMs);
+    if (log.isFresh && run.first === run.base) log.loseBefore(run.first, peerStatus.lostAtMs);
     const count = this.#add(held, run, now);
     held.copies += run.messages.length;
-    if (askedAtMs !== undefined) this.#repair.onAnswer(held, standing, log.head > before, now);
+    if (askedAtMs !== undefined) this.#repair.onAnswer(held, peerStatus, log.head > before, now);
     if (log.head > before) {
-      if (standing.prunedAtMs === undefined) held.parent = link.id;
+      if (peerStatus.prunedAtMs === undefined) held.parent = link.id;
       this.spread(held, before, now);
     }
     if (log.head < last) this.#repair.begin(held, log.isFresh ? 0 : GRAFT_DELAY_MS, now);
     else this.#repair.onProgress(held);
-    this.#context.onNews(held, now);
-    return count === 0 && !run.isSpare && this.#isUnneeded(link, held, standing, now);
+    this.#context.onUpdate(held, now);
+    return count === 0 && !run.isSpare && this.#isUnneeded(link, held, peerStatus, now);
   }
 
   /** Puts messages into their log; returns how many were new. */
@@ -376,13 +376,13 @@ export class TopicSpread {
   }
 
   /** Whether all that this link brings comes sooner over another one. */
-  #isUnneeded(link: TopicLink, held: HeldLog, standing: Standing, now: number): boolean {
+  #isUnneeded(link: TopicLink, held: HeldLog, peerStatus: Standing, now: number): boolean {
     const { parent } = held;
     if (parent === undefined || parent === link.id || held.asked?.linkId === link.id) return false;
-    if (standing.prunedAtMs !== undefined && now - standing.prunedAtMs < ANSWER_TIMEOUT_MS) {
+    if (peerStatus.prunedAtMs !== undefined && now - peerStatus.prunedAtMs < ANSWER_TIMEOUT_MS) {
       return false;
     }
-    standing.prunedAtMs = now;
+    peerStatus.prunedAtMs = now;
     return true;
   }
 
@@ -422,19 +422,19 @@ export class TopicSpread {
   }
 }
 
-function tellBase(standing: Standing, { base, lostAgeMs }: LogBase, now: number): void {
-  standing.base = base;
-  standing.lostAtMs = base === 1 ? undefined : now - lostAgeMs;
+function tellBase(peerStatus: Standing, { base, lostAgeMs }: LogBase, now: number): void {
+  peerStatus.base = base;
+  peerStatus.lostAtMs = base === 1 ? undefined : now - lostAgeMs;
 }
 
 /** Whether messages go over a link at once that were not asked for. */
-function isPushed(standing: Standing, { log }: HeldLog, now: number): boolean {
-  const { mode, has, triedAtMs } = standing;
+function isPushed(peerStatus: Standing, { log }: HeldLog, now: number): boolean {
+  const { mode, has, triedAtMs } = peerStatus;
   if (mode !== "untried") return mode === "eager";
-  standing.triedAtMs ??= now;
+  peerStatus.triedAtMs ??= now;
   const isLarge = (log.get(has + 1)?.payload.length ?? 0) > SMALL_BYTES;
   if (triedAtMs === undefined || now - triedAtMs < SETTLED_MS) return !isLarge;
   // Nobody objected to what was sent, or wanted what was announced.
-  standing.mode = isLarge ? "lazy" : "eager";
+  peerStatus.mode = isLarge ? "lazy" : "eager";
   return !isLarge;
 }

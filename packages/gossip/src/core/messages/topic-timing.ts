@@ -23,7 +23,7 @@ export const SPARE_BYTES_PER_SECOND = 262_144;
 export const HASHES_PER_SECOND = 10;
 /** How often what need not be kept is let go. */
 export const TRIM_PERIOD_MS = 5_000;
-/** A log in which nothing happened for so long is forgotten, when its publisher is gone. */
+/** A log in which nothing happened for so long is forgotten, when its publisher is dead. */
 export const FORGET_LOG_MS = 600_000;
 /** One in which nothing happened for so long gives its place to another, where there are as many as may be. */
 export const IDLE_LOG_MS = 60_000;

@@ -45,7 +45,7 @@ it("holds no more topics than it may when a member names a hundred thousand, and
 
 it("hears a member though another took all places of publishers, and gives it one of those", () => {
   const lone = new LoneMessagesCore({ maxPublishers: 100 });
-  lone.standings.set(THIRD, "live");
+  lone.statuses.set(THIRD, "live");
   lone.link();
   lone.link(2, THIRD);
   for (let topic = 0; topic < 200; topic += 1) lone.hear(messages(runOf({ topic: `t${topic}` })));
@@ -157,7 +157,7 @@ it("tells a neighbour only so often how far it has all logs", () => {
 
 it("hears a member that takes it for a neighbour each time that it links, not only the first", () => {
   const lone = new LoneMessagesCore();
-  lone.standings.set(THIRD, "live");
+  lone.statuses.set(THIRD, "live");
   const hearsOf = (topic: string): boolean => {
     lone.link(2, THIRD);
     lone.hear(messages(runOf({ topic })), 2);
@@ -274,7 +274,7 @@ it("hears a publisher though another has made up later lives of it", () => {
 
 it("gives places that another took in our own name to members that publish", () => {
   const lone = new LoneMessagesCore({ maxPublishers: 100 });
-  lone.standings.set(THIRD, "live");
+  lone.statuses.set(THIRD, "live");
   lone.link();
   for (let topic = 0; topic < 200; topic += 1) {
     lone.hear(messages(runOf({ topic: `t${topic % 90}`, origin: OWN, generation: topic })));

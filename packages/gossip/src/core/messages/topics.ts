@@ -7,7 +7,7 @@ import { HybridClock } from "./hybrid-clock.js";
 import { type HeldLog, LogTable } from "./log-table.js";
 import { SubscriberQueue } from "./subscriber-queue.js";
 import type { LogId, Retention, TopicFrame } from "./topic-frames.js";
-import { heldBytesOf, type LogNews, type LostMessages, type TopicMessage } from "./topic-log.js";
+import { heldBytesOf, type LogUpdate, type LostMessages, type TopicMessage } from "./topic-log.js";
 import { TopicPositions } from "./topic-positions.js";
 import { TopicSpread } from "./topic-spread.js";
 
@@ -79,7 +79,7 @@ export class Topics {
         table: this.#table,
         send: context.send,
         hasRoom: context.hasRoom,
-        onNews: (held, at) => this.#onNews(held, at),
+        onUpdate: (held, at) => this.#onUpdate(held, at),
         onOvertaken: (id) => this.#onOvertaken(id),
         latestGeneration: (origin, at) => this.#latestGeneration(origin, at),
         onClock: (clock, at) => this.#clock.see(clock, context.wallMs(at)),
@@ -178,7 +178,7 @@ export class Topics {
     log.add(message);
     this.#table.onGrown(held, heldBytesOf(payload), now);
     this.#spread.spread(held, before, now);
-    this.#onNews(held, now);
+    this.#onUpdate(held, now);
     this.#spread.flush(now);
     return { log: id, message };
   }
@@ -234,7 +234,8 @@ export class Topics {
 
   /** What is there already, in the order of the clocks as far as that of each publisher allows. */
   #fill(reader: SubscriberQueue, logs: readonly HeldLog[], now: number): void {
-    const backlog: { readonly id: LogId; readonly news: LogNews; readonly clock: number }[] = [];
+    const backlog: { readonly id: LogId; readonly update: LogUpdate; readonly clock: number }[] =
+      [];
     // By publisher: its next life comes after the one before it, whatever its clock said.
     const clocks = new Map<string, number>();
     for (const { id, log } of logs) {
@@ -245,26 +246,26 @@ export class Topics {
       if (first > (next ?? 1)) {
         const publishedAtMs = log.lostBefore(first);
         const { bornAtMs } = log;
-        const news = { first: next ?? 1, count: first - (next ?? 1), publishedAtMs, bornAtMs };
-        backlog.push({ id, news, clock });
+        const update = { first: next ?? 1, count: first - (next ?? 1), publishedAtMs, bornAtMs };
+        backlog.push({ id, update, clock });
       }
       for (let sequence = first; sequence <= log.head; sequence += 1) {
-        const news = log.get(sequence);
-        if (news === undefined) continue;
-        clock = Math.max(clock, news.clock);
-        backlog.push({ id, news, clock });
+        const update = log.get(sequence);
+        if (update === undefined) continue;
+        clock = Math.max(clock, update.clock);
+        backlog.push({ id, update, clock });
       }
       clocks.set(id.origin, clock);
     }
     backlog.sort((a, b) => a.clock - b.clock);
-    for (const { id, news } of backlog) reader.onNews(id, news, now);
+    for (const { id, update } of backlog) reader.onUpdate(id, update, now);
   }
 
-  #onNews({ id, log }: HeldLog, now: number): void {
+  #onUpdate({ id, log }: HeldLog, now: number): void {
     const readers = this.#readers.get(id.topic);
-    const news = log.takeNews();
+    const updates = log.takeUpdates();
     if (readers === undefined) return;
-    for (const one of news) for (const reader of readers) reader.onNews(id, one, now);
+    for (const one of updates) for (const reader of readers) reader.onUpdate(id, one, now);
   }
 
   #ownLog(topic: string, now: number): HeldLog {

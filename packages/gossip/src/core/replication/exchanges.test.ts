@@ -83,10 +83,10 @@ describe("whatever the lists differ in, one exchange makes them equal", () => {
     fill(pair.two, 20);
     const held = nativeRecord(addressOf(5));
     pair.one.table.merge({ ...held, version: 2, name: "renamed" });
-    pair.two.table.merge({ ...held, verdict: "failed", expiresAt: 100 });
+    pair.two.table.merge({ ...held, status: "failed", expiresAt: 100 });
     pair.exchange(NOW);
     expectEqual(pair);
-    const both = { verdict: "failed", name: "renamed" };
+    const both = { status: "failed", name: "renamed" };
     expect(pair.two.table.get(held.address)?.record).toMatchObject(both);
   });
 
@@ -192,7 +192,7 @@ describe("a busy peer", () => {
     for (let index = 2; index < 10_000; index += 1) {
       pair.two.table.merge({
         ...nativeRecord(addressOf(index)),
-        verdict: "failed",
+        status: "failed",
         expiresAt: 100,
       });
     }

@@ -208,7 +208,7 @@ export class Exchanges {
     if (this.#others?.listVersion !== table.listVersion) {
       const addresses: string[] = [];
       for (const { address, record } of table.entries()) {
-        if (record.verdict === "live" && address !== table.own.address) addresses.push(address);
+        if (record.status === "live" && address !== table.own.address) addresses.push(address);
       }
       this.#others = { listVersion: table.listVersion, addresses };
     }

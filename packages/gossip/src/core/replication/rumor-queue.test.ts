@@ -71,12 +71,12 @@ test("failure reports go apart from the rest", () => {
   const queue = new RumorQueue(10);
   queue.add(rumor(1), ALICE, true, NOW);
   queue.add(rumor(2), ALICE, false, NOW);
-  const batches = Array.from(queue.take([BOB], NOW), ([, { accusing, records }]) => {
-    return { accusing, addresses: records.map(({ address }) => address) };
+  const batches = Array.from(queue.take([BOB], NOW), ([, { unconfirmed, records }]) => {
+    return { unconfirmed, addresses: records.map(({ address }) => address) };
   });
   expect(batches).toEqual([
-    { accusing: false, addresses: [addressOf(2)] },
-    { accusing: true, addresses: [addressOf(1)] },
+    { unconfirmed: false, addresses: [addressOf(2)] },
+    { unconfirmed: true, addresses: [addressOf(1)] },
   ]);
 });
 

@@ -10,15 +10,15 @@ import type { SentRecord } from "../membership/member-record.js";
 export interface RumorKind {
   /** They began here. */
   readonly first: boolean;
-  /** The verdicts in it wait for what the accused say. */
-  readonly accusing: boolean;
+  /** The declarations in it wait for what their subjects say. */
+  readonly unconfirmed: boolean;
 }
 
 const KINDS: readonly RumorKind[] = [
-  { first: true, accusing: false },
-  { first: false, accusing: false },
-  { first: true, accusing: true },
-  { first: false, accusing: true },
+  { first: true, unconfirmed: false },
+  { first: false, unconfirmed: false },
+  { first: true, unconfirmed: true },
+  { first: false, unconfirmed: true },
 ];
 
 interface Rumor extends RumorKind {
@@ -61,13 +61,13 @@ export class RumorQueue {
    * Adds a change, which came by a link of `from` or began here. When too many wait, the oldest is
    * left to the exchanges.
    */
-  add(record: SentRecord, from: string | undefined, accusing: boolean, now: number): void {
+  add(record: SentRecord, from: string | undefined, unconfirmed: boolean, now: number): void {
     const { address } = record;
     // Deltas of one member build on each other: the one that waits goes with the new one as a whole.
     const first = from === undefined;
     const knownBy = new Set(first ? [] : [from]);
     const ageMs = first ? 0 : undefined;
-    const rumor = { record, first, accusing, knownBy, addedAtMs: now, ageMs };
+    const rumor = { record, first, unconfirmed, knownBy, addedAtMs: now, ageMs };
     setLatest(this.#rumors, address, rumor, this.#limit);
     this.#flushAtMs ??= Math.max(now, this.#flushedAtMs + RUMOR_FLUSH_MS);
   }
@@ -94,8 +94,8 @@ export class RumorQueue {
     this.#rumors.clear();
     this.#flushAtMs = undefined;
     this.#flushedAtMs = now;
-    const kinds = KINDS.map(({ first, accusing }) => {
-      return rumors.filter((rumor) => rumor.first === first && rumor.accusing === accusing);
+    const kinds = KINDS.map(({ first, unconfirmed }) => {
+      return rumors.filter((rumor) => rumor.first === first && rumor.unconfirmed === unconfirmed);
     }).filter((ofKind) => ofKind.length > 0);
     for (const neighbour of neighbours) {
       for (const ofKind of kinds) {
@@ -115,9 +115,9 @@ function batchFor(
   const told = rumors.filter((rumor) => !rumor.knownBy.has(neighbour));
   const [rumor] = told;
   if (rumor === undefined) return undefined;
-  const { first, accusing } = rumor;
+  const { first, unconfirmed } = rumor;
   const records = told.map(({ record }) => record);
-  return { records, agesMs: told.map((each) => ageOf(each, now)), first, accusing };
+  return { records, agesMs: told.map((each) => ageOf(each, now)), first, unconfirmed };
 }
 
 function ageOf({ ageMs, addedAtMs }: Rumor, now: number): number | undefined {

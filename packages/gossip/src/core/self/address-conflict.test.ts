@@ -4,21 +4,21 @@
 import { beforeEach, describe, expect, test } from "vitest";
 import { nativeRecord } from "../../../../../test/support/native-records.js";
 import type { MemberRecord } from "../membership/member-record.js";
-import { OwnAddress } from "./address-conflict.js";
+import { AddressConflict } from "./address-conflict.js";
 
 const ADDRESS = "10.0.0.1:7946";
 const OTHER = { isOurs: false, generation: 60_000 };
 const SELF = { isOurs: true, generation: 1_000 };
 
 let happened: string[] = [];
-let own: OwnAddress;
+let own: AddressConflict;
 
 beforeEach(() => {
   happened = [];
   const note = (what: string) => () => {
     happened.push(what);
   };
-  own = new OwnAddress({
+  own = new AddressConflict({
     address: ADDRESS,
     startedAt: 1_000,
     dial: note("dial"),

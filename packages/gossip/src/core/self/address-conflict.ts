@@ -18,11 +18,11 @@ const FIRST_LOOK_MS = 30_000;
 const LONGEST_LOOK_MS = 5 * 60_000;
 
 /** What it works on. */
-export interface OwnAddressContext {
+export interface AddressConflictContext {
   readonly address: string;
   /** When this process began, in milliseconds since 2024. */
   readonly startedAt: number;
-  /** Opens a link to our own address; ends with {@link OwnAddress.onAnswer} or {@link OwnAddress.onNoAnswer}. */
+  /** Opens a link to our own address; ends with {@link AddressConflict.onAnswer} or {@link AddressConflict.onNoAnswer}. */
   dial(now: number): void;
   /** Rises above what was said of us. */
   rise(claim: MemberRecord, now: number): void;
@@ -43,8 +43,8 @@ export interface Answer {
 }
 
 /** One peer's care for its address. */
-export class OwnAddress {
-  readonly #context: OwnAddressContext;
+export class AddressConflict {
+  readonly #context: AddressConflictContext;
   #isDialling = false;
   #roseAtMs = Number.NEGATIVE_INFINITY;
   #timesInARow = 0;
@@ -53,7 +53,7 @@ export class OwnAddress {
   /** While we keep still: when we look again, and how long we wait after that. */
   #still: { readonly lookAtMs: number; readonly waitMs: number } | undefined;
 
-  constructor(context: OwnAddressContext) {
+  constructor(context: AddressConflictContext) {
     this.#context = context;
   }
 

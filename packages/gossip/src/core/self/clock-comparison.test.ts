@@ -3,7 +3,7 @@
 import { beforeEach, expect, test } from "vitest";
 import { addressOf } from "../../../../../test/support/native-records.js";
 import { LinkTable } from "../links/link-table.js";
-import { ClockWatch } from "./clock-comparison.js";
+import { ClockComparison } from "./clock-comparison.js";
 import { WallClock } from "./wall-clock.js";
 
 const DAY_MS = 24 * 3_600_000;
@@ -12,7 +12,7 @@ const PERIOD_MS = 1_000;
 
 let wallClock: WallClock;
 let links: LinkTable;
-let care: ClockWatch;
+let care: ClockComparison;
 let isAlone: boolean;
 let dialled: number;
 let doubtsMs: (number | undefined)[];
@@ -23,7 +23,7 @@ beforeEach(() => {
   isAlone = false;
   dialled = 0;
   doubtsMs = [];
-  care = new ClockWatch({
+  care = new ClockComparison({
     ownHost: "10.0.0.1",
     wallClock,
     links,
@@ -71,7 +71,7 @@ test("who dials us is heard where this machine says the same", () => {
   const onDoubt = (): void => {};
   const ownHost = "10.0.0.1";
   const context = { ownHost, wallClock, links, pingPeriodMs: PERIOD_MS, isAlone: () => false };
-  care = new ClockWatch({ ...context, onChanged: () => {}, dialOthers: () => {}, onDoubt });
+  care = new ClockComparison({ ...context, onChanged: () => {}, dialOthers: () => {}, onDoubt });
   tells(2, 0, false, 0);
   expect(wallClock.wallMs(0)).toBe(START);
 });

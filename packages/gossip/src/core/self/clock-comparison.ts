@@ -7,7 +7,7 @@ import type { LinkState, LinkTable } from "../links/link-table.js";
 import { FEWEST_CLOCKS, medianOf, type WallClock } from "./wall-clock.js";
 
 /** What the care for the clock works on. */
-export interface ClockWatchContext {
+export interface ClockComparisonContext {
   /** The host of our own address. */
   readonly ownHost: string | undefined;
   readonly wallClock: WallClock;
@@ -35,8 +35,8 @@ const MANY_LINKS = 32;
 const LOOK_PERIOD_MS = 100;
 
 /** One peer's care for its clock. */
-export class ClockWatch {
-  readonly #context: ClockWatchContext;
+export class ClockComparison {
+  readonly #context: ClockComparisonContext;
   /** When this machine's clock was last seen to have stepped. */
   #steppedAtMs = Number.NEGATIVE_INFINITY;
   #lookedAtMs = Number.NEGATIVE_INFINITY;
@@ -45,7 +45,7 @@ export class ClockWatch {
   /** Of which links it is known that they go by our time, all of them; undefined where that is not so. */
   #agreeing: number | undefined;
 
-  constructor(context: ClockWatchContext) {
+  constructor(context: ClockComparisonContext) {
     this.#context = context;
   }
 

@@ -4,7 +4,7 @@
 import { describe, expect, test } from "vitest";
 import { forged, LoneNode } from "../../../../../test/support/lone-node.js";
 import { addressOf, nativeRecord } from "../../../../../test/support/native-records.js";
-import { goneRecord } from "../membership/member-record.js";
+import { deadRecord } from "../membership/member-record.js";
 import {
   Leaving,
   type LeavingEnd,
@@ -52,11 +52,11 @@ describe("a departure", () => {
   test("does not wait for one that goes too, and does not count it as told", () => {
     const { leaving, ends } = departure();
     leaving.begin([ONE, TWO], 7, 5_000);
-    leaving.onGone(ONE);
+    leaving.onDead(ONE);
     leaving.onAnswered(TWO, 9);
     leaving.endIfTold();
     expect(ends).toEqual([{ told: 1, untold: 0 }]);
-    leaving.onGone(TWO);
+    leaving.onDead(TWO);
     leaving.endIfTold();
     expect(ends).toHaveLength(1);
   });
@@ -90,7 +90,7 @@ describe("where all leave who were told", () => {
     const { leaving, ends, toldLate } = departure([ONE, TWO, THREE]);
     leaving.begin([ONE], 7, 5_000);
     leaving.onAnswered(ONE, 8);
-    leaving.onGone(ONE);
+    leaving.onDead(ONE);
     leaving.endIfTold();
     expect(toldLate).toEqual([[TWO, THREE]]);
     leaving.onLost(TWO);
@@ -114,9 +114,9 @@ describe("where all leave who were told", () => {
 
 test("those who left just now are told of too, the latest of them", () => {
   const live = nativeRecord(addressOf(900));
-  const failed = goneRecord(nativeRecord(addressOf(901)), "failed", 100);
+  const failed = deadRecord(nativeRecord(addressOf(901)), "failed", 100);
   const left = Array.from({ length: MOST_LEFT_LATELY + 2 }, (_, index) =>
-    goneRecord(nativeRecord(addressOf(index)), "left", 100),
+    deadRecord(nativeRecord(addressOf(index)), "left", 100),
   );
   const records = [live, failed, ...left];
   const changedAtMs = (address: string) => left.findIndex((record) => record.address === address);
@@ -130,7 +130,7 @@ test("one that was declared failed, and is linked to us, is told and waited for"
   const lone = new LoneNode();
   const peer = lone.meets("10.0.0.2:7946");
   peer.tells(forged(peer.address));
-  peer.tells(forged(peer.address, { verdict: "failed" }));
+  peer.tells(forged(peer.address, { status: "failed" }));
   expect(lone.core.lists(peer.address)).toBe(false);
   peer.received.length = 0;
   lone.act((core, now) => core.leave(now));

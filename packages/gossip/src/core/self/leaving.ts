@@ -73,7 +73,7 @@ export class Leaving {
   }
 
   /** Who goes too is not waited for, and tells nobody. */
-  onGone(address: string): void {
+  onDead(address: string): void {
     this.#untold.delete(address);
     this.#heard.delete(address);
   }
@@ -134,7 +134,7 @@ export class Leaving {
   }
 }
 
-/** Those of whom the ones that stay may not have heard that they left, since all who did may be gone. */
+/** Those of whom the ones that stay may not have heard that they left, since all who did may be dead. */
 export function leftLately(
   records: readonly MemberRecord[],
   changedAtMs: (address: string) => number,
@@ -142,7 +142,7 @@ export function leftLately(
 ): readonly MemberRecord[] {
   return records
     .filter(
-      ({ address, verdict }) => verdict === "left" && now - changedAtMs(address) < LEFT_LATELY_MS,
+      ({ address, status }) => status === "left" && now - changedAtMs(address) < LEFT_LATELY_MS,
     )
     .sort((a, b) => changedAtMs(a.address) - changedAtMs(b.address))
     .slice(-MOST_LEFT_LATELY);

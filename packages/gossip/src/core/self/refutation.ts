@@ -1,4 +1,4 @@
-// What others say of this peer, and its answer: words are outdone at once, a verdict once most of
+// What others say of this peer, and its answer: words are outdone at once, a declaration once most of
 // our watchers answer us, for as long as the rejoin back-off asks.
 
 import type { NodeCounters } from "../base/counters.js";
@@ -9,7 +9,7 @@ import { compareLife } from "../membership/merge.js";
 import { MAX_COUNTER, risenAbove } from "../membership/own-member.js";
 import { RejoinBackoff } from "./rejoin-backoff.js";
 
-/** A verdict that so many watchers of ours hold is no invention of one that lies. */
+/** A declaration that so many watchers of ours hold is no invention of one that lies. */
 const MANY_HOLD = 2;
 /** The probes of the last while by which a peer tells that it is itself in trouble. */
 const TROUBLE_MEMORY_MS = 15_000;
@@ -23,13 +23,13 @@ const FEW_JUDGES = 8;
 
 /**
  * How something is said of a member:
- * - `passed`: as a verdict that most watchers agreed on;
- * - `accused`: as one that has not taken effect yet, even where it is told;
+ * - `passed`: as a declaration that most watchers agreed on;
+ * - `reported`: as one that has not taken effect yet, even where it is told;
  * - `exchanged`: as what the other side holds; whether most agreed on it cannot be told.
  */
-export type Saying = "passed" | "reported" | "exchanged";
+export type ClaimKind = "passed" | "reported" | "exchanged";
 
-/** What a standing works on. */
+/** What refutation works on. */
 export interface RefutationContext {
   readonly table: MembershipTable;
   readonly history: History;
@@ -62,8 +62,8 @@ export class Refutation {
   readonly #context: RefutationContext;
   readonly #rejoinBackoff = new RejoinBackoff();
   #round: Round = { asked: new Set(), isOpen: false, timely: new Set() };
-  /** The verdict that was heard last, which of our watchers hold it, and whether it has counted. */
-  #verdict = { generation: -1, incarnation: -1, heldBy: new Set<string>(), counts: false };
+  /** The declaration that was heard last, which of our watchers hold it, and whether it has counted. */
+  #declaration = { generation: -1, incarnation: -1, heldBy: new Set<string>(), counts: false };
   /** What became of our latest probes. */
   readonly #outcomes: Outcome[] = [];
 
@@ -72,53 +72,51 @@ export class Refutation {
   }
 
   /** True while we are said to have failed, and have not risen above that. */
-  get isAccused(): boolean {
+  get isDeclaredFailed(): boolean {
     return this.#rejoinBackoff.isOn;
   }
 
   /** `from` says this of us. What nobody agreed on, who did not fail lately contradicts at once. */
-  onClaim(claim: MemberRecord, saying: Saying, from: string, now: number): void {
+  onClaim(claim: MemberRecord, claimKind: ClaimKind, from: string, now: number): void {
     const { table, setOwn } = this.#context;
     const { own } = table;
-    const isVerdict =
-      claim.generation === own.generation &&
-      claim.verdict !== "live" &&
-      compareLife(claim, own) > 0;
-    if (!isVerdict || this.#isMereWord(claim, saying, now)) {
+    const isDeclaration =
+      claim.generation === own.generation && claim.status !== "live" && compareLife(claim, own) > 0;
+    if (!isDeclaration || this.#isMereWord(claim, claimKind, now)) {
       const risen = risenAbove(own, claim);
-      if (isVerdict && claim.verdict === "failed") this.#noteVerdict(claim, now);
-      if (saying !== "reported") this.#noteHeld(claim, from, now);
+      if (isDeclaration && claim.status === "failed") this.#noteDeclaration(claim, now);
+      if (claimKind !== "reported") this.#noteHeld(claim, from, now);
       if (risen === undefined) return;
-      if (isVerdict) this.#noteRefuted(risen, now);
+      if (isDeclaration) this.#noteRefuted(risen, now);
       setOwn(risen, now);
       return;
     }
     // It is held as by everyone else until we rise above it, so that our fingerprints are equal.
-    const { incarnation, verdict, expiresAt } = claim;
-    table.merge({ ...own, incarnation, verdict, expiresAt });
+    const { incarnation, status, expiresAt } = claim;
+    table.merge({ ...own, incarnation, status, expiresAt });
     if (!this.#rejoinBackoff.isOn) this.#beginRejoinBackoff(claim, now);
-    if (saying !== "reported") this.#noteHeld(claim, from, now);
+    if (claimKind !== "reported") this.#noteHeld(claim, from, now);
   }
 
   /**
    * What is contradicted at once: what nobody agreed on, unless we failed lately; and that we left, or are
    * forgotten, which nobody can find out who watches us.
    */
-  #isMereWord({ verdict }: MemberRecord, saying: Saying, now: number): boolean {
+  #isMereWord({ status }: MemberRecord, claimKind: ClaimKind, now: number): boolean {
     if (this.#rejoinBackoff.isOn) return false;
-    if (verdict !== "failed") return true;
-    return saying !== "passed" && !this.#rejoinBackoff.hasFailedLately(now);
+    if (status !== "failed") return true;
+    return claimKind !== "passed" && !this.#rejoinBackoff.hasFailedLately(now);
   }
 
   #beginRejoinBackoff(claim: MemberRecord, now: number): void {
     this.#rejoinBackoff.begin(this.#isOnBadLine(now), now);
-    this.#noteVerdict(claim, now);
+    this.#noteDeclaration(claim, now);
     this.#beginRound(now);
   }
 
   /** What we know ourselves to be true needs no other to hold it. */
-  #noteVerdict({ generation, incarnation }: MemberRecord, now: number): void {
-    this.#verdict = { generation, incarnation, heldBy: new Set(), counts: false };
+  #noteDeclaration({ generation, incarnation }: MemberRecord, now: number): void {
+    this.#declaration = { generation, incarnation, heldBy: new Set(), counts: false };
     if (this.#isInTrouble(now)) this.#count(now);
   }
 
@@ -154,16 +152,16 @@ export class Refutation {
   }
 
   #count(now: number): void {
-    if (this.#verdict.counts) return;
-    this.#verdict.counts = true;
+    if (this.#declaration.counts) return;
+    this.#declaration.counts = true;
     this.#rejoinBackoff.confirm(now);
   }
 
-  /** A verdict counts once several of our watchers hold it; also those that tell us after our return. */
-  #noteHeld({ generation, incarnation, verdict }: MemberRecord, from: string, now: number): void {
-    const held = this.#verdict;
+  /** A declaration counts once several of our watchers hold it; also those that tell us after our return. */
+  #noteHeld({ generation, incarnation, status }: MemberRecord, from: string, now: number): void {
+    const held = this.#declaration;
     const isSame = generation === held.generation && incarnation === held.incarnation;
-    if (!isSame || verdict !== "failed") return;
+    if (!isSame || status !== "failed") return;
     const watchers = this.#context.table.neighbours();
     if (watchers.size > 0 && !watchers.has(from)) return;
     held.heldBy.add(from);
@@ -197,7 +195,7 @@ export class Refutation {
   #beginRound(now: number): void {
     const neighbours = this.#context.table.neighbours();
     const answered = [...neighbours].filter(this.#context.hasAnswered).length;
-    // They may be gone, or have been made up: who is accused declares nobody failed, and would wait for
+    // They may be dead, or have been made up: a peer that was declared failed declares nobody failed, and would wait for
     // them for ever. Then whoever answers counts.
     const isOpen = 2 * answered < neighbours.size;
     const others = isOpen ? this.#someWhoAnswered() : [];
@@ -222,7 +220,7 @@ export class Refutation {
     const next = incarnation > MAX_COUNTER ? { generation: own.generation + 1 } : { incarnation };
     const risen: MemberRecord = { ...own, incarnation: 0, ...next };
     this.#noteRefuted(risen, now);
-    setOwn({ ...risen, verdict: "live", expiresAt: 0 }, now);
+    setOwn({ ...risen, status: "live", expiresAt: 0 }, now);
   }
 
   #noteRefuted({ address, incarnation }: MemberRecord, now: number): void {

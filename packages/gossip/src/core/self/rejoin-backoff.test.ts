@@ -92,7 +92,7 @@ describe("a round that is not sound", () => {
   });
 });
 
-test("a verdict heard during the rejoin back-off is the same failure", () => {
+test("a declaration heard during the rejoin back-off is the same failure", () => {
   const rejoinBackoff = new RejoinBackoff();
   failAndReturn(rejoinBackoff, START_MS);
   rejoinBackoff.begin(false, START_MS + 1_000);

@@ -15,7 +15,7 @@ const UNSOUND_COST = 2;
 
 /** A peer's way back. */
 export class RejoinBackoff {
-  /** When verdicts on us were heard that several of our watchers held. */
+  /** When declarations on us were heard that several of our watchers held. */
   #failures: number[] = [];
   #isOn = false;
   /** Since when it would have to have been sound without a break, for what it has shown. */
@@ -29,12 +29,12 @@ export class RejoinBackoff {
     return this.#isOn;
   }
 
-  /** True while a verdict on us stands, and for a while after one that counts. */
+  /** True while a declaration on us stands, and for a while after one that counts. */
   hasFailedLately(now: number): boolean {
     return this.#isOn || this.#failures.some((atMs) => now - atMs < REJOIN_BACKOFF_MEMORY_MS);
   }
 
-  /** A verdict on us was heard; `isOnBadLine` when answers to our own probes come and go. */
+  /** A declaration on us was heard; `isOnBadLine` when answers to our own probes come and go. */
   begin(isOnBadLine: boolean, now: number): void {
     if (this.#isOn) return;
     this.#isOn = true;
@@ -49,7 +49,7 @@ export class RejoinBackoff {
     this.#soundSinceMs = undefined;
   }
 
-  /** Several of our watchers hold the verdict that was heard last: it counts, also once we are back. */
+  /** Several of our watchers hold the declaration that was heard last: it counts, also once we are back. */
   confirm(now: number): void {
     this.#isConfirmed = true;
     this.#failures.push(now);

@@ -6,7 +6,7 @@ import { ALICE, loneParts } from "../../../../../test/support/lone-parts.js";
 
 test("a peer resumes with a later generation, even if its clock has not moved", () => {
   const parts = loneParts();
-  parts.selfCare.onResume(0);
+  parts.selfCorrection.onResume(0);
   expect(parts.table.own.generation).toBeGreaterThan(GENERATION);
 });
 

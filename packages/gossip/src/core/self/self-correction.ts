@@ -3,7 +3,7 @@
 import type { NativeTiming } from "../base/detection-timing.js";
 import type { Limits } from "../base/limits.js";
 import type { RejectionReason } from "../base/rejection.js";
-import type { ProbeRounds } from "../detection/prober.js";
+import type { Prober } from "../detection/prober.js";
 import type { FormerMembers } from "../discovery/former-members.js";
 import type { SeedDials } from "../discovery/seed-dials.js";
 import type { LinkControl } from "../links/link-control.js";
@@ -26,7 +26,7 @@ const FUTURE_WARNING_MS = 3_600_000;
 const MAX_FORMER_BOOTS = 16;
 
 /** What it stands on. */
-export interface SelfCareContext {
+export interface SelfCorrectionContext {
   readonly address: string;
   readonly former: FormerMembers;
   readonly history: History;
@@ -35,7 +35,7 @@ export interface SelfCareContext {
   now: number;
   readonly peerStatistics: PeerStatistics;
   pingAtMs: number;
-  readonly probeRounds: ProbeRounds;
+  readonly prober: Prober;
   readonly rumors: RumorQueue;
   readonly seeds: SeedDials;
   readonly table: MembershipTable;
@@ -52,16 +52,16 @@ export interface SelfCareContext {
 export type Refused = [record: MemberRecord, fault: RejectionReason, from: string, now: number];
 
 /** Sets this peer right. */
-export class SelfCare {
-  readonly #parts: SelfCareContext;
+export class SelfCorrection {
+  readonly #parts: SelfCorrectionContext;
   /** How often we rose above an earlier boot of ours. */
   #formerBoots = 0;
 
-  constructor(parts: SelfCareContext) {
+  constructor(parts: SelfCorrectionContext) {
     this.#parts = parts;
   }
 
-  /** Raises our version: others hold us gone who know no incarnations. */
+  /** Raises our version: others hold us dead who know no incarnations. */
   raiseVersion(version: number, now: number): void {
     const { own } = this.#parts.table;
     if (version <= own.version || version > MAX_COUNTER) return;
@@ -69,20 +69,20 @@ export class SelfCare {
   }
 
   /**
-   * Who heard from nobody for longer than the gone are remembered cannot tell who of its list went
+   * Who heard from nobody for longer than the dead are remembered cannot tell who of its list went
    * meanwhile, and was forgotten by the others: it learns the list anew, and looks for who was there.
    */
   forgetOfOld(now: number): void {
-    this.#parts.verdictReason = "nobody was heard for longer than the gone are remembered";
+    this.#parts.verdictReason = "nobody was heard for longer than the dead are remembered";
     this.#seek(
-      this.#parts.table.forgetWhere(({ verdict }) => verdict === "live"),
+      this.#parts.table.forgetWhere(({ status }) => status === "live"),
       now,
     );
   }
 
   /** Those were members, and may still be. */
   #seek(addresses: readonly string[], now: number): void {
-    const remainingMs = this.#parts.timing.goneRetentionMs;
+    const remainingMs = this.#parts.timing.deadRetentionMs;
     for (const address of addresses) this.#parts.former.add({ address, remainingMs }, now);
   }
 
@@ -189,7 +189,7 @@ export class SelfCare {
     this.#parts.seeds.hurry(now);
   }
 
-  /** Over links that are made for it; of the others that left just now, too, since all that heard may be gone. */
+  /** Over links that are made for it; of the others that left just now, too, since all that heard may be dead. */
   tellOfLeaving(addresses: readonly string[]): void {
     const now = this.#parts.now;
     const others = this.#parts.table
@@ -201,15 +201,15 @@ export class SelfCare {
     );
     for (const address of addresses) {
       const link = this.#parts.control.open(address, { type: "other" }, false, now);
-      this.#parts.control.send(link, { type: "rumors", records, first: false, accusing: false });
-      this.#parts.probeRounds.probeOver(link, address, false, now);
+      this.#parts.control.send(link, { type: "rumors", records, first: false, unconfirmed: false });
+      this.#parts.prober.probeOver(link, address, false, now);
     }
   }
 
   /** What was told of a member was not taken in: `explain` tells why, and a warning where only people can help. */
   onRefused(...[record, fault, from, now]: Refused): void {
-    const { address, verdict } = record;
-    if (verdict !== "live") return;
+    const { address, status } = record;
+    if (status !== "live") return;
     const reason = this.#rejectionOf(record, fault, now);
     const isFirstHand = from === address;
     // What others say of a member may be made up, but how much they say of it is so.

@@ -40,14 +40,14 @@ export class WallClock {
   #othersOffsetMs: number | undefined;
   /** The median of those near ours, and ours; undefined where nobody has told any since ours changed. */
   #commonOffsetMs: number | undefined;
-  readonly #goneRetentionMs: number;
+  readonly #deadRetentionMs: number;
 
   /** Begins at that time of day, which an earlier boot may have kept; `systemMs` is this machine's. */
-  constructor(startMs: number, systemMs: number, goneRetentionMs: number, now: number) {
+  constructor(startMs: number, systemMs: number, deadRetentionMs: number, now: number) {
     this.#offsetMs = startMs - now;
     this.#systemOffsetMs = systemMs - now;
     this.#systemErrorMs = this.#farLeadMs;
-    this.#goneRetentionMs = goneRetentionMs;
+    this.#deadRetentionMs = deadRetentionMs;
   }
 
   /** How far this machine's clock is from the time that we go by, for people; undefined where it is near. */
@@ -93,8 +93,8 @@ export class WallClock {
   /** When a member that goes now is forgotten; soon where nobody knows whether it ever was there. */
   expiry(now: number, isUnproven = false): number {
     const retentionMs = isUnproven
-      ? Math.min(this.#goneRetentionMs, UNPROVEN_RETENTION_MS)
-      : this.#goneRetentionMs;
+      ? Math.min(this.#deadRetentionMs, UNPROVEN_RETENTION_MS)
+      : this.#deadRetentionMs;
     return sharedExpiry((this.commonMs(now) + retentionMs) / MINUTE_MS);
   }
 

@@ -2,8 +2,8 @@
 // back, again and again. Nobody signs what it says, so that this is how a lie is known.
 
 import { setLatest } from "../base/latest-entries.js";
-import { Recurrence } from "../base/recent-counts.js";
-import { compareWords } from "../membership/info-order.js";
+import { RecentCounts } from "../base/recent-counts.js";
+import { compareContent } from "../membership/info-order.js";
 import type { MemberRecord } from "../membership/member-record.js";
 
 /** What is taken back, is so within that time: a member hears of it at once, and answers twice a second at most. */
@@ -24,7 +24,7 @@ interface Change {
 export class DisputedInfo {
   /** The last change of each. */
   readonly #changes = new Map<string, Change>();
-  readonly #takenBack = new Recurrence({
+  readonly #takenBack = new RecentCounts({
     often: OFTEN,
     withinMs: DISPUTE_MS,
     maxSubjects: MAX_REMEMBERED,
@@ -33,11 +33,11 @@ export class DisputedInfo {
   /** What a member is said to say of itself is another now. */
   onChanged(before: MemberRecord, after: MemberRecord, now: number): void {
     const { address } = after;
-    if (compareWords(before, after) === 0) return;
+    if (compareContent(before, after) === 0) return;
     const last = this.#changes.get(address);
     setLatest(this.#changes, address, { before, atMs: now }, MAX_REMEMBERED);
     if (last === undefined || now - last.atMs >= TAKEN_BACK_MS) return;
-    if (compareWords(last.before, after) === 0) this.onTakenBack(address, now);
+    if (compareContent(last.before, after) === 0) this.onTakenBack(address, now);
   }
 
   /** Another said something of that member, and it said otherwise. */

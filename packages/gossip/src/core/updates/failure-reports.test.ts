@@ -1,4 +1,4 @@
-// What becomes of verdicts that wait for what the accused say.
+// What becomes of declarations that wait for what their subjects say.
 
 import { expect, test } from "vitest";
 import { addressOf, nativeRecord } from "../../../../../test/support/native-records.js";
@@ -7,7 +7,7 @@ import { FailureReports } from "./failure-reports.js";
 const NOW = 5_000;
 const GRACE_MS = 1_000;
 const LIMIT = 3;
-const FAILED = nativeRecord(addressOf(1), { verdict: "failed", incarnation: 3, expiresAt: 10 });
+const FAILED = nativeRecord(addressOf(1), { status: "failed", incarnation: 3, expiresAt: 10 });
 
 test("one waits for its grace, and is taken once", () => {
   const failureReports = new FailureReports(GRACE_MS, LIMIT);
@@ -83,7 +83,7 @@ test("time in which this process stood still does not count", () => {
   expect(failureReports.takeDue(NOW + 30_000 + GRACE_MS)).toHaveLength(1);
 });
 
-test("of one teller so many wait at once and no more; its turn comes again with the end of one", () => {
+test("of one reporter so many wait at once and no more; its turn comes again with the end of one", () => {
   const failureReports = new FailureReports(GRACE_MS, LIMIT);
   const failed = (index: number) => ({ ...FAILED, address: addressOf(index) });
   const hold = (index: number, from: string | undefined, now: number) =>

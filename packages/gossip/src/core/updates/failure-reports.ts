@@ -1,4 +1,4 @@
-// What others say of a member and it may contradict: verdicts that most watchers have not agreed on or that were
+// What others say of a member and it may contradict: declarations that most watchers have not agreed on or that were
 // learnt in an exchange, and names and metadata that are in dispute. It takes effect only after a grace, in which
 // the member, who hears of it first, can answer. What one peer with a bad line finds then removes nobody, and two
 // halves that meet again keep their own.
@@ -11,7 +11,7 @@ export interface FailureReport {
   readonly record: MemberRecord;
   /** Who told us; undefined where we found it ourselves. */
   readonly from: string | undefined;
-  /** Whether it is a verdict, and none of most watchers, even to who tells of it. */
+  /** Whether it is a declaration, and none of most watchers, even to who tells of it. */
   readonly isDoubted: boolean;
   /** Why, for people. */
   readonly reason: string;
@@ -25,10 +25,10 @@ export class FailureReports {
   readonly #graceMs: number;
   readonly #limit: number;
   readonly #waiting = new Map<string, FailureReport>();
-  /** How many of them each teller has told. */
+  /** How many of them each reporter has told. */
   readonly #counts = new Map<string, number>();
 
-  /** At most `limit` of one teller wait at once. */
+  /** At most `limit` of one reporter wait at once. */
   constructor(graceMs: number, limit: number) {
     this.#graceMs = graceMs;
     this.#limit = limit;
@@ -38,7 +38,7 @@ export class FailureReports {
     return this.#waiting.size;
   }
 
-  /** Lets a record wait, unless one that says as much waits already, or too many of that teller. */
+  /** Lets a record wait, unless one that says as much waits already, or too many of that reporter. */
   hold(failureReport: Omit<FailureReport, "dueAtMs">, now: number): "held" | "known" | "too-many" {
     const { record, from } = failureReport;
     const held = this.#waiting.get(record.address);
@@ -46,7 +46,7 @@ export class FailureReports {
     if (from !== undefined && (this.#counts.get(from) ?? 0) >= this.#limit) return "too-many";
     if (held !== undefined) this.#end(held);
     // Who changes its mind all the time is heard once a grace.
-    const isWord = record.verdict === "live" && held?.record.verdict === "live";
+    const isWord = record.status === "live" && held?.record.status === "live";
     const dueAtMs = isWord ? held.dueAtMs : now + this.#graceMs;
     this.#waiting.set(record.address, { ...failureReport, dueAtMs });
     if (from !== undefined) this.#counts.set(from, (this.#counts.get(from) ?? 0) + 1);
@@ -102,5 +102,5 @@ export class FailureReports {
 function isNewer(record: MemberRecord, held: MemberRecord): boolean {
   if (record.generation !== held.generation) return record.generation > held.generation;
   const life = compareLife(record, { ...held, expiresAt: record.expiresAt });
-  return life > 0 || (life === 0 && record.verdict === "live" && compareInfo(record, held) > 0);
+  return life > 0 || (life === 0 && record.status === "live" && compareInfo(record, held) > 0);
 }

@@ -112,7 +112,7 @@ describe("a reporter that invents members", () => {
   });
 
   test("cannot have them back by others who heard of them and not of their end", () => {
-    const lone = new LoneNode({ limits: { maxGoneMembers: 0 } });
+    const lone = new LoneNode({ limits: { maxDeadMembers: 0 } });
     const liar = lone.meets("10.0.2.1:7946");
     const other = lone.meets("10.0.2.2:7946");
     for (const { address } of [liar, other]) liar.tells(forged(address));
@@ -144,45 +144,45 @@ test("while we join, another than the one by whom we do fills half of the list a
 
 describe("a member that left, of which there is no tombstone any more", () => {
   function withoutTombstone() {
-    const lone = new LoneNode({ limits: { maxGoneMembers: 0 } });
-    const teller = lone.meets("10.0.2.1:7946");
-    const gone = forged("10.0.2.2:7946");
-    teller.tells(gone, forged(teller.address));
+    const lone = new LoneNode({ limits: { maxDeadMembers: 0 } });
+    const reporter = lone.meets("10.0.2.1:7946");
+    const dead = forged("10.0.2.2:7946");
+    reporter.tells(dead, forged(reporter.address));
     lone.advance(MINUTE_MS);
-    teller.tells(gone);
-    expect(lone.core.lists(gone.address)).toBe(true);
-    teller.tells(forged(gone.address, { verdict: "left" }));
-    expect(lone.core.lists(gone.address)).toBe(false);
-    return { lone, teller, gone };
+    reporter.tells(dead);
+    expect(lone.core.lists(dead.address)).toBe(true);
+    reporter.tells(forged(dead.address, { status: "left" }));
+    expect(lone.core.lists(dead.address)).toBe(false);
+    return { lone, reporter, dead };
   }
 
   test("is not listed again by what is still on its way", () => {
-    const { lone, teller, gone } = withoutTombstone();
-    teller.tells(gone);
-    expect(lone.core.lists(gone.address)).toBe(false);
+    const { lone, reporter, dead } = withoutTombstone();
+    reporter.tells(dead);
+    expect(lone.core.lists(dead.address)).toBe(false);
     lone.advance(MINUTE_MS);
-    teller.tells(gone);
-    expect(lone.core.lists(gone.address)).toBe(true);
+    reporter.tells(dead);
+    expect(lone.core.lists(dead.address)).toBe(true);
   });
 
   test("is told to whoever asks about it as one that left", () => {
-    const { teller, gone } = withoutTombstone();
-    const { address, generation } = gone;
-    teller.sends({ type: "ask", seq: 1, address, generation, qualityCheck: 0 });
-    expect(teller.heardOf(address)?.verdict).toBe("left");
+    const { reporter, dead } = withoutTombstone();
+    const { address, generation } = dead;
+    reporter.sends({ type: "indirect-probe", seq: 1, address, generation, qualityCheck: 0 });
+    expect(reporter.heardOf(address)?.status).toBe("left");
   });
 
   test("is told as one that left to whoever still says that it lives", () => {
-    const { teller, gone } = withoutTombstone();
-    teller.tells(forged(gone.address));
-    expect(teller.heardOf(gone.address)?.verdict).toBe("left");
+    const { reporter, dead } = withoutTombstone();
+    reporter.tells(forged(dead.address));
+    expect(reporter.heardOf(dead.address)?.status).toBe("left");
   });
 
   test("is listed again at once when it was started again", () => {
-    const { lone, teller, gone } = withoutTombstone();
-    teller.tells({ ...gone, generation: gone.generation + 1 });
-    expect(teller.heardOf(gone.address)?.verdict).not.toBe("left");
-    expect(lone.core.lists(gone.address)).toBe(true);
+    const { lone, reporter, dead } = withoutTombstone();
+    reporter.tells({ ...dead, generation: dead.generation + 1 });
+    expect(reporter.heardOf(dead.address)?.status).not.toBe("left");
+    expect(lone.core.lists(dead.address)).toBe(true);
   });
 });
 

@@ -10,7 +10,7 @@ import type { LinkState, LinkTable } from "../links/link-table.js";
 import type { MemberRecord } from "../membership/member-record.js";
 import type { MembershipTable } from "../membership/membership-table.js";
 import { type Boot, isSaidAfter } from "../membership/merge.js";
-import { GoneBoots } from "../membership/recently-dead.js";
+import { RecentlyDead } from "../membership/recently-dead.js";
 import type { TableEntry } from "../membership/table-entry.js";
 import { Claims } from "./newcomer-claims.js";
 
@@ -91,7 +91,7 @@ export class Newcomers {
   readonly #dialled = new Map<string, Dialled>();
   /** Given up without an answer. */
   readonly #silent: Claims;
-  readonly #gone: GoneBoots;
+  readonly #dead: RecentlyDead;
   /** Since when we join; undefined where we do not. */
   #joiningSinceMs: number | undefined;
   /** Who was there first: of all others anybody may say that it is one. */
@@ -105,7 +105,7 @@ export class Newcomers {
     this.#told = new Claims(provingMs);
     this.#candidates = new Claims(provingMs);
     this.#silent = new Claims(provingMs);
-    this.#gone = new GoneBoots(provingMs, limits.maxMembers);
+    this.#dead = new RecentlyDead(provingMs, limits.maxMembers);
   }
 
   /**
@@ -129,15 +129,15 @@ export class Newcomers {
   admits(record: MemberRecord, from: string, now: number): boolean {
     const { table, links } = this.#context;
     const { address } = record;
-    // Who is held as gone is not back by what was said before that, and nobody need be asked.
+    // Who is held as dead is not back by what was said before that, and nobody need be asked.
     const held = table.get(address)?.record;
     if (held !== undefined && !isSaidAfter(record, held)) return true;
     this.#tellOfLeave(record, from);
     // Over a link of its own it speaks for itself: there is nothing to dial it for.
     const isSilent = this.#silent.has(address) && links.readyTo(address) === undefined;
-    const isGone = isSilent || this.#gone.isBeforeEnd(record);
-    const isGivenUp = isGone && table.live(address) === undefined;
-    // One that was said to be gone meanwhile, and counts already.
+    const isDead = isSilent || this.#dead.isBeforeEnd(record);
+    const isGivenUp = isDead && table.live(address) === undefined;
+    // One that was said to be dead meanwhile, and counts already.
     if (this.#told.has(address) && !isGivenUp) return true;
     const joinedWithUs = this.#told.of(JOINED_WITH_US);
     const isJoining = this.#isJoiningBy(this.#joinedBy, now);
@@ -164,8 +164,8 @@ export class Newcomers {
   }
 
   /** What is held of it from now on is the word of `from`. */
-  onMerged({ address, verdict }: MemberRecord, from: string, now: number): void {
-    if (verdict === "live") this.#onListed(address, from, now);
+  onMerged({ address, status }: MemberRecord, from: string, now: number): void {
+    if (status === "live") this.#onListed(address, from, now);
     else this.#context.table.setUnproven(address, true);
   }
 
@@ -199,16 +199,16 @@ export class Newcomers {
 
   /** The record of a member that left a short while ago, though its tombstone may be forgotten. */
   leftLately(address: string): MemberRecord | undefined {
-    const gone = this.#gone.get(address);
-    return gone?.verdict === "left" ? gone : undefined;
+    const dead = this.#dead.get(address);
+    return dead?.status === "left" ? dead : undefined;
   }
 
   /** It is listed no longer. What was told of it counts on, or one that lies could begin anew at once. */
-  onGone(record: MemberRecord, now: number): void {
-    const { address, verdict } = record;
-    this.#gone.add(record, now);
+  onDead(record: MemberRecord, now: number): void {
+    const { address, status } = record;
+    this.#dead.add(record, now);
     this.#listed.delete(address);
-    if (verdict !== "left" && this.#told.has(address)) this.#silent.add(address, "", now);
+    if (status !== "left" && this.#told.has(address)) this.#silent.add(address, "", now);
   }
 
   /** Once a ping period. */
@@ -223,7 +223,7 @@ export class Newcomers {
       giveUp(address);
     }
     this.#silent.takeDue(now);
-    this.#gone.forgetDue(now);
+    this.#dead.forgetDue(now);
   }
 
   #forgetCandidate(address: string): void {

@@ -1,13 +1,13 @@
-// How far the verdicts of others are believed at once. Nobody signs what it says, and a verdict of
+// How far the declarations of others are believed at once. Nobody signs what it says, and a declaration of
 // most watchers looks like one that a single member made up. But a member that lives contradicts, and
 // so whoever tells of it is known by how often that happened.
 
-import { CREDIT_MEMORY_MS } from "../base/detection-timing.js";
+import { REPORTER_TRUST_MEMORY_MS } from "../base/detection-timing.js";
 import { setLatest } from "../base/latest-entries.js";
-import { Recurrence } from "../base/recent-counts.js";
+import { RecentCounts } from "../base/recent-counts.js";
 import type { MemberRecord } from "../membership/member-record.js";
 
-/** Verdicts that are remembered until they are contradicted, and tellers that were wrong. */
+/** Declarations that are remembered until they are contradicted, and reporters that were wrong. */
 const MAX_REMEMBERED = 1_024;
 
 interface Believed {
@@ -16,23 +16,23 @@ interface Believed {
   readonly incarnation: number;
 }
 
-/** Who told us of verdicts that were contradicted. */
+/** Who told us of declarations that were contradicted. */
 export class ReporterTrust {
-  /** By the member that was said to be gone. */
+  /** By the member that was said to be dead. */
   readonly #believed = new Map<string, Believed>();
-  /** Tellers whose verdicts were contradicted. */
-  readonly #wrong: Recurrence;
+  /** Reporters whose declarations were contradicted. */
+  readonly #wrong: RecentCounts;
 
-  /** Once `limit` verdicts of a teller were contradicted, it is believed no longer at once. */
+  /** Once `limit` declarations of a reporter were contradicted, it is believed no longer at once. */
   constructor(limit: number) {
-    this.#wrong = new Recurrence({
+    this.#wrong = new RecentCounts({
       often: limit,
-      withinMs: CREDIT_MEMORY_MS,
+      withinMs: REPORTER_TRUST_MEMORY_MS,
       maxSubjects: MAX_REMEMBERED,
     });
   }
 
-  /** A verdict was believed at once. */
+  /** A declaration was believed at once. */
   onBelieved({ address, generation, incarnation }: MemberRecord, from: string): void {
     setLatest(this.#believed, address, { from, generation, incarnation }, MAX_REMEMBERED);
   }
@@ -47,7 +47,7 @@ export class ReporterTrust {
     if (isSameBoot) this.#wrong.add(believed.from, now);
   }
 
-  /** True when that teller was wrong too often in the last while. */
+  /** True when that reporter was wrong too often in the last while. */
   isSpent(from: string, now: number): boolean {
     return this.#wrong.isOften(from, now);
   }

@@ -15,8 +15,8 @@ import type { MemberRecord } from "../membership/member-record.js";
 import { wholeRecord } from "../membership/own-member.js";
 import { FULL_MESH_MEMBERS } from "../membership/rings.js";
 
-function rumorOf(told: MemberRecord, accusing = false): Rumors {
-  return { type: "rumors", records: [wholeRecord(told)], first: false, accusing };
+function rumorOf(told: MemberRecord, unconfirmed = false): Rumors {
+  return { type: "rumors", records: [wholeRecord(told)], first: false, unconfirmed };
 }
 
 test("a peer confirms its own record only to one that asks about it", () => {
@@ -31,10 +31,10 @@ test("a peer confirms its own record only to one that asks about it", () => {
 test("a member that is said to have left has left as soon as its link ends", () => {
   const parts = loneParts();
   const link = linkedMember(parts, BOB);
-  parts.updates.onRumors(linkedMember(parts, ALICE), rumorOf(forged(BOB, { verdict: "left" })), 0);
+  parts.updates.onRumors(linkedMember(parts, ALICE), rumorOf(forged(BOB, { status: "left" })), 0);
   expect(parts.view.lists(BOB)).toBe(true);
   parts.control.onEnded(link.id, "closed", "closed", 1);
-  expect(parts.table.get(BOB)?.record.verdict).toBe("left");
+  expect(parts.table.get(BOB)?.record.status).toBe("left");
 });
 
 test("in the largest full mesh a name told by another waits, and its member is asked once", () => {
@@ -46,7 +46,7 @@ test("in the largest full mesh a name told by another waits, and its member is a
     parts.updates.onRumors(alice, rumorOf(forged(BOB, { version: 2, name: "new" })), now);
   expect(parts.view.recordOf(BOB)?.version).toBe(1);
   expect(framesOn(parts, bob)).toMatchObject([
-    { type: "rumors", accusing: true, records: [{ name: "new" }] },
+    { type: "rumors", unconfirmed: true, records: [{ name: "new" }] },
   ]);
 });
 
@@ -60,8 +60,8 @@ test("a member for which there is no room is refused and counted", () => {
 test("a tombstone is learnt only until it expires", () => {
   const lone = new LoneNode();
   const alice = lone.meets(ALICE);
-  alice.tells(forged(ALICE), forged(BOB, { verdict: "left", expiresAt: GENERATION_MINUTES }));
+  alice.tells(forged(ALICE), forged(BOB, { status: "left", expiresAt: GENERATION_MINUTES }));
   expect(lone.record(BOB)).toBeUndefined();
-  alice.tells(forged(BOB, { verdict: "left" }));
-  expect(lone.record(BOB)?.verdict).toBe("left");
+  alice.tells(forged(BOB, { status: "left" }));
+  expect(lone.record(BOB)?.status).toBe("left");
 });

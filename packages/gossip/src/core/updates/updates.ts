@@ -1,5 +1,5 @@
 // What others tell of members, and how it goes on from here: taken in where it is newer, and passed
-// on where it is news.
+// on where it is new.
 
 import type { NodeCounters } from "../base/counters.js";
 import { Histogram } from "../base/histogram.js";
@@ -8,7 +8,7 @@ import type { RejectionCounter, RejectionReason } from "../base/rejection.js";
 import type { Frame, Rumors } from "../links/frames.js";
 import type { LinkState, LinkTable } from "../links/link-table.js";
 import type { History } from "../membership/history.js";
-import { compareWords } from "../membership/info-order.js";
+import { compareContent } from "../membership/info-order.js";
 import type { MemberRecord, SentRecord } from "../membership/member-record.js";
 import type { MembershipTable } from "../membership/membership-table.js";
 import { compareLife, mergeRecords, sameMemberRecord } from "../membership/merge.js";
@@ -17,7 +17,7 @@ import { FULL_MESH_MEMBERS } from "../membership/rings.js";
 import type { TableEntry } from "../membership/table-entry.js";
 import { frameBatches } from "../replication/frame-batches.js";
 import type { RumorBatch, RumorKind, RumorQueue } from "../replication/rumor-queue.js";
-import type { Saying } from "../self/refutation.js";
+import type { ClaimKind } from "../self/refutation.js";
 import type { WallClock } from "../self/wall-clock.js";
 import { ChangeRates } from "./change-rates.js";
 import { DisputedInfo } from "./disputed-info.js";
@@ -31,7 +31,7 @@ import { ReporterTrust } from "./reporter-trust.js";
  */
 const OWN_WORD_SLACK_MS = 60_000;
 
-/** What news works on. */
+/** What updates work on. */
 export interface UpdatesContext {
   readonly table: MembershipTable;
   readonly newcomers: Newcomers;
@@ -42,7 +42,7 @@ export interface UpdatesContext {
   readonly counters: NodeCounters;
   readonly rejections: RejectionCounter;
   readonly limits: Limits;
-  /** How long an failure report waits for what the accused says. */
+  /** How long an failure report waits for what its subject says. */
   readonly graceMs: number;
   send(link: LinkState, frame: Frame): void;
   /** A rumor builds on what we do not have: the other side is asked for the whole. */
@@ -50,28 +50,28 @@ export interface UpdatesContext {
   /** Someone holds this record of our address, which may be that of an earlier boot. */
   onOwnAddress(record: MemberRecord, from: string, now: number): void;
   /** Someone says this of us. */
-  onSaidOfSelf(record: MemberRecord, saying: Saying, from: string, now: number): void;
+  onSaidOfSelf(record: MemberRecord, claimKind: ClaimKind, from: string, now: number): void;
   /** A record was not taken in, which people may have to know. */
   onRefused(record: MemberRecord, fault: RejectionReason, from: string, now: number): void;
-  /** True when we watch a member, or heard it just now: then we know better than who says it is gone. */
+  /** True when we watch a member, or heard it just now: then we know better than who says it is dead. */
   isAnswering(address: string): boolean;
-  /** Why the verdicts that are taken in now were passed. */
+  /** Why the declarations that are taken in now were passed. */
   setVerdictReason(reason: string): void;
   /** How long the latest answer took of a peer that we are linked to. */
   roundTripMs(address: string): number | undefined;
 }
 
-/** How news came. */
+/** How an update came. */
 interface Source {
   readonly from: string;
   /** Whether it is for us to pass it on. */
   readonly passOn: boolean;
-  readonly saying: Saying;
+  readonly claimKind: ClaimKind;
 }
 
-/** Takes in news, and passes it on. */
+/** Takes in updates, and passes them on. */
 export class Updates {
-  /** How long news had been on its way when it came by rumor. */
+  /** How long updates had been on their way when they came by rumor. */
   readonly arrivals = new Histogram();
   readonly #context: UpdatesContext;
   readonly #failureReports: FailureReports;
@@ -82,7 +82,7 @@ export class Updates {
   constructor(context: UpdatesContext) {
     this.#context = context;
     this.#failureReports = new FailureReports(context.graceMs, context.limits.maxFailureReports);
-    this.#reporterTrust = new ReporterTrust(context.limits.maxRefutedVerdicts);
+    this.#reporterTrust = new ReporterTrust(context.limits.maxRefutedReports);
   }
 
   /** Rumors came by a link. */
@@ -98,7 +98,7 @@ export class Updates {
   #onRumor(
     link: LinkState,
     sent: SentRecord,
-    { first, accusing }: RumorKind,
+    { first, unconfirmed }: RumorKind,
     sentAgeMs: number | undefined,
     now: number,
   ): void {
@@ -110,10 +110,10 @@ export class Updates {
     if (record === undefined) return askForWhole(link, from, now);
     // Where all are linked to all, who began it tells all. But who has no link to one that leaves, as
     // right after its own start, would take it for dead before the next exchange.
-    const isToldToAll = table.liveCount <= FULL_MESH_MEMBERS && first && record.verdict !== "left";
-    const saying = accusing ? "reported" : "passed";
-    const isNews = this.#learn(record, sent, { from, passOn: !isToldToAll, saying }, now);
-    if (!isNews) return;
+    const isToldToAll = table.liveCount <= FULL_MESH_MEMBERS && first && record.status !== "left";
+    const claimKind = unconfirmed ? "reported" : "passed";
+    const isUpdate = this.#learn(record, sent, { from, passOn: !isToldToAll, claimKind }, now);
+    if (!isUpdate) return;
     // No clock but our own is trusted: the way here took half of a round trip, as we measured it.
     const roundTripMs = this.#context.roundTripMs(from);
     if (sentAgeMs === undefined || roundTripMs === undefined) return;
@@ -122,16 +122,16 @@ export class Updates {
     if (!isToldToAll) this.#context.rumors.noteAge(record.address, ageMs);
   }
 
-  /** An exchange told us of a record. Who agreed on a verdict in it cannot be told. */
+  /** An exchange told us of a record. Who agreed on a declaration in it cannot be told. */
   onExchanged(record: MemberRecord, link: LinkState, now: number): void {
     const { address: from } = link;
     if (from === undefined) return;
     this.#noteOwnWord(record, link);
-    this.#learn(record, wholeRecord(record), { from, passOn: true, saying: "exchanged" }, now);
+    this.#learn(record, wholeRecord(record), { from, passOn: true, claimKind: "exchanged" }, now);
   }
 
-  #noteOwnWord({ address, verdict, generation }: MemberRecord, link: LinkState): void {
-    const isOwnWord = address === link.address && verdict === "live";
+  #noteOwnWord({ address, status, generation }: MemberRecord, link: LinkState): void {
+    const isOwnWord = address === link.address && status === "live";
     if (isOwnWord) this.#context.links.noteGeneration(link, generation);
   }
 
@@ -141,7 +141,7 @@ export class Updates {
     { record, isDoubted }: Pick<TableEntry, "record" | "isDoubted">,
   ): void {
     const records = [wholeRecord(record)];
-    this.#context.send(link, { type: "rumors", records, first: false, accusing: isDoubted });
+    this.#context.send(link, { type: "rumors", records, first: false, unconfirmed: isDoubted });
   }
 
   /** Who heard by another what we say of ourselves, and is linked to us, waits for our own word. */
@@ -154,12 +154,17 @@ export class Updates {
   /** Tells a peer what is held of an earlier boot at its address: what that one said is of no use. */
   tellFormer(link: LinkState, { record }: TableEntry): void {
     const records = [wholeRecord({ ...record, metadata: new Map() })];
-    this.#context.send(link, { type: "rumors", records, first: false, accusing: false });
+    this.#context.send(link, { type: "rumors", records, first: false, unconfirmed: false });
   }
 
-  /** Tells of a verdict of ours that most watchers have not agreed on. */
+  /** Tells of a declaration of ours that most watchers have not agreed on. */
   reportFailure(record: MemberRecord, reason: string, now: number): void {
-    this.#reportFailure(record, { from: undefined, passOn: true, saying: "reported" }, reason, now);
+    this.#reportFailure(
+      record,
+      { from: undefined, passOn: true, claimKind: "reported" },
+      reason,
+      now,
+    );
   }
 
   /** Lets take effect what nobody has contradicted in time. */
@@ -170,8 +175,8 @@ export class Updates {
       const merged = table.merge(record, isDoubted);
       if (merged === undefined) continue;
       this.#note(merged, from ?? table.own.address, now);
-      // A verdict was passed on when it came.
-      if (record.verdict === "live") rumors.add(wholeRecord(merged), from, false, now);
+      // A declaration was passed on when it came.
+      if (record.status === "live") rumors.add(wholeRecord(merged), from, false, now);
     }
   }
 
@@ -181,9 +186,9 @@ export class Updates {
    */
   onLinkBroken(address: string, now: number): void {
     const waiting = this.#failureReports.of(address);
-    if (waiting?.from === undefined || waiting.record.verdict === "failed") return;
+    if (waiting?.from === undefined || waiting.record.status === "failed") return;
     const { record, from } = waiting;
-    if (record.verdict === "left") {
+    if (record.status === "left") {
       const listed = this.#listedUnder(record);
       if (listed === undefined || this.#isDoubtful(record, listed, from, now)) return;
     }
@@ -201,21 +206,21 @@ export class Updates {
   }
 
   /**
-   * Takes in what another holds of a member, and passes it on where it is news. Returns whether it
+   * Takes in what another holds of a member, and passes it on where it is new. Returns whether it
    * was.
    */
   #learn(told: MemberRecord, sent: SentRecord, source: Source, now: number): boolean {
-    const { from, saying } = source;
+    const { from, claimKind } = source;
     const record = this.#lasting(told, now);
     if (!this.#isTakenIn(record, source, now)) return false;
     const listed = this.#listedUnder(record);
     if (listed !== undefined && from !== record.address) {
-      if (this.#isCutOff(from) && record.verdict === "failed") return false;
-      if (saying !== "passed" || this.#isDoubtful(record, listed, from, now)) {
+      if (this.#isCutOff(from) && record.status === "failed") return false;
+      if (claimKind !== "passed" || this.#isDoubtful(record, listed, from, now)) {
         return this.#reportFailure(record, source, `${from} says so`, now);
       }
       this.#reporterTrust.onBelieved(record, from);
-    } else if (record.verdict === "live") {
+    } else if (record.status === "live") {
       if (this.#isToWait(record, from, now)) return this.#holdWord(record, sent, source, now);
       this.#reporterTrust.onLive(record, now);
     }
@@ -237,11 +242,11 @@ export class Updates {
     const isUnheard = isNew && record.incarnation === 0 && before === undefined;
     const merged = table.merge(record);
     if (merged === undefined) {
-      this.#onNoNews(record, from);
+      this.#onDuplicate(record, from);
       return false;
     }
     const settled = this.#failureReports.settle(merged);
-    if (settled?.verdict === "live" && compareWords(settled, merged) !== 0)
+    if (settled?.status === "live" && compareContent(settled, merged) !== 0)
       this.#disputedInfo.onTakenBack(merged.address, now);
     if (before !== undefined && !isNew) this.#disputedInfo.onChanged(before, merged, now);
     if (isNew) this.#context.newcomers.onMerged(merged, from, now);
@@ -257,20 +262,20 @@ export class Updates {
   }
 
   /**
-   * Whoever says that a listed member is gone may have a clock by which that is forgotten already: it is
+   * Whoever says that a listed member is dead may have a clock by which that is forgotten already: it is
    * remembered from now on, by ours.
    */
   #lasting(told: MemberRecord, now: number): MemberRecord {
     const { wallClock } = this.#context;
-    const isExpired = told.verdict !== "live" && told.expiresAt <= wallClock.minutes(now);
+    const isExpired = told.status !== "live" && told.expiresAt <= wallClock.minutes(now);
     if (!isExpired || this.#listedUnder(told) === undefined) return told;
     return { ...told, expiresAt: wallClock.expiry(now) };
   }
 
-  /** The listed member that this says is gone; undefined where it says nothing of the kind. */
+  /** The listed member that this says is dead; undefined where it says nothing of the kind. */
   #listedUnder(record: MemberRecord): MemberRecord | undefined {
     const listed = this.#context.table.live(record.address)?.record;
-    if (listed === undefined || record.verdict === "live") return undefined;
+    if (listed === undefined || record.status === "live") return undefined;
     const isNewer =
       record.generation === listed.generation
         ? compareLife(record, listed) > 0
@@ -284,11 +289,11 @@ export class Updates {
    */
   #isToWait(record: MemberRecord, from: string, now: number): boolean {
     const { table, isAnswering } = this.#context;
-    const { address, verdict } = record;
+    const { address, status } = record;
     const listed = table.live(address)?.record;
-    if (verdict !== "live" || listed === undefined || mergeRecords(listed, record) === listed)
+    if (status !== "live" || listed === undefined || mergeRecords(listed, record) === listed)
       return false;
-    if (compareWords(listed, record) === 0) return false;
+    if (compareContent(listed, record) === 0) return false;
     if (!this.#changeRates.allows(record, now)) return true;
     if (from === address) return false;
     if (this.#disputedInfo.has(address, now)) return true;
@@ -300,66 +305,66 @@ export class Updates {
     const { rumors, links } = this.#context;
     const word = { record, from, isDoubted: false, reason: `${from} says so` };
     if (this.#failureReports.hold(word, now) !== "held" || from === record.address) return false;
-    if (links.readyTo(record.address) !== undefined) this.#tellAccused(record);
+    if (links.readyTo(record.address) !== undefined) this.#tellSubject(record);
     else if (passOn) rumors.add(sent, from, false, now);
     return false;
   }
 
   /**
-   * True when a verdict on a listed member is not to be believed at once, whatever its teller says of
+   * True when a declaration on a listed member is not to be believed at once, whatever its reporter says of
    * who agreed: it answers us; nobody forgets a live one; we never heard of that boot of it; or the
-   * teller is no member that we list, or was wrong too often.
+   * reporter is no member that we list, or was wrong too often.
    */
   #isDoubtful(record: MemberRecord, listed: MemberRecord, from: string, now: number): boolean {
     const { isAnswering, rejections } = this.#context;
-    if (record.verdict === "forgotten" || record.generation !== listed.generation) return true;
-    if (isAnswering(record.address) || !this.#isTeller(from, record)) return true;
+    if (record.status === "forgotten" || record.generation !== listed.generation) return true;
+    if (isAnswering(record.address) || !this.#isReporter(from, record)) return true;
     if (!this.#reporterTrust.isSpent(from, now)) return false;
-    rejections.add("teller-often-wrong", from);
+    rejections.add("reporter-often-wrong", from);
     return true;
   }
 
   /** Who is itself held as failed may be cut off from all whom it holds as failed. */
-  #isCutOff(teller: string): boolean {
-    const record = this.#context.table.get(teller)?.record;
-    return record !== undefined && record.verdict !== "live";
+  #isCutOff(reporter: string): boolean {
+    const record = this.#context.table.get(reporter)?.record;
+    return record !== undefined && record.status !== "live";
   }
 
   /** Members are believed on others; and who left on those that leave with it: nobody else may have heard. */
-  #isTeller(from: string, { verdict }: MemberRecord): boolean {
+  #isReporter(from: string, { status }: MemberRecord): boolean {
     const { table } = this.#context;
     if (table.live(from) !== undefined) return true;
-    return verdict === "left" && table.get(from)?.record.verdict === "left";
+    return status === "left" && table.get(from)?.record.status === "left";
   }
 
-  /** Returns whether it was news. */
+  /** Returns whether it was new. */
   #reportFailure(
     record: MemberRecord,
-    { from, passOn, saying }: Omit<Source, "from"> & { from: string | undefined },
+    { from, passOn, claimKind }: Omit<Source, "from"> & { from: string | undefined },
     reason: string,
     now: number,
   ): boolean {
     const { table, rumors, rejections } = this.#context;
-    const failureReport = { record, from, isDoubted: saying !== "passed", reason };
+    const failureReport = { record, from, isDoubted: claimKind !== "passed", reason };
     const held = this.#failureReports.hold(failureReport, now);
     if (held === "too-many") rejections.add("too-many-failure-reports", from ?? record.address);
     if (held !== "held") return false;
-    if (from !== undefined) this.#tellAccused(record);
+    if (from !== undefined) this.#tellSubject(record);
     const known = table.get(record.address)?.record ?? record;
     if (passOn) rumors.add(wholeRecord(mergeRecords(known, record)), from, true, now);
     return true;
   }
 
   /** Whoever began it may have told all but the one whom it is about, which can contradict. */
-  #tellAccused(record: MemberRecord): void {
-    const accused = this.#context.links.readyTo(record.address);
-    if (accused === undefined) return;
+  #tellSubject(record: MemberRecord): void {
+    const subject = this.#context.links.readyTo(record.address);
+    if (subject === undefined) return;
     const records = [wholeRecord(record)];
-    this.#context.send(accused, { type: "rumors", records, first: false, accusing: true });
+    this.#context.send(subject, { type: "rumors", records, first: false, unconfirmed: true });
   }
 
   /** Whether a record of another member may be merged; what is said of ourselves goes elsewhere. */
-  #isTakenIn(record: MemberRecord, { from, saying }: Source, now: number): boolean {
+  #isTakenIn(record: MemberRecord, { from, claimKind }: Source, now: number): boolean {
     const { table, newcomers, rejections, wallClock } = this.#context;
     const { address } = record;
     const isOwn = address === table.own.address;
@@ -376,11 +381,11 @@ export class Updates {
       return false;
     }
     if (isOwn) {
-      this.#context.onSaidOfSelf(record, saying, from, now);
+      this.#context.onSaidOfSelf(record, claimKind, from, now);
       return false;
     }
-    if (record.verdict !== "live" && record.expiresAt <= wallClock.minutes(now)) return false;
-    const isNew = record.verdict === "live" && table.isNew(address);
+    if (record.status !== "live" && record.expiresAt <= wallClock.minutes(now)) return false;
+    const isNew = record.status === "live" && table.isNew(address);
     if (isNew && table.isFull) {
       rejections.add("members-full", address);
       this.#context.onRefused(record, "members-full", from, now);
@@ -422,17 +427,17 @@ export class Updates {
 
   #send(link: LinkState, batch: RumorBatch): void {
     const { counters, limits, send } = this.#context;
-    const { first, accusing } = batch;
+    const { first, unconfirmed } = batch;
     counters.rumorsSent += batch.records.length;
     for (const { begin, end } of frameBatches(batch.records, limits.maxRecordsPerFrame)) {
       const records = batch.records.slice(begin, end);
       const agesMs = batch.agesMs.slice(begin, end);
-      send(link, { type: "rumors", records, agesMs, first, accusing });
+      send(link, { type: "rumors", records, agesMs, first, unconfirmed });
     }
   }
 
   /** Who told us what we know need not be told. */
-  #onNoNews(record: MemberRecord, from: string): void {
+  #onDuplicate(record: MemberRecord, from: string): void {
     const { table, rumors } = this.#context;
     const held = table.get(record.address)?.record;
     if (held !== undefined && sameMemberRecord(held, record)) {
@@ -440,11 +445,11 @@ export class Updates {
     }
   }
 
-  #note({ address, verdict, incarnation }: MemberRecord, by: string, now: number): void {
+  #note({ address, status, incarnation }: MemberRecord, by: string, now: number): void {
     const { table, counters, history } = this.#context;
     counters.rumorsNew += 1;
     table.forgetExcess();
-    if (verdict === "live" && incarnation === 0) return;
-    history.add(address, { type: "changed", verdict, incarnation, by }, now);
+    if (status === "live" && incarnation === 0) return;
+    history.add(address, { type: "changed", status, incarnation, by }, now);
   }
 }

@@ -2,9 +2,9 @@
 
 import { expect, test } from "vitest";
 import { realEnvironment } from "../environment.js";
-import { WallClock } from "./clock-offset.js";
+import { ClockOffset } from "./clock-offset.js";
 
-function newClocks(): { clocks: { wallMs: number; nowMs: number }; clock: WallClock } {
+function newClocks(): { clocks: { wallMs: number; nowMs: number }; clock: ClockOffset } {
   const clocks = { wallMs: 1_000_000, nowMs: 400 };
   const environment = {
     // Nothing is sent here.
@@ -12,7 +12,7 @@ function newClocks(): { clocks: { wallMs: number; nowMs: number }; clock: WallCl
     now: () => clocks.nowMs,
     wallClockMs: () => clocks.wallMs,
   };
-  return { clocks, clock: new WallClock(environment) };
+  return { clocks, clock: new ClockOffset(environment) };
 }
 
 test("small differences between two readings do not change it", () => {

@@ -32,7 +32,7 @@ export class ClockSteps {
 }
 
 /** Tells how far the two clocks of an environment lie apart. */
-export class WallClock {
+export class ClockOffset {
   readonly #environment: Environment;
   #offsetMs: number;
 

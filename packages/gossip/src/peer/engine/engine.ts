@@ -64,7 +64,7 @@ export interface Engine {
   readonly links: LinkService | undefined;
   /** Something that came from there was not taken in. */
   reject(reason: RejectionReason, from: string): void;
-  /** The live members with the peer itself first; with "all", those gone too. */
+  /** The live members with the peer itself first; with "all", those dead too. */
   members(include: "live" | "all"): Iterable<Member>;
   /** All that is known of each member, the peer itself first, then by address. */
   details(): readonly MemberDetail[];
@@ -78,7 +78,7 @@ export interface Engine {
   readonly healthScore: number;
   /** What is wrong that only people can mend. */
   readonly warnings: readonly string[];
-  /** Takes a member that is gone off the list. */
+  /** Takes a member that is dead off the list. */
   forget(address: string): void;
   remembers(address: string): boolean;
   explain(address: string): readonly ExplainedStep[];

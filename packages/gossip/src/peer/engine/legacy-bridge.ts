@@ -11,17 +11,17 @@ import type { Dialect } from "../../core/node-messages.js";
 import type { Environment } from "../environment.js";
 import { DialectTransport } from "./dialect-transport.js";
 import type { EngineListener, EngineSetup } from "./engine.js";
-import { Driver } from "./legacy-driver.js";
-import { OriginalHistory } from "./legacy-history.js";
+import { LegacyDriver } from "./legacy-driver.js";
+import { LegacyHistory } from "./legacy-history.js";
 
 /** Originals that a hello tells of. */
 const NAMED_ORIGINALS = 64;
 
 /** Reaches legacy peers by their own rule. */
-export class LegacyMembers {
+export class LegacyBridge {
   readonly core: Core;
-  readonly driver: Driver;
-  readonly history = new OriginalHistory();
+  readonly driver: LegacyDriver;
+  readonly history = new LegacyHistory();
   readonly #native: Node;
   readonly #drainNative: () => void;
   readonly #environment: Environment;
@@ -44,7 +44,7 @@ export class LegacyMembers {
       environment.now(),
     );
     this.#dialects = new DialectTransport(transport, (to) => this.#findDialect(to), native);
-    this.driver = new Driver(this.core, {
+    this.driver = new LegacyDriver(this.core, {
       ...setup,
       environment: { ...environment, transport: this.#dialects },
       listener: this.#listener(setup.listener),
@@ -105,10 +105,10 @@ export class LegacyMembers {
     this.driver.drain();
   }
 
-  /** A native member is gone: originals may list it for ever unless they are told. */
-  onNativeGone(): void {
+  /** A native member is dead: originals may list it for ever unless they are told. */
+  onNativeDead(): void {
     if (this.core.liveCount === 1) return;
-    this.core.onGone(this.#environment.now());
+    this.core.onDead(this.#environment.now());
     this.driver.drain();
   }
 
@@ -151,7 +151,7 @@ export class LegacyMembers {
     };
   }
 
-  /** Who finds that an original is gone has the others look at once. */
+  /** Who finds that an original is dead has the others look at once. */
   #onMemberEvent(event: MemberEvent, listener: EngineListener): void {
     this.history.onEvent(event, this.#environment.now());
     listener.onMemberEvent(event);
@@ -184,7 +184,7 @@ export class LegacyMembers {
       },
       records: () => this.#nativeRecords(),
       count: () => native.liveCount,
-      goneVersion: (address) => native.goneVersion(address),
+      deadVersion: (address) => native.deadVersion(address),
     };
   }
 
@@ -193,7 +193,7 @@ export class LegacyMembers {
     // They would keep a ghost for ever.
     if (this.#native.isOutOfDate(this.#environment.now())) return;
     for (const { address, record, isUnreachable } of this.#native.entries()) {
-      if (record.verdict !== "live" || isUnreachable || address === this.#native.address) continue;
+      if (record.status !== "live" || isUnreachable || address === this.#native.address) continue;
       yield seedRecordOf(record);
     }
   }

@@ -199,7 +199,7 @@ describe("the log", () => {
   });
 });
 
-test("a member that is silent is judged by a ping, and gone when that is not answered either", async () => {
+test("a member that is silent is judged by a ping, and dead when that is not answered either", async () => {
   const network = new MemoryNetwork();
   const quick = { exchangeTimeoutMs: 50, pingTimeoutMs: 50 };
   const peer = await startOn(network, { address: "10.0.0.1:7946", ...quick });
@@ -207,7 +207,7 @@ test("a member that is silent is judged by a ping, and gone when that is not ans
   await peer.addSeed(other.address);
   network.setSilent(other.address, true);
   await eventually(() => expect(peer.members().size).toBe(1));
-  expect(peer.stats()).toMatchObject({ pingsStarted: 1, pingsFailed: 1, goneMembers: 1 });
+  expect(peer.stats()).toMatchObject({ pingsStarted: 1, pingsFailed: 1, deadMembers: 1 });
 
   network.setSilent(other.address, false);
   await eventually(() => expectAllSeeAll([peer, other]));

@@ -21,7 +21,7 @@ import type { EngineListener, EngineSetup } from "./engine.js";
 import { WakeUp } from "./wake-up-timer.js";
 
 /** Runs one core. */
-export class Driver {
+export class LegacyDriver {
   readonly rejected: Record<RejectionReason, number> = newRejectedCounts();
   readonly #core: Core;
   readonly #environment: Environment;

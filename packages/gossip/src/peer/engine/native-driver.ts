@@ -27,7 +27,7 @@ import { newRejectedCounts } from "../monitoring/stats.js";
 import type { Admission } from "../security/link-admission.js";
 import { ClockSteps } from "./clock-offset.js";
 import type { EngineListener } from "./engine.js";
-import type { LegacyMembers } from "./legacy-bridge.js";
+import type { LegacyBridge } from "./legacy-bridge.js";
 import { type OpenLink, OpenLinks } from "./open-links.js";
 import { WakeUp } from "./wake-up-timer.js";
 
@@ -44,7 +44,7 @@ export interface NativeDriverOptions {
   readonly logger: Logger;
   readonly listener: EngineListener;
   readonly legacy: Pick<
-    LegacyMembers,
+    LegacyBridge,
     "onDialect" | "onOriginals" | "onSilentOriginal" | "onNativeStep"
   >;
   readonly admission: Admission;
@@ -390,7 +390,7 @@ export class NativeDriver {
 function costOf(frame: Frame, records: number): number {
   switch (frame.type) {
     case "probe":
-    case "ask":
+    case "indirect-probe":
       return 1;
     case "symbols-request":
       return Math.max(1, records / RECORDS_PASSED);

@@ -28,9 +28,9 @@ import type { ExplainedStep } from "../members/explained-step.js";
 import type { MessagesDriver, MessagesListener } from "../messages/messages-driver.js";
 import { type EngineStats, queuesOf } from "../monitoring/stats.js";
 import { Admission } from "../security/link-admission.js";
-import { WallClock } from "./clock-offset.js";
+import { ClockOffset } from "./clock-offset.js";
 import type { Engine, EngineListener, EngineSetup } from "./engine.js";
-import { LegacyMembers } from "./legacy-bridge.js";
+import { LegacyBridge } from "./legacy-bridge.js";
 import { NativeDriver } from "./native-driver.js";
 
 /** What a native engine is made from. */
@@ -54,9 +54,9 @@ export class NativeEngine implements Engine {
   readonly messages: MessagesDriver;
   readonly onCall: CallHandler;
   readonly #driver: NativeDriver;
-  readonly #legacy: LegacyMembers;
+  readonly #legacy: LegacyBridge;
   readonly #environment: Environment;
-  readonly #wallClock: WallClock;
+  readonly #clockOffset: ClockOffset;
   readonly #limits: Limits;
   readonly #leaveTimeoutMs: number;
   #isLeaving = false;
@@ -65,7 +65,7 @@ export class NativeEngine implements Engine {
     const { address, options, environment, listener } = setup;
     const { limits } = options;
     this.#environment = environment;
-    this.#wallClock = new WallClock(environment);
+    this.#clockOffset = new ClockOffset(environment);
     this.#limits = limits;
     this.#leaveTimeoutMs = options.timing.leaveTimeoutMs;
     this.native = new Node(
@@ -86,7 +86,7 @@ export class NativeEngine implements Engine {
       },
       environment.now(),
     );
-    this.#legacy = new LegacyMembers(setup, this.native, () => this.#driver.drain());
+    this.#legacy = new LegacyBridge(setup, this.native, () => this.#driver.drain());
     this.#driver = new NativeDriver({
       core: this.native,
       environment,
@@ -121,8 +121,8 @@ export class NativeEngine implements Engine {
     listener.onMemberEvent(event);
     if (event.type !== "member-failed" && event.type !== "member-left") return;
     const status = event.type === "member-left" ? "left" : "failed";
-    this.messages.onMemberGone(event.member.address, status);
-    this.#legacy.onNativeGone();
+    this.messages.onMemberDead(event.member.address, status);
+    this.#legacy.onNativeDead();
   }
 
   get address(): string {
@@ -153,7 +153,7 @@ export class NativeEngine implements Engine {
     if (this.native.hasYielded) {
       return "another process goes by its address, and keeps it: give one of them another";
     }
-    if (this.native.own.verdict === "live" || this.native.isLeaving) return undefined;
+    if (this.native.own.status === "live" || this.native.isLeaving) return undefined;
     return "the others have declared it failed several times lately: it comes back by itself, within minutes";
   }
 
@@ -171,14 +171,14 @@ export class NativeEngine implements Engine {
   }
 
   details(): readonly MemberDetail[] {
-    const offsetMs = this.#wallClock.offsetMs;
+    const offsetMs = this.#clockOffset.offsetMs;
     const details = this.native.details(offsetMs);
     const originals = this.#legacy.details(offsetMs);
     return originals.length === 0 ? details : [...details, ...originals].sort(compareDetails);
   }
 
   detail(address: string): MemberDetail | undefined {
-    const offsetMs = this.#wallClock.offsetMs;
+    const offsetMs = this.#clockOffset.offsetMs;
     return this.#legacy.detail(address, offsetMs) ?? this.native.detail(address, offsetMs);
   }
 
@@ -210,7 +210,7 @@ export class NativeEngine implements Engine {
   }
 
   explain(address: string): readonly ExplainedStep[] {
-    const offsetMs = this.#wallClock.offsetMs;
+    const offsetMs = this.#clockOffset.offsetMs;
     return [...this.native.explain(address), ...this.#legacy.history.of(address)]
       .sort((a, b) => a.atMs - b.atMs)
       .map((step) => ({ ...step, at: Math.round(step.atMs + offsetMs) }));
@@ -258,14 +258,14 @@ export class NativeEngine implements Engine {
     const { links, rumors, seeds, ...native } = this.native.sizes;
     const { sizes: legacy, counters, roundTrips } = this.#legacy.core;
     const members = this.listSize;
-    const goneMembers = native.gone + legacy.gone;
+    const deadMembers = native.dead + legacy.dead;
     const candidates = native.candidates + legacy.candidates;
     const connections = this.#environment.transport.connectionCount;
     const { unsentBytes, maxUnsentBytes } = this.#driver.links;
     const limits = {
       ...this.#limits,
       // Each of the two protocols keeps as many.
-      maxGoneMembers: 2 * this.#limits.maxGoneMembers,
+      maxDeadMembers: 2 * this.#limits.maxDeadMembers,
       maxConnections: this.#limits.maxConnections + this.#limits.maxLinks,
       maxUnsentBytes,
     };
@@ -278,14 +278,14 @@ export class NativeEngine implements Engine {
       arrivals: this.native.arrivals,
       healthScore: this.healthScore,
       liveMembers: members,
-      goneMembers,
+      deadMembers,
       candidates,
       seeds,
       callsUnderWay: legacy.calls,
       links,
       connections,
       queues: queuesOf(limits, {
-        ...{ members, goneMembers, candidates, seeds, connections, links, rumors, unsentBytes },
+        ...{ members, deadMembers, candidates, seeds, connections, links, rumors, unsentBytes },
         ...this.messages.core.sizes,
       }),
       rejected: sumOf(this.#driver.rejected, this.#legacy.driver.rejected),
@@ -336,7 +336,7 @@ export class NativeEngine implements Engine {
         overlay: () => this.native.overlay(),
         wallMs: (now) => this.native.wallMs(now),
         neighbours: () => this.native.neighbourAddresses,
-        standingOf: (address) => {
+        statusOf: (address) => {
           if (this.native.lists(address)) return "live";
           const member = this.detail(address);
           if (member === undefined) return "unknown";

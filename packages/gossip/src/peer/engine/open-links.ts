@@ -7,7 +7,7 @@ import type { Limits } from "../../core/base/limits.js";
 import type { Frame } from "../../core/links/frames.js";
 import { longestRecordBytes } from "../../core/replication/frame-batches.js";
 import type { Link } from "../../transport/transport.js";
-import { WaitingFrames } from "./send-queue.js";
+import { SendQueue } from "./send-queue.js";
 
 /** Of records on their way over one link: as much as a fast network holds in a round trip. */
 const WINDOW_BYTES = 262_144;
@@ -35,7 +35,7 @@ export interface OpenLink extends Holder {
   partner: string;
   hasSaidHello: boolean;
   /** Records that go once the link has taken what is before them. */
-  readonly waiting: WaitingFrames;
+  readonly waiting: SendQueue;
   /** Messages of applications that wait elsewhere. */
   messageBytes: number;
 }
@@ -91,7 +91,7 @@ export class OpenLinks {
   add(id: number, link: Link, partner: string): void {
     const { caller = partner } = link;
     const letGo = (): void => this.#letGo(id);
-    const waiting = new WaitingFrames();
+    const waiting = new SendQueue();
     const open = {
       id,
       link,
@@ -129,8 +129,8 @@ export class OpenLinks {
     }
     waiting.add(frame);
     this.#countUnsent(open);
-    const { maxMembers, maxGoneMembers } = this.#options.limits;
-    if (waiting.length > maxMembers + maxGoneMembers) this.#letGo(id);
+    const { maxMembers, maxDeadMembers } = this.#options.limits;
+    if (waiting.length > maxMembers + maxDeadMembers) this.#letGo(id);
   }
 
   /** The link has taken some of what was sent. */

@@ -17,10 +17,10 @@ import type { ExplainedStep } from "../members/explained-step.js";
 import { Traffic } from "../monitoring/frame-counters.js";
 import type { KindLogger } from "../monitoring/logger.js";
 import { type EngineStats, queuesOf } from "../monitoring/stats.js";
-import { WallClock } from "./clock-offset.js";
+import { ClockOffset } from "./clock-offset.js";
 import type { Engine, EngineSetup } from "./engine.js";
-import { Driver } from "./legacy-driver.js";
-import { OriginalHistory } from "./legacy-history.js";
+import { LegacyDriver } from "./legacy-driver.js";
+import { LegacyHistory } from "./legacy-history.js";
 
 const METADATA_WARNING =
   'the metadata of this peer is told to nobody: failureDetection "immediate" is the seed dialect, which has a place for the name alone; leave the option out to have metadata';
@@ -38,14 +38,14 @@ export class SeedEngine implements Engine {
   readonly links = undefined;
   readonly messages = undefined;
   readonly onCall: CallHandler;
-  readonly #driver: Driver;
+  readonly #driver: LegacyDriver;
   readonly #environment: Environment;
-  readonly #wallClock: WallClock;
+  readonly #clockOffset: ClockOffset;
   readonly #limits: Limits;
   readonly #beginning: Beginning;
   readonly #startedAtMs: number;
   readonly #logger: KindLogger;
-  readonly #history = new OriginalHistory();
+  readonly #history = new LegacyHistory();
   /** Whether our application gave metadata, which nobody is told. */
   #hasMetadata = false;
 
@@ -54,7 +54,7 @@ export class SeedEngine implements Engine {
     const { limits, timing, info, logger } = options;
     this.#environment = environment;
     this.#logger = logger;
-    this.#wallClock = new WallClock(environment);
+    this.#clockOffset = new ClockOffset(environment);
     this.#limits = limits;
     this.#beginning = setup.beginning;
     this.#startedAtMs = environment.now();
@@ -72,7 +72,7 @@ export class SeedEngine implements Engine {
       },
       environment.now(),
     );
-    this.#driver = new Driver(this.core, {
+    this.#driver = new LegacyDriver(this.core, {
       ...setup,
       listener: {
         onCoreChanged: () => listener.onCoreChanged(),
@@ -128,11 +128,11 @@ export class SeedEngine implements Engine {
   }
 
   details(): readonly MemberDetail[] {
-    return [...this.core.details(this.#wallClock.offsetMs)].sort(compareDetails);
+    return [...this.core.details(this.#clockOffset.offsetMs)].sort(compareDetails);
   }
 
   detail(address: string): MemberDetail | undefined {
-    return this.core.detail(address, this.#wallClock.offsetMs);
+    return this.core.detail(address, this.#clockOffset.offsetMs);
   }
 
   /** By the seed's rule everyone watches everyone. */
@@ -168,7 +168,7 @@ export class SeedEngine implements Engine {
   }
 
   explain(address: string): readonly ExplainedStep[] {
-    const { offsetMs } = this.#wallClock;
+    const { offsetMs } = this.#clockOffset;
     return this.#history
       .of(address)
       .map((step) => ({ ...step, at: Math.round(step.atMs + offsetMs) }));
@@ -205,9 +205,9 @@ export class SeedEngine implements Engine {
   }
 
   stats(): EngineStats {
-    const { live, gone, candidates, seeds, calls } = this.core.sizes;
+    const { live, dead, candidates, seeds, calls } = this.core.sizes;
     const connections = this.#environment.transport.connectionCount;
-    const held = { members: live, goneMembers: gone, candidates, seeds, connections };
+    const held = { members: live, deadMembers: dead, candidates, seeds, connections };
     return {
       ...new NodeCounters(),
       ...this.core.counters,
@@ -217,7 +217,7 @@ export class SeedEngine implements Engine {
       arrivals: new Histogram().figures,
       healthScore: this.healthScore,
       liveMembers: live,
-      goneMembers: gone,
+      deadMembers: dead,
       candidates,
       seeds,
       callsUnderWay: calls,

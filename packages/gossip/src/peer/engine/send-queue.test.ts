@@ -2,7 +2,7 @@ import { expect, test } from "vitest";
 import { nativeRecord } from "../../../../../test/support/native-records.js";
 import type { Records, Rumors } from "../../core/links/frames.js";
 import { wholeRecord } from "../../core/membership/own-member.js";
-import { WaitingFrames } from "./send-queue.js";
+import { SendQueue } from "./send-queue.js";
 
 test("rumors go before lists, and each in its order", () => {
   const records = (seq: number): Records => ({ type: "records", seq, records: [], last: true });
@@ -10,9 +10,9 @@ test("rumors go before lists, and each in its order", () => {
     type: "rumors",
     records: [],
     first,
-    accusing: false,
+    unconfirmed: false,
   });
-  const waiting = new WaitingFrames();
+  const waiting = new SendQueue();
   const [one, two, three, four] = [records(1), records(2), rumors(true), rumors(false)];
   for (const frame of [one, three, two, four]) waiting.add(frame);
   expect(waiting.length).toBe(4);
@@ -31,10 +31,10 @@ test("rumors count with their metadata, which may be outdated while they wait, a
     ...nativeRecord("10.0.0.2:7946"),
     metadata: new Map([["key", { value, version: 1 }]]),
   });
-  const waiting = new WaitingFrames();
+  const waiting = new SendQueue();
   waiting.add({ type: "records", seq: 1, records: [record], last: true });
   expect(waiting.byteLength).toBeLessThan(1_000);
-  waiting.add({ type: "rumors", records: [record], first: false, accusing: false });
+  waiting.add({ type: "rumors", records: [record], first: false, unconfirmed: false });
   expect(waiting.byteLength).toBeGreaterThan(60_000);
   while (waiting.take() !== undefined);
   expect(waiting.byteLength).toBe(0);

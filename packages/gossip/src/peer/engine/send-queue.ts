@@ -1,4 +1,4 @@
-// What waits for its turn on one link: rumors before lists, since they are news; each in its order.
+// What waits for its turn on one link: rumors before lists, since they are urgent; each in its order.
 
 import type { Frame, Records, Rumors } from "../../core/links/frames.js";
 import type { SentRecord } from "../../core/membership/member-record.js";
@@ -11,7 +11,7 @@ const RECORD_BYTES = 8;
  * Frames of records that wait. Those of lists hold records that are known anyway, and take memory for the frames alone;
  * a rumor may be outdated by the time that it goes, and nobody else hold its record.
  */
-export class WaitingFrames {
+export class SendQueue {
   readonly #rumors: Rumors[] = [];
   readonly #records: Records[] = [];
   #byteLength = 0;

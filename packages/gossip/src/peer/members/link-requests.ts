@@ -25,7 +25,7 @@ interface LinkAsker {
 }
 
 /** Who waits, by the number of the question. */
-export class LinkAskers {
+export class LinkRequests {
   readonly #engine: Pick<Engine, "askLinks" | "linkDetails">;
   readonly #members: MemberList;
   readonly #askers = new Map<number, LinkAsker>();

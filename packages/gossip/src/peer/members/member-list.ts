@@ -4,7 +4,7 @@ import { bracketsHint } from "../../core/base/address.js";
 import { GossipError } from "../../core/base/errors.js";
 import type { Member, MemberDetail, MemberEvent } from "../../core/membership/member.js";
 import type { Engine } from "../engine/engine.js";
-import type { CallerEvidence } from "../routing/call-reports.js";
+import type { CallReports } from "../routing/call-reports.js";
 import { type MemberFilter, predicateOf, withDetail } from "./member-filter.js";
 
 /** Members by address. It does not change. */
@@ -27,15 +27,15 @@ class JsonMap extends Map<string, Member> {
 /** The members of one peer. */
 export class MemberList {
   readonly #engine: Engine;
-  readonly #evidence: CallerEvidence;
+  readonly #callReports: CallReports;
   readonly #checkWake: () => void;
   #live: MemberMap | undefined;
   /** What became of the others; undefined before there was one. */
   #others: "present" | "left" | "failed" | undefined;
 
   /** `checkWake` is called for each who looks. */
-  constructor(engine: Engine, evidence: CallerEvidence, checkWake: () => void) {
-    this.#evidence = evidence;
+  constructor(engine: Engine, callReports: CallReports, checkWake: () => void) {
+    this.#callReports = callReports;
     this.#engine = engine;
     this.#checkWake = checkWake;
   }
@@ -63,7 +63,7 @@ export class MemberList {
   live(where?: MemberFilter): MemberMap {
     this.#checkWake();
     this.#live ??= memberMap(
-      Array.from(this.#engine.members("live"), (member) => this.#evidence.judged(member)),
+      Array.from(this.#engine.members("live"), (member) => this.#callReports.judged(member)),
     );
     if (where === undefined) return this.#live;
     const isPicked = predicateOf(where);
@@ -78,13 +78,13 @@ export class MemberList {
   /** All that is known of each member, the dead included. */
   details(): readonly MemberDetail[] {
     this.#checkWake();
-    return this.#engine.details().map((member) => this.#evidence.judged(member));
+    return this.#engine.details().map((member) => this.#callReports.judged(member));
   }
 
   detail(address: string): MemberDetail | undefined {
     this.#checkWake();
     const member = this.#engine.detail(address);
-    return member && this.#evidence.judged(member);
+    return member && this.#callReports.judged(member);
   }
 
   /**

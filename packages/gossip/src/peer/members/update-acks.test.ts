@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import type { Requests } from "../messages/requests.js";
 import { memberMap } from "./member-list.js";
-import { Sightings } from "./update-acks.js";
+import { UpdateAcks } from "./update-acks.js";
 
 /** Each question has a signal of its own. */
 const asker = (from = "10.0.0.2:7946") => ({ from, signal: new AbortController().signal });
@@ -15,7 +15,7 @@ test("one member has so many questions wait here, and others are answered beside
     },
   };
   let version = 0;
-  const sightings = new Sightings({
+  const updateAcks = new UpdateAcks({
     address: "10.0.0.1:7946",
     requests: requests as unknown as Requests,
     members: () => memberMap([]),
@@ -29,7 +29,7 @@ test("one member has so many questions wait here, and others are answered beside
   await expect(ask(wanted, asker())).rejects.toThrow("too many of yours wait here");
   waiting.push(ask(wanted, asker("10.0.0.3:7946")));
   version = 7;
-  sightings.onCoreChanged();
+  updateAcks.onCoreChanged();
   await Promise.all(waiting);
   await ask(wanted, asker());
 });

@@ -18,7 +18,7 @@ export interface SeenOptions extends Pick<RequestOptions, "signal" | "timeoutMs"
 }
 
 /** What it asks, and with what. */
-export interface SightingsContext {
+export interface UpdateAcksContext {
   readonly address: string;
   readonly requests: Requests;
   members(): MemberMap;
@@ -41,13 +41,13 @@ const MOST_ASKED = MOST_OF_ONE / 2;
 const LATE: ReadonlySet<string> = new Set(["timed-out", "refused", "handler-failed"]);
 
 /** The questions of one peer, and its answers. */
-export class Sightings {
-  readonly #context: SightingsContext;
-  /** Who waits here for news: others, and whoever asks for its turn or for others to come. */
+export class UpdateAcks {
+  readonly #context: UpdateAcksContext;
+  /** Who waits here for updates: others, and whoever asks for its turn or for others to come. */
   readonly #waits: Waits;
   #asking = 0;
 
-  constructor(context: SightingsContext) {
+  constructor(context: UpdateAcksContext) {
     this.#context = context;
     this.#waits = new Waits(context.environment);
     const waiting = new Map<string, number>();

@@ -134,8 +134,8 @@ export class MessagesDriver {
     this.core.handle({ type: "link-over", linkId }, this.#environment.now());
   }
 
-  onMemberGone(address: string, status: "failed" | "left"): void {
-    this.core.handle({ type: "member-gone", address, status }, this.#environment.now());
+  onMemberDead(address: string, status: "failed" | "left"): void {
+    this.core.handle({ type: "member-dead", address, status }, this.#environment.now());
   }
 
   /** A piece of the other side's messages has come. */

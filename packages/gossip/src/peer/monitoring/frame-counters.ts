@@ -10,8 +10,8 @@ export type FrameKind =
   | "records-request"
   | "records"
   | "rumors"
-  | "ask"
-  | "evidence"
+  | "indirect-probe"
+  | "indirect-result"
   | "goodbye"
   | "links-request"
   | "links"
@@ -59,8 +59,8 @@ function newFrameCounts(): FrameCounts {
     "records-request": 0,
     records: 0,
     rumors: 0,
-    ask: 0,
-    evidence: 0,
+    "indirect-probe": 0,
+    "indirect-result": 0,
     goodbye: 0,
     "links-request": 0,
     links: 0,

@@ -17,7 +17,7 @@ import type { FrameCounts } from "./frame-counters.js";
 export type QueueName =
   | SharedResource
   | "members"
-  | "goneMembers"
+  | "deadMembers"
   | "candidates"
   | "seeds"
   | "links"
@@ -87,7 +87,7 @@ export interface PeerStats
   /** Live members, this peer included. */
   readonly liveMembers: number;
   /** Members that failed or left and are remembered. */
-  readonly goneMembers: number;
+  readonly deadMembers: number;
   /** Addresses that wait to be dialled. */
   readonly candidates: number;
   /** Seeds. */
@@ -156,7 +156,7 @@ export function queuesOf(
   const fill = (name: keyof typeof held, limit: number) => ({ length: held[name] ?? 0, limit });
   return {
     members: fill("members", limits.maxMembers),
-    goneMembers: fill("goneMembers", limits.maxGoneMembers),
+    deadMembers: fill("deadMembers", limits.maxDeadMembers),
     candidates: fill("candidates", limits.maxCandidates),
     seeds: fill("seeds", limits.maxSeeds),
     connections: fill("connections", limits.maxConnections),

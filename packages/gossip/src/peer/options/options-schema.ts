@@ -32,7 +32,7 @@ const HIGHEST_MAX_VERSION = 2 ** 31 - 2;
 
 /** Limits that may not be as low as 1, or may be lower. */
 const LEAST_LIMITS: Readonly<Record<string, number>> = {
-  maxGoneMembers: 0,
+  maxDeadMembers: 0,
   maxLinks: 32,
   maxUnsentBytes: 65_536,
   maxRetainedBytes: 1_048_576,
@@ -106,7 +106,7 @@ export const OPTIONS_SCHEMA = v.strictObject({
   ),
   exchangeTimeoutMs: milliseconds(10, 600_000),
   pingTimeoutMs: milliseconds(10, 600_000),
-  goneRetentionMs: milliseconds(1_000, MAX_TIMER_MS),
+  deadRetentionMs: milliseconds(1_000, MAX_TIMER_MS),
   leaveTimeoutMs: milliseconds(0, 600_000),
   dataDir: v.optional(
     v.pipe(

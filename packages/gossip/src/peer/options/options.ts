@@ -52,7 +52,7 @@ export interface PeerOptions {
   readonly advertiseAddress?: string | undefined;
   /**
    * Time between two exchanges that this peer begins, in milliseconds. Default 1,000. From 10 to
-   * 3,600,000. Shorter spreads news and finds failures faster, and costs more CPU and bytes. The first
+   * 3,600,000. Shorter spreads updates and finds failures faster, and costs more CPU and bytes. The first
    * exchange comes at a random moment within the first period.
    */
   readonly pingPeriodMs?: number | undefined;
@@ -135,7 +135,7 @@ export interface PeerOptions {
    * it up to ten minutes. Longer lets it be found again after a longer absence by others than its
    * seeds.
    */
-  readonly goneRetentionMs?: number | undefined;
+  readonly deadRetentionMs?: number | undefined;
   /**
    * The longest time that `leave` spends on telling the others, in milliseconds. Default 5,000. From
    * 0 to 600,000. Those not told find out by their own exchanges.
@@ -220,9 +220,9 @@ export interface ResolvedOptions {
 export function resolveOptions(given: PeerOptions): ResolvedOptions {
   const options: PeerOptions = checkedOptions(OPTIONS_SCHEMA, given, optionError);
   const limits = { ...DEFAULT_LIMITS, ...defined(options.limits ?? {}) };
-  const { pingPeriodMs, exchangeTimeoutMs, pingTimeoutMs, goneRetentionMs, leaveTimeoutMs } =
+  const { pingPeriodMs, exchangeTimeoutMs, pingTimeoutMs, deadRetentionMs, leaveTimeoutMs } =
     options;
-  const times = { pingPeriodMs, exchangeTimeoutMs, pingTimeoutMs, goneRetentionMs, leaveTimeoutMs };
+  const times = { pingPeriodMs, exchangeTimeoutMs, pingTimeoutMs, deadRetentionMs, leaveTimeoutMs };
   const { probeTimeoutMs, ...profile } = PROFILES[options.profile ?? "lan"];
   const timing = { ...DEFAULT_TIMING, ...profile, ...defined(times) };
   const seeds = options.seeds ?? [];

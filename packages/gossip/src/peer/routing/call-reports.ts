@@ -10,7 +10,7 @@ import { REPORT_PERIOD_MS } from "../../core/routing/routing-timing.js";
 import { WakeUp, type WakeUpEnvironment } from "../engine/wake-up-timer.js";
 
 /** What the evidence works on. */
-export interface EvidenceContext {
+export interface CallReportsContext {
   readonly address: string;
   readonly environment: WakeUpEnvironment;
   isLive(address: string): boolean;
@@ -21,17 +21,17 @@ export interface EvidenceContext {
 const DEGRADED = { health: "degraded", reason: "most of its callers find it failing" } as const;
 
 /** The evidence of one peer. */
-export class CallerEvidence {
+export class CallReports {
   /** The calls that the application has reported, by outcome. */
   readonly counts: Record<CallOutcome, number> = { ok: 0, failed: 0 };
-  readonly #context: EvidenceContext;
+  readonly #context: CallReportsContext;
   readonly #outcomes = new CallOutcomes();
   readonly #degraded = new DegradedMembers();
   readonly #wakeUp: WakeUp;
   #nextReportAtMs = 0;
   #isOver = false;
 
-  constructor(context: EvidenceContext) {
+  constructor(context: CallReportsContext) {
     this.#context = context;
     this.#wakeUp = new WakeUp(context.environment, () => this.#onReportTimeout());
   }

@@ -17,7 +17,7 @@ import { Calm } from "./calm.js";
 import { ClockChecker } from "./clock.js";
 import { DialChecker } from "./dials.js";
 import { EventStreamChecker } from "./event-stream.js";
-import { VerdictChecker } from "./failure-declarations.js";
+import { DeclarationChecker } from "./failure-declarations.js";
 import { LeaveChecker } from "./leaves.js";
 import { InvariantChecker } from "./legacy-rules.js";
 import { NativeInvariantChecker } from "./native-rules.js";
@@ -106,7 +106,7 @@ export class CheckerSet implements StepObserver {
         : []),
       ...(isNative
         ? [
-            new VerdictChecker(violate),
+            new DeclarationChecker(violate),
             new ClockChecker(sim, violate),
             new PromisedTimesChecker({ sim, calm: this.#calm, words: this.#words, basis, violate }),
           ]
@@ -145,7 +145,7 @@ export class CheckerSet implements StepObserver {
 
   /** What is asked once all agree and all is calm: everyone's words, and what rest costs. */
   checkAtRest(): void {
-    // By now no report of a member that lied waits for the accused any more.
+    // By now no report of a member that lied waits for its subject any more.
     this.#isDeceived = false;
     this.#words.checkAll(this.groups);
     const rest = this.watchRest();

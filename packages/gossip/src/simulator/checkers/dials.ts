@@ -10,7 +10,7 @@ import type { Violate } from "./violation.js";
 const SECOND_MS = 1_000;
 /**
  * The rests after dials in vain begin at 250 ms, half of which is drawn, and double: of a queue, of a seed and of
- * a neighbour (`GONE_BACKOFF`, `SEED_BACKOFF`, `LINK_BACKOFF`). Four dials to one address fit in a second.
+ * a neighbour (`DEAD_BACKOFF`, `SEED_BACKOFF`, `LINK_BACKOFF`). Four dials to one address fit in a second.
  */
 const DIALS_TO_EACH = 4;
 /** Some addresses are dialled for several of these reasons at once, and for messages and probes. */

@@ -1,4 +1,4 @@
-// How a member may be declared failed: at once only with the findings of most of its watchers, and with an
+// How a member may be declared failed: at once only with the results of most of its watchers, and with an
 // expiry that all peers share.
 
 import type { HistoryStep } from "../../core/membership/history.js";
@@ -25,31 +25,31 @@ interface Findings {
 }
 
 /** Checks each declaration. */
-export class VerdictChecker implements StepObserver {
+export class DeclarationChecker implements StepObserver {
   readonly #violate: Violate;
-  readonly #findings = new Map<SimPeer, Findings>();
+  readonly #results = new Map<SimPeer, Findings>();
 
   constructor(violate: Violate) {
     this.#violate = violate;
   }
 
   onStart(peer: SimPeer): void {
-    this.#findings.delete(peer);
+    this.#results.delete(peer);
   }
 
   onHistoryStep(observer: SimPeer, address: string, step: HistoryStep): void {
-    const findings = this.#of(observer);
-    findings.declared = undefined;
+    const results = this.#of(observer);
+    results.declared = undefined;
     switch (step.type) {
       case "suspected":
       case "cleared":
-        findings.confirmedBy.delete(address);
+        results.confirmedBy.delete(address);
         break;
-      case "evidence":
-        this.#onFinding(findings, address, step.watcher, step.finding !== "answered");
+      case "indirect-result":
+        this.#onResult(results, address, step.watcher, step.result !== "reachable");
         break;
       case "declared-failed":
-        this.#onDeclared(observer, findings, address, step.reason);
+        this.#onDeclared(observer, results, address, step.reason);
         break;
       default:
         break;
@@ -60,9 +60,9 @@ export class VerdictChecker implements StepObserver {
     if (after === undefined) return;
     this.#checkExpiry(observer, after);
     const { declared } = this.#of(observer);
-    if (declared?.address !== after.address || before?.verdict !== "live") return;
+    if (declared?.address !== after.address || before?.status !== "live") return;
     if (declared.atMs !== observer.host.monotonicMs()) return;
-    if (after.verdict !== "failed" || declared.confirmed >= declared.needed) return;
+    if (after.status !== "failed" || declared.confirmed >= declared.needed) return;
     const { address, confirmed, needed } = declared;
     this.#violate(
       "declared-by-most",
@@ -71,36 +71,36 @@ export class VerdictChecker implements StepObserver {
     );
   }
 
-  #onFinding({ confirmedBy }: Findings, address: string, watcher: string, isSilent: boolean): void {
+  #onResult({ confirmedBy }: Findings, address: string, watcher: string, isSilent: boolean): void {
     const watchers = confirmedBy.get(address) ?? new Set();
     if (isSilent) confirmedBy.set(address, watchers.add(watcher));
     else confirmedBy.delete(address);
   }
 
-  /** A member that answers too rarely is tried by its watchers, of which no findings are told. */
-  #onDeclared(observer: SimPeer, findings: Findings, address: string, reason: string): void {
+  /** A member that answers too rarely is tried by its watchers, of which no results are told. */
+  #onDeclared(observer: SimPeer, results: Findings, address: string, reason: string): void {
     const others = (observer.native?.watchersOf(address) ?? []).filter(
       (watcher) => watcher !== observer.advertised,
     );
-    const confirmed = findings.confirmedBy.get(address)?.size ?? 0;
-    findings.confirmedBy.delete(address);
+    const confirmed = results.confirmedBy.get(address)?.size ?? 0;
+    results.confirmedBy.delete(address);
     if (reason.includes("too rarely") || others.length === 0) return;
     const needed = mostOf(others.length);
-    findings.declared = { address, confirmed, needed, atMs: observer.host.monotonicMs() };
+    results.declared = { address, confirmed, needed, atMs: observer.host.monotonicMs() };
   }
 
-  #checkExpiry(observer: SimPeer, { address, verdict, expiresAt }: MemberRecord): void {
-    const isRight = verdict === "live" ? expiresAt === 0 : expiresAt % EXPIRY_STEP_MINUTES === 0;
+  #checkExpiry(observer: SimPeer, { address, status, expiresAt }: MemberRecord): void {
+    const isRight = status === "live" ? expiresAt === 0 : expiresAt % EXPIRY_STEP_MINUTES === 0;
     if (isRight) return;
-    const message = `${observer.address} holds that ${address} is ${verdict} until minute ${expiresAt}, which others would not`;
+    const message = `${observer.address} holds that ${address} is ${status} until minute ${expiresAt}, which others would not`;
     this.#violate("returns-by-itself", message, { observer: observer.address, subject: address });
   }
 
   #of(observer: SimPeer): Findings {
-    const held = this.#findings.get(observer);
+    const held = this.#results.get(observer);
     if (held !== undefined) return held;
-    const findings = { confirmedBy: new Map(), declared: undefined };
-    this.#findings.set(observer, findings);
-    return findings;
+    const results = { confirmedBy: new Map(), declared: undefined };
+    this.#results.set(observer, results);
+    return results;
   }
 }

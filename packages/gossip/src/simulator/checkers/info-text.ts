@@ -7,9 +7,9 @@ import type { MemberRecord, MetadataEntry } from "../../core/membership/member-r
 /** Records are immutable, and each is compared many times. */
 const TEXTS = new WeakMap<MemberRecord, string>();
 
-/** Equal for equal info, whatever the order of the keys; of a member that is gone all have to agree on its name alone. */
+/** Equal for equal info, whatever the order of the keys; of a member that is dead all have to agree on its name alone. */
 export function infoText(record: MemberRecord): string {
-  const metadata = record.verdict === "live" ? record.metadata : new Map<string, MetadataEntry>();
+  const metadata = record.status === "live" ? record.metadata : new Map<string, MetadataEntry>();
   // A plain name is its own text, unless it could pass for that of another with metadata.
   if (metadata.size === 0 && !record.name.startsWith("[")) return record.name;
   let text = TEXTS.get(record);

@@ -218,13 +218,13 @@ export class InvariantChecker implements StepObserver {
   #checkLimits(peer: SimPeer): void {
     const { core } = peer;
     if (core === undefined) return;
-    const { live, gone, candidates, seeds, calls } = core.sizes;
+    const { live, dead, candidates, seeds, calls } = core.sizes;
     const limits = this.#limits;
     // Of the rotation; of the dial queue, of the seeds and of leaving.
     const maxCalls = limits.maxExchanges + 3 * limits.maxDials;
     const isWithin =
       live <= limits.maxMembers &&
-      gone <= limits.maxGoneMembers &&
+      dead <= limits.maxDeadMembers &&
       candidates <= limits.maxCandidates &&
       seeds <= limits.maxSeeds &&
       calls <= maxCalls &&

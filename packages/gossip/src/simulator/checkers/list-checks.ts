@@ -16,12 +16,12 @@ const MERGED_RECORDS = 4;
 /** What a core keeps beside its list that is not that of the list. */
 export function* keptWrongly(core: Node): Generator<string> {
   const sum = new TableDigest();
-  let [live, gone] = [0, 0];
+  let [live, dead] = [0, 0];
   for (const { address, record, isUnreachable } of core.entries()) {
     sum.add(record);
     // Whatever others say of a peer, it is there for itself.
     if (address === core.address) live += 1;
-    else if (record.verdict !== "live") gone += 1;
+    else if (record.status !== "live") dead += 1;
     else if (!isUnreachable) live += 1;
   }
   if (!sameFingerprint(sum.fingerprint, core.fingerprint)) yield "fingerprint";
@@ -37,7 +37,7 @@ export function* keptWrongly(core: Node): Generator<string> {
   });
   if (!isSame) yield "sketch";
   const { sizes } = core;
-  if (sizes.live !== live || sizes.gone !== gone) yield "count of members";
+  if (sizes.live !== live || sizes.dead !== dead) yield "count of members";
 }
 
 /** What the metadata of all others takes, as the core counts it; what a peer says itself is never refused. */
@@ -56,8 +56,8 @@ const TEXTS = new WeakMap<MemberRecord, string>();
 function recordText(record: MemberRecord): string {
   let text = TEXTS.get(record);
   if (text === undefined) {
-    const { address, generation, incarnation, version, verdict } = record;
-    text = [address, generation, incarnation, version, verdict, infoText(record)].join("\0");
+    const { address, generation, incarnation, version, status } = record;
+    text = [address, generation, incarnation, version, status, infoText(record)].join("\0");
     TEXTS.set(record, text);
   }
   return text;
@@ -139,7 +139,7 @@ function sameInAll(a: MemberRecord, b: MemberRecord): boolean {
   const isSameLife =
     a.generation === b.generation &&
     a.incarnation === b.incarnation &&
-    a.verdict === b.verdict &&
+    a.status === b.status &&
     a.expiresAt === b.expiresAt;
   return isSameLife && a.version === b.version && infoText(a) === infoText(b);
 }

@@ -10,7 +10,7 @@ import {
 } from "../../core/base/detection-timing.js";
 import { DEFAULT_LIMITS, type Limits } from "../../core/base/limits.js";
 import { MAX_GENERATION_LEAD_MS } from "../../core/base/own-record.js";
-import { QUALITY_CHECK_VERDICT } from "../../core/detection/detector.js";
+import { QUALITY_CHECK_REASON } from "../../core/detection/detector.js";
 import type { MemberRecord } from "../../core/membership/member-record.js";
 import type { TableChange } from "../../core/membership/membership-table.js";
 import type { FaultKind, StepObserver } from "../observers.js";
@@ -79,8 +79,8 @@ export class NativeInvariantChecker implements StepObserver {
   readonly #mergeOrder = new MergeOrder();
   /** What each process holds of itself. */
   readonly #own = new Map<SimPeer, { readonly life: number; readonly record: MemberRecord }>();
-  /** The verdicts that were passed on each address: who failed repeatedly is long on rejoin back-off. */
-  readonly #verdicts = new Map<string, Set<string>>();
+  /** The declarations that were passed on each address: who failed repeatedly is long on rejoin back-off. */
+  readonly #declarations = new Map<string, Set<string>>();
   readonly #clockSetAtMs = new Map<SimProcess, number>();
   #otherFaultAtMs = Number.NEGATIVE_INFINITY;
   /** When each peer last heard something. */
@@ -131,7 +131,7 @@ export class NativeInvariantChecker implements StepObserver {
     if (address === observer.advertised) return this.#onOwn(observer, after);
     const subject = this.#sim.peerAt(address);
     if (subject === undefined) {
-      // What a member that lied has invented is remembered as gone for a while.
+      // What a member that lied has invented is remembered as dead for a while.
       if (this.#wasDeceived && !change.isListed) return;
       this.#violate("returns-by-itself", `${observer.address} lists ${address}, which is no peer`);
       return;
@@ -139,10 +139,10 @@ export class NativeInvariantChecker implements StepObserver {
     this.#checkWords(observer, before, after);
     this.#checkMergeOrder(after);
     if (change.wasListed && !change.isListed) this.#checkRemoval(observer, subject, after);
-    if (after.verdict === "failed") this.#noteVerdict(after);
+    if (after.status === "failed") this.#noteDeclaration(after);
     // What a peer does not list, for whatever reason, a person can take off all lists.
-    if (after.verdict === "forgotten" && !change.wasListed) this.#noteVerdict(after);
-    if (after.verdict === "forgotten") this.#checkForgetting(observer, after);
+    if (after.status === "forgotten" && !change.wasListed) this.#noteDeclaration(after);
+    if (after.status === "forgotten") this.#checkForgetting(observer, after);
   }
 
   /**
@@ -187,8 +187,8 @@ export class NativeInvariantChecker implements StepObserver {
   /** Only its owner raises a counter of a member, or writes its info; nobody sees a counter fall. */
   #checkWords(observer: SimPeer, before: MemberRecord | undefined, after: MemberRecord): void {
     const fault = this.#words.faultOf(after);
-    // Of who is gone nobody contradicts what a member said that lied: it is remembered until it expires.
-    const isLastingLie = this.#wasDeceived && after.verdict !== "live";
+    // Of who is dead nobody contradicts what a member said that lied: it is remembered until it expires.
+    const isLastingLie = this.#wasDeceived && after.status !== "live";
     if (fault !== undefined && !isLastingLie) {
       this.#violate("owner-writes", `${observer.address} holds ${fault}`);
     }
@@ -208,32 +208,32 @@ export class NativeInvariantChecker implements StepObserver {
 
   /** Who left or failed comes back by a higher incarnation or generation alone. */
   #checkReturn(observer: SimPeer, before: MemberRecord, after: MemberRecord): void {
-    if (before.verdict === "live" || after.verdict !== "live") return;
+    if (before.status === "live" || after.status !== "live") return;
     if (after.generation !== before.generation || after.incarnation > before.incarnation) return;
     this.#violate(
       "returns-by-itself",
-      `${observer.address} lists ${after.address} again, which did not rise above ${before.verdict}`,
+      `${observer.address} lists ${after.address} again, which did not rise above ${before.status}`,
     );
   }
 
-  /** Who is gone is remembered until its time, or until there are too many. */
+  /** Who is dead is remembered until its time, or until there are too many. */
   #checkForgotten(observer: SimPeer, before: MemberRecord | undefined): void {
     const core = observer.native;
     if (before === undefined || core === undefined) return;
-    if (core.sizes.gone >= this.#limits.maxGoneMembers) return;
+    if (core.sizes.dead >= this.#limits.maxDeadMembers) return;
     const leftMs = before.expiresAt * 60_000 - core.commonMs(observer.host.monotonicMs());
     if (leftMs <= 0 || isBeyondBelief(observer, before)) return;
-    const { address, verdict } = before;
+    const { address, status } = before;
     this.#violate(
       "returns-by-itself",
-      `${observer.address} forgot that ${address} is ${verdict} before its time`,
+      `${observer.address} forgot that ${address} is ${status} before its time`,
     );
   }
 
   /** Only who failed or left can be taken off the lists. */
   #checkForgetting(observer: SimPeer, record: MemberRecord): void {
     if (this.#isKnown(record) || this.#words.hasLeft(record)) return;
-    const what = `forgot ${record.address}, which nobody held to be gone`;
+    const what = `forgot ${record.address}, which nobody held to be dead`;
     this.#violate("no-false-removal", `${observer.address} ${what}`);
   }
 
@@ -249,21 +249,21 @@ export class NativeInvariantChecker implements StepObserver {
 
   /** How long ago a trouble may lie that explains a removal. */
   #explainedMs(observer: SimPeer, address: string, after: MemberRecord): number {
-    if (after.verdict === "live") return OWN_DOUBT_MS + this.#slowerMs;
+    if (after.status === "live") return OWN_DOUBT_MS + this.#slowerMs;
     return (isTried(observer, address) ? QUALITY_CHECKS_MS : TROUBLE_MS) + this.#slowerMs;
   }
 
   /** Who runs, was reached by most and did not stand still is removed by nobody that most reach. */
   #checkRemoval(observer: SimPeer, subject: SimPeer, after: MemberRecord): void {
     if (observer.hasYielded || subject.hasYielded) return;
-    if (after.verdict !== "live" && this.#isKnown(after)) return;
-    if (after.verdict === "left" || !this.#isAsItWas(subject, after)) return;
+    if (after.status !== "live" && this.#isKnown(after)) return;
+    if (after.status === "left" || !this.#isAsItWas(subject, after)) return;
     const withinMs = this.#explainedMs(observer, subject.address, after);
     const { sound, reached } = this.#reach.othersOf(subject, withinMs);
     if (!this.#reach.wasSound(subject, withinMs) || reached === 0) return;
     if (this.#reach.wasForgotten(subject, withinMs)) return;
     if (!this.#isConnected(observer, withinMs)) return;
-    const isOwnDoubt = after.verdict === "live";
+    const isOwnDoubt = after.status === "live";
     if (isOwnDoubt && (this.#hearsNobody(observer) || !this.#reach.wasSound(observer, withinMs))) {
       return;
     }
@@ -288,9 +288,9 @@ export class NativeInvariantChecker implements StepObserver {
     return clockSetAtMs > sinceMs && this.#otherFaultAtMs > sinceMs;
   }
 
-  /** True when that verdict was passed before: what is left is that all hear of it. */
+  /** True when that declaration was passed before: what is left is that all hear of it. */
   #isKnown({ address, generation, incarnation }: MemberRecord): boolean {
-    return this.#verdicts.get(address)?.has(`${generation} ${incarnation}`) === true;
+    return this.#declarations.get(address)?.has(`${generation} ${incarnation}`) === true;
   }
 
   /** True when the process of which something is said still runs. */
@@ -310,13 +310,13 @@ export class NativeInvariantChecker implements StepObserver {
     return this.#sim.nowMs - heardAtMs > SILENCE_MS && !this.#reach.wasSound(observer, TROUBLE_MS);
   }
 
-  #noteVerdict({ address, generation, incarnation }: MemberRecord): void {
-    const verdicts = this.#verdicts.get(address) ?? new Set();
-    this.#verdicts.set(address, verdicts.add(`${generation} ${incarnation}`));
+  #noteDeclaration({ address, generation, incarnation }: MemberRecord): void {
+    const declarations = this.#declarations.get(address) ?? new Set();
+    this.#declarations.set(address, declarations.add(`${generation} ${incarnation}`));
   }
 
   #longestRejoinBackoffMs(): number {
-    const failures = Math.max(0, ...Array.from(this.#verdicts.values(), ({ size }) => size));
+    const failures = Math.max(0, ...Array.from(this.#declarations.values(), ({ size }) => size));
     if (failures < 2) return 0;
     return Math.min(MAX_REJOIN_BACKOFF_MS, REJOIN_BACKOFF_BASE_MS * 2 ** (failures - 2));
   }
@@ -352,11 +352,11 @@ export class NativeInvariantChecker implements StepObserver {
   #checkLimits(peer: SimPeer): void {
     const { native: core, connectionCount } = peer;
     if (core === undefined) return;
-    const { live, gone, candidates, seeds, links, rumors, suspected } = core.sizes;
+    const { live, dead, candidates, seeds, links, rumors, suspected } = core.sizes;
     const limits = this.#limits;
     const isWithin =
       live <= limits.maxMembers &&
-      gone <= limits.maxGoneMembers &&
+      dead <= limits.maxDeadMembers &&
       candidates <= limits.maxCandidates &&
       seeds <= limits.maxSeeds &&
       links <= limits.maxLinks &&
@@ -374,10 +374,10 @@ export class NativeInvariantChecker implements StepObserver {
   }
 }
 
-/** True when the observer has just convicted that member for answering too rarely. */
+/** True when the observer has just declared that member failed for answering too rarely. */
 function isTried(observer: SimPeer, address: string): boolean {
   const last = observer.native?.explain(address).at(-1);
-  return last?.type === "declared-failed" && last.reason === QUALITY_CHECK_VERDICT;
+  return last?.type === "declared-failed" && last.reason === QUALITY_CHECK_REASON;
 }
 
 /** True when by the time that peer judges by a generation is one that nobody believes: it begins anew. */

@@ -1,5 +1,5 @@
 // What originals list of peers of our kind: some time after the last fault those that run, each by its
-// name, and none that is gone. What originals do to each other is their own affair.
+// name, and none that is dead. What originals do to each other is their own affair.
 
 import type { FaultKind, StepObserver } from "../observers.js";
 import type { SimOriginal } from "../original.js";
@@ -13,7 +13,7 @@ import type { OwnWordsChecker } from "./written-info.js";
 const SETTLED_PERIODS = 10;
 /**
  * Who has nobody of its kind to ask, or goes by the seed's rule, dials once more before it tells originals
- * that one is gone: of a vanished host that takes some seconds.
+ * that one is dead: of a vanished host that takes some seconds.
  */
 const SECOND_DIAL_MS = 10_000;
 /** Calls on connections that hang without a word have to time out first. */
@@ -78,7 +78,7 @@ export class OriginalListsChecker implements StepObserver {
       const name = listed.get(peer.advertised);
       const said = peer.isRunning && !peer.isLeaving ? words.of(peer)?.name : undefined;
       const key = `${original.address} ${peer.address}`;
-      // Whom none of ours has ever met, since all were started anew, nobody can tell to be gone.
+      // Whom none of ours has ever met, since all were started anew, nobody can tell to be dead.
       const isKnown =
         said !== undefined || sim.running.some((one) => one.remembers(peer.advertised));
       // Of whom an original has no more than an answered ping, as of one that was leaving by then, nobody can tell
@@ -105,7 +105,7 @@ export class OriginalListsChecker implements StepObserver {
     said: string | undefined,
   ): void {
     const listed = name === undefined ? "does not list" : `lists as "${name}"`;
-    const truth = said === undefined ? "which is gone" : `which says that it is "${said}"`;
+    const truth = said === undefined ? "which is dead" : `which says that it is "${said}"`;
     const message = `${address} ${listed} ${peer.address}, ${truth}`;
     this.#context.violate("original-lists", message, { subject: peer.address });
   }

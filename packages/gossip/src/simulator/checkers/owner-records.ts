@@ -9,7 +9,7 @@ interface Words {
   version: number;
   /** The info, by the version that it was written at. */
   readonly infos: Map<number, Set<string>>;
-  /** The names, each with the version that it was written at: of who is gone others keep no more. */
+  /** The names, each with the version that it was written at: of who is dead others keep no more. */
   readonly names: Set<string>;
   /** The incarnations that left. */
   readonly left: Set<number>;
@@ -21,7 +21,7 @@ export class OwnerWords {
 
   /** The owner holds this of itself. */
   note(record: MemberRecord): void {
-    const { address, generation, incarnation, version, verdict } = record;
+    const { address, generation, incarnation, version, status } = record;
     const generations = this.#byAddress.get(address) ?? new Map<number, Words>();
     this.#byAddress.set(address, generations);
     const words = generations.get(generation) ?? newWords();
@@ -31,7 +31,7 @@ export class OwnerWords {
     const infos = words.infos.get(version) ?? new Set();
     words.infos.set(version, infos.add(ownInfoText(record)));
     words.names.add(nameAt(record));
-    if (verdict === "left") words.left.add(incarnation);
+    if (status === "left") words.left.add(incarnation);
   }
 
   /** True when the member has said that it leaves. */
@@ -41,7 +41,7 @@ export class OwnerWords {
 
   /** What is held of a member that it never said; undefined where it said all of it. */
   faultOf(record: MemberRecord): string | undefined {
-    const { address, generation, incarnation, version, verdict } = record;
+    const { address, generation, incarnation, version, status } = record;
     const words = this.#byAddress.get(address)?.get(generation);
     if (words === undefined) return `generation ${generation} of ${address}, which never began one`;
     if (incarnation > words.incarnation) {
@@ -51,13 +51,13 @@ export class OwnerWords {
       return `version ${version} of ${address}, which never wrote more than ${words.version}`;
     }
     const isItsOwn =
-      verdict === "live"
+      status === "live"
         ? words.infos.get(version)?.has(infoText(record))
         : words.names.has(nameAt(record));
     if (isItsOwn !== true) {
       return `info of ${address} at version ${version} that it never wrote`;
     }
-    if (verdict === "left" && !words.left.has(incarnation)) {
+    if (status === "left" && !words.left.has(incarnation)) {
       return `that ${address} left at incarnation ${incarnation}, which it did not`;
     }
     return undefined;
@@ -79,9 +79,9 @@ export function fallenBetween(before: MemberRecord, after: MemberRecord): string
   return undefined;
 }
 
-/** The info of a record that its owner holds: it keeps that while others hold it as gone. */
+/** The info of a record that its owner holds: it keeps that while others hold it as dead. */
 export function ownInfoText(record: MemberRecord): string {
-  return infoText(record.verdict === "live" ? record : { ...record, verdict: "live" });
+  return infoText(record.status === "live" ? record : { ...record, status: "live" });
 }
 
 function nameAt({ name, version }: MemberRecord): string {

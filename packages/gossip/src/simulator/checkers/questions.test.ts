@@ -37,14 +37,14 @@ test.each<[string, (account: QuestionAccount) => void]>([
   ],
   ["it does not run, and that is said", (account) => account.onReply(1, failed("refused"))],
   [
-    "it runs, and its member is gone",
+    "it runs, and its member is dead",
     (account) => {
       account.onReply(1, failed("member-failed"));
       account.onServed(1, ASKED);
     },
   ],
   [
-    "its asker is gone",
+    "its asker is dead",
     (account) => {
       account.onGivenUp(1);
       account.checkEnded();

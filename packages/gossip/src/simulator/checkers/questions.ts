@@ -72,7 +72,7 @@ export class QuestionAccount {
     this.#violate(`question ${number} ended without a reply of ${[...waiting].join(", ")}`, asker);
   }
 
-  /** Nobody waits for it any more: its asker is gone. */
+  /** Nobody waits for it any more: its asker is dead. */
   onGivenUp(number: number): void {
     this.#asked.get(number)?.waiting.clear();
   }

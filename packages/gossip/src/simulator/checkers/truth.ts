@@ -91,7 +91,7 @@ export class TruthChecker implements StepObserver {
         : "is not joined, and not why";
       this.#tell(peer, `${peer.address} says that it ${what}`);
     }
-    const isListed = !peer.hasYielded && (peer.native?.own.verdict ?? "live") === "live";
+    const isListed = !peer.hasYielded && (peer.native?.own.status ?? "live") === "live";
     // Whether a person has forgotten them, or time has, is not known here.
     if (this.#lone.has(peer) && !peer.peer.details().some(({ status }) => status === "failed"))
       return;
@@ -105,16 +105,16 @@ export class TruthChecker implements StepObserver {
   }
 
   #checkStats(peer: SimPeer): void {
-    const { liveMembers, goneMembers, queues } = peer.peer.stats();
+    const { liveMembers, deadMembers, queues } = peer.peer.stats();
     const members = peer.peer.members().size;
-    const gone = [...(peer.native?.entries() ?? [])].filter(
-      ({ address, record }) => record.verdict !== "live" && address !== peer.advertised,
+    const dead = [...(peer.native?.entries() ?? [])].filter(
+      ({ address, record }) => record.status !== "live" && address !== peer.advertised,
     ).length;
     if (liveMembers !== members) {
       this.#tell(peer, `${peer.address} counts ${liveMembers} live members, and lists ${members}`);
     }
-    if (goneMembers < gone) {
-      this.#tell(peer, `${peer.address} counts ${goneMembers} gone members, and holds ${gone}`);
+    if (deadMembers < dead) {
+      this.#tell(peer, `${peer.address} counts ${deadMembers} dead members, and holds ${dead}`);
     }
     for (const [name, { length, limit }] of Object.entries(queues)) {
       if (length <= limit || MAY_BE_MORE.has(name)) continue;
@@ -125,9 +125,9 @@ export class TruthChecker implements StepObserver {
 
   /** Whoever is not live any more, of that there is something to tell, and the end of it fits. */
   #checkExplained(peer: SimPeer): void {
-    const gone = peer.peer.details().filter(({ status }) => status !== "live");
-    if (gone.length > EXPLAINED_MEMBERS) return;
-    for (const member of gone) {
+    const dead = peer.peer.details().filter(({ status }) => status !== "live");
+    if (dead.length > EXPLAINED_MEMBERS) return;
+    for (const member of dead) {
       if (member.dialect !== "native") continue;
       const steps = peer.peer.explain(member.address);
       if (tellsOf(member, steps)) continue;
@@ -172,6 +172,6 @@ const ENDS: ReadonlySet<string> = new Set(["changed", "declared-failed", "out-of
 /** True when the steps end with what the member is shown as. */
 function tellsOf({ status }: Member, steps: readonly ExplainedStep[]): boolean {
   const last = steps.findLast(({ type }) => ENDS.has(type));
-  if (last?.type === "changed") return last.verdict === status;
+  if (last?.type === "changed") return last.status === status;
   return last !== undefined && status === "failed";
 }

@@ -867,7 +867,7 @@ export type Step = Message<"gossip.admin.v1.Step"> & {
   at?: Timestamp | undefined;
 
   /**
-   * Such as "suspected", "asked", "evidence", "cleared", "declared-failed", "changed".
+   * Such as "suspected", "asked", "indirect-result", "cleared", "declared-failed", "changed".
    *
    * @generated from field: string type = 2;
    */
@@ -2544,14 +2544,14 @@ export enum EventType {
   SUSPECTED = 3,
 
   /**
-   * A suspicion ended without a verdict.
+   * A suspicion ended without a declaration.
    *
    * @generated from enum value: EVENT_TYPE_CLEARED = 4;
    */
   CLEARED = 4,
 
   /**
-   * The peer that is asked rose above a verdict on itself.
+   * The peer that is asked rose above a declaration on itself.
    *
    * @generated from enum value: EVENT_TYPE_REFUTED = 5;
    */
