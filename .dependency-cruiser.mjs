@@ -10,9 +10,10 @@ const mayImport = {
   adapters: ["core", "transport", "peer"],
   simulator: ["core", "wire", "transport", "peer"],
   metrics: ["core", "wire", "transport", "peer", "simulator"],
-  admin: ["core", "gen", "wire", "transport", "peer", "simulator", "metrics"],
+  internal: ["core", "wire", "transport", "peer", "simulator", "metrics"],
+  admin: ["gen", "internal"],
   dashboard: ["gen"],
-  cli: ["core", "gen", "wire", "transport", "peer", "simulator", "metrics", "admin", "dashboard"],
+  cli: ["gen", "internal", "admin"],
 };
 
 const folders = Object.keys(mayImport);

@@ -43,7 +43,7 @@ export default defineConfig({
         find: /^gossip\/(cron|events|grpc|http|socket\.io|undici)$/,
         replacement: sourceOf("gossip/src/adapters/$1.ts"),
       },
-      { find: /^gossip\/internal\/(.+)\.js$/, replacement: sourceOf("gossip/src/$1.ts") },
+      { find: /^gossip\/internal\/(.+)\.js$/, replacement: sourceOf("gossip/src/internal/$1.ts") },
       { find: /^gossip-agent$/, replacement: sourceOf("agent/src/admin/index.ts") },
     ],
   },

@@ -5,7 +5,6 @@ import {
   copyFileSync,
   cpSync,
   mkdirSync,
-  readdirSync,
   readFileSync,
   rmSync,
   symlinkSync,
@@ -18,30 +17,13 @@ import {
   INJECTING_MODULES,
   withoutInjectedStyles,
 } from "../packages/agent/src/dashboard/injected-styles.js";
+import { bundle, PACKAGES } from "./bundle.js";
 
 /** Laid out as the packages are: the code looks for the library, its version and the page from where it is. */
 const PLACE = ".cache/demo";
-const PACKAGES = ["packages/gossip", "packages/agent"];
 const PAGE = join(PLACE, "packages/agent/dist/dashboard");
 const PAGE_SOURCE = "packages/agent/src/dashboard";
 const TARGET = "es2022";
-
-/** Each file by itself; what it imports is found where it is. */
-async function buildCode(folder: string): Promise<void> {
-  const source = join(folder, "src");
-  const files = readdirSync(source, { recursive: true, encoding: "utf8" })
-    .map((file) => join(source, file))
-    .filter((file) => file.endsWith(".ts") && !file.endsWith(".test.ts"));
-  await build({
-    entryPoints: files.filter((file) => !file.startsWith(join(PAGE_SOURCE, "/"))),
-    outbase: source,
-    outdir: join(PLACE, folder, "dist"),
-    format: "esm",
-    platform: "node",
-    target: "node20",
-    logLevel: "warning",
-  });
-}
 
 const withoutInjected: Plugin = {
   name: "without-injected-styles",
@@ -97,4 +79,7 @@ for (const folder of PACKAGES) {
 mkdirSync(join(PLACE, "node_modules"));
 // A junction, which Windows makes for anyone.
 symlinkSync(resolve(PLACE, "packages/gossip"), join(PLACE, "node_modules/gossip"), "junction");
-await Promise.all([...PACKAGES.map(buildCode), buildPage()]);
+await Promise.all([
+  ...PACKAGES.map((folder) => bundle(folder, join(PLACE, folder, "dist"))),
+  buildPage(),
+]);

@@ -20,6 +20,8 @@ export const ROOT = fileURLToPath(new URL("..", import.meta.url));
 
 /** Where the compiler's settings of the command line are: before there were two packages, all was one. */
 const PROJECTS = ["packages/agent", "src"];
+/** Before it was there, tsc wrote the code. */
+const BUILD_CODE = "scripts/build-code.ts";
 /** The folders of our packages, by their names. */
 const OUR_PACKAGES: ReadonlyMap<string, string> = new Map([
   ["gossip", "gossip"],
@@ -57,10 +59,10 @@ export async function buildRevision(from: string): Promise<BuiltRevision> {
   }
   const tsc = join(source, "node_modules", "typescript", "bin", "tsc");
   const project = PROJECTS.find((path) => existsSync(join(source, path, "tsconfig.json"))) ?? "src";
-  execFileSync(process.execPath, [tsc, "-b", join(source, project), "--noCheck"], {
-    cwd: source,
-    stdio: "inherit",
-  });
+  const argv = existsSync(join(source, BUILD_CODE))
+    ? ["--import", "tsx", BUILD_CODE]
+    : [tsc, "-b", join(source, project), "--noCheck"];
+  execFileSync(process.execPath, argv, { cwd: source, stdio: "inherit" });
   const main = join(source, project.replace(/src$/, ""), "dist/cli/main.js");
   if (!existsSync(main)) throw new Error(`${name} has no command line`);
   return { name, source, main };

@@ -127,9 +127,13 @@ test("kill -9 in the midst of writing leaves a whole snapshot, and nothing that 
   const random = seededRandom(7);
   let lastGeneration = 0;
   for (let kill = 0; kill < KILLS; kill += 1) {
-    const writer = spawn(process.execPath, [WRITER, folder, String(lastGeneration)], {
-      stdio: ["ignore", "pipe", "inherit"],
-    });
+    const writer = spawn(
+      process.execPath,
+      ["--import", "tsx", WRITER, folder, String(lastGeneration)],
+      {
+        stdio: ["ignore", "pipe", "inherit"],
+      },
+    );
     const exited = once(writer, "exit");
     // It writes one after the other from now on.
     await once(writer.stdout, "data");

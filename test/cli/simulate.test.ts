@@ -31,7 +31,7 @@ function experiment(...flags: string[]): Promise<Ended> {
 /** The same with a checker that takes every crash for a broken invariant. */
 function simulateBroken(...flags: string[]): Promise<Ended> {
   return simulateWith(
-    `import { CheckerSet } from ${built("simulator/checkers/checker-set.js")};
+    `import { CheckerSet } from ${built("simulator/index.js")};
     const { onFault } = CheckerSet.prototype;
     CheckerSet.prototype.onFault = function (kind, processes) {
       onFault.call(this, kind, processes);
@@ -46,7 +46,7 @@ function simulateBroken(...flags: string[]): Promise<Ended> {
 /** The same, where that happens as soon as the run of a seed begins. */
 function simulateWhere(happens: string, seed: number, ...flags: string[]): Promise<Ended> {
   return simulateWith(
-    `import { Simulator } from ${built("simulator/simulator.js")};
+    `import { Simulator } from ${built("simulator/index.js")};
     const { runFor } = Simulator.prototype;
     Simulator.prototype.runFor = function (durationMs) {
       if (this.seed === ${seed}) ${happens};
@@ -137,7 +137,7 @@ describe("many random runs", () => {
   test("add up the doubtful removals", async () => {
     const simulateDoubtful = (...flags: string[]): Promise<Ended> =>
       simulateWith(
-        `import { CheckerSet } from ${built("simulator/checkers/checker-set.js")};
+        `import { CheckerSet } from ${built("simulator/index.js")};
         Object.defineProperty(CheckerSet.prototype, "doubtfulRemovals", { get: () => 7 });`,
         ...["--runs", "3", "--peers", "2", ...flags],
       );

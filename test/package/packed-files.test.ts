@@ -38,14 +38,19 @@ describe.each(PACKAGES)("$folder, packed,", ({ folder, path: root, manifest }) =
     packed = filesOf(stdout);
   }, BOUND_MS);
 
-  /** The modules that are compiled one by one; the dashboard is bundled. */
+  /** The modules that have types of their own. */
   const modules = filesIn(root, "src")
     .filter((path) => path.endsWith(".ts") && !path.startsWith("src/dashboard/"))
     .filter((path) => !path.endsWith(".test.ts"))
     .map((path) => path.replace(/^src/, "dist").replace(/\.ts$/, ""));
 
-  test("has each module with its types and its source map", () => {
-    const wanted = modules.flatMap((path) => [`${path}.js`, `${path}.d.ts`, `${path}.js.map`]);
+  test("has the types of each module, and a source map of all code", () => {
+    const wanted = [
+      ...modules.map((path) => `${path}.d.ts`),
+      ...packed
+        .filter((path) => /^dist\/(?!dashboard).*\.js$/.test(path))
+        .map((path) => `${path}.map`),
+    ];
     expect(wanted.length).toBeGreaterThan(100);
     const held = new Set(packed);
     expect(wanted.filter((path) => !held.has(path))).toEqual([]);
@@ -77,7 +82,7 @@ describe.each(PACKAGES)("$folder, packed,", ({ folder, path: root, manifest }) =
     );
     const isMeant = (path: string): boolean =>
       compiled.has(path) ||
-      path.startsWith("dist/dashboard/") ||
+      /^dist\/(chunks|dashboard)\//.test(path) ||
       /^docs\/[\w-]+\.md$/.test(path) ||
       // What the documents lead to.
       /^(deploy|examples|examples\/routing)\/[\w.-]+$/.test(path) ||

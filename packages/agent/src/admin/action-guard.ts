@@ -3,9 +3,7 @@
 
 import { createHash, timingSafeEqual } from "node:crypto";
 import { Code, ConnectError } from "@connectrpc/connect";
-import { RateLimit } from "gossip/internal/core/base/rate-limit.js";
-import type { Logger } from "gossip/internal/peer/monitoring/logger.js";
-import { monotonicMs } from "gossip/internal/transport/platform-timers.js";
+import { type Logger, monotonicMs, RateLimit } from "gossip/internal/peer.js";
 
 /** Lines about refused actions in a second. */
 const MAX_LINES_PER_SECOND = 10;

@@ -1,7 +1,7 @@
 // Failures as gRPC and Connect tell them: a code for programs, and the message for people.
 
 import { Code, ConnectError } from "@connectrpc/connect";
-import { GossipError, type GossipErrorCode } from "gossip/internal/core/base/errors.js";
+import { GossipError, type GossipErrorCode } from "gossip/internal/peer.js";
 
 const CODES: Readonly<Record<GossipErrorCode, Code>> = {
   INVALID_OPTION: Code.InvalidArgument,

@@ -2,13 +2,15 @@
 
 import { create, type MessageInitShape, toBinary } from "@bufbuild/protobuf";
 import { Code, ConnectError } from "@connectrpc/connect";
-import { GossipError } from "gossip/internal/core/base/errors.js";
-import { thrownText } from "gossip/internal/core/base/thrown.js";
-import type { QuestionReply } from "gossip/internal/peer/messages/requests.js";
-import { flatFigures } from "gossip/internal/peer/monitoring/flat-stats.js";
-import type { Logger } from "gossip/internal/peer/monitoring/logger.js";
-import type { Peer } from "gossip/internal/peer/peer.js";
-import { nextTurn } from "gossip/internal/transport/platform-timers.js";
+import {
+  flatFigures,
+  GossipError,
+  type Logger,
+  nextTurn,
+  type Peer,
+  type QuestionReply,
+  thrownText,
+} from "gossip/internal/peer.js";
 import {
   type AnswerRequest,
   AnswerResponseSchema,

@@ -1,15 +1,19 @@
 // The admin service of one peer: made from its parts, and listening on a port of its own.
 
 import { setMaxListeners } from "node:events";
-import { isLoopback, parseListenAddress } from "gossip/internal/core/base/address.js";
-import { Callbacks, kept } from "gossip/internal/peer/callbacks.js";
-import { Acceptance } from "gossip/internal/peer/monitoring/accept-errors.js";
-import { collapsed } from "gossip/internal/peer/monitoring/repeated-log-lines.js";
-import type { Peer } from "gossip/internal/peer/peer.js";
-import type { TlsOptions } from "gossip/internal/peer/security/tls-files.js";
-import { PeerTls } from "gossip/internal/peer/security/tls-reload.js";
-import { monotonicMs } from "gossip/internal/transport/platform-timers.js";
-import type { TransportTls } from "gossip/internal/transport/transport-tls.js";
+import {
+  Acceptance,
+  Callbacks,
+  collapsed,
+  isLoopback,
+  kept,
+  monotonicMs,
+  type Peer,
+  PeerTls,
+  parseListenAddress,
+  type TlsOptions,
+  type TransportTls,
+} from "gossip/internal/peer.js";
 import { ActionGuard } from "./action-guard.js";
 import { AdminActions, type AdminServiceParts } from "./admin-service.js";
 import { CertifiedCallers } from "./certified-callers.js";

@@ -2,9 +2,7 @@
 // them, and come back to where it was.
 
 import { create } from "@bufbuild/protobuf";
-import type { MemberDetail } from "gossip/internal/core/membership/member.js";
-import type { PeerEvent } from "gossip/internal/peer/members/event-queue.js";
-import type { Peer } from "gossip/internal/peer/peer.js";
+import type { MemberDetail, Peer, PeerEvent } from "gossip/internal/peer.js";
 import {
   type Event,
   EventSchema,

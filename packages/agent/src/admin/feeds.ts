@@ -1,10 +1,7 @@
 // What changes, passed on from the peer to those who watch.
 
 import { randomBytes } from "node:crypto";
-import { thrownText } from "gossip/internal/core/base/thrown.js";
-import type { PeerEvent } from "gossip/internal/peer/members/event-queue.js";
-import type { Logger } from "gossip/internal/peer/monitoring/logger.js";
-import type { Peer } from "gossip/internal/peer/peer.js";
+import { type Logger, type Peer, type PeerEvent, thrownText } from "gossip/internal/peer.js";
 import { EventFeed } from "./event-feed.js";
 import type { AdminLimits } from "./limits.js";
 import { MemberFeed } from "./member-feed.js";

@@ -2,7 +2,7 @@
 // wants to see. A sample is a few numbers in memory, and their count is bounded.
 
 import { randomBytes } from "node:crypto";
-import { clearInterval, setInterval } from "gossip/internal/transport/platform-timers.js";
+import { clearInterval, setInterval } from "gossip/internal/peer.js";
 import { ChangeLog } from "./change-log.js";
 
 /** How often the figures are read. */

@@ -1,7 +1,7 @@
 // Who may ask: a request has to name this machine, and must not come from a web page of elsewhere.
 // Otherwise any page that a browser here has open could drive the peer, by a name that leads here.
 
-import { isLoopback } from "gossip/internal/core/base/address.js";
+import { isLoopback } from "gossip/internal/peer.js";
 
 /** The parts of a request that say where it was meant to go, and where it is from. */
 export interface RequestOrigin {

@@ -1,8 +1,7 @@
 // Every HTTP request that comes in: is it to be answered at all, and by what. What goes wrong meanwhile
 // ends that request, and nothing else.
 
-import { thrownText } from "gossip/internal/core/base/thrown.js";
-import type { KindLogger } from "gossip/internal/peer/monitoring/logger.js";
+import { type KindLogger, thrownText } from "gossip/internal/peer.js";
 import type { HostGuard } from "./host-guard.js";
 import type { AdminRequest, AdminResponse } from "./http-messages.js";
 import type { OpenCalls } from "./open-calls.js";

@@ -11,10 +11,10 @@ import {
 import {
   clearInterval,
   clearTimeout,
+  forgetOnceClosed,
   setInterval,
   setTimeout,
-} from "gossip/internal/transport/platform-timers.js";
-import { forgetOnceClosed } from "gossip/internal/transport/session-end.js";
+} from "gossip/internal/peer.js";
 import { AdminService } from "../gen/gossip/admin/v1/admin_pb.js";
 import type { AdminRequest, AdminResponse } from "./http-messages.js";
 import type { AdminLimits } from "./limits.js";

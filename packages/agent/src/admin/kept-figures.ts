@@ -1,7 +1,7 @@
 // The figures that are kept for the charts. Those of the process cost a few microseconds. Those of the peer
 // come all together, and each second they would be a fifth of what a peer costs at rest.
 
-import type { PeerStats } from "gossip/internal/peer/monitoring/stats.js";
+import type { PeerStats } from "gossip/internal/peer.js";
 import type { EventLoopDelay } from "./event-loop-delay.js";
 import { cpuSeconds } from "./process-figures.js";
 

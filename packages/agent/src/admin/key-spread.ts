@@ -1,7 +1,7 @@
 // How keys spread over the members, estimated from a fixed sample of keys.
 
 import { create } from "@bufbuild/protobuf";
-import type { Peer } from "gossip/internal/peer/peer.js";
+import type { Peer } from "gossip/internal/peer.js";
 import {
   type GetKeySpreadResponse,
   GetKeySpreadResponseSchema,

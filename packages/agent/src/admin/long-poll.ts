@@ -2,7 +2,7 @@
 
 import type { Duration } from "@bufbuild/protobuf/wkt";
 import { Code, ConnectError } from "@connectrpc/connect";
-import { clearTimeout, setTimeout } from "gossip/internal/transport/platform-timers.js";
+import { clearTimeout, setTimeout } from "gossip/internal/peer.js";
 import type { AdminLimits } from "./limits.js";
 import { timeoutMsOf } from "./values.js";
 

@@ -1,4 +1,4 @@
-import type { MemberDetail } from "gossip/internal/core/membership/member.js";
+import type { MemberDetail } from "gossip/internal/peer.js";
 import { expect, test, vi } from "vitest";
 import { memberDetail } from "../../../../test/support/member-detail.js";
 import { useFakeTimers } from "../../../../test/transport/fake-timers.js";

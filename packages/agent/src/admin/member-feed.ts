@@ -1,9 +1,7 @@
 // The list of members for those who watch it: whole first, then each change, and on from a cursor.
 
 import { create } from "@bufbuild/protobuf";
-import type { MemberDetail } from "gossip/internal/core/membership/member.js";
-import type { Peer } from "gossip/internal/peer/peer.js";
-import { clearInterval, setInterval } from "gossip/internal/transport/platform-timers.js";
+import { clearInterval, type MemberDetail, type Peer, setInterval } from "gossip/internal/peer.js";
 import {
   type WatchMembersResponse,
   WatchMembersResponseSchema,

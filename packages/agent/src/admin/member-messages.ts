@@ -1,8 +1,7 @@
 // Members as messages, kept while nothing of them changes: most of a large list is the same each time
 // that it is asked for, and its messages are most of what an answer costs.
 
-import type { MemberDetail } from "gossip/internal/core/membership/member.js";
-import { MANY_KEYS } from "gossip/internal/core/membership/member-record.js";
+import { MANY_KEYS, type MemberDetail } from "gossip/internal/peer.js";
 import type { Member } from "../gen/gossip/admin/v1/admin_pb.js";
 import { memberMessage } from "./messages.js";
 

@@ -1,6 +1,6 @@
 // How many members fit into one answer, however much metadata they have.
 
-import type { MemberDetail } from "gossip/internal/core/membership/member.js";
+import type { MemberDetail } from "gossip/internal/peer.js";
 
 /** What a member takes without its name and its metadata, about. */
 const MEMBER_BYTES = 200;

@@ -1,7 +1,6 @@
 // Which members a client of the admin service asks for.
 
-import type { MemberDetail } from "gossip/internal/core/membership/member.js";
-import { predicateOf } from "gossip/internal/peer/members/member-filter.js";
+import { type MemberDetail, predicateOf } from "gossip/internal/peer.js";
 import type { ListMembersRequest } from "../gen/gossip/admin/v1/admin_pb.js";
 import { statusOf } from "./messages.js";
 

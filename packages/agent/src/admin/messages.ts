@@ -8,11 +8,14 @@ import {
   type Timestamp,
   timestampFromMs,
 } from "@bufbuild/protobuf/wkt";
-import type { MetadataValue, PeerInfo } from "gossip/internal/core/base/record.js";
-import type { LinkDetail } from "gossip/internal/core/links/link-details.js";
-import type { MemberDetail } from "gossip/internal/core/membership/member.js";
-import type { ExplainedStep } from "gossip/internal/peer/members/explained-step.js";
-import type { SeedAttempt } from "gossip/internal/peer/seeds.js";
+import type {
+  ExplainedStep,
+  LinkDetail,
+  MemberDetail,
+  MetadataValue,
+  PeerInfo,
+  SeedAttempt,
+} from "gossip/internal/peer.js";
 import {
   type GetStatsHistoryResponse,
   GetStatsHistoryResponseSchema,

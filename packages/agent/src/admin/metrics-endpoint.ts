@@ -1,9 +1,7 @@
 // The metrics of the peer and its process, at `/metrics` in the text that Prometheus reads.
 
-import { peerMetrics } from "gossip/internal/metrics/peer-metrics.js";
-import { processMetrics } from "gossip/internal/metrics/process-metrics.js";
-import type { Peer } from "gossip/internal/peer/peer.js";
-import { monotonicMs } from "gossip/internal/transport/platform-timers.js";
+import { peerMetrics, processMetrics } from "gossip/internal/metrics.js";
+import { monotonicMs, type Peer } from "gossip/internal/peer.js";
 import { Registry } from "prom-client";
 import type { EventLoopDelay } from "./event-loop-delay.js";
 import type { Responder } from "./http-handler.js";

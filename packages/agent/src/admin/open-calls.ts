@@ -2,7 +2,7 @@
 // go, since answers take memory until they are read.
 
 import type { Socket } from "node:net";
-import { clearTimeout, setTimeout } from "gossip/internal/transport/platform-timers.js";
+import { clearTimeout, setTimeout } from "gossip/internal/peer.js";
 import type { AdminRequest, AdminResponse } from "./http-messages.js";
 import type { AdminLimits } from "./limits.js";
 

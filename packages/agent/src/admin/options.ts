@@ -1,10 +1,16 @@
 // The options of the admin service: what each means, its default, and the check of what a user gave.
 
-import { addressHint, isLoopback, parseListenAddress } from "gossip/internal/core/base/address.js";
-import { GossipError } from "gossip/internal/core/base/errors.js";
-import { type Logger, SILENT_LOGGER } from "gossip/internal/peer/monitoring/logger.js";
-import { checkedOptions } from "gossip/internal/peer/options/read-once.js";
-import { isTlsOptions, type TlsOptions } from "gossip/internal/peer/security/tls-files.js";
+import {
+  addressHint,
+  checkedOptions,
+  GossipError,
+  isLoopback,
+  isTlsOptions,
+  type Logger,
+  parseListenAddress,
+  SILENT_LOGGER,
+  type TlsOptions,
+} from "gossip/internal/peer.js";
 import * as v from "valibot";
 import { type AdminLimits, DEFAULT_ADMIN_LIMITS } from "./limits.js";
 

@@ -11,8 +11,7 @@ import {
 } from "@bufbuild/protobuf";
 import { Code, type ConnectError } from "@connectrpc/connect";
 import { codeToHttpStatus, errorToJson } from "@connectrpc/connect/protocol-connect";
-import { thrownText } from "gossip/internal/core/base/thrown.js";
-import type { KindLogger } from "gossip/internal/peer/monitoring/logger.js";
+import { type KindLogger, thrownText } from "gossip/internal/peer.js";
 import { adminError } from "./admin-error.js";
 import type { AdminRequest, AdminResponse } from "./http-messages.js";
 import { sendStream, streamFormat } from "./plain-stream.js";

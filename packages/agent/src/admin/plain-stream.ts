@@ -2,7 +2,7 @@
 
 import { once } from "node:events";
 import type { JsonObject } from "@bufbuild/protobuf";
-import { nextTurn } from "gossip/internal/transport/platform-timers.js";
+import { nextTurn } from "gossip/internal/peer.js";
 import type { AdminResponse } from "./http-messages.js";
 
 /** How a stream is written. */

@@ -2,13 +2,17 @@
 // servers it is handed to. Who sends none is let go.
 
 import { createServer, type Server, type Socket } from "node:net";
-import { formatAddress, parseListenAddress } from "gossip/internal/core/base/address.js";
-import type { Acceptance } from "gossip/internal/peer/monitoring/accept-errors.js";
-import { listenAt } from "gossip/internal/transport/listening.js";
-import { NameResolver } from "gossip/internal/transport/name-resolver.js";
-import { clearTimeout, setTimeout } from "gossip/internal/transport/platform-timers.js";
-import { TlsDoor } from "gossip/internal/transport/tls-accept.js";
-import type { TransportTls } from "gossip/internal/transport/transport-tls.js";
+import {
+  type Acceptance,
+  clearTimeout,
+  formatAddress,
+  listenAt,
+  NameResolver,
+  parseListenAddress,
+  setTimeout,
+  TlsDoor,
+  type TransportTls,
+} from "gossip/internal/peer.js";
 import type { CertifiedCallers } from "./certified-callers.js";
 import type { HttpServers } from "./http-servers.js";
 import type { AdminLimits } from "./limits.js";

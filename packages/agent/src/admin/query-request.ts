@@ -10,7 +10,7 @@ import {
   type MessageShape,
 } from "@bufbuild/protobuf";
 import { Code, ConnectError } from "@connectrpc/connect";
-import { thrownText } from "gossip/internal/core/base/thrown.js";
+import { thrownText } from "gossip/internal/peer.js";
 
 /** Reads a request; what is no field of it, or no value of the field, is an INVALID_ARGUMENT. */
 export function requestOf<T extends DescMessage>(

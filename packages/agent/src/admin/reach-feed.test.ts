@@ -1,4 +1,4 @@
-import { GossipError } from "gossip/internal/core/base/errors.js";
+import { GossipError } from "gossip/internal/peer.js";
 import { afterEach, expect, test, vi } from "vitest";
 import { eventually } from "../../../../test/support/eventually.js";
 import { ReachFeed } from "./reach-feed.js";
@@ -6,7 +6,8 @@ import { ReachFeed } from "./reach-feed.js";
 /** Everything that is waited for in this file comes at once, and is noted; the clock stands still by itself. */
 const delaysMs = vi.hoisted((): number[] => []);
 const clock = vi.hoisted(() => ({ nowMs: 5_000 }));
-vi.mock("gossip/internal/transport/platform-timers.js", () => ({
+vi.mock("gossip/internal/peer.js", async (importOriginal) => ({
+  ...(await importOriginal<object>()),
   monotonicMs: () => clock.nowMs,
   pause: (delayMs: number) => {
     delaysMs.push(delayMs);

@@ -3,9 +3,7 @@
 
 import { create } from "@bufbuild/protobuf";
 import { Code, ConnectError } from "@connectrpc/connect";
-import { GossipError } from "gossip/internal/core/base/errors.js";
-import type { Peer } from "gossip/internal/peer/peer.js";
-import { monotonicMs, pause } from "gossip/internal/transport/platform-timers.js";
+import { GossipError, monotonicMs, type Peer, pause } from "gossip/internal/peer.js";
 import {
   type WatchReachResponse,
   WatchReachResponseSchema,

@@ -3,7 +3,7 @@
 import { type DescFile, toBinary } from "@bufbuild/protobuf";
 import { nestedTypes } from "@bufbuild/protobuf/reflect";
 import { FileDescriptorProtoSchema } from "@bufbuild/protobuf/wkt";
-import type { ReflectedFile } from "gossip/internal/wire/server-reflection.js";
+import type { ReflectedFile } from "gossip/internal/peer.js";
 
 /** The file alone: what it imports is to be told beside it. */
 export function reflectedFile(file: DescFile): ReflectedFile {

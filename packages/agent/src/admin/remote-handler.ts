@@ -2,8 +2,7 @@
 
 import { randomUUID } from "node:crypto";
 import { create } from "@bufbuild/protobuf";
-import type { RequestContext } from "gossip/internal/peer/messages/requests.js";
-import type { Peer } from "gossip/internal/peer/peer.js";
+import type { Peer, RequestContext } from "gossip/internal/peer.js";
 import {
   type AnswerRequest,
   type IncomingRequest,

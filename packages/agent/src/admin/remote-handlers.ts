@@ -2,8 +2,7 @@
 
 import type { MessageInitShape } from "@bufbuild/protobuf";
 import { Code, ConnectError } from "@connectrpc/connect";
-import type { Peer } from "gossip/internal/peer/peer.js";
-import { clearTimeout, setTimeout } from "gossip/internal/transport/platform-timers.js";
+import { clearTimeout, type Peer, setTimeout } from "gossip/internal/peer.js";
 import type {
   AnswerRequest,
   HandleRequest,

@@ -7,8 +7,7 @@ import {
   universalRequestFromNodeRequest,
   universalResponseToNodeResponse,
 } from "@connectrpc/connect-node";
-import type { Logger } from "gossip/internal/peer/monitoring/logger.js";
-import type { Peer } from "gossip/internal/peer/peer.js";
+import type { Logger, Peer } from "gossip/internal/peer.js";
 import { AdminService } from "../gen/gossip/admin/v1/admin_pb.js";
 import type { ActionGuard } from "./action-guard.js";
 import { adminError } from "./admin-error.js";

@@ -2,7 +2,7 @@
 
 import type { ConnectError } from "@connectrpc/connect";
 import { codeToString } from "@connectrpc/connect/protocol-connect";
-import { clearTimeout, setTimeout } from "gossip/internal/transport/platform-timers.js";
+import { clearTimeout, setTimeout } from "gossip/internal/peer.js";
 import type { AdminRequest, AdminResponse } from "./http-messages.js";
 import { sendJson } from "./responses.js";
 

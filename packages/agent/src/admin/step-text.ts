@@ -1,6 +1,6 @@
 // The steps of a member's history in words.
 
-import type { HistoryStep } from "gossip/internal/core/membership/history.js";
+import type { HistoryStep } from "gossip/internal/peer.js";
 
 /** A step as people read it, and the member that took part in it, if any. */
 export interface StepText {

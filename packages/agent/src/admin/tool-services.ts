@@ -9,10 +9,14 @@ import {
   toBinary,
 } from "@bufbuild/protobuf";
 import { Code, ConnectError, type ConnectRouter } from "@connectrpc/connect";
-import { HealthChecks } from "gossip/internal/peer/monitoring/grpc-health.js";
-import type { Peer } from "gossip/internal/peer/peer.js";
-import { SERVING_STATUSES, type ServingStatus } from "gossip/internal/wire/health-check.js";
-import { type ReflectedFile, ServerReflection } from "gossip/internal/wire/server-reflection.js";
+import {
+  HealthChecks,
+  type Peer,
+  type ReflectedFile,
+  SERVING_STATUSES,
+  ServerReflection,
+  type ServingStatus,
+} from "gossip/internal/peer.js";
 import { AdminService } from "../gen/gossip/admin/v1/admin_pb.js";
 import {
   Health,

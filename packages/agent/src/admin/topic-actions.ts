@@ -1,9 +1,7 @@
 // The methods of the admin service that read topics: the stream, the long poll and the figures.
 
 import { create, toBinary } from "@bufbuild/protobuf";
-import type { TopicEvent, TopicSubscription } from "gossip/internal/peer/messages/subscription.js";
-import type { RetainedMessage } from "gossip/internal/peer/messages/topic-stats.js";
-import type { Peer } from "gossip/internal/peer/peer.js";
+import type { Peer, RetainedMessage, TopicEvent, TopicSubscription } from "gossip/internal/peer.js";
 import {
   type GetTopicRequest,
   GetTopicResponseSchema,

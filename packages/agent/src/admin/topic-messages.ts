@@ -1,10 +1,7 @@
 // Topics through the admin service: whatever is published, JSON or bytes, and what its subscribers are told.
 
 import type { MessageInitShape } from "@bufbuild/protobuf";
-import type { StandardSchema } from "gossip/internal/peer/messages/standard-schema.js";
-import type { TopicEvent } from "gossip/internal/peer/messages/subscription.js";
-import type { Topic } from "gossip/internal/peer/messages/topic.js";
-import type { Peer } from "gossip/internal/peer/peer.js";
+import type { Peer, StandardSchema, Topic, TopicEvent } from "gossip/internal/peer.js";
 import type { SubscribeResponseSchema } from "../gen/gossip/admin/v1/admin_pb.js";
 import { ANY_VALUE, valueMessage } from "./values.js";
 

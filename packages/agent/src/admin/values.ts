@@ -3,9 +3,12 @@
 import { isUint8Array } from "node:util/types";
 import { fromJson, type JsonValue, type MessageInitShape, toJson } from "@bufbuild/protobuf";
 import { type Duration, ValueSchema as JsonSchema } from "@bufbuild/protobuf/wkt";
-import { type AskedMember, memberPredicateOf } from "gossip/internal/peer/members/member-filter.js";
-import type { QuestionReply } from "gossip/internal/peer/messages/requests.js";
-import type { StandardSchema } from "gossip/internal/peer/messages/standard-schema.js";
+import {
+  type AskedMember,
+  memberPredicateOf,
+  type QuestionReply,
+  type StandardSchema,
+} from "gossip/internal/peer.js";
 import type {
   AskAllRequest,
   AskRequest,

@@ -5,7 +5,7 @@ import type { SecureContextOptions } from "node:tls";
 import { type CallOptions, type Client, createClient, type Interceptor } from "@connectrpc/connect";
 import { createConnectTransport } from "@connectrpc/connect-node";
 import { Command, Option } from "commander";
-import { parseAddress } from "gossip/internal/core/base/address.js";
+import { parseAddress } from "gossip/internal/peer.js";
 import { DEFAULT_ADMIN_ADDRESS } from "../admin/options.js";
 import { AdminService } from "../gen/gossip/admin/v1/admin_pb.js";
 import { adminFailure } from "./admin-failure.js";

@@ -1,8 +1,7 @@
 // What went wrong when an agent was asked, as one line that says what to do.
 
 import { Code, ConnectError } from "@connectrpc/connect";
-import { thrownCause, thrownCode, thrownTogether } from "gossip/internal/core/base/thrown.js";
-import { printable } from "gossip/internal/peer/monitoring/printable-text.js";
+import { printable, thrownCause, thrownCode, thrownTogether } from "gossip/internal/peer.js";
 import { CommandFailed } from "./command-failed.js";
 import { EXIT_FAILURE, EXIT_NO_AGENT, EXIT_REFUSED } from "./exit-codes.js";
 import { formatDuration } from "./output/output.js";

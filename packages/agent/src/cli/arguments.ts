@@ -1,11 +1,14 @@
 // Values of flags, parsed and checked.
 
 import { InvalidArgumentError } from "commander";
-import { bracketsHint, parseAddress } from "gossip/internal/core/base/address.js";
-import { thrownText } from "gossip/internal/core/base/thrown.js";
-import { predicateOf } from "gossip/internal/peer/members/member-filter.js";
-import { printable } from "gossip/internal/peer/monitoring/printable-text.js";
-import { MAX_TIMER_MS } from "gossip/internal/transport/platform-timers.js";
+import {
+  bracketsHint,
+  MAX_TIMER_MS,
+  parseAddress,
+  predicateOf,
+  printable,
+  thrownText,
+} from "gossip/internal/peer.js";
 import ms, { type StringValue } from "ms";
 import { DEFAULT_ADMIN_PORT } from "../admin/options.js";
 

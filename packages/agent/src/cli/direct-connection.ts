@@ -4,8 +4,7 @@
 import type { ClientRequestArgs } from "node:http";
 import { isIP, type Socket } from "node:net";
 import { connect as connectTls, type SecureContextOptions, type TLSSocket } from "node:tls";
-import { connectSocket, Dial } from "gossip/internal/transport/dial.js";
-import { NameResolver } from "gossip/internal/transport/name-resolver.js";
+import { connectSocket, Dial, NameResolver } from "gossip/internal/peer.js";
 
 /** How a connection is made. */
 export interface DirectSetup {

@@ -1,7 +1,6 @@
 // The files that a command is told to read, as text: never a pipe or a device, and never without a bound.
 
-import { thrownText } from "gossip/internal/core/base/thrown.js";
-import { readRegularFile } from "gossip/internal/peer/storage/regular-file.js";
+import { readRegularFile, thrownText } from "gossip/internal/peer.js";
 import { CommandFailed } from "./command-failed.js";
 
 /** A file of settings, a certificate, a key or a token is far smaller. */

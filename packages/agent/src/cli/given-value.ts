@@ -2,8 +2,7 @@
 
 import type { MessageInitShape } from "@bufbuild/protobuf";
 import type { Command } from "commander";
-import { thrownText } from "gossip/internal/core/base/thrown.js";
-import { readRegularFile } from "gossip/internal/peer/storage/regular-file.js";
+import { readRegularFile, thrownText } from "gossip/internal/peer.js";
 import { valueMessage } from "../admin/values.js";
 import type { ValueSchema } from "../gen/gossip/admin/v1/admin_pb.js";
 import { CommandFailed } from "./command-failed.js";

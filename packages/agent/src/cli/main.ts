@@ -2,7 +2,7 @@
 // The command line: `gossip COMMAND`. Runs a command; its failure is one line, and an exit code.
 
 import { CommanderError } from "commander";
-import { GossipError } from "gossip/internal/core/base/errors.js";
+import { GossipError } from "gossip/internal/peer.js";
 import { CommandFailed } from "./command-failed.js";
 import { EXIT_FAILURE, EXIT_OK, EXIT_USAGE, type ExitCode } from "./exit-codes.js";
 import { program } from "./program.js";

@@ -1,8 +1,7 @@
 // The argument `<member>` of a command: an address, or a name that only one member has. Of those that are there and
 // those that are dead one kind is meant first: who came back under another address is remembered under the old one too.
 
-import { bracketsHint } from "gossip/internal/core/base/address.js";
-import { printable } from "gossip/internal/peer/monitoring/printable-text.js";
+import { bracketsHint, printable } from "gossip/internal/peer.js";
 import { type Member, MemberStatus } from "../gen/gossip/admin/v1/admin_pb.js";
 import { type ClientFlags, isAddress } from "./admin-client.js";
 import { AdminRefusal } from "./admin-failure.js";

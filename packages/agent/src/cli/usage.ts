@@ -1,6 +1,6 @@
 // Errors of usage: what was asked for cannot be.
 
-import { GossipError } from "gossip/internal/core/base/errors.js";
+import { GossipError } from "gossip/internal/peer.js";
 
 /** One line, exit code 2. */
 export function usage(message: string, cause?: unknown): GossipError {

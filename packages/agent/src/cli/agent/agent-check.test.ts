@@ -1,8 +1,6 @@
 import { createServer } from "node:http";
 import type { AddressInfo } from "node:net";
-import { GossipError } from "gossip/internal/core/base/errors.js";
-import type { PeerInfo } from "gossip/internal/core/base/record.js";
-import { SILENT_LOGGER } from "gossip/internal/peer/monitoring/logger.js";
+import { GossipError, type PeerInfo, SILENT_LOGGER } from "gossip/internal/peer.js";
 import { describe, expect, test } from "vitest";
 import { eventually } from "../../../../../test/support/eventually.js";
 import { AgentCheck } from "./agent-check.js";

@@ -1,6 +1,6 @@
 // The check that an agent's settings ask for: begun, ended, and begun anew when they change.
 
-import type { KindLogger } from "gossip/internal/peer/monitoring/logger.js";
+import type { KindLogger } from "gossip/internal/peer.js";
 import type { FullSettings } from "./agent-settings.js";
 import { commandCheck } from "./command-check.js";
 import { httpCheck } from "./http-check.js";

@@ -2,8 +2,7 @@
 // and what cannot is named.
 
 import { isDeepStrictEqual } from "node:util";
-import { thrownText } from "gossip/internal/core/base/thrown.js";
-import type { Peer } from "gossip/internal/peer/peer.js";
+import { type Peer, thrownText } from "gossip/internal/peer.js";
 import type { Logger as PinoLogger } from "pino";
 import type { Admin } from "../../admin/admin.js";
 import type { AgentCheck } from "./agent-check.js";

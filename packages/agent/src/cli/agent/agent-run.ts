@@ -2,12 +2,14 @@
 // that reload and end it.
 
 import { setTimeout as sleep } from "node:timers/promises";
-import { GossipError } from "gossip/internal/core/base/errors.js";
-import { thrownText } from "gossip/internal/core/base/thrown.js";
-import { collapsed } from "gossip/internal/peer/monitoring/repeated-log-lines.js";
-import { resolveOptions } from "gossip/internal/peer/options/options.js";
-import { Peer } from "gossip/internal/peer/peer.js";
-import { monotonicMs } from "gossip/internal/transport/platform-timers.js";
+import {
+  collapsed,
+  GossipError,
+  monotonicMs,
+  Peer,
+  resolveOptions,
+  thrownText,
+} from "gossip/internal/peer.js";
 import type { Logger as PinoLogger } from "pino";
 import { Admin } from "../../admin/admin.js";
 import { type AdminOptions, resolveAdminOptions } from "../../admin/options.js";

@@ -4,12 +4,12 @@
 import { hostname } from "node:os";
 import {
   bracketsHint,
+  networkOf,
+  type PeerOptions,
   parseAddress,
   parseListenAddress,
-} from "gossip/internal/core/base/address.js";
-import type { PeerOptions } from "gossip/internal/peer/options/options.js";
-import type { TlsOptions } from "gossip/internal/peer/security/tls-files.js";
-import { networkOf } from "gossip/internal/transport/address-filter.js";
+  type TlsOptions,
+} from "gossip/internal/peer.js";
 import * as v from "valibot";
 import { DEFAULT_ADMIN_ADDRESS, DEFAULT_ADMIN_PORT } from "../../admin/options.js";
 import { LOG_FORMATS, LOG_LEVELS } from "./log-choices.js";

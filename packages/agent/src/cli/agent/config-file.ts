@@ -1,8 +1,7 @@
 // The config file of an agent: YAML, of which JSON is a part. Every fault is told with its line and
 // key.
 
-import { GossipError } from "gossip/internal/core/base/errors.js";
-import { thrownText } from "gossip/internal/core/base/thrown.js";
+import { GossipError, thrownText } from "gossip/internal/peer.js";
 import * as v from "valibot";
 import {
   type Document,

@@ -3,8 +3,7 @@
 import type { Duplex } from "node:stream";
 import { createClient } from "@connectrpc/connect";
 import { createGrpcTransport, Http2SessionManager } from "@connectrpc/connect-node";
-import { thrownText } from "gossip/internal/core/base/thrown.js";
-import { MAX_TIMER_MS } from "gossip/internal/transport/platform-timers.js";
+import { MAX_TIMER_MS, thrownText } from "gossip/internal/peer.js";
 import {
   Health,
   HealthCheckResponse_ServingStatus as Status,

@@ -2,8 +2,7 @@
 
 import { request as requestHttp } from "node:http";
 import { request as requestHttps } from "node:https";
-import { thrownCause, thrownCode, thrownText } from "gossip/internal/core/base/thrown.js";
-import { MAX_TIMER_MS } from "gossip/internal/transport/platform-timers.js";
+import { MAX_TIMER_MS, thrownCause, thrownCode, thrownText } from "gossip/internal/peer.js";
 import { directConnection } from "../direct-connection.js";
 import type { Check, CheckResult } from "./service-health.js";
 

@@ -4,12 +4,16 @@
 import { unlink } from "node:fs/promises";
 import { join } from "node:path";
 import { isDeepStrictEqual } from "node:util";
-import type { PeerInfo } from "gossip/internal/core/base/record.js";
-import { thrownCode, thrownText } from "gossip/internal/core/base/thrown.js";
-import type { Logger } from "gossip/internal/peer/monitoring/logger.js";
-import { resolveOptions } from "gossip/internal/peer/options/options.js";
-import type { Peer } from "gossip/internal/peer/peer.js";
-import { readRegularFile, replaceRegularFile } from "gossip/internal/peer/storage/regular-file.js";
+import {
+  type Logger,
+  type Peer,
+  type PeerInfo,
+  readRegularFile,
+  replaceRegularFile,
+  resolveOptions,
+  thrownCode,
+  thrownText,
+} from "gossip/internal/peer.js";
 import * as v from "valibot";
 import { type FullSettings, peerOptionsOf } from "./agent-settings.js";
 import { type InfoSettings, infoAfter } from "./own-info.js";

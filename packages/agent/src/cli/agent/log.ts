@@ -1,6 +1,6 @@
 // The log of the command line: pino, as JSON lines for machines or one short line for people.
 
-import { printable } from "gossip/internal/peer/monitoring/printable-text.js";
+import { printable } from "gossip/internal/peer.js";
 import { type Logger as PinoLogger, pino, stdTimeFunctions } from "pino";
 import { prettyFactory } from "pino-pretty";
 import { hasColors } from "../output/output.js";

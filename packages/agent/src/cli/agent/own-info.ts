@@ -1,6 +1,6 @@
 // An agent's own info, where both its settings and `gossip info set` have a say in it.
 
-import type { PeerInfo } from "gossip/internal/core/base/record.js";
+import type { PeerInfo } from "gossip/internal/peer.js";
 import type { FullSettings } from "./agent-settings.js";
 
 /** What the settings say of it. */

@@ -2,8 +2,7 @@
 
 import { chmodSync, existsSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { collapsed, REPEATS_WRITTEN } from "gossip/internal/peer/monitoring/repeated-log-lines.js";
-import { Peer } from "gossip/internal/peer/peer.js";
+import { collapsed, Peer, REPEATS_WRITTEN } from "gossip/internal/peer.js";
 import { describe, expect, test } from "vitest";
 import { eventually } from "../../../../../test/support/eventually.js";
 import { testFolder } from "../../../../../test/support/folder.js";

@@ -2,10 +2,12 @@
 // topic. It gets the value on its standard input; what it writes to its standard output is the answer.
 
 import { spawn } from "node:child_process";
-import { thrownText } from "gossip/internal/core/base/thrown.js";
-import type { RequestHandler } from "gossip/internal/peer/messages/requests.js";
-import type { Subscription } from "gossip/internal/peer/messages/subscription.js";
-import type { KindLogger } from "gossip/internal/peer/monitoring/logger.js";
+import {
+  type KindLogger,
+  type RequestHandler,
+  type Subscription,
+  thrownText,
+} from "gossip/internal/peer.js";
 import { jsonOrBytes } from "../given-value.js";
 import { formatDuration } from "../output/output.js";
 import { failureText } from "./command-check.js";

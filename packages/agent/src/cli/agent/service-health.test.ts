@@ -1,6 +1,4 @@
-import { GossipError } from "gossip/internal/core/base/errors.js";
-import type { PeerInfo } from "gossip/internal/core/base/record.js";
-import { SILENT_LOGGER } from "gossip/internal/peer/monitoring/logger.js";
+import { GossipError, type PeerInfo, SILENT_LOGGER } from "gossip/internal/peer.js";
 import { describe, expect, test } from "vitest";
 import { eventually } from "../../../../../test/support/eventually.js";
 import { type Check, type CheckResult, ServiceHealth, withdrawHealth } from "./service-health.js";

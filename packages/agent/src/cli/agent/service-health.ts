@@ -3,9 +3,7 @@
 
 import { once } from "node:events";
 import { setTimeout as sleep } from "node:timers/promises";
-import { thrownText } from "gossip/internal/core/base/thrown.js";
-import type { KindLogger } from "gossip/internal/peer/monitoring/logger.js";
-import type { Peer } from "gossip/internal/peer/peer.js";
+import { type KindLogger, type Peer, thrownText } from "gossip/internal/peer.js";
 import { formatDuration, shortened } from "../output/output.js";
 
 /** The metadata key that says `passing` or `failing`. */

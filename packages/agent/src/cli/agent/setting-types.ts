@@ -2,7 +2,7 @@
 // config file, and how its value is shown.
 
 import { InvalidArgumentError } from "commander";
-import { printable } from "gossip/internal/peer/monitoring/printable-text.js";
+import { printable } from "gossip/internal/peer.js";
 import * as v from "valibot";
 import { DURATION_RULE, durationMsOf, pairOf } from "../arguments.js";
 import { formatDuration } from "../output/output.js";

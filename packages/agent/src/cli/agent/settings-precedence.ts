@@ -2,9 +2,7 @@
 // defaults, and which of them each came from.
 
 import { type Command, InvalidArgumentError, Option } from "commander";
-import { GossipError } from "gossip/internal/core/base/errors.js";
-import { resolveOptions } from "gossip/internal/peer/options/options.js";
-import { mostLike } from "gossip/internal/peer/options/typo-suggestions.js";
+import { GossipError, mostLike, resolveOptions } from "gossip/internal/peer.js";
 import { collect } from "../arguments.js";
 import { usage } from "../usage.js";
 import {

@@ -1,6 +1,6 @@
 // The settings of an agent as `gossip agent --check` shows them: each value, and where it came from.
 
-import { resolveOptions } from "gossip/internal/peer/options/options.js";
+import { resolveOptions } from "gossip/internal/peer.js";
 import { plainTable } from "../output/output.js";
 import {
   type AgentSettings,

@@ -19,7 +19,7 @@ import {
   X509Certificate,
   X509CertificateGenerator,
 } from "@peculiar/x509";
-import { PEER_ID_PREFIX } from "gossip/internal/transport/tls-identity.js";
+import { PEER_ID_PREFIX } from "gossip/internal/peer.js";
 
 const ALGORITHM = { name: "ECDSA", namedCurve: "P-256", hash: "SHA-256" };
 /** Of a serial number: as many as RFC 5280 lets all readers take, and no two are the same. */

@@ -3,8 +3,7 @@
 import { existsSync, mkdirSync } from "node:fs";
 import { join } from "node:path";
 import { Command, InvalidArgumentError } from "commander";
-import { thrownText } from "gossip/internal/core/base/thrown.js";
-import { replaceRegularFile } from "gossip/internal/peer/storage/regular-file.js";
+import { replaceRegularFile, thrownText } from "gossip/internal/peer.js";
 import { parseCount } from "../arguments.js";
 import { CommandFailed } from "../command-failed.js";
 import { readText } from "../file-text.js";

@@ -1,8 +1,7 @@
 // `gossip certs issue`: makes a certificate that the authority signs.
 
 import { type Command, InvalidArgumentError } from "commander";
-import { parseAddress } from "gossip/internal/core/base/address.js";
-import { thrownText } from "gossip/internal/core/base/thrown.js";
+import { parseAddress, thrownText } from "gossip/internal/peer.js";
 import { collect, parsePeerAddress } from "../arguments.js";
 import { teach } from "../help.js";
 import { usage } from "../usage.js";

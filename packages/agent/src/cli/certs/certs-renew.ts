@@ -2,7 +2,7 @@
 
 import { X509Certificate } from "node:crypto";
 import type { Command } from "commander";
-import { TlsIdentity } from "gossip/internal/transport/tls-identity.js";
+import { TlsIdentity } from "gossip/internal/peer.js";
 import { readText } from "../file-text.js";
 import { teach } from "../help.js";
 import {

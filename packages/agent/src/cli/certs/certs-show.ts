@@ -2,9 +2,7 @@
 
 import { X509Certificate } from "node:crypto";
 import { Command } from "commander";
-import { thrownText } from "gossip/internal/core/base/thrown.js";
-import { printable } from "gossip/internal/peer/monitoring/printable-text.js";
-import { TlsIdentity } from "gossip/internal/transport/tls-identity.js";
+import { printable, TlsIdentity, thrownText } from "gossip/internal/peer.js";
 import { CommandFailed } from "../command-failed.js";
 import { readText } from "../file-text.js";
 import { teach } from "../help.js";

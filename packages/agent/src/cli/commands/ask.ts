@@ -1,7 +1,7 @@
 // `gossip ask`: asks the handlers of all members, or of some, and prints each reply as it comes.
 
 import type { Command } from "commander";
-import { printable } from "gossip/internal/peer/monitoring/printable-text.js";
+import { printable } from "gossip/internal/peer.js";
 import { durationOf } from "../../admin/messages.js";
 import type { Reply } from "../../gen/gossip/admin/v1/admin_pb.js";
 import { type ClientFlags, clientCommand, follow } from "../admin-client.js";

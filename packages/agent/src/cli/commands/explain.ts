@@ -2,7 +2,7 @@
 
 import { timestampMs } from "@bufbuild/protobuf/wkt";
 import type { Command } from "commander";
-import { printable } from "gossip/internal/peer/monitoring/printable-text.js";
+import { printable } from "gossip/internal/peer.js";
 import {
   Dialect,
   type ExplainResponse,

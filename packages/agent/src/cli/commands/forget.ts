@@ -1,7 +1,7 @@
 // `gossip forget`: takes a member that is gone off every list before its time.
 
 import type { Command } from "commander";
-import { printable } from "gossip/internal/peer/monitoring/printable-text.js";
+import { printable } from "gossip/internal/peer.js";
 import { ask, type ClientFlags, clientCommand } from "../admin-client.js";
 import { teach } from "../help.js";
 import { addressOf } from "../member-argument.js";

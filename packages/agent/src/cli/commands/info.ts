@@ -1,7 +1,7 @@
 // `gossip info get|set|unset`: what an agent's peer says of itself.
 
 import { Command, InvalidArgumentError } from "commander";
-import { printable } from "gossip/internal/peer/monitoring/printable-text.js";
+import { printable } from "gossip/internal/peer.js";
 import type { Info } from "../../gen/gossip/admin/v1/admin_pb.js";
 import { ask, type ClientFlags, clientCommand } from "../admin-client.js";
 import { metadataHints, pairOf } from "../arguments.js";

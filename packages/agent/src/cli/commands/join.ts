@@ -1,7 +1,7 @@
 // `gossip join`: gives an agent more addresses by which it finds the cluster.
 
 import type { Command } from "commander";
-import { printable } from "gossip/internal/peer/monitoring/printable-text.js";
+import { printable } from "gossip/internal/peer.js";
 import { ask, type ClientFlags, clientCommand } from "../admin-client.js";
 import { parsePeerAddress } from "../arguments.js";
 import { CommandFailed } from "../command-failed.js";

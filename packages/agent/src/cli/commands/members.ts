@@ -2,7 +2,7 @@
 
 import { styleText } from "node:util";
 import { type Command, Option } from "commander";
-import { printable } from "gossip/internal/peer/monitoring/printable-text.js";
+import { printable } from "gossip/internal/peer.js";
 import {
   type Member,
   MemberStatus,

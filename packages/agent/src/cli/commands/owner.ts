@@ -1,7 +1,7 @@
 // `gossip owner`: whose key it is.
 
 import type { Command } from "commander";
-import { printable } from "gossip/internal/peer/monitoring/printable-text.js";
+import { printable } from "gossip/internal/peer.js";
 import { ask, type ClientFlags, clientCommand } from "../admin-client.js";
 import { AdminRefusal } from "../admin-failure.js";
 import { parseCount, parseFilter } from "../arguments.js";

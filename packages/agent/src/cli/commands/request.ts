@@ -2,7 +2,7 @@
 
 import { isUint8Array } from "node:util/types";
 import type { Command } from "commander";
-import { printable } from "gossip/internal/peer/monitoring/printable-text.js";
+import { printable } from "gossip/internal/peer.js";
 import { durationOf } from "../../admin/messages.js";
 import { sentValue } from "../../admin/values.js";
 import type { Value } from "../../gen/gossip/admin/v1/admin_pb.js";

@@ -1,7 +1,7 @@
 // `gossip rtt`: the links of a peer, with the latest round trip of a probe over each.
 
 import type { Command } from "commander";
-import { printable } from "gossip/internal/peer/monitoring/printable-text.js";
+import { printable } from "gossip/internal/peer.js";
 import type { Link } from "../../gen/gossip/admin/v1/admin_pb.js";
 import { ask, type ClientFlags, clientCommand } from "../admin-client.js";
 import { teach } from "../help.js";

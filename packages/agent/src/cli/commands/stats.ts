@@ -1,7 +1,7 @@
 // `gossip stats`: figures of what an agent's peer did and holds.
 
 import type { Command } from "commander";
-import { printable } from "gossip/internal/peer/monitoring/printable-text.js";
+import { printable } from "gossip/internal/peer.js";
 import { ask, type ClientFlags, clientCommand } from "../admin-client.js";
 import { teach } from "../help.js";
 import { printAnswer } from "../output/answer-output.js";

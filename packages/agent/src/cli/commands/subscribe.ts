@@ -1,7 +1,7 @@
 // `gossip subscribe`: what is published on a topic, a line each.
 
 import type { Command } from "commander";
-import { printable } from "gossip/internal/peer/monitoring/printable-text.js";
+import { printable } from "gossip/internal/peer.js";
 import type { SubscribeResponse } from "../../gen/gossip/admin/v1/admin_pb.js";
 import { type ClientFlags, clientCommand, follow } from "../admin-client.js";
 import { parseCount } from "../arguments.js";

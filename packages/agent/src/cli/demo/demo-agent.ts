@@ -5,13 +5,14 @@ import { type ChildProcessByStdio, spawn } from "node:child_process";
 import { createInterface } from "node:readline";
 import type { Readable } from "node:stream";
 import { fileURLToPath } from "node:url";
-import { GossipError } from "gossip/internal/core/base/errors.js";
+import { GossipError } from "gossip/internal/peer.js";
 import { type Member, MemberStatus } from "../../gen/gossip/admin/v1/admin_pb.js";
 import { follow } from "../admin-client.js";
 import { valueText } from "../output/member-table.js";
 import { startAnswering } from "./demo-messages.js";
 
-const MAIN = fileURLToPath(new URL("../main.js", import.meta.url));
+/** From where the build puts this code; see scripts/bundle.ts. */
+const MAIN = fileURLToPath(new URL("../cli/main.js", import.meta.url));
 const STATUSES: ReadonlyMap<MemberStatus, DemoMember["status"]> = new Map([
   [MemberStatus.LIVE, "live"],
   [MemberStatus.SUSPECTED, "live"],

@@ -2,7 +2,7 @@
 // comes back, one leaves. Each step is true only once every agent that runs says so itself.
 
 import { setTimeout as sleep } from "node:timers/promises";
-import { GossipError } from "gossip/internal/core/base/errors.js";
+import { GossipError } from "gossip/internal/peer.js";
 import { ask } from "../admin-client.js";
 import { CommandFailed } from "../command-failed.js";
 import { formatDuration } from "../output/output.js";

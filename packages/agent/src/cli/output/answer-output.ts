@@ -4,7 +4,7 @@
 import type { DescMessage, JsonObject, JsonValue, MessageShape } from "@bufbuild/protobuf";
 import { type Command, Option } from "commander";
 import { stringify } from "csv-stringify/sync";
-import { printable } from "gossip/internal/peer/monitoring/printable-text.js";
+import { printable } from "gossip/internal/peer.js";
 import { ANSWER_SHAPES, type AnsweredCommand, type AnswerShape } from "./answer-shapes.js";
 import { isPlainValue, plainJson } from "./plain-json.js";
 

@@ -1,7 +1,7 @@
 // Members, their status, metadata and events as words for people.
 
 import { timestampMs } from "@bufbuild/protobuf/wkt";
-import { printable } from "gossip/internal/peer/monitoring/printable-text.js";
+import { printable } from "gossip/internal/peer.js";
 import {
   type Event,
   EventType,

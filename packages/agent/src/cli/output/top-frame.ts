@@ -1,7 +1,7 @@
 // What `gossip top` shows at one moment, as text that fits the terminal.
 
 import { timestampMs } from "@bufbuild/protobuf/wkt";
-import { printable } from "gossip/internal/peer/monitoring/printable-text.js";
+import { printable } from "gossip/internal/peer.js";
 import {
   type Event,
   type GetHealthResponse,

@@ -1,7 +1,7 @@
 // Charts as SVG, drawn by Apache ECharts without a browser. It is large, so the package does not
 // carry it: it is loaded when a chart is wanted, and who has not got it is told how to.
 
-import { GossipError } from "gossip/internal/core/base/errors.js";
+import { GossipError } from "gossip/internal/peer.js";
 
 /** An axis of a chart. */
 interface Axis {

@@ -14,7 +14,7 @@ const CODE = vi.hoisted(() => "run();");
 vi.mock("./run-coverage.js", () => {
   const folder = mkdtempSync(join(tmpdir(), "gossip-"));
   mkdirSync(join(folder, "dist/core"), { recursive: true });
-  const map = { version: 3, sources: ["../../core/a.ts"], sourcesContent: [CODE], names: [] };
+  const map = { version: 3, sources: ["../../src/core/a.ts"], sourcesContent: [CODE], names: [] };
   writeFileSync(join(folder, "dist/core/a.js"), CODE);
   writeFileSync(join(folder, "dist/core/a.js.map"), JSON.stringify({ ...map, mappings: "AAAA" }));
   return { LIBRARY: pathToFileURL(join(folder, "dist/")), COVERED_FOLDERS: ["core"] };

@@ -2,7 +2,7 @@
 // tell of which line each piece of code is.
 
 import { readdirSync, readFileSync } from "node:fs";
-import { SourceMap } from "node:module";
+import { SourceMap, type SourceMapping } from "node:module";
 import { fileURLToPath } from "node:url";
 import { COVERED_FOLDERS, LIBRARY, type ScriptCoverage } from "./run-coverage.js";
 
@@ -42,7 +42,7 @@ interface LineState {
 const ROOT = new URL("../", LIBRARY);
 const WORD = /[\w$#"'`]+/g;
 /** What is there for the compiler, and does nothing that could be reached: in the built file. */
-const STRUCTURE = /^\s*(?:import\b|export \{|(?:export )?class\b|(?:static )?#?[\w$]+;$)/;
+const STRUCTURE = /^\s*(?:import\b|export \{|var [\w$]+ = class\b|(?:static )?#?[\w$]+;$)/;
 /** The same, in the source: a check of types alone that all variants are dealt with. */
 const NEVER = /\bsatisfies never;$/;
 
@@ -62,7 +62,8 @@ export class LineCoverage {
 
   /** By name; without those that hold nothing but types. */
   files(): FileCoverage[] {
-    return Array.from(this.#scripts.values(), (script) => script.coverage())
+    return [...this.#scripts.values()]
+      .flatMap((script) => script.coverage())
       .filter(({ lines }) => lines > 0)
       .sort((a, b) => (a.file < b.file ? -1 : 1));
   }
@@ -100,12 +101,20 @@ class CoveredScript {
     for (const [index, isReached] of here.entries()) if (isReached) this.#reached[index] = 1;
   }
 
-  coverage(): FileCoverage {
+  /** Of each source in it that is looked at. */
+  coverage(): FileCoverage[] {
     const map = JSON.parse(readFileSync(fileURLToPath(`${this.#url}.map`), "utf8"));
-    const [source = "", text = ""] = [map.sources[0], map.sourcesContent?.[0]];
-    const file = new URL(source, this.#url).href.slice(ROOT.href.length);
-    const texts = text.split("\n").map((line: string) => line.trim());
-    const lines = this.#lineStates(new SourceMap(map))
+    return [...this.#lineStates(new SourceMap(map))].flatMap(([source, states]) => {
+      const file = new URL(source, this.#url).href.slice(ROOT.href.length);
+      if (!COVERED_FOLDERS.some((folder) => file.startsWith(`src/${folder}/`))) return [];
+      return this.#fileCoverage(file, map.sourcesContent[map.sources.indexOf(source)], states);
+    });
+  }
+
+  #fileCoverage(file: string, source: string, states: Map<number, LineState>): FileCoverage {
+    const texts = source.split("\n").map((line) => line.trim());
+    const lines = [...states]
+      .sort(([a], [b]) => a - b)
       .map(([line, state]) => ({ line, text: texts[line - 1] ?? "", ...state }))
       .filter(({ line, text }) => isCode(text, texts[line]));
     const unreached = lines
@@ -118,20 +127,21 @@ class CoveredScript {
     return { file, lines: lines.length, unreached, unreachedRanges, partlyReached };
   }
 
-  /** By the number of the line in the source, in their order. */
-  #lineStates(map: SourceMap): [number, LineState][] {
-    const states = new Map<number, LineState>();
+  /** By source, and by the number of the line there. */
+  #lineStates(map: SourceMap): Map<string, Map<number, LineState>> {
+    const sources = new Map<string, Map<number, LineState>>();
     let lineStart = 0;
     for (const [index, built] of this.#built.split("\n").entries()) {
-      if (!STRUCTURE.test(built)) {
-        for (const { index: column } of built.matchAll(WORD)) {
-          const line = lineOf(map, index, column);
-          if (line !== undefined) this.#note(states, line, lineStart + column);
-        }
+      for (const { index: column } of STRUCTURE.test(built) ? [] : built.matchAll(WORD)) {
+        const origin = originOf(map, index, column);
+        if (origin === undefined) continue;
+        const states = sources.get(origin.originalSource) ?? new Map();
+        sources.set(origin.originalSource, states);
+        this.#note(states, origin.originalLine + 1, lineStart + column);
       }
       lineStart += built.length + 1;
     }
-    return Array.from(states).sort(([a], [b]) => a - b);
+    return sources;
   }
 
   #note(states: Map<number, LineState>, line: number, offset: number): void {
@@ -170,11 +180,11 @@ function rangesOf(lines: readonly { readonly line: number; readonly isReached: b
 }
 
 /** The line of the source that begins a piece of code exactly there; undefined where none does. */
-function lineOf(map: SourceMap, builtLine: number, column: number): number | undefined {
+function originOf(map: SourceMap, builtLine: number, column: number): SourceMapping | undefined {
   const entry = map.findEntry(builtLine, column);
   if (!("originalLine" in entry)) return undefined;
   const isExact = entry.generatedLine === builtLine && entry.generatedColumn === column;
-  return isExact ? entry.originalLine + 1 : undefined;
+  return isExact ? entry : undefined;
 }
 
 /** Whether a line does something when it is reached. */
@@ -184,10 +194,7 @@ function isCode(text: string, next: string | undefined): boolean {
 }
 
 function coveredUrls(): string[] {
-  return COVERED_FOLDERS.flatMap((folder) => {
-    const url = new URL(`${folder}/`, LIBRARY);
-    return readdirSync(url, { recursive: true, encoding: "utf8" })
-      .filter((name) => name.endsWith(".js"))
-      .map((name) => new URL(name, url).href);
-  });
+  return readdirSync(LIBRARY, { recursive: true, encoding: "utf8" })
+    .filter((name) => name.endsWith(".js"))
+    .map((name) => new URL(name, LIBRARY).href);
 }

@@ -3,8 +3,7 @@
 import { constants } from "node:fs";
 import { access } from "node:fs/promises";
 import { dirname } from "node:path";
-import { thrownText } from "gossip/internal/core/base/thrown.js";
-import { replaceRegularFile } from "gossip/internal/peer/storage/regular-file.js";
+import { replaceRegularFile, thrownText } from "gossip/internal/peer.js";
 import { usage } from "../usage.js";
 import { checkPlots } from "./chart.js";
 

@@ -3,11 +3,16 @@
 
 import { createHash } from "node:crypto";
 import { availableParallelism } from "node:os";
-import { thrownStack } from "gossip/internal/core/base/thrown.js";
-import { PLANNED_KINDS, type PlannedKind } from "gossip/internal/simulator/fault-plan.js";
-import { type RandomRunResult, tryRandom } from "gossip/internal/simulator/random-run.js";
-import { replayCommand, shrink } from "gossip/internal/simulator/shrink.js";
-import { storyOf } from "gossip/internal/simulator/story.js";
+import { thrownStack } from "gossip/internal/peer.js";
+import {
+  PLANNED_KINDS,
+  type PlannedKind,
+  type RandomRunResult,
+  replayCommand,
+  shrink,
+  storyOf,
+  tryRandom,
+} from "gossip/internal/simulator.js";
 import { CommandFailed } from "../command-failed.js";
 import { startProgress } from "../output/progress.js";
 import { usage } from "../usage.js";

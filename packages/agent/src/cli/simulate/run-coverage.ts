@@ -14,7 +14,7 @@ export interface Coverage {
 
 /** Where the library is built to. */
 export const LIBRARY = new URL("./", import.meta.resolve("gossip"));
-/** The folders of it that are looked at. */
+/** The folders of its sources that are looked at. */
 export const COVERED_FOLDERS = ["core", "wire"] as const;
 
 /** Begins to count. */
@@ -29,14 +29,10 @@ export function takeCoverage(): Coverage {
       // Within one process the answer comes before `post` returns.
       session.post("Profiler.takePreciseCoverage", (error, { result }) => {
         if (error !== null) throw error;
-        scripts = result.filter(({ url }) => isCovered(url));
+        scripts = result.filter(({ url }) => url.startsWith(LIBRARY.href));
       });
       session.disconnect();
       return scripts;
     },
   };
-}
-
-function isCovered(url: string): boolean {
-  return COVERED_FOLDERS.some((folder) => url.startsWith(`${LIBRARY.href}${folder}/`));
 }

@@ -1,6 +1,6 @@
 // What the pool of random runs and its workers say to each other.
 
-import type { RandomRunResult } from "gossip/internal/simulator/random-run.js";
+import type { RandomRunResult } from "gossip/internal/simulator.js";
 import type { ScriptCoverage } from "./run-coverage.js";
 
 /** To a worker. */

@@ -7,7 +7,8 @@ import { CommandFailed } from "../command-failed.js";
 import type { ScriptCoverage } from "./run-coverage.js";
 import { brokenRun, type RunOrder, type RunOutcome, type RunReport } from "./run-messages.js";
 
-const WORKER_FILE = fileURLToPath(new URL("run-worker.js", import.meta.url));
+/** From where the build puts this code; see scripts/bundle.ts. */
+const WORKER_FILE = fileURLToPath(new URL("../cli/simulate/run-worker.js", import.meta.url));
 /** Seeds that a worker has at once, so that it never waits for the next one. */
 const SEEDS_AHEAD = 2;
 /**

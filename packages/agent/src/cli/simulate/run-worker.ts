@@ -7,10 +7,8 @@ import { brokenRun, type RunOrder, type RunOutcome, type RunReport } from "./run
 
 const coverage = process.argv.includes("--coverage") ? takeCoverage() : undefined;
 const loading = Promise.all([
-  import("gossip/internal/simulator/random-run.js"),
-  import("gossip/internal/simulator/shrink.js"),
-  import("gossip/internal/simulator/story.js"),
-  import("gossip/internal/core/base/thrown.js"),
+  import("gossip/internal/simulator.js"),
+  import("gossip/internal/peer.js"),
 ]);
 
 async function obey(order: RunOrder): Promise<void> {
@@ -22,7 +20,7 @@ async function obey(order: RunOrder): Promise<void> {
 
 /** Makes one run. Whatever is thrown is a failure of the run, and not the end of all others. */
 async function run(seed: number, peers: number | undefined): Promise<RunOutcome> {
-  const [{ tryRandom }, { replayCommand, shrink }, { storyOf }, { thrownStack }] = await loading;
+  const [{ tryRandom, replayCommand, shrink, storyOf }, { thrownStack }] = await loading;
   try {
     const result = await tryRandom({ seed, peers });
     const { fired, violations, known, doubtfulRemovals, thrown } = result;

@@ -1,0 +1,68 @@
+// What gossip-agent uses of a peer. It is no public API, and may change in any release.
+
+export {
+  addressHint,
+  bracketsHint,
+  formatAddress,
+  isLoopback,
+  parseAddress,
+  parseListenAddress,
+} from "../core/base/address.js";
+export { GossipError, type GossipErrorCode } from "../core/base/errors.js";
+export { RateLimit } from "../core/base/rate-limit.js";
+export type { MetadataValue, PeerInfo } from "../core/base/record.js";
+export {
+  thrownCause,
+  thrownCode,
+  thrownStack,
+  thrownText,
+  thrownTogether,
+} from "../core/base/thrown.js";
+export type { LinkDetail } from "../core/links/link-details.js";
+export type { HistoryStep } from "../core/membership/history.js";
+export type { MemberDetail } from "../core/membership/member.js";
+export { MANY_KEYS } from "../core/membership/member-record.js";
+export { Callbacks, kept } from "../peer/callbacks.js";
+export type { PeerEvent } from "../peer/members/event-queue.js";
+export type { ExplainedStep } from "../peer/members/explained-step.js";
+export { type AskedMember, memberPredicateOf, predicateOf } from "../peer/members/member-filter.js";
+export type { QuestionReply, RequestContext, RequestHandler } from "../peer/messages/requests.js";
+export type { StandardSchema } from "../peer/messages/standard-schema.js";
+export type { Subscription, TopicEvent, TopicSubscription } from "../peer/messages/subscription.js";
+export type { Topic } from "../peer/messages/topic.js";
+export type { RetainedMessage } from "../peer/messages/topic-stats.js";
+export { Acceptance } from "../peer/monitoring/accept-errors.js";
+export { flatFigures } from "../peer/monitoring/flat-stats.js";
+export { HealthChecks } from "../peer/monitoring/grpc-health.js";
+export { type KindLogger, type Logger, SILENT_LOGGER } from "../peer/monitoring/logger.js";
+export { printable } from "../peer/monitoring/printable-text.js";
+export { collapsed, REPEATS_WRITTEN } from "../peer/monitoring/repeated-log-lines.js";
+export type { PeerStats } from "../peer/monitoring/stats.js";
+export { type PeerOptions, resolveOptions } from "../peer/options/options.js";
+export { checkedOptions } from "../peer/options/read-once.js";
+export { mostLike } from "../peer/options/typo-suggestions.js";
+export { Peer } from "../peer/peer.js";
+export { isTlsOptions, type TlsOptions } from "../peer/security/tls-files.js";
+export { PeerTls } from "../peer/security/tls-reload.js";
+export type { SeedAttempt } from "../peer/seeds.js";
+export { readRegularFile, replaceRegularFile } from "../peer/storage/regular-file.js";
+export { networkOf } from "../transport/address-filter.js";
+export { connectSocket, Dial } from "../transport/dial.js";
+export { listenAt } from "../transport/listening.js";
+export { NameResolver } from "../transport/name-resolver.js";
+export {
+  clearInterval,
+  clearTimeout,
+  MAX_TIMER_MS,
+  monotonicMs,
+  nextTurn,
+  pause,
+  setInterval,
+  setTimeout,
+} from "../transport/platform-timers.js";
+export { forgetOnceClosed } from "../transport/session-end.js";
+export { TlsDoor } from "../transport/tls-accept.js";
+export { PEER_ID_PREFIX, TlsIdentity } from "../transport/tls-identity.js";
+export type { TransportTls } from "../transport/transport-tls.js";
+export { SERVING_STATUSES, type ServingStatus } from "../wire/health-check.js";
+export { type ReflectedFile, ServerReflection } from "../wire/server-reflection.js";
