@@ -2,14 +2,14 @@
 // nobody learns the member again from those who have not heard it, and one that lives comes back.
 
 import { describe, expect, test } from "vitest";
-import { NativeInvariantChecker } from "../../packages/gossip/src/simulator/checkers/native-rules.js";
+import { NativeRules } from "../../packages/gossip/src/simulator/checkers/native-rules.js";
 import { type SimPeer, Simulator } from "../../packages/gossip/src/simulator/index.js";
 import { forged, LoneNode } from "../support/lone-node.js";
 import { isListedByAll, isListedByNone } from "../support/removals.js";
 
-function newCluster(peers: number): { sim: Simulator; checker: NativeInvariantChecker } {
+function newCluster(peers: number): { sim: Simulator; checker: NativeRules } {
   const sim = new Simulator({ seed: 1, peers, start: "converged" });
-  const checker = new NativeInvariantChecker(sim);
+  const checker = new NativeRules(sim);
   sim.observe(checker);
   sim.runFor(3_000);
   return { sim, checker };

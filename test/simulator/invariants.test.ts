@@ -15,7 +15,7 @@ import type * as SendingModule from "../../packages/gossip/src/core/legacy/outgo
 import type * as PrecedenceModule from "../../packages/gossip/src/core/legacy/precedence.js";
 import type { Claim } from "../../packages/gossip/src/core/legacy/precedence.js";
 import type * as ThirdPartyRecordsModule from "../../packages/gossip/src/core/legacy/third-party-records.js";
-import type { InvariantChecker } from "../../packages/gossip/src/simulator/checkers/legacy-rules.js";
+import type { LegacyRules } from "../../packages/gossip/src/simulator/checkers/legacy-rules.js";
 import {
   type Invariant,
   STATE_INVARIANTS,
@@ -26,7 +26,7 @@ import type { SimulatorOptions } from "../../packages/gossip/src/simulator/simul
 /** What a scenario has: a cluster of eight, and what makes it run. */
 interface Stage {
   readonly sim: Simulator;
-  readonly checker: InvariantChecker;
+  readonly checker: LegacyRules;
 }
 
 interface Broken {
@@ -375,7 +375,7 @@ const BROKEN: readonly Broken[] = [
 /** The scenario with whatever core is loaded now; the violations by name. */
 async function violationsOf({ options, scenario }: Broken): Promise<string[]> {
   const { Simulator } = await import("../../packages/gossip/src/simulator/simulator.js");
-  const { InvariantChecker } = await import(
+  const { LegacyRules } = await import(
     "../../packages/gossip/src/simulator/checkers/legacy-rules.js"
   );
   const sim = new Simulator({
@@ -389,7 +389,7 @@ async function violationsOf({ options, scenario }: Broken): Promise<string[]> {
       limits: LIMITS,
     },
   });
-  const checker = new InvariantChecker(sim, { limits: { ...DEFAULT_LIMITS, ...LIMITS } });
+  const checker = new LegacyRules(sim, { limits: { ...DEFAULT_LIMITS, ...LIMITS } });
   sim.observe(checker);
   scenario({ sim, checker });
   return checker.violations.map(({ invariant, message }) => `${invariant}: ${message}`);

@@ -10,14 +10,14 @@ import type { IndirectProbe } from "../../packages/gossip/src/core/links/frames.
 import type * as LinkTableModule from "../../packages/gossip/src/core/links/link-table.js";
 import type { LinkState } from "../../packages/gossip/src/core/links/link-table.js";
 import type { MemberRecord } from "../../packages/gossip/src/core/membership/member-record.js";
-import type * as RosterModule from "../../packages/gossip/src/core/membership/membership-table.js";
+import type * as TableModule from "../../packages/gossip/src/core/membership/membership-table.js";
 import type * as MergeModule from "../../packages/gossip/src/core/membership/merge.js";
 import type * as OwnMemberModule from "../../packages/gossip/src/core/membership/own-member.js";
 import type * as RecordHashModule from "../../packages/gossip/src/core/membership/record-hash.js";
 import type * as NativeCoreModule from "../../packages/gossip/src/core/node.js";
 import type * as RosterSumModule from "../../packages/gossip/src/core/replication/digest.js";
 import type * as SketchModule from "../../packages/gossip/src/core/replication/sketch.js";
-import type { NativeInvariantChecker } from "../../packages/gossip/src/simulator/checkers/native-rules.js";
+import type { NativeRules } from "../../packages/gossip/src/simulator/checkers/native-rules.js";
 import {
   type Invariant,
   STATE_INVARIANTS,
@@ -28,7 +28,7 @@ import type { SimulatorOptions } from "../../packages/gossip/src/simulator/simul
 /** What a scenario has: a cluster of eight, and what makes it run. */
 interface Stage {
   readonly sim: Simulator;
-  readonly checker: NativeInvariantChecker;
+  readonly checker: NativeRules;
 }
 
 interface Broken {
@@ -188,7 +188,7 @@ const BROKEN: readonly Broken[] = [
     invariant: "owner-writes",
     how: "takes versions of others for higher than their owner wrote",
     module: "membership/membership-table",
-    replace: ({ MembershipTable }: typeof RosterModule) => ({
+    replace: ({ MembershipTable }: typeof TableModule) => ({
       MembershipTable: class extends MembershipTable {
         override merge(record: MemberRecord): MemberRecord | undefined {
           const isOwn = record.address === this.own.address;
@@ -202,7 +202,7 @@ const BROKEN: readonly Broken[] = [
     invariant: "owner-writes",
     how: "raises the incarnation of another whom it hears from",
     module: "membership/membership-table",
-    replace: ({ MembershipTable }: typeof RosterModule) => ({
+    replace: ({ MembershipTable }: typeof TableModule) => ({
       MembershipTable: class extends MembershipTable {
         override setUnreachable(address: string, isUnreachable: boolean): void {
           const record = this.get(address)?.record;
@@ -244,7 +244,7 @@ const BROKEN: readonly Broken[] = [
     invariant: "returns-by-itself",
     how: "forgets who is dead before its time",
     module: "membership/membership-table",
-    replace: ({ MembershipTable }: typeof RosterModule) => ({
+    replace: ({ MembershipTable }: typeof TableModule) => ({
       MembershipTable: class extends MembershipTable {
         override forgetExpired(nowMinutes: number): void {
           super.forgetExpired(nowMinutes + 100_000);
@@ -317,7 +317,7 @@ const BROKEN: readonly Broken[] = [
     invariant: "agreement",
     how: "does not take in what another wrote",
     module: "membership/membership-table",
-    replace: ({ MembershipTable }: typeof RosterModule) => ({
+    replace: ({ MembershipTable }: typeof TableModule) => ({
       MembershipTable: class extends MembershipTable {
         override merge(record: MemberRecord): MemberRecord | undefined {
           const held = this.get(record.address)?.record;
@@ -335,10 +335,10 @@ const BROKEN: readonly Broken[] = [
     module: "detection/detector",
     replace: ({ Detector }: typeof DetectorModule) => ({
       Detector: class extends Detector {
-        readonly #declareFailed: DetectorModule.DetectorContext["declareFailed"];
+        readonly #declareFailed: DetectorModule.DetectorContext["tableChanges"]["declareFailed"];
         constructor(context: DetectorModule.DetectorContext) {
           super(context);
-          this.#declareFailed = context.declareFailed;
+          this.#declareFailed = (...declared) => context.tableChanges.declareFailed(...declared);
         }
         override onIndirectProbe(_link: LinkState, { address }: IndirectProbe, now: number): void {
           this.#declareFailed(address, "another asks", true, now);
@@ -357,10 +357,10 @@ const BROKEN: readonly Broken[] = [
     module: "detection/detector",
     replace: ({ Detector }: typeof DetectorModule) => ({
       Detector: class extends Detector {
-        readonly #declareFailed: DetectorModule.DetectorContext["declareFailed"];
+        readonly #declareFailed: DetectorModule.DetectorContext["tableChanges"]["declareFailed"];
         constructor(context: DetectorModule.DetectorContext) {
           super(context);
-          this.#declareFailed = context.declareFailed;
+          this.#declareFailed = (...declared) => context.tableChanges.declareFailed(...declared);
         }
         override onLinkBroken(address: string, reason: string, now: number): void {
           this.#declareFailed(address, reason, true, now);
@@ -386,7 +386,7 @@ const BROKEN: readonly Broken[] = [
     invariant: "limits",
     how: "remembers all who ever went",
     module: "membership/membership-table",
-    replace: ({ MembershipTable }: typeof RosterModule) => ({
+    replace: ({ MembershipTable }: typeof TableModule) => ({
       MembershipTable: class extends MembershipTable {
         override forgetExcess(): void {}
       },
@@ -411,7 +411,7 @@ const BROKEN: readonly Broken[] = [
     invariant: "limits",
     how: "holds whatever metadata others write",
     module: "membership/membership-table",
-    replace: ({ MembershipTable }: typeof RosterModule) => ({
+    replace: ({ MembershipTable }: typeof TableModule) => ({
       MembershipTable: class extends MembershipTable {
         override hasRoomForMetadata(): boolean {
           return true;
@@ -445,7 +445,7 @@ const BROKEN: readonly Broken[] = [
 /** The scenario with whatever core is loaded now; the violations by name. */
 async function violationsOf({ options, scenario }: Broken): Promise<string[]> {
   const { Simulator } = await import("../../packages/gossip/src/simulator/simulator.js");
-  const { NativeInvariantChecker } = await import(
+  const { NativeRules } = await import(
     "../../packages/gossip/src/simulator/checkers/native-rules.js"
   );
   const limits = { ...LIMITS, ...options?.options?.limits };
@@ -455,7 +455,7 @@ async function violationsOf({ options, scenario }: Broken): Promise<string[]> {
     ...options,
     options: { pingPeriodMs: 200, ...options?.options, limits },
   });
-  const checker = new NativeInvariantChecker(sim, { limits: { ...DEFAULT_LIMITS, ...limits } });
+  const checker = new NativeRules(sim, { limits: { ...DEFAULT_LIMITS, ...limits } });
   sim.observe(checker);
   scenario({ sim, checker });
   return checker.violations.map(({ invariant, message }) => `${invariant}: ${message}`);

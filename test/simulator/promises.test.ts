@@ -16,12 +16,12 @@ import type * as HistoryModule from "../../packages/gossip/src/core/membership/h
 import type { MemberEvent } from "../../packages/gossip/src/core/membership/member.js";
 import type * as AnnouncerModule from "../../packages/gossip/src/core/membership/member-events.js";
 import type { MemberRecord } from "../../packages/gossip/src/core/membership/member-record.js";
-import type * as RosterModule from "../../packages/gossip/src/core/membership/membership-table.js";
+import type * as TableModule from "../../packages/gossip/src/core/membership/membership-table.js";
 import type * as OwnMemberModule from "../../packages/gossip/src/core/membership/own-member.js";
 import type * as RumorQueueModule from "../../packages/gossip/src/core/replication/rumor-queue.js";
 import type * as StandingModule from "../../packages/gossip/src/core/self/refutation.js";
 import type * as CalendarModule from "../../packages/gossip/src/core/self/wall-clock.js";
-import type * as NativeEngineModule from "../../packages/gossip/src/peer/engine/native-engine.js";
+import type * as EngineModule from "../../packages/gossip/src/peer/engine/engine.js";
 import type * as PeerModule from "../../packages/gossip/src/peer/peer.js";
 import {
   type Invariant,
@@ -147,11 +147,15 @@ const BROKEN: readonly Broken[] = [
     invariant: "leave-is-a-leave",
     how: "holds of those that leave that they failed",
     module: "core/membership/membership-table",
-    replace: ({ MembershipTable }: typeof RosterModule) => ({
+    replace: ({ MembershipTable }: typeof TableModule) => ({
       MembershipTable: class extends MembershipTable {
-        override merge(record: MemberRecord, isDoubted?: boolean): MemberRecord | undefined {
+        override merge(
+          record: MemberRecord,
+          reason?: string,
+          isDoubted?: boolean,
+        ): MemberRecord | undefined {
           const hasLeft = record.status === "left" && record.address !== this.own.address;
-          return super.merge(hasLeft ? { ...record, status: "failed" } : record, isDoubted);
+          return super.merge(hasLeft ? { ...record, status: "failed" } : record, reason, isDoubted);
         }
       },
     }),
@@ -203,9 +207,9 @@ const BROKEN: readonly Broken[] = [
         override onMissed(address: string, now: number): void {
           super.onMissed(address, now);
           if (!this.isSuspected(address)) return;
-          const { history, declareFailed } = this.#sound;
+          const { history, tableChanges } = this.#sound;
           history.add(address, { type: "declared-failed", reason: "it does not answer us" }, now);
-          declareFailed(address, "it does not answer us", true, now);
+          tableChanges.declareFailed(address, "it does not answer us", true, now);
         }
       },
     }),
@@ -249,7 +253,7 @@ const BROKEN: readonly Broken[] = [
           const [neighbour] = this.#sound.table.neighbours();
           if (neighbour === undefined || now < this.#openAtMs) return;
           this.#openAtMs = now + 2 * PING_PERIOD_MS;
-          this.#sound.open(neighbour, now);
+          this.#sound.control.open(neighbour, { type: "other" }, true, now);
         }
       },
     }),
@@ -284,7 +288,7 @@ const BROKEN: readonly Broken[] = [
         override onPeriod(now: number): void {
           super.onPeriod(now);
           const { own } = this.#sound.table;
-          this.#sound.setOwn({ ...own, version: own.version + 1 }, now);
+          this.#sound.updates.tell({ ...own, version: own.version + 1 }, now);
         }
       },
     }),
@@ -333,7 +337,7 @@ const BROKEN: readonly Broken[] = [
   {
     invariant: "truth",
     how: "counts one member more than it lists",
-    module: "peer/engine/native-engine",
+    module: "peer/engine/engine",
     replace: ({ Engine }: typeof EngineModule) => {
       const { stats } = Engine.prototype;
       Engine.prototype.stats = function (
@@ -342,7 +346,7 @@ const BROKEN: readonly Broken[] = [
         const told = stats.apply(this, parameters);
         return { ...told, liveMembers: told.liveMembers + 1 };
       };
-      return { NativeEngine };
+      return { Engine };
     },
     scenario: writing,
   },

@@ -32,20 +32,22 @@ export class ExchangeSide {
       counters: this.counters,
       random: seededRandom(1),
       limits,
-      isOutOfDate: () => false,
+      view: { isOutOfDate: () => false },
       send: (_: LinkState, frame: Frame) => void this.sent.push(frame),
-      onRecord: (record: MemberRecord) => {
-        if (record.address !== own.address) this.table.merge(record);
+      updates: {
+        onExchanged: (record: MemberRecord) => {
+          if (record.address !== own.address) this.table.merge(record);
+        },
       },
-      onBusy: (addresses: readonly string[]) => {
-        this.named = addresses;
-      },
+      suggestDial: () => {},
     };
     this.exchanges = new Exchanges(context, 0);
   }
 
   receive(frame: Frame, now: number): void {
     const { exchanges, link } = this;
+    if (frame.type === "probe-answer" && frame.comparison.type === "busy")
+      this.named = frame.comparison.addresses;
     if (frame.type === "probe") exchanges.onProbe(link, frame, now);
     else if (frame.type === "probe-answer") exchanges.onProbeAnswer(link, frame, now);
     else if (frame.type === "symbols-request") exchanges.onSymbolsRequest(link, frame);

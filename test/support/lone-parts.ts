@@ -5,7 +5,7 @@ import { DEFAULT_LIMITS, type Limits } from "../../packages/gossip/src/core/base
 import { DEFAULT_TIMING } from "../../packages/gossip/src/core/base/timing.js";
 import type { Frame } from "../../packages/gossip/src/core/links/frames.js";
 import type { LinkState } from "../../packages/gossip/src/core/links/link-table.js";
-import { NodeParts } from "../../packages/gossip/src/core/node-parts.js";
+import { NodeServices } from "../../packages/gossip/src/core/node-services.js";
 import { forged, GENERATION } from "./lone-node.js";
 import { seededRandom } from "./seeded-random.js";
 
@@ -13,8 +13,8 @@ export const ALICE = "10.0.0.2:7946";
 export const BOB = "10.0.0.3:7946";
 
 /** Those of a peer that is started at the time 0. */
-export function loneParts(limits: Partial<Limits> = {}): NodeParts {
-  return new NodeParts(
+export function loneParts(limits: Partial<Limits> = {}): NodeServices {
+  return new NodeServices(
     {
       address: "10.0.0.1:7946",
       cluster: "",
@@ -32,20 +32,20 @@ export function loneParts(limits: Partial<Limits> = {}): NodeParts {
 }
 
 /** A ready link that we opened. */
-export function readyLink(parts: NodeParts, address: string, now = 0): LinkState {
+export function readyLink(parts: NodeServices, address: string, now = 0): LinkState {
   const link = parts.links.addOutbound(address, now);
   parts.links.setReady(link, address, GENERATION);
   return link;
 }
 
 /** Lists a member, and gives a ready link to it. */
-export function linkedMember(parts: NodeParts, address: string): LinkState {
+export function linkedMember(parts: NodeServices, address: string): LinkState {
   parts.table.merge(forged(address));
   return readyLink(parts, address);
 }
 
 /** What was sent on that link so far. */
-export function framesOn({ effects }: NodeParts, { id }: LinkState): Frame[] {
+export function framesOn({ effects }: NodeServices, { id }: LinkState): Frame[] {
   return effects.flatMap((effect) =>
     effect.type === "send" && effect.linkId === id ? [effect.frame] : [],
   );

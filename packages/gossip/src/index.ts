@@ -109,6 +109,7 @@ export type { Lookup } from "./peer/options/custom-lookup.js";
 export type { InfoChange } from "./peer/options/info-validation.js";
 export type { FailureDetection, PeerOptions, Profile } from "./peer/options/options.js";
 export { Peer } from "./peer/peer.js";
+export type { PeerView } from "./peer/peer-view.js";
 export type { HealthCheckOptions } from "./peer/routing/application-check.js";
 export type { OwnerRequestOptions } from "./peer/routing/owner-request.js";
 export type { KeyMove, OwnersOptions } from "./peer/routing/ownership.js";

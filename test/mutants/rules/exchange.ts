@@ -23,7 +23,7 @@ export const EXCHANGE = rulesOf("ALGORITHM", [
   {
     name: "exchanges begin together",
     rule: "A peer starts an exchange once a ping period, at a random phase",
-    file: "packages/gossip/src/core/node-parts.ts",
+    file: "packages/gossip/src/core/node-services.ts",
     from: "    this.pingAtMs = now + random() * this.timing.pingPeriodMs;\n",
     to: "    this.pingAtMs = now + (1 + 0 * random()) * this.timing.pingPeriodMs;\n",
   },

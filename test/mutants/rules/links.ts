@@ -113,7 +113,7 @@ export const LINKS = rulesOf("ALGORITHM", [
     name: "a link that was opened to ask for links stays",
     rule: "closes each when the answer arrives",
     file: INQUIRIES,
-    from: '    if (isTemporary && !isNeeded) this.#context.close(link, "no longer needed");\n',
+    from: '    if (isTemporary && !isNeeded) this.#context.control.close(link, "no longer needed");\n',
     to: "",
   },
   {

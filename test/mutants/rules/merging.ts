@@ -137,7 +137,7 @@ export const MERGING = rulesOf("ALGORITHM", [
     name: "a peer without a cluster is told of before its seeds could bring it into ours",
     rule: "they warn only if they meet again ten seconds later",
     file: "packages/gossip/src/core/self/warnings.ts",
-    from: 'course !== "may-settle" || now - sinceMs >= SETTLES_MS;',
+    from: 'course !== "may-settle" || now - sinceMs >= WARNING_SETTLES_MS;',
     to: "now >= 0;",
   },
   {
@@ -165,7 +165,7 @@ export const MERGING = rulesOf("ALGORITHM", [
     name: "who dialled us is not asked for the time",
     rule: "dials members that dialled it, to get their votes, and warns",
     file: CLOCK_CARE,
-    from: "    if (missing > 0) dialOthers(missing, now);\n",
+    from: "    if (missing > 0) selfCorrection.dialForClocks(missing, now);\n",
     to: "",
   },
   {
@@ -249,7 +249,7 @@ export const MERGING = rulesOf("ALGORITHM", [
   {
     name: "two behind gateways outdo each other at once, for ever",
     rule: "each overtakes the other at most twice a second",
-    file: OWN_ADDRESS,
+    file: "packages/gossip/src/core/base/detection-timing.ts",
     from: "const RISE_PERIOD_MS = 500;",
     to: "const RISE_PERIOD_MS = 0;",
   },

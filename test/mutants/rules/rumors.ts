@@ -67,7 +67,7 @@ export const RUMORS = rulesOf("ALGORITHM", [
     name: "nobody asks for the whole of an update that it cannot read",
     rule: "A peer without that version requests the whole record.",
     file: NEWS,
-    from: "    if (record === undefined) return askForWhole(link, from, now);\n",
+    from: "    if (record === undefined) return prober.compareOver(link, from, now);\n",
     to: "    if (record === undefined) return;\n",
   },
   {
@@ -115,7 +115,7 @@ export const RUMORS = rulesOf("ALGORITHM", [
   {
     name: "who leaves ends without passing on",
     rule: "It forwards what it hears until it stops",
-    file: "packages/gossip/src/core/node-parts.ts",
+    file: "packages/gossip/src/core/node-services.ts",
     from: '      this.updates.flush(this.now);\n      this.effects.push({ type: "leave-ended"',
     to: '      this.effects.push({ type: "leave-ended"',
   },
@@ -136,7 +136,7 @@ export const RUMORS = rulesOf("ALGORITHM", [
   {
     name: "who leaves tells of itself alone",
     rule: "It reports itself and those that left in the last five seconds.",
-    file: "packages/gossip/src/core/self/leaving.ts",
+    file: "packages/gossip/src/core/base/detection-timing.ts",
     from: "const LEFT_LATELY_MS = 5_000;",
     to: "const LEFT_LATELY_MS = 0;",
   },

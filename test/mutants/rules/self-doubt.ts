@@ -64,8 +64,8 @@ export const SELF_DOUBT = rulesOf("ALGORITHM", [
     name: "who hears nobody tells all that they have failed",
     rule: "tells nobody of that",
     file: DETECTOR,
-    from: "        context.setOutOfReach(address, now);\n",
-    to: '        context.declareFailed(address, "silence", true, now);\n',
+    from: '        table.setUnreachable(address, true, "we hear from nobody");\n',
+    to: '        context.tableChanges.declareFailed(address, "silence", true, now);\n',
   },
   {
     name: "with one or two others silence is doubted for as long",
@@ -120,16 +120,16 @@ export const SELF_DOUBT = rulesOf("ALGORITHM", [
   {
     name: "who is held as failed accuses others",
     rule: "It reports no failures itself.",
-    file: "packages/gossip/src/core/node-parts.ts",
-    from: "isDeclaredFailed: () => this.refutation.isDeclaredFailed,",
+    file: "packages/gossip/src/core/detection/detector.ts",
+    from: "isDeclaredFailed: () => context.refutation.isDeclaredFailed,",
     to: "isDeclaredFailed: () => false,",
   },
   {
     name: "no refutation",
     rule: "It raises its incarnation once most of its watchers ack in time.",
-    file: "packages/gossip/src/core/node-parts.ts",
-    from: "setOwn: (record: MemberRecord, now: number) => this.updates.tell(record, now),",
-    to: "setOwn: () => {},",
+    file: "packages/gossip/src/core/node-services.ts",
+    from: "new Refutation(this)",
+    to: "new Refutation(Object.create(this, { updates: { value: { tell() {} } } }))",
     isInTable: true,
   },
   {

@@ -27,7 +27,7 @@ export const TOMBSTONES = rulesOf("ALGORITHM", [
   {
     name: "an expired tombstone is learnt again",
     rule: "A peer rejects an expired tombstone.",
-    file: NEWS,
+    file: "packages/gossip/src/core/updates/record-admission.ts",
     from: '    if (record.status !== "live" && record.expiresAt <= wallClock.minutes(now)) return false;\n',
     to: "",
   },
@@ -77,7 +77,7 @@ export const TOMBSTONES = rulesOf("ALGORITHM", [
     name: "who may have slept tells others of its list",
     rule: "Until it knows which happened, the peer shares its list with nobody.",
     file: "packages/gossip/src/core/replication/exchanges.ts",
-    from: '    if (isOutOfDate(now)) return { type: "busy", addresses: [] };\n',
+    from: '    if (view.isOutOfDate(now)) return { type: "busy", addresses: [] };\n',
     to: "",
   },
   {

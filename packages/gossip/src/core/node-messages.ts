@@ -81,7 +81,7 @@ export type NodeEffect =
   | NodeNotice;
 
 /** What it tells. */
-export type NodeNotice =
+type NodeNotice =
   /** Which dialect is spoken at an address was found out. */
   | { readonly type: "dialect"; readonly address: string; readonly dialect: Dialect }
   /** Another told us of members that speak the seed dialect only. */

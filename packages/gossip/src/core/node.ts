@@ -14,13 +14,13 @@ import { deadRecord } from "./membership/member-record.js";
 import { wholeRecord, writeInfo } from "./membership/own-member.js";
 import type { NodeEffect, NodeInput } from "./node-messages.js";
 import type { NodeOptions } from "./node-options.js";
-import { NodeParts } from "./node-parts.js";
+import { NodeServices } from "./node-services.js";
 import { NodeView } from "./node-view.js";
 import { Stalls } from "./self/stalls.js";
 
 /** One peer's knowledge of its cluster, and what it does next. */
 export class Node extends NodeView {
-  readonly #parts: NodeParts;
+  readonly #parts: NodeServices;
   /** When a newcomer exchanges once more beside its periods, and after how long it does again. */
   #catchUp: { atMs: number; waitMs: number };
   #periods: number;
@@ -28,7 +28,7 @@ export class Node extends NodeView {
   readonly #stalls: Stalls;
 
   constructor(options: NodeOptions, now: number) {
-    const parts = new NodeParts(options, now);
+    const parts = new NodeServices(options, now);
     super(parts);
     this.#parts = parts;
     this.#stalls = new Stalls(parts);

@@ -5,14 +5,14 @@ import type { PeerInfo } from "../core/base/record.js";
 import { beginningOf } from "../core/discovery/snapshot.js";
 import type { MemberEvent } from "../core/membership/member.js";
 import { Callbacks, kept } from "./callbacks.js";
-import type { EngineListener } from "./engine/engine.js";
-import { NativeEngine } from "./engine/native-engine.js";
-import { SeedEngine } from "./engine/seed-engine.js";
+import { Engine } from "./engine/engine.js";
+import type { EngineListener } from "./engine/engine-setup.js";
 import { EventReaders } from "./members/event-queue.js";
 import { LinkRequests } from "./members/link-requests.js";
 import { ListWatchers } from "./members/list-watchers.js";
 import { MemberList } from "./members/member-list.js";
 import { UpdateAcks } from "./members/update-acks.js";
+import { newMessagesDriver } from "./messages/messages-driver.js";
 import { Requests } from "./messages/requests.js";
 import { Topics } from "./messages/topic.js";
 import { whyNotJoined } from "./monitoring/peer-health.js";
@@ -32,7 +32,7 @@ export class PeerRuntime {
   readonly setup: PeerSetup;
   readonly accounts: CallerAccounts;
   readonly callbacks: Callbacks;
-  readonly engine: NativeEngine | SeedEngine;
+  readonly engine: Engine;
   readonly events: EventReaders;
   readonly callReports: CallReports;
   readonly linkRequests: LinkRequests;
@@ -77,7 +77,7 @@ export class PeerRuntime {
     const members = () => this.members.live();
     this.ownership = new Ownership({
       members,
-      isCapable: (member) => this.engine.isNative(member),
+      isCapable: (member) => this.engine.mayOwn(member),
       isJoining: () =>
         this.isEnding || this.readiness.isJoining || !this.#isListed || this.#isSeeking,
       minMembers: options.minMembers,
@@ -140,7 +140,7 @@ export class PeerRuntime {
   /** The figures of the engine, with those of all that stands beside it. */
   stats(): PeerStats {
     const { environment, keeper, tls, guards } = this.setup;
-    const stats = this.engine.stats();
+    const stats = this.engine.stats(this.engine.messages?.core.sizes);
     const shared = this.accounts.queues(environment.now());
     return {
       ...stats,
@@ -192,8 +192,8 @@ export class PeerRuntime {
     });
   }
 
-  #newEngine(address: string): NativeEngine | SeedEngine {
-    const { options, environment, beginning, nativeBase } = this.setup;
+  #newEngine(address: string): Engine {
+    const { options, environment, beginning } = this.setup;
     const parts = {
       ...this.setup,
       options: { ...options, info: this.readiness.addedTo(options.info) },
@@ -201,11 +201,8 @@ export class PeerRuntime {
       beginning: beginning ?? beginningOf(undefined, environment.wallClockMs()),
       accounts: this.accounts,
       listener: this.#engineListener(),
-      messagesListener: this.requests,
     };
-    return options.failureDetection === "immediate"
-      ? new SeedEngine(parts)
-      : new NativeEngine({ ...parts, base: nativeBase });
+    return new Engine(parts, (base) => newMessagesDriver(base, parts, this.requests));
   }
 
   #engineListener(): EngineListener {

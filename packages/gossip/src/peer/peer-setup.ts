@@ -8,8 +8,7 @@ import type { CallHandler, LinkService } from "../transport/transport.js";
 import type { NativeCodec } from "../wire/native-dialect.js";
 import type { RecordCodec } from "../wire/record-codec.js";
 import type { Callbacks } from "./callbacks.js";
-import type { NativeEngine } from "./engine/native-engine.js";
-import type { SeedEngine } from "./engine/seed-engine.js";
+import type { Engine } from "./engine/engine.js";
 import type { Environment } from "./environment.js";
 import type { FaultBarrier } from "./fault-barrier.js";
 import type { Acceptance } from "./monitoring/accept-errors.js";
@@ -55,7 +54,7 @@ export interface PeerSetup {
 /** A started peer, what it runs on, and what takes the calls and links that come for it. */
 export interface PeerParts<Started> {
   readonly peer: Started;
-  readonly engine: NativeEngine | SeedEngine;
+  readonly engine: Engine;
   readonly handler: CallHandler;
   readonly links: LinkService | undefined;
 }

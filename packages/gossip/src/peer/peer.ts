@@ -7,16 +7,12 @@ import type { Limits } from "../core/base/limits.js";
 import type { PeerInfo } from "../core/base/record.js";
 import type { LinkDetail } from "../core/links/link-details.js";
 import type { CallOutcome } from "../core/membership/availability.js";
-import type { Member, MemberDetail } from "../core/membership/member.js";
+import type { Member } from "../core/membership/member.js";
 import type { AsyncItems } from "./async-items.js";
 import { kept } from "./callbacks.js";
 import type { Environment } from "./environment.js";
-import type { PeerEvent } from "./members/event-queue.js";
-import type { ExplainedStep } from "./members/explained-step.js";
 import type { AskLinksOptions } from "./members/link-requests.js";
-import type { MemberChange, MovesOptions, WatchOptions } from "./members/list-watchers.js";
-import { type MemberFilter, memberPredicateOf, withWhere } from "./members/member-filter.js";
-import type { MemberMap } from "./members/member-list.js";
+import { memberPredicateOf, withWhere } from "./members/member-filter.js";
 import type { SeenOptions } from "./members/update-acks.js";
 import { Question } from "./messages/question.js";
 import type {
@@ -32,19 +28,15 @@ import type {
 } from "./messages/requests.js";
 import type { StandardSchema } from "./messages/standard-schema.js";
 import type { Topic, TopicOptions } from "./messages/topic.js";
-import type { TopicStats } from "./messages/topic-stats.js";
-import { healthOf, type PeerHealth } from "./monitoring/peer-health.js";
-import type { PeerStats } from "./monitoring/stats.js";
 import { knownOptions } from "./options/call-options.js";
 import { changedInfo, type InfoChange } from "./options/info-validation.js";
 import type { PeerOptions } from "./options/options.js";
 import { PeerRuntime } from "./peer-runtime.js";
 import type { PeerParts, PeerSetup } from "./peer-setup.js";
+import { PeerView } from "./peer-view.js";
 import { askOwner, type OwnerRequestOptions } from "./routing/owner-request.js";
-import type { KeyMove, OwnersOptions } from "./routing/ownership.js";
 import type { CordonOptions } from "./routing/readiness.js";
 import type { TlsOptions } from "./security/tls-files.js";
-import type { SeedAttempt } from "./seeds.js";
 import { startListening } from "./start.js";
 import type { WaitOptions } from "./waits.js";
 
@@ -59,7 +51,7 @@ import type { WaitOptions } from "./waits.js";
  * await peer.leave();
  * ```
  */
-export class Peer implements AsyncDisposable {
+export class Peer extends PeerView implements AsyncDisposable {
   /** @internal */
   readonly environment: Environment;
   /** @internal */
@@ -67,6 +59,7 @@ export class Peer implements AsyncDisposable {
   readonly #runtime: PeerRuntime;
 
   private constructor(runtime: PeerRuntime) {
+    super(runtime);
     this.environment = runtime.setup.environment;
     this.limits = runtime.setup.options.limits;
     this.#runtime = runtime;
@@ -94,16 +87,6 @@ export class Peer implements AsyncDisposable {
     runtime.begin();
     const { engine } = runtime;
     return { peer, engine, handler: engine.onCall, links: engine.links };
-  }
-
-  /** The advertised address, `host:port`: what others dial, and this peer's identity. */
-  get address(): string {
-    return this.#runtime.engine.address;
-  }
-
-  /** This peer's info, as it last set it. */
-  get info(): PeerInfo {
-    return this.#runtime.engine.self.info;
   }
 
   /**
@@ -214,97 +197,6 @@ export class Peer implements AsyncDisposable {
       const message = "the seed was not added";
       logger.warn({ address: this.address }, `${message}: ${error.message}`, message);
     });
-  }
-
-  /** The seeds in the order in which they were given, and how the latest attempt at each ended. */
-  seeds(): readonly SeedAttempt[] {
-    return this.#runtime.seeds.latest;
-  }
-
-  /**
-   * The live members by address, this peer included and first: a snapshot that does not change. A
-   * member is listed once this peer has heard of it, from itself or from others that list it, and until it
-   * fails or leaves. With `failureDetection: "immediate"` it is listed once it has answered this peer itself.
-   */
-  members(options: { readonly where?: MemberFilter | undefined } = {}): MemberMap {
-    return this.#runtime.members.live(withWhere(options).where);
-  }
-
-  /**
-   * The members that are there, one after the other, and from then on what becomes of them. A slow reader gets of each
-   * the newest state alone.
-   *
-   * ```ts
-   * for await (const { address, before, after } of peer.watch({ where: "role=api" })) console.log(address, after?.phase);
-   * ```
-   *
-   * @throws {@link GossipError} INVALID_OPTION for a filter that cannot be read.
-   */
-  watch(options: WatchOptions = {}): AsyncItems<MemberChange> {
-    return this.#runtime.watchers.watch(options);
-  }
-
-  /**
-   * Resolves with the member list once it is as wanted: `peer.waitFor((members) => members.size === 3)`.
-   *
-   * @throws {@link GossipError} NOT_READY when `timeoutMs` is over; STOPPED. Whatever the signal was aborted with.
-   */
-  waitFor(
-    predicate: (members: MemberMap) => boolean,
-    options: WaitOptions = {},
-  ): Promise<MemberMap> {
-    return kept(this.#runtime.watchers.waitFor(predicate, options));
-  }
-
-  /**
-   * Who owns that key, among the members that are ready and serve; undefined where nobody does. All members that list
-   * the same name the same owner. A member's metadata `weight` gives it more keys, or fewer.
-   */
-  owner(key: string): Member | undefined {
-    return this.#runtime.ownership.owner(key);
-  }
-
-  /** Several owners of a key, in their order; `spread: "zone"` takes members with different values of that key first. */
-  owners(key: string, options: OwnersOptions = {}): readonly Member[] {
-    return this.#runtime.ownership.owners(key, withWhere(options));
-  }
-
-  /** Whether this peer owns that key. */
-  isOwner(key: string): boolean {
-    return this.#runtime.ownership.owner(key)?.address === this.address;
-  }
-
-  /** A hash of the members that own keys: where two peers have the same, they name the same owners. */
-  get epoch(): string {
-    return this.#runtime.ownership.epoch;
-  }
-
-  /** The owners of these keys, and then each that has another: what to take over, and what to give up. */
-  moves(options: MovesOptions): AsyncItems<KeyMove> {
-    return this.#runtime.watchers.moves(options);
-  }
-
-  /**
-   * All that this peer knows of each member, those that failed or left included: this peer first,
-   * the others by address. A snapshot that does not change.
-   */
-  details(): readonly MemberDetail[] {
-    return this.#runtime.members.details();
-  }
-
-  /** All that this peer knows of one member; undefined for one that it does not know. */
-  detail(address: string): MemberDetail | undefined {
-    return this.#runtime.members.detail(address);
-  }
-
-  /** Who watches that member: its neighbours in the overlay, by address. None where it is gone. */
-  watchersOf(address: string): readonly string[] {
-    return this.#watched.engine.watchersOf(address);
-  }
-
-  /** This peer's own links that are there, by address. None in the protocol of the original. */
-  links(): readonly LinkDetail[] {
-    return this.#watched.engine.linkDetails();
   }
 
   /**
@@ -440,42 +332,6 @@ export class Peer implements AsyncDisposable {
     this.#running.members.forget(address);
   }
 
-  /** Whether this peer is part of a cluster, and how far it trusts its own timers. */
-  health(): PeerHealth {
-    return healthOf(this.#watched);
-  }
-
-  /**
-   * What happens to members from now on, until the peer stops or the reader breaks off. Each call
-   * gives a reader with a queue of its own, of `limits.maxQueuedEvents`; one that is too slow loses
-   * the oldest events and is told how many.
-   */
-  events(options: { readonly signal?: AbortSignal } = {}): AsyncIterableIterator<PeerEvent> {
-    const { signal } = knownOptions(options);
-    const queue = this.#runtime.events.add(signal);
-    if (this.#runtime.isStopping) queue.close();
-    return queue;
-  }
-
-  /**
-   * What this peer knows of that member, and why: who was asked about it, who confirmed that it is
-   * silent and who contradicted, what was decided, and when. The latest 32 steps, oldest first, of
-   * the 256 members with the latest change. Empty for one of which there is nothing to tell.
-   */
-  explain(address: string): readonly ExplainedStep[] {
-    return this.#watched.engine.explain(address);
-  }
-
-  /** Figures of what this peer did and holds. */
-  stats(): PeerStats {
-    return this.#watched.stats();
-  }
-
-  /** Figures of each topic that this peer holds, has published on or has read from, sorted by name. */
-  topicStats(): readonly TopicStats[] {
-    return this.#watched.topics.stats();
-  }
-
   /**
    * Reads the files of {@link PeerOptions.tls} again, or takes other certificates in their place. New
    * links have them; those that stand go on until the other side's certificate ends. What cannot be used
@@ -553,11 +409,5 @@ export class Peer implements AsyncDisposable {
   /** The same for what answers by a promise, which then rejects. */
   async #whileRunning<T>(act: (running: PeerRuntime) => Promise<T>): Promise<T> {
     return await act(this.#running);
-  }
-
-  /** For an application that looks. */
-  get #watched(): PeerRuntime {
-    this.#runtime.checkWake();
-    return this.#runtime;
   }
 }

@@ -3,7 +3,7 @@
 import { GossipError } from "../core/base/errors.js";
 import { SEED_BACKOFF } from "../core/base/timing.js";
 import type { SeedOutcome } from "../core/discovery/seed-schedule.js";
-import type { Engine } from "./engine/engine.js";
+import type { EngineApi } from "./engine/engine.js";
 import type { Environment } from "./environment.js";
 import { checkDialAddress } from "./options/options.js";
 import type { WaitOptions } from "./waits.js";
@@ -43,14 +43,14 @@ interface SeedWaiter {
 
 /** The seeds of one peer. */
 export class Seeds {
-  readonly #engine: Pick<Engine, "address" | "addSeed">;
+  readonly #engine: Pick<EngineApi, "address" | "addSeed">;
   readonly #maxSeeds: number;
   readonly #environment: Pick<Environment, "wallClockMs" | "setTimer">;
   readonly #ends = new Map<string, SeedEnd | undefined>();
   readonly #waiters = new Map<string, SeedWaiter[]>();
 
   constructor(
-    engine: Pick<Engine, "address" | "addSeed">,
+    engine: Pick<EngineApi, "address" | "addSeed">,
     maxSeeds: number,
     environment: Pick<Environment, "wallClockMs" | "setTimer">,
   ) {

@@ -18,8 +18,6 @@ import type { NativeBase } from "../core/membership/shared-members.js";
 import type { HeldLog } from "../core/messages/log-table.js";
 import type { Node } from "../core/node.js";
 import { linkMessageBytes } from "../core/replication/frame-batches.js";
-import { NativeEngine } from "../peer/engine/native-engine.js";
-import { SeedEngine } from "../peer/engine/seed-engine.js";
 import type { Environment } from "../peer/environment.js";
 import { type PeerOptions, resolveOptions } from "../peer/options/options.js";
 import { Peer } from "../peer/peer.js";
@@ -162,9 +160,7 @@ export class SimPeer {
 
   /** True once it has begun to leave. */
   get isLeaving(): boolean {
-    const engine = this.#parts?.engine;
-    if (engine instanceof NativeEngine) return engine.isLeaving;
-    return engine?.self.status === "left";
+    return this.#parts?.engine.isLeaving ?? false;
   }
 
   /** The peer as an application holds it: that of the process that runs, or ran last. */
@@ -185,7 +181,7 @@ export class SimPeer {
    */
   get core(): Core | undefined {
     const engine = this.#parts?.engine;
-    return engine instanceof SeedEngine ? engine.core : undefined;
+    return engine?.native === undefined ? engine?.legacy.core : undefined;
   }
 
   /**
@@ -194,8 +190,7 @@ export class SimPeer {
    * @internal
    */
   get native(): Node | undefined {
-    const engine = this.#parts?.engine;
-    return engine instanceof NativeEngine ? engine.native : undefined;
+    return this.#parts?.engine.native;
   }
 
   /**

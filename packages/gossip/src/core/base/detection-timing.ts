@@ -15,6 +15,10 @@ export interface NativeTiming {
   readonly maxSuspicionMs: number;
   /** How long a peer that hears from nobody doubts itself before it gives the others up. */
   readonly isolationMs: number;
+  /** How long a newcomer that has not answered us is one: the watchers of an invented one need less. */
+  readonly provingMs: number;
+  /** How long a failure report waits for its subject to refute it. */
+  readonly graceMs: number;
   /** How long a link may take to be there. */
   readonly linkTimeoutMs: number;
   /** How long one to a seed may take: when all join at once it has much to do. */
@@ -37,11 +41,14 @@ export function nativeTiming(timing: Timing, probeTimeoutMs: number): NativeTimi
   const { pingPeriodMs } = timing;
   // At least until it could have answered once more, over a fresh link where the one there is has failed.
   const minSuspicionMs = Math.max(pingPeriodMs, 2 * probeTimeoutMs);
+  const maxSuspicionMs = Math.max(8 * pingPeriodMs, 2 * minSuspicionMs);
   return {
     pingPeriodMs,
     probeTimeoutMs,
     minSuspicionMs,
-    maxSuspicionMs: Math.max(8 * pingPeriodMs, 2 * minSuspicionMs),
+    maxSuspicionMs,
+    provingMs: Math.max(30_000, 3 * maxSuspicionMs),
+    graceMs: 2 * probeTimeoutMs,
     isolationMs: 60 * pingPeriodMs,
     linkTimeoutMs: Math.max(2_000, 4 * probeTimeoutMs),
     seedTimeoutMs: Math.max(5_000, 10 * probeTimeoutMs),
@@ -50,11 +57,6 @@ export function nativeTiming(timing: Timing, probeTimeoutMs: number): NativeTimi
     seedPeriodMs: timing.seedPeriodMs,
     leaveTimeoutMs: timing.leaveTimeoutMs,
   };
-}
-
-/** How long a newcomer that has not answered us is one: the watchers of an invented one need less. */
-export function provingMs({ maxSuspicionMs }: NativeTiming): number {
-  return Math.max(30_000, 3 * maxSuspicionMs);
 }
 
 /** Every so many periods the exchange is with the longest-untouched of all members. */
@@ -117,3 +119,83 @@ export const MAX_REJOIN_BACKOFF_MS = 300_000;
 export const DIFFERENCE_TIMEOUT_MS = 10_000;
 /** How long it is remembered that a declaration which somebody told was contradicted. */
 export const REPORTER_TRUST_MEMORY_MS = 600_000;
+
+// Of self/clock-comparison.ts.
+
+/** With many links, a peer compares their clocks at most so often. */
+export const CLOCK_COMPARISON_MS = 100;
+
+// Of self/warnings.ts.
+
+/** What is not seen again for so long has passed. */
+export const WARNING_LASTS_MS = 10 * 60_000;
+/** What may settle by itself is told of once it was seen again so long after the first time. */
+export const WARNING_SETTLES_MS = 10_000;
+
+// Of self/refutation.ts.
+
+/** The probes of the last while by which a peer tells that it is itself in trouble. */
+export const TROUBLE_MEMORY_MS = 15_000;
+
+// Of self/self-correction.ts.
+
+/** People are told of a start of ours that is said to be so far in the future. */
+export const FUTURE_WARNING_MS = 3_600_000;
+
+// Of self/leaving.ts.
+
+/** A leaving peer also reports others that left within this time. */
+export const LEFT_LATELY_MS = 5_000;
+
+// Of self/wall-clock.ts.
+
+/** How long a member is remembered that was given up without ever having answered. */
+export const UNPROVEN_RETENTION_MS = 10 * 60_000;
+/** Two clocks that are so near each other bear each other out: of two that are wrong, few are wrong by the same. */
+export const SAME_CLOCK_MS = 60 * 60_000;
+
+// Of self/address-conflict.ts.
+
+/** So long lies between two times that a peer outdoes what is said of its address, at least. */
+export const RISE_PERIOD_MS = 500;
+/** Outdone again within so long, it is a row. */
+export const CONFLICT_SERIES_MS = 5_000;
+/** Who keeps still looks again after so long, and then ever more rarely. */
+export const FIRST_ADDRESS_CHECK_MS = 30_000;
+export const LONGEST_ADDRESS_CHECK_MS = 5 * 60_000;
+
+// Of updates/disputed-info.ts.
+
+/** What is taken back, is so within that time: a member hears of it at once, and answers twice a second at most. */
+export const TAKEN_BACK_MS = 2_000;
+/** Who took something back so often stays in dispute for so long. */
+export const DISPUTE_MS = 15_000;
+
+// Of updates/record-admission.ts.
+
+/**
+ * The clocks by which members judge differ a little. Not more: a member whose clock was ahead by as much, and is set, would
+ * never rise above what we believed of it.
+ */
+export const OWN_WORD_SLACK_MS = 60_000;
+
+// Of updates/newcomers.ts.
+
+/** A candidate that is said to have been started anew, or to have refuted, is dialled at once, at most so often. */
+export const CANDIDATE_REDIAL_MS = 5_000;
+
+// Of links/link-inquiries.ts.
+
+/** On one link an answer is given at most so often, and asked for somewhat more rarely. */
+export const LINKS_TOLD_PERIOD_MS = 100;
+export const LINKS_ASKED_PERIOD_MS = 2 * LINKS_TOLD_PERIOD_MS;
+
+// Of detection/link-quality.ts.
+
+/** After the last probe of a quality check its end is this far away at most. */
+export const QUALITY_CHECK_END_MS = MAX_CHECK_MS;
+
+// Of detection/isolation.ts.
+
+/** The longest pause between two rounds of probes by which a peer checks whether it is cut off. */
+export const ISOLATION_PAUSE_MS = 4_000;

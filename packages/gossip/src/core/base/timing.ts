@@ -43,3 +43,8 @@ export const DEAD_BACKOFF: BackoffRange = { baseMs: 250, maxMs: 5_000 };
 export const CANDIDATE_BACKOFF: BackoffRange = { baseMs: 1_000, maxMs: 60_000 };
 /** A live member of which others say what we do not believe: asked itself, ever more rarely. */
 export const CHECK_BACKOFF: BackoffRange = { baseMs: 500, maxMs: 60_000 };
+
+// Of legacy/legacy-table.ts.
+
+/** Who stood still for less has missed nothing that others forget. */
+export const AWAY_MS = 60_000;

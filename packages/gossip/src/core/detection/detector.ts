@@ -13,8 +13,11 @@ import { randomIndex } from "../base/random.js";
 import type { Frame, IndirectProbe, IndirectResult, ProbeResult } from "../links/frames.js";
 import type { LinkState } from "../links/link-table.js";
 import type { History } from "../membership/history.js";
-import type { MemberRecord } from "../membership/member-record.js";
+import type { MemberEvents } from "../membership/member-events.js";
 import type { TableEntry } from "../membership/table-entry.js";
+import type { NodeEffect } from "../node-messages.js";
+import type { Refutation } from "../self/refutation.js";
+import type { Newcomers } from "../updates/newcomers.js";
 import { Isolation, type IsolationContext } from "./isolation.js";
 import { QualityChecks } from "./link-quality.js";
 import type { Probes } from "./pending-probes.js";
@@ -36,20 +39,17 @@ export interface DetectorContext extends IsolationContext {
   /** The link to that member, opened where there is none. */
   linkTo(address: string, now: number): LinkState | undefined;
   send(link: LinkState, frame: Frame): void;
-  /** Sends a frame on a link that may be gone. */
-  answerOn(linkId: number, frame: Frame): void;
-  /** Sends one over a fresh link too, where the one that there is brought no answer. */
-  probeAfresh(address: string, now: number): void;
-  probePort(address: string, now: number): void;
-  /** Declares a failure; `isAgreed`: most of the other watchers found the same. */
-  declareFailed(address: string, reason: string, isAgreed: boolean, now: number): void;
-  /** True while we are said to have failed ourselves: then we declare no failures. */
-  isDeclaredFailed(): boolean;
+  readonly memberEvents: MemberEvents;
+  readonly refutation: Refutation;
+  readonly newcomers: Newcomers;
+  readonly control: { openBeside(address: string, now: number): LinkState | undefined };
+  readonly prober: {
+    probeOver(link: LinkState, address: string, isExchange: boolean, now: number): void;
+  };
+  readonly tableChanges: Pick<SuspicionContext, "declareFailed">;
+  emit(effect: NodeEffect): void;
   /** Tells a peer what is held of a member. */
   tellEntry(link: LinkState, entry: Pick<TableEntry, "record" | "isDoubted">): void;
-  /** The record of a member that left a short while ago, where its tombstone is forgotten already. */
-  leftLately(address: string): MemberRecord | undefined;
-  setOutOfReach(address: string, now: number): void;
 }
 
 /** Watches over the others. */
@@ -70,20 +70,35 @@ export class Detector {
   readonly #clearedAtMs = new Map<string, number>();
 
   constructor(context: DetectorContext) {
+    const { table, timing, health, history, probe } = context;
     this.#context = context;
     this.#isolation = new Isolation(context);
-    this.#checks = new Checks({ ...context, onResult: (...found) => this.#onResult(...found) });
+    this.#checks = new Checks({
+      probe,
+      probePort: (address) =>
+        context.emit({ type: "port-probe", address, timeoutMs: timing.probeTimeoutMs }),
+      onResult: (...found) => this.#onResult(...found),
+    });
     this.#qualityChecks = new QualityChecks({
-      ...context,
+      table,
+      probe,
       answer: (...answer) => this.#answer(...answer),
       ask: (...asked) => this.#ask(...asked),
       declareFailed: (address, now) => {
-        if (!context.isDeclaredFailed())
+        if (!context.refutation.isDeclaredFailed)
           this.#declareFailed(address, QUALITY_CHECK_REASON, true, now);
       },
     });
     this.#suspicionContext = {
-      ...context,
+      table,
+      timing,
+      health,
+      history,
+      isDeclaredFailed: () => context.refutation.isDeclaredFailed,
+      probeAfresh: (address, now) => {
+        const link = context.control.openBeside(address, now);
+        if (link !== undefined) context.prober.probeOver(link, address, false, now);
+      },
       checks: this.#checks,
       isolation: this.#isolation,
       lastDeadAtMs: () => this.#deadAtMs,
@@ -93,7 +108,7 @@ export class Detector {
       setOutOfReach: (address, now) => {
         context.history.add(address, { type: "out-of-reach" }, now);
         this.#end(address);
-        context.setOutOfReach(address, now);
+        table.setUnreachable(address, true, "we hear from nobody");
       },
     };
   }
@@ -183,7 +198,7 @@ export class Detector {
     if (address === table.own.address) return this.#answer(asker, "reachable", 0);
     const entry = table.get(address);
     if (entry === undefined) {
-      const left = this.#context.leftLately(address);
+      const left = this.#context.newcomers.leftLately(address);
       if (left !== undefined) this.#context.tellEntry(link, { record: left, isDoubted: false });
       return this.#answer(asker, "silent", 0);
     }
@@ -215,14 +230,11 @@ export class Detector {
       this.#deadAtMs = now;
       this.#qualityChecks.onDead(address, now);
     }
-    const { table, counters, history } = this.#context;
+    const { table } = this.#context;
     const suspicion = this.#suspicions.get(address);
     const record = table.live(address)?.record;
     if (suspicion === undefined || (record !== undefined && suspicion.isOf(record))) return;
-    if (isListed) {
-      counters.suspicionsCleared += 1;
-      history.add(address, { type: "cleared", reason: "it rose above it" }, now);
-    }
+    if (isListed) this.#noteCleared(address, "it rose above it", now);
     this.#end(address);
   }
 
@@ -278,17 +290,18 @@ export class Detector {
   }
 
   #suspect(address: string, result: Confirmation, now: number): void {
-    const { table, history, counters, isDeclaredFailed } = this.#context;
+    const { table, history, counters, refutation, memberEvents } = this.#context;
     const record = table.live(address)?.record;
     if (record === undefined || address === table.own.address) return;
     // Who hears from nobody, or is itself held as failed, looks to itself first.
-    const isInDoubt = isDeclaredFailed() || !this.#isolation.isProven(now);
+    const isInDoubt = refutation.isDeclaredFailed || !this.#isolation.isProven(now);
     if (this.#suspicions.size >= FEW_SUSPECTS && isInDoubt) return;
     // More than can be declared failed only make more traffic; a closed port is soon settled.
     if (this.#suspicions.size >= MANY_SUSPECTS && result !== "refused") return;
     counters.suspicions += 1;
     const reason = result === "refused" ? "its port is closed" : "it does not answer";
     history.add(address, { type: "suspected", reason }, now);
+    memberEvents.onSuspected(record, reason);
     table.setSuspected(address, true);
     const askAtMs = now + this.#askDelayMs(address, result, now);
     const suspicion = new Suspicion(this.#suspicionContext, record, result, askAtMs, now);
@@ -314,9 +327,16 @@ export class Detector {
     if (this.#suspicions.has(address)) this.#clear(address, "it answered", now);
   }
 
+  #noteCleared(address: string, reason: string, now: number): void {
+    const { table, counters, history, memberEvents } = this.#context;
+    counters.suspicionsCleared += 1;
+    history.add(address, { type: "cleared", reason }, now);
+    const record = table.get(address)?.record;
+    if (record !== undefined) memberEvents.onCleared(record, reason);
+  }
+
   #clear(address: string, reason: string, now: number): void {
-    this.#context.counters.suspicionsCleared += 1;
-    this.#context.history.add(address, { type: "cleared", reason }, now);
+    this.#noteCleared(address, reason, now);
     this.#end(address);
     const clearedAtMs = this.#clearedAtMs.get(address) ?? Number.NEGATIVE_INFINITY;
     remember(this.#clearedAtMs, address, RELAPSE_MS, now);
@@ -327,7 +347,7 @@ export class Detector {
     this.#context.counters.failuresDeclared += 1;
     this.#context.history.add(address, { type: "declared-failed", reason }, now);
     this.#end(address);
-    this.#context.declareFailed(address, reason, isAgreed, now);
+    this.#context.tableChanges.declareFailed(address, reason, isAgreed, now);
   }
 
   #end(address: string): void {
@@ -344,12 +364,15 @@ export class Detector {
     if (link === undefined) return undefined;
     const seq = probes.nextSeq();
     const generation = table.get(address)?.record.generation ?? 0;
+    link.usedAtMs = now;
     send(link, { type: "indirect-probe", seq, address, generation, qualityCheck });
     return seq;
   }
 
   #answer({ linkId, seq }: Asker, result: ProbeResult, late: number): void {
-    this.#context.answerOn(linkId, { type: "indirect-result", seq, result, late });
+    const link = this.#context.links.get(linkId);
+    if (link !== undefined)
+      this.#context.send(link, { type: "indirect-result", seq, result, late });
   }
 }
 

@@ -2,7 +2,9 @@
 // others failed; one that gets none asks some of them, and waits far longer.
 
 import type { NativeTiming } from "../base/detection-timing.js";
+import { ISOLATION_PAUSE_MS } from "../base/detection-timing.js";
 import { type Random, randomIndex } from "../base/random.js";
+import type { LinkTable } from "../links/link-table.js";
 import type { MembershipTable } from "../membership/membership-table.js";
 import type { LocalHealth } from "./local-health.js";
 
@@ -10,8 +12,6 @@ import type { LocalHealth } from "./local-health.js";
 const FEW_OTHERS = 2;
 /** Members that a peer asks whether it is itself that is cut off. */
 const ASKED_AT_ONCE = 3;
-/** The longest pause between two rounds of that. */
-const MAX_PAUSE_MS = 4_000;
 
 /** What it works on. */
 export interface IsolationContext {
@@ -19,8 +19,7 @@ export interface IsolationContext {
   readonly health: LocalHealth;
   readonly timing: NativeTiming;
   readonly random: Random;
-  /** Members to whom we have links that are ready. */
-  linked(): string[];
+  readonly links: LinkTable;
   /** Sends a probe that only asks whether the other is there. */
   probe(address: string, now: number): void;
 }
@@ -94,7 +93,7 @@ export class Isolation {
     if (this.isProven(now)) this.#pauseMs = timing.probeTimeoutMs;
     if (now < this.#askAtMs) return;
     this.#askAtMs = now + this.#pauseMs;
-    this.#pauseMs = Math.min(2 * this.#pauseMs, MAX_PAUSE_MS);
+    this.#pauseMs = Math.min(2 * this.#pauseMs, ISOLATION_PAUSE_MS);
     const candidates = this.answering();
     const others = Array.from(table.entries())
       .filter(({ address, record }) => record.status === "live" && address !== table.own.address)
@@ -108,8 +107,8 @@ export class Isolation {
 
   /** Members to whom we have links, and whom we do not suspect. */
   answering(): string[] {
-    const { table, linked } = this.#context;
-    return linked().filter((address) => table.get(address)?.isSuspected !== true);
+    const { table, links } = this.#context;
+    return links.readyAddresses().filter((address) => table.get(address)?.isSuspected !== true);
   }
 
   #latelyMs(now: number): number {

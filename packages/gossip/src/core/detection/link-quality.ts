@@ -2,7 +2,7 @@
 // most of theirs late, a member that nobody finds silent goes all the same, as in Rapid.
 
 import {
-  MAX_CHECK_MS,
+  QUALITY_CHECK_END_MS,
   QUALITY_CHECK_LATE,
   QUALITY_CHECK_PROBES,
   QUALITY_CHECK_REST_MS,
@@ -24,9 +24,6 @@ interface QualityCheck {
   late: number;
   nextAtMs: number;
 }
-
-/** After the last probe of a quality check its end is this far away at most. */
-const LAST_RESULT_MS = MAX_CHECK_MS;
 
 /** What the other watchers of a member find, after our own quality check. */
 interface JointQualityCheck {
@@ -139,7 +136,8 @@ export class QualityChecks {
       }
       qualityCheck.sent += 1;
       qualityCheck.nextAtMs =
-        now + (qualityCheck.sent < QUALITY_CHECK_PROBES ? QUALITY_CHECK_STEP_MS : LAST_RESULT_MS);
+        now +
+        (qualityCheck.sent < QUALITY_CHECK_PROBES ? QUALITY_CHECK_STEP_MS : QUALITY_CHECK_END_MS);
       this.#context.probe(address, now);
     }
     for (const [address, { endAtMs }] of this.#joint)

@@ -3,17 +3,17 @@
 
 import type { NativeTiming } from "../base/detection-timing.js";
 import type { LinkState, LinkTable } from "../links/link-table.js";
+import type { MembershipTable } from "../membership/membership-table.js";
 import type { Probes } from "./pending-probes.js";
+import type { Prober } from "./prober.js";
 
 /** What it is told by. */
 export interface AbsenceContext {
   readonly links: LinkTable;
   readonly probes: Probes;
   readonly timing: Pick<NativeTiming, "deadRetentionMs" | "linkTimeoutMs">;
-  /** True for a member that was declared failed, or left: its links say nothing. */
-  isDead(address: string): boolean;
-  /** Asks whether anybody is still at the other end of a link. */
-  probe(link: LinkState, now: number): void;
+  readonly table: MembershipTable;
+  readonly prober: Prober;
 }
 
 /** For how long one peer has heard from nobody. */
@@ -49,7 +49,7 @@ export class Absence {
     const links = [...this.#context.links.values()].filter((link) => this.#isFromBefore(link));
     this.#asked = new Map(links.map(({ id, address = "" }) => [id, address]));
     this.#outlasting = 0;
-    for (const link of links) this.#context.probe(link, now);
+    for (const link of links) this.#probe(link, now);
   }
 
   /**
@@ -83,7 +83,7 @@ export class Absence {
   /** Those that have not answered, but for who is dead: a machine that vanished has ended none of its links. */
   #silent(asked: ReadonlyMap<number, string>): number[] {
     return Array.from(asked)
-      .filter(([, address]) => !this.#context.isDead(address))
+      .filter(([, address]) => !this.#isDead(address))
       .map(([id]) => id);
   }
 
@@ -93,6 +93,14 @@ export class Absence {
       return false;
     const lost = silent.filter((id) => this.#context.links.get(id) === undefined).length;
     return 2 * lost <= this.#outlasting + silent.length;
+  }
+
+  #probe(link: LinkState, now: number): void {
+    if (link.address !== undefined) this.#context.prober.probeOver(link, link.address, false, now);
+  }
+
+  #isDead(address: string): boolean {
+    return (this.#context.table.get(address)?.record.status ?? "live") !== "live";
   }
 
   #isFromBefore({ isReady, openedAtMs }: LinkState): boolean {

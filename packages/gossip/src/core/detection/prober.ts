@@ -30,7 +30,7 @@ export interface ProberContext {
   readonly exchanges: Exchanges;
   readonly health: LocalHealth;
   readonly counters: NodeCounters;
-  readonly contacts: ExchangePartner;
+  readonly exchangePartner: ExchangePartner;
   readonly peerStatistics: PeerStatistics;
   readonly detector: Detector;
   readonly refutation: Refutation;
@@ -40,8 +40,7 @@ export interface ProberContext {
   /** The link to that member, opened where there is none. */
   linkTo(address: string, now: number): LinkState | undefined;
   send(link: LinkState, frame: Frame): void;
-  /** Ends a link to a process that is no more. */
-  closeFormer(link: LinkState): void;
+  readonly control: { close(link: LinkState, reason: string): void };
 }
 
 /** Probes others, and notes how they answer. */
@@ -58,6 +57,12 @@ export class Prober {
     const link = linkTo(address, now);
     if (link === undefined) return;
     this.probeOver(link, address, wantsExchange && !exchanges.isBusy(link, now), now);
+  }
+
+  /** Checks that somebody is at the other end of our link to that member, if there is one. */
+  probeIfLinked(address: string, now: number): void {
+    const link = this.#context.links.readyTo(address);
+    if (link !== undefined) this.probeOver(link, address, false, now);
   }
 
   /** Probes a member over that link; with an exchange, the lists are compared too. */
@@ -94,11 +99,12 @@ export class Prober {
 
   /** Takes in an answer; gives who answered, undefined where it was not asked. */
   onAnswer(link: LinkState, answer: ProbeAnswer, now: number): string | undefined {
-    const { table, probes, counters, contacts, detector, refutation, newcomers } = this.#context;
+    const { table, probes, counters, exchangePartner, detector, refutation, newcomers } =
+      this.#context;
     const probe = probes.end(answer.seq, link.id);
     const { address } = link;
     if (probe === undefined || address === undefined) return undefined;
-    contacts.onAnswered(address, now);
+    exchangePartner.onAnswered(address, now);
     this.#noteAnswer(probe, now);
     probes.noteOutcome(probe, answer.comparison.type);
     table.setUnreachable(address, false);
@@ -126,12 +132,12 @@ export class Prober {
 
   /** Looks for probes whose time is over; a link that brings nothing at all is replaced. */
   onTimeout(now: number): void {
-    const { links, probes, neighbourLinks, closeFormer } = this.#context;
+    const { links, probes, neighbourLinks, control } = this.#context;
     for (const { address, linkId, sentAtMs } of probes.takeMissed(now)) {
       const link = links.get(linkId);
       if (link !== undefined && this.#isOfFormerBoot(link)) {
         // A machine that vanished has ended none of its links: it was not asked, and is by another one.
-        closeFormer(link);
+        control.close(link, "its process has ended");
         continue;
       }
       if (link !== undefined && link.heardAtMs <= sentAtMs) {

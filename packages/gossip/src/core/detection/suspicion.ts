@@ -30,7 +30,7 @@ interface Question {
 }
 
 /** What suspicions work on. */
-export interface SuspicionContext extends IsolationContext {
+export interface SuspicionContext extends Pick<IsolationContext, "table" | "timing" | "health"> {
   readonly history: History;
   readonly checks: Checks;
   readonly isolation: Isolation;

@@ -39,7 +39,7 @@ export interface SeedDialsContext {
   /** Our own address. */
   readonly address: string;
   readonly limits: Limits;
-  readonly seeds: SeedSchedule;
+  readonly schedule: SeedSchedule;
   /** Whether there is nothing to find out at that address: it is a member, or a link to it stands. */
   isKnown(address: string): boolean;
   /** True while no other member is listed: then an answer is not what was looked for. */
@@ -47,8 +47,8 @@ export interface SeedDialsContext {
   /** True while another process goes by our address, and we keep still. */
   hasYielded(): boolean;
   /** Dials an address for a seed; the end of that is told by {@link SeedDials.onDialEnded}. */
-  open(address: string, seed: string, now: number): void;
-  onEffect(effect: SeedEffect): void;
+  dialSeed(address: string, seed: string, now: number): void;
+  emit(effect: SeedEffect): void;
 }
 
 /** The seeds of one peer, dialled for ever. */
@@ -65,7 +65,7 @@ export class SeedDials {
   }
 
   get size(): number {
-    return this.#context.seeds.size;
+    return this.#context.schedule.size;
   }
 
   /** True for an address that a seed of ours leads to: somebody named it on purpose. */
@@ -76,12 +76,12 @@ export class SeedDials {
 
   /** When the next seed is due; undefined when all are under way, or there is none. */
   nextAtMs(): number | undefined {
-    return this.#context.seeds.nextAtMs();
+    return this.#context.schedule.nextAtMs();
   }
 
   /** Adds a seed and dials it at once. Returns false when there are too many. */
   add(seed: string, now: number): boolean {
-    if (!this.#context.seeds.add(seed, now)) return false;
+    if (!this.#context.schedule.add(seed, now)) return false;
     if (this.#context.hasYielded()) this.#tell({ type: "seed-failed", seed, reason: YIELDED });
     else this.onTimeout(now);
     return true;
@@ -89,7 +89,7 @@ export class SeedDials {
 
   /** A member went: the seeds may know more. */
   hurry(now: number): void {
-    this.#context.seeds.hurry(now);
+    this.#context.schedule.hurry(now);
   }
 
   /** We leave: no further address is dialled. */
@@ -99,9 +99,9 @@ export class SeedDials {
 
   /** Begins an attempt for each seed that is due. */
   onTimeout(now: number): void {
-    for (const seed of this.#context.seeds.takeDue(now)) {
+    for (const seed of this.#context.schedule.takeDue(now)) {
       if (parseAddress(seed)?.hostType === "name") {
-        this.#context.onEffect({ type: "lookup-seed", seed });
+        this.#context.emit({ type: "lookup-seed", seed });
       } else this.#onAddresses(seed, [seed], now);
     }
   }
@@ -139,53 +139,53 @@ export class SeedDials {
 
   /** What was dialled for a seed answered a ping only: somebody is there, and nothing was learnt. */
   onPong(seed: string, now: number): void {
-    this.#endDial(this.#context.seeds.onAnswered(seed, false, now), now);
+    this.#endDial(this.#context.schedule.onAnswered(seed, false, now), now);
   }
 
   #endDial(outcome: SeedOutcome | undefined, now: number): void {
-    this.#context.seeds.endDial();
+    this.#context.schedule.endDial();
     this.#tell(outcome);
     this.#dial(now);
   }
 
   /** A seed list that is the same on all peers holds our own address too: it is not dialled. */
   #onAddresses(seed: string, addresses: readonly string[], now: number): void {
-    const { seeds } = this.#context;
+    const { schedule } = this.#context;
     this.#addresses.set(seed, addresses);
     const others = addresses.filter((address) => address !== this.#context.address);
     if (others.length === 0) return this.#tell(this.#answered(seed, now));
-    seeds.onResolved(seed, others);
+    schedule.onResolved(seed, others);
     this.#dial(now);
   }
 
   #dial(now: number): void {
-    const { seeds } = this.#context;
+    const { schedule } = this.#context;
     while (!this.#isEnded) {
-      const next = seeds.takeDial();
+      const next = schedule.takeDial();
       if (next === undefined) return;
       // A seed that is listed is watched over and exchanged with as a member: were it dialled by all
       // in every period, what it has to do would grow with the cluster.
       if (!this.#context.isKnown(next.address)) {
-        this.#context.open(next.address, next.seed, now);
+        this.#context.dialSeed(next.address, next.seed, now);
         continue;
       }
-      seeds.endDial();
+      schedule.endDial();
       this.#tell(this.#answered(next.seed, now));
     }
   }
 
   /** Who is still alone asks again soon: it was itself that answered, or another that is alone. */
   #answered(seed: string, now: number): SeedOutcome | undefined {
-    const { seeds, isAlone } = this.#context;
-    return seeds.onAnswered(seed, !isAlone(), now);
+    const { schedule, isAlone } = this.#context;
+    return schedule.onAnswered(seed, !isAlone(), now);
   }
 
   #failed(seed: string, { reason, cause }: DialFailure, now: number): SeedOutcome | undefined {
-    const outcome = this.#context.seeds.onFailed(seed, reason, now);
+    const outcome = this.#context.schedule.onFailed(seed, reason, now);
     return outcome?.type === "seed-failed" ? { ...outcome, cause } : outcome;
   }
 
   #tell(outcome: SeedOutcome | undefined): void {
-    if (outcome !== undefined) this.#context.onEffect(outcome);
+    if (outcome !== undefined) this.#context.emit(outcome);
   }
 }

@@ -40,13 +40,14 @@ export class Core extends LegacyView {
     this.#seeds = new SeedDials({
       address: options.address,
       limits: options.limits,
-      seeds: state.seeds,
+      schedule: state.seeds,
       // Members too: that is how clusters that were apart come together.
       isKnown: () => false,
       isAlone: () => state.natives === undefined && state.members.liveCount === 0,
       hasYielded: () => false,
-      open: (address, seed, atMs) => this.#calls.exchange(address, { type: "seed", seed }, atMs),
-      onEffect: (effect) => state.effects.push(effect),
+      dialSeed: (address, seed, atMs) =>
+        this.#calls.exchange(address, { type: "seed", seed }, atMs),
+      emit: (effect) => state.effects.push(effect),
     });
     this.#farewell = new FarewellCalls({
       maxUnderWay: options.limits.maxDials,

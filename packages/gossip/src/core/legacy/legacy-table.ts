@@ -5,14 +5,12 @@ import { type Fingerprint, RecordSum } from "../base/fingerprint.js";
 import type { Limits } from "../base/limits.js";
 import { type Random, randomIndex } from "../base/random.js";
 import type { PeerRecord } from "../base/record.js";
+import { AWAY_MS } from "../base/timing.js";
 import type { Member, MemberEvent } from "../membership/member.js";
 import { type MemberEntry, memberOf, newEntry } from "./legacy-entry.js";
 import { type Claim, comparePrecedence } from "./precedence.js";
 import { Rotation } from "./rotation.js";
 import type { MemberBase } from "./shared-peers.js";
-
-/** Who stood still for less has missed nothing that others forget. */
-const AWAY_MS = 60_000;
 
 /** A change of what is held of one member, for checkers; undefined for what is not live. */
 export interface RecordChange {

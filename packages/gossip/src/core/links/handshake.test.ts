@@ -4,7 +4,7 @@ import { expect, test } from "vitest";
 import { GENERATION } from "../../../../../test/support/lone-node.js";
 import { ALICE, framesOn, loneParts, readyLink } from "../../../../../test/support/lone-parts.js";
 import { olderHello } from "../../../../../test/support/older-hello.js";
-import { SETTLES_MS } from "../self/warnings.js";
+import { WARNING_SETTLES_MS } from "../base/detection-timing.js";
 
 test("a peer that dials itself as a seed answers, so that its dialling end finds out", () => {
   const parts = loneParts();
@@ -19,11 +19,15 @@ test("a peer of no cluster or of another is refused, with a warning that says ho
     parts.clusterIds.merge([7]);
     const hello = { ...olderHello(ALICE, GENERATION), process: 2, clusterIds };
     parts.handshake.onHello(parts.links.addInbound(-1, 0), hello, 0);
-    parts.handshake.onHello(parts.links.addInbound(-2, SETTLES_MS), hello, SETTLES_MS);
+    parts.handshake.onHello(
+      parts.links.addInbound(-2, WARNING_SETTLES_MS),
+      hello,
+      WARNING_SETTLES_MS,
+    );
     expect(parts.effects).toContainEqual(
       expect.objectContaining({ type: "refuse-link", linkId: -1 }),
     );
-    expect(parts.warnings.messages(SETTLES_MS).join()).toContain(`gossip join ${ALICE}`);
+    expect(parts.warnings.messages(WARNING_SETTLES_MS).join()).toContain(`gossip join ${ALICE}`);
   }
 });
 

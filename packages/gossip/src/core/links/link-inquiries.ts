@@ -1,6 +1,7 @@
 // Asking another peer for its own links, and telling ours: only while somebody looks, a few at a time,
 // and over links that are closed again where there was no other reason for them.
 
+import { LINKS_ASKED_PERIOD_MS, LINKS_TOLD_PERIOD_MS } from "../base/detection-timing.js";
 import { RateLimit } from "../base/rate-limit.js";
 import type { RejectionCounter } from "../base/rejection.js";
 import type { MembershipTable } from "../membership/membership-table.js";
@@ -16,9 +17,6 @@ export const MAX_LINK_INQUIRIES = 16;
 export const INQUIRY_LINKS_PER_SECOND = 20;
 /** The links that one answer tells of, those to neighbours first. */
 export const MAX_LINKS_TOLD = 256;
-/** On one link an answer is given at most so often, and asked for somewhat more rarely. */
-export const LINKS_TOLD_PERIOD_MS = 100;
-const LINKS_ASKED_PERIOD_MS = 2 * LINKS_TOLD_PERIOD_MS;
 
 /** What inquiries work on. */
 export interface LinkInquiriesContext {
@@ -26,12 +24,12 @@ export interface LinkInquiriesContext {
   readonly links: LinkTable;
   readonly peerStatistics: PeerStatistics;
   readonly rejections: RejectionCounter;
-  nextSeq(): number;
+  readonly probes: { nextSeq(): number };
   /** The link to that member, opened where there is none. */
   linkTo(address: string, now: number): LinkState | undefined;
   send(link: LinkState, frame: Frame): void;
-  close(link: LinkState, reason: string): void;
-  onEnded(end: LinkInquiryEnded): void;
+  readonly control: { close(link: LinkState, reason: string): void };
+  emit(end: LinkInquiryEnded): void;
 }
 
 /** One peer that is asked, or is to be, for all who want to know. */
@@ -94,7 +92,7 @@ export class LinkInquiries {
     const inquiry = this.#inquiryOn(link, seq);
     if (inquiry === undefined) return;
     for (const id of inquiry.deadlines.keys())
-      this.#context.onEnded({ type: "links-told", id, links });
+      this.#context.emit({ type: "links-told", id, links });
     this.#end(inquiry);
     this.#takeTurns(now);
   }
@@ -114,7 +112,7 @@ export class LinkInquiries {
       for (const [id, deadlineMs] of inquiry.deadlines) {
         if (now < deadlineMs) continue;
         inquiry.deadlines.delete(id);
-        this.#context.onEnded({ type: "links-untold", id, isTimeout: true, reason: "" });
+        this.#context.emit({ type: "links-untold", id, isTimeout: true, reason: "" });
       }
       if (inquiry.deadlines.size === 0) this.#end(inquiry);
     }
@@ -158,14 +156,14 @@ export class LinkInquiries {
   }
 
   #send(inquiry: Inquiry, now: number): void {
-    const { links, linkTo, nextSeq, send } = this.#context;
+    const { links, linkTo, probes, send } = this.#context;
     const isTemporary = links.to(inquiry.address) === undefined;
     const link = linkTo(inquiry.address, now);
     if (link === undefined) {
       this.#inquiries.delete(inquiry.address);
       return this.#fail(inquiry, "no link to it can be opened at present");
     }
-    const seq = nextSeq();
+    const seq = probes.nextSeq();
     link.usedAtMs = now;
     link.linksAskedAtMs = now;
     inquiry.sent = { seq, link, isTemporary, atMs: now };
@@ -184,12 +182,12 @@ export class LinkInquiries {
     if (sent === undefined) return;
     const { link, isTemporary, atMs } = sent;
     const isNeeded = link.usedAtMs > atMs || this.#context.table.neighbours().has(address);
-    if (isTemporary && !isNeeded) this.#context.close(link, "no longer needed");
+    if (isTemporary && !isNeeded) this.#context.control.close(link, "no longer needed");
   }
 
   #fail({ deadlines }: Inquiry, reason: string): void {
     for (const id of deadlines.keys()) {
-      this.#context.onEnded({ type: "links-untold", id, isTimeout: false, reason });
+      this.#context.emit({ type: "links-untold", id, isTimeout: false, reason });
     }
   }
 }

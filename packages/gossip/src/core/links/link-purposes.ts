@@ -2,8 +2,10 @@
 
 import { CANDIDATE_BACKOFF, DEAD_BACKOFF } from "../base/timing.js";
 import type { DialQueue } from "../discovery/dial-queue.js";
+import type { FormerMembers } from "../discovery/former-members.js";
 import type { SeedDials } from "../discovery/seed-dials.js";
 import type { NodeEffect } from "../node-messages.js";
+import type { AddressConflict } from "../self/address-conflict.js";
 import type { LinkState } from "./link-table.js";
 
 /** Why a link was opened. */
@@ -27,11 +29,10 @@ export type LinkOutcome =
 export interface LinkPurposesContext {
   readonly seeds: SeedDials;
   readonly dials: DialQueue;
-  /** Whether that address is, or was, a member. */
-  isKnown(address: string): boolean;
-  /** Nobody answered at our own address. */
-  onNoAnswer(now: number): void;
-  onEffect(effect: NodeEffect): void;
+  readonly former: FormerMembers;
+  readonly addressConflict: AddressConflict;
+  readonly view: { remembers(address: string): boolean };
+  emit(effect: NodeEffect): void;
 }
 
 /** The purposes of the links that we opened. */
@@ -81,22 +82,23 @@ export class LinkPurposes {
     outcome: LinkOutcome,
     now: number,
   ): void {
-    const { seeds, dials, isKnown, onNoAnswer, onEffect } = this.#context;
+    const { seeds, dials, view, former, addressConflict, emit } = this.#context;
     if (purpose?.type === "seed") {
       if (outcome.type === "served-otherwise") seeds.onOtherDialect(purpose.seed, address ?? "");
       else seeds.onDialEnded(purpose.seed, outcome.type === "failed" ? outcome : undefined, now);
     } else if (purpose?.type === "own-address") {
-      if (outcome.type !== "served") onNoAnswer(now);
+      if (outcome.type !== "served") addressConflict.onNoAnswer(now);
     } else if (address === undefined) {
       return;
     } else if (purpose?.type === "dialect") {
-      if (outcome.type === "served") onEffect({ type: "dialect", address, dialect: "native" });
+      if (outcome.type === "served") emit({ type: "dialect", address, dialect: "native" });
       else if (outcome.type === "failed") {
-        onEffect({ type: "dialect", address, dialect: "unreachable" });
+        emit({ type: "dialect", address, dialect: "unreachable" });
       }
     } else if (purpose?.type === "dial") {
       dials.end(address);
-      dials.rest(address, isKnown(address) ? DEAD_BACKOFF : CANDIDATE_BACKOFF, now);
+      const isKnown = view.remembers(address) || former.has(address);
+      dials.rest(address, isKnown ? DEAD_BACKOFF : CANDIDATE_BACKOFF, now);
     }
   }
 }

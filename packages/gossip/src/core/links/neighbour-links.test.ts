@@ -35,8 +35,8 @@ beforeEach(() => {
       links: new LinkTable(addressOf(0)),
       wallClock: new WallClock(1_000_000, 1_000_000, 86_400_000, 0),
       random: seededRandom(1),
-      maxFailures: 16,
-      open: (address) => void opened.push(address),
+      limits: { maxLinks: 16 },
+      control: { open: (address) => opened.push(address) },
     },
     0,
   );

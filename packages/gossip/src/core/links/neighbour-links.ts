@@ -23,10 +23,11 @@ export interface NeighbourLinksContext {
   readonly links: LinkTable;
   readonly wallClock: WallClock;
   readonly random: Random;
-  /** The failures to link that are remembered. */
-  readonly maxFailures: number;
-  /** Opens a link to a neighbour. */
-  open(address: string, now: number): void;
+  /** It remembers as many failed dials as there may be links. */
+  readonly limits: { readonly maxLinks: number };
+  readonly control: {
+    open(address: string, purpose: { type: "other" }, exchange: boolean, now: number): unknown;
+  };
 }
 
 /** Keeps the links to the neighbours. */
@@ -111,7 +112,7 @@ export class NeighbourLinks {
   onLinkFailed(address: string, now: number): void {
     const attempts = (this.#failures.get(address)?.attempts ?? 0) + 1;
     const untilMs = now + backoffMs(attempts, LINK_BACKOFF, this.#context.random);
-    setLatest(this.#failures, address, { attempts, untilMs }, this.#context.maxFailures);
+    setLatest(this.#failures, address, { attempts, untilMs }, this.#context.limits.maxLinks);
   }
 
   #link(address: string, now: number): void {
@@ -124,7 +125,7 @@ export class NeighbourLinks {
     if (now < dueAtMs) this.#dueAtMs = Math.min(this.#dueAtMs, dueAtMs);
     else if (this.#rate.take(now)) {
       this.#opened.add(address);
-      this.#context.open(address, now);
+      this.#context.control.open(address, { type: "other" }, true, now);
     } else this.#dueAtMs = Math.min(this.#dueAtMs, this.#rate.nextAtMs(now));
   }
 

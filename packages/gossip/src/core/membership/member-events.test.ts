@@ -7,7 +7,6 @@ import { nativeRecord } from "../../../../../test/support/native-records.js";
 import type { MemberEvent } from "./member.js";
 import { MemberEvents } from "./member-events.js";
 import type { RecordStatus } from "./member-record.js";
-import type { MembershipTable } from "./membership-table.js";
 
 const ADDRESS = "127.0.0.1:1";
 
@@ -21,7 +20,7 @@ function toldOf(before: RecordStatus, after: RecordStatus): string[] {
     wasListed: before === "live",
     isListed: after === "live",
   };
-  announcer.onChange(change, "");
+  announcer.onChange({ ...change, reason: "" });
   return events.map(({ type }) => type);
 }
 
@@ -44,16 +43,14 @@ function storyOf(act: (announcer: MemberEvents, change: (was: Told, is: Told) =>
   const events: MemberEvent[] = [];
   const announcer = new MemberEvents((event) => void events.push(event));
   const change = (was: Told, is: Told): void => {
-    announcer.onChange(
-      {
-        address: ADDRESS,
-        before: nativeRecord(ADDRESS, was),
-        after: nativeRecord(ADDRESS, is),
-        wasListed: was.status === "live",
-        isListed: is.status === "live",
-      },
-      "",
-    );
+    announcer.onChange({
+      address: ADDRESS,
+      before: nativeRecord(ADDRESS, was),
+      after: nativeRecord(ADDRESS, is),
+      wasListed: was.status === "live",
+      isListed: is.status === "live",
+      reason: "",
+    });
   };
   act(announcer, change);
   return events.map(({ type }) => type);
@@ -74,13 +71,10 @@ test("who failed before our eyes, and had left, is told of as having left", () =
 });
 
 describe("a suspicion", () => {
-  const table = {
-    get: () => ({ record: nativeRecord(ADDRESS, LIVE) }),
-  } as unknown as MembershipTable;
   const suspect = (announcer: MemberEvents) =>
-    announcer.onStep(ADDRESS, { type: "suspected", reason: "it does not answer" }, table);
+    announcer.onSuspected(nativeRecord(ADDRESS, LIVE), "it does not answer");
   const clear = (announcer: MemberEvents) =>
-    announcer.onStep(ADDRESS, { type: "cleared", reason: "it answered" }, table);
+    announcer.onCleared(nativeRecord(ADDRESS, LIVE), "it answered");
 
   test("is told of once, until it is over", () => {
     const told = storyOf((announcer) => {

@@ -1,12 +1,10 @@
-// What the application is told: the events that are made of changes of the table, and of the steps
-// in the history of a member that matter to it.
+// What the application is told: the events that are made of changes of the table, and of suspicions.
 
-import type { HistoryStep } from "./history.js";
 import { compareContent } from "./info-order.js";
 import type { MemberEvent } from "./member.js";
 import type { MemberRecord, RecordStatus } from "./member-record.js";
 import { memberOf } from "./member-views.js";
-import type { MembershipTable, TableChange } from "./membership-table.js";
+import type { TableChange } from "./membership-table.js";
 
 /** Tells what happens to members. */
 export class MemberEvents {
@@ -23,13 +21,13 @@ export class MemberEvents {
     this.#emit = emit;
   }
 
-  /** What is held of a member changed; `reason` says why, where it is a declaration. */
-  onChange({ address, before, after, wasListed, isListed }: TableChange, reason: string): void {
+  /** What is held of a member changed. */
+  onChange({ address, before, after, wasListed, isListed, reason }: TableChange): void {
     if (!isListed) this.#suspected.delete(address);
     if (after === undefined || isListed) this.#failed.delete(address);
     if (after === undefined) return;
     if (isListed && wasListed && isRisen(before, after)) {
-      this.#onCleared(after, "it refuted what was said of it");
+      this.onCleared(after, "it refuted what was said of it");
     }
     if (isListed && !wasListed) {
       this.#emit({ type: "member-joined", member: memberOf(after, "live") });
@@ -53,29 +51,18 @@ export class MemberEvents {
     this.#emit({ type: "member-failed", member: memberOf(listed, "failed"), reason });
   }
 
-  /** Something happened between us and that member. */
-  onStep(address: string, step: HistoryStep, table: MembershipTable): void {
-    const record = table.get(address)?.record;
-    if (record === undefined) return;
-    const member = memberOf(record, "live");
-    switch (step.type) {
-      case "suspected":
-        if (this.#suspected.has(address)) break;
-        this.#suspected.add(address);
-        this.#emit({ type: "member-suspected", member, reason: step.reason });
-        break;
-      case "cleared":
-        this.#onCleared(record, step.reason);
-        break;
-      case "refuted":
-        this.#emit({ type: "self-refuted", member, incarnation: step.incarnation });
-        break;
-      default:
-        break;
-    }
+  onSuspected(record: MemberRecord, reason: string): void {
+    if (this.#suspected.has(record.address)) return;
+    this.#suspected.add(record.address);
+    this.#emit({ type: "member-suspected", member: memberOf(record, "live"), reason });
   }
 
-  #onCleared(record: MemberRecord, reason: string): void {
+  /** This peer refutes a declaration; `own` is its record before that. */
+  onRefuted(own: MemberRecord, incarnation: number): void {
+    this.#emit({ type: "self-refuted", member: memberOf(own, "live"), incarnation });
+  }
+
+  onCleared(record: MemberRecord, reason: string): void {
     if (!this.#suspected.delete(record.address)) return;
     this.#emit({ type: "suspicion-cleared", member: memberOf(record, "live"), reason });
   }

@@ -210,9 +210,9 @@ describe("what changes is told", () => {
     expect(table.merge(live)).toBeUndefined();
     table.forgetExpired(100);
     expect(changes).toEqual([
-      { address, before: undefined, after: live, wasListed: false, isListed: true },
-      { address, before: live, after: failed, wasListed: true, isListed: false },
-      { address, before: failed, after: undefined, wasListed: false, isListed: false },
+      { address, before: undefined, after: live, wasListed: false, isListed: true, reason: "" },
+      { address, before: live, after: failed, wasListed: true, isListed: false, reason: "" },
+      { address, before: failed, after: undefined, wasListed: false, isListed: false, reason: "" },
     ]);
   });
 

@@ -25,6 +25,8 @@ export interface TableChange {
   readonly wasListed: boolean;
   /** Whether it is from now on. */
   readonly isListed: boolean;
+  /** Why it is listed no longer, for people. */
+  readonly reason: string;
 }
 
 /** What a table is made from. */
@@ -155,19 +157,19 @@ export class MembershipTable {
    * Takes in a record. Returns what is held from then on where that changed, and undefined where the
    * record held nothing newer, or nothing that there is room for. A declaration may be doubted.
    */
-  merge(record: MemberRecord, isDoubted = false): MemberRecord | undefined {
+  merge(record: MemberRecord, reason = "", isDoubted = false): MemberRecord | undefined {
     const entry = this.get(record.address);
     if (entry === undefined) {
       if (record.status === "live" && this.isFull) return undefined;
       if (record.status !== "live" && this.#isExcess(record)) return undefined;
-      this.#replace(undefined, record, isDoubted);
+      this.#replace(undefined, record, isDoubted, reason);
       return record;
     }
     const merged = mergeRecords(entry.record, record);
     if (sameMemberRecord(merged, entry.record)) return undefined;
     const isBack = merged.status === "live" && entry.record.status !== "live";
     if (isBack && this.isFull && record.address !== this.#own) return undefined;
-    this.#replace(entry, merged, isDoubted);
+    this.#replace(entry, merged, isDoubted, reason);
     return merged;
   }
 
@@ -194,7 +196,7 @@ export class MembershipTable {
   }
 
   /** Lists a member no longer, or again, without telling others. */
-  setUnreachable(address: string, isUnreachable: boolean): void {
+  setUnreachable(address: string, isUnreachable: boolean, reason = ""): void {
     const entry = this.get(address);
     if (entry === undefined || entry.isUnreachable === isUnreachable) return;
     // Who is dead is not listed anyway, and dialled as one that is dead.
@@ -204,7 +206,7 @@ export class MembershipTable {
     own.isUnreachable = isUnreachable;
     if (isUnreachable) this.#unreachable.add(address);
     else this.#unreachable.delete(address);
-    this.#onListed(own, wasListed, own.record);
+    this.#onListed(own, wasListed, own.record, reason);
   }
 
   /** Lists all again whom we could not reach. */
@@ -241,12 +243,12 @@ export class MembershipTable {
   }
 
   /** Forgets all others whose record is so; gives their addresses. */
-  forgetWhere(isForgotten: (record: MemberRecord) => boolean): string[] {
+  forgetWhere(isForgotten: (record: MemberRecord) => boolean, reason: string): string[] {
     const addresses = Array.from(this.entries())
       .filter(({ address, record }) => address !== this.#own && isForgotten(record))
       .map(({ address }) => address);
     for (const address of addresses) {
-      this.setUnreachable(address, true);
+      this.setUnreachable(address, true, reason);
       const entry = this.get(address);
       if (entry !== undefined) this.#forget(entry);
     }
@@ -347,7 +349,12 @@ export class MembershipTable {
     return addresses;
   }
 
-  #replace(held: TableEntry | undefined, record: MemberRecord, isDoubted: boolean): void {
+  #replace(
+    held: TableEntry | undefined,
+    record: MemberRecord,
+    isDoubted: boolean,
+    reason = "",
+  ): void {
     const before = held?.record;
     const wasListed = held !== undefined && isListed(held);
     const entry = held === undefined ? newEntry(record) : this.#changeable(held);
@@ -363,7 +370,7 @@ export class MembershipTable {
     const isOwn = record.address === this.#own;
     if (record.status === "live" || isOwn) this.#dead.delete(record.address);
     else this.#dead.set(record);
-    this.#onListed(entry, wasListed, before);
+    this.#onListed(entry, wasListed, before, reason);
   }
 
   #forget(entry: TableEntry): void {
@@ -373,17 +380,29 @@ export class MembershipTable {
     this.#unreachable.delete(entry.address);
     this.#sum.subtract(entry.record);
     const { address, record: before } = entry;
-    this.#onChange({ address, before, after: undefined, wasListed: false, isListed: false });
+    this.#onChange({
+      address,
+      before,
+      after: undefined,
+      wasListed: false,
+      isListed: false,
+      reason: "",
+    });
   }
 
-  #onListed(entry: TableEntry, wasListed: boolean, before: MemberRecord | undefined): void {
+  #onListed(
+    entry: TableEntry,
+    wasListed: boolean,
+    before: MemberRecord | undefined,
+    reason: string,
+  ): void {
     const listed = isListed(entry);
     if (listed !== wasListed) {
       this.#liveCount += listed ? 1 : -1;
       this.#updateNeighbours(entry, listed);
     }
     const { address, record: after } = entry;
-    this.#onChange({ address, before, after, wasListed, isListed: listed });
+    this.#onChange({ address, before, after, wasListed, isListed: listed, reason });
   }
 
   /** A newcomer matters when it is nearer than those we have; one that goes, when we have it. */

@@ -2,6 +2,7 @@
 // told.
 
 import type { Detector } from "../detection/detector.js";
+import type { Prober } from "../detection/prober.js";
 import type { FormerMembers } from "../discovery/former-members.js";
 import type { SeedDials } from "../discovery/seed-dials.js";
 import type { LinkControl } from "../links/link-control.js";
@@ -33,10 +34,7 @@ export interface TableChangesContext {
   readonly newcomers: Newcomers;
   readonly updates: Updates;
   readonly wallClock: WallClock;
-  /** Asks whether anybody is at the other end of our link to that member, if there is one. */
-  probeLinkTo(address: string): void;
-  /** Why the declarations that are taken in now were passed. */
-  verdictReason: string;
+  readonly prober: Prober;
   now: number;
 }
 
@@ -61,10 +59,10 @@ export class TableChanges {
     );
     if (address === this.#parts.address) return;
     this.#parts.detector?.onRecordChanged(address, isListed, this.#parts.now);
-    this.#parts.memberEvents.onChange(change, this.#parts.verdictReason);
+    this.#parts.memberEvents.onChange(change);
     // Others may say so of one that is there as before: a link to an earlier boot is asked, and not closed.
     if (after !== undefined && before !== undefined && after.generation > before.generation)
-      this.#parts.probeLinkTo(address);
+      this.#parts.prober.probeIfLinked(address, this.#parts.now);
     if (after?.status !== "live") this.#parts.leaving.onDead(address);
     if (after !== undefined && wasListed && !isListed) this.#onDead(after);
   }
@@ -98,8 +96,7 @@ export class TableChanges {
     const expiresAt = this.#parts.wallClock.expiry(now, entry.isUnproven);
     const record = deadRecord(entry.record, "failed", expiresAt);
     if (!isAgreed) return this.#parts.updates.reportFailure(record, reason, now);
-    this.#parts.verdictReason = reason;
-    this.#parts.updates.tell(record, now);
+    this.#parts.updates.tell(record, now, reason);
     this.#parts.table.forgetExcess();
   }
 }

@@ -1,9 +1,9 @@
 // A hybrid logical clock: near the time of day, and later than all that was seen before.
 
+import { MOST_LEAD_MS } from "./topic-timing.js";
+
 /** Steps within one millisecond; more of them run into the next one. */
 const STEPS_PER_MS = 4_096;
-/** A clock further ahead than this is wrong, and does not move ours. */
-const MOST_LEAD_MS = 60_000;
 
 /** Gives times that sort messages of different publishers: whoever had seen one writes a later one. */
 export class HybridClock {

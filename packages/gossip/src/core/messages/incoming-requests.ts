@@ -12,7 +12,7 @@ import {
   type Request,
   type RequestOwnership,
 } from "./message.js";
-import { ANSWER_KEPT_MS, LATE_COPY_MS } from "./message-timing.js";
+import { ANSWER_KEPT_MS, LATE_COPY_MS, SWEEP_MS } from "./message-timing.js";
 
 /** How much one handler does. */
 export interface HandlerBounds {
@@ -73,8 +73,6 @@ interface Handler {
   readonly waitingOf: Map<string, number>;
 }
 
-/** What is over is looked for so often. */
-const SWEEP_MS = 1_000;
 /** All answers that are kept take at most so much; the oldest are given up first. */
 export const MAX_KEPT_ANSWER_BYTES = 16 * 1_024 * 1_024;
 

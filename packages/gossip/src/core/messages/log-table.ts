@@ -5,7 +5,7 @@ import type { Limits } from "../base/limits.js";
 import type { RejectionReason } from "../base/rejection.js";
 import type { LogId } from "./topic-frames.js";
 import { TopicLog } from "./topic-log.js";
-import { FORGET_LOG_MS, IDLE_LOG_MS, TRIM_PERIOD_MS } from "./topic-timing.js";
+import { FORGET_LOG_MS, IDLE_LOG_MS, TOUCH_PERIOD_MS, TRIM_PERIOD_MS } from "./topic-timing.js";
 
 /** A log, and what is under way to complete it. */
 export interface HeldLog {
@@ -45,8 +45,6 @@ export interface LogTableContext {
 
 /** Lives of ours on one topic that are kept beside the present one, the latest. */
 const MAX_FORMER_LIVES = 4;
-/** How exactly it is known which logs were idle for longest. */
-const TOUCH_PERIOD_MS = 1_000;
 const HASH_SEED = 0x811c_9dc5;
 /** When too much is retained, so much of the limit is left. */
 const ROOM_SHARE = 0.9;

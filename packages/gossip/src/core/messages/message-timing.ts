@@ -13,3 +13,8 @@ export const ANSWER_KEPT_MS = 60_000;
 export const LATE_COPY_MS = 10_000;
 /** Answers on their way back over others wait this long for the rest, and then go without it. */
 export const ANSWERS_FLUSH_MS = 5;
+
+// Of messages/incoming-requests.ts.
+
+/** What is over is looked for so often. */
+export const SWEEP_MS = 1_000;

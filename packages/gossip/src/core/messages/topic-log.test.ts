@@ -1,5 +1,6 @@
 import { expect, test } from "vitest";
-import { REPAIR_MS, TopicLog } from "./topic-log.js";
+import { TopicLog } from "./topic-log.js";
+import { REPAIR_MS } from "./topic-timing.js";
 
 test("a message that was long on its way is kept for neighbours as long as a fresh one", () => {
   const id = { topic: "news", origin: "127.0.0.1:7946", generation: 1 };

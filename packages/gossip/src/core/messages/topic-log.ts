@@ -2,6 +2,7 @@
 // came too early. However often and in whatever order messages come, the log is the same in the end.
 
 import type { Encoding, LogId, Retention } from "./topic-frames.js";
+import { LAG_MS, REPAIR_MS } from "./topic-timing.js";
 
 /** What is kept unless a topic's options say otherwise. */
 export const DEFAULT_RETENTION: Retention = { messages: 256, bytes: 1_048_576, forMs: 60_000 };
@@ -15,15 +16,7 @@ export function mostOf(a: Retention, b: Retention): Retention {
   };
 }
 
-/**
- * What is beyond its retention is kept for so long, and up to so many bytes, for neighbours that have not got
- * it yet: a burst may be longer than what is retained. The time counts from its arrival, or a peer would drop a
- * message that was long on its way before it could pass it on.
- */
-export const REPAIR_MS = 5_000;
 export const REPAIR_BYTES = 4 * 1_024 * 1_024;
-/** A neighbour lags if it gets a message so long after we did. The time above begins anew then. */
-const LAG_MS = 1_000;
 /** Messages beyond a hole that are kept until it is filled, and their bytes. */
 export const MAX_EARLY = 4_096;
 const MAX_EARLY_BYTES = 4 * 1_024 * 1_024;

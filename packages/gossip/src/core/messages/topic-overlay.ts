@@ -3,13 +3,9 @@
 
 import type { ReadyLink } from "./ready-links.js";
 import type { TopicFrame } from "./topic-frames.js";
+import { GUEST_MS } from "./topic-timing.js";
 import type { Topics } from "./topics.js";
 
-/**
- * For so long a member is taken for a neighbour that takes us for one: its list, or ours, is to change within
- * that time.
- */
-const GUEST_MS = 10_000;
 /** So many at once: all that is published goes to each. */
 const MAX_GUESTS = 16;
 

@@ -16,6 +16,7 @@ import {
   BUSY_MS,
   GRAFT_DELAY_MS,
   MAX_LEAD,
+  OWN_LIFE_SLACK_MS,
   PUSH_PERIOD_MS,
   ROOM_PERIOD_MS,
   SETTLED_MS,
@@ -28,8 +29,6 @@ import {
 const RUN_BYTES = 32_768;
 /** Bytes of messages that go over a link at once; then it is looked whether it takes more. */
 const PUSH_BYTES = 131_072;
-/** A life of our own is believed only so long before what others may take. */
-const OWN_LIFE_SLACK_MS = 60_000;
 
 /** What the spreading needs to know of all else. */
 export interface SpreadContext {

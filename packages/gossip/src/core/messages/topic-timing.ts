@@ -33,3 +33,42 @@ export const ROOM_PERIOD_MS = 5;
 export const MAX_LEAD = 2 ** 20;
 /** A log in which something happened within that time needs somebody who brings what follows. */
 export const BUSY_MS = 10_000;
+
+// Of messages/topics.ts.
+
+/** For so long after its first link a peer may not have heard of all publishers. */
+export const JOIN_MS = 5_000;
+
+// Of messages/topic-overlay.ts.
+
+/**
+ * For so long a member is taken for a neighbour that takes us for one: its list, or ours, is to change within
+ * that time.
+ */
+export const GUEST_MS = 10_000;
+
+// Of messages/topic-log.ts.
+
+/**
+ * What is beyond its retention is kept for so long, and up to so many bytes, for neighbours that have not got
+ * it yet: a burst may be longer than what is retained. The time counts from its arrival, or a peer would drop a
+ * message that was long on its way before it could pass it on.
+ */
+export const REPAIR_MS = 5_000;
+/** A neighbour lags if it gets a message so long after we did. The time above begins anew then. */
+export const LAG_MS = 1_000;
+
+// Of messages/topic-spread.ts.
+
+/** A life of our own is believed only so long before what others may take. */
+export const OWN_LIFE_SLACK_MS = 60_000;
+
+// Of messages/hybrid-clock.ts.
+
+/** A clock further ahead than this is wrong, and does not move ours. */
+export const MOST_LEAD_MS = 60_000;
+
+// Of messages/log-table.ts.
+
+/** How exactly it is known which logs were idle for longest. */
+export const TOUCH_PERIOD_MS = 1_000;

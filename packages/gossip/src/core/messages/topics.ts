@@ -10,9 +10,7 @@ import type { LogId, Retention, TopicFrame } from "./topic-frames.js";
 import { heldBytesOf, type LogUpdate, type LostMessages, type TopicMessage } from "./topic-log.js";
 import { TopicPositions } from "./topic-positions.js";
 import { TopicSpread } from "./topic-spread.js";
-
-/** For so long after its first link a peer may not have heard of all publishers. */
-const JOIN_MS = 5_000;
+import { JOIN_MS } from "./topic-timing.js";
 
 /** What the topics of a peer need to know of it, and can do. */
 export interface TopicsContext {

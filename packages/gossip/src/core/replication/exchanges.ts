@@ -1,6 +1,7 @@
 // Anti-entropy: two peers compare fingerprints, find what differs in bytes that grow with the
 // difference alone, and give each other the records that the other lacks.
 
+import { parseAddress } from "../base/address.js";
 import type { NodeCounters } from "../base/counters.js";
 import { DIFFERENCE_TIMEOUT_MS } from "../base/detection-timing.js";
 import { type Fingerprint, sameFingerprint } from "../base/fingerprint.js";
@@ -45,13 +46,12 @@ export interface ExchangeContext {
   readonly counters: NodeCounters;
   readonly random: Random;
   readonly limits: Pick<Limits, "maxRecordsPerFrame">;
-  /** True while nobody is to be told of what we hold. */
-  isOutOfDate(now: number): boolean;
+  /** While what we hold is out of date, nobody is told of it. */
+  readonly view: { isOutOfDate(now: number): boolean };
+  /** Takes in what the other side holds. */
+  readonly updates: { onExchanged(record: MemberRecord, link: LinkState, now: number): void };
   send(link: LinkState, frame: Frame): void;
-  /** Takes in what `from` holds. */
-  onRecord(record: MemberRecord, link: LinkState, now: number): void;
-  /** `from` has no time for us, and names others that may have. */
-  onBusy(addresses: readonly string[], now: number): void;
+  suggestDial(address: string, now: number): void;
 }
 
 /** A difference that is being settled, by the one that began the exchange. */
@@ -99,12 +99,12 @@ export class Exchanges {
 
   /** Goes on with an exchange of ours whose probe was answered. */
   onProbeAnswer(link: LinkState, { seq, comparison }: ProbeAnswer, now: number): void {
-    if (this.#context.isOutOfDate(now)) return;
+    if (this.#context.view.isOutOfDate(now)) return;
     switch (comparison.type) {
       case "same":
         break;
       case "busy":
-        this.#context.onBusy(comparison.addresses, now);
+        this.#onBusy(comparison.addresses, now);
         break;
       case "whole-list":
         this.#begin(link, seq, now);
@@ -147,7 +147,7 @@ export class Exchanges {
         session.received.add(nameOf(record));
         session.receivedOf.add(record.address);
       }
-      this.#context.onRecord(record, link, now);
+      this.#context.updates.onExchanged(record, link, now);
     }
     if (isAnswer && last) this.#finish(link, session);
   }
@@ -166,9 +166,16 @@ export class Exchanges {
     return false;
   }
 
+  /** One of those that were named has more time. */
+  #onBusy(addresses: readonly string[], now: number): void {
+    const usable = addresses.filter((address) => parseAddress(address) !== undefined);
+    const address = usable[randomIndex(usable.length, this.#context.random)];
+    if (address !== undefined) this.#context.suggestDial(address, now);
+  }
+
   #compare(theirCount: number, now: number): Comparison {
-    const { table, counters, random, isOutOfDate } = this.#context;
-    if (isOutOfDate(now)) return { type: "busy", addresses: [] };
+    const { table, counters, random, view } = this.#context;
+    if (view.isOutOfDate(now)) return { type: "busy", addresses: [] };
     counters.differencesFound += 1;
     const { count } = table.fingerprint;
     const apart = Math.abs(theirCount - count);

@@ -18,11 +18,9 @@ beforeEach(() => {
   const note = (what: string) => () => {
     happened.push(what);
   };
-  own = new AddressConflict({
-    address: ADDRESS,
-    startedAt: 1_000,
-    dial: note("dial"),
-    rise: ({ generation }) => {
+  own = new AddressConflict(ADDRESS, 1_000, {
+    dialOwnAddress: note("dial"),
+    riseAbove: ({ generation }) => {
       happened.push(`rise ${generation}`);
     },
     onYield: note("yield"),

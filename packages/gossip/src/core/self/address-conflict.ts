@@ -4,28 +4,24 @@
 // Where both reach themselves, as behind two gateways, each outdoes the other twice a second at most; no more
 // rarely, since it may as well be a member that lies.
 
+import {
+  CONFLICT_SERIES_MS,
+  FIRST_ADDRESS_CHECK_MS,
+  LONGEST_ADDRESS_CHECK_MS,
+  RISE_PERIOD_MS,
+} from "../base/detection-timing.js";
 import { GENERATION_EPOCH_MS } from "../base/own-record.js";
 import type { MemberRecord } from "../membership/member-record.js";
 
-/** So long lies between two times that a peer outdoes what is said of its address, at least. */
-const RISE_PERIOD_MS = 500;
-/** Outdone again within so long, it is a row. */
-const ROW_MS = 5_000;
 /** Outdone so often in a row, it is no clock that was set back. */
 const OFTEN = 4;
-/** Who keeps still looks again after so long, and then ever more rarely. */
-const FIRST_LOOK_MS = 30_000;
-const LONGEST_LOOK_MS = 5 * 60_000;
 
-/** What it works on. */
-export interface AddressConflictContext {
-  readonly address: string;
-  /** When this process began, in milliseconds since 2024. */
-  readonly startedAt: number;
+/** What a peer does about a conflict. */
+export interface ConflictActions {
   /** Opens a link to our own address; ends with {@link AddressConflict.onAnswer} or {@link AddressConflict.onNoAnswer}. */
-  dial(now: number): void;
+  dialOwnAddress(now: number): void;
   /** Rises above what was said of us. */
-  rise(claim: MemberRecord, now: number): void;
+  riseAbove(claim: MemberRecord, now: number): void;
   /** Another answers at our address: nothing more is to be said or done by us. */
   onYield(now: number): void;
   /** Nobody else answers there any more. */
@@ -44,7 +40,9 @@ export interface Answer {
 
 /** One peer's care for its address. */
 export class AddressConflict {
-  readonly #context: AddressConflictContext;
+  readonly #context: ConflictActions;
+  readonly #address: string;
+  readonly #startedAt: number;
   #isDialling = false;
   #roseAtMs = Number.NEGATIVE_INFINITY;
   #timesInARow = 0;
@@ -53,7 +51,10 @@ export class AddressConflict {
   /** While we keep still: when we look again, and how long we wait after that. */
   #still: { readonly lookAtMs: number; readonly waitMs: number } | undefined;
 
-  constructor(context: AddressConflictContext) {
+  /** `startedAt`: when this process began, in milliseconds since 2024. */
+  constructor(address: string, startedAt: number, context: ConflictActions) {
+    this.#address = address;
+    this.#startedAt = startedAt;
     this.#context = context;
   }
 
@@ -75,7 +76,7 @@ export class AddressConflict {
       this.#held = { ...this.#held, claim };
       return;
     }
-    const isOfRow = now - this.#roseAtMs < ROW_MS;
+    const isOfRow = now - this.#roseAtMs < CONFLICT_SERIES_MS;
     this.#timesInARow = isOfRow ? this.#timesInARow + 1 : 0;
     if (this.#timesInARow >= OFTEN) this.#tell(claim.generation, now);
     const dueAtMs = this.#roseAtMs + RISE_PERIOD_MS;
@@ -92,7 +93,10 @@ export class AddressConflict {
     }
     this.#tell(generation, now, ip);
     if (!isDialledByUs) return;
-    const waitMs = Math.min(2 * (this.#still?.waitMs ?? FIRST_LOOK_MS / 2), LONGEST_LOOK_MS);
+    const waitMs = Math.min(
+      2 * (this.#still?.waitMs ?? FIRST_ADDRESS_CHECK_MS / 2),
+      LONGEST_ADDRESS_CHECK_MS,
+    );
     const isNew = !this.hasYielded;
     this.#still = { lookAtMs: now + waitMs, waitMs };
     this.#held = undefined;
@@ -120,12 +124,12 @@ export class AddressConflict {
   #look(now: number): void {
     if (this.#isDialling) return;
     this.#isDialling = true;
-    this.#context.dial(now);
+    this.#context.dialOwnAddress(now);
   }
 
   #rise(claim: MemberRecord, now: number): void {
     this.#roseAtMs = now;
-    this.#context.rise(claim, now);
+    this.#context.riseAbove(claim, now);
   }
 
   #resume(now: number): void {
@@ -134,9 +138,8 @@ export class AddressConflict {
   }
 
   #tell(generation: number, now: number, ip?: string): void {
-    const { address, startedAt } = this.#context;
     const where = ip === undefined ? "" : `calls from ${ip}, `;
-    const message = `another process goes by ${address}, as this one does: it ${where}was started at ${timeOf(generation)} by its clock, this one at ${timeOf(startedAt)}; give one of them another address`;
+    const message = `another process goes by ${this.#address}, as this one does: it ${where}was started at ${timeOf(generation)} by its clock, this one at ${timeOf(this.#startedAt)}; give one of them another address`;
     this.#context.onConflict(message, now);
   }
 }

@@ -23,19 +23,25 @@ beforeEach(() => {
   isAlone = false;
   dialled = 0;
   doubtsMs = [];
-  care = new ClockComparison({
+  care = newComparison();
+});
+
+function newComparison(): ClockComparison {
+  return new ClockComparison({
     ownHost: "10.0.0.1",
     wallClock,
     links,
-    pingPeriodMs: PERIOD_MS,
+    timing: { pingPeriodMs: PERIOD_MS },
     isAlone: () => isAlone,
-    onChanged: () => {},
-    dialOthers: (count) => {
-      dialled += count;
+    selfCorrection: {
+      onClockChanged: () => {},
+      dialForClocks: (count) => {
+        dialled += count;
+      },
+      onClocksCompared: (leadMs) => void doubtsMs.push(leadMs),
     },
-    onDoubt: (leadMs) => void doubtsMs.push(leadMs),
   });
-});
+}
 
 /** A peer tells the time on a link that we dialled, or on one that it did. */
 function tells(
@@ -68,10 +74,7 @@ test("who dials us has no voice, however many it says that it is", () => {
 
 test("who dials us is heard where this machine says the same", () => {
   wallClock = new WallClock(START + 3 * DAY_MS, START, DAY_MS, 0);
-  const onDoubt = (): void => {};
-  const ownHost = "10.0.0.1";
-  const context = { ownHost, wallClock, links, pingPeriodMs: PERIOD_MS, isAlone: () => false };
-  care = new ClockComparison({ ...context, onChanged: () => {}, dialOthers: () => {}, onDoubt });
+  care = newComparison();
   tells(2, 0, false, 0);
   expect(wallClock.wallMs(0)).toBe(START);
 });

@@ -3,6 +3,7 @@
 // heard where this machine's clock says the same, and else makes us ask others.
 
 import { isOwnHost } from "../base/address.js";
+import { CLOCK_COMPARISON_MS } from "../base/detection-timing.js";
 import type { LinkState, LinkTable } from "../links/link-table.js";
 import { FEWEST_CLOCKS, medianOf, type WallClock } from "./wall-clock.js";
 
@@ -13,15 +14,20 @@ export interface ClockComparisonContext {
   readonly wallClock: WallClock;
   readonly links: LinkTable;
   /** After a step, what others told is asked again for so long, and believed once heard that much later. */
-  readonly pingPeriodMs: number;
+  readonly timing: { readonly pingPeriodMs: number };
   /** True while no other member is listed. */
   isAlone(): boolean;
+  readonly selfCorrection: ClockActions;
+}
+
+/** What a peer does about its clock. */
+interface ClockActions {
   /** The time that we go by is another. */
-  onChanged(now: number): void;
+  onClockChanged(now: number): void;
   /** Opens links to so many members that we have not dialled, which tell their time on them. */
-  dialOthers(count: number, now: number): void;
+  dialForClocks(count: number, now: number): void;
   /** Most of those that are linked to us go by a time that is as far from ours; undefined: they do not. */
-  onDoubt(leadMs: number | undefined, now: number): void;
+  onClocksCompared(leadMs: number | undefined, now: number): void;
 }
 
 /** After a step the clocks of others are compared at each of so many periods. */
@@ -32,7 +38,6 @@ const COMPARED_PERIODS = 60;
  * seed is told the time by everyone that joins.
  */
 const MANY_LINKS = 32;
-const LOOK_PERIOD_MS = 100;
 
 /** One peer's care for its clock. */
 export class ClockComparison {
@@ -55,7 +60,7 @@ export class ClockComparison {
     link.clockOffsetMs = clock - now;
     this.#isUnseen = true;
     const isMany = this.#context.links.size > MANY_LINKS;
-    if (!isMany || now - this.#lookedAtMs >= LOOK_PERIOD_MS) this.#look(now);
+    if (!isMany || now - this.#lookedAtMs >= CLOCK_COMPARISON_MS) this.#look(now);
   }
 
   #look(now: number): void {
@@ -68,19 +73,19 @@ export class ClockComparison {
 
   /** This machine's clock went ahead by so much of its monotonic one. */
   onStep(byMs: number, now: number): void {
-    const { wallClock, isAlone, onChanged } = this.#context;
+    const { wallClock, isAlone, selfCorrection } = this.#context;
     this.#steppedAtMs = now;
-    if (wallClock.step(byMs, isAlone())) onChanged(now);
+    if (wallClock.step(byMs, isAlone())) selfCorrection.onClockChanged(now);
   }
 
   /** Once a ping period. */
   onPeriod(now: number): void {
-    const { pingPeriodMs, wallClock, dialOthers, onDoubt } = this.#context;
+    const { timing, wallClock, selfCorrection } = this.#context;
     const linksTold = this.#linksTold;
-    const isStepped = now - this.#steppedAtMs < COMPARED_PERIODS * pingPeriodMs;
+    const isStepped = now - this.#steppedAtMs < COMPARED_PERIODS * timing.pingPeriodMs;
     // Nothing is new, as in most periods.
     if (!this.#isUnseen && !isStepped && this.#agreeing === linksTold)
-      return onDoubt(undefined, now);
+      return selfCorrection.onClocksCompared(undefined, now);
     const { clocks } = this.#told(false);
     if (this.#isUnseen || isStepped) this.#compare(clocks, now);
     this.#isUnseen = false;
@@ -88,10 +93,13 @@ export class ClockComparison {
     const far = clocks.filter((each) => wallClock.isFar(each));
     const isInDoubt = 2 * far.length > clocks.length;
     this.#agreeing = far.length === 0 && !isStepped ? linksTold : undefined;
-    onDoubt(isInDoubt ? (far[0] ?? 0) + now - wallClock.wallMs(now) : undefined, now);
+    selfCorrection.onClocksCompared(
+      isInDoubt ? (far[0] ?? 0) + now - wallClock.wallMs(now) : undefined,
+      now,
+    );
     if (!isInDoubt) return;
     const missing = FEWEST_CLOCKS - this.#told(true).members;
-    if (missing > 0) dialOthers(missing, now);
+    if (missing > 0) selfCorrection.dialForClocks(missing, now);
   }
 
   /** A number for the links on which the time was told: another one for others. */
@@ -105,12 +113,12 @@ export class ClockComparison {
 
   /** `all`: what those told whom we are linked to, whoever dialled. */
   #compare(all: readonly number[], now: number): void {
-    const { wallClock, isAlone, onChanged } = this.#context;
+    const { wallClock, isAlone, selfCorrection } = this.#context;
     const { clocks, members } = this.#told(true);
     const isChanged = wallClock.compare(clocks, isAlone(), members) || wallClock.confirm(all);
     if (!isChanged) return;
     this.#agreeing = undefined;
-    onChanged(now);
+    selfCorrection.onClockChanged(now);
   }
 
   /**
@@ -140,7 +148,7 @@ export class ClockComparison {
    * carries something counts.
    */
   #isFresh({ openedAtMs, heardAtMs }: LinkState): boolean {
-    const countsFromMs = this.#steppedAtMs + this.#context.pingPeriodMs;
+    const countsFromMs = this.#steppedAtMs + this.#context.timing.pingPeriodMs;
     return openedAtMs > this.#steppedAtMs || heardAtMs >= countsFromMs;
   }
 }

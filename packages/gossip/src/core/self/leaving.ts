@@ -1,5 +1,6 @@
 // Our own leaving: who has to be told, and when it ends, told or not.
 
+import { LEFT_LATELY_MS } from "../base/detection-timing.js";
 import type { MemberRecord } from "../membership/member-record.js";
 
 /** How a departure ended: so many neighbours have answered since they were told, so many not. */
@@ -19,8 +20,7 @@ export interface LeavingContext {
 
 /** So many are told over links made for it, where all that were linked to leave too. */
 export const MAX_TOLD_LATE = 32;
-/** They are told too of others that left in so long, of the latest so many. */
-const LEFT_LATELY_MS = 5_000;
+/** They also hear of at most so many others that left lately. */
 export const MOST_LEFT_LATELY = 64;
 
 /** A peer's leaving, which begins at most once. */

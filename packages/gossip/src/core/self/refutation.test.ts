@@ -5,6 +5,7 @@ import { addressOf, nativeRecord } from "../../../../../test/support/native-reco
 import { NodeCounters } from "../base/counters.js";
 import { DEFAULT_LIMITS } from "../base/limits.js";
 import { History } from "../membership/history.js";
+import { MemberEvents } from "../membership/member-events.js";
 import { MembershipTable } from "../membership/membership-table.js";
 import { type ClaimKind, Refutation } from "./refutation.js";
 
@@ -26,8 +27,9 @@ class Subject {
     history: new History(() => {}),
     counters: new NodeCounters(),
     hasAnswered: (address) => WATCHERS.some((watcher) => watcher === address),
-    probe: () => {},
-    setOwn: (record) => void this.table.merge(record),
+    memberEvents: new MemberEvents(() => {}),
+    prober: { probe: () => {} },
+    updates: { tell: (record) => void this.table.merge(record) },
   });
   #now = 123_456;
 

@@ -2,7 +2,9 @@
 // our watchers answer us, for as long as the rejoin back-off asks.
 
 import type { NodeCounters } from "../base/counters.js";
+import { TROUBLE_MEMORY_MS } from "../base/detection-timing.js";
 import type { History } from "../membership/history.js";
+import type { MemberEvents } from "../membership/member-events.js";
 import type { MemberRecord } from "../membership/member-record.js";
 import type { MembershipTable } from "../membership/membership-table.js";
 import { compareLife } from "../membership/merge.js";
@@ -11,8 +13,6 @@ import { RejoinBackoff } from "./rejoin-backoff.js";
 
 /** A declaration that so many watchers of ours hold is no invention of one that lies. */
 const MANY_HOLD = 2;
-/** The probes of the last while by which a peer tells that it is itself in trouble. */
-const TROUBLE_MEMORY_MS = 15_000;
 const MAX_OUTCOMES = 32;
 /** So many members have to be silent, or all of fewer: one alone can be so on purpose. */
 const FEW_SILENT = 3;
@@ -36,10 +36,9 @@ export interface RefutationContext {
   readonly counters: NodeCounters;
   /** True when that member has answered us before, and is listed. */
   hasAnswered(address: string): boolean;
-  /** Sends a probe that only asks whether the other is there. */
-  probe(address: string, now: number): void;
-  /** Writes our record, and tells the others. */
-  setOwn(record: MemberRecord, now: number): void;
+  readonly memberEvents: MemberEvents;
+  readonly prober: { probe(address: string, wantsExchange: boolean, now: number): void };
+  readonly updates: { tell(record: MemberRecord, now: number): void };
 }
 
 /** What became of one probe of ours. */
@@ -78,7 +77,7 @@ export class Refutation {
 
   /** `from` says this of us. What nobody agreed on, who did not fail lately contradicts at once. */
   onClaim(claim: MemberRecord, claimKind: ClaimKind, from: string, now: number): void {
-    const { table, setOwn } = this.#context;
+    const { table, updates } = this.#context;
     const { own } = table;
     const isDeclaration =
       claim.generation === own.generation && claim.status !== "live" && compareLife(claim, own) > 0;
@@ -88,7 +87,7 @@ export class Refutation {
       if (claimKind !== "reported") this.#noteHeld(claim, from, now);
       if (risen === undefined) return;
       if (isDeclaration) this.#noteRefuted(risen, now);
-      setOwn(risen, now);
+      updates.tell(risen, now);
       return;
     }
     // It is held as by everyone else until we rise above it, so that our fingerprints are equal.
@@ -201,7 +200,7 @@ export class Refutation {
     const others = isOpen ? this.#someWhoAnswered() : [];
     const asked = others.length > 0 ? new Set(others) : neighbours;
     this.#round = { asked, isOpen, timely: new Set() };
-    for (const address of asked) this.#context.probe(address, now);
+    for (const address of asked) this.#context.prober.probe(address, false, now);
   }
 
   #someWhoAnswered(): string[] {
@@ -214,18 +213,19 @@ export class Refutation {
   }
 
   #rise(now: number): void {
-    const { table, setOwn } = this.#context;
+    const { table, updates } = this.#context;
     const { own } = table;
     const incarnation = own.incarnation + 1;
     const next = incarnation > MAX_COUNTER ? { generation: own.generation + 1 } : { incarnation };
     const risen: MemberRecord = { ...own, incarnation: 0, ...next };
     this.#noteRefuted(risen, now);
-    setOwn({ ...risen, status: "live", expiresAt: 0 }, now);
+    updates.tell({ ...risen, status: "live", expiresAt: 0 }, now);
   }
 
   #noteRefuted({ address, incarnation }: MemberRecord, now: number): void {
-    const { history, counters } = this.#context;
+    const { table, history, counters, memberEvents } = this.#context;
     counters.nativeRefutations += 1;
     history.add(address, { type: "refuted", incarnation }, now);
+    memberEvents.onRefuted(table.own, incarnation);
   }
 }

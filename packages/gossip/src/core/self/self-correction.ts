@@ -1,6 +1,7 @@
 // What a peer does about itself when its clock, its address or an earlier boot of it turn out wrong.
 
 import type { NativeTiming } from "../base/detection-timing.js";
+import { FUTURE_WARNING_MS } from "../base/detection-timing.js";
 import type { Limits } from "../base/limits.js";
 import type { RejectionReason } from "../base/rejection.js";
 import type { Prober } from "../detection/prober.js";
@@ -11,17 +12,22 @@ import type { LinkTable } from "../links/link-table.js";
 import type { History } from "../membership/history.js";
 import type { MemberRecord } from "../membership/member-record.js";
 import type { MembershipTable } from "../membership/membership-table.js";
-import { MAX_COUNTER, versionAboveFormer, wholeRecord } from "../membership/own-member.js";
+import {
+  MAX_COUNTER,
+  risenAbove,
+  versionAboveFormer,
+  wholeRecord,
+} from "../membership/own-member.js";
 import type { PeerStatistics } from "../membership/peer-statistics.js";
 import type { NodeView } from "../node-view.js";
 import type { RumorQueue } from "../replication/rumor-queue.js";
 import type { Updates } from "../updates/updates.js";
+import type { AddressConflict } from "./address-conflict.js";
 import { leftLately } from "./leaving.js";
+import type { ClaimKind, Refutation } from "./refutation.js";
 import type { WallClock } from "./wall-clock.js";
 import type { Warnings } from "./warnings.js";
 
-/** People are told of a start of ours that is said to be so far in the future. */
-const FUTURE_WARNING_MS = 3_600_000;
 /** So often a peer follows what earlier boots at its address had written: two at one address would for ever. */
 const MAX_FORMER_BOOTS = 16;
 
@@ -41,15 +47,13 @@ export interface SelfCorrectionContext {
   readonly table: MembershipTable;
   readonly timing: NativeTiming;
   readonly updates: Updates;
-  verdictReason: string;
+  readonly refutation: Refutation;
+  readonly addressConflict: AddressConflict;
   readonly wallClock: WallClock;
   readonly warnings: Warnings;
   readonly control: LinkControl;
   readonly view: NodeView;
 }
-
-/** A record that was not taken in, why, who told it, and when. */
-export type Refused = [record: MemberRecord, fault: RejectionReason, from: string, now: number];
 
 /** Sets this peer right. */
 export class SelfCorrection {
@@ -73,9 +77,9 @@ export class SelfCorrection {
    * meanwhile, and was forgotten by the others: it learns the list anew, and looks for who was there.
    */
   forgetOfOld(now: number): void {
-    this.#parts.verdictReason = "nobody was heard for longer than the dead are remembered";
+    const reason = "nobody was heard for longer than the dead are remembered";
     this.#seek(
-      this.#parts.table.forgetWhere(({ status }) => status === "live"),
+      this.#parts.table.forgetWhere(({ status }) => status === "live", reason),
       now,
     );
   }
@@ -95,11 +99,11 @@ export class SelfCorrection {
     this.warnOfClock(now);
     // Those who go by what we told before may follow us.
     this.#parts.control.tellHello();
-    this.#parts.verdictReason = "its clock is far ahead";
+    const reason = "its clock is far ahead";
     // What was written by that clock, as when a tombstone expires, nobody would take from us.
     const isRefused = (record: MemberRecord) =>
       this.#parts.wallClock.faultOf(record, now) !== undefined;
-    this.#seek(this.#parts.table.forgetWhere(isRefused), now);
+    this.#seek(this.#parts.table.forgetWhere(isRefused, reason), now);
     this.#beginInPresent(now);
   }
 
@@ -164,15 +168,41 @@ export class SelfCorrection {
     this.#parts.warnings.raise("generation-ahead", "", message, now);
   }
 
+  /** Another peer claims this of us. */
+  onClaim(record: MemberRecord, claimKind: ClaimKind, from: string, now: number): void {
+    const { view, table, refutation, addressConflict, updates } = this.#parts;
+    if (view.isLeaving) return;
+    // A live record that we did not write, or a later boot, means another process at our address, or a wrong clock.
+    const isLater = record.generation > table.own.generation;
+    const isOther = (record.status === "live" || isLater) && !refutation.isDeclaredFailed;
+    const isOutdone = isOther && risenAbove(table.own, record) !== undefined;
+    if (isOutdone) addressConflict.onOutdone(record, now);
+    else if (record.status === "live" && claimKind === "reported") updates.confirmOwn(from);
+    else refutation.onClaim(record, claimKind, from, now);
+  }
+
+  dialOwnAddress(now: number): void {
+    this.#parts.control.open(this.#parts.address, { type: "own-address" }, false, now);
+  }
+
+  riseAbove(claim: MemberRecord, now: number): void {
+    const risen = risenAbove(this.#parts.table.own, claim);
+    if (risen !== undefined) this.#parts.updates.tell(risen, now);
+  }
+
+  /** The process that yields checks again, and so renews the warning at both ends while both run. */
+  onConflict(message: string, now: number): void {
+    this.#parts.warnings.raise("address-taken", "", message, now);
+  }
+
   /** Another process answers at our address: who is told of us is told of it. */
   onYield(now: number): void {
     const reason = "another process goes by the address of this peer, which keeps still";
-    this.#parts.verdictReason = reason;
     for (const link of [...this.#parts.links.values()]) this.#parts.control.close(link, reason);
     for (const { address } of [...this.#parts.table.entries()]) {
       if (address === this.#parts.address || !this.#parts.view.lists(address)) continue;
       this.#parts.history.add(address, { type: "out-of-reach" }, now);
-      this.#parts.table.setUnreachable(address, true);
+      this.#parts.table.setUnreachable(address, true, reason);
     }
     this.#parts.seeds.hurry(now);
   }
@@ -207,7 +237,7 @@ export class SelfCorrection {
   }
 
   /** What was told of a member was not taken in: `explain` tells why, and a warning where only people can help. */
-  onRefused(...[record, fault, from, now]: Refused): void {
+  onRefused(record: MemberRecord, fault: RejectionReason, from: string, now: number): void {
     const { address, status } = record;
     if (status !== "live") return;
     const reason = this.#rejectionOf(record, fault, now);

@@ -3,6 +3,7 @@
 // the others: by one that was set back all of them would be from the far future, and by one that is ahead
 // we would be so to them.
 
+import { SAME_CLOCK_MS, UNPROVEN_RETENTION_MS } from "../base/detection-timing.js";
 import { MAX_CLOCK_ERROR_MS, MAX_GENERATION_LEAD_MS } from "../base/own-record.js";
 import type { RejectionReason } from "../base/rejection.js";
 import type { MemberRecord } from "../membership/member-record.js";
@@ -11,10 +12,6 @@ import { MAX_COUNTER } from "../membership/own-member.js";
 /** Tombstones expire at multiples of this, so that peers forget together. */
 const EXPIRY_STEP_MINUTES = 10;
 const MINUTE_MS = 60_000;
-/** How long a member is remembered that was given up without ever having answered. */
-const UNPROVEN_RETENTION_MS = 10 * MINUTE_MS;
-/** Two clocks that are so near each other bear each other out: of two that are wrong, few are wrong by the same. */
-const SAME_CLOCK_MS = 60 * MINUTE_MS;
 /** So many others have to tell the time before a peer that is not alone believes them. */
 export const FEWEST_CLOCKS = 3;
 /** How far ahead of our clock a tombstone may expire. */

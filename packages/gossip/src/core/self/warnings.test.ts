@@ -1,8 +1,9 @@
 // What is wrong around a peer: told once, and standing for as long as it lasts.
 
 import { expect, test } from "vitest";
+import { WARNING_LASTS_MS, WARNING_SETTLES_MS } from "../base/detection-timing.js";
 import type { PeerWarning } from "../membership/member.js";
-import { LASTS_MS, MAX_WARNINGS, SETTLES_MS, Warnings } from "./warnings.js";
+import { MAX_WARNINGS, Warnings } from "./warnings.js";
 
 function newWarnings(): { warnings: Warnings; told: string[] } {
   const told: string[] = [];
@@ -28,24 +29,24 @@ test("one that is not seen again passes, and one that stays does not", () => {
   const { warnings } = newWarnings();
   warnings.raise("other-cluster", "a", "of a", 0);
   warnings.raise("clock-wrong", "", "the clock", 0, "stays");
-  expect(warnings.messages(LASTS_MS - 1)).toEqual(["of a", "the clock"]);
-  expect(warnings.messages(LASTS_MS)).toEqual(["the clock"]);
+  expect(warnings.messages(WARNING_LASTS_MS - 1)).toEqual(["of a", "the clock"]);
+  expect(warnings.messages(WARNING_LASTS_MS)).toEqual(["the clock"]);
 });
 
 test("one that may settle is told once it has not for ten seconds, and anew once it had passed", () => {
   const { warnings, told } = newWarnings();
   const see = (now: number) => warnings.raise("other-cluster", "a", "of a", now, "may-settle");
   see(0);
-  see(SETTLES_MS - 1);
-  expect([told, warnings.messages(SETTLES_MS)]).toEqual([[], []]);
-  see(SETTLES_MS);
-  see(SETTLES_MS + 1);
+  see(WARNING_SETTLES_MS - 1);
+  expect([told, warnings.messages(WARNING_SETTLES_MS)]).toEqual([[], []]);
+  see(WARNING_SETTLES_MS);
+  see(WARNING_SETTLES_MS + 1);
   expect(told).toHaveLength(1);
-  const laterMs = SETTLES_MS + 1 + LASTS_MS;
+  const laterMs = WARNING_SETTLES_MS + 1 + WARNING_LASTS_MS;
   expect(warnings.messages(laterMs)).toEqual([]);
   see(laterMs);
   expect(told).toHaveLength(1);
-  see(laterMs + SETTLES_MS);
+  see(laterMs + WARNING_SETTLES_MS);
   expect(told).toHaveLength(2);
 });
 

@@ -1,15 +1,12 @@
 // What is wrong with this peer's surroundings, and only people can mend: each is told once, and stands in
 // the health for as long as it lasts.
 
+import { WARNING_LASTS_MS, WARNING_SETTLES_MS } from "../base/detection-timing.js";
 import { setLatest } from "../base/latest-entries.js";
 import type { PeerWarning } from "../membership/member.js";
 
 /** Told of so many addresses; the oldest are forgotten first. */
 export const MAX_WARNINGS = 64;
-/** What is not seen again for so long has passed. */
-export const LASTS_MS = 10 * 60_000;
-/** What may settle by itself is told of once it was seen again so long after the first time. */
-export const SETTLES_MS = 10_000;
 
 interface Warning {
   readonly message: string;
@@ -42,8 +39,8 @@ export class Warnings {
     const last = this.#warnings.get(key);
     const held = last !== undefined && now < last.untilMs ? last : undefined;
     const sinceMs = held?.sinceMs ?? now;
-    const isTold = course !== "may-settle" || now - sinceMs >= SETTLES_MS;
-    const untilMs = course === "stays" ? Number.POSITIVE_INFINITY : now + LASTS_MS;
+    const isTold = course !== "may-settle" || now - sinceMs >= WARNING_SETTLES_MS;
+    const untilMs = course === "stays" ? Number.POSITIVE_INFINITY : now + WARNING_LASTS_MS;
     setLatest(this.#warnings, key, { message, sinceMs, untilMs, isTold }, MAX_WARNINGS);
     if (isTold && held?.isTold !== true) this.#onWarning(warning, message);
   }

@@ -1,17 +1,14 @@
 // Whose name and metadata are in dispute: another says something else of a member, and the member takes it
 // back, again and again. Nobody signs what it says, so that this is how a lie is known.
 
+import { DISPUTE_MS, TAKEN_BACK_MS } from "../base/detection-timing.js";
 import { setLatest } from "../base/latest-entries.js";
 import { RecentCounts } from "../base/recent-counts.js";
 import { compareContent } from "../membership/info-order.js";
 import type { MemberRecord } from "../membership/member-record.js";
 
-/** What is taken back, is so within that time: a member hears of it at once, and answers twice a second at most. */
-const TAKEN_BACK_MS = 2_000;
 /** Taken back so often within that time, it is in dispute. An application may change its mind now and then. */
 const OFTEN = 3;
-/** Who took something back so often stays in dispute for so long. */
-export const DISPUTE_MS = 15_000;
 /** Members whose last change is remembered, and that were seen to take something back. */
 const MAX_REMEMBERED = 256;
 

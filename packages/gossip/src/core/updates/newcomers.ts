@@ -3,9 +3,10 @@
 // reporter brings more than its share, and what is beyond that is a candidate: dialled, and listed once it
 // answers. Who is listed and has not answered us takes nobody's place (see `MembershipTable.neighbours`).
 
-import { NEWCOMER_MS } from "../base/detection-timing.js";
+import { CANDIDATE_REDIAL_MS, type NativeTiming, NEWCOMER_MS } from "../base/detection-timing.js";
 import type { Limits } from "../base/limits.js";
 import type { RejectionCounter } from "../base/rejection.js";
+import type { DialQueue } from "../discovery/dial-queue.js";
 import type { LinkState, LinkTable } from "../links/link-table.js";
 import type { MemberRecord } from "../membership/member-record.js";
 import type { MembershipTable } from "../membership/membership-table.js";
@@ -22,8 +23,6 @@ const MOST_OF_LIST = 1 / 2;
 const MOST_OF_OTHERS = 4;
 /** Unless more than this part of the list turned out to be silent newcomers. */
 const SILENT_OF_LIST = 1 / 8;
-/** A candidate that is said to have been started anew, or to have refuted, is dialled at once, at most so often. */
-const ANEW_MS = 5_000;
 /** The account of those that anybody told while we joined: once we have, they take nothing from a reporter's share. */
 const JOINED_WITH_US = "joined with us";
 /** The part of all candidates that one reporter may bring. */
@@ -65,13 +64,10 @@ export interface NewcomersContext {
   readonly links: LinkTable;
   readonly rejections: RejectionCounter;
   readonly limits: Limits;
-  /** How long a member is a newcomer: by then its watchers have found out whether it is there. */
-  readonly provingMs: number;
-  readonly pingPeriodMs: number;
-  /** A process that began then may be at that address. */
-  dial(address: string, generation: number, now: number): void;
-  /** Nobody was found there in time. */
-  giveUp(address: string): void;
+  readonly timing: NativeTiming;
+  readonly dials: DialQueue;
+  readonly control: { closeBefore(address: string, generation: number): void };
+  suggestDial(address: string, now: number): void;
   tellEntry(link: LinkState, entry: Pick<TableEntry, "record" | "isDoubted">): void;
 }
 
@@ -101,7 +97,8 @@ export class Newcomers {
 
   constructor(context: NewcomersContext) {
     this.#context = context;
-    const { provingMs, limits } = context;
+    const { limits } = context;
+    const { provingMs } = context.timing;
     this.#told = new Claims(provingMs);
     this.#candidates = new Claims(provingMs);
     this.#silent = new Claims(provingMs);
@@ -115,7 +112,7 @@ export class Newcomers {
   onAgreed(now: number): void {
     this.#hasAgreed = true;
     const sinceMs = this.#joiningSinceMs ?? now;
-    const leastMs = Math.max(this.#context.pingPeriodMs, NEWCOMER_MS);
+    const leastMs = Math.max(this.#context.timing.pingPeriodMs, NEWCOMER_MS);
     if (now - sinceMs > leastMs) this.#joiningSinceMs = undefined;
   }
 
@@ -213,14 +210,14 @@ export class Newcomers {
 
   /** Once a ping period. */
   onPeriod(now: number): void {
-    const { table, giveUp } = this.#context;
+    const { table, dials } = this.#context;
     for (const address of this.#told.takeDue(now)) {
       this.#listed.delete(address);
       if (table.live(address) !== undefined) table.setUnproven(address, false);
     }
     for (const address of this.#candidates.takeDue(now)) {
       this.#forgetCandidate(address);
-      giveUp(address);
+      dials.giveUp(address);
     }
     this.#silent.takeDue(now);
     this.#dead.forgetDue(now);
@@ -233,17 +230,20 @@ export class Newcomers {
 
   #onCandidate(record: MemberRecord, from: string, now: number): void {
     const { address, generation, incarnation } = record;
-    const { limits, rejections, dial } = this.#context;
+    const { limits, rejections, dials, control, suggestDial } = this.#context;
     const reporter = this.#reporter(from);
     const most = Math.ceil(limits.maxCandidates * CANDIDATES_OF_ALL);
     const dialled = this.#dialled.get(address);
     if (dialled !== undefined) {
-      if (!isSaidAfter(record, dialled) || now - dialled.atMs < ANEW_MS) return;
+      if (!isSaidAfter(record, dialled) || now - dialled.atMs < CANDIDATE_REDIAL_MS) return;
     } else if (this.#candidates.of(reporter) >= most) {
       return rejections.add("candidates-full", address);
     } else this.#candidates.add(address, reporter, now);
     this.#dialled.set(address, { generation, incarnation, atMs: now });
-    dial(address, generation, now);
+    // A link to the process before it tells nothing of this one.
+    control.closeBefore(address, generation);
+    dials.endRest(address, now);
+    suggestDial(address, now);
   }
 
   /**
@@ -261,7 +261,7 @@ export class Newcomers {
 
   /** True while we learn the list from that member. */
   #isJoiningBy(from: string, now: number): boolean {
-    const { provingMs } = this.#context;
+    const { provingMs } = this.#context.timing;
     if (this.#joiningSinceMs === undefined || from !== this.#joinedBy) return false;
     return now - this.#joiningSinceMs < provingMs;
   }

@@ -2,17 +2,21 @@
 // on where it is new.
 
 import type { NodeCounters } from "../base/counters.js";
+import type { NativeTiming } from "../base/detection-timing.js";
 import { Histogram } from "../base/histogram.js";
 import type { Limits } from "../base/limits.js";
-import type { RejectionCounter, RejectionReason } from "../base/rejection.js";
+import type { RejectionCounter } from "../base/rejection.js";
+import type { Detector } from "../detection/detector.js";
+import type { Prober } from "../detection/prober.js";
 import type { Frame, Rumors } from "../links/frames.js";
-import type { LinkState, LinkTable } from "../links/link-table.js";
+import { isHung, type LinkState, type LinkTable } from "../links/link-table.js";
 import type { History } from "../membership/history.js";
 import { compareContent } from "../membership/info-order.js";
 import type { MemberRecord, SentRecord } from "../membership/member-record.js";
 import type { MembershipTable } from "../membership/membership-table.js";
 import { compareLife, mergeRecords, sameMemberRecord } from "../membership/merge.js";
 import { completedRecord, wholeRecord } from "../membership/own-member.js";
+import type { PeerStatistics } from "../membership/peer-statistics.js";
 import { FULL_MESH_MEMBERS } from "../membership/rings.js";
 import type { TableEntry } from "../membership/table-entry.js";
 import { frameBatches } from "../replication/frame-batches.js";
@@ -23,13 +27,8 @@ import { ChangeRates } from "./change-rates.js";
 import { DisputedInfo } from "./disputed-info.js";
 import { FailureReports } from "./failure-reports.js";
 import type { Newcomers } from "./newcomers.js";
+import type { RecordAdmission } from "./record-admission.js";
 import { ReporterTrust } from "./reporter-trust.js";
-
-/**
- * The clocks by which members judge differ a little. Not more: a member whose clock was ahead by as much, and is set, would
- * never rise above what we believed of it.
- */
-const OWN_WORD_SLACK_MS = 60_000;
 
 /** What updates work on. */
 export interface UpdatesContext {
@@ -42,23 +41,12 @@ export interface UpdatesContext {
   readonly counters: NodeCounters;
   readonly rejections: RejectionCounter;
   readonly limits: Limits;
-  /** How long an failure report waits for what its subject says. */
-  readonly graceMs: number;
+  readonly timing: NativeTiming;
+  readonly peerStatistics: PeerStatistics;
+  readonly detector: Detector;
+  readonly prober: Prober;
+  readonly admission: RecordAdmission;
   send(link: LinkState, frame: Frame): void;
-  /** A rumor builds on what we do not have: the other side is asked for the whole. */
-  askForWhole(link: LinkState, from: string, now: number): void;
-  /** Someone holds this record of our address, which may be that of an earlier boot. */
-  onOwnAddress(record: MemberRecord, from: string, now: number): void;
-  /** Someone says this of us. */
-  onSaidOfSelf(record: MemberRecord, claimKind: ClaimKind, from: string, now: number): void;
-  /** A record was not taken in, which people may have to know. */
-  onRefused(record: MemberRecord, fault: RejectionReason, from: string, now: number): void;
-  /** True when we watch a member, or heard it just now: then we know better than who says it is dead. */
-  isAnswering(address: string): boolean;
-  /** Why the declarations that are taken in now were passed. */
-  setVerdictReason(reason: string): void;
-  /** How long the latest answer took of a peer that we are linked to. */
-  roundTripMs(address: string): number | undefined;
 }
 
 /** How an update came. */
@@ -81,7 +69,10 @@ export class Updates {
 
   constructor(context: UpdatesContext) {
     this.#context = context;
-    this.#failureReports = new FailureReports(context.graceMs, context.limits.maxFailureReports);
+    this.#failureReports = new FailureReports(
+      context.timing.graceMs,
+      context.limits.maxFailureReports,
+    );
     this.#reporterTrust = new ReporterTrust(context.limits.maxRefutedReports);
   }
 
@@ -102,12 +93,12 @@ export class Updates {
     sentAgeMs: number | undefined,
     now: number,
   ): void {
-    const { table, counters, askForWhole } = this.#context;
+    const { table, counters, prober } = this.#context;
     counters.rumorsReceived += 1;
     const from = link.address ?? "";
     this.#noteOwnWord(sent, link);
     const record = completedRecord(sent, table.get(sent.address)?.record);
-    if (record === undefined) return askForWhole(link, from, now);
+    if (record === undefined) return prober.compareOver(link, from, now);
     // Where all are linked to all, who began it tells all. But who has no link to one that leaves, as
     // right after its own start, would take it for dead before the next exchange.
     const isToldToAll = table.liveCount <= FULL_MESH_MEMBERS && first && record.status !== "left";
@@ -115,7 +106,7 @@ export class Updates {
     const isUpdate = this.#learn(record, sent, { from, passOn: !isToldToAll, claimKind }, now);
     if (!isUpdate) return;
     // No clock but our own is trusted: the way here took half of a round trip, as we measured it.
-    const roundTripMs = this.#context.roundTripMs(from);
+    const { roundTripMs } = this.#context.peerStatistics.of(from);
     if (sentAgeMs === undefined || roundTripMs === undefined) return;
     const ageMs = sentAgeMs + roundTripMs / 2;
     this.arrivals.add(ageMs);
@@ -169,10 +160,9 @@ export class Updates {
 
   /** Lets take effect what nobody has contradicted in time. */
   onTimeout(now: number): void {
-    const { table, rumors, setVerdictReason } = this.#context;
+    const { table, rumors } = this.#context;
     for (const { record, from, isDoubted, reason } of this.#failureReports.takeDue(now)) {
-      setVerdictReason(reason);
-      const merged = table.merge(record, isDoubted);
+      const merged = table.merge(record, reason, isDoubted);
       if (merged === undefined) continue;
       this.#note(merged, from ?? table.own.address, now);
       // A declaration was passed on when it came.
@@ -212,7 +202,7 @@ export class Updates {
   #learn(told: MemberRecord, sent: SentRecord, source: Source, now: number): boolean {
     const { from, claimKind } = source;
     const record = this.#lasting(told, now);
-    if (!this.#isTakenIn(record, source, now)) return false;
+    if (!this.#context.admission.admits(record, from, claimKind, now)) return false;
     const listed = this.#listedUnder(record);
     if (listed !== undefined && from !== record.address) {
       if (this.#isCutOff(from) && record.status === "failed") return false;
@@ -235,12 +225,11 @@ export class Updates {
     now: number,
   ): boolean {
     const { table, rumors, links } = this.#context;
-    this.#context.setVerdictReason(`${from} says so`);
     const waiting = rumors.waiting(record.address);
     const isNew = table.isNew(record.address);
     const before = table.get(record.address)?.record;
     const isUnheard = isNew && record.incarnation === 0 && before === undefined;
-    const merged = table.merge(record);
+    const merged = table.merge(record, `${from} says so`);
     if (merged === undefined) {
       this.#onDuplicate(record, from);
       return false;
@@ -288,7 +277,7 @@ export class Updates {
    * tell, where all are linked to all and the member tells us itself, or where it took such words back again and again.
    */
   #isToWait(record: MemberRecord, from: string, now: number): boolean {
-    const { table, isAnswering } = this.#context;
+    const { table } = this.#context;
     const { address, status } = record;
     const listed = table.live(address)?.record;
     if (status !== "live" || listed === undefined || mergeRecords(listed, record) === listed)
@@ -297,7 +286,7 @@ export class Updates {
     if (!this.#changeRates.allows(record, now)) return true;
     if (from === address) return false;
     if (this.#disputedInfo.has(address, now)) return true;
-    return table.liveCount <= FULL_MESH_MEMBERS && isAnswering(address);
+    return table.liveCount <= FULL_MESH_MEMBERS && this.#isAnswering(address, now);
   }
 
   /** It takes effect once the grace is over, unless the member says otherwise, which is to hear of it. */
@@ -316,12 +305,21 @@ export class Updates {
    * reporter is no member that we list, or was wrong too often.
    */
   #isDoubtful(record: MemberRecord, listed: MemberRecord, from: string, now: number): boolean {
-    const { isAnswering, rejections } = this.#context;
+    const { rejections } = this.#context;
     if (record.status === "forgotten" || record.generation !== listed.generation) return true;
-    if (isAnswering(record.address) || !this.#isReporter(from, record)) return true;
+    if (this.#isAnswering(record.address, now) || !this.#isReporter(from, record)) return true;
     if (!this.#reporterTrust.isSpent(from, now)) return false;
     rejections.add("reporter-often-wrong", from);
     return true;
+  }
+
+  /** True when we watch a member, or heard it just now: then we know better than a peer that calls it dead. */
+  #isAnswering(address: string, now: number): boolean {
+    const { links, detector, timing, table } = this.#context;
+    const link = links.readyTo(address);
+    if (link === undefined || isHung(link) || !detector.isTrusted(address)) return false;
+    const isRecent = now - link.heardAtMs < 2 * timing.pingPeriodMs;
+    return isRecent || table.neighbours().has(address);
   }
 
   /** Who is itself held as failed may be cut off from all whom it holds as failed. */
@@ -363,46 +361,10 @@ export class Updates {
     this.#context.send(subject, { type: "rumors", records, first: false, unconfirmed: true });
   }
 
-  /** Whether a record of another member may be merged; what is said of ourselves goes elsewhere. */
-  #isTakenIn(record: MemberRecord, { from, claimKind }: Source, now: number): boolean {
-    const { table, newcomers, rejections, wallClock } = this.#context;
-    const { address } = record;
-    const isOwn = address === table.own.address;
-    // Whatever the clocks say.
-    if (isOwn) this.#context.onOwnAddress(record, from, now);
-    // What we believe of a member that says so itself is more than it would rise to.
-    const slackMs = from === address ? OWN_WORD_SLACK_MS : 0;
-    const fault = isOwn
-      ? wallClock.ownFaultOf(record, now)
-      : wallClock.faultOf(record, now + slackMs);
-    if (fault !== undefined) {
-      rejections.add(fault, address);
-      if (!isOwn) this.#context.onRefused(record, fault, from, now);
-      return false;
-    }
-    if (isOwn) {
-      this.#context.onSaidOfSelf(record, claimKind, from, now);
-      return false;
-    }
-    if (record.status !== "live" && record.expiresAt <= wallClock.minutes(now)) return false;
-    const isNew = record.status === "live" && table.isNew(address);
-    if (isNew && table.isFull) {
-      rejections.add("members-full", address);
-      this.#context.onRefused(record, "members-full", from, now);
-      return false;
-    }
-    if (!table.hasRoomForMetadata(record)) {
-      rejections.add("metadata-full", address);
-      this.#context.onRefused(record, "metadata-full", from, now);
-      return false;
-    }
-    return !isNew || newcomers.admits(record, from, now);
-  }
-
   /** Writes a record that begins here, and tells the others. */
-  tell(record: MemberRecord, now: number): void {
+  tell(record: MemberRecord, now: number, reason = ""): void {
     const { table, rumors } = this.#context;
-    const merged = table.merge(record);
+    const merged = table.merge(record, reason);
     if (merged !== undefined) rumors.add(wholeRecord(merged), undefined, false, now);
   }
 

@@ -3,6 +3,7 @@
 
 import type { PeerInfo, PeerRecord } from "../../core/base/record.js";
 import { Core } from "../../core/legacy/legacy-core.js";
+import type { RecordChange } from "../../core/legacy/legacy-table.js";
 import type { Natives } from "../../core/legacy/natives.js";
 import type { Member, MemberDetail, MemberEvent } from "../../core/membership/member.js";
 import type { MemberRecord } from "../../core/membership/member-record.js";
@@ -10,7 +11,7 @@ import type { Node } from "../../core/node.js";
 import type { Dialect } from "../../core/node-messages.js";
 import type { Environment } from "../environment.js";
 import { DialectTransport } from "./dialect-transport.js";
-import type { EngineListener, EngineSetup } from "./engine.js";
+import type { EngineListener, EngineSetup } from "./engine-setup.js";
 import { LegacyDriver } from "./legacy-driver.js";
 import { LegacyHistory } from "./legacy-history.js";
 
@@ -211,4 +212,24 @@ function seedRecordOf(record: MemberRecord): PeerRecord {
     SEED_RECORDS.set(record, seedRecord);
   }
   return seedRecord;
+}
+
+/** The legacy core without a native one beside it: `failureDetection: "immediate"`. */
+export function legacyAlone(setup: EngineSetup): Pick<LegacyBridge, "core" | "driver" | "history"> {
+  const { address, options, environment, listener, base, observer } = setup;
+  const { info, limits, timing } = options;
+  const { version, formerMembers } = setup.beginning;
+  const { random } = environment;
+  const onRecordChange = (change: RecordChange): void => observer?.onRecordChange(change);
+  const core = new Core(
+    { address, info, version, limits, timing, random, base, formerMembers, onRecordChange },
+    environment.now(),
+  );
+  const history = new LegacyHistory();
+  const onMemberEvent = (event: MemberEvent): void => {
+    history.onEvent(event, environment.now());
+    listener.onMemberEvent(event);
+  };
+  const driver = new LegacyDriver(core, { ...setup, listener: { ...listener, onMemberEvent } });
+  return { core, driver, history };
 }

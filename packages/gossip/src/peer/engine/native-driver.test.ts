@@ -11,6 +11,7 @@ import type { Link } from "../../transport/transport.js";
 import { MessageCodec } from "../../wire/message-codec.js";
 import { NativeCodec } from "../../wire/native-dialect.js";
 import { realEnvironment } from "../environment.js";
+import { MessagesDriver } from "../messages/messages-driver.js";
 import { SILENT_LOGGER } from "../monitoring/logger.js";
 import { Admission } from "../security/link-admission.js";
 import { NativeDriver } from "./native-driver.js";
@@ -19,22 +20,27 @@ const NOTHING = (): void => {};
 const HELLO: Hello = { ...olderHello("10.0.0.9:7946", 1), clock: 1 };
 
 /** A driver whose time stands still. */
-function driverAt(nowMs: number, limits = DEFAULT_LIMITS): NativeDriver {
+function driverAt(nowMs: number, limits = DEFAULT_LIMITS): NativeDriver<MessagesDriver> {
   const transport = new MemoryTransport(new MemoryNetwork());
+  const environment = { ...realEnvironment(transport), now: () => nowMs, setTimer: () => NOTHING };
   return new NativeDriver({
     core: new LoneNode().core,
-    environment: { ...realEnvironment(transport), now: () => nowMs, setTimer: () => NOTHING },
+    environment,
     codec: new NativeCodec(DEFAULT_LIMITS),
     limits,
     logger: SILENT_LOGGER,
     admission: new Admission({ isSecure: false, allow: undefined }),
     accounts: new CallerAccounts(limits, nowMs),
     isSeedDialectOff: false,
-    messages: {
-      core: new LoneMessagesCore().core,
-      codec: new MessageCodec(DEFAULT_LIMITS),
-      listener: { onServe: NOTHING, onAbort: NOTHING, onReply: NOTHING },
-    },
+    newMessages: (links) =>
+      new MessagesDriver({
+        links,
+        limits,
+        environment,
+        core: new LoneMessagesCore().core,
+        codec: new MessageCodec(DEFAULT_LIMITS),
+        listener: { onServe: NOTHING, onAbort: NOTHING, onReply: NOTHING },
+      }),
     listener: {
       onCoreChanged: NOTHING,
       onMemberEvent: NOTHING,

@@ -1,48 +1,30 @@
-// Drives the native core in an environment: links, frames and port probes, the time, and who is told what
-// happened. No promises: a simulated environment can run it step by step.
+// The way of the native core to the network: links, frames and port probes.
 
 import type { CallerAccounts } from "../../core/base/caller-accounts.js";
 import type { Limits } from "../../core/base/limits.js";
 import { RateLimit } from "../../core/base/rate-limit.js";
-import {
-  type Rejection,
-  RejectionCounter,
-  type RejectionReason,
-} from "../../core/base/rejection.js";
+import { RejectionCounter } from "../../core/base/rejection.js";
 import type { Frame } from "../../core/links/frames.js";
 import type { Node } from "../../core/node.js";
-import type { NodeEffect, NodeInput, NodeNotice } from "../../core/node-messages.js";
+import type { NodeEffect, NodeInput } from "../../core/node-messages.js";
 import type { Link, LinkEnd, LinkListener, LinkService } from "../../transport/transport.js";
 import { LINK_METHOD, type NativeCodec } from "../../wire/native-dialect.js";
-import { type Environment, lookUpSeed } from "../environment.js";
-import {
-  type MessageLinks,
-  MessagesDriver,
-  type MessagesDriverOptions,
-} from "../messages/messages-driver.js";
-import { EngineLog } from "../monitoring/engine-log.js";
+import type { MessageLinks, MessagesSide } from "../messages/messages-driver.js";
 import { Traffic } from "../monitoring/frame-counters.js";
-import type { Logger } from "../monitoring/logger.js";
-import { newRejectedCounts } from "../monitoring/stats.js";
 import type { Admission } from "../security/link-admission.js";
-import { ClockSteps } from "./clock-offset.js";
-import type { EngineListener } from "./engine.js";
+import { Driver, type DriverOptions } from "./driver.js";
 import type { LegacyBridge } from "./legacy-bridge.js";
 import { type OpenLink, OpenLinks } from "./open-links.js";
-import { WakeUp } from "./wake-up-timer.js";
 
 /** A pass over so many records costs as much as any other question, and so does it to send so many. */
 const RECORDS_PASSED = 100;
 const RECORDS_SENT = 10;
 
 /** What a native driver is made from. */
-export interface NativeDriverOptions {
+export interface NativeDriverOptions<Messages> extends DriverOptions {
   readonly core: Node;
-  readonly environment: Environment;
   readonly codec: NativeCodec;
   readonly limits: Limits;
-  readonly logger: Logger;
-  readonly listener: EngineListener;
   readonly legacy: Pick<
     LegacyBridge,
     "onDialect" | "onOriginals" | "onSilentOriginal" | "onNativeStep"
@@ -52,77 +34,36 @@ export interface NativeDriverOptions {
   /** Whether who does not speak the native protocol is refused. */
   readonly isSeedDialectOff: boolean;
   /** What is said over its links for applications. */
-  readonly messages: Pick<MessagesDriverOptions, "core" | "codec" | "listener">;
+  newMessages(links: MessageLinks, maxUnsentBytes: number): Messages;
 }
 
 const SEED_DIALECT_ONLY =
   "it does not speak the native protocol, and a cluster name, TLS or allow turns the seed dialect off";
 
 /** Runs one native core. */
-export class NativeDriver {
-  readonly rejected: Record<RejectionReason, number> = newRejectedCounts();
+export class NativeDriver<Messages extends MessagesSide> extends Driver<NodeInput, NodeEffect> {
   readonly traffic = new Traffic();
   readonly service: LinkService;
   readonly links: OpenLinks;
   /** What applications say to each other over its links. */
-  readonly messages: MessagesDriver;
+  readonly messages: Messages;
   readonly #core: Node;
-  readonly #environment: Environment;
-  readonly #listener: EngineListener;
-  readonly #options: NativeDriverOptions;
-  readonly #log: EngineLog;
+  readonly #options: NativeDriverOptions<Messages>;
   #lastInboundId = 0;
-  readonly #wakeUp: WakeUp;
-  readonly #clockSteps: ClockSteps;
-  #isStopped = false;
 
-  constructor(options: NativeDriverOptions) {
-    const { environment, limits } = options;
+  constructor(options: NativeDriverOptions<Messages>) {
+    super(options.core, options);
+    const { limits } = options;
     this.#options = options;
     this.#core = options.core;
-    this.#environment = environment;
-    this.#listener = options.listener;
-    this.#clockSteps = new ClockSteps(environment);
-    this.#wakeUp = new WakeUp(environment, () => this.#onWake());
-    this.#log = new EngineLog(options.logger, options.core.address, this.now());
     this.links = new OpenLinks({
       limits,
       accounts: options.accounts,
       encode: (frame, to) => this.#encode(frame, to),
       onTooSlow: (linkId) => this.#onTooSlow(linkId),
     });
-    const { maxUnsentBytes } = this.links;
-    this.messages = new MessagesDriver({
-      ...options.messages,
-      limits: { ...limits, maxUnsentBytes },
-      environment,
-      links: this.#messageLinks(),
-    });
+    this.messages = options.newMessages(this.#messageLinks(), this.links.maxUnsentBytes);
     this.service = { method: LINK_METHOD, onLink: (link) => this.#onLink(link) };
-  }
-
-  now(): number {
-    return this.#environment.now();
-  }
-
-  /** Carries out what the core asks for, and sets the timer for its next wake-up. */
-  drain(): void {
-    this.#listener.onCoreChanged();
-    while (!this.#isStopped) {
-      const effects = this.#core.takeEffects();
-      for (const effect of effects) this.#carryOut(effect);
-      if (!this.messages.step() && effects.length === 0) break;
-    }
-    if (!this.#isStopped) {
-      this.messages.settle();
-      this.#options.legacy.onNativeStep();
-    }
-    this.#wakeUp.set(this.#isStopped ? undefined : this.#core.nextTimeoutMs(this.now()));
-  }
-
-  /** To be called when anything happens that the core is not told of. */
-  checkWake(): void {
-    this.#wakeUp.check();
   }
 
   /** What messages use of the links. */
@@ -132,45 +73,36 @@ export class NativeDriver {
       unsentBytes: (linkId) => this.links.get(linkId)?.link.unsentBytes ?? 0,
       send: (linkId, data) => this.links.send(linkId, { type: "messages", data }),
       onHeld: (linkId, bytes) => this.links.onMessagesHeld(linkId, bytes),
-      checkClock: () => this.#checkClock(),
+      checkClock: () => this.checkClock(),
       use: (address) => this.#core.useLink(address, this.now()),
       onRejected: (linkId, rejection) =>
-        this.#onRejected(rejection, this.links.get(linkId ?? 0)?.partner ?? "a peer"),
+        this.onRejected(rejection, this.links.get(linkId ?? 0)?.partner ?? "a peer"),
       close: (linkId, reason) => this.#giveUp(linkId, reason),
       drain: () => this.drain(),
     };
   }
 
-  /** Does nothing any more. */
-  stop(): void {
-    this.#isStopped = true;
+  override stop(): void {
+    super.stop();
     this.messages.stop();
-    this.#wakeUp.cancel();
     this.links.stop();
   }
 
-  #handle(input: NodeInput): void {
-    if (this.#isStopped) return;
-    this.#checkClock();
-    this.#core.handle(input, this.now());
-    this.drain();
+  protected override stepBeside(): boolean {
+    return this.messages.step();
   }
 
-  #onWake(): void {
-    if (this.#isStopped) return;
-    this.#checkClock();
-    this.#core.onTimeout(this.now());
-    this.drain();
+  protected override onSettled(): void {
+    this.messages.settle();
+    this.#options.legacy.onNativeStep();
   }
 
-  #checkClock(): void {
-    const stepMs = this.#clockSteps.take();
-    if (stepMs === undefined) return;
+  protected onClockStep(stepMs: number): void {
     this.#core.onClockStep(stepMs, this.now());
-    this.messages.core.onClockStep(stepMs, this.now());
+    this.messages.onClockStep(stepMs);
   }
 
-  #carryOut(effect: NodeEffect): void {
+  protected carryOut(effect: NodeEffect): void {
     switch (effect.type) {
       case "open-link":
         this.#openLink(effect);
@@ -187,16 +119,6 @@ export class NativeDriver {
       case "port-probe":
         this.#probePort(effect);
         break;
-      case "lookup-seed":
-        lookUpSeed(this.#environment, effect.seed, (resolved) => this.#handle(resolved));
-        break;
-      default:
-        this.#tell(effect);
-    }
-  }
-
-  #tell(effect: NodeNotice): void {
-    switch (effect.type) {
       case "dialect":
         this.#options.legacy.onDialect(effect.address, effect.dialect);
         break;
@@ -205,18 +127,6 @@ export class NativeDriver {
         break;
       case "silent-original":
         this.#options.legacy.onSilentOriginal(effect.address);
-        break;
-      case "event":
-        this.#log.event(effect.event);
-        this.#listener.onMemberEvent(effect.event);
-        break;
-      case "rejected":
-        this.#onRejected(effect.rejection, "what another told us");
-        break;
-      case "seed-answered":
-      case "seed-failed":
-        this.#log.seedOutcome(effect);
-        this.#listener.onSeedOutcome(effect);
         break;
       case "link-ready":
         this.messages.onLinkReady(effect);
@@ -229,21 +139,17 @@ export class NativeDriver {
         break;
       case "links-told":
       case "links-untold":
-        this.#listener.onLinkInquiryEnded(effect);
-        break;
-      case "leave-ended":
-        this.#log.left(effect);
-        this.#listener.onLeaveEnded();
+        this.listener.onLinkInquiryEnded(effect);
         break;
       default:
-        effect satisfies never;
+        this.carryOutShared(effect);
     }
   }
 
   #openLink(effect: Extract<NodeEffect, { type: "open-link" }>): void {
     const { linkId, address, timeoutMs, foundBy } = effect;
     const request = { address, method: LINK_METHOD, timeoutMs, foundBy };
-    const link = this.#environment.transport.openLink(request, this.#listenerOf(linkId));
+    const link = this.environment.transport.openLink(request, this.#listenerOf(linkId));
     this.links.add(linkId, link, address);
   }
 
@@ -256,7 +162,7 @@ export class NativeDriver {
       return this.#listenerOf(linkId);
     }
     this.links.add(linkId, link, "a peer that linked to us");
-    this.#handle({ type: "link-accepted", linkId });
+    this.handle({ type: "link-accepted", linkId });
     return this.#listenerOf(linkId);
   }
 
@@ -274,11 +180,11 @@ export class NativeDriver {
     return {
       onFrame: (bytes) => {
         const held = this.links.get(linkId);
-        if (this.#isStopped || held === undefined) return;
+        if (this.isStopped || held === undefined) return;
         if (!rate.take(this.now())) return this.#onTooFast(linkId, held.partner);
         const rejections = new RejectionCounter();
         const frame = this.#options.codec.decode(bytes, rejections, inflation);
-        for (const rejection of rejections.take()) this.#onRejected(rejection, held.partner);
+        for (const rejection of rejections.take()) this.onRejected(rejection, held.partner);
         if (frame === undefined) return;
         if (frame.type === "hello") {
           held.partner = frame.address;
@@ -289,7 +195,7 @@ export class NativeDriver {
         if (frame.type === "hello" && this.#isRefused(linkId, frame.address)) return;
         if (!this.#isAffordable(frame, held)) return;
         const remoteIp = frame.type === "hello" ? held.link.remoteIp : undefined;
-        this.#handle({ type: "frame", linkId, frame, remoteIp });
+        this.handle({ type: "frame", linkId, frame, remoteIp });
       },
       onDrained: () => {
         this.links.sendWaiting(linkId);
@@ -310,11 +216,6 @@ export class NativeDriver {
     return false;
   }
 
-  /** Something of a caller was not taken in. */
-  reject(reason: RejectionReason, source: string): void {
-    this.#onRejected({ reason, count: 1, example: source }, source);
-  }
-
   /** Whether whoever says that address on a link may not: then the link is over. */
   #isRefused(linkId: number, address: string): boolean {
     const link = this.links.get(linkId)?.link;
@@ -323,28 +224,28 @@ export class NativeDriver {
     const refusal = this.#options.admission.refusal({ holder: link.holder, remoteIp }, address);
     if (refusal === undefined) return false;
     const { reason, text } = refusal;
-    this.#onRejected({ reason, count: 1, example: text }, address);
+    this.onRejected({ reason, count: 1, example: text }, address);
     this.links.release(linkId);
     if (linkId > 0) link.send(this.#options.codec.encode({ type: "goodbye", reason: text }));
     if (linkId > 0) link.close();
     else link.refuse(text);
-    this.#handle({ type: "link-ended", linkId, end: "refused", reason: text });
+    this.handle({ type: "link-ended", linkId, end: "refused", reason: text });
     return true;
   }
 
   #onLinkEnd(linkId: number, end: LinkEnd): void {
     if (end.type === "unserved" && this.#options.isSeedDialectOff) {
-      this.#handle({ type: "link-ended", linkId, end: "refused", reason: SEED_DIALECT_ONLY });
+      this.handle({ type: "link-ended", linkId, end: "refused", reason: SEED_DIALECT_ONLY });
       return;
     }
-    this.#handle({ type: "link-ended", linkId, end: end.type, reason: reasonOf(end) });
+    this.handle({ type: "link-ended", linkId, end: end.type, reason: reasonOf(end) });
   }
 
   #onTooFast(linkId: number, source: string): void {
     this.reject("caller-too-fast", source);
     this.links.release(linkId)?.close();
     const reason = "it sends more than there is any reason for";
-    this.#handle({ type: "link-ended", linkId, end: "closed", reason });
+    this.handle({ type: "link-ended", linkId, end: "closed", reason });
   }
 
   #onTooSlow(linkId: number): void {
@@ -356,10 +257,10 @@ export class NativeDriver {
   /** Logs in the words of the seed dialect, though what one list has over the other is mostly nothing. */
   #encode(frame: Frame, to: string): Uint8Array {
     if (frame.type === "probe" && frame.fingerprint !== undefined) {
-      this.#log.debug(`chose ${to} to send info`, { to, purpose: "exchange" });
-      this.#log.debug("sent self data", { to, records: 0 });
+      this.log.debug(`chose ${to} to send info`, { to, purpose: "exchange" });
+      this.log.debug("sent self data", { to, records: 0 });
     } else if (frame.type === "records" || frame.type === "rumors") {
-      this.#log.debug("sent self data", { to, records: frame.records.length });
+      this.log.debug("sent self data", { to, records: frame.records.length });
     }
     const bytes = this.#options.codec.encode(frame);
     this.traffic.onSent(frame.type, bytes.length);
@@ -368,21 +269,16 @@ export class NativeDriver {
 
   #logReceived(frame: Frame, from: string): void {
     if (frame.type === "probe-answer") {
-      this.#log.debug("received other data", { from, records: 0, outcome: frame.comparison.type });
+      this.log.debug("received other data", { from, records: 0, outcome: frame.comparison.type });
     } else if (frame.type === "records" || frame.type === "rumors") {
-      this.#log.debug("received other data", { from, records: frame.records.length });
+      this.log.debug("received other data", { from, records: frame.records.length });
     }
   }
 
   #probePort({ address, timeoutMs }: Extract<NodeEffect, { type: "port-probe" }>): void {
-    this.#environment.transport.probePort(address, timeoutMs, (outcome) => {
-      this.#handle({ type: "port-probe-ended", address, outcome });
+    this.environment.transport.probePort(address, timeoutMs, (outcome) => {
+      this.handle({ type: "port-probe-ended", address, outcome });
     });
-  }
-
-  #onRejected(rejection: Rejection, source: string): void {
-    this.rejected[rejection.reason] += rejection.count;
-    this.#log.rejection(rejection, source, this.now());
   }
 }
 

@@ -4,7 +4,7 @@ import { GossipError } from "../../core/base/errors.js";
 import type { LinkDetail } from "../../core/links/link-details.js";
 import type { MemberDetail } from "../../core/membership/member.js";
 import type { LinkInquiryEnded } from "../../core/node-messages.js";
-import type { Engine } from "../engine/engine.js";
+import type { EngineApi } from "../engine/engine.js";
 import type { MemberList } from "./member-list.js";
 
 /** How long another member may take to tell its links. */
@@ -26,12 +26,12 @@ interface LinkAsker {
 
 /** Who waits, by the number of the question. */
 export class LinkRequests {
-  readonly #engine: Pick<Engine, "askLinks" | "linkDetails">;
+  readonly #engine: Pick<EngineApi, "askLinks" | "linkDetails">;
   readonly #members: MemberList;
   readonly #askers = new Map<number, LinkAsker>();
   #lastId = 0;
 
-  constructor(engine: Pick<Engine, "askLinks" | "linkDetails">, members: MemberList) {
+  constructor(engine: Pick<EngineApi, "askLinks" | "linkDetails">, members: MemberList) {
     this.#engine = engine;
     this.#members = members;
   }

@@ -3,7 +3,7 @@
 import { bracketsHint } from "../../core/base/address.js";
 import { GossipError } from "../../core/base/errors.js";
 import type { Member, MemberDetail, MemberEvent } from "../../core/membership/member.js";
-import type { Engine } from "../engine/engine.js";
+import type { EngineApi } from "../engine/engine.js";
 import type { CallReports } from "../routing/call-reports.js";
 import { type MemberFilter, predicateOf, withDetail } from "./member-filter.js";
 
@@ -26,7 +26,7 @@ class JsonMap extends Map<string, Member> {
 
 /** The members of one peer. */
 export class MemberList {
-  readonly #engine: Engine;
+  readonly #engine: EngineApi;
   readonly #callReports: CallReports;
   readonly #checkWake: () => void;
   #live: MemberMap | undefined;
@@ -34,7 +34,7 @@ export class MemberList {
   #others: "present" | "left" | "failed" | undefined;
 
   /** `checkWake` is called for each who looks. */
-  constructor(engine: Engine, callReports: CallReports, checkWake: () => void) {
+  constructor(engine: EngineApi, callReports: CallReports, checkWake: () => void) {
     this.#callReports = callReports;
     this.#engine = engine;
     this.#checkWake = checkWake;
@@ -63,7 +63,7 @@ export class MemberList {
   live(where?: MemberFilter): MemberMap {
     this.#checkWake();
     this.#live ??= memberMap(
-      Array.from(this.#engine.members("live"), (member) => this.#callReports.judged(member)),
+      this.#engine.members().map((member) => this.#callReports.judged(member)),
     );
     if (where === undefined) return this.#live;
     const isPicked = predicateOf(where);

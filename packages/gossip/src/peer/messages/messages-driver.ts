@@ -5,17 +5,20 @@ import type { Limits } from "../../core/base/limits.js";
 import { RateLimit } from "../../core/base/rate-limit.js";
 import { type Rejection, RejectionCounter } from "../../core/base/rejection.js";
 import { thrownText } from "../../core/base/thrown.js";
+import { CAPABILITIES } from "../../core/links/hello-validation.js";
 import type { ServedRequest } from "../../core/messages/incoming-requests.js";
-import type { MessagesCore, MessagesEffect } from "../../core/messages/messages-core.js";
+import type { Membership } from "../../core/messages/membership.js";
+import { MessagesCore, type MessagesEffect } from "../../core/messages/messages-core.js";
 import type { Reply } from "../../core/messages/outgoing-requests.js";
 import type { ReadyLink } from "../../core/messages/ready-links.js";
 import { FRAME_BYTES } from "../../core/replication/frame-batches.js";
-import type { MessageCodec } from "../../wire/message-codec.js";
+import { MessageCodec } from "../../wire/message-codec.js";
 import {
   MAX_MESSAGE_STREAM_BYTES,
   MessageInbox,
   MessageOutbox,
 } from "../../wire/message-stream.js";
+import type { EngineSetup } from "../engine/engine-setup.js";
 import { WakeUp } from "../engine/wake-up-timer.js";
 import type { Environment } from "../environment.js";
 
@@ -66,6 +69,56 @@ export interface MessagesDriverOptions {
   readonly limits: Pick<Limits, "maxFramesPerSecond" | "maxUnsentBytes">;
   readonly links: MessageLinks;
   readonly listener: MessagesListener;
+}
+
+/** What the engine calls of messages: their driver, or the way to it in another thread. */
+export type MessagesSide = Pick<
+  MessagesDriver,
+  | "onLinkReady"
+  | "onLinkOver"
+  | "onData"
+  | "onDrained"
+  | "onMemberDead"
+  | "onClockStep"
+  | "onLeave"
+  | "step"
+  | "settle"
+  | "stop"
+>;
+
+/** What the engine gives to messages. */
+export interface MessagesBase {
+  readonly links: MessageLinks;
+  readonly membership: Membership;
+  /** The number that this process drew. */
+  readonly process: number;
+  readonly maxUnsentBytes: number;
+}
+
+/** Makes the core of messages, and its driver. */
+export function newMessagesDriver(
+  { links, membership, process, maxUnsentBytes }: MessagesBase,
+  { environment, options: { limits }, isAllowed }: EngineSetup,
+  listener: MessagesListener,
+): MessagesDriver {
+  const core = new MessagesCore({
+    random: environment.random,
+    limits,
+    process,
+    membership,
+    knowsRequests: (capabilities) => (capabilities & CAPABILITIES.requests) !== 0,
+    knowsTopics: (capabilities) => (capabilities & CAPABILITIES.topics) !== 0,
+    now: environment.now(),
+  });
+  const codec = new MessageCodec({ ...limits, isAllowed });
+  return new MessagesDriver({
+    core,
+    codec,
+    environment,
+    links,
+    listener,
+    limits: { ...limits, maxUnsentBytes },
+  });
 }
 
 /** What goes over one link, both ways. */
@@ -136,6 +189,17 @@ export class MessagesDriver {
 
   onMemberDead(address: string, status: "failed" | "left"): void {
     this.core.handle({ type: "member-dead", address, status }, this.#environment.now());
+  }
+
+  onClockStep(stepMs: number): void {
+    this.core.onClockStep(stepMs, this.#environment.now());
+  }
+
+  /** This peer leaves: it sends what waits, and then calls back as {@link onceSent} does. */
+  onLeave(onSent: () => void, withinMs: number): void {
+    this.core.topics.onLeave(this.#environment.now());
+    this.drain();
+    this.onceSent(onSent, withinMs);
   }
 
   /** A piece of the other side's messages has come. */

@@ -1,6 +1,6 @@
 // How a peer is: what decides whether work is given to it.
 
-import type { Engine } from "../engine/engine.js";
+import type { EngineApi } from "../engine/engine.js";
 import type { MemberList } from "../members/member-list.js";
 import type { PeerSetup } from "../peer-setup.js";
 import type { Seeds } from "../seeds.js";
@@ -30,7 +30,7 @@ export interface PeerHealth {
 /** What tells how a peer is. */
 interface HealthSources {
   readonly setup: Pick<PeerSetup, "environment" | "tls">;
-  readonly engine: Engine;
+  readonly engine: EngineApi;
   readonly members: MemberList;
   readonly seeds: Seeds;
   readonly isEnding: boolean;

@@ -19,8 +19,8 @@ import { DialChecker } from "./dials.js";
 import { EventStreamChecker } from "./event-stream.js";
 import { DeclarationChecker } from "./failure-declarations.js";
 import { LeaveChecker } from "./leaves.js";
-import { InvariantChecker } from "./legacy-rules.js";
-import { NativeInvariantChecker } from "./native-rules.js";
+import { LegacyRules } from "./legacy-rules.js";
+import { NativeRules } from "./native-rules.js";
 import { OneClusterChecker } from "./one-cluster.js";
 import { OriginalListsChecker } from "./original-lists.js";
 import { PromisedTimesChecker } from "./promised-times.js";
@@ -60,7 +60,7 @@ export class CheckerSet implements StepObserver {
   readonly #calm: Calm;
   readonly #words: OwnWordsChecker;
   readonly #truth: TruthChecker;
-  readonly #state: NativeInvariantChecker | InvariantChecker;
+  readonly #state: NativeRules | LegacyRules;
   readonly #observers: readonly StepObserver[];
   /** Whether anything that is held has changed since it was last asked whether all agree. */
   #isChanged = true;
@@ -81,8 +81,8 @@ export class CheckerSet implements StepObserver {
     const reach = new Reach(sim, clusterOf);
     const isNative = sim.failureDetection === "suspicion";
     this.#state = isNative
-      ? new NativeInvariantChecker(sim, { limits, pingPeriodMs, reach, violate })
-      : new InvariantChecker(sim, { limits, violate });
+      ? new NativeRules(sim, { limits, pingPeriodMs, reach, violate })
+      : new LegacyRules(sim, { limits, violate });
     const basis = { pingPeriodMs, probeTimeoutMs, roundTripMs: 2 * sim.network.longestOneWayMs };
     this.#observers = [
       // Before what notes that who leaves is in trouble from then on.
@@ -121,7 +121,7 @@ export class CheckerSet implements StepObserver {
 
   /** Removals of members that ran and were reached by some, but not by most; none by the seed's rule. */
   get doubtfulRemovals(): number {
-    return this.#state instanceof NativeInvariantChecker ? this.#state.doubtfulRemovals : 0;
+    return this.#state.doubtfulRemovals;
   }
 
   /** The running peers by cluster, without those who have yielded their address. */

@@ -2,20 +2,16 @@
 // on: each check looks only at what the step changed.
 
 import { RecordSum, sameFingerprint } from "../../core/base/fingerprint.js";
-import { DEFAULT_LIMITS, type Limits } from "../../core/base/limits.js";
 import { type PeerRecord, sameRecord } from "../../core/base/record.js";
 import { DEFAULT_TIMING } from "../../core/base/timing.js";
 import type { RecordChange } from "../../core/legacy/legacy-table.js";
-import { type Claim, mergeClaims } from "../../core/legacy/precedence.js";
+import { mergeClaims } from "../../core/legacy/precedence.js";
 import type { Member } from "../../core/membership/member.js";
-import type { FaultKind, StepObserver } from "../observers.js";
-import type { SimOriginal } from "../original.js";
+import type { FaultKind } from "../observers.js";
 import type { SimProcess } from "../processes.js";
 import { SimPeer } from "../sim-peer.js";
 import type { StepKind } from "../sim-transport.js";
-import type { Simulator } from "../simulator.js";
-import { harmDone } from "./original-check.js";
-import type { Invariant, Violate, Violation } from "./violation.js";
+import { InvariantChecker } from "./invariant-checker.js";
 
 /** What is known of the versions that an owner gave itself. */
 interface OwnVersions {
@@ -31,38 +27,17 @@ interface OwnVersions {
 const TROUBLE_MS = DEFAULT_TIMING.exchangeTimeoutMs + DEFAULT_TIMING.pingTimeoutMs + 2_000;
 /** A backlog that counts as a stall. */
 const STALL_MS = 100;
-/** The costlier checks look at one step in so many. */
-const SAMPLE_STEPS = 64;
-/** Records of one address that are merged in every order. */
-const MERGED_RECORDS = 4;
 
-/** What is checked against, and who is told beside {@link InvariantChecker.violations}. */
-export interface SeedInvariantOptions {
-  readonly limits?: Limits;
-  readonly violate?: Violate;
-}
-
-/** Checks a running simulation; violations are collected, the run goes on. */
-export class InvariantChecker implements StepObserver {
-  readonly violations: Violation[] = [];
-  readonly #sim: Simulator;
-  readonly #onViolation: Violate | undefined;
-  readonly #limits: Limits;
+/** The rules of the seed dialect. */
+export class LegacyRules extends InvariantChecker<PeerRecord> {
+  protected readonly merge = merge;
+  protected readonly isSame = sameRecord;
   /** The highest version that each owner ever gave itself, and the process that did. */
   readonly #ownVersions = new Map<string, OwnVersions>();
   /** When each peer was last in trouble. */
   readonly #troubles = new Map<SimProcess, number>();
   /** The answer that is being taken in, or was last. */
   #answer: { readonly to: SimPeer; readonly from: SimProcess | undefined } | undefined;
-  /** The latest different records of each address, to be merged in every order. */
-  readonly #records = new Map<string, PeerRecord[]>();
-  #steps = 0;
-
-  constructor(sim: Simulator, { limits = DEFAULT_LIMITS, violate }: SeedInvariantOptions = {}) {
-    this.#sim = sim;
-    this.#limits = limits;
-    this.#onViolation = violate;
-  }
 
   onStep(peer: SimPeer, kind: StepKind, other: SimProcess | undefined): void {
     this.#answer = kind === "answer" ? { to: peer, from: other } : undefined;
@@ -70,23 +45,17 @@ export class InvariantChecker implements StepObserver {
     this.#checkOwnVersion(peer);
     this.#checkLimits(peer);
     if (peer.host.backlogMs > STALL_MS) this.#trouble(peer);
-    this.#steps += 1;
-    if (this.#steps % SAMPLE_STEPS !== 0) return;
+    if (!this.isSampled()) return;
     this.#checkFingerprint(peer);
-    this.#checkMergeOrder(peer);
-  }
-
-  /** Nothing of ours makes an original take another's word for its own, or keep a ghost. */
-  onOriginalStep(original: SimOriginal): void {
-    for (const harm of harmDone(this.#sim, original)) this.#violate("original-unharmed", harm);
+    this.checkListMerge(peer);
   }
 
   onRecordChange(observer: SimPeer, change: RecordChange): void {
     const { before, after } = change;
-    const subject = this.#sim.processAt(change.address);
+    const subject = this.sim.processAt(change.address);
     if (subject === undefined) {
       if (after !== undefined)
-        this.#violate(
+        this.violate(
           "returns-by-itself",
           `${observer.address} lists ${change.address}, which never was a peer`,
         );
@@ -95,7 +64,7 @@ export class InvariantChecker implements StepObserver {
     if (after === undefined) this.#checkRemoval(observer, subject);
     else if (before === undefined) this.#checkJoin(observer, subject);
     if (after === undefined) return;
-    this.#checkMerge(after);
+    this.checkMerge(after);
     if (subject instanceof SimPeer) this.#checkVersion(observer, subject, before, after);
   }
 
@@ -105,20 +74,6 @@ export class InvariantChecker implements StepObserver {
     }
   }
 
-  /** The invariant that holds at the end: all live peers agree. */
-  checkAgreement(withinMs: number, agree = () => this.#sim.agrees): number | undefined {
-    const tookMs = this.#sim.runUntil(agree, { withinMs });
-    if (tookMs === undefined) {
-      this.#violate(
-        "agreement",
-        `no agreement within ${withinMs} ms after the faults: ${this.#sim.describe()}`,
-      );
-      return undefined;
-    }
-    this.#checkEqualLists();
-    return tookMs;
-  }
-
   #checkOwnVersion(peer: SimPeer): void {
     const own = peer.core?.self;
     if (own === undefined) return;
@@ -126,7 +81,7 @@ export class InvariantChecker implements StepObserver {
     const { life } = peer.host;
     const known = this.#ownVersions.get(peer.address);
     if (known?.life === life && known.current === version) return;
-    this.#checkMerge(recordOf(own));
+    this.checkMerge(recordOf(own));
     if (known === undefined) {
       this.#ownVersions.set(peer.address, {
         highest: version,
@@ -137,7 +92,7 @@ export class InvariantChecker implements StepObserver {
       return;
     }
     if (known.life === life && version < known.current) {
-      this.#violate(
+      this.violate(
         "owner-writes",
         `${peer.address} lowered its own version from ${known.current} to ${version}`,
       );
@@ -162,13 +117,13 @@ export class InvariantChecker implements StepObserver {
     const own = this.#ownVersions.get(subject.address);
     const highest = own?.highest ?? -1;
     if (after.version > highest) {
-      this.#violate(
+      this.violate(
         "owner-writes",
         `${observer.address} holds version ${after.version} of ${subject.address}, which never wrote more than ${highest}`,
       );
     }
     if (before !== undefined && after.version < before.version && own?.fell !== true) {
-      this.#violate(
+      this.violate(
         "owner-writes",
         `${observer.address} saw ${subject.address} fall from ${before.version} to ${after.version}`,
       );
@@ -178,7 +133,7 @@ export class InvariantChecker implements StepObserver {
   /** Listed, or listed again, is only who has just answered the peer that lists it. */
   #checkJoin(observer: SimPeer, subject: SimProcess): void {
     if (this.#answer?.to === observer && this.#answer.from === subject) return;
-    this.#violate(
+    this.violate(
       "returns-by-itself",
       `${observer.address} lists ${subject.address}, which has not answered it`,
     );
@@ -189,37 +144,18 @@ export class InvariantChecker implements StepObserver {
     if (!subject.isRunning) return;
     if (subject instanceof SimPeer && subject.isLeaving) return;
     if (this.#wasTroubled(observer) || this.#wasTroubled(subject)) return;
-    if (!this.#sim.network.isWhole) return;
-    this.#violate(
+    if (!this.sim.network.isWhole) return;
+    this.violate(
       "no-false-removal",
       `${observer.address} removed ${subject.address}, which ran and could be reached`,
     );
-  }
-
-  /** The order in which records of one address come does not decide which of them is held. */
-  #checkMerge(record: PeerRecord): void {
-    const { address } = record;
-    const others = this.#records.get(address) ?? [];
-    if (others.some((other) => sameRecord(other, record))) return;
-    for (const a of others) {
-      if (!sameRecord(merge(a, record), merge(record, a))) this.#violateMergeOrder(address);
-      for (const b of others) {
-        if (sameRecord(merge(merge(a, b), record), merge(a, merge(b, record)))) continue;
-        this.#violateMergeOrder(address);
-      }
-    }
-    this.#records.set(address, [...others.slice(1 - MERGED_RECORDS), record]);
-  }
-
-  #violateMergeOrder(address: string): void {
-    this.#violate("merge-order", `the order of arrival decides what is held of ${address}`);
   }
 
   #checkLimits(peer: SimPeer): void {
     const { core } = peer;
     if (core === undefined) return;
     const { live, dead, candidates, seeds, calls } = core.sizes;
-    const limits = this.#limits;
+    const limits = this.limits;
     // Of the rotation; of the dial queue, of the seeds and of leaving.
     const maxCalls = limits.maxExchanges + 3 * limits.maxDials;
     const isWithin =
@@ -230,7 +166,7 @@ export class InvariantChecker implements StepObserver {
       calls <= maxCalls &&
       peer.connectionCount <= limits.maxConnections;
     if (!isWithin)
-      this.#violate(
+      this.violate(
         "limits",
         `${peer.address} holds more than its limits: ${JSON.stringify(core.sizes)}`,
       );
@@ -244,42 +180,27 @@ export class InvariantChecker implements StepObserver {
     for (const record of core.liveRecords().slice(1)) sum.add(record);
     const own = core.liveRecords()[0];
     if (own === undefined || sameFingerprint(sum.fingerprintWith(own), core.fingerprint)) return;
-    this.#violate("fingerprint", `the fingerprint of ${peer.address} is not that of its list`);
+    this.violate("fingerprint", `the fingerprint of ${peer.address} is not that of its list`);
+  }
+
+  protected recordsOf(peer: SimPeer): readonly PeerRecord[] {
+    return peer.core?.liveRecords() ?? [];
   }
 
   /** Equal fingerprints mean equal lists. */
-  #checkEqualLists(): void {
-    const lists = this.#sim.running.map((peer) => {
-      const records = peer.core?.liveRecords() ?? [];
-      return records
+  protected checkAgreedLists(): void {
+    const lists = this.sim.running.map((peer) => {
+      return this.recordsOf(peer)
         .map((record) => JSON.stringify(record))
         .sort()
         .join("\n");
     });
     if (new Set(lists).size <= 1) return;
-    this.#violate("fingerprint", "peers with equal fingerprints have different lists");
-  }
-
-  /** What two peers hold gives the same list whichever is taken in first, or twice. */
-  #checkMergeOrder(peer: SimPeer): void {
-    // Each sample another one; never the peer itself, whatever the number of peers.
-    const { peers } = this.#sim;
-    const distance = 1 + (Math.floor(this.#steps / SAMPLE_STEPS) % Math.max(1, peers.length - 1));
-    const other = peers[(peer.index + distance) % peers.length];
-    if (other?.core === undefined || peer.core === undefined) return;
-    const ours = peer.core.liveRecords();
-    const theirs = other.core.liveRecords();
-    const forward = merged([...ours, ...theirs, ...ours]);
-    const backward = merged([...theirs, ...ours].reverse());
-    for (const [address, claim] of forward) {
-      if (backward.get(address)?.record === claim.record) continue;
-      if (JSON.stringify(backward.get(address)?.record) === JSON.stringify(claim.record)) continue;
-      this.#violateMergeOrder(address);
-    }
+    this.violate("fingerprint", "peers with equal fingerprints have different lists");
   }
 
   #trouble(peer: SimProcess): void {
-    this.#troubles.set(peer, this.#sim.nowMs);
+    this.#troubles.set(peer, this.sim.nowMs);
   }
 
   #wasTroubled(peer: SimProcess): boolean {
@@ -288,12 +209,7 @@ export class InvariantChecker implements StepObserver {
       host.isPaused || host.isBlocked || host.cpuFactor !== 1 || host.clockRate !== 1;
     if (isTroubled || host.backlogMs > STALL_MS) return true;
     const lastMs = this.#troubles.get(peer) ?? Number.NEGATIVE_INFINITY;
-    return this.#sim.nowMs - lastMs <= TROUBLE_MS;
-  }
-
-  #violate(invariant: Invariant, message: string): void {
-    this.violations.push({ invariant, atMs: this.#sim.nowMs, message });
-    this.#onViolation?.(invariant, message);
+    return this.sim.nowMs - lastMs <= TROUBLE_MS;
   }
 }
 
@@ -303,14 +219,4 @@ function recordOf({ address, version, status, info }: Member): PeerRecord {
 
 function merge(a: PeerRecord, b: PeerRecord): PeerRecord {
   return mergeClaims({ record: a, evidence: "relayed" }, { record: b, evidence: "relayed" }).record;
-}
-
-function merged(records: readonly PeerRecord[]): Map<string, Claim> {
-  const claims = new Map<string, Claim>();
-  for (const record of records) {
-    const claim: Claim = { record, evidence: "relayed" };
-    const held = claims.get(record.address);
-    claims.set(record.address, held === undefined ? claim : mergeClaims(held, claim));
-  }
-  return claims;
 }

@@ -1,17 +1,13 @@
 // Checks of whole lists of the native protocol: what is kept up to date beside a list is that of the
-// list, equal fingerprints mean equal lists, and no order of merging decides what comes out.
+// list, and equal fingerprints mean equal lists.
 
 import { sameFingerprint } from "../../core/base/fingerprint.js";
 import type { MemberRecord } from "../../core/membership/member-record.js";
-import { mergeRecords } from "../../core/membership/merge.js";
 import { hashOf } from "../../core/membership/record-hash.js";
 import type { Node } from "../../core/node.js";
 import { KEPT_SYMBOLS, TableDigest } from "../../core/replication/digest.js";
 import type { SimPeer } from "../sim-peer.js";
 import { infoText } from "./info-text.js";
-
-/** Records of one address that are merged in every order. */
-const MERGED_RECORDS = 4;
 
 /** What a core keeps beside its list that is not that of the list. */
 export function* keptWrongly(core: Node): Generator<string> {
@@ -90,51 +86,8 @@ function sameList(
   });
 }
 
-/** An address of which two lists, merged in either order, give different records. */
-export function disputedBetween(a: Node, b: Node): string | undefined {
-  const [ours, theirs] = [a.records(), b.records()];
-  const forward = merged([...ours, ...theirs, ...ours]);
-  const backward = merged([...theirs, ...ours].reverse());
-  for (const [address, record] of forward) {
-    const other = backward.get(address);
-    if (other === undefined || !sameInAll(other, record)) return address;
-  }
-  return undefined;
-}
-
-/** The latest different records of each address, each merged with the others in every order. */
-export class MergeOrder {
-  readonly #records = new Map<string, MemberRecord[]>();
-
-  /** Takes in a record that was seen; false when the order of merging decides what comes out. */
-  holdsWith(record: MemberRecord): boolean {
-    const others = this.#records.get(record.address) ?? [];
-    if (others.some((other) => sameInAll(other, record))) return true;
-    this.#records.set(record.address, [...others.slice(1 - MERGED_RECORDS), record]);
-    if (!sameInAll(mergeRecords(record, { ...record }), record)) return false;
-    return others.every((a) => {
-      const isCommutative = sameInAll(mergeRecords(a, record), mergeRecords(record, a));
-      return isCommutative && others.every((b) => isAssociative(a, b, record));
-    });
-  }
-}
-
-function isAssociative(a: MemberRecord, b: MemberRecord, c: MemberRecord): boolean {
-  const left = mergeRecords(mergeRecords(a, b), c);
-  return sameInAll(left, mergeRecords(a, mergeRecords(b, c)));
-}
-
-function merged(records: readonly MemberRecord[]): Map<string, MemberRecord> {
-  const list = new Map<string, MemberRecord>();
-  for (const record of records) {
-    const held = list.get(record.address);
-    list.set(record.address, held === undefined ? record : mergeRecords(held, record));
-  }
-  return list;
-}
-
 /** True when both say the same: told by what they say, and not by the order that is checked here. */
-function sameInAll(a: MemberRecord, b: MemberRecord): boolean {
+export function sameInAll(a: MemberRecord, b: MemberRecord): boolean {
   if (a === b) return true;
   const isSameLife =
     a.generation === b.generation &&

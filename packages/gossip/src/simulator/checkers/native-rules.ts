@@ -8,34 +8,25 @@ import {
   QUALITY_CHECK_STEP_MS,
   REJOIN_BACKOFF_BASE_MS,
 } from "../../core/base/detection-timing.js";
-import { DEFAULT_LIMITS, type Limits } from "../../core/base/limits.js";
 import { MAX_GENERATION_LEAD_MS } from "../../core/base/own-record.js";
 import { QUALITY_CHECK_REASON } from "../../core/detection/detector.js";
 import type { MemberRecord } from "../../core/membership/member-record.js";
 import type { TableChange } from "../../core/membership/membership-table.js";
-import type { FaultKind, StepObserver } from "../observers.js";
-import type { SimOriginal } from "../original.js";
+import { mergeRecords } from "../../core/membership/merge.js";
+import type { FaultKind } from "../observers.js";
 import type { SimProcess } from "../processes.js";
 import type { SimPeer } from "../sim-peer.js";
 import type { StepKind } from "../sim-transport.js";
 import type { Simulator } from "../simulator.js";
-import {
-  disputedBetween,
-  falseTwin,
-  keptWrongly,
-  MergeOrder,
-  othersMetadataBytes,
-} from "./list-checks.js";
-import { harmDone } from "./original-check.js";
+import { InvariantChecker, type InvariantOptions } from "./invariant-checker.js";
+import { falseTwin, keptWrongly, othersMetadataBytes, sameInAll } from "./list-checks.js";
 import { fallenBetween, OwnerWords, ownInfoText } from "./owner-records.js";
 import { Reach } from "./reach.js";
-import type { Concerned, Invariant, Violate, Violation } from "./violation.js";
 
 /** What most runs have, and the periods that a suspicion can take with all that leads to it. */
 const FAST_PERIOD_MS = 200;
 const SUSPECTED_PERIODS = 12;
-/** The costlier checks look at one step in so many, and as much more rarely in large clusters. */
-const SAMPLE_STEPS = 64;
+/** The costlier checks look as much more rarely as a cluster is larger than this. */
 const SMALL_CLUSTER = 8;
 /** How long a trouble explains a removal that it led to. */
 const TROUBLE_MS = 5_000;
@@ -52,31 +43,21 @@ const OWN_DOUBT_MS = 15_000;
 const HARMLESS: ReadonlySet<FaultKind> = new Set(["jump-clock", "drift-clock", "reset", "forget"]);
 const NETWORK_FAULTS: ReadonlySet<FaultKind> = new Set(["cut", "refuse", "lose", "heal"]);
 
-/** What is checked against, and who is told beside {@link NativeInvariantChecker.violations}. */
-export interface NativeInvariantOptions {
-  readonly limits?: Limits;
+/** What is checked against, and who is told beside {@link NativeRules.violations}. */
+export interface NativeInvariantOptions extends InvariantOptions {
   /** The ping period of all peers. Default 200: the troubles below are told for it. */
   readonly pingPeriodMs?: number;
   readonly reach?: Reach;
-  readonly violate?: Violate;
 }
 
-/** Checks a running simulation; violations are collected, the run goes on. */
-export class NativeInvariantChecker implements StepObserver {
-  readonly violations: Violation[] = [];
-  /**
-   * How often a member was removed that ran, with no other excuse than that half of the others or fewer reached
-   * it: most may have been right, and those who reached it know better.
-   */
-  doubtfulRemovals = 0;
-  readonly #sim: Simulator;
-  readonly #onViolation: Violate | undefined;
+/** The rules of the native protocol. */
+export class NativeRules extends InvariantChecker<MemberRecord> {
+  protected readonly merge = mergeRecords;
+  protected readonly isSame = sameInAll;
   /** How much longer a trouble explains things than in runs with short ping periods. */
   readonly #slowerMs: number;
-  readonly #limits: Limits;
   readonly #reach: Reach;
   readonly #words = new OwnerWords();
-  readonly #mergeOrder = new MergeOrder();
   /** What each process holds of itself. */
   readonly #own = new Map<SimPeer, { readonly life: number; readonly record: MemberRecord }>();
   /** The declarations that were passed on each address: who failed repeatedly is long on rejoin back-off. */
@@ -85,40 +66,30 @@ export class NativeInvariantChecker implements StepObserver {
   #otherFaultAtMs = Number.NEGATIVE_INFINITY;
   /** When each peer last heard something. */
   readonly #heardAtMs = new Map<SimPeer, number>();
-  readonly #sampleSteps: number;
-  #steps = 0;
   #wasDeceived = false;
 
   constructor(sim: Simulator, options: NativeInvariantOptions = {}) {
-    const { limits = DEFAULT_LIMITS, pingPeriodMs = FAST_PERIOD_MS, violate } = options;
-    this.#sim = sim;
-    this.#limits = limits;
-    this.#sampleSteps = SAMPLE_STEPS * Math.ceil(sim.peers.length / SMALL_CLUSTER);
+    super(sim, options, Math.ceil(sim.peers.length / SMALL_CLUSTER));
+    const { pingPeriodMs = FAST_PERIOD_MS } = options;
     this.#reach = options.reach ?? new Reach(sim);
-    this.#onViolation = violate;
     this.#slowerMs = SUSPECTED_PERIODS * Math.max(0, pingPeriodMs - FAST_PERIOD_MS);
     for (const peer of sim.peers) if (peer.native !== undefined) this.#onOwn(peer, peer.native.own);
   }
 
   onStep(peer: SimPeer, kind: StepKind): void {
     if (peer.native === undefined) return;
-    if (kind === "request") this.#heardAtMs.set(peer, this.#sim.nowMs);
+    if (kind === "request") this.#heardAtMs.set(peer, this.sim.nowMs);
     this.#checkLimits(peer);
-    this.#steps += 1;
-    if (this.#steps % this.#sampleSteps !== 0) return;
+    if (!this.isSampled()) return;
     this.#checkLists(peer);
-  }
-
-  onOriginalStep(original: SimOriginal): void {
-    for (const harm of harmDone(this.#sim, original)) this.#violate("original-unharmed", harm);
   }
 
   onFault(kind: FaultKind, processes: readonly SimProcess[]): void {
     if (kind === "hostile") this.#wasDeceived = true;
     if (kind === "forget") for (const process of processes) this.#reach.noteForgotten(process);
     if (kind === "jump-clock") {
-      for (const process of processes) this.#clockSetAtMs.set(process, this.#sim.nowMs);
-    } else this.#otherFaultAtMs = this.#sim.nowMs;
+      for (const process of processes) this.#clockSetAtMs.set(process, this.sim.nowMs);
+    } else this.#otherFaultAtMs = this.sim.nowMs;
     if (NETWORK_FAULTS.has(kind)) this.#reach.noteFaults();
     else if (!HARMLESS.has(kind)) {
       for (const process of processes) this.#reach.noteTrouble(process);
@@ -129,41 +100,20 @@ export class NativeInvariantChecker implements StepObserver {
     const { address, before, after } = change;
     if (after === undefined) return this.#checkForgotten(observer, before);
     if (address === observer.advertised) return this.#onOwn(observer, after);
-    const subject = this.#sim.peerAt(address);
+    const subject = this.sim.peerAt(address);
     if (subject === undefined) {
       // What a member that lied has invented is remembered as dead for a while.
       if (this.#wasDeceived && !change.isListed) return;
-      this.#violate("returns-by-itself", `${observer.address} lists ${address}, which is no peer`);
+      this.violate("returns-by-itself", `${observer.address} lists ${address}, which is no peer`);
       return;
     }
     this.#checkWords(observer, before, after);
-    this.#checkMergeOrder(after);
+    this.checkMerge(after);
     if (change.wasListed && !change.isListed) this.#checkRemoval(observer, subject, after);
     if (after.status === "failed") this.#noteDeclaration(after);
     // What a peer does not list, for whatever reason, a person can take off all lists.
     if (after.status === "forgotten" && !change.wasListed) this.#noteDeclaration(after);
     if (after.status === "forgotten") this.#checkForgetting(observer, after);
-  }
-
-  /**
-   * The invariant that holds at the end: all live peers agree. Who has failed repeatedly takes as
-   * much longer as it is on rejoin back-off.
-   */
-  checkAgreement(withinMs: number, agree = () => this.#sim.agrees): number | undefined {
-    const startMs = this.#sim.nowMs;
-    for (;;) {
-      const leftMs = startMs + withinMs + this.#longestRejoinBackoffMs() - this.#sim.nowMs;
-      if (leftMs <= 0) break;
-      if (this.#sim.runUntil(agree, { withinMs: leftMs }) === undefined) continue;
-      for (const peer of this.#sim.running) this.#checkLists(peer);
-      return this.#sim.nowMs - startMs;
-    }
-    const tookMs = this.#sim.nowMs - startMs;
-    this.#violate(
-      "agreement",
-      `no agreement within ${tookMs} ms after the faults: ${this.#sim.describe()}`,
-    );
-    return undefined;
   }
 
   /** A peer says something of itself. */
@@ -172,16 +122,16 @@ export class NativeInvariantChecker implements StepObserver {
     const held = this.#own.get(peer);
     this.#own.set(peer, { life, record });
     this.#words.note(record);
-    this.#checkMergeOrder(record);
+    this.checkMerge(record);
     if (held?.life !== life) return;
     const fallen = fallenBetween(held.record, record);
     if (fallen !== undefined && !isBeyondBelief(peer, held.record))
-      this.#violate("owner-writes", `its own ${peer.address}: ${fallen}`);
+      this.violate("owner-writes", `its own ${peer.address}: ${fallen}`);
     this.#checkReturn(peer, held.record, record);
     const isOneVersion =
       record.generation === held.record.generation && record.version === held.record.version;
     if (!isOneVersion || ownInfoText(record) === ownInfoText(held.record)) return;
-    this.#violate("owner-writes", `${peer.address} wrote twice at version ${record.version}`);
+    this.violate("owner-writes", `${peer.address} wrote twice at version ${record.version}`);
   }
 
   /** Only its owner raises a counter of a member, or writes its info; nobody sees a counter fall. */
@@ -190,27 +140,27 @@ export class NativeInvariantChecker implements StepObserver {
     // Of who is dead nobody contradicts what a member said that lied: it is remembered until it expires.
     const isLastingLie = this.#wasDeceived && after.status !== "live";
     if (fault !== undefined && !isLastingLie) {
-      this.#violate("owner-writes", `${observer.address} holds ${fault}`);
+      this.violate("owner-writes", `${observer.address} holds ${fault}`);
     }
     if (before === undefined) return;
     const fallen = fallenBetween(before, after);
     const { address } = after;
     if (fallen !== undefined && !this.#hasTwoOwners(address)) {
-      this.#violate("owner-writes", `${observer.address} saw of ${address}: ${fallen}`);
+      this.violate("owner-writes", `${observer.address} saw of ${address}: ${fallen}`);
     }
     this.#checkReturn(observer, before, after);
   }
 
   /** Of two processes at one address, one may rise before it hears what the other wrote last. */
   #hasTwoOwners(address: string): boolean {
-    return this.#sim.peers.filter(({ advertised }) => advertised === address).length > 1;
+    return this.sim.peers.filter(({ advertised }) => advertised === address).length > 1;
   }
 
   /** Who left or failed comes back by a higher incarnation or generation alone. */
   #checkReturn(observer: SimPeer, before: MemberRecord, after: MemberRecord): void {
     if (before.status === "live" || after.status !== "live") return;
     if (after.generation !== before.generation || after.incarnation > before.incarnation) return;
-    this.#violate(
+    this.violate(
       "returns-by-itself",
       `${observer.address} lists ${after.address} again, which did not rise above ${before.status}`,
     );
@@ -220,11 +170,11 @@ export class NativeInvariantChecker implements StepObserver {
   #checkForgotten(observer: SimPeer, before: MemberRecord | undefined): void {
     const core = observer.native;
     if (before === undefined || core === undefined) return;
-    if (core.sizes.dead >= this.#limits.maxDeadMembers) return;
+    if (core.sizes.dead >= this.limits.maxDeadMembers) return;
     const leftMs = before.expiresAt * 60_000 - core.commonMs(observer.host.monotonicMs());
     if (leftMs <= 0 || isBeyondBelief(observer, before)) return;
     const { address, status } = before;
-    this.#violate(
+    this.violate(
       "returns-by-itself",
       `${observer.address} forgot that ${address} is ${status} before its time`,
     );
@@ -234,15 +184,7 @@ export class NativeInvariantChecker implements StepObserver {
   #checkForgetting(observer: SimPeer, record: MemberRecord): void {
     if (this.#isKnown(record) || this.#words.hasLeft(record)) return;
     const what = `forgot ${record.address}, which nobody held to be dead`;
-    this.#violate("no-false-removal", `${observer.address} ${what}`);
-  }
-
-  #checkMergeOrder(record: MemberRecord): void {
-    if (!this.#mergeOrder.holdsWith(record)) this.#violateMergeOrder(record.address);
-  }
-
-  #violateMergeOrder(address: string): void {
-    this.#violate("merge-order", `the order of merging decides what is held of ${address}`);
+    this.violate("no-false-removal", `${observer.address} ${what}`);
   }
 
   // Removals.
@@ -274,7 +216,7 @@ export class NativeInvariantChecker implements StepObserver {
       return;
     }
     const what = isOwnDoubt ? "gave up" : "declared-failed";
-    this.#violate(
+    this.violate(
       "no-false-removal",
       `${observer.address} ${what} ${subject.address}, which ran and was reached by ${reached} of ${sound}`,
       { observer: observer.address, subject: subject.address },
@@ -283,7 +225,7 @@ export class NativeInvariantChecker implements StepObserver {
 
   /** Whose clock is set ahead while its links end, or do not answer, cannot tell that from a sleep. */
   #mayHaveSlept(observer: SimPeer, withinMs: number): boolean {
-    const sinceMs = this.#sim.nowMs - withinMs;
+    const sinceMs = this.sim.nowMs - withinMs;
     const clockSetAtMs = this.#clockSetAtMs.get(observer) ?? Number.NEGATIVE_INFINITY;
     return clockSetAtMs > sinceMs && this.#otherFaultAtMs > sinceMs;
   }
@@ -307,7 +249,7 @@ export class NativeInvariantChecker implements StepObserver {
 
   #hearsNobody(observer: SimPeer): boolean {
     const heardAtMs = this.#heardAtMs.get(observer) ?? Number.NEGATIVE_INFINITY;
-    return this.#sim.nowMs - heardAtMs > SILENCE_MS && !this.#reach.wasSound(observer, TROUBLE_MS);
+    return this.sim.nowMs - heardAtMs > SILENCE_MS && !this.#reach.wasSound(observer, TROUBLE_MS);
   }
 
   #noteDeclaration({ address, generation, incarnation }: MemberRecord): void {
@@ -315,7 +257,7 @@ export class NativeInvariantChecker implements StepObserver {
     this.#declarations.set(address, declarations.add(`${generation} ${incarnation}`));
   }
 
-  #longestRejoinBackoffMs(): number {
+  protected override longestRejoinBackoffMs(): number {
     const failures = Math.max(0, ...Array.from(this.#declarations.values(), ({ size }) => size));
     if (failures < 2) return 0;
     return Math.min(MAX_REJOIN_BACKOFF_MS, REJOIN_BACKOFF_BASE_MS * 2 ** (failures - 2));
@@ -323,37 +265,39 @@ export class NativeInvariantChecker implements StepObserver {
 
   // Lists and limits.
 
+  protected recordsOf(peer: SimPeer): readonly MemberRecord[] {
+    return peer.native?.records() ?? [];
+  }
+
+  protected checkAgreedLists(): void {
+    for (const peer of this.sim.running) this.#checkLists(peer);
+  }
+
   #checkLists(peer: SimPeer): void {
     const core = peer.native;
     if (core === undefined) return;
     for (const what of keptWrongly(core)) {
-      this.#violate("fingerprint", `the ${what} of ${peer.address} is not that of its list`);
+      this.violate("fingerprint", `the ${what} of ${peer.address} is not that of its list`);
     }
     const metadataBytes = othersMetadataBytes(core);
-    const { maxMetadataOfAllBytes } = this.#limits;
+    const { maxMetadataOfAllBytes } = this.limits;
     if (metadataBytes > maxMetadataOfAllBytes) {
       const message = `${peer.address} holds ${metadataBytes} bytes of metadata, and may hold ${maxMetadataOfAllBytes}`;
-      this.#violate("limits", message, { observer: peer.address });
+      this.violate("limits", message, { observer: peer.address });
     }
-    const twin = falseTwin(peer, this.#sim.peers);
+    const twin = falseTwin(peer, this.sim.peers);
     if (twin !== undefined) {
       const pair = `${peer.address} and ${twin.address}`;
-      this.#violate("fingerprint", `${pair} have equal fingerprints and different lists`);
+      this.violate("fingerprint", `${pair} have equal fingerprints and different lists`);
     }
-    // Each sample another one; never the peer itself, whatever the number of peers.
-    const { peers } = this.#sim;
-    const distance =
-      1 + (Math.floor(this.#steps / this.#sampleSteps) % Math.max(1, peers.length - 1));
-    const other = peers[(peer.index + distance) % peers.length]?.native;
-    const disputed = other === undefined ? undefined : disputedBetween(core, other);
-    if (disputed !== undefined) this.#violateMergeOrder(disputed);
+    this.checkListMerge(peer);
   }
 
   #checkLimits(peer: SimPeer): void {
     const { native: core, connectionCount } = peer;
     if (core === undefined) return;
     const { live, dead, candidates, seeds, links, rumors, suspected } = core.sizes;
-    const limits = this.#limits;
+    const limits = this.limits;
     const isWithin =
       live <= limits.maxMembers &&
       dead <= limits.maxDeadMembers &&
@@ -365,12 +309,7 @@ export class NativeInvariantChecker implements StepObserver {
       connectionCount <= limits.maxLinks + limits.maxConnections;
     if (isWithin) return;
     const held = JSON.stringify({ ...core.sizes, connectionCount });
-    this.#violate("limits", `${peer.address} holds more than its limits: ${held}`);
-  }
-
-  #violate(invariant: Invariant, message: string, concerned: Concerned = {}): void {
-    this.violations.push({ invariant, atMs: this.#sim.nowMs, message, ...concerned });
-    this.#onViolation?.(invariant, message, concerned);
+    this.violate("limits", `${peer.address} holds more than its limits: ${held}`);
   }
 }
 

@@ -1,0 +1,141 @@
+// The loop that runs a core: it hands the core its inputs and the time, carries out its effects, and sets its timer.
+// It uses no promises, so that the simulator can run it step by step.
+
+import { type Rejection, type RejectionReason } from "../../core/base/rejection.js";
+import type { SeedEffect, SeedResolved } from "../../core/discovery/seed-dials.js";
+import type { NodeEffect } from "../../core/node-messages.js";
+import { type Environment, lookUpSeed } from "../environment.js";
+import { EngineLog } from "../monitoring/engine-log.js";
+import type { Logger } from "../monitoring/logger.js";
+import { newRejectedCounts } from "../monitoring/stats.js";
+import { ClockSteps } from "./clock-offset.js";
+import type { EngineListener } from "./engine-setup.js";
+import { WakeUp } from "./wake-up-timer.js";
+
+/** A protocol as a state machine. */
+interface DrivenCore<Input, Effect> {
+  readonly address: string;
+  handle(input: Input | SeedResolved, now: number): void;
+  onTimeout(now: number): void;
+  takeEffects(): readonly Effect[];
+  nextTimeoutMs(now: number): number | undefined;
+}
+
+/** The effects that both protocols have. */
+type SharedEffect =
+  | SeedEffect
+  | Extract<NodeEffect, { type: "event" | "rejected" | "leave-ended" }>;
+
+/** What every driver is made from. */
+export interface DriverOptions {
+  readonly environment: Environment;
+  readonly logger: Logger;
+  readonly listener: EngineListener;
+}
+
+/** Runs one core. Each protocol adds its own way to the network. */
+export abstract class Driver<Input, Effect> {
+  readonly rejected: Record<RejectionReason, number> = newRejectedCounts();
+  protected readonly environment: Environment;
+  protected readonly listener: EngineListener;
+  protected readonly log: EngineLog;
+  protected isStopped = false;
+  readonly #core: DrivenCore<Input, Effect>;
+  readonly #clockSteps: ClockSteps;
+  readonly #wakeUp: WakeUp;
+
+  constructor(core: DrivenCore<Input, Effect>, { environment, logger, listener }: DriverOptions) {
+    this.#core = core;
+    this.environment = environment;
+    this.listener = listener;
+    this.#clockSteps = new ClockSteps(environment);
+    this.#wakeUp = new WakeUp(environment, () => this.#onWake());
+    this.log = new EngineLog(logger, core.address, this.now());
+  }
+
+  now(): number {
+    return this.environment.now();
+  }
+
+  /** Carries out what the core asks for, and sets the timer for its next wake-up. */
+  drain(): void {
+    this.listener.onCoreChanged();
+    while (!this.isStopped) {
+      const effects = this.#core.takeEffects();
+      for (const effect of effects) this.carryOut(effect);
+      if (this.stepBeside?.() !== true && effects.length === 0) break;
+    }
+    if (!this.isStopped) this.onSettled?.();
+    this.#wakeUp.set(this.isStopped ? undefined : this.#core.nextTimeoutMs(this.now()));
+  }
+
+  /** To be called when anything happens that the core is not told of. */
+  checkWake(): void {
+    this.#wakeUp.check();
+  }
+
+  /** Something of a caller was not taken in. */
+  reject(reason: RejectionReason, source: string): void {
+    this.onRejected({ reason, count: 1, example: source }, source);
+  }
+
+  /** Does nothing any more. */
+  stop(): void {
+    this.isStopped = true;
+    this.#wakeUp.cancel();
+  }
+
+  protected abstract carryOut(effect: Effect): void;
+  /** The wall clock jumped by so much: it was set, or the machine slept. */
+  protected abstract onClockStep(stepMs: number): void;
+  /** Lets what runs beside the core take a step; false where it had nothing to do. */
+  protected stepBeside?(): boolean;
+  /** No effect is left. */
+  protected onSettled?(): void;
+
+  protected handle(input: Input | SeedResolved): void {
+    if (this.isStopped) return;
+    this.checkClock();
+    this.#core.handle(input, this.now());
+    this.drain();
+  }
+
+  /** Comes before all else: a peer that slept must not report members that it has not heard since. */
+  protected checkClock(): void {
+    const stepMs = this.#clockSteps.take();
+    if (stepMs !== undefined) this.onClockStep(stepMs);
+  }
+
+  protected carryOutShared(effect: SharedEffect): void {
+    switch (effect.type) {
+      case "lookup-seed":
+        return lookUpSeed(this.environment, effect.seed, (resolved) => this.handle(resolved));
+      case "event":
+        this.log.event(effect.event);
+        return this.listener.onMemberEvent(effect.event);
+      case "rejected":
+        return this.onRejected(effect.rejection, "what another told us");
+      case "seed-answered":
+      case "seed-failed":
+        this.log.seedOutcome(effect);
+        return this.listener.onSeedOutcome(effect);
+      case "leave-ended":
+        this.log.left(effect);
+        return this.listener.onLeaveEnded();
+      default:
+        effect satisfies never;
+    }
+  }
+
+  protected onRejected(rejection: Rejection, source: string): void {
+    this.rejected[rejection.reason] += rejection.count;
+    this.log.rejection(rejection, source, this.now());
+  }
+
+  #onWake(): void {
+    if (this.isStopped) return;
+    this.checkClock();
+    this.#core.onTimeout(this.now());
+    this.drain();
+  }
+}

@@ -1,0 +1,174 @@
+// What an application reads of a peer: members, owners, events and figures.
+
+import { GossipError } from "../core/base/errors.js";
+import type { PeerInfo } from "../core/base/record.js";
+import type { LinkDetail } from "../core/links/link-details.js";
+import type { Member, MemberDetail } from "../core/membership/member.js";
+import type { AsyncItems } from "./async-items.js";
+import { kept } from "./callbacks.js";
+import type { PeerEvent } from "./members/event-queue.js";
+import type { ExplainedStep } from "./members/explained-step.js";
+import type { MemberChange, MovesOptions, WatchOptions } from "./members/list-watchers.js";
+import { type MemberFilter, withWhere } from "./members/member-filter.js";
+import type { MemberMap } from "./members/member-list.js";
+import type { TopicStats } from "./messages/topic-stats.js";
+import { healthOf, type PeerHealth } from "./monitoring/peer-health.js";
+import type { PeerStats } from "./monitoring/stats.js";
+import { knownOptions } from "./options/call-options.js";
+import type { PeerRuntime } from "./peer-runtime.js";
+import type { KeyMove, OwnersOptions } from "./routing/ownership.js";
+import type { SeedAttempt } from "./seeds.js";
+import type { WaitOptions } from "./waits.js";
+
+/** The methods of a {@link Peer} that change nothing. Give this type to code that is only to look. */
+export class PeerView {
+  readonly #runtime: PeerRuntime;
+
+  /** @internal */
+  constructor(runtime: PeerRuntime) {
+    this.#runtime = runtime;
+  }
+
+  /** The advertised address, `host:port`: what others dial, and this peer's identity. */
+  get address(): string {
+    return this.#runtime.engine.address;
+  }
+
+  /** This peer's info, as it last set it. */
+  get info(): PeerInfo {
+    return this.#runtime.engine.self.info;
+  }
+
+  /** The seeds in the order in which they were given, and how the latest attempt at each ended. */
+  seeds(): readonly SeedAttempt[] {
+    return this.#runtime.seeds.latest;
+  }
+
+  /**
+   * The live members by address, this peer included and first: a snapshot that does not change. A
+   * member is listed once this peer has heard of it, from itself or from others that list it, and until it
+   * fails or leaves. With `failureDetection: "immediate"` it is listed once it has answered this peer itself.
+   */
+  members(options: { readonly where?: MemberFilter | undefined } = {}): MemberMap {
+    return this.#runtime.members.live(withWhere(options).where);
+  }
+
+  /**
+   * The members that are there, one after the other, and from then on what becomes of them. A slow reader gets of each
+   * the newest state alone.
+   *
+   * ```ts
+   * for await (const { address, before, after } of peer.watch({ where: "role=api" })) console.log(address, after?.phase);
+   * ```
+   *
+   * @throws {@link GossipError} INVALID_OPTION for a filter that cannot be read.
+   */
+  watch(options: WatchOptions = {}): AsyncItems<MemberChange> {
+    return this.#runtime.watchers.watch(options);
+  }
+
+  /**
+   * Resolves with the member list once it is as wanted: `peer.waitFor((members) => members.size === 3)`.
+   *
+   * @throws {@link GossipError} NOT_READY when `timeoutMs` is over; STOPPED. Whatever the signal was aborted with.
+   */
+  waitFor(
+    predicate: (members: MemberMap) => boolean,
+    options: WaitOptions = {},
+  ): Promise<MemberMap> {
+    return kept(this.#runtime.watchers.waitFor(predicate, options));
+  }
+
+  /**
+   * Who owns that key, among the members that are ready and serve; undefined where nobody does. All members that list
+   * the same name the same owner. A member's metadata `weight` gives it more keys, or fewer.
+   */
+  owner(key: string): Member | undefined {
+    return this.#runtime.ownership.owner(key);
+  }
+
+  /** Several owners of a key, in their order; `spread: "zone"` takes members with different values of that key first. */
+  owners(key: string, options: OwnersOptions = {}): readonly Member[] {
+    return this.#runtime.ownership.owners(key, withWhere(options));
+  }
+
+  /** Whether this peer owns that key. */
+  isOwner(key: string): boolean {
+    return this.#runtime.ownership.owner(key)?.address === this.address;
+  }
+
+  /** A hash of the members that own keys: where two peers have the same, they name the same owners. */
+  get epoch(): string {
+    return this.#runtime.ownership.epoch;
+  }
+
+  /** The owners of these keys, and then each that has another: what to take over, and what to give up. */
+  moves(options: MovesOptions): AsyncItems<KeyMove> {
+    return this.#runtime.watchers.moves(options);
+  }
+
+  /**
+   * All that this peer knows of each member, those that failed or left included: this peer first,
+   * the others by address. A snapshot that does not change.
+   */
+  details(): readonly MemberDetail[] {
+    return this.#runtime.members.details();
+  }
+
+  /** All that this peer knows of one member; undefined for one that it does not know. */
+  detail(address: string): MemberDetail | undefined {
+    return this.#runtime.members.detail(address);
+  }
+
+  /** Who watches that member: its neighbours in the overlay, by address. None where it is gone. */
+  watchersOf(address: string): readonly string[] {
+    return this.#watched.engine.watchersOf(address);
+  }
+
+  /** This peer's own links that are there, by address. None in the protocol of the original. */
+  links(): readonly LinkDetail[] {
+    return this.#watched.engine.linkDetails();
+  }
+
+  /** Whether this peer is part of a cluster, and how far it trusts its own timers. */
+  health(): PeerHealth {
+    return healthOf(this.#watched);
+  }
+
+  /**
+   * What happens to members from now on, until the peer stops or the reader breaks off. Each call
+   * gives a reader with a queue of its own, of `limits.maxQueuedEvents`; one that is too slow loses
+   * the oldest events and is told how many.
+   */
+  events(options: { readonly signal?: AbortSignal } = {}): AsyncIterableIterator<PeerEvent> {
+    const { signal } = knownOptions(options);
+    const queue = this.#runtime.events.add(signal);
+    if (this.#runtime.isStopping) queue.close();
+    return queue;
+  }
+
+  /**
+   * What this peer knows of that member, and why: who was asked about it, who confirmed that it is
+   * silent and who contradicted, what was decided, and when. The latest 32 steps, oldest first, of
+   * the 256 members with the latest change. Empty for one of which there is nothing to tell.
+   */
+  explain(address: string): readonly ExplainedStep[] {
+    return this.#watched.engine.explain(address);
+  }
+
+  /** Figures of what this peer did and holds. */
+  stats(): PeerStats {
+    return this.#watched.stats();
+  }
+
+  /** Figures of each topic that this peer holds, has published on or has read from, sorted by name. */
+  topicStats(): readonly TopicStats[] {
+    return this.#watched.topics.stats();
+  }
+
+  /** For an application that looks. */
+  get #watched(): PeerRuntime {
+    this.#runtime.checkWake();
+    return this.#runtime;
+  }
+}
