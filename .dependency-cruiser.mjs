@@ -82,6 +82,16 @@ export default {
       },
     },
     {
+      name: "core-replication-knows-no-kind",
+      comment: "Replication works for any kind of entry: see replication/entry-kind.ts.",
+      severity: "error",
+      from: { path: "^packages/gossip/src/core/replication/", pathNot: tests },
+      to: {
+        path: "^packages/gossip/src/core/",
+        pathNot: "^packages/gossip/src/core/(base/|replication/|links/link-table)",
+      },
+    },
+    {
       name: "core-legacy-is-nobodys-ground",
       comment: "The seed dialect may go one day: what the two protocols share is not in legacy/.",
       severity: "error",

@@ -2,13 +2,14 @@
 // were a frame before something happened to them.
 
 import fc from "fast-check";
-import type { Comparison, Frame } from "../../packages/gossip/src/core/links/frames.js";
+import type { Frame } from "../../packages/gossip/src/core/links/frames.js";
 import type { LinkDetail } from "../../packages/gossip/src/core/links/link-details.js";
 import type {
   MemberRecord,
   RecordStatus,
   SentRecord,
 } from "../../packages/gossip/src/core/membership/member-record.js";
+import type { Comparison } from "../../packages/gossip/src/core/replication/exchange-frames.js";
 import type { CodedSymbol } from "../../packages/gossip/src/core/replication/sketch.js";
 import { GENERATION, GENERATION_MINUTES } from "../support/lone-node.js";
 

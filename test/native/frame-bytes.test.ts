@@ -1,11 +1,12 @@
 // A frame is cut by how many bytes its records take: that count is never below what is sent.
 
 import { expect, test } from "vitest";
+import { MEMBER_KIND } from "../../packages/gossip/src/core/membership/member-kind.js";
 import type { SentRecord } from "../../packages/gossip/src/core/membership/member-record.js";
+import { mostBytesOf } from "../../packages/gossip/src/core/membership/record-size.js";
 import {
   FRAME_BYTES,
   frameBatches,
-  mostBytesOf,
 } from "../../packages/gossip/src/core/replication/frame-batches.js";
 import { ByteWriter } from "../../packages/gossip/src/wire/byte-writer.js";
 import { writeSent } from "../../packages/gossip/src/wire/native-record-codec.js";
@@ -32,7 +33,7 @@ test("keys that were deleted count among the bytes of a record", () => {
 test("records that tell of many deleted keys go in several frames", () => {
   const records = Array.from({ length: 10 }, (_, index) => withoutKeys(index, 20));
   expect(sentBytes(records)).toBeGreaterThan(FRAME_BYTES);
-  for (const { begin, end } of frameBatches(records, records.length)) {
+  for (const { begin, end } of frameBatches(MEMBER_KIND, records, records.length)) {
     expect(sentBytes(records.slice(begin, end))).toBeLessThanOrEqual(FRAME_BYTES);
   }
 });

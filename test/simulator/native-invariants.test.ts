@@ -270,7 +270,7 @@ const BROKEN: readonly Broken[] = [
     how: "forgets to take out of it what was replaced",
     module: "replication/digest",
     replace: ({ TableDigest }: typeof RosterSumModule) => ({
-      TableDigest: class extends TableDigest {
+      TableDigest: class extends TableDigest<MemberRecord> {
         override subtract(): void {}
       },
     }),

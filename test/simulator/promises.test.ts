@@ -166,7 +166,7 @@ const BROKEN: readonly Broken[] = [
     how: "leaves updates to its exchanges",
     module: "core/replication/rumor-queue",
     replace: ({ RumorQueue }: typeof RumorQueueModule) => ({
-      RumorQueue: class extends RumorQueue {
+      RumorQueue: class extends RumorQueue<MemberRecord> {
         override get flushAtMs(): undefined {
           return undefined;
         }

@@ -6,7 +6,9 @@ import { DEFAULT_LIMITS } from "../../packages/gossip/src/core/base/limits.js";
 import type { Frame } from "../../packages/gossip/src/core/links/frames.js";
 import { type LinkState, LinkTable } from "../../packages/gossip/src/core/links/link-table.js";
 import type { MemberRecord } from "../../packages/gossip/src/core/membership/member-record.js";
+import { MemberViews } from "../../packages/gossip/src/core/membership/member-views.js";
 import { MembershipTable } from "../../packages/gossip/src/core/membership/membership-table.js";
+import { PeerStatistics } from "../../packages/gossip/src/core/membership/peer-statistics.js";
 import type { NativeBase } from "../../packages/gossip/src/core/membership/shared-members.js";
 import { Exchanges } from "../../packages/gossip/src/core/replication/exchanges.js";
 import { seededRandom } from "./seeded-random.js";
@@ -14,7 +16,7 @@ import { seededRandom } from "./seeded-random.js";
 /** One side of a pair. */
 export class ExchangeSide {
   readonly table: MembershipTable;
-  readonly exchanges: Exchanges;
+  readonly exchanges: Exchanges<MemberRecord>;
   readonly counters = new NodeCounters();
   readonly link: LinkState;
   /** What a busy peer named. */
@@ -32,6 +34,7 @@ export class ExchangeSide {
       counters: this.counters,
       random: seededRandom(1),
       limits,
+      views: new MemberViews(this.table, new PeerStatistics(0)),
       view: { isOutOfDate: () => false },
       send: (_: LinkState, frame: Frame) => void this.sent.push(frame),
       updates: {

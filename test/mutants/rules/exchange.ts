@@ -73,7 +73,7 @@ export const EXCHANGE = rulesOf("ALGORITHM", [
     name: "the fingerprint keeps what was replaced",
     rule: "That is the sum and the count of the records' 128-bit hashes, and each change updates it in constant time.",
     file: "packages/gossip/src/core/membership/membership-table.ts",
-    from: "    if (before !== undefined) this.#sum.subtract(before);\n",
+    from: "    if (before !== undefined) this.digest.subtract(before);\n",
     to: "",
   },
   {
@@ -143,7 +143,7 @@ export const EXCHANGE = rulesOf("ALGORITHM", [
     name: "keys that were deleted take no room in a frame",
     test: "test/native/frame-bytes.test.ts",
     rule: "A peer splits batches of records by bytes and by count",
-    file: "packages/gossip/src/core/replication/frame-batches.ts",
+    file: "packages/gossip/src/core/membership/record-size.ts",
     from: "  for (const key of deletedKeys) bytes += KEY_BYTES + MOST_UNIT_BYTES * key.length;\n",
     to: "",
   },

@@ -27,6 +27,8 @@ import { NeighbourLinks } from "./links/neighbour-links.js";
 import { History } from "./membership/history.js";
 import type { MemberEvent } from "./membership/member.js";
 import { MemberEvents } from "./membership/member-events.js";
+import { MEMBER_KIND } from "./membership/member-kind.js";
+import type { MemberRecord, SentRecord } from "./membership/member-record.js";
 import { MemberViews } from "./membership/member-views.js";
 import { MembershipTable } from "./membership/membership-table.js";
 import { firstRecord } from "./membership/own-member.js";
@@ -84,8 +86,8 @@ export class NodeServices {
   readonly purposes: LinkPurposes;
   readonly table: MembershipTable;
   readonly views: MemberViews;
-  readonly rumors: RumorQueue;
-  readonly exchanges: Exchanges;
+  readonly rumors: RumorQueue<SentRecord>;
+  readonly exchanges: Exchanges<MemberRecord>;
   readonly detector: Detector;
   readonly refutation: Refutation;
   readonly newcomers: Newcomers;
@@ -147,7 +149,7 @@ export class NodeServices {
     );
     this.clockComparison = new ClockComparison(this);
     this.requestRates = new RequestRates(limits.maxRequestsPerSecond);
-    this.rumors = new RumorQueue(limits.maxMembers);
+    this.rumors = new RumorQueue<SentRecord>(MEMBER_KIND, limits.maxMembers);
     this.schedule = new SeedSchedule(limits, options.timing, random);
     this.seeds = new SeedDials(this);
     this.dials = new DialQueue(limits, random, now);

@@ -17,7 +17,7 @@ import { type LinkDetail, linkDetails } from "./links/link-details.js";
 import type { LinkTable } from "./links/link-table.js";
 import type { History, TimedStep } from "./membership/history.js";
 import type { Member, MemberDetail } from "./membership/member.js";
-import type { MemberRecord } from "./membership/member-record.js";
+import type { MemberRecord, SentRecord } from "./membership/member-record.js";
 import { isMember, type MemberViews } from "./membership/member-views.js";
 import type { MembershipTable } from "./membership/membership-table.js";
 import type { PeerStatistics } from "./membership/peer-statistics.js";
@@ -48,7 +48,7 @@ export interface ViewContext {
   readonly peerStatistics: PeerStatistics;
   readonly probes: Probes;
   readonly process: number;
-  readonly rumors: RumorQueue;
+  readonly rumors: RumorQueue<SentRecord>;
   readonly seeds: SeedDials;
   readonly table: MembershipTable;
   readonly updates: Updates;

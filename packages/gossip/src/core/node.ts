@@ -8,7 +8,7 @@ import {
 } from "./base/detection-timing.js";
 import { randomIndex } from "./base/random.js";
 import type { PeerInfo } from "./base/record.js";
-import type { Frame, Hello, ProbeAnswer } from "./links/frames.js";
+import type { Frame, Hello } from "./links/frames.js";
 import { isHung, type LinkState } from "./links/link-table.js";
 import { deadRecord } from "./membership/member-record.js";
 import { wholeRecord, writeInfo } from "./membership/own-member.js";
@@ -16,6 +16,7 @@ import type { NodeEffect, NodeInput } from "./node-messages.js";
 import type { NodeOptions } from "./node-options.js";
 import { NodeServices } from "./node-services.js";
 import { NodeView } from "./node-view.js";
+import type { ProbeAnswer } from "./replication/exchange-frames.js";
 import { Stalls } from "./self/stalls.js";
 
 /** One peer's knowledge of its cluster, and what it does next. */

@@ -4,7 +4,7 @@ import { once } from "node:events";
 import { CallerAccounts } from "../core/base/caller-accounts.js";
 import { GossipError, type GossipErrorCode } from "../core/base/errors.js";
 import type { RejectionReason } from "../core/base/rejection.js";
-import { linkMessageBytes } from "../core/replication/frame-batches.js";
+import { linkMessageBytes } from "../core/membership/record-size.js";
 import { AddressFilter } from "../transport/address-filter.js";
 import { GrpcTransport } from "../transport/grpc.js";
 import { NameResolver } from "../transport/name-resolver.js";

@@ -2,7 +2,7 @@
 // network. The same seed gives the same run, to the last step.
 
 import { DEFAULT_LIMITS, type Limits } from "../core/base/limits.js";
-import { linkMessageBytes } from "../core/replication/frame-batches.js";
+import { linkMessageBytes } from "../core/membership/record-size.js";
 import type { FailureDetection } from "../peer/options/options.js";
 import { NativeCodec } from "../wire/native-dialect.js";
 import { RecordCodec } from "../wire/record-codec.js";

@@ -5,19 +5,21 @@ import type { Inflation } from "../core/base/caller-accounts.js";
 import type { Fingerprint } from "../core/base/fingerprint.js";
 import type { RejectionCounter } from "../core/base/rejection.js";
 import type {
-  Comparison,
   Frame,
   Hello,
   IndirectProbe,
   IndirectResult,
   Messages,
+  SilentOriginal,
+} from "../core/links/frames.js";
+import type {
+  Comparison,
   Probe,
   ProbeAnswer,
   RecordsRequest,
-  SilentOriginal,
   Symbols,
   SymbolsRequest,
-} from "../core/links/frames.js";
+} from "../core/replication/exchange-frames.js";
 import { ByteReader } from "./byte-reader.js";
 import { NativeFields } from "./native-fields.js";
 import type { NativeLimits } from "./native-limits.js";

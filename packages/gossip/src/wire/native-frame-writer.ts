@@ -1,6 +1,8 @@
 // Frames of the native protocol to bytes, as packages/gossip/proto/gossip/v1/gossip.proto has them.
 
-import type { Frame, Hello, Probe, ProbeAnswer, Records, Rumors } from "../core/links/frames.js";
+import type { Frame, Hello, Rumors } from "../core/links/frames.js";
+import type { MemberRecord } from "../core/membership/member-record.js";
+import type { Probe, ProbeAnswer, Records } from "../core/replication/exchange-frames.js";
 import { ByteWriter } from "./byte-writer.js";
 import { deflated } from "./native-deflate.js";
 import { writeDurations } from "./native-durations.js";
@@ -90,7 +92,7 @@ export class NativeFrameWriter {
     }
   }
 
-  #writeRecords({ records, last }: Records): void {
+  #writeRecords({ records, last }: Records<MemberRecord>): void {
     const writer = this.#writer;
     const start = writer.length;
     for (const record of records) this.#records.write(writer, RECORDS.records, record);

@@ -15,9 +15,10 @@ import {
 } from "../../../../test/gen/gossip/v1/gossip_pb.js";
 import { DEFAULT_LIMITS } from "../core/base/limits.js";
 import { RejectionCounter } from "../core/base/rejection.js";
-import type { Comparison, Frame, RecordHash } from "../core/links/frames.js";
+import type { Frame } from "../core/links/frames.js";
 import type { LinkDetail } from "../core/links/link-details.js";
 import type { MetadataEntry, RecordStatus, SentRecord } from "../core/membership/member-record.js";
+import type { Comparison, RecordHash } from "../core/replication/exchange-frames.js";
 import type { CodedSymbol } from "../core/replication/sketch.js";
 import { LINK_METHOD, NativeCodec } from "./native-dialect.js";
 

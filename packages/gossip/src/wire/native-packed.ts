@@ -3,7 +3,7 @@
 
 import type { Fingerprint } from "../core/base/fingerprint.js";
 import { MAX_FORMER_IDS } from "../core/discovery/cluster-ids.js";
-import type { RecordHash } from "../core/links/frames.js";
+import type { RecordHash } from "../core/replication/exchange-frames.js";
 import type { CodedSymbol } from "../core/replication/sketch.js";
 import type { ByteReader } from "./byte-reader.js";
 import type { ByteWriter } from "./byte-writer.js";

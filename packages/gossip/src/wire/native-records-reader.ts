@@ -2,7 +2,9 @@
 
 import type { Inflation } from "../core/base/caller-accounts.js";
 import type { RejectionCounter } from "../core/base/rejection.js";
-import type { Records, Rumors } from "../core/links/frames.js";
+import type { Rumors } from "../core/links/frames.js";
+import type { MemberRecord } from "../core/membership/member-record.js";
+import type { Records } from "../core/replication/exchange-frames.js";
 import { ByteReader } from "./byte-reader.js";
 import { inflated } from "./native-deflate.js";
 import { readDurations } from "./native-durations.js";
@@ -35,7 +37,7 @@ export class NativeRecordsReader {
     end: number,
     rejections: RejectionCounter,
     inflation: Inflation,
-  ): Records | undefined {
+  ): Records<MemberRecord> | undefined {
     const fields = { seq: 0, last: false, deflatedStart: 0, deflatedEnd: 0 };
     const read = noRecords();
     while (reader.position < end) this.#readField(reader, fields, read, rejections);

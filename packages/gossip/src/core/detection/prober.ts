@@ -8,12 +8,14 @@ import {
   NEWCOMER_MS,
   TAUGHT_PERIODS,
 } from "../base/detection-timing.js";
-import type { Frame, ProbeAnswer } from "../links/frames.js";
+import type { Frame } from "../links/frames.js";
 import { isHung, type LinkState, type LinkTable } from "../links/link-table.js";
 import type { NeighbourLinks } from "../links/neighbour-links.js";
+import type { MemberRecord } from "../membership/member-record.js";
 import { isMember } from "../membership/member-views.js";
 import type { MembershipTable } from "../membership/membership-table.js";
 import type { PeerStatistics } from "../membership/peer-statistics.js";
+import type { ProbeAnswer } from "../replication/exchange-frames.js";
 import type { Exchanges } from "../replication/exchanges.js";
 import type { Refutation } from "../self/refutation.js";
 import type { Newcomers } from "../updates/newcomers.js";
@@ -27,7 +29,7 @@ export interface ProberContext {
   readonly table: MembershipTable;
   readonly links: LinkTable;
   readonly probes: Probes;
-  readonly exchanges: Exchanges;
+  readonly exchanges: Exchanges<MemberRecord>;
   readonly health: LocalHealth;
   readonly counters: NodeCounters;
   readonly exchangePartner: ExchangePartner;

@@ -1,16 +1,9 @@
 // The messages of the native protocol, as the core sees them; packages/gossip/src/wire/native-dialect.ts has them as
 // bytes, and packages/gossip/proto/gossip/v1/gossip.proto says what each field means.
 
-import type { Fingerprint } from "../base/fingerprint.js";
 import type { MemberRecord, SentRecord } from "../membership/member-record.js";
-import type { CodedSymbol } from "../replication/sketch.js";
+import type { ExchangeFrame } from "../replication/exchange-frames.js";
 import type { LinkDetail } from "./link-details.js";
-
-/** What a record is named by when the difference of two lists is found: 64 bits of its hash. */
-export interface RecordHash {
-  readonly high: number;
-  readonly low: number;
-}
 
 /** Who speaks, first thing on a link. */
 export interface Hello {
@@ -32,63 +25,6 @@ export interface Hello {
   readonly isMerging: boolean;
   /** What it can beside membership: the sum of some of {@link CAPABILITIES}. */
   readonly capabilities: number;
-}
-
-/** The begin of an exchange, which is also the probe of the other side. */
-export interface Probe {
-  readonly type: "probe";
-  readonly seq: number;
-  /** Absent in a probe that only asks whether the other is there. */
-  readonly fingerprint: Fingerprint | undefined;
-}
-
-/** How an answerer's list compares to the prober's. */
-export type Comparison =
-  | { readonly type: "same" }
-  | { readonly type: "different"; readonly symbols: readonly CodedSymbol[] }
-  /** The whole list follows. */
-  | { readonly type: "whole-list" }
-  /** Not now: others may have time. */
-  | { readonly type: "busy"; readonly addresses: readonly string[] };
-
-/** The answer to a probe. */
-export interface ProbeAnswer {
-  readonly type: "probe-answer";
-  readonly seq: number;
-  readonly comparison: Comparison;
-}
-
-/** Asks for more coded symbols. */
-export interface SymbolsRequest {
-  readonly type: "symbols-request";
-  readonly seq: number;
-  readonly from: number;
-  readonly count: number;
-}
-
-/** More coded symbols. */
-export interface Symbols {
-  readonly type: "symbols";
-  readonly seq: number;
-  readonly from: number;
-  readonly symbols: readonly CodedSymbol[];
-}
-
-/** Asks for the records with these hashes, or for all. */
-export interface RecordsRequest {
-  readonly type: "records-request";
-  readonly seq: number;
-  readonly hashes: readonly RecordHash[];
-  readonly all: boolean;
-}
-
-/** Records that answer a request, or that the other side lacks. */
-export interface Records {
-  readonly type: "records";
-  readonly seq: number;
-  readonly records: readonly MemberRecord[];
-  /** True in the last message of this seq. */
-  readonly last: boolean;
 }
 
 /** Changes on their way through the cluster. */
@@ -159,12 +95,7 @@ export interface Messages {
 /** One message on a link. */
 export type Frame =
   | Hello
-  | Probe
-  | ProbeAnswer
-  | SymbolsRequest
-  | Symbols
-  | RecordsRequest
-  | Records
+  | ExchangeFrame<MemberRecord>
   | Rumors
   | IndirectProbe
   | IndirectResult

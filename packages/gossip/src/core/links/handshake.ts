@@ -5,6 +5,7 @@ import { ECHO } from "../base/errors.js";
 import type { Detector } from "../detection/detector.js";
 import type { Probes } from "../detection/pending-probes.js";
 import type { ClusterIds } from "../discovery/cluster-ids.js";
+import type { MemberRecord } from "../membership/member-record.js";
 import type { MembershipTable } from "../membership/membership-table.js";
 import type { NodeEffect } from "../node-messages.js";
 import type { NodeView } from "../node-view.js";
@@ -29,7 +30,7 @@ export interface HandshakeContext {
   readonly clusterIds: ClusterIds;
   readonly detector: Detector;
   effects: NodeEffect[];
-  readonly exchanges: Exchanges;
+  readonly exchanges: Exchanges<MemberRecord>;
   readonly links: LinkTable;
   readonly neighbourLinks: NeighbourLinks;
   readonly newcomers: Newcomers;

@@ -12,6 +12,7 @@ import type { Prober } from "../detection/prober.js";
 import type { ClusterIds } from "../discovery/cluster-ids.js";
 import type { FormerMembers } from "../discovery/former-members.js";
 import type { SeedDials } from "../discovery/seed-dials.js";
+import type { MemberRecord } from "../membership/member-record.js";
 import type { MembershipTable } from "../membership/membership-table.js";
 import type { LinkEndType, NodeEffect } from "../node-messages.js";
 import type { NodeView } from "../node-view.js";
@@ -35,7 +36,7 @@ export interface LinkControlContext {
   readonly clusterIds: ClusterIds;
   readonly detector: Detector;
   effects: NodeEffect[];
-  readonly exchanges: Exchanges;
+  readonly exchanges: Exchanges<MemberRecord>;
   readonly former: FormerMembers;
   readonly inquiries: LinkInquiries;
   readonly isMemoryWithoutIds: boolean;

@@ -14,6 +14,7 @@ import type { TableEntry } from "./table-entry.js";
 export class MemberViews {
   readonly #table: MembershipTable;
   readonly #peerStatistics: PeerStatistics;
+  #others: { readonly listVersion: number; readonly addresses: readonly string[] } | undefined;
 
   constructor(table: MembershipTable, peerStatistics: PeerStatistics) {
     this.#table = table;
@@ -56,6 +57,19 @@ export class MemberViews {
     const entry = this.#table.live(address);
     if (entry === undefined) return [];
     return [...this.#table.neighboursOf(entry)].sort();
+  }
+
+  /** Kept while nobody comes or goes: who has no time is asked again and again. */
+  liveOthers(): readonly string[] {
+    const table = this.#table;
+    if (this.#others?.listVersion !== table.listVersion) {
+      const addresses: string[] = [];
+      for (const { address, record } of table.entries()) {
+        if (record.status === "live" && address !== table.own.address) addresses.push(address);
+      }
+      this.#others = { listVersion: table.listVersion, addresses };
+    }
+    return this.#others.addresses;
   }
 
   #detailOf(entry: TableEntry, wallOffsetMs: number): MemberDetail | undefined {

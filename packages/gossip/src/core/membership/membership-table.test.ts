@@ -10,6 +10,7 @@ import { DEFAULT_LIMITS, type Limits } from "../base/limits.js";
 import { type Random, randomIndex } from "../base/random.js";
 import { KEPT_SYMBOLS, TableDigest } from "../replication/digest.js";
 import { Sketch } from "../replication/sketch.js";
+import { MEMBER_KIND } from "./member-kind.js";
 import type { MemberRecord } from "./member-record.js";
 import { MembershipTable, type TableChange } from "./membership-table.js";
 import { hashOf } from "./record-hash.js";
@@ -57,7 +58,7 @@ function expectConsistent(table: MembershipTable): void {
   const records = entries.map(({ record }) => record);
   expect(new Set(entries.map(({ address }) => address)).size).toBe(entries.length);
   for (const entry of entries) expect(table.get(entry.address)).toBe(entry);
-  const sum = new TableDigest();
+  const sum = new TableDigest(MEMBER_KIND);
   for (const record of records) sum.add(record);
   expect(table.fingerprint).toEqual(sum.fingerprint);
   expect(table.symbols(KEPT_SYMBOLS)).toEqual(sum.sketch.symbols);

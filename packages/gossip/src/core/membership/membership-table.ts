@@ -1,12 +1,11 @@
 // The members a peer knows, itself among them: live ones, and tombstones of those that failed or
 // left. Every record that comes in is merged here, and every change comes out as one.
 
-import type { Fingerprint } from "../base/fingerprint.js";
 import type { Limits } from "../base/limits.js";
-import { KEPT_SYMBOLS, TableDigest } from "../replication/digest.js";
-import { type CodedSymbol, Sketch } from "../replication/sketch.js";
+import { ReplicatedTable } from "../replication/replicated-table.js";
+import { MEMBER_KIND } from "./member-kind.js";
 import type { MemberRecord } from "./member-record.js";
-import { mergeRecords, sameMemberRecord } from "./merge.js";
+import { sameMemberRecord } from "./merge.js";
 import { hashOf } from "./record-hash.js";
 import { FULL_MESH_MEMBERS, NeighbourSearch, overlayOf } from "./rings.js";
 import type { NativeBase } from "./shared-members.js";
@@ -39,7 +38,7 @@ export interface MembershipTableOptions {
 }
 
 /** Everything that a peer knows of its cluster. */
-export class MembershipTable {
+export class MembershipTable extends ReplicatedTable<MemberRecord> {
   readonly #own: string;
   readonly #limits: Limits;
   readonly #base: NativeBase | undefined;
@@ -49,7 +48,6 @@ export class MembershipTable {
   readonly #entries = new Map<string, TableEntry>();
   readonly #dead = new Tombstones();
   readonly #unreachable = new Set<string>();
-  readonly #sum = new TableDigest();
   #liveCount = 0;
   #neighbours: Set<string> | undefined;
   /** Whether one of them is known by the word of others alone. */
@@ -58,12 +56,13 @@ export class MembershipTable {
   #listVersion = 0;
 
   constructor({ own, limits, base, onChange }: MembershipTableOptions) {
+    super(MEMBER_KIND);
     this.#own = own.address;
     this.#limits = limits;
     this.#base = base;
     this.#onChange = onChange;
     if (base !== undefined) {
-      this.#sum.addSum(base.sum);
+      this.digest.addSum(base.sum);
       this.#liveCount = base.entries.size;
     }
     this.#replace(this.get(own.address), own, false);
@@ -81,15 +80,6 @@ export class MembershipTable {
   /** Changes whenever {@link neighbours} may have. */
   get listVersion(): number {
     return this.#listVersion;
-  }
-
-  /** What the metadata of all records takes, about. */
-  get metadataBytes(): number {
-    return this.#sum.metadataBytes;
-  }
-
-  get fingerprint(): Fingerprint {
-    return this.#sum.fingerprint;
   }
 
   /** Our own record. */
@@ -145,14 +135,6 @@ export class MembershipTable {
     return failed;
   }
 
-  /** The first `length` coded symbols of all records. */
-  symbols(length: number): readonly CodedSymbol[] {
-    if (length <= KEPT_SYMBOLS) return this.#sum.sketch.symbols.slice(0, length);
-    const sketch = new Sketch(length);
-    for (const entry of this.entries()) sketch.add(hashOf(entry.record).item);
-    return sketch.symbols;
-  }
-
   /**
    * Takes in a record. Returns what is held from then on where that changed, and undefined where the
    * record held nothing newer, or nothing that there is room for. A declaration may be doubted.
@@ -165,7 +147,7 @@ export class MembershipTable {
       this.#replace(undefined, record, isDoubted, reason);
       return record;
     }
-    const merged = mergeRecords(entry.record, record);
+    const merged = this.kind.merge(entry.record, record);
     if (sameMemberRecord(merged, entry.record)) return undefined;
     const isBack = merged.status === "live" && entry.record.status !== "live";
     if (isBack && this.isFull && record.address !== this.#own) return undefined;
@@ -186,13 +168,13 @@ export class MembershipTable {
     if (record.metadata.size === 0) return true;
     const held = this.get(record.address)?.record;
     // A copy of what is held, as many tell it, is not hashed anew.
-    if (held !== undefined && mergeRecords(held, record) === held) return true;
+    if (held !== undefined && this.kind.merge(held, record) === held) return true;
     const { maxMembers, maxMetadataOfAllBytes } = this.#limits;
-    const { metadataBytes } = hashOf(record);
+    const { payloadBytes: metadataBytes } = hashOf(record);
     const shared = maxMetadataOfAllBytes / 2;
     if (metadataBytes <= shared / maxMembers) return true;
-    const growth = metadataBytes - (held === undefined ? 0 : hashOf(held).metadataBytes);
-    return growth <= 0 || this.#sum.metadataBytes + growth <= shared;
+    const growth = metadataBytes - (held === undefined ? 0 : hashOf(held).payloadBytes);
+    return growth <= 0 || this.payloadBytes + growth <= shared;
   }
 
   /** Lists a member no longer, or again, without telling others. */
@@ -364,8 +346,8 @@ export class MembershipTable {
     // What is new of it was said by someone who reached it.
     entry.isUnreachable = false;
     this.#unreachable.delete(record.address);
-    if (before !== undefined) this.#sum.subtract(before);
-    this.#sum.add(record);
+    if (before !== undefined) this.digest.subtract(before);
+    this.digest.add(record);
     // What is said of ourselves is no tombstone: we are never forgotten.
     const isOwn = record.address === this.#own;
     if (record.status === "live" || isOwn) this.#dead.delete(record.address);
@@ -378,7 +360,7 @@ export class MembershipTable {
     this.#entries.delete(entry.address);
     this.#dead.delete(entry.address);
     this.#unreachable.delete(entry.address);
-    this.#sum.subtract(entry.record);
+    this.digest.subtract(entry.record);
     const { address, record: before } = entry;
     this.#onChange({
       address,

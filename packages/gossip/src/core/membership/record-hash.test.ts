@@ -76,8 +76,8 @@ test("the hash is that of earlier versions: as if the info was one text of JSON"
 
 test("metadata counts for its bytes, and each key for what it takes once it is read", () => {
   const record = nativeRecord(ADDRESS, { metadata: { one: "1", two: Uint8Array.of(1, 2) } });
-  expect(hashOf(record).metadataBytes).toBe(2 * KEY_COST_BYTES + 9);
-  expect(hashOf(nativeRecord(ADDRESS)).metadataBytes).toBe(0);
+  expect(hashOf(record).payloadBytes).toBe(2 * KEY_COST_BYTES + 9);
+  expect(hashOf(nativeRecord(ADDRESS)).payloadBytes).toBe(0);
 });
 
 test("hashes of records that hardly differ collide no more often than chance has it", () => {

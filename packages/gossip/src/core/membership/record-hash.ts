@@ -1,27 +1,19 @@
 // The hash of a record: what fingerprints sum and what names a record when two lists are compared.
 
 import { hashLanes, LaneHash } from "../base/fingerprint.js";
-import { checkOf, type SketchItem } from "../replication/sketch.js";
+import type { EntryHash } from "../replication/entry-kind.js";
+import { checkOf } from "../replication/sketch.js";
 import { compareKeys } from "./info-order.js";
 import { agreedMetadata, type MemberRecord } from "./member-record.js";
 
 /** What a key of the metadata counts for beside its bytes: about as much as it takes once it is read. */
 export const KEY_COST_BYTES = 256;
 
-/** What a record is summed as. */
-export interface HashedRecord {
-  /** Four 32-bit numbers. No typed array: one of these takes three times the memory. */
-  readonly lanes: readonly number[];
-  readonly item: SketchItem;
-  /** What its metadata counts for among that of all members. */
-  readonly metadataBytes: number;
-}
-
 /** Records are immutable, and one is summed in many lists. */
-const HASHES = new WeakMap<MemberRecord, HashedRecord>();
+const HASHES = new WeakMap<MemberRecord, EntryHash>();
 
 /** The hash of all that peers have to agree on of a member. */
-export function hashOf(record: MemberRecord): HashedRecord {
+export function hashOf(record: MemberRecord): EntryHash {
   let hashed = HASHES.get(record);
   if (hashed === undefined) {
     const { address, generation, incarnation, version, status } = record;
@@ -41,7 +33,7 @@ function isPlain(record: MemberRecord): boolean {
  * As if the info was one text of JSON, with strings after an `s`, and bytes in hexadecimal after a `b`. That
  * text is never made: it would take several times the memory of the record.
  */
-function hashAll(head: string, record: MemberRecord): HashedRecord {
+function hashAll(head: string, record: MemberRecord): EntryHash {
   const hash = new LaneHash();
   hash.add(`${head}[${JSON.stringify(record.name)},[`);
   let bytes = 0;
@@ -64,8 +56,8 @@ function hashAll(head: string, record: MemberRecord): HashedRecord {
 
 function hashedOf(
   lanes: readonly [number, number, number, number],
-  metadataBytes: number,
-): HashedRecord {
+  payloadBytes: number,
+): EntryHash {
   const [high, low] = [lanes[0] | 0, lanes[1] | 0];
-  return { lanes, item: { high, low, check: checkOf(high, low) }, metadataBytes };
+  return { lanes, item: { high, low, check: checkOf(high, low) }, payloadBytes };
 }

@@ -2,6 +2,7 @@
 // cluster that starts joined fits into memory.
 
 import { TableDigest } from "../replication/digest.js";
+import { MEMBER_KIND } from "./member-kind.js";
 import type { MemberRecord } from "./member-record.js";
 import { type NeighbourSearch, RING_COUNT } from "./rings.js";
 import { newEntry, type TableEntry } from "./table-entry.js";
@@ -10,7 +11,7 @@ import { newEntry, type TableEntry } from "./table-entry.js";
 export class NativeBase {
   /** Shared: a table copies an entry before it changes it. */
   readonly entries: ReadonlyMap<string, TableEntry>;
-  readonly sum = new TableDigest();
+  readonly sum = new TableDigest(MEMBER_KIND);
   /** The members in the order of each ring. */
   readonly #rings: readonly (readonly TableEntry[])[];
 

@@ -2,8 +2,7 @@
 // by which a small difference is found. Both change in constant time with each record.
 
 import type { Fingerprint } from "../base/fingerprint.js";
-import type { MemberRecord } from "../membership/member-record.js";
-import { hashOf } from "../membership/record-hash.js";
+import type { EntryKind } from "./entry-kind.js";
 import { Sketch } from "./sketch.js";
 
 /**
@@ -13,13 +12,18 @@ import { Sketch } from "./sketch.js";
 export const KEPT_SYMBOLS = 64;
 
 /** The sum of a changing set of records. */
-export class TableDigest {
+export class TableDigest<Entry> {
+  readonly #kind: EntryKind<Entry>;
   readonly #lanes = new Uint32Array(4);
   readonly sketch = new Sketch(KEPT_SYMBOLS);
   #count = 0;
-  #metadataBytes = 0;
+  #payloadBytes = 0;
   /** Asked for far more often than it changes; undefined after a change. */
   #fingerprint: Fingerprint | undefined;
+
+  constructor(kind: EntryKind<Entry>) {
+    this.#kind = kind;
+  }
 
   get fingerprint(): Fingerprint {
     if (this.#fingerprint === undefined) {
@@ -29,32 +33,32 @@ export class TableDigest {
     return this.#fingerprint;
   }
 
-  /** What the metadata of all of them counts for. */
-  get metadataBytes(): number {
-    return this.#metadataBytes;
+  /** What the payload of all of them counts for. */
+  get payloadBytes(): number {
+    return this.#payloadBytes;
   }
 
-  add(record: MemberRecord): void {
-    const { lanes, item, metadataBytes } = hashOf(record);
+  add(record: Entry): void {
+    const { lanes, item, payloadBytes } = this.#kind.hashOf(record);
     this.#combine(lanes, 1);
-    this.#metadataBytes += metadataBytes;
+    this.#payloadBytes += payloadBytes;
     this.#count += 1;
     this.sketch.add(item);
   }
 
-  subtract(record: MemberRecord): void {
-    const { lanes, item, metadataBytes } = hashOf(record);
+  subtract(record: Entry): void {
+    const { lanes, item, payloadBytes } = this.#kind.hashOf(record);
     this.#combine(lanes, -1);
-    this.#metadataBytes -= metadataBytes;
+    this.#payloadBytes -= payloadBytes;
     this.#count -= 1;
     this.sketch.subtract(item);
   }
 
   /** Adds all that another sum holds. */
-  addSum(other: TableDigest): void {
+  addSum(other: TableDigest<Entry>): void {
     this.#combine(other.#lanes, 1);
     this.#count += other.#count;
-    this.#metadataBytes += other.#metadataBytes;
+    this.#payloadBytes += other.#payloadBytes;
     this.sketch.addSketch(other.sketch);
   }
 

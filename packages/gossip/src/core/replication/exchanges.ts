@@ -8,9 +8,11 @@ import { type Fingerprint, sameFingerprint } from "../base/fingerprint.js";
 import type { Limits } from "../base/limits.js";
 import { type Random, randomIndex } from "../base/random.js";
 import { RateLimit } from "../base/rate-limit.js";
+import type { LinkState } from "../links/link-table.js";
+import { KEPT_SYMBOLS } from "./digest.js";
 import type {
   Comparison,
-  Frame,
+  ExchangeFrame,
   Probe,
   ProbeAnswer,
   RecordHash,
@@ -18,13 +20,9 @@ import type {
   RecordsRequest,
   Symbols,
   SymbolsRequest,
-} from "../links/frames.js";
-import type { LinkState } from "../links/link-table.js";
-import type { MemberRecord } from "../membership/member-record.js";
-import type { MembershipTable } from "../membership/membership-table.js";
-import { hashOf } from "../membership/record-hash.js";
-import { KEPT_SYMBOLS } from "./digest.js";
+} from "./exchange-frames.js";
 import { frameBatches } from "./frame-batches.js";
+import type { ReplicatedTable } from "./replicated-table.js";
 import { type CodedSymbol, type Difference, differenceOf } from "./sketch.js";
 
 /** A second, longer sketch, for when the first does not do. */
@@ -41,16 +39,18 @@ const LIST_BYTES_PER_SECOND = 2_097_152;
 const NAMED_OTHERS = 8;
 
 /** What exchanges work on. */
-export interface ExchangeContext {
-  readonly table: MembershipTable;
+export interface ExchangeContext<Entry> {
+  readonly table: ReplicatedTable<Entry>;
   readonly counters: NodeCounters;
   readonly random: Random;
   readonly limits: Pick<Limits, "maxRecordsPerFrame">;
   /** While what we hold is out of date, nobody is told of it. */
   readonly view: { isOutOfDate(now: number): boolean };
+  /** Whom a busy peer names instead. */
+  readonly views: { liveOthers(): readonly string[] };
   /** Takes in what the other side holds. */
-  readonly updates: { onExchanged(record: MemberRecord, link: LinkState, now: number): void };
-  send(link: LinkState, frame: Frame): void;
+  readonly updates: { onExchanged(record: Entry, link: LinkState, now: number): void };
+  send(link: LinkState, frame: ExchangeFrame<Entry>): void;
   suggestDial(address: string, now: number): void;
 }
 
@@ -58,7 +58,7 @@ export interface ExchangeContext {
 interface Session {
   readonly seq: number;
   readonly begunAtMs: number;
-  /** What the other side has sent of what it holds, by hash and by member. */
+  /** What the other side has sent of what it holds, by hash and by key. */
   readonly received: Set<number>;
   readonly receivedOf: Set<string>;
   /** What only we hold, once that is known. */
@@ -69,16 +69,15 @@ interface Session {
 }
 
 /** The exchanges of one peer. */
-export class Exchanges {
-  readonly #context: ExchangeContext;
+export class Exchanges<Entry> {
+  readonly #context: ExchangeContext<Entry>;
   /** By link: one at a time. */
   readonly #sessions = new Map<number, Session>();
   readonly #listRate: RateLimit;
   readonly #listByteRate: RateLimit;
   #difference: { readonly fingerprint: Fingerprint; readonly comparison: Comparison } | undefined;
-  #others: { readonly listVersion: number; readonly addresses: readonly string[] } | undefined;
 
-  constructor(context: ExchangeContext, now: number) {
+  constructor(context: ExchangeContext<Entry>, now: number) {
     this.#context = context;
     this.#listRate = new RateLimit(LIST_RECORDS_PER_SECOND, now);
     this.#listByteRate = new RateLimit(LIST_BYTES_PER_SECOND, now);
@@ -139,13 +138,13 @@ export class Exchanges {
     this.#sendRecords(link, seq, this.#find(hashes));
   }
 
-  onRecords(link: LinkState, { seq, records, last }: Records, now: number): void {
+  onRecords(link: LinkState, { seq, records, last }: Records<Entry>, now: number): void {
     const session = this.#sessions.get(link.id);
     const isAnswer = session !== undefined && session.seq === seq;
     for (const record of records) {
       if (isAnswer) {
-        session.received.add(nameOf(record));
-        session.receivedOf.add(record.address);
+        session.received.add(this.#nameOf(record));
+        session.receivedOf.add(this.#context.table.kind.keyOf(record));
       }
       this.#context.updates.onExchanged(record, link, now);
     }
@@ -183,7 +182,7 @@ export class Exchanges {
       return this.#differenceFrom(table.fingerprint);
     }
     if (this.#takeListRate(now)) return { type: "whole-list" };
-    const others = this.#liveOthers();
+    const others = this.#context.views.liveOthers();
     const start = randomIndex(others.length, random);
     const end = start + NAMED_OTHERS;
     const wrapped = others.slice(0, Math.min(start, Math.max(0, end - others.length)));
@@ -193,10 +192,10 @@ export class Exchanges {
 
   /** Whether a whole list may be sent now; then it counts. */
   #takeListRate(now: number): boolean {
-    const { fingerprint, metadataBytes } = this.#context.table;
+    const { fingerprint, payloadBytes } = this.#context.table;
     if (this.#listRate.left(now) < 1 || this.#listByteRate.left(now) < 1) return false;
     this.#listRate.use(fingerprint.count, now);
-    this.#listByteRate.use(metadataBytes, now);
+    this.#listByteRate.use(payloadBytes, now);
     return true;
   }
 
@@ -207,19 +206,6 @@ export class Exchanges {
       this.#difference = { fingerprint, comparison: { type: "different", symbols } };
     }
     return this.#difference.comparison;
-  }
-
-  /** Kept while nobody comes or goes: who has no time is asked again and again. */
-  #liveOthers(): readonly string[] {
-    const { table } = this.#context;
-    if (this.#others?.listVersion !== table.listVersion) {
-      const addresses: string[] = [];
-      for (const { address, record } of table.entries()) {
-        if (record.status === "live" && address !== table.own.address) addresses.push(address);
-      }
-      this.#others = { listVersion: table.listVersion, addresses };
-    }
-    return this.#others.addresses;
   }
 
   #begin(link: LinkState, seq: number, now: number): void {
@@ -268,19 +254,27 @@ export class Exchanges {
     if (asked > 0 && received.size === 0) return;
     const wanted = ours === undefined ? undefined : namesOf(ours);
     const lacking = this.#context.table.records().filter((record) => {
-      const name = nameOf(record);
+      const name = this.#nameOf(record);
       if (received.has(name)) return false;
       // Of what it sent, each side may know better in one respect: then both lack what came of it.
-      return wanted === undefined || wanted.has(name) || receivedOf.has(record.address);
+      return (
+        wanted === undefined ||
+        wanted.has(name) ||
+        receivedOf.has(this.#context.table.kind.keyOf(record))
+      );
     });
     if (lacking.length > 0) this.#sendRecords(link, 0, lacking);
   }
 
   /** Those of our records, as they are now, that have these hashes. */
-  #find(hashes: readonly RecordHash[]): MemberRecord[] {
+  #find(hashes: readonly RecordHash[]): Entry[] {
     const wanted = namesOf(hashes);
     if (wanted.size === 0) return [];
-    return this.#context.table.records().filter((record) => wanted.has(nameOf(record)));
+    return this.#context.table.records().filter((record) => wanted.has(this.#nameOf(record)));
+  }
+
+  #nameOf(record: Entry): number {
+    return nameOfHash(this.#context.table.kind.hashOf(record).item);
   }
 
   #sendWholeList(link: LinkState, seq: number): void {
@@ -292,10 +286,10 @@ export class Exchanges {
     this.#sendRecords(link, seq, [...records.slice(first), ...records.slice(0, first)]);
   }
 
-  #sendRecords(link: LinkState, seq: number, records: readonly MemberRecord[]): void {
+  #sendRecords(link: LinkState, seq: number, records: readonly Entry[]): void {
     const { maxRecordsPerFrame } = this.#context.limits;
     const mostRecords = Math.min(RECORDS_PER_FRAME, maxRecordsPerFrame);
-    for (const { begin, end } of frameBatches(records, mostRecords)) {
+    for (const { begin, end } of frameBatches(this.#context.table.kind, records, mostRecords)) {
       const batch = records.slice(begin, end);
       const last = end === records.length;
       this.#context.send(link, { type: "records", seq, records: batch, last });
@@ -305,11 +299,6 @@ export class Exchanges {
 
 function namesOf(hashes: readonly RecordHash[]): Set<number> {
   return new Set(hashes.map(nameOfHash));
-}
-
-/** A record by its hash. */
-function nameOf(record: MemberRecord): number {
-  return nameOfHash(hashOf(record).item);
 }
 
 /** As many bits of a hash as a number holds: texts of all records would cost milliseconds. */

@@ -3,8 +3,10 @@
 import fc from "fast-check";
 import { expect, test } from "vitest";
 import { nativeRecord } from "../../../../../test/support/native-records.js";
+import { MEMBER_KIND } from "../membership/member-kind.js";
 import type { MemberRecord } from "../membership/member-record.js";
-import { FRAME_BYTES, frameBatches, mostBytesOf } from "./frame-batches.js";
+import { mostBytesOf } from "../membership/record-size.js";
+import { FRAME_BYTES, frameBatches } from "./frame-batches.js";
 
 function recordOf(index: number, bytes: number): MemberRecord {
   const metadata = new Map([["blob", { value: "x".repeat(bytes), version: 1 }]]);
@@ -12,7 +14,7 @@ function recordOf(index: number, bytes: number): MemberRecord {
 }
 
 test("an empty list is one empty frame", () => {
-  expect([...frameBatches([], 8)]).toEqual([{ begin: 0, end: 0 }]);
+  expect([...frameBatches(MEMBER_KIND, [], 8)]).toEqual([{ begin: 0, end: 0 }]);
 });
 
 test("any list is cut so that each frame has room for more than one record only where they fit", () => {
@@ -21,7 +23,7 @@ test("any list is cut so that each frame has room for more than one record only 
     fc.property(sizes, fc.integer({ min: 1, max: 9 }), (bytes, most) => {
       const records = bytes.map((size, index) => recordOf(index, size));
       let reached = 0;
-      for (const { begin, end } of frameBatches(records, most)) {
+      for (const { begin, end } of frameBatches(MEMBER_KIND, records, most)) {
         expect(begin).toBe(reached);
         reached = end;
         const batch = records.slice(begin, end);

@@ -1,21 +1,12 @@
 // How many records go in one frame: no more than any receiver takes, by their number and by their bytes.
 
-import type { Limits } from "../base/limits.js";
-import { MAX_OWN_VALUE_BYTES, OWN_KEYS } from "../membership/availability.js";
-import type { MemberRecord } from "../membership/member-record.js";
+import type { EntryKind } from "./entry-kind.js";
 
 /**
- * Bytes of records in one frame, unless one alone is larger. Every receiver takes more, see {@link linkMessageBytes};
+ * Bytes of records in one frame, unless one alone is larger. Every receiver takes more, see `linkMessageBytes`;
  * and a list in such pieces lets other frames come in between.
  */
 export const FRAME_BYTES = 32_768;
-/** What a record takes beside its texts, and each key of its metadata: more than the wire ever needs. */
-const RECORD_BYTES = 64;
-const KEY_BYTES = 16;
-/** A record with the longest address, without name and metadata, but for what the package says there itself. */
-const LONGEST_HEAD_BYTES = 512 + OWN_KEYS.size * MAX_OWN_VALUE_BYTES;
-/** A code unit of a string in UTF-8, at most. */
-const MOST_UNIT_BYTES = 3;
 
 /** A stretch of a list that goes in one frame. */
 export interface FrameBatch {
@@ -24,8 +15,9 @@ export interface FrameBatch {
 }
 
 /** Cuts a list into frames; an empty list is one empty frame. */
-export function* frameBatches(
-  records: readonly MemberRecord[],
+export function* frameBatches<Entry>(
+  { mostBytesOf }: EntryKind<Entry>,
+  records: readonly Entry[],
   mostRecords: number,
 ): Generator<FrameBatch> {
   let begin = 0;
@@ -40,33 +32,4 @@ export function* frameBatches(
     bytes += recordBytes;
   }
   yield { begin, end: records.length };
-}
-
-/** No fewer bytes than a record takes on the wire. */
-export function mostBytesOf(
-  record: MemberRecord & { readonly deletedKeys?: readonly string[] },
-): number {
-  const { address, name, metadata, deletedKeys = [] } = record;
-  let bytes = RECORD_BYTES + address.length + MOST_UNIT_BYTES * name.length;
-  for (const [key, { value }] of metadata) {
-    const valueBytes = typeof value === "string" ? MOST_UNIT_BYTES * value.length : value.length;
-    bytes += KEY_BYTES + MOST_UNIT_BYTES * key.length + valueBytes;
-  }
-  for (const key of deletedKeys) bytes += KEY_BYTES + MOST_UNIT_BYTES * key.length;
-  return bytes;
-}
-
-/** How long a frame may be that a link takes, be `maxMessageBytes` as low as it may: who sends one does not know it. */
-export function linkMessageBytes(
-  limits: Pick<Limits, "maxMessageBytes" | "maxMetadataBytes" | "maxMetadataKeys" | "maxNameBytes">,
-): number {
-  return Math.max(limits.maxMessageBytes, FRAME_BYTES + longestRecordBytes(limits));
-}
-
-/** No fewer bytes than the longest record takes that these limits allow. */
-export function longestRecordBytes(
-  limits: Pick<Limits, "maxMetadataBytes" | "maxMetadataKeys" | "maxNameBytes">,
-): number {
-  const { maxMetadataBytes, maxMetadataKeys, maxNameBytes } = limits;
-  return LONGEST_HEAD_BYTES + maxNameBytes + maxMetadataBytes + KEY_BYTES * maxMetadataKeys;
 }

@@ -3,6 +3,7 @@
 
 import { describe, expect, test } from "vitest";
 import { addressOf, nativeRecord } from "../../../../../test/support/native-records.js";
+import { MEMBER_KIND } from "../membership/member-kind.js";
 import type { SentRecord } from "../membership/member-record.js";
 import { wholeRecord } from "../membership/own-member.js";
 import { RumorQueue } from "./rumor-queue.js";
@@ -16,7 +17,11 @@ function rumor(index: number, version = 1): SentRecord {
 }
 
 /** What goes to whom: version by member, with a mark where it begins here. */
-function take(queue: RumorQueue, neighbours: string[], now = NOW): Record<string, string[]> {
+function take(
+  queue: RumorQueue<SentRecord>,
+  neighbours: string[],
+  now = NOW,
+): Record<string, string[]> {
   const taken: Record<string, string[]> = {};
   for (const [neighbour, { records, first }] of queue.take(neighbours, now)) {
     taken[neighbour] ??= [];
@@ -28,7 +33,7 @@ function take(queue: RumorQueue, neighbours: string[], now = NOW): Record<string
 }
 
 test("each goes to all neighbours but the one that it came from, and then to none any more", () => {
-  const queue = new RumorQueue(10);
+  const queue = new RumorQueue<SentRecord>(MEMBER_KIND, 10);
   queue.add(rumor(1), undefined, false, NOW);
   queue.add(rumor(2), ALICE, false, NOW);
   expect(queue.size).toBe(2);
@@ -39,7 +44,7 @@ test("each goes to all neighbours but the one that it came from, and then to non
 });
 
 test("one that a neighbour told us of meanwhile does not go back there", () => {
-  const queue = new RumorQueue(10);
+  const queue = new RumorQueue<SentRecord>(MEMBER_KIND, 10);
   queue.add(rumor(1), ALICE, false, NOW);
   queue.noteKnown(addressOf(1), BOB);
   queue.noteKnown(addressOf(2), CAROL);
@@ -47,7 +52,7 @@ test("one that a neighbour told us of meanwhile does not go back there", () => {
 });
 
 test("news of the same member take the place of what waits, and go to those again who knew that", () => {
-  const queue = new RumorQueue(10);
+  const queue = new RumorQueue<SentRecord>(MEMBER_KIND, 10);
   queue.add(rumor(1, 1), ALICE, false, NOW);
   expect(queue.waiting(addressOf(1))?.version).toBe(1);
   queue.add(rumor(1, 2), BOB, false, NOW);
@@ -57,7 +62,7 @@ test("news of the same member take the place of what waits, and go to those agai
 });
 
 test("when too many wait, the oldest is left to the exchanges", () => {
-  const queue = new RumorQueue(3);
+  const queue = new RumorQueue<SentRecord>(MEMBER_KIND, 3);
   for (const index of [1, 2, 3]) queue.add(rumor(index), undefined, false, NOW);
   // News make a rumor the youngest.
   queue.add(rumor(1, 2), undefined, false, NOW);
@@ -68,7 +73,7 @@ test("when too many wait, the oldest is left to the exchanges", () => {
 });
 
 test("failure reports go apart from the rest", () => {
-  const queue = new RumorQueue(10);
+  const queue = new RumorQueue<SentRecord>(MEMBER_KIND, 10);
   queue.add(rumor(1), ALICE, true, NOW);
   queue.add(rumor(2), ALICE, false, NOW);
   const batches = Array.from(queue.take([BOB], NOW), ([, { unconfirmed, records }]) => {
@@ -82,14 +87,14 @@ test("failure reports go apart from the rest", () => {
 
 describe("the time to send", () => {
   test("is at once when nothing was sent just before", () => {
-    const queue = new RumorQueue(10);
+    const queue = new RumorQueue<SentRecord>(MEMBER_KIND, 10);
     expect(queue.flushAtMs).toBeUndefined();
     queue.add(rumor(1), undefined, false, NOW);
     expect(queue.flushAtMs).toBe(NOW);
   });
 
   test("is two milliseconds after the last one, and does not move with what comes in", () => {
-    const queue = new RumorQueue(10);
+    const queue = new RumorQueue<SentRecord>(MEMBER_KIND, 10);
     queue.add(rumor(1), undefined, false, NOW);
     take(queue, [ALICE], NOW);
     expect(queue.flushAtMs).toBeUndefined();
@@ -102,7 +107,7 @@ describe("the time to send", () => {
   });
 
   test("is over also when there is nobody to send to", () => {
-    const queue = new RumorQueue(10);
+    const queue = new RumorQueue<SentRecord>(MEMBER_KIND, 10);
     queue.add(rumor(1), undefined, false, NOW);
     expect(take(queue, [])).toEqual({});
     expect([queue.size, queue.flushAtMs]).toEqual([0, undefined]);

@@ -4,7 +4,7 @@
 
 import { RUMOR_FLUSH_MS } from "../base/detection-timing.js";
 import { setLatest } from "../base/latest-entries.js";
-import type { SentRecord } from "../membership/member-record.js";
+import type { EntryKind } from "./entry-kind.js";
 
 /** What kind of rumors share a frame. */
 export interface RumorKind {
@@ -21,8 +21,8 @@ const KINDS: readonly RumorKind[] = [
   { first: false, unconfirmed: true },
 ];
 
-interface Rumor extends RumorKind {
-  readonly record: SentRecord;
+interface Rumor<Entry> extends RumorKind {
+  readonly record: Entry;
   /** Addresses by whose links it came. */
   readonly knownBy: Set<string>;
   readonly addedAtMs: number;
@@ -31,20 +31,22 @@ interface Rumor extends RumorKind {
 }
 
 /** What is to be sent to one neighbour. */
-export interface RumorBatch extends RumorKind {
-  readonly records: readonly SentRecord[];
+export interface RumorBatch<Entry> extends RumorKind {
+  readonly records: readonly Entry[];
   /** How long each of them has been on its way. */
   readonly agesMs: readonly (number | undefined)[];
 }
 
-/** Rumors that wait to be sent, the newest of each member. */
-export class RumorQueue {
-  readonly #rumors = new Map<string, Rumor>();
+/** Rumors that wait to be sent, the newest of each key. */
+export class RumorQueue<Entry> {
+  readonly #rumors = new Map<string, Rumor<Entry>>();
+  readonly #keyOf: (entry: Entry) => string;
   readonly #limit: number;
   #flushAtMs: number | undefined;
   #flushedAtMs = Number.NEGATIVE_INFINITY;
 
-  constructor(limit: number) {
+  constructor({ keyOf }: Pick<EntryKind<Entry>, "keyOf">, limit: number) {
+    this.#keyOf = keyOf;
     this.#limit = limit;
   }
 
@@ -61,35 +63,35 @@ export class RumorQueue {
    * Adds a change, which came by a link of `from` or began here. When too many wait, the oldest is
    * left to the exchanges.
    */
-  add(record: SentRecord, from: string | undefined, unconfirmed: boolean, now: number): void {
-    const { address } = record;
-    // Deltas of one member build on each other: the one that waits goes with the new one as a whole.
+  add(record: Entry, from: string | undefined, unconfirmed: boolean, now: number): void {
+    const key = this.#keyOf(record);
+    // Deltas of one key build on each other: the one that waits goes with the new one as a whole.
     const first = from === undefined;
     const knownBy = new Set(first ? [] : [from]);
     const ageMs = first ? 0 : undefined;
     const rumor = { record, first, unconfirmed, knownBy, addedAtMs: now, ageMs };
-    setLatest(this.#rumors, address, rumor, this.#limit);
+    setLatest(this.#rumors, key, rumor, this.#limit);
     this.#flushAtMs ??= Math.max(now, this.#flushedAtMs + RUMOR_FLUSH_MS);
   }
 
-  /** The rumor that waits of that member. */
-  waiting(address: string): SentRecord | undefined {
-    return this.#rumors.get(address)?.record;
+  /** The rumor that waits of that key. */
+  waiting(key: string): Entry | undefined {
+    return this.#rumors.get(key)?.record;
   }
 
-  /** Notes how long the rumor of that member that was just added had been on its way. */
-  noteAge(address: string, ageMs: number): void {
-    const rumor = this.#rumors.get(address);
+  /** Notes how long the rumor of that key that was just added had been on its way. */
+  noteAge(key: string, ageMs: number): void {
+    const rumor = this.#rumors.get(key);
     if (rumor !== undefined) rumor.ageMs = ageMs;
   }
 
   /** A neighbour told us of what we were about to tell it. */
-  noteKnown(address: string, by: string): void {
-    this.#rumors.get(address)?.knownBy.add(by);
+  noteKnown(key: string, by: string): void {
+    this.#rumors.get(key)?.knownBy.add(by);
   }
 
   /** Empties the queue: gives what goes to each of the neighbours, and nothing where nothing does. */
-  *take(neighbours: Iterable<string>, now: number): Generator<[string, RumorBatch]> {
+  *take(neighbours: Iterable<string>, now: number): Generator<[string, RumorBatch<Entry>]> {
     const rumors = [...this.#rumors.values()];
     this.#rumors.clear();
     this.#flushAtMs = undefined;
@@ -107,11 +109,11 @@ export class RumorQueue {
 }
 
 /** Those of one kind that a neighbour does not know; undefined where it knows all. */
-function batchFor(
+function batchFor<Entry>(
   neighbour: string,
-  rumors: readonly Rumor[],
+  rumors: readonly Rumor<Entry>[],
   now: number,
-): RumorBatch | undefined {
+): RumorBatch<Entry> | undefined {
   const told = rumors.filter((rumor) => !rumor.knownBy.has(neighbour));
   const [rumor] = told;
   if (rumor === undefined) return undefined;
@@ -120,6 +122,6 @@ function batchFor(
   return { records, agesMs: told.map((each) => ageOf(each, now)), first, unconfirmed };
 }
 
-function ageOf({ ageMs, addedAtMs }: Rumor, now: number): number | undefined {
+function ageOf({ ageMs, addedAtMs }: Rumor<unknown>, now: number): number | undefined {
   return ageMs === undefined ? undefined : ageMs + Math.max(0, now - addedAtMs);
 }

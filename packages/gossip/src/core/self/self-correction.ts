@@ -10,7 +10,7 @@ import type { SeedDials } from "../discovery/seed-dials.js";
 import type { LinkControl } from "../links/link-control.js";
 import type { LinkTable } from "../links/link-table.js";
 import type { History } from "../membership/history.js";
-import type { MemberRecord } from "../membership/member-record.js";
+import type { MemberRecord, SentRecord } from "../membership/member-record.js";
 import type { MembershipTable } from "../membership/membership-table.js";
 import {
   MAX_COUNTER,
@@ -42,7 +42,7 @@ export interface SelfCorrectionContext {
   readonly peerStatistics: PeerStatistics;
   pingAtMs: number;
   readonly prober: Prober;
-  readonly rumors: RumorQueue;
+  readonly rumors: RumorQueue<SentRecord>;
   readonly seeds: SeedDials;
   readonly table: MembershipTable;
   readonly timing: NativeTiming;

@@ -4,7 +4,7 @@
 import { setLatest } from "../base/latest-entries.js";
 import { RateLimit } from "../base/rate-limit.js";
 import type { MemberRecord } from "../membership/member-record.js";
-import { mostBytesOf } from "../replication/frame-batches.js";
+import { mostBytesOf } from "../membership/record-size.js";
 
 /** Shorter records change as often as their member likes. */
 const SHORT_BYTES = 4_096;

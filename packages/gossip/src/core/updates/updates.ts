@@ -12,6 +12,7 @@ import type { Frame, Rumors } from "../links/frames.js";
 import { isHung, type LinkState, type LinkTable } from "../links/link-table.js";
 import type { History } from "../membership/history.js";
 import { compareContent } from "../membership/info-order.js";
+import { MEMBER_KIND } from "../membership/member-kind.js";
 import type { MemberRecord, SentRecord } from "../membership/member-record.js";
 import type { MembershipTable } from "../membership/membership-table.js";
 import { compareLife, mergeRecords, sameMemberRecord } from "../membership/merge.js";
@@ -34,7 +35,7 @@ import { ReporterTrust } from "./reporter-trust.js";
 export interface UpdatesContext {
   readonly table: MembershipTable;
   readonly newcomers: Newcomers;
-  readonly rumors: RumorQueue;
+  readonly rumors: RumorQueue<SentRecord>;
   readonly links: LinkTable;
   readonly wallClock: WallClock;
   readonly history: History;
@@ -387,11 +388,15 @@ export class Updates {
     }
   }
 
-  #send(link: LinkState, batch: RumorBatch): void {
+  #send(link: LinkState, batch: RumorBatch<SentRecord>): void {
     const { counters, limits, send } = this.#context;
     const { first, unconfirmed } = batch;
     counters.rumorsSent += batch.records.length;
-    for (const { begin, end } of frameBatches(batch.records, limits.maxRecordsPerFrame)) {
+    for (const { begin, end } of frameBatches(
+      MEMBER_KIND,
+      batch.records,
+      limits.maxRecordsPerFrame,
+    )) {
       const records = batch.records.slice(begin, end);
       const agesMs = batch.agesMs.slice(begin, end);
       send(link, { type: "rumors", records, agesMs, first, unconfirmed });

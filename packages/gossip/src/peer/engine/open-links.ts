@@ -5,7 +5,7 @@ import type { CallerAccounts } from "../../core/base/caller-accounts.js";
 import type { Holder } from "../../core/base/caller-shares.js";
 import type { Limits } from "../../core/base/limits.js";
 import type { Frame } from "../../core/links/frames.js";
-import { longestRecordBytes } from "../../core/replication/frame-batches.js";
+import { longestRecordBytes } from "../../core/membership/record-size.js";
 import type { Link } from "../../transport/transport.js";
 import { SendQueue } from "./send-queue.js";
 

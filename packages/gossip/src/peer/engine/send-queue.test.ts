@@ -1,11 +1,18 @@
 import { expect, test } from "vitest";
 import { nativeRecord } from "../../../../../test/support/native-records.js";
-import type { Records, Rumors } from "../../core/links/frames.js";
+import type { Rumors } from "../../core/links/frames.js";
+import type { MemberRecord } from "../../core/membership/member-record.js";
 import { wholeRecord } from "../../core/membership/own-member.js";
+import type { Records } from "../../core/replication/exchange-frames.js";
 import { SendQueue } from "./send-queue.js";
 
 test("rumors go before lists, and each in its order", () => {
-  const records = (seq: number): Records => ({ type: "records", seq, records: [], last: true });
+  const records = (seq: number): Records<MemberRecord> => ({
+    type: "records",
+    seq,
+    records: [],
+    last: true,
+  });
   const rumors = (first: boolean): Rumors => ({
     type: "rumors",
     records: [],

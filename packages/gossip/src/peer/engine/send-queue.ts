@@ -1,7 +1,8 @@
 // What waits for its turn on one link: rumors before lists, since they are urgent; each in its order.
 
-import type { Frame, Records, Rumors } from "../../core/links/frames.js";
-import type { SentRecord } from "../../core/membership/member-record.js";
+import type { Frame, Rumors } from "../../core/links/frames.js";
+import type { MemberRecord, SentRecord } from "../../core/membership/member-record.js";
+import type { Records } from "../../core/replication/exchange-frames.js";
 
 /** What a frame takes while it waits, and each record in it. */
 const FRAME_BYTES = 200;
@@ -13,7 +14,7 @@ const RECORD_BYTES = 8;
  */
 export class SendQueue {
   readonly #rumors: Rumors[] = [];
-  readonly #records: Records[] = [];
+  readonly #records: Records<MemberRecord>[] = [];
   #byteLength = 0;
 
   get length(): number {
@@ -25,7 +26,7 @@ export class SendQueue {
     return this.#byteLength;
   }
 
-  add(frame: Rumors | Records): void {
+  add(frame: Rumors | Records<MemberRecord>): void {
     this.#byteLength += bytesOf(frame);
     if (frame.type === "rumors") this.#rumors.push(frame);
     else this.#records.push(frame);
@@ -39,7 +40,7 @@ export class SendQueue {
   }
 }
 
-function bytesOf({ type, records }: Rumors | Records): number {
+function bytesOf({ type, records }: Rumors | Records<MemberRecord>): number {
   const bytes = FRAME_BYTES + RECORD_BYTES * records.length;
   if (type === "records") return bytes;
   return records.reduce((sum, record) => sum + metadataBytesOf(record), bytes);

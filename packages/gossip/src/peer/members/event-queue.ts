@@ -91,13 +91,13 @@ export class EventQueue implements AsyncItems<PeerEvent> {
 /** The readers of one peer, each with a queue of its own. */
 export class EventReaders {
   readonly #maxQueued: number;
-  readonly #clockOffsetMs: () => number;
+  readonly #wallClockMs: () => number;
   readonly #queues = new Set<EventQueue>();
   #dropped = 0;
 
   constructor(maxQueued: number, wallClockMs: () => number) {
     this.#maxQueued = maxQueued;
-    this.#clockOffsetMs = wallClockMs;
+    this.#wallClockMs = wallClockMs;
   }
 
   /** How many events were dropped, since their readers were too slow. */
@@ -126,7 +126,7 @@ export class EventReaders {
 
   onEvent(event: MemberEvent): void {
     if (this.#queues.size === 0) return;
-    const timed = { ...event, at: this.#clockOffsetMs() };
+    const timed = { ...event, at: this.#wallClockMs() };
     for (const queue of this.#queues) this.#dropped += queue.push(timed);
   }
 

@@ -2,6 +2,7 @@
 // list, and equal fingerprints mean equal lists.
 
 import { sameFingerprint } from "../../core/base/fingerprint.js";
+import { MEMBER_KIND } from "../../core/membership/member-kind.js";
 import type { MemberRecord } from "../../core/membership/member-record.js";
 import { hashOf } from "../../core/membership/record-hash.js";
 import type { Node } from "../../core/node.js";
@@ -11,7 +12,7 @@ import { infoText } from "./info-text.js";
 
 /** What a core keeps beside its list that is not that of the list. */
 export function* keptWrongly(core: Node): Generator<string> {
-  const sum = new TableDigest();
+  const sum = new TableDigest(MEMBER_KIND);
   let [live, dead] = [0, 0];
   for (const { address, record, isUnreachable } of core.entries()) {
     sum.add(record);
@@ -40,7 +41,7 @@ export function* keptWrongly(core: Node): Generator<string> {
 export function othersMetadataBytes(core: Node): number {
   let bytes = 0;
   for (const { address, record } of core.entries()) {
-    if (address !== core.address) bytes += hashOf(record).metadataBytes;
+    if (address !== core.address) bytes += hashOf(record).payloadBytes;
   }
   return bytes;
 }
