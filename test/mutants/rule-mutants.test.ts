@@ -51,6 +51,7 @@ const TELLING: Readonly<Record<"ALGORITHM" | "SEED-DIALECT", readonly string[]>>
   ALGORITHM: [
     "This page states",
     "Figures come from",
+    "This has a price.",
     "There is no retransmission",
     "`npm run bench:difference` measures",
     "Most differences are small",

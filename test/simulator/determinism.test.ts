@@ -102,10 +102,10 @@ describe("golden hashes", () => {
     );
     expect(hashes).toMatchInlineSnapshot(`
       [
-        "31b209cae3834499 after 9409 steps, suspicion: a quiet cluster of 50 that begins joined",
-        "b9f099617fd1629e after 2144 steps, suspicion: a join of 30 through one seed",
-        "9a81385ae8fbeec1 after 10219 steps, suspicion: a partition under loss, between zones, with encryption",
-        "94ac7c22cf99578e after 14376 steps, suspicion: troubled processes among originals",
+        "cd608222bfd6debd after 8965 steps, suspicion: a quiet cluster of 50 that begins joined",
+        "24eb7d4967d80627 after 1242 steps, suspicion: a join of 30 through one seed",
+        "7ea31c28d9ccafe1 after 9132 steps, suspicion: a partition under loss, between zones, with encryption",
+        "c69044c2c3cc68ee after 14370 steps, suspicion: troubled processes among originals",
         "02d704c6bb8a185d after 11501 steps, immediate: a quiet cluster of 50 that begins joined",
         "07c4e82b1818f145 after 9465 steps, immediate: a join of 30 through one seed",
         "30c215d2f1c023c4 after 7043 steps, immediate: a partition under loss, between zones, with encryption",
@@ -125,12 +125,12 @@ describe("golden hashes", () => {
     }
     expect(hashes).toMatchInlineSnapshot(`
       [
-        "cae22abab14780a2 after 7643 steps, suspicion: seed 1",
-        "ee9d795917abbd05 after 3923 steps, suspicion: seed 2",
-        "c50799435af334ee after 10876 steps, suspicion: seed 3",
-        "204436a8be42212e after 82020 steps, suspicion: seed 17",
-        "b76ef5ff5b5fc179 after 10211 steps, suspicion: seed 119",
-        "df507c6bc6e0549f after 10840 steps, suspicion: seed 4000000000",
+        "cae22abab14780a2 after 7642 steps, suspicion: seed 1",
+        "84e6d3b42cb97146 after 3933 steps, suspicion: seed 2",
+        "1827b8bef77e9837 after 9741 steps, suspicion: seed 3",
+        "146bd0fe8a22da32 after 74035 steps, suspicion: seed 17",
+        "4f6f76f9b3964643 after 9522 steps, suspicion: seed 119",
+        "77019dab8140d126 after 9946 steps, suspicion: seed 4000000000",
         "013af74ed3ca6f54 after 8063 steps, immediate: seed 1",
         "acb53aff2593dd89 after 3976 steps, immediate: seed 2",
         "9f054f34a10faf63 after 13851 steps, immediate: seed 3",

@@ -15,7 +15,7 @@ export const EXCHANGE = rulesOf("ALGORITHM", [
   },
   {
     name: "no exchange is ever with others than neighbours",
-    rule: "Every sixtieth period it opens a link to the least recently contacted of all other members, so every pair meets in time.",
+    rule: "Every 240th period it opens a link to the least recently contacted of all other members, so every pair meets in time.",
     file: "packages/gossip/src/core/node.ts",
     from: "this.#periods % FAR_EXCHANGE_PERIODS === 0;",
     to: "this.#periods % FAR_EXCHANGE_PERIODS === -1;",

@@ -3,23 +3,59 @@
 import { rulesOf } from "../rule-mutant.js";
 
 const NEWS = "packages/gossip/src/core/updates/updates.ts";
+const MASS_JOIN = "packages/gossip/src/core/discovery/mass-join.ts";
 const QUEUE = "packages/gossip/src/core/replication/rumor-queue.ts";
 const OWN_MEMBER = "packages/gossip/src/core/membership/own-member.ts";
 
 export const RUMORS = rulesOf("ALGORITHM", [
   {
+    name: "a seed tells its neighbours alone of a mass join",
+    rule: "Rumors go over all links",
+    file: MASS_JOIN,
+    from: "    if (!this.#isOn(now)) return [];",
+    to: "    if (now >= 0) return [];",
+  },
+  {
+    name: "each member of a mass join is a frame of its own",
+    rule: "Rumors of new members wait for each other",
+    file: MASS_JOIN,
+    from: "    if (!this.#isLarge(now)) return RUMOR_FLUSH_MS;",
+    to: "    if (now >= 0) return RUMOR_FLUSH_MS;",
+  },
+  {
+    name: "links are opened while the list grows",
+    rule: "The peer postpones its overlay links and exchanges",
+    file: MASS_JOIN,
+    from: "now < untilMs ? untilMs : undefined",
+    to: "undefined",
+  },
+  {
+    name: "a list that grows for ever keeps a peer from its neighbours",
+    rule: "at most until it is 20 s old",
+    file: MASS_JOIN,
+    from: "Math.min(quietAtMs, this.#startedAtMs + MASS_JOIN_MS)",
+    to: "quietAtMs",
+  },
+  {
+    name: "both neighbours dial after a mass join",
+    rule: "Only one of two neighbours dials",
+    file: MASS_JOIN,
+    from: "return isSmallerDialling === address < own;",
+    to: "return false;",
+  },
+  {
     name: "nobody passes on what it hears",
     rule: "A peer sends each change once, on the next turn",
     file: NEWS,
-    from: "    rumors.add(isAsSent ? sent : wholeRecord(merged), from, false, now);\n",
+    from: "    rumors.add(isAsSent ? sent : wholeRecord(merged), from, false, now, pauseMs);\n",
     to: "",
   },
   {
     name: "a change waits for a second before it goes out",
     rule: "A peer sends each change once, on the next turn",
     file: QUEUE,
-    from: "    this.#flushAtMs ??= Math.max(now, this.#flushedAtMs + RUMOR_FLUSH_MS);\n",
-    to: "    this.#flushAtMs ??= Math.max(now + 1_000, this.#flushedAtMs + RUMOR_FLUSH_MS);\n",
+    from: "Math.max(now, this.#flushedAtMs + pauseMs)",
+    to: "Math.max(now + 1_000, this.#flushedAtMs + pauseMs)",
   },
   {
     name: "under load a change waits for long",

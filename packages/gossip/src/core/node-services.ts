@@ -16,6 +16,7 @@ import { Prober } from "./detection/prober.js";
 import { ClusterIds } from "./discovery/cluster-ids.js";
 import { DialQueue } from "./discovery/dial-queue.js";
 import { FormerMembers } from "./discovery/former-members.js";
+import { MassJoin } from "./discovery/mass-join.js";
 import { SeedDials } from "./discovery/seed-dials.js";
 import { SeedSchedule } from "./discovery/seed-schedule.js";
 import { Handshake } from "./links/handshake.js";
@@ -93,6 +94,7 @@ export class NodeServices {
   readonly newcomers: Newcomers;
   readonly updates: Updates;
   readonly schedule: SeedSchedule;
+  readonly massJoin: MassJoin;
   readonly seeds: SeedDials;
   readonly dials: DialQueue;
   readonly former: FormerMembers;
@@ -152,6 +154,7 @@ export class NodeServices {
     this.rumors = new RumorQueue<SentRecord>(MEMBER_KIND, limits.maxMembers);
     this.schedule = new SeedSchedule(limits, options.timing, random);
     this.seeds = new SeedDials(this);
+    this.massJoin = new MassJoin(this, now);
     this.dials = new DialQueue(limits, random, now);
     this.former = new FormerMembers(options.formerMembers ?? [], limits, now);
     this.purposes = new LinkPurposes(this);
@@ -169,7 +172,7 @@ export class NodeServices {
     this.newcomers = new Newcomers(this);
     this.updates = new Updates(this);
     this.neighbourLinks = new NeighbourLinks(this, now);
-    this.exchangePartner = new ExchangePartner(this.table, this.probes);
+    this.exchangePartner = new ExchangePartner(this.table, this.probes, this.massJoin);
     this.inquiries = new LinkInquiries(this, now);
     this.prober = new Prober(this);
     // A random phase, so that peers started together do not act together for ever.

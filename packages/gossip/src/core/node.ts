@@ -290,6 +290,7 @@ export class Node extends NodeView {
     this.#parts.detector.onPeriod(now);
     this.#parts.refutation.onPeriod(now);
     this.#parts.clockComparison.onPeriod(now);
+    if (this.#parts.massJoin.postponedUntilMs(now) !== undefined) return;
     this.#periods += 1;
     const { exchangePartner, random } = this.#parts;
     const isFar = this.#periods % FAR_EXCHANGE_PERIODS === 0;
@@ -305,6 +306,8 @@ export class Node extends NodeView {
    * has it as a neighbour whom he would tell. It asks again, ever more rarely, within its first period.
    */
   #onCatchUpTimeout(now: number): void {
+    this.#catchUp.atMs = this.#parts.massJoin.postponedUntilMs(now) ?? now;
+    if (now < this.#catchUp.atMs) return;
     const { waitMs } = this.#catchUp;
     const isLast = 2 * waitMs >= this.#parts.timing.pingPeriodMs;
     const atMs = isLast ? Number.POSITIVE_INFINITY : now + 2 * waitMs;

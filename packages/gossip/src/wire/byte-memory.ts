@@ -23,7 +23,9 @@ export interface MemoryBounds {
 
 /** A value and the bytes it was decoded from. */
 export interface Remembered<Value> {
-  readonly bytes: Uint8Array;
+  /** A character for each byte: a typed array would take 200 bytes more. */
+  readonly bytes: string;
+  readonly hash: number;
   readonly value: Value;
   /** Where the value was that came after this one last time; most lists keep their order. */
   nextSlot: number;
@@ -81,10 +83,12 @@ export class ByteMemory<Value> {
   ): Remembered<Value> | undefined {
     if (end - start > this.#bounds.maxBytesEach) return undefined;
     if (SLOTS_EACH * this.#heldCount >= this.#slots.length) this.#grow();
-    const slot = this.#slotOf(source, start, end);
+    const hash = hashBytes(source, start, end);
+    const slot = this.#slotFor(hash);
     if (previous !== undefined) previous.nextSlot = slot;
     const remembered = {
-      bytes: ownBytes(source, start, end),
+      bytes: Buffer.from(source.buffer, source.byteOffset + start, end - start).toString("latin1"),
+      hash,
       value,
       nextSlot: slot,
       isInUse: true,
@@ -95,7 +99,7 @@ export class ByteMemory<Value> {
     return remembered;
   }
 
-  /** Goes round once in {@link FORGOTTEN_AFTER} questions: news is asked for by a few, and never again. */
+  /** Goes round once in {@link FORGOTTEN_AFTER} questions: a rumor is asked for by a few, and never again. */
   #forgetUnused(): void {
     this.#handDue += this.#slots.length;
     while (this.#handDue >= FORGOTTEN_AFTER) {
@@ -123,8 +127,7 @@ export class ByteMemory<Value> {
     this.#hand = 0;
     for (const remembered of held) {
       if (remembered === undefined) continue;
-      const { bytes } = remembered;
-      this.#put(this.#slotOf(bytes, 0, bytes.length), remembered);
+      this.#put(this.#slotFor(remembered.hash), remembered);
     }
   }
 
@@ -154,29 +157,15 @@ export class ByteMemory<Value> {
     return isSecond ? neighbour : undefined;
   }
 
-  /** Where bytes are remembered, or else where they would be. */
-  #slotOf(source: Uint8Array, start: number, end: number): number {
-    const slot = hashBytes(source, start, end) & (this.#slots.length - 1);
-    const first = this.#slots[slot];
-    if (first === undefined || sameBytes(first.bytes, source, start, end)) return slot;
-    const neighbour = slot ^ 1;
-    const second = this.#slots[neighbour];
-    if (second === undefined || sameBytes(second.bytes, source, start, end)) return neighbour;
-    return slot;
+  /** Where bytes with that hash go. */
+  #slotFor(hash: number): number {
+    const slot = hash & (this.#slots.length - 1);
+    return this.#slots[slot] !== undefined && this.#slots[slot ^ 1] === undefined ? slot ^ 1 : slot;
   }
 }
 
 function newSlots<Value>(count: number): (Remembered<Value> | undefined)[] {
   return new Array<Remembered<Value> | undefined>(count);
-}
-
-/**
- * Bytes that can be kept: a copy of what comes from a socket, which is a view of a larger buffer
- * that would be kept alive. Not by `slice`, which on a Buffer gives a view once more.
- */
-function ownBytes(source: Uint8Array, start: number, end: number): Uint8Array {
-  const isWhole = end - start === source.buffer.byteLength;
-  return isWhole ? source : new Uint8Array(source.subarray(start, end));
 }
 
 function hashBytes(source: Uint8Array, start: number, end: number): number {
@@ -187,12 +176,11 @@ function hashBytes(source: Uint8Array, start: number, end: number): number {
   return hash ^ (hash >>> 15);
 }
 
-function sameBytes(held: Uint8Array, source: Uint8Array, start: number, end: number): boolean {
+function sameBytes(held: string, source: Uint8Array, start: number, end: number): boolean {
   const { length } = held;
   if (length !== end - start) return false;
-  if (held === source) return true;
   for (let index = 0; index < length; index += 1) {
-    if (held[index] !== source[start + index]) return false;
+    if (held.charCodeAt(index) !== source[start + index]) return false;
   }
   return true;
 }

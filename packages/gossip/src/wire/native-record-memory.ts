@@ -41,6 +41,12 @@ export class NativeRecordMemory {
 
   /** A whole record as a field with `tag`. */
   write(writer: ByteWriter, tag: number, record: MemberRecord): void {
+    if (record.metadata.size === 0) {
+      // Written as quickly as it is looked up.
+      const start = writer.open(tag);
+      writeWhole(writer, record);
+      return writer.close(start);
+    }
     let bytes = this.#encoded.get(record);
     if (bytes === undefined) {
       this.#writer.reset();

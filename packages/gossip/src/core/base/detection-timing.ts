@@ -60,7 +60,7 @@ export function nativeTiming(timing: Timing, probeTimeoutMs: number): NativeTimi
 }
 
 /** Every so many periods the exchange is with the longest-untouched of all members. */
-export const FAR_EXCHANGE_PERIODS = 60;
+export const FAR_EXCHANGE_PERIODS = 240;
 /** A newcomer exchanges after such a part of a period, and after twice, four and eight times it. */
 export const FIRST_CATCH_UP_PERIODS = 1 / 16;
 /** So many of the live members dial one that failed, on average, in each `reconnectPeriodMs`. */
@@ -119,6 +119,16 @@ export const MAX_REJOIN_BACKOFF_MS = 300_000;
 export const DIFFERENCE_TIMEOUT_MS = 10_000;
 /** How long it is remembered that a declaration which somebody told was contradicted. */
 export const REPORTER_TRUST_MEMORY_MS = 600_000;
+
+// Of discovery/mass-join.ts.
+
+/** A member that started so lately counts towards a mass join. No peer postpones its links for longer. */
+export const MASS_JOIN_MS = 20_000;
+/** Between two batches of new members: so long for each listed member, and at most this part of a period. */
+export const BATCH_PAUSE_PER_MEMBER_MS = 2.5;
+export const MAX_BATCH_PAUSE_PERIODS = 1 / 2;
+/** The list has stopped growing after so many pauses without a new member. */
+export const QUIET_PAUSES = 3;
 
 // Of self/clock-comparison.ts.
 

@@ -12,7 +12,7 @@ const ME = "10.0.0.1:7946";
 const OTHERS = ["10.0.0.2:7946", "10.0.0.3:7946", "10.0.0.4:7946", "10.0.0.5:7946"] as const;
 const [FIRST] = OTHERS;
 const PERIOD_MS = 1_000;
-const ROUND_MS = OTHERS.length * PERIOD_MS;
+const ROUND_MS = 1.25 * OTHERS.length * PERIOD_MS;
 const START_MS = 123_456;
 
 /** A peer that was answered by all its neighbours at the start. */
@@ -23,7 +23,7 @@ function contacts(): ExchangePartner {
     onChange: () => {},
   });
   for (const address of OTHERS) table.merge(nativeRecord(address));
-  const made = new ExchangePartner(table, new Probes());
+  const made = new ExchangePartner(table, new Probes(), { awaitsDial: () => false });
   for (const address of OTHERS) made.onAnswered(address, START_MS);
   return made;
 }
@@ -34,7 +34,7 @@ function due(made: ExchangePartner, afterMs: number): string | undefined {
   return made.dueNeighbour(PERIOD_MS, START_MS + afterMs);
 }
 
-test("nobody is due before as many periods have passed as there are neighbours", () => {
+test("nobody is due before a round has passed", () => {
   expect(due(contacts(), ROUND_MS - PERIOD_MS)).toBeUndefined();
   expect(due(contacts(), ROUND_MS)).toBe(FIRST);
 });

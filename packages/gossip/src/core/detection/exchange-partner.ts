@@ -2,6 +2,7 @@
 // then among all others.
 
 import { type Random, randomIndex } from "../base/random.js";
+import type { MassJoin } from "../discovery/mass-join.js";
 import type { MembershipTable } from "../membership/membership-table.js";
 import type { Probes } from "./pending-probes.js";
 
@@ -12,11 +13,14 @@ import type { Probes } from "./pending-probes.js";
  */
 const OWN_ROUNDS = 2;
 const OWN_PERIODS = 1.5;
+/** A round has so many periods for each neighbour. With 1, neighbours fall due just before their turn, a third more often. */
+const ROUND_PERIODS_EACH = 1.25;
 
 /** The latest exchanges, by member. */
 export class ExchangePartner {
   readonly #table: MembershipTable;
   readonly #probes: Probes;
+  readonly #massJoin: Pick<MassJoin, "awaitsDial">;
   /** When it last answered us, or had its turn. */
   readonly #contacts = new Map<string, number>();
   /** When it last began an exchange with us. */
@@ -24,7 +28,8 @@ export class ExchangePartner {
   /** When anyone last answered us. */
   #answeredAtMs = Number.NEGATIVE_INFINITY;
 
-  constructor(table: MembershipTable, probes: Probes) {
+  constructor(table: MembershipTable, probes: Probes, massJoin: Pick<MassJoin, "awaitsDial">) {
+    this.#massJoin = massJoin;
     this.#table = table;
     this.#probes = probes;
   }
@@ -55,13 +60,13 @@ export class ExchangePartner {
   }
 
   /**
-   * The longest-untouched of our neighbours. Undefined where none is due: each of them is, once in as
-   * many periods as there are of them.
+   * The longest-untouched of our neighbours. Undefined where none is due: each of them is, once a round.
    */
   dueNeighbour(pingPeriodMs: number, now: number): string | undefined {
     const neighbours = this.#table.neighbours();
-    const roundMs = neighbours.size * pingPeriodMs;
-    const latest = (address: string): number => this.#latest(address, roundMs, now);
+    const roundMs = Math.floor(ROUND_PERIODS_EACH * neighbours.size) * pingPeriodMs;
+    const latest = (address: string): number =>
+      this.#massJoin.awaitsDial(address, now) ? now : this.#latest(address, roundMs, now);
     const address = this.#longestUntouched(neighbours, latest);
     if (address === undefined) return undefined;
     const isDue = now - latest(address) >= roundMs - pingPeriodMs / 2;

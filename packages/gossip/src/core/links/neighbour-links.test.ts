@@ -34,6 +34,7 @@ beforeEach(() => {
       table,
       links: new LinkTable(addressOf(0)),
       wallClock: new WallClock(1_000_000, 1_000_000, 86_400_000, 0),
+      massJoin: { postponedUntilMs: () => undefined, awaitsDial: () => false },
       random: seededRandom(1),
       limits: { maxLinks: 16 },
       control: { open: (address) => opened.push(address) },

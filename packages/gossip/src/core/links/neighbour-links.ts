@@ -10,6 +10,7 @@ import { setLatest } from "../base/latest-entries.js";
 import { backoffMs, type Random } from "../base/random.js";
 import { RateLimit } from "../base/rate-limit.js";
 import type { BackoffRange } from "../base/timing.js";
+import type { MassJoin } from "../discovery/mass-join.js";
 import type { MembershipTable } from "../membership/membership-table.js";
 import type { WallClock } from "../self/wall-clock.js";
 import { isHung, type LinkTable } from "./link-table.js";
@@ -22,6 +23,7 @@ export interface NeighbourLinksContext {
   readonly table: MembershipTable;
   readonly links: LinkTable;
   readonly wallClock: WallClock;
+  readonly massJoin: Pick<MassJoin, "postponedUntilMs" | "awaitsDial">;
   readonly random: Random;
   /** It remembers as many failed dials as there may be links. */
   readonly limits: { readonly maxLinks: number };
@@ -58,11 +60,13 @@ export class NeighbourLinks {
 
   /** Links to the neighbours to whom there is none, a few at a time. */
   maintain(now: number): void {
-    const { table, links } = this.#context;
+    const { table, links, massJoin } = this.#context;
     const isChanged = this.#listVersion !== table.listVersion;
     if (!isChanged && now < this.#dueAtMs) return;
     this.#listVersion = table.listVersion;
-    this.#dueAtMs = Number.POSITIVE_INFINITY;
+    const postponedUntilMs = massJoin.postponedUntilMs(now);
+    this.#dueAtMs = postponedUntilMs ?? Number.POSITIVE_INFINITY;
+    if (postponedUntilMs !== undefined) return;
     this.#giveBack();
     for (const address of table.neighbours()) {
       const link = links.to(address);
@@ -131,6 +135,7 @@ export class NeighbourLinks {
 
   /** A newcomer dials; of two that learn of each other together, the smaller id does. */
   #patienceMs(address: string, now: number): number {
+    if (this.#context.massJoin.awaitsDial(address, now)) return NEWCOMER_MS;
     if (now - this.#startedAtMs < NEWCOMER_MS) return 0;
     const { table, wallClock } = this.#context;
     const generation = table.get(address)?.record.generation ?? 0;

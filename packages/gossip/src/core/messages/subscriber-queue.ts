@@ -131,6 +131,7 @@ export class SubscriberQueue {
     const { sequence, publishedAtMs } = message;
     const known = this.#queued.nextOf(log);
     if (known !== undefined && sequence < known) return;
+    // Written out: a spread would cost more than the rest of a delivery.
     const position: Position = {
       origin: log.origin,
       generation: log.generation,

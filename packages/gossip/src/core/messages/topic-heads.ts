@@ -2,7 +2,7 @@
 
 import type { HeldLog, LogTable } from "./log-table.js";
 import type { TopicFrame, TopicHead } from "./topic-frames.js";
-import type { Standing, TopicLink } from "./topic-links.js";
+import type { LogProgress, TopicLink } from "./topic-links.js";
 import { headOf } from "./topic-runs.js";
 import { ANNOUNCE_PERIOD_MS } from "./topic-timing.js";
 
@@ -24,10 +24,10 @@ export class TopicHeads {
   }
 
   /** The other side is told of that log soon. */
-  later(link: TopicLink, held: HeldLog, peerStatus: Standing, now: number): void {
+  later(link: TopicLink, held: HeldLog, progress: LogProgress, now: number): void {
     link.toAnnounce.add(held);
     // Who has not said that it gets them from elsewhere is to ask at once.
-    const isUrgent = peerStatus.mode === "untried";
+    const isUrgent = progress.mode === "untried";
     link.announceAtMs = isUrgent ? now : Math.min(link.announceAtMs, now + ANNOUNCE_PERIOD_MS);
   }
 
@@ -37,11 +37,11 @@ export class TopicHeads {
     const urgent: TopicHead[] = [];
     const others: TopicHead[] = [];
     for (const held of link.toAnnounce) {
-      const peerStatus = link.statusOf(held, held.log.head);
+      const progress = link.progressOf(held, held.log.head);
       const { head } = held.log;
-      if (peerStatus.has >= head || peerStatus.toldHead >= head) continue;
-      peerStatus.toldHead = head;
-      (peerStatus.mode === "untried" ? urgent : others).push(headOf(held, now));
+      if (progress.has >= head || progress.toldHead >= head) continue;
+      progress.toldHead = head;
+      (progress.mode === "untried" ? urgent : others).push(headOf(held, now));
     }
     link.toAnnounce.clear();
     this.tell(link, urgent, true);

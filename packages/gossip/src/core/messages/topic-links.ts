@@ -12,7 +12,7 @@ import { HASHES_PER_SECOND } from "./topic-timing.js";
 export type PushMode = "untried" | "eager" | "lazy";
 
 /** What is known of a log at the other end of a link. */
-export interface Standing {
+export interface LogProgress {
   /** How far the other side has it, or was sent it. */
   has: number;
   /** The lowest sequence number that it can give. */
@@ -40,7 +40,7 @@ export class TopicLink {
   readonly address: string;
   /** Since when the other side is linked to us. */
   readonly sinceMs: number;
-  readonly statuses = new Map<HeldLog, Standing>();
+  readonly logs = new Map<HeldLog, LogProgress>();
   /** Logs with messages that the other side may lack. */
   readonly toPush = new Set<HeldLog>();
   readonly toAnnounce = new Set<HeldLog>();
@@ -57,10 +57,10 @@ export class TopicLink {
   }
 
   /** `has`: how far the other side has the log, where nothing is known of it yet. */
-  statusOf(log: HeldLog, has: number): Standing {
-    let peerStatus = this.statuses.get(log);
-    if (peerStatus === undefined) {
-      peerStatus = {
+  progressOf(log: HeldLog, has: number): LogProgress {
+    let progress = this.logs.get(log);
+    if (progress === undefined) {
+      progress = {
         has,
         base: 1,
         lostAtMs: undefined,
@@ -72,9 +72,9 @@ export class TopicLink {
         prunedAtMs: undefined,
         unanswered: 0,
       };
-      this.statuses.set(log, peerStatus);
+      this.logs.set(log, progress);
     }
-    return peerStatus;
+    return progress;
   }
 
   /** Whether one more hash is to be compared: that costs a pass over all logs. */
@@ -84,7 +84,7 @@ export class TopicLink {
   }
 
   forget(log: HeldLog): void {
-    this.statuses.delete(log);
+    this.logs.delete(log);
     this.toPush.delete(log);
     this.toAnnounce.delete(log);
   }

@@ -16,6 +16,7 @@ export function mostOf(a: Retention, b: Retention): Retention {
   };
 }
 
+/** What is kept beyond the retention, for at most {@link REPAIR_MS}. */
 export const REPAIR_BYTES = 4 * 1_024 * 1_024;
 /** Messages beyond a hole that are kept until it is filled, and their bytes. */
 export const MAX_EARLY = 4_096;
@@ -66,7 +67,7 @@ export class TopicLog {
   retention: Retention;
   /** When its first message was published; undefined where nobody knows. */
   bornAtMs: number | undefined;
-  /** From `#first` on; those before `#start` are dead. */
+  /** From `#first` on; those before `#start` are gone. */
   #messages: (TopicMessage | undefined)[] = [];
   #start = 0;
   #first = 1;
@@ -140,6 +141,19 @@ export class TopicLog {
     return sequence < this.#first
       ? undefined
       : this.#messages[this.#start + sequence - this.#first];
+  }
+
+  /** The bytes of the payloads after that message; it counts no further once they are above `enough`. */
+  bytesAfter(before: number, enough: number): number {
+    let bytes = 0;
+    for (
+      let next = Math.max(before + 1, this.#first);
+      next <= this.head && bytes <= enough;
+      next += 1
+    ) {
+      bytes += this.get(next)?.payload.length ?? 0;
+    }
+    return bytes;
   }
 
   /** Whether that message is there, was there, or is given up. */

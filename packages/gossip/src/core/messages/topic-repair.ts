@@ -2,7 +2,7 @@
 
 import type { HeldLog } from "./log-table.js";
 import type { LogId, TopicRequest } from "./topic-frames.js";
-import type { Standing, TopicLink } from "./topic-links.js";
+import type { LogProgress, TopicLink } from "./topic-links.js";
 import type { TopicLog } from "./topic-log.js";
 import { ANSWER_TIMEOUT_MS, LOSS_DELAY_MS, MAX_UNANSWERED } from "./topic-timing.js";
 
@@ -20,7 +20,7 @@ export interface RepairContext {
 /** One that claims to have more than we have. */
 interface Claim {
   readonly link: TopicLink;
-  readonly peerStatus: Standing;
+  readonly progress: LogProgress;
 }
 
 /** The logs of which something is missing. */
@@ -54,11 +54,11 @@ export class TopicRepair {
   }
 
   /** Whoever was asked said something: it may have given what comes next, or no longer have it. */
-  onAnswer(held: HeldLog, peerStatus: Standing, hasGiven: boolean, now: number): void {
-    if (peerStatus.base > held.log.head + 1) held.asked = undefined;
+  onAnswer(held: HeldLog, progress: LogProgress, hasGiven: boolean, now: number): void {
+    if (progress.base > held.log.head + 1) held.asked = undefined;
     else if (!hasGiven) return;
     else if (held.asked !== undefined) held.asked.atMs = now;
-    peerStatus.unanswered = 0;
+    progress.unanswered = 0;
   }
 
   /** Messages came. */
@@ -67,12 +67,12 @@ export class TopicRepair {
     if (held.log.firstEarly === undefined && this.#claims(held).length === 0) this.forget(held);
   }
 
-  /** Has another neighbour bring the messages of a log, since the one that did is dead. */
+  /** Has another neighbour bring the messages of a log, since the one that did is gone. */
   graft(held: HeldLog): void {
     let best: Claim | undefined;
     for (const link of this.#context.links.values()) {
-      const peerStatus = link.statusOf(held, 0);
-      if (peerStatus.has > (best?.peerStatus.has ?? -1)) best = { link, peerStatus };
+      const progress = link.progressOf(held, 0);
+      if (progress.has > (best?.progress.has ?? -1)) best = { link, progress };
     }
     if (best !== undefined) this.#ask(held, best);
   }
@@ -130,8 +130,8 @@ export class TopicRepair {
     const before = log.head;
     let end = log.firstEarly ?? Number.POSITIVE_INFINITY;
     let lostAtMs: number | undefined;
-    for (const { peerStatus } of claims) {
-      if (peerStatus.base < end) [end, lostAtMs] = [peerStatus.base, peerStatus.lostAtMs];
+    for (const { progress } of claims) {
+      if (progress.base < end) [end, lostAtMs] = [progress.base, progress.lostAtMs];
     }
     log.loseBefore(end, lostAtMs);
     held.behindSinceMs = now;
@@ -141,25 +141,25 @@ export class TopicRepair {
   }
 
   #noteUnanswered(held: HeldLog): void {
-    const peerStatus = this.#context.links.get(held.asked?.linkId ?? 0)?.statuses.get(held);
+    const progress = this.#context.links.get(held.asked?.linkId ?? 0)?.logs.get(held);
     held.asked = undefined;
-    if (peerStatus !== undefined) peerStatus.unanswered += 1;
+    if (progress !== undefined) progress.unanswered += 1;
   }
 
   #claims(held: HeldLog): Claim[] {
     const claims: Claim[] = [];
     for (const link of this.#context.links.values()) {
-      const peerStatus = link.statuses.get(held);
-      if (peerStatus === undefined || peerStatus.has <= held.log.head) continue;
-      if (peerStatus.unanswered < MAX_UNANSWERED) claims.push({ link, peerStatus });
+      const progress = link.logs.get(held);
+      if (progress === undefined || progress.has <= held.log.head) continue;
+      if (progress.unanswered < MAX_UNANSWERED) claims.push({ link, progress });
     }
     return claims;
   }
 
-  #ask(held: HeldLog, { link, peerStatus }: Claim): void {
+  #ask(held: HeldLog, { link, progress }: Claim): void {
     const { topic, origin, generation } = held.id;
     const { log } = held;
-    peerStatus.prunedAtMs = undefined;
+    progress.prunedAtMs = undefined;
     held.parent = link.id;
     const wanted = { topic, origin, generation, from: log.isFresh ? 0 : log.head + 1 };
     const others = this.#wanted.get(link);
@@ -172,9 +172,9 @@ export class TopicRepair {
 function giverOf(claims: readonly Claim[], { isFresh, head }: TopicLog): Claim | undefined {
   let giver: Claim | undefined;
   for (const claim of claims) {
-    const { base, has, unanswered } = claim.peerStatus;
+    const { base, has, unanswered } = claim.progress;
     if (base > (isFresh ? has : head + 1)) continue;
-    if (unanswered < (giver?.peerStatus.unanswered ?? Number.POSITIVE_INFINITY)) giver = claim;
+    if (unanswered < (giver?.progress.unanswered ?? Number.POSITIVE_INFINITY)) giver = claim;
   }
   return giver;
 }

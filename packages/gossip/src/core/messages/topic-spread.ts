@@ -7,7 +7,7 @@ import type { RejectionReason } from "../base/rejection.js";
 import type { HeldLog, LogTable } from "./log-table.js";
 import type { LogBase, LogId, Retention, TopicFrame, TopicHead, TopicRun } from "./topic-frames.js";
 import { TopicHeads } from "./topic-heads.js";
-import { type Standing, TopicLink } from "./topic-links.js";
+import { type LogProgress, TopicLink } from "./topic-links.js";
 import { heldBytesOf, mostOf, REPAIR_BYTES } from "./topic-log.js";
 import { TopicRepair } from "./topic-repair.js";
 import { baseOf, bytesOf, MESSAGE_BYTES, runOf } from "./topic-runs.js";
@@ -151,9 +151,9 @@ export class TopicSpread {
   isOverrun(held: HeldLog, bytes: number): boolean {
     const { log } = held;
     if (log.repairBytes + bytes <= REPAIR_BYTES) return false;
-    for (const { statuses } of this.#links.values()) {
-      const peerStatus = statuses.get(held);
-      if (peerStatus !== undefined && peerStatus.mode !== "lazy" && peerStatus.has < log.first)
+    for (const { logs } of this.#links.values()) {
+      const progress = logs.get(held);
+      if (progress !== undefined && progress.mode !== "lazy" && progress.has < log.first)
         return true;
     }
     return false;
@@ -164,7 +164,7 @@ export class TopicSpread {
     const { log } = held;
     if (this.#isSpare(held, before, now)) held.spareHead = log.head;
     for (const link of this.#links.values()) {
-      if (link.statusOf(held, before).has < log.head) link.toPush.add(held);
+      if (link.progressOf(held, before).has < log.head) link.toPush.add(held);
     }
   }
 
@@ -199,11 +199,8 @@ export class TopicSpread {
 
   /** While little is said, a copy over each link makes it quick and sure. */
   #isSpare({ log }: HeldLog, before: number, now: number): boolean {
-    let bytes = 0;
-    for (let sequence = Math.max(before + 1, log.first); sequence <= log.head; sequence += 1) {
-      bytes += log.get(sequence)?.payload.length ?? 0;
-      if (bytes > SMALL_BYTES) return false;
-    }
+    const bytes = log.bytesAfter(before, SMALL_BYTES);
+    if (bytes > SMALL_BYTES) return false;
     const copies = this.#links.size;
     const left = this.#spareCopies.left(now);
     // A message that finds too few takes those too: under a steady load none add up, and all go along the tree.
@@ -236,7 +233,7 @@ export class TopicSpread {
         runs.push(run);
         room -= MESSAGE_BYTES + bytesOf(run);
         // A publisher's next life is not to come before the rest of this one.
-        if (link.statusOf(held, held.log.head).has < held.log.head) room = 0;
+        if (link.progressOf(held, held.log.head).has < held.log.head) room = 0;
         if (room <= 0) break;
       }
     }
@@ -247,23 +244,23 @@ export class TopicSpread {
   /** The next messages of a log for that link; undefined when there are none, or they are announced instead. */
   #nextRun(link: TopicLink, held: HeldLog, room: number, now: number): TopicRun | undefined {
     const { log, spareHead } = held;
-    const peerStatus = link.statusOf(held, log.head);
-    if (peerStatus.has >= log.head) return undefined;
-    const isAsked = peerStatus.has < peerStatus.askedTo;
+    const progress = link.progressOf(held, log.head);
+    if (progress.has >= log.head) return undefined;
+    const isAsked = progress.has < progress.askedTo;
     const isSpare = !isAsked && spareHead >= log.head;
-    const isLastWord = this.#isLeaving && held.isOwn && peerStatus.mode === "untried";
-    if (!isAsked && !isSpare && !isLastWord && !isPushed(peerStatus, held, now)) {
-      this.#heads.later(link, held, peerStatus, now);
+    const isLastWord = this.#isLeaving && held.isOwn && progress.mode === "untried";
+    if (!isAsked && !isSpare && !isLastWord && !isPushed(progress, held, now)) {
+      this.#heads.later(link, held, progress, now);
       return undefined;
     }
-    const first = Math.max(peerStatus.has + 1, log.first);
+    const first = Math.max(progress.has + 1, log.first);
     const run = runOf(
       held,
-      { first, base: Math.max(log.first, peerStatus.givenFrom), room, isSpare },
+      { first, base: Math.max(log.first, progress.givenFrom), room, isSpare },
       now,
     );
     log.onSent(first, now);
-    peerStatus.has = first + run.messages.length - 1;
+    progress.has = first + run.messages.length - 1;
     return run;
   }
 
@@ -274,26 +271,26 @@ export class TopicSpread {
     if (held === undefined) return;
     const { log, id } = held;
     log.trim(now);
-    const peerStatus = link.statusOf(held, 0);
+    const progress = link.progressOf(held, 0);
     const from = wanted.from === 0 ? log.firstSince(link.sinceMs) : wanted.from;
-    peerStatus.givenFrom = wanted.from === 0 ? from : 1;
-    peerStatus.mode = "eager";
+    progress.givenFrom = wanted.from === 0 ? from : 1;
+    progress.mode = "eager";
     if (from > log.head + 1) return;
-    peerStatus.has = from - 1;
+    progress.has = from - 1;
     if (from > log.head && wanted.from === 0) {
       // Nothing is retained: whoever asks is to know that it need not wait.
       const head = { ...id, ...baseOf(log, from, now), head: log.head };
       this.#heads.tell(link, [head], true);
       return;
     }
-    peerStatus.askedTo = log.head;
+    progress.askedTo = log.head;
     link.toPush.add(held);
     link.nextPushAtMs = 0;
   }
 
   #onPruned(link: TopicLink, id: LogId): void {
     const held = this.#context.table.find(id);
-    if (held !== undefined) link.statusOf(held, held.log.head).mode = "lazy";
+    if (held !== undefined) link.progressOf(held, held.log.head).mode = "lazy";
   }
 
   /** Another tells how far it has a log. */
@@ -304,13 +301,13 @@ export class TopicSpread {
     if (isOver && table.find(head) === undefined) return;
     const held = this.#logOf(link, head, head.head, now);
     if (held === undefined) return;
-    const peerStatus = link.statusOf(held, head.head);
-    peerStatus.has = Math.max(peerStatus.has, head.head);
-    tellBase(peerStatus, head, now);
+    const progress = link.progressOf(held, head.head);
+    progress.has = Math.max(progress.has, head.head);
+    tellBase(progress, head, now);
     if (head.base > 1) held.log.bornAtMs ??= now - head.bornAgeMs;
     const isEmpty = head.base > head.head;
     if (isEmpty && held.asked?.linkId === link.id) {
-      this.#repair.onAnswer(held, peerStatus, false, now);
+      this.#repair.onAnswer(held, progress, false, now);
     }
     if (head.head > held.log.head) this.#repair.begin(held, isUrgent ? 0 : GRAFT_DELAY_MS, now);
   }
@@ -327,27 +324,27 @@ export class TopicSpread {
     const held = this.#logOf(link, run, last, now);
     if (held === undefined) return false;
     const { log } = held;
-    const peerStatus = link.statusOf(held, last);
-    peerStatus.has = Math.max(peerStatus.has, last);
+    const progress = link.progressOf(held, last);
+    progress.has = Math.max(progress.has, last);
     // What we asked for was sent after that: an age is not to look less by the time that it was on its way.
     const askedAtMs = held.asked?.linkId === link.id ? held.asked.atMs : undefined;
-    tellBase(peerStatus, run, now);
+    tellBase(progress, run, now);
     if (run.base > 1) log.bornAtMs ??= (askedAtMs ?? now) - run.bornAgeMs;
     const before = log.head;
     log.retention = this.#retentionOf(held, link, run.retention);
     // Of a log that is new here, what the neighbour does not have is over.
-    if (log.isFresh && run.first === run.base) log.loseBefore(run.first, peerStatus.lostAtMs);
+    if (log.isFresh && run.first === run.base) log.loseBefore(run.first, progress.lostAtMs);
     const count = this.#add(held, run, now);
     held.copies += run.messages.length;
-    if (askedAtMs !== undefined) this.#repair.onAnswer(held, peerStatus, log.head > before, now);
+    if (askedAtMs !== undefined) this.#repair.onAnswer(held, progress, log.head > before, now);
     if (log.head > before) {
-      if (peerStatus.prunedAtMs === undefined) held.parent = link.id;
+      if (progress.prunedAtMs === undefined) held.parent = link.id;
       this.spread(held, before, now);
     }
     if (log.head < last) this.#repair.begin(held, log.isFresh ? 0 : GRAFT_DELAY_MS, now);
     else this.#repair.onProgress(held);
     this.#context.onUpdate(held, now);
-    return count === 0 && !run.isSpare && this.#isUnneeded(link, held, peerStatus, now);
+    return count === 0 && !run.isSpare && this.#isUnneeded(link, held, progress, now);
   }
 
   /** Puts messages into their log; returns how many were new. */
@@ -375,13 +372,13 @@ export class TopicSpread {
   }
 
   /** Whether all that this link brings comes sooner over another one. */
-  #isUnneeded(link: TopicLink, held: HeldLog, peerStatus: Standing, now: number): boolean {
+  #isUnneeded(link: TopicLink, held: HeldLog, progress: LogProgress, now: number): boolean {
     const { parent } = held;
     if (parent === undefined || parent === link.id || held.asked?.linkId === link.id) return false;
-    if (peerStatus.prunedAtMs !== undefined && now - peerStatus.prunedAtMs < ANSWER_TIMEOUT_MS) {
+    if (progress.prunedAtMs !== undefined && now - progress.prunedAtMs < ANSWER_TIMEOUT_MS) {
       return false;
     }
-    peerStatus.prunedAtMs = now;
+    progress.prunedAtMs = now;
     return true;
   }
 
@@ -421,19 +418,19 @@ export class TopicSpread {
   }
 }
 
-function tellBase(peerStatus: Standing, { base, lostAgeMs }: LogBase, now: number): void {
-  peerStatus.base = base;
-  peerStatus.lostAtMs = base === 1 ? undefined : now - lostAgeMs;
+function tellBase(progress: LogProgress, { base, lostAgeMs }: LogBase, now: number): void {
+  progress.base = base;
+  progress.lostAtMs = base === 1 ? undefined : now - lostAgeMs;
 }
 
 /** Whether messages go over a link at once that were not asked for. */
-function isPushed(peerStatus: Standing, { log }: HeldLog, now: number): boolean {
-  const { mode, has, triedAtMs } = peerStatus;
+function isPushed(progress: LogProgress, { log }: HeldLog, now: number): boolean {
+  const { mode, has, triedAtMs } = progress;
   if (mode !== "untried") return mode === "eager";
-  peerStatus.triedAtMs ??= now;
-  const isLarge = (log.get(has + 1)?.payload.length ?? 0) > SMALL_BYTES;
+  progress.triedAtMs ??= now;
+  const isLarge = log.bytesAfter(has, SMALL_BYTES) > SMALL_BYTES;
   if (triedAtMs === undefined || now - triedAtMs < SETTLED_MS) return !isLarge;
   // Nobody objected to what was sent, or wanted what was announced.
-  peerStatus.mode = isLarge ? "lazy" : "eager";
+  progress.mode = isLarge ? "lazy" : "eager";
   return !isLarge;
 }

@@ -50,7 +50,7 @@ export const GUEST_MS = 10_000;
 // Of messages/topic-log.ts.
 
 /**
- * What is beyond its retention is kept for so long, and up to so many bytes, for neighbours that have not got
+ * What is beyond its retention is kept for so long, for neighbours that have not got
  * it yet: a burst may be longer than what is retained. The time counts from its arrival, or a peer would drop a
  * message that was long on its way before it could pass it on.
  */

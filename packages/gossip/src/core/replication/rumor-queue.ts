@@ -61,9 +61,15 @@ export class RumorQueue<Entry> {
 
   /**
    * Adds a change, which came by a link of `from` or began here. When too many wait, the oldest is
-   * left to the exchanges.
+   * left to the exchanges. It leaves `pauseMs` after the last flush, or with a more urgent one.
    */
-  add(record: Entry, from: string | undefined, unconfirmed: boolean, now: number): void {
+  add(
+    record: Entry,
+    from: string | undefined,
+    unconfirmed: boolean,
+    now: number,
+    pauseMs = RUMOR_FLUSH_MS,
+  ): void {
     const key = this.#keyOf(record);
     // Deltas of one key build on each other: the one that waits goes with the new one as a whole.
     const first = from === undefined;
@@ -71,7 +77,13 @@ export class RumorQueue<Entry> {
     const ageMs = first ? 0 : undefined;
     const rumor = { record, first, unconfirmed, knownBy, addedAtMs: now, ageMs };
     setLatest(this.#rumors, key, rumor, this.#limit);
-    this.#flushAtMs ??= Math.max(now, this.#flushedAtMs + RUMOR_FLUSH_MS);
+    const dueAtMs = Math.max(now, this.#flushedAtMs + pauseMs);
+    this.#flushAtMs = Math.min(this.#flushAtMs ?? dueAtMs, dueAtMs);
+  }
+
+  /** All that wait. */
+  *records(): Generator<Entry> {
+    for (const { record } of this.#rumors.values()) yield record;
   }
 
   /** The rumor that waits of that key. */

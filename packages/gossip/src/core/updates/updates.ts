@@ -8,6 +8,7 @@ import type { Limits } from "../base/limits.js";
 import type { RejectionCounter } from "../base/rejection.js";
 import type { Detector } from "../detection/detector.js";
 import type { Prober } from "../detection/prober.js";
+import type { MassJoin } from "../discovery/mass-join.js";
 import type { Frame, Rumors } from "../links/frames.js";
 import { isHung, type LinkState, type LinkTable } from "../links/link-table.js";
 import type { History } from "../membership/history.js";
@@ -45,6 +46,7 @@ export interface UpdatesContext {
   readonly timing: NativeTiming;
   readonly peerStatistics: PeerStatistics;
   readonly detector: Detector;
+  readonly massJoin: MassJoin;
   readonly prober: Prober;
   readonly admission: RecordAdmission;
   send(link: LinkState, frame: Frame): void;
@@ -225,7 +227,7 @@ export class Updates {
     { from, passOn }: Source,
     now: number,
   ): boolean {
-    const { table, rumors, links } = this.#context;
+    const { table, rumors, links, massJoin } = this.#context;
     const waiting = rumors.waiting(record.address);
     const isNew = table.isNew(record.address);
     const before = table.get(record.address)?.record;
@@ -241,10 +243,13 @@ export class Updates {
     if (before !== undefined && !isNew) this.#disputedInfo.onChanged(before, merged, now);
     if (isNew) this.#context.newcomers.onMerged(merged, from, now);
     this.#note(merged, from, now);
+    const isJoin = isUnheard && merged.status === "live";
+    if (isJoin) massJoin.onNewMember(merged, from, now);
     // A newcomer is given the whole list by the only one that it is linked to.
     if (!passOn || !links.hasReadyBeside(from)) return true;
     const isAsSent = waiting === undefined && merged.version === sent?.version;
-    rumors.add(isAsSent ? sent : wholeRecord(merged), from, false, now);
+    const pauseMs = isJoin ? massJoin.pauseMs(now) : undefined;
+    rumors.add(isAsSent ? sent : wholeRecord(merged), from, false, now, pauseMs);
     // Who joins hears of newcomers later than whoever lets it join.
     const teacher = isUnheard ? this.#context.newcomers.teacher(now) : undefined;
     if (teacher !== undefined) rumors.noteKnown(record.address, teacher);
@@ -371,12 +376,10 @@ export class Updates {
 
   /** Sends the rumors that wait. */
   flush(now: number): void {
-    const { table, links } = this.#context;
+    const { table, links, rumors, massJoin } = this.#context;
     const neighbours = [...table.neighbours()];
-    this.flushTo(
-      neighbours.filter((address) => links.to(address) !== undefined),
-      now,
-    );
+    const linked = neighbours.filter((address) => links.to(address) !== undefined);
+    this.flushTo([...linked, ...massJoin.extraReceivers(rumors.records(), now)], now);
   }
 
   /** Sends the rumors that wait to these, to whom there are links. */

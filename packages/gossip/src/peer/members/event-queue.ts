@@ -126,7 +126,8 @@ export class EventReaders {
 
   onEvent(event: MemberEvent): void {
     if (this.#queues.size === 0) return;
-    const timed = { ...event, at: this.#wallClockMs() };
+    // The spread comes last: V8 is several times slower where a key follows it.
+    const timed = { at: this.#wallClockMs(), ...event };
     for (const queue of this.#queues) this.#dropped += queue.push(timed);
   }
 

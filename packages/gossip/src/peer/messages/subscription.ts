@@ -172,8 +172,8 @@ function eventOf(
   const { encoding, clock, sequence, payload } = item.message;
   const from = item.log.origin;
   const id = messageId(item.log, sequence);
-  // A copy: what is held here is given to others too.
-  const data = payload.slice();
+  // A copy: what is held here is given to others too. JSON is only parsed.
+  const data = schema !== undefined && encoding === "json" ? payload : payload.slice();
   const messageOf = (value: unknown) =>
     resultOf({ type: "message", value, from, id, clock }, place);
   if (schema === undefined) return Promise.resolve(messageOf(data));

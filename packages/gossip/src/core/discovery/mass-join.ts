@@ -1,0 +1,110 @@
+// A mass join: most members are starting right now. Ring neighbours change with each of them, so links to neighbours would be
+// opened only to be closed. Until the list stops growing, new members travel in batches over the links to the seeds.
+
+import {
+  BATCH_PAUSE_PER_MEMBER_MS,
+  MASS_JOIN_MS,
+  MAX_BATCH_PAUSE_PERIODS,
+  type NativeTiming,
+  NEWCOMER_MS,
+  QUIET_PAUSES,
+  RUMOR_FLUSH_MS,
+} from "../base/detection-timing.js";
+import { hashText } from "../base/fingerprint.js";
+import { RateLimit } from "../base/rate-limit.js";
+import { type LinkTable } from "../links/link-table.js";
+import type { MemberRecord } from "../membership/member-record.js";
+import type { MembershipTable } from "../membership/membership-table.js";
+import { mostBytesOf } from "../membership/record-size.js";
+import { FULL_MESH_MEMBERS } from "../membership/rings.js";
+import type { WallClock } from "../self/wall-clock.js";
+
+/** Rumors to peers that are no neighbours. Beyond it they see no growth, and link to their neighbours. */
+export const MASS_JOIN_BYTES_PER_SECOND = 8_388_608;
+/** What a frame counts for beside its records. */
+const FRAME_COST_BYTES = 2_048;
+
+/** What it works on. */
+export interface MassJoinContext {
+  readonly table: MembershipTable;
+  readonly links: LinkTable;
+  readonly wallClock: WallClock;
+  readonly timing: NativeTiming;
+}
+
+/** What one peer sees of a mass join. */
+export class MassJoin {
+  readonly #context: MassJoinContext;
+  readonly #startedAtMs: number;
+  readonly #budget: RateLimit;
+  /** Members that have just started, in a series without a long gap. */
+  #count = 0;
+  #grownAtMs = Number.NEGATIVE_INFINITY;
+  /** Who told us of the first of them, and so is to tell us of the rest. */
+  #source = "";
+
+  constructor(context: MassJoinContext, now: number) {
+    this.#context = context;
+    this.#startedAtMs = now;
+    this.#budget = new RateLimit(MASS_JOIN_BYTES_PER_SECOND, now);
+  }
+
+  /** `from` told us of a live member that we had never heard of. */
+  onNewMember({ generation }: MemberRecord, from: string, now: number): void {
+    if (this.#context.wallClock.wallMs(now) - generation > MASS_JOIN_MS) return;
+    if (now - this.#grownAtMs > NEWCOMER_MS) [this.#count, this.#source] = [0, from];
+    this.#count += 1;
+    this.#grownAtMs = now;
+    const link = this.#context.links.readyTo(this.#source);
+    if (link !== undefined && this.postponedUntilMs(now) !== undefined) link.usedAtMs = now;
+  }
+
+  /** True during one, and while the overlay forms after it. */
+  #isOn(now: number): boolean {
+    return now - this.#grownAtMs <= NEWCOMER_MS && 2 * this.#count >= this.#context.table.liveCount;
+  }
+
+  /** How long rumors of new members wait for each other. */
+  pauseMs(now: number): number {
+    const { table, timing } = this.#context;
+    if (!this.#isLarge(now)) return RUMOR_FLUSH_MS;
+    return Math.min(
+      BATCH_PAUSE_PER_MEMBER_MS * table.liveCount,
+      MAX_BATCH_PAUSE_PERIODS * timing.pingPeriodMs,
+    );
+  }
+
+  /** Until when this peer opens no links to neighbours and begins no exchanges; undefined where it does. */
+  postponedUntilMs(now: number): number | undefined {
+    if (!this.#isLarge(now) || this.#context.links.readyTo(this.#source) === undefined)
+      return undefined;
+    const quietAtMs = this.#grownAtMs + QUIET_PAUSES * this.pauseMs(now);
+    const untilMs = Math.min(quietAtMs, this.#startedAtMs + MASS_JOIN_MS);
+    return now < untilMs ? untilMs : undefined;
+  }
+
+  /** True where it is for that neighbour to dial: all begin at once, and would link each pair twice. Each dials about half. */
+  awaitsDial(address: string, now: number): boolean {
+    const { table, links } = this.#context;
+    if (!this.#isLarge(now) || links.to(address) !== undefined) return false;
+    const own = table.own.address;
+    const isSmallerDialling = ((hashText(own, 0) ^ hashText(address, 0)) & 1) === 0;
+    return isSmallerDialling === address < own;
+  }
+
+  /** The linked peers that get these rumors beside the neighbours, as many as the budget allows. */
+  extraReceivers(records: Iterable<MemberRecord>, now: number): readonly string[] {
+    if (!this.#isOn(now)) return [];
+    const { table, links } = this.#context;
+    let bytes = FRAME_COST_BYTES;
+    for (const record of records) bytes += mostBytesOf(record);
+    return links
+      .readyAddresses()
+      .filter((address) => !table.neighbours().has(address) && this.#budget.take(now, bytes));
+  }
+
+  /** In a full mesh no link is opened in vain. */
+  #isLarge(now: number): boolean {
+    return this.#context.table.liveCount > FULL_MESH_MEMBERS && this.#isOn(now);
+  }
+}
