@@ -1,33 +1,66 @@
 // How the tests run: the quick ones in `npm test`, all in `npm run test:all`, and on other versions of Node in
 // `npm run test:node`.
+import { readdirSync, readFileSync } from "node:fs";
 import { availableParallelism } from "node:os";
 import { fileURLToPath } from "node:url";
 import { defineConfig } from "vitest/config";
 
 /** What takes more than ten seconds a file; `npm run test:all` runs it too. */
 const LONG = [
+  "packages/gossip/src/simulator/fault-plan.test.ts",
   "test/bad-input/calls.test.ts",
+  "test/bad-input/floods.test.ts",
+  "test/bad-input/versions.test.ts",
   "test/cli/agent.test.ts",
   "test/cli/asking.test.ts",
   "test/cli/bad-input.test.ts",
   "test/cli/certs.test.ts",
+  "test/cli/completion.test.ts",
   "test/cli/data-dir.test.ts",
   "test/cli/demo.test.ts",
+  "test/cli/formats.test.ts",
   "test/cli/simulate.test.ts",
   "test/cli/stalled-log.test.ts",
   "test/docs/commands.test.ts",
   "test/docs/guide.test.ts",
   "test/fuzz/attacks.test.ts",
-  "test/interop/forged.test.ts",
   "test/interop/dead-peers.test.ts",
+  "test/interop/forged.test.ts",
+  "test/interop/going.test.ts",
   "test/interop/harmless.test.ts",
+  "test/interop/returning.test.ts",
   "test/mutants/tools.test.ts",
+  "test/native/deceits.test.ts",
   "test/native/found-faults.test.ts",
+  "test/native/hostile-member.test.ts",
+  "test/native/large-lists.test.ts",
+  "test/native/long-absences.test.ts",
+  "test/native/losses.test.ts",
+  "test/native/splits.test.ts",
+  "test/scenarios/coming-back.test.ts",
   "test/scenarios/vanished-host.test.ts",
+  "test/simulator/applications.test.ts",
   "test/simulator/experiments.test.ts",
+  "test/simulator/invariants.test.ts",
   "test/simulator/more-random-runs.test.ts",
+  "test/simulator/native-invariants.test.ts",
+  "test/simulator/promises.test.ts",
+  "test/transport/leaving-nothing.test.ts",
 ];
 const APART = ["test/browser/**", "test/faults/**", "test/packed/**"];
+
+/** What runs once more with `detector: "worker"`. */
+const WITH_WORKER = [
+  "test/scenarios/{coming-back,data-dir,events,figures,leaving,members,owners,requests,topics}.test.ts",
+  "test/security/tls-cluster.test.ts",
+];
+/** Files that replace modules or globals, or count what their process holds, need a process of their own. */
+const NEEDS_A_PROCESS =
+  /\bvi\.(?!fn|waitFor)|prototype\b|getActiveResourcesInfo|memoryUsage|process\.(on|env)|node:(inspector|v8|async_hooks)/;
+const ISOLATED = ["packages/gossip/src", "packages/agent/src", "test"]
+  .flatMap((folder) => readdirSync(folder, { recursive: true }).map((file) => `${folder}/${file}`))
+  .filter((file) => file.endsWith(".test.ts") && NEEDS_A_PROCESS.test(readFileSync(file, "utf8")));
+const NOT_QUICK = ["test/truth/**", ...APART, ...LONG];
 
 function sourceOf(path: string): string {
   return `${fileURLToPath(new URL("packages/", import.meta.url))}${path}`;
@@ -61,8 +94,28 @@ export default defineConfig({
         test: {
           name: "tests",
           include: ["packages/*/src/**/*.test.ts", "test/**/*.test.ts"],
-          exclude: ["test/truth/**", ...APART, ...LONG],
+          exclude: [...NOT_QUICK, ...ISOLATED],
+          // To load the library anew for each file would take as long as the tests.
+          isolate: false,
           sequence: { groupOrder: 0 },
+        },
+      },
+      {
+        extends: true,
+        test: {
+          name: "isolated",
+          include: ISOLATED,
+          exclude: NOT_QUICK,
+          sequence: { groupOrder: 0 },
+        },
+      },
+      {
+        extends: true,
+        test: {
+          name: "worker",
+          include: WITH_WORKER,
+          env: { TEST_DETECTOR: "worker" },
+          sequence: { groupOrder: 1 },
         },
       },
       {

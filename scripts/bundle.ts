@@ -8,10 +8,14 @@ import { build, type Plugin, transform } from "esbuild";
 /** The folders of the packages. */
 export const PACKAGES = ["packages/gossip", "packages/agent"] as const;
 
-/** What runs as a program or a thread, and so is in no `exports`. */
+/** What is started or loaded by its path, and so is in no `exports`. */
 const PROGRAMS = {
-  "packages/gossip": [],
-  "packages/agent": ["src/cli/main.ts", "src/cli/simulate/run-worker.ts"],
+  "packages/gossip": ["src/peer/worker/worker-main.ts"],
+  "packages/agent": [
+    "src/cli/main.ts",
+    "src/cli/simulate/run-worker.ts",
+    "src/admin/admin-servers.ts",
+  ],
 };
 
 /** V8 keeps the text of all code in memory. The types and the source maps keep the comments. */

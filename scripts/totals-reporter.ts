@@ -6,7 +6,7 @@ import { relative } from "node:path";
 import type { Reporter, SerializedError, TestModule, TestSpecification } from "vitest/node";
 
 /** What a quick file takes on the average, of one core. */
-const SECONDS_A_FILE = 2;
+const SECONDS_A_FILE = 1.2;
 /** Fewer are not worth a word. */
 const MANY_FILES = 50;
 

@@ -2,7 +2,7 @@
 // a crowd.
 
 import { monitorEventLoopDelay } from "node:perf_hooks";
-import { startAdmin } from "../../packages/agent/src/admin/admin.js";
+import { startAdmin } from "../../packages/agent/src/admin/start-admin.js";
 import { NativeBase } from "../../packages/gossip/src/core/membership/shared-members.js";
 import { realEnvironment } from "../../packages/gossip/src/peer/environment.js";
 import { resolveOptions } from "../../packages/gossip/src/peer/options/options.js";

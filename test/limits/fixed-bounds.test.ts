@@ -38,6 +38,7 @@ import { InboundLink } from "../../packages/gossip/src/transport/inbound-link.js
 import { InboundStream } from "../../packages/gossip/src/transport/inbound-stream.js";
 import { MemoryNetwork, MemoryTransport } from "../../packages/gossip/src/transport/memory.js";
 import * as platformTimers from "../../packages/gossip/src/transport/platform-timers.js";
+import { ReadingTurns } from "../../packages/gossip/src/transport/reading-turns.js";
 import { ByteWriter } from "../../packages/gossip/src/wire/byte-writer.js";
 import { HEALTH_WATCH_METHOD } from "../../packages/gossip/src/wire/health-check.js";
 import { deflated } from "../../packages/gossip/src/wire/native-deflate.js";
@@ -146,12 +147,10 @@ function bearsLatePieces(count: number): boolean {
   const stream = Object.assign(new EventEmitter(), acts);
   const unfinished = new CallerShares(MIB, NOTHING);
   const reading = { maxBytes: 1, unfinished };
-  const inbound = new InboundStream(
-    stream as unknown as ServerHttp2Stream,
-    {},
-    connection,
-    reading,
-  );
+  const inbound = new InboundStream(stream as unknown as ServerHttp2Stream, {}, connection, {
+    ...reading,
+    turns: new ReadingTurns(),
+  });
   inbound.start({ onMessage: NOTHING, onCallerFinished: NOTHING, onEnded: NOTHING }, undefined);
   stream.emit("data", framed([new Uint8Array(2)]));
   for (let piece = 0; piece < count; piece += 1) stream.emit("data", Buffer.alloc(1));
@@ -511,6 +510,18 @@ const BOUNDS: Readonly<Record<string, readonly Row[]>> = {
   "Incarnation, and version, of a record of the native protocol": [
     fixed(2 ** 30, (incarnation) => isBelieved({ incarnation })),
     fixed(2 ** 30, (version) => isBelieved({ version })),
+  ],
+  "Rumors a second to others than neighbours, in a mass join": [
+    elsewhere(
+      "packages/gossip/src/core/discovery/mass-join.test.ts",
+      "rumors go to others than neighbours as far as the budget allows",
+    ),
+  ],
+  "What a worker keeps for a blocked application, before it stands still too": [
+    elsewhere(
+      "packages/gossip/src/peer/worker/thread-channel.test.ts",
+      "the worker waits for an application that is too far behind, and loses nothing",
+    ),
   ],
   "Members that one who leaves tells over links made for it, where all leave that it was linked to":
     [elsewhere(DEPARTURE_TEST, "it ends once none is left to tell, and after so many in any case")],

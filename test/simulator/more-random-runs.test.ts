@@ -5,7 +5,7 @@ import { PLANNED_KINDS } from "../../packages/gossip/src/simulator/fault-plan.js
 import { randomRuns } from "../support/random-runs.js";
 
 describe("random runs", () => {
-  const fired = randomRuns(41, 240);
+  const fired = randomRuns(21, 240);
 
   test("had every kind of fault happen", () => {
     expect(Array.from(fired).sort()).toEqual([...PLANNED_KINDS].sort());

@@ -8,7 +8,7 @@ import { replayCommand } from "../../packages/gossip/src/simulator/shrink.js";
 import { randomRuns } from "../support/random-runs.js";
 
 describe("random runs", () => {
-  randomRuns(1, 40);
+  randomRuns(1, 20);
 });
 
 test("every run that is known to fail still does: once it is mended, its entry goes", async () => {

@@ -24,6 +24,15 @@ export interface TestPeerOptions extends Partial<PeerOptions> {
  */
 const PATIENCE = { probeTimeoutMs: 2_000, exchangeTimeoutMs: 10_000, pingTimeoutMs: 10_000 };
 
+/** The project `worker` of vitest.config.ts runs tests once more, with each peer's engine in a worker. */
+const IN_WORKER = process.env["TEST_DETECTOR"] === "worker";
+
+/** A worker runs built code, and only the built library finds that. */
+async function startInWorker(options: PeerOptions): Promise<Peer> {
+  const built = new URL("../../packages/gossip/dist/index.js", import.meta.url);
+  return await (await import(built.href)).Peer.start({ ...options, detector: "worker" });
+}
+
 /** What peers are started with that are not given it. */
 let failureDetection: FailureDetection | undefined;
 
@@ -42,7 +51,10 @@ export function forEachFailureDetection(declare: (kind: FailureDetection) => voi
 
 /** Starts a peer that is stopped when the test ends, unless the test did it. */
 export async function startPeer({ name, ...options }: TestPeerOptions = {}): Promise<Peer> {
-  const peer = await Peer.start({
+  const isNative = (options.failureDetection ?? failureDetection) !== "immediate";
+  const start =
+    (IN_WORKER && isNative) || options.detector === "worker" ? startInWorker : Peer.start;
+  const peer = await start({
     address: "127.0.0.1:0",
     pingPeriodMs: 50,
     info: { name: name ?? "" },

@@ -2,7 +2,7 @@
 // them, and come back to where it was.
 
 import { create } from "@bufbuild/protobuf";
-import type { MemberDetail, Peer, PeerEvent } from "gossip/internal/peer.js";
+import type { PeerEvent } from "gossip/internal/peer.js";
 import {
   type Event,
   EventSchema,
@@ -11,29 +11,16 @@ import {
   type WatchEventsResponse,
   WatchEventsResponseSchema,
 } from "../gen/gossip/admin/v1/admin_pb.js";
-import { ChangeLog } from "./change-log.js";
+import type { ChangeLog } from "./change-log.js";
+import type { LoggedEvent } from "./event-log.js";
 import { memberMessage, timestampOf } from "./messages.js";
 
 /** The events of one peer. */
 export class EventFeed {
-  readonly #peer: Peer;
   readonly #log: ChangeLog<LoggedEvent>;
 
-  constructor(peer: Peer, epoch: string, maxEvents: number) {
-    this.#peer = peer;
-    this.#log = new ChangeLog(epoch, maxEvents);
-  }
-
-  /** Takes an event of the peer, as it happens. */
-  add(event: PeerEvent): void {
-    const at = "at" in event ? event.at : Date.now();
-    const member = "member" in event ? this.#peer.detail(event.member.address) : undefined;
-    this.#log.append({ at, member, ...fieldsOf(event) });
-  }
-
-  /** No more events come: watchers end once they have seen all. */
-  close(): void {
-    this.#log.close();
+  constructor(log: ChangeLog<LoggedEvent>) {
+    this.#log = log;
   }
 
   /** What a watcher is told, until it goes. */
@@ -78,17 +65,11 @@ export class EventFeed {
   }
 }
 
-/** An event as it is kept: what is told of its member is only made for who watches. */
-interface LoggedEvent extends EventFields {
-  readonly at: number;
-  readonly member: MemberDetail | undefined;
-}
-
 type EventFields = Pick<Event, "type"> & Partial<Pick<Event, "reason" | "dropped">>;
 
-function messageOf({ at, member, ...fields }: LoggedEvent): Event {
+function messageOf({ at, member, event }: LoggedEvent): Event {
   const told = member === undefined ? {} : { member: memberMessage(member) };
-  return create(EventSchema, { at: timestampOf(at), ...told, ...fields });
+  return create(EventSchema, { at: timestampOf(at), ...told, ...fieldsOf(event) });
 }
 
 function fieldsOf(event: PeerEvent): EventFields {

@@ -50,13 +50,13 @@ test("who comes back is told what came since, and all once that is no longer kno
   expect(agesOf(history, nowMs, newHistory().since("").cursor)).toEqual(agesOf(history, nowMs));
 });
 
-test("most figures are read each ten seconds, and each second while somebody looks", () => {
+test("the costly figures are read only while somebody looks", () => {
   const history = newHistory();
   let nowMs = run(history, START_MS, 21);
   const told = () => history.since("").samples.map(({ values: [all] }) => all);
-  expect(told()).toEqual([1, ...Array(9).fill(0), 1, ...Array(9).fill(0), 1]);
+  expect(told()).toEqual(Array(21).fill(0));
   nowMs = run(history, nowMs + SECOND_MS, 8);
-  expect(told().slice(21)).toEqual([1, 1, 1, 1, 0, 0, 0, 0]);
+  expect(told().slice(21)).toEqual([1, 1, 1, 1, 1, 0, 0, 0]);
 });
 
 test("while the machine sleeps nothing is kept, and what was before stays as long ago as it is", () => {

@@ -2,18 +2,18 @@
 // wants to see. A sample is a few numbers in memory, and their count is bounded.
 
 import { randomBytes } from "node:crypto";
-import { clearInterval, setInterval } from "gossip/internal/peer.js";
+import { clearTimeout, setTimeout } from "gossip/internal/peer.js";
 import { ChangeLog } from "./change-log.js";
 
-/** How often the figures are read. */
+/** How often the figures are read while somebody looks. */
 const SAMPLE_PERIOD_MS = 1_000;
 /** How many samples are kept: ten minutes of them. */
 const MAX_SAMPLES = 600;
-/** One sample of so many is kept for longer. */
-const COARSE_EVERY = 10;
+/** How often they are read while nobody looks; one sample of each such time is kept for longer. */
+const COARSE_PERIOD_MS = 10_000;
 /** How many of those are kept: an hour of them. */
 const MAX_COARSE_SAMPLES = 360;
-/** Who asked so long ago may still look: each sample has all figures, and not each that is kept for longer. */
+/** Who asked so long ago may still look. */
 const LOOKING_MS = 5_000;
 
 /** The figures at one time. */
@@ -22,8 +22,8 @@ interface FigureSample {
   readonly values: readonly number[];
 }
 
-/** Reads the figures: all of them, or only those that cost next to nothing. */
-type ReadFigures = (all: boolean) => readonly number[];
+/** Reads the figures; those that cost something all the time only while somebody looks. */
+type ReadFigures = (isLookedAt: boolean) => readonly number[];
 
 /** What is told of the past, oldest first, and where to go on after it. */
 export interface ToldSamples {
@@ -42,7 +42,9 @@ export class FigureHistory {
    */
   #setBackMs = 0;
   #takenAtMs = Number.NEGATIVE_INFINITY;
-  #askedAtMs = Number.NEGATIVE_INFINITY;
+  #coarseAtMs = Number.NEGATIVE_INFINITY;
+  /** Samples that are still taken for the last one who asked. */
+  #looks = 0;
   #timer: NodeJS.Timeout | undefined;
 
   constructor(read: ReadFigures) {
@@ -52,15 +54,17 @@ export class FigureHistory {
     this.#coarse = new ChangeLog(epoch, MAX_COARSE_SAMPLES);
   }
 
-  /** Takes samples from now on. */
+  /** Takes a sample now, and from now on. */
   start(): void {
+    clearTimeout(this.#timer);
     this.take(Date.now());
-    this.#timer = setInterval(() => this.take(Date.now()), SAMPLE_PERIOD_MS);
-    this.#timer.unref();
+    const periodMs = this.#looks > 0 ? SAMPLE_PERIOD_MS : COARSE_PERIOD_MS;
+    this.#timer = setTimeout(() => this.start(), periodMs).unref();
   }
 
   stop(): void {
-    clearInterval(this.#timer);
+    clearTimeout(this.#timer);
+    this.#timer = undefined;
   }
 
   /** Takes one sample, at that time of day. */
@@ -69,16 +73,19 @@ export class FigureHistory {
       this.#setBackMs = this.#takenAtMs + SAMPLE_PERIOD_MS - nowMs;
     }
     this.#takenAtMs = nowMs + this.#setBackMs;
-    const isCoarse = this.#latest.end % COARSE_EVERY === 0;
-    const isLookedAt = this.#takenAtMs - this.#askedAtMs < LOOKING_MS;
-    const sample = { atMs: this.#takenAtMs, values: this.#read(isCoarse || isLookedAt) };
+    const isCoarse = this.#takenAtMs - this.#coarseAtMs > COARSE_PERIOD_MS - SAMPLE_PERIOD_MS / 2;
+    if (isCoarse) this.#coarseAtMs = this.#takenAtMs;
+    const sample = { atMs: this.#takenAtMs, values: this.#read(this.#looks > 0) };
     if (isCoarse) this.#coarse.append(sample);
     this.#latest.append(sample);
+    this.#looks = Math.max(0, this.#looks - 1);
   }
 
   /** What came after that cursor; all that is kept where it is empty, or too old, or of another agent. */
   since(cursor: string): ToldSamples {
-    this.#askedAtMs = this.#takenAtMs;
+    const wasIdle = this.#looks === 0;
+    this.#looks = LOOKING_MS / SAMPLE_PERIOD_MS;
+    if (wasIdle && this.#timer !== undefined) this.start();
     const log = this.#latest;
     const position = log.positionOf(cursor) ?? -1;
     const latest = log.since(position);

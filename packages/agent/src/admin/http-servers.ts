@@ -52,10 +52,7 @@ export class HttpServers {
     this.http1.on("request", handle);
     this.http2.on("request", handle);
     this.http2.on("session", (session) => this.#onSession(session, limits));
-  }
-
-  /** To be called once the port is open: only then does Node watch the timeouts of HTTP/1.1. */
-  onListening(): void {
+    // Only then does Node watch the timeouts of HTTP/1.1.
     this.http1.emit("listening");
   }
 

@@ -1,5 +1,6 @@
-// The package `gossip/admin`: the admin service, for applications that run a peer themselves.
+// The package `gossip-agent`: the admin service, for applications that run a peer themselves.
 
-export { Admin, startAdmin } from "./admin.js";
+export { Admin } from "./admin.js";
 export { type AdminLimits, DEFAULT_ADMIN_LIMITS } from "./limits.js";
 export type { AdminOptions } from "./options.js";
+export { startAdmin } from "./start-admin.js";

@@ -1,5 +1,4 @@
-// The figures that are kept for the charts. Those of the process cost a few microseconds. Those of the peer
-// come all together, and each second they would be a fifth of what a peer costs at rest.
+// The figures that are kept for the charts.
 
 import type { PeerStats } from "gossip/internal/peer.js";
 import type { EventLoopDelay } from "./event-loop-delay.js";
@@ -8,12 +7,8 @@ import { cpuSeconds } from "./process-figures.js";
 type Delay = Pick<EventLoopDelay, "p99Ms">;
 
 /** Each by the name that it has in `GetStats`. */
-const OF_PROCESS: Readonly<Record<string, (delay: Delay) => number>> = {
+const FIGURES: Readonly<Record<string, (stats: PeerStats) => number>> = {
   "process.cpuSeconds": cpuSeconds,
-  "process.eventLoopDelayMs": ({ p99Ms }) => p99Ms,
-};
-
-const OF_PEER: Readonly<Record<string, (stats: PeerStats) => number>> = {
   liveMembers: (stats) => stats.liveMembers,
   deadMembers: (stats) => stats.deadMembers,
   bytesIn: (stats) => sumOf(stats.bytesIn),
@@ -29,16 +24,12 @@ const OF_PEER: Readonly<Record<string, (stats: PeerStats) => number>> = {
   rumorsSent: (stats) => stats.rumorsSent,
 };
 
-const READ_OF_PROCESS = Object.values(OF_PROCESS);
-const READ_OF_PEER = Object.values(OF_PEER);
-const NAMES = [...Object.keys(OF_PROCESS), ...Object.keys(OF_PEER)];
+const NAMES = [...Object.keys(FIGURES), "process.eventLoopDelayMs"];
 
-/** The figures as they are now, those of the peer where they are given: a bare list, since many are kept. */
-export function keptFigures(delay: Delay, stats?: PeerStats): number[] {
-  const ofProcess = READ_OF_PROCESS.map((read) => read(delay));
-  return stats === undefined
-    ? ofProcess
-    : [...ofProcess, ...READ_OF_PEER.map((read) => read(stats))];
+/** The figures as they are now, with the delay where that is given: a bare list, since many are kept. */
+export function keptFigures(stats: PeerStats, delay: Delay | undefined): number[] {
+  const values = Object.values(FIGURES).map((read) => read(stats));
+  return delay === undefined ? values : [...values, delay.p99Ms];
 }
 
 /** Such a list with the names. */

@@ -12,6 +12,7 @@ import {
   setTimeout,
   TlsDoor,
   type TransportTls,
+  thrownText,
 } from "gossip/internal/peer.js";
 import type { CertifiedCallers } from "./certified-callers.js";
 import type { HttpServers } from "./http-servers.js";
@@ -31,7 +32,8 @@ interface Room {
 
 /** A listening port that serves both. */
 export class PortMux {
-  readonly #servers: HttpServers;
+  /** Made for the first connection. */
+  #servers: HttpServers | undefined;
   readonly #firstBytesTimeoutMs: number;
   readonly #listener: Server;
   readonly #sockets = new Set<Socket>();
@@ -39,13 +41,12 @@ export class PortMux {
   readonly #unfollow: (() => void) | undefined;
 
   constructor(
-    servers: HttpServers,
+    makeServers: () => HttpServers,
     limits: Pick<AdminLimits, "firstBytesTimeoutMs" | "maxConnections">,
     callers: CertifiedCallers,
     { calls, acceptance }: Room,
     tls?: TransportTls,
   ) {
-    this.#servers = servers;
     this.#firstBytesTimeoutMs = limits.firstBytesTimeoutMs;
     const socketOptions = {
       noDelay: true,
@@ -53,6 +54,12 @@ export class PortMux {
       keepAliveInitialDelay: TCP_KEEPALIVE_MS,
     };
     this.#listener = createServer(socketOptions, (socket) => {
+      try {
+        this.#servers ??= makeServers();
+      } catch (error) {
+        socket.destroy();
+        return acceptance.onFailed(`the admin service cannot be loaded: ${thrownText(error)}`);
+      }
       if (this.#sockets.size < limits.maxConnections || this.#letGoIdle(calls)) {
         return this.#onConnection(socket);
       }
@@ -82,7 +89,6 @@ export class PortMux {
   /** Begins to listen, and gives the address with the port that it has. */
   async listen(address: string): Promise<string> {
     const port = await listenAt(this.#listener, address, new NameResolver()).port;
-    this.#servers.onListening();
     return formatAddress(parseListenAddress(address)?.host ?? "", port);
   }
 
@@ -91,13 +97,13 @@ export class PortMux {
     this.#door?.close();
     this.#unfollow?.();
     const closed = new Promise<void>((resolve) => this.#listener.close(() => resolve()));
-    this.#servers.drain();
+    this.#servers?.drain();
     const timer = setTimeout(() => {
       for (const socket of this.#sockets) socket.destroy();
     }, graceMs);
     await closed;
     clearTimeout(timer);
-    this.#servers.onClosed();
+    this.#servers?.onClosed();
   }
 
   /** Who holds a connection open without asking anything can come again. */
@@ -133,7 +139,7 @@ export class PortMux {
       forget();
       // Back to where the server will read it from.
       socket.unshift(head);
-      this.#servers[kind].emit("connection", socket);
+      this.#servers?.[kind].emit("connection", socket);
     };
     const onEnd = (): void => {
       forget();

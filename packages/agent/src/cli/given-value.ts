@@ -6,11 +6,11 @@ import { readRegularFile, thrownText } from "gossip/internal/peer.js";
 import { valueMessage } from "../admin/values.js";
 import type { ValueSchema } from "../gen/gossip/admin/v1/admin_pb.js";
 import { CommandFailed } from "./command-failed.js";
+import { jsonOrBytes } from "./json-or-bytes.js";
 import { usage } from "./usage.js";
 
 /** As much as one request can carry. */
 const MAX_VALUE_BYTES = 1_048_576;
-const FROM_UTF8 = new TextDecoder("utf-8", { fatal: true, ignoreBOM: true });
 
 /** The flags of a command that sends a value. */
 export interface ValueFlags {
@@ -45,17 +45,6 @@ export async function givenValue(
     throw usage("the value begins as JSON and is none: mend it, or send it as it is with --raw");
   }
   return valueMessage(value);
-}
-
-/** What those bytes are as JSON, or else the bytes; a number that JSON would change is no JSON here. */
-export function jsonOrBytes(bytes: Uint8Array): unknown {
-  try {
-    const text = FROM_UTF8.decode(bytes);
-    const value: unknown = JSON.parse(text);
-    return typeof value === "number" && String(value) !== text.trim() ? bytes : value;
-  } catch {
-    return bytes;
-  }
 }
 
 async function bytesOf(file: string): Promise<Uint8Array> {

@@ -3,9 +3,10 @@
 
 import { CommanderError } from "commander";
 import { GossipError } from "gossip/internal/peer.js";
+import { agentCommand } from "./agent/agent.js";
 import { CommandFailed } from "./command-failed.js";
 import { EXIT_FAILURE, EXIT_OK, EXIT_USAGE, type ExitCode } from "./exit-codes.js";
-import { program } from "./program.js";
+import { rootCommand } from "./root-command.js";
 
 // Keys of metadata and of filters are people's own, also `__proto__`: what reads messages fills plain objects with them.
 // Node's flag --disable-proto=delete does the same.
@@ -14,7 +15,12 @@ Reflect.deleteProperty(Object.prototype, "__proto__");
 /** Runs the command and gives the exit code; a failure is one line, without a stack trace. */
 async function run(argv: readonly string[]): Promise<ExitCode> {
   try {
-    await program().parseAsync(argv);
+    // An agent runs for long, and is not to hold the code of all other commands.
+    const root =
+      argv[2] === "agent"
+        ? rootCommand([agentCommand()])
+        : (await import("./program.js")).program();
+    await root.parseAsync(argv);
     return EXIT_OK;
   } catch (error) {
     if (error instanceof CommanderError) return error.exitCode === 0 ? EXIT_OK : EXIT_USAGE;

@@ -1,8 +1,7 @@
 // The command tree: `gossip` with all of its commands, and completion for shells.
 
 import tab from "@bomb.sh/tab/commander";
-import { Command } from "commander";
-import { packageVersion } from "../admin/package-version.js";
+import type { Command } from "commander";
 import { agentCommand } from "./agent/agent.js";
 import { certsCommand } from "./certs/certs.js";
 import { askCommand } from "./commands/ask.js";
@@ -24,17 +23,11 @@ import { topCommand } from "./commands/top.js";
 import { versionCommand } from "./commands/version.js";
 import { demoCommand } from "./demo/demo.js";
 import { teach } from "./help.js";
+import { rootCommand } from "./root-command.js";
 import { simulateCommand } from "./simulate/simulate.js";
 
 /** The program, ready to parse. */
 export function program(): Command {
-  const root = new Command("gossip")
-    .description(
-      "Peers that find each other, share what they know over gRPC, and notice who is gone.",
-    )
-    .version(packageVersion())
-    .exitOverride()
-    .configureOutput({ outputError: (text, write) => write(oneLine(text)) });
   const commands = [
     agentCommand(),
     membersCommand(),
@@ -60,7 +53,7 @@ export function program(): Command {
     certsCommand(),
     versionCommand(),
   ];
-  for (const command of commands) root.addCommand(inheriting(command, root));
+  const root = rootCommand(commands);
   addCompletion(root);
   return root;
 }
@@ -77,19 +70,4 @@ function addCompletion(root: Command): void {
       ["gossip completion fish > ~/.config/fish/completions/gossip.fish", "once"],
     ],
   });
-}
-
-/** The command and its own commands, with the settings of the root. */
-function inheriting(command: Command, root: Command): Command {
-  for (const child of command.commands) inheriting(child, root);
-  return command.copyInheritedSettings(root);
-}
-
-/** Commander's words in the form of every other failure: one line that says what to do. */
-function oneLine(text: string): string {
-  const words = text
-    .replace(/^error: /, "")
-    .trim()
-    .replaceAll(/\s*\n\s*/g, " ");
-  return `gossip: ${words} (run it with --help for what can be given)\n`;
 }

@@ -55,6 +55,15 @@ export class FaultBarrier {
     return (call, respond) => this.#attempt(call.method, () => handler(call, respond));
   }
 
+  /** The same functions, each guarded. */
+  each(functions: Readonly<Record<string, (...argv: never[]) => void>>): object {
+    const guarded = Object.entries(functions).map(([name, take]) => [
+      name,
+      (...argv: never[]) => this.#attempt(name, () => take(...argv)),
+    ]);
+    return Object.fromEntries(guarded);
+  }
+
   onLink(onLink: LinkService["onLink"]): LinkService["onLink"] {
     return (link) => {
       let listener = DEAF;
@@ -86,7 +95,7 @@ export class FaultBarrier {
       },
       probePort: (address, timeoutMs, onEnd) => {
         inner.probePort(address, timeoutMs, (outcome) => {
-          this.#attempt(`the probePort at ${address}`, () => onEnd(outcome));
+          this.#attempt(`the port probe at ${address}`, () => onEnd(outcome));
         });
       },
       close: () => inner.close(),

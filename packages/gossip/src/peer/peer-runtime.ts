@@ -1,11 +1,10 @@
 // What runs behind a `Peer`: the engine, all that is built on it, and how they begin and end together.
 
-import { CallerAccounts } from "../core/base/caller-accounts.js";
 import type { PeerInfo } from "../core/base/record.js";
 import { beginningOf } from "../core/discovery/snapshot.js";
 import type { MemberEvent } from "../core/membership/member.js";
 import { Callbacks, kept } from "./callbacks.js";
-import { Engine } from "./engine/engine.js";
+import type { EngineApi } from "./engine/engine.js";
 import type { EngineListener } from "./engine/engine-setup.js";
 import { EventReaders } from "./members/event-queue.js";
 import { LinkRequests } from "./members/link-requests.js";
@@ -23,16 +22,14 @@ import type { PeerSetup } from "./peer-setup.js";
 import { CallReports } from "./routing/call-reports.js";
 import { Ownership } from "./routing/ownership.js";
 import { Readiness } from "./routing/readiness.js";
-import { NO_TLS } from "./security/tls-reload.js";
 import { Seeds } from "./seeds.js";
 import { NO_SNAPSHOTS } from "./storage/snapshot-saving.js";
 
 /** The runtime of one peer. */
 export class PeerRuntime {
   readonly setup: PeerSetup;
-  readonly accounts: CallerAccounts;
   readonly callbacks: Callbacks;
-  readonly engine: Engine;
+  readonly engine: EngineApi;
   readonly events: EventReaders;
   readonly callReports: CallReports;
   readonly linkRequests: LinkRequests;
@@ -57,8 +54,7 @@ export class PeerRuntime {
     const address = advertisedAddress(options, setup.port);
     this.setup = setup;
     this.#info = options.info;
-    this.accounts = setup.accounts ?? new CallerAccounts(limits, environment.now());
-    this.callbacks = setup.guards?.callbacks ?? new Callbacks();
+    this.callbacks = setup.callbacks ?? new Callbacks();
     this.events = new EventReaders(limits.maxQueuedEvents, environment.wallClockMs);
     this.readiness = this.#newReadiness(address);
     this.callReports = new CallReports({
@@ -139,22 +135,19 @@ export class PeerRuntime {
 
   /** The figures of the engine, with those of all that stands beside it. */
   stats(): PeerStats {
-    const { environment, keeper, tls, guards } = this.setup;
+    const { keeper, network } = this.setup;
     const stats = this.engine.stats(this.engine.messages?.core.sizes);
-    const shared = this.accounts.queues(environment.now());
+    const { queues: shared, ...ofNetwork } = network.figures();
     return {
       ...stats,
+      ...ofNetwork,
       ...this.requests.figures,
       ...(keeper?.figures ?? NO_SNAPSHOTS),
-      ...(tls?.figures ?? NO_TLS),
       queues: { ...stats.queues, ...shared, events: this.events.fill },
-      heldBack: this.accounts.heldBack,
       callsReported: { ...this.callReports.counts },
       ...this.ownership.figures,
       eventsDropped: this.events.dropped,
       callbacksFailed: this.callbacks.failed,
-      faults: guards?.barrier.faults ?? 0,
-      connectionsNotAccepted: guards?.acceptance.failed ?? 0,
     };
   }
 
@@ -192,17 +185,18 @@ export class PeerRuntime {
     });
   }
 
-  #newEngine(address: string): Engine {
+  #newEngine(address: string): EngineApi {
     const { options, environment, beginning } = this.setup;
     const parts = {
-      ...this.setup,
+      environment,
       options: { ...options, info: this.readiness.addedTo(options.info) },
       address,
       beginning: beginning ?? beginningOf(undefined, environment.wallClockMs()),
-      accounts: this.accounts,
       listener: this.#engineListener(),
     };
-    return new Engine(parts, (base) => newMessagesDriver(base, parts, this.requests));
+    return this.setup.network.newEngine(parts, (base) =>
+      newMessagesDriver(base, parts, this.requests),
+    );
   }
 
   #engineListener(): EngineListener {
@@ -277,7 +271,7 @@ export class PeerRuntime {
   }
 
   async #stop(): Promise<void> {
-    const { options, environment, keeper, cordonFile, tls } = this.setup;
+    const { options, network, keeper, cordonFile } = this.setup;
     const snapshotKept = keeper?.close(cordonFile?.settled());
     this.requests.stop();
     this.topics.stop();
@@ -286,11 +280,10 @@ export class PeerRuntime {
     this.watchers.stop();
     this.updateAcks.stop();
     this.engine.stop();
-    tls?.close();
     this.#onLeaveEnded();
     this.seeds.stop();
     this.linkRequests.stop();
-    await environment.transport.close();
+    await network.close();
     await snapshotKept;
     this.events.close();
     options.logger.info({ address: this.engine.address }, "stopped");

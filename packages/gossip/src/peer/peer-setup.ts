@@ -1,20 +1,17 @@
 // What a peer is made from, and what there is once it is.
 
-import type { CallerAccounts } from "../core/base/caller-accounts.js";
+import { CallerAccounts } from "../core/base/caller-accounts.js";
 import type { Beginning } from "../core/discovery/snapshot.js";
-import type { MemberBase } from "../core/legacy/shared-peers.js";
-import type { NativeBase } from "../core/membership/shared-members.js";
 import type { CallHandler, LinkService } from "../transport/transport.js";
-import type { NativeCodec } from "../wire/native-dialect.js";
-import type { RecordCodec } from "../wire/record-codec.js";
 import type { Callbacks } from "./callbacks.js";
-import type { Engine } from "./engine/engine.js";
+import { Engine, type EngineApi } from "./engine/engine.js";
+import type { EngineOrder, EngineSetup } from "./engine/engine-setup.js";
 import type { Environment } from "./environment.js";
-import type { FaultBarrier } from "./fault-barrier.js";
-import type { Acceptance } from "./monitoring/accept-errors.js";
+import type { MessagesBase, MessagesDriver } from "./messages/messages-driver.js";
+import type { PeerStats } from "./monitoring/stats.js";
 import type { ResolvedOptions } from "./options/options.js";
 import type { PeerObserver } from "./peer-observer.js";
-import type { PeerTls } from "./security/tls-reload.js";
+import { NO_TLS, type PeerTls, type TlsFigures } from "./security/tls-reload.js";
 import type { CordonFile } from "./storage/cordon-file.js";
 import type { SnapshotKeeper } from "./storage/snapshot-saving.js";
 
@@ -23,33 +20,36 @@ export interface PeerSetup {
   readonly options: ResolvedOptions;
   readonly environment: Environment;
   readonly port: number;
-  readonly codec: RecordCodec;
-  readonly nativeCodec: NativeCodec;
-  /** Whether a member may be at that address; at any where it is not given. */
-  readonly isAllowed?: ((address: string) => boolean) | undefined;
+  readonly network: PeerNetwork;
   /** What an earlier boot left; by default nothing but the clock. */
   readonly beginning?: Beginning | undefined;
   /** Keeps for the next boot what this one knows. */
   readonly keeper?: SnapshotKeeper | undefined;
   /** Whether it is to take no work, as an earlier boot left it, and where that is kept. */
   readonly cordonFile?: CordonFile | undefined;
-  readonly tls?: PeerTls | undefined;
-  /** What others may cost, where a transport counts it too. */
-  readonly accounts?: CallerAccounts | undefined;
-  /** Keep the process from what goes wrong; a simulated one is to end by it. */
-  readonly guards?:
-    | {
-        readonly callbacks: Callbacks;
-        readonly barrier: FaultBarrier;
-        readonly acceptance: Acceptance;
-      }
-    | undefined;
-  /** Members to begin with; a simulated cluster can start joined. */
-  readonly base?: MemberBase | undefined;
-  readonly nativeBase?: NativeBase | undefined;
+  readonly callbacks?: Callbacks | undefined;
   /** Told of each step; the simulator's checkers listen. */
   readonly observer?: PeerObserver | undefined;
 }
+
+/** Where a peer's engine runs, with its port: in this thread, in a worker, or in the simulator. */
+export interface PeerNetwork {
+  readonly tls?: Pick<PeerTls, "fault" | "reload"> | undefined;
+  newEngine(order: EngineOrder, newMessages: (base: MessagesBase) => MessagesDriver): EngineApi;
+  figures(): NetworkFigures;
+  close(): Promise<void>;
+}
+
+/** What a network adds to a peer's figures. */
+export interface NetworkFigures
+  extends TlsFigures,
+    Pick<PeerStats, "heldBack" | "faults" | "connectionsNotAccepted"> {
+  readonly queues: ReturnType<CallerAccounts["queues"]>;
+}
+
+/** What a peer is made from whose caller listens for it, as the simulator does. Nothing catches its faults. */
+export type HostedSetup = Omit<PeerSetup, "network"> &
+  Pick<EngineSetup, "codec" | "nativeCodec" | "base" | "nativeBase">;
 
 /** A started peer, what it runs on, and what takes the calls and links that come for it. */
 export interface PeerParts<Started> {
@@ -57,4 +57,31 @@ export interface PeerParts<Started> {
   readonly engine: Engine;
   readonly handler: CallHandler;
   readonly links: LinkService | undefined;
+}
+
+/** Starts such a peer. */
+export function startHosted<Started>(
+  setup: HostedSetup,
+  newPeer: (setup: PeerSetup) => Started,
+): PeerParts<Started> {
+  const { options, environment } = setup;
+  const accounts = new CallerAccounts(options.limits, environment.now());
+  let engine: Engine | undefined;
+  const network: PeerNetwork = {
+    newEngine: (order, newMessages) => {
+      engine = new Engine({ ...setup, ...order, accounts }, newMessages);
+      return engine;
+    },
+    figures: () => ({
+      queues: accounts.queues(environment.now()),
+      heldBack: accounts.heldBack,
+      faults: 0,
+      connectionsNotAccepted: 0,
+      ...NO_TLS,
+    }),
+    close: () => environment.transport.close(),
+  };
+  const peer = newPeer({ ...setup, network });
+  if (engine === undefined) throw new Error("a peer makes its engine at once");
+  return { peer, engine, handler: engine.onCall, links: engine.links };
 }

@@ -32,7 +32,7 @@ import { knownOptions } from "./options/call-options.js";
 import { changedInfo, type InfoChange } from "./options/info-validation.js";
 import type { PeerOptions } from "./options/options.js";
 import { PeerRuntime } from "./peer-runtime.js";
-import type { PeerParts, PeerSetup } from "./peer-setup.js";
+import { type HostedSetup, type PeerParts, type PeerSetup, startHosted } from "./peer-setup.js";
 import { PeerView } from "./peer-view.js";
 import { askOwner, type OwnerRequestOptions } from "./routing/owner-request.js";
 import type { CordonOptions } from "./routing/readiness.js";
@@ -58,11 +58,13 @@ export class Peer extends PeerView implements AsyncDisposable {
   readonly limits: Limits;
   readonly #runtime: PeerRuntime;
 
-  private constructor(runtime: PeerRuntime) {
+  private constructor(setup: PeerSetup) {
+    const runtime = new PeerRuntime(setup);
     super(runtime);
-    this.environment = runtime.setup.environment;
-    this.limits = runtime.setup.options.limits;
+    this.environment = setup.environment;
+    this.limits = setup.options.limits;
     this.#runtime = runtime;
+    runtime.begin();
   }
 
   /**
@@ -73,7 +75,7 @@ export class Peer extends PeerView implements AsyncDisposable {
    * Whatever the signal was aborted with.
    */
   static start(options: PeerOptions): Promise<Peer> {
-    return startListening(options, (setup) => Peer.startIn(setup));
+    return startListening(options, (setup) => new Peer(setup));
   }
 
   /**
@@ -81,12 +83,8 @@ export class Peer extends PeerView implements AsyncDisposable {
    *
    * @internal
    */
-  static startIn(setup: PeerSetup): PeerParts<Peer> {
-    const runtime = new PeerRuntime(setup);
-    const peer = new Peer(runtime);
-    runtime.begin();
-    const { engine } = runtime;
-    return { peer, engine, handler: engine.onCall, links: engine.links };
+  static startIn(setup: HostedSetup): PeerParts<Peer> {
+    return startHosted(setup, (whole) => new Peer(whole));
   }
 
   /**
@@ -342,7 +340,7 @@ export class Peer extends PeerView implements AsyncDisposable {
    */
   reloadTls(tls?: TlsOptions): Promise<void> {
     const reloaded = this.#whileRunning(async ({ setup }) => {
-      if (setup.tls !== undefined) return await setup.tls.reload(tls);
+      if (setup.network.tls !== undefined) return await setup.network.tls.reload(tls);
       const message =
         "tls is not among the options that this peer was started with: start it with them";
       throw new GossipError("INVALID_OPTION", message);

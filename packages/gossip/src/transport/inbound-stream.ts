@@ -44,7 +44,7 @@ export interface ReadingOptions
   /** Where it is counted what is not complete. */
   readonly unfinished: CallerShares;
   /** Where much comes on one stream, so that others have their turn. */
-  readonly turns?: ReadingTurns | undefined;
+  readonly turns: ReadingTurns;
 }
 
 /** What it came over. */
@@ -56,7 +56,7 @@ export class InboundStream implements Holder {
   readonly #reader: MessageReader;
   readonly #connection: StreamConnection;
   readonly #unfinished: CallerShares;
-  readonly #turns: ReadingTurns | undefined;
+  readonly #turns: ReadingTurns;
   #keptBytes = 0;
   #listener: InboundStreamListener | undefined;
   #timer: NodeJS.Timeout | undefined;
@@ -142,9 +142,9 @@ export class InboundStream implements Holder {
   #onData(chunk: Buffer): void {
     if (this.#isUnreadable) return this.#onLate();
     const before = this.#reader.unfinishedBytes;
-    this.#turns?.begin();
+    this.#turns.begin();
     const fault = this.#reader.push(chunk);
-    this.#turns?.end(this.#stream);
+    this.#turns.end(this.#stream);
     if (this.#reader.unfinishedBytes !== before) this.#count();
     if (fault === undefined) return;
     this.#isUnreadable = true;

@@ -21,6 +21,7 @@ import { AgentReload, type ConfigSource } from "./agent-reload.js";
 import { type FullSettings, peerOptionsOf, tlsOf, topicOf } from "./agent-settings.js";
 import { EndSignals } from "./end-signals.js";
 import { keepInfo, readKeptInfo } from "./kept-info.js";
+import { lazyServers } from "./lazy-admin.js";
 import { createLogger } from "./log.js";
 import { LogOutput } from "./log-output.js";
 import { PROGRAM_CONCURRENCY, programHandler, runForEach } from "./program-handler.js";
@@ -195,7 +196,7 @@ async function adminOf({ peer, settings, logger }: Started): Promise<Admin | und
   if (settings.admin === "none") return undefined;
   try {
     const options = resolveAdminOptions({ ...(await adminOptionsOf(settings)), logger });
-    return await Admin.start(peer, options);
+    return await Admin.start(peer, options, await lazyServers());
   } catch (error) {
     if (!(error instanceof GossipError) || error.code !== "ADDRESS_IN_USE") throw error;
     const message = `${error.message} for the admin service, with --admin`;

@@ -16,7 +16,7 @@ import {
   topicOf,
   variableOf,
 } from "./agent-settings.js";
-import { type ConfigFile, readConfigFile } from "./config-file.js";
+import type { ConfigFile } from "./config-file.js";
 import { HEALTH_KEY, REASON_KEY } from "./service-health.js";
 
 /** Settings, and where each that was given came from, for people. */
@@ -92,7 +92,10 @@ export async function gatherSettings(
   variables: Variables,
   configPath: string | undefined,
 ): Promise<GivenSettings> {
-  const file = configPath === undefined ? EMPTY_FILE : await readConfigFile(configPath);
+  const file =
+    configPath === undefined
+      ? EMPTY_FILE
+      : await (await import("./config-file.js")).readConfigFile(configPath);
   const origins = new Map<SettingKey, string>();
   const given: Partial<Record<SettingKey, unknown>> = { ...DEFAULT_SETTINGS, ...file.settings };
   for (const [key, line] of file.lines) origins.set(key, `${configPath}:${line}`);

@@ -44,3 +44,9 @@ export interface EngineSetup {
   /** Told of each step; the simulator's checkers listen. */
   readonly observer?: PeerObserver | undefined;
 }
+
+/** The part of that which the peer gives; its network adds the rest. */
+export type EngineOrder = Pick<
+  EngineSetup,
+  "address" | "options" | "environment" | "listener" | "beginning"
+>;

@@ -353,7 +353,7 @@ export class Engine<Messages extends MessagesSide = MessagesDriver> {
       isSeedDialectOff,
       admission: new Admission({ isSecure: options.tls !== undefined, isAllowed, allow }),
       newMessages: (links, maxUnsentBytes) =>
-        newMessages({ links, maxUnsentBytes, membership, process: core.process }),
+        newMessages({ links, maxUnsentBytes, membership, isAllowed, process: core.process }),
       listener: {
         ...listener,
         onMemberEvent: (event) => this.#onMemberEvent(event),

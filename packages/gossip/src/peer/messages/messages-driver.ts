@@ -18,7 +18,7 @@ import {
   MessageInbox,
   MessageOutbox,
 } from "../../wire/message-stream.js";
-import type { EngineSetup } from "../engine/engine-setup.js";
+import type { EngineOrder } from "../engine/engine-setup.js";
 import { WakeUp } from "../engine/wake-up-timer.js";
 import type { Environment } from "../environment.js";
 
@@ -93,12 +93,14 @@ export interface MessagesBase {
   /** The number that this process drew. */
   readonly process: number;
   readonly maxUnsentBytes: number;
+  /** Whether a member may be at that address. */
+  readonly isAllowed: ((address: string) => boolean) | undefined;
 }
 
 /** Makes the core of messages, and its driver. */
 export function newMessagesDriver(
-  { links, membership, process, maxUnsentBytes }: MessagesBase,
-  { environment, options: { limits }, isAllowed }: EngineSetup,
+  { links, membership, process, maxUnsentBytes, isAllowed }: MessagesBase,
+  { environment, options: { limits } }: EngineOrder,
   listener: MessagesListener,
 ): MessagesDriver {
   const core = new MessagesCore({

@@ -29,7 +29,7 @@ export interface PeerHealth {
 
 /** What tells how a peer is. */
 interface HealthSources {
-  readonly setup: Pick<PeerSetup, "environment" | "tls">;
+  readonly setup: Pick<PeerSetup, "environment" | "network">;
   readonly engine: EngineApi;
   readonly members: MemberList;
   readonly seeds: Seeds;
@@ -56,8 +56,8 @@ function isCutOff(sources: HealthSources): boolean {
   return ownFault(sources) === undefined;
 }
 
-function ownFault({ setup: { environment, tls }, engine }: HealthSources): string | undefined {
-  return tls?.fault(environment.wallClockMs()) ?? engine.whyUnlisted;
+function ownFault({ setup: { environment, network }, engine }: HealthSources): string | undefined {
+  return network.tls?.fault(environment.wallClockMs()) ?? engine.whyUnlisted;
 }
 
 /** Why a peer is not part of a cluster; undefined where it is. */

@@ -104,6 +104,7 @@ export const OPTIONS_SCHEMA = v.strictObject({
   failureDetection: v.optional(
     v.picklist(["suspicion", "immediate"], 'must be "suspicion" or "immediate"'),
   ),
+  detector: v.optional(v.picklist(["main", "worker"], 'must be "main" or "worker"')),
   exchangeTimeoutMs: milliseconds(10, 600_000),
   pingTimeoutMs: milliseconds(10, 600_000),
   deadRetentionMs: milliseconds(1_000, MAX_TIMER_MS),

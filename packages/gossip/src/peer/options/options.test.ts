@@ -25,6 +25,7 @@ test("only the address has to be given", () => {
     isSeedDialectOff: false,
     probeTimeoutMs: 500,
     failureDetection: "suspicion",
+    detector: "main",
     minMembers: 1,
     waitForSeeds: false,
     listenRetryMs: 0,

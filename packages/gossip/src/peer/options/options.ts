@@ -119,6 +119,13 @@ export interface PeerOptions {
    */
   readonly failureDetection?: FailureDetection | undefined;
   /**
+   * Where links, probes and the membership run. Default `"main"`: in the thread that starts the peer, so others declare it
+   * failed when the application blocks the event loop for seconds. `"worker"`: in a thread of their own. A blocked
+   * application then stays a member, and is told of as `not-serving`. It costs some 20 MB, and does not go with `allow`,
+   * `lookup`, `failureDetection: "immediate"`, or a bundle that contains this package.
+   */
+  readonly detector?: "main" | "worker" | undefined;
+  /**
    * How long an exchange may take, the wait for a connection included, in milliseconds. Default 2,000.
    * From 10 to 600,000. Then a ping decides. Shorter finds vanished hosts sooner, and asks slow peers
    * twice more often.
@@ -203,6 +210,7 @@ export interface ResolvedOptions {
   readonly isSeedDialectOff: boolean;
   readonly probeTimeoutMs: number;
   readonly failureDetection: FailureDetection;
+  readonly detector: "main" | "worker";
   /** An absolute path. */
   readonly dataDir: string | undefined;
   readonly ready: ReadyMode | undefined;
@@ -231,6 +239,7 @@ export function resolveOptions(given: PeerOptions): ResolvedOptions {
   for (const seed of seeds) checkDialAddress(seed);
   const isSeedDialectOff =
     (options.cluster ?? "") !== "" || options.tls !== undefined || options.allow !== undefined;
+  checkDetector(options);
   checkDialect(options, isSeedDialectOff);
   return {
     address: options.address,
@@ -245,6 +254,7 @@ export function resolveOptions(given: PeerOptions): ResolvedOptions {
     isSeedDialectOff,
     probeTimeoutMs: options.probeTimeoutMs ?? probeTimeoutMs,
     failureDetection: options.failureDetection ?? "suspicion",
+    detector: options.detector ?? "main",
     dataDir: options.dataDir === undefined ? undefined : resolve(options.dataDir),
     ready: options.ready,
     health: options.health,
@@ -284,6 +294,17 @@ function checkDialect(options: PeerOptions, isSeedDialectOff: boolean): void {
   if (untold === undefined) return;
   const message = `${untold} cannot be told with failureDetection "immediate", which speaks the seed dialect: leave out one or the other`;
   throw new GossipError("INVALID_OPTION", message);
+}
+
+function checkDetector(options: PeerOptions): void {
+  if (options.detector !== "worker") return;
+  const callback = (["allow", "lookup"] as const).find((name) => options[name] !== undefined);
+  if (callback === undefined && options.failureDetection !== "immediate") return;
+  const why =
+    callback === undefined
+      ? 'failureDetection "immediate" cannot tell of a blocked thread'
+      : `${callback} would run in the thread that may be blocked`;
+  throw new GossipError("INVALID_OPTION", `${why}: leave out that, or detector "worker"`);
 }
 
 function checkListenAddress(address: string): void {

@@ -2254,7 +2254,7 @@ export const GetStatsHistoryRequestSchema: GenMessage<GetStatsHistoryRequest> = 
  */
 export type GetStatsHistoryResponse = Message<"gossip.admin.v1.GetStatsHistoryResponse"> & {
   /**
-   * Oldest first: each second of the latest ten minutes, and every ten seconds before that. Where they
+   * Oldest first: one every ten seconds, and one each second while somebody asked lately. Where they
    * lie further apart, the process or its machine stood still.
    *
    * @generated from field: repeated gossip.admin.v1.StatsSample samples = 1;
@@ -2275,7 +2275,7 @@ export const GetStatsHistoryResponseSchema: GenMessage<GetStatsHistoryResponse> 
   messageDesc(file_gossip_admin_v1_admin, 82);
 
 /**
- * Figures as they were at one time. Most are read only every ten seconds while nobody asks.
+ * Figures as they were at one time. The delay of the event loop is missing while nobody asks.
  *
  * @generated from message gossip.admin.v1.StatsSample
  */

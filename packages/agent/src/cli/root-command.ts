@@ -1,0 +1,32 @@
+// `gossip` itself, and how all of its commands fail.
+
+import { Command } from "commander";
+import { packageVersion } from "../admin/package-version.js";
+
+/** The root, with these commands. */
+export function rootCommand(commands: readonly Command[]): Command {
+  const root = new Command("gossip")
+    .description(
+      "Peers that find each other, share what they know over gRPC, and notice who is gone.",
+    )
+    .version(packageVersion())
+    .exitOverride()
+    .configureOutput({ outputError: (text, write) => write(oneLine(text)) });
+  for (const command of commands) root.addCommand(inheriting(command, root));
+  return root;
+}
+
+/** The command and its own commands, with the settings of the root. */
+function inheriting(command: Command, root: Command): Command {
+  for (const child of command.commands) inheriting(child, root);
+  return command.copyInheritedSettings(root);
+}
+
+/** Commander's words in the form of every other failure: one line that says what to do. */
+function oneLine(text: string): string {
+  const words = text
+    .replace(/^error: /, "")
+    .trim()
+    .replaceAll(/\s*\n\s*/g, " ");
+  return `gossip: ${words} (run it with --help for what can be given)\n`;
+}

@@ -1,0 +1,154 @@
+// The real network of a peer, in this thread: its port, its TLS, and what callers may cost.
+
+import { CallerAccounts } from "../core/base/caller-accounts.js";
+import { linkMessageBytes } from "../core/membership/record-size.js";
+import { AddressFilter } from "../transport/address-filter.js";
+import { GrpcTransport } from "../transport/grpc.js";
+import { NameResolver } from "../transport/name-resolver.js";
+import { monotonicMs } from "../transport/platform-timers.js";
+import type { ListenOptions } from "../transport/transport.js";
+import { LINK_METHOD, NativeCodec } from "../wire/native-dialect.js";
+import { RecordCodec } from "../wire/record-codec.js";
+import { PING_METHOD, SHARE_DATA_METHOD } from "../wire/seed-dialect.js";
+import { Engine } from "./engine/engine.js";
+import type { EngineOrder } from "./engine/engine-setup.js";
+import { type Environment, realEnvironment } from "./environment.js";
+import { DEAF, FaultBarrier } from "./fault-barrier.js";
+import type { MessagesBase, MessagesSide } from "./messages/messages-driver.js";
+import { Acceptance } from "./monitoring/accept-errors.js";
+import type { PeerHealth } from "./monitoring/peer-health.js";
+import { sourcesOf } from "./options/custom-lookup.js";
+import { advertisedAddress, type ResolvedOptions } from "./options/options.js";
+import type { NetworkFigures, PeerNetwork } from "./peer-setup.js";
+import { NO_TLS, PeerTls } from "./security/tls-reload.js";
+import { refusedService, standardServices } from "./standard-services.js";
+
+/** How long a caller may take to send its records; an original is answered within 2 s whatever. */
+const RECEIVE_TIMEOUT_MS = 1_500;
+/** How long a caller may take to read our answer. */
+const SEND_TIMEOUT_MS = 10_000;
+const SEED_METHODS: readonly string[] = [PING_METHOD, SHARE_DATA_METHOD];
+/** For those who call by a dialect that has no place for what this peer asks of them. */
+const SEED_DIALECT_OFF =
+  "this peer takes no calls of the seed dialect: its cluster has a name, uses TLS, or allows some alone";
+
+/** The health of a peer that is not there yet. */
+const STARTING: PeerHealth = { isJoined: false, score: 0, reason: "it is still starting" };
+
+/** Listens before there is an engine, and hands it all that comes once it is there. */
+export class LocalNetwork implements PeerNetwork {
+  readonly environment: Environment;
+  readonly tls: PeerTls | undefined;
+  readonly #options: ResolvedOptions;
+  readonly #filter: AddressFilter | undefined;
+  readonly #accounts: CallerAccounts;
+  readonly barrier: FaultBarrier;
+  readonly #acceptance: Acceptance;
+  #engine: Engine<MessagesSide> | undefined;
+  #health = (): PeerHealth => STARTING;
+
+  constructor(options: ResolvedOptions, tls?: PeerTls) {
+    const { limits, logger, lookup, allowedAddresses } = options;
+    this.#options = options;
+    this.tls = tls;
+    const onRefused = (from: string): void => this.#engine?.reject("not-allowed", from);
+    this.#filter = allowedAddresses && new AddressFilter(allowedAddresses, onRefused);
+    this.#accounts = new CallerAccounts(limits, monotonicMs(), (caller, resource) => {
+      const message = `held back ${caller}: it uses more than its share of ${resource}`;
+      logger.warn({ caller, resource }, message, `held back ${resource}`);
+    });
+    const names = new NameResolver(lookup && sourcesOf(lookup));
+    const maxLinkMessageBytes = linkMessageBytes(limits);
+    const security = { tls: tls?.transport, filter: this.#filter, accounts: this.#accounts };
+    const transport = new GrpcTransport({ ...limits, maxLinkMessageBytes }, security, names);
+    this.barrier = new FaultBarrier(logger);
+    this.#acceptance = new Acceptance(logger);
+    this.environment = this.barrier.environment(realEnvironment(transport, names));
+  }
+
+  /** Reads the certificates; rejects with INVALID_TLS. */
+  static async open(options: ResolvedOptions): Promise<LocalNetwork> {
+    const { tls, logger } = options;
+    return new LocalNetwork(options, tls && (await PeerTls.open(tls, logger)));
+  }
+
+  /** Resolves with the port. */
+  async listen(): Promise<number> {
+    const port = await this.environment.transport.listen(this.#listenOptions());
+    this.tls?.beAt(advertisedAddress(this.#options, port));
+    return port;
+  }
+
+  /** What gRPC's health check on this port is to tell. */
+  serveHealth(health: () => PeerHealth): void {
+    this.#health = health;
+  }
+
+  /** Where members may be; undefined for anywhere. We hear in any case what is said of our own address. */
+  allowedBeside(own: string): ((address: string) => boolean) | undefined {
+    const filter = this.#filter;
+    return filter && ((address) => address === own || filter.allowsMember(address));
+  }
+
+  newEngine<Messages extends MessagesSide>(
+    order: EngineOrder,
+    newMessages: (base: MessagesBase) => Messages,
+  ): Engine<Messages> {
+    const { limits } = this.#options;
+    const isAllowed = this.allowedBeside(order.address);
+    const codec = new RecordCodec({ ...limits, isAllowed });
+    const nativeCodec = new NativeCodec({
+      ...limits,
+      maxMessageBytes: linkMessageBytes(limits),
+      isAllowed,
+    });
+    const engine = new Engine(
+      { ...order, codec, nativeCodec, isAllowed, accounts: this.#accounts },
+      newMessages,
+    );
+    this.#engine = engine;
+    return engine;
+  }
+
+  figures(): NetworkFigures {
+    return {
+      queues: this.#accounts.queues(monotonicMs()),
+      heldBack: this.#accounts.heldBack,
+      faults: this.barrier.faults,
+      connectionsNotAccepted: this.#acceptance.failed,
+      ...(this.tls?.figures ?? NO_TLS),
+    };
+  }
+
+  close(): Promise<void> {
+    this.tls?.close();
+    return this.environment.transport.close();
+  }
+
+  #listenOptions(): ListenOptions {
+    const { address, limits, isSeedDialectOff, failureDetection } = this.#options;
+    const onLink = this.barrier.onLink((link) => {
+      if (this.#engine === undefined) link.refuse("this peer is still starting");
+      return this.#engine?.links?.onLink(link) ?? DEAF;
+    });
+    return {
+      address,
+      methods: isSeedDialectOff ? [] : SEED_METHODS,
+      handler: this.barrier.handler((call, respond) => this.#engine?.onCall(call, respond)),
+      onTooFast: (from) => this.#engine?.reject("caller-too-fast", from),
+      onNotAccepted: (reason) => this.#acceptance.onFailed(reason),
+      maxMessages: limits.maxRecordsPerCall,
+      receiveTimeoutMs: RECEIVE_TIMEOUT_MS,
+      sendTimeoutMs: SEND_TIMEOUT_MS,
+      links: failureDetection === "immediate" ? undefined : { method: LINK_METHOD, onLink },
+      streams: [
+        ...standardServices(() => this.#health()),
+        ...(isSeedDialectOff ? SEED_METHODS : []).map((method) => {
+          return refusedService(method, SEED_DIALECT_OFF, () =>
+            this.#engine?.reject("dialect-off", method),
+          );
+        }),
+      ],
+    };
+  }
+}

@@ -1,0 +1,13 @@
+import { expect, test } from "vitest";
+import { BlockedThread } from "./blocked-thread.js";
+
+test.each([
+  ["no heartbeat for a second and a half", [1_000, 1_499, 1_500], [false, false, true]],
+  ["the whole process stood still", [60_000, 60_001], [false, false]],
+])("%s", (_, timesMs, blocked) => {
+  const heartbeats = new Int32Array(1);
+  const thread = new BlockedThread(heartbeats, 0);
+  expect(timesMs.map((now) => thread.check(now))).toEqual(blocked);
+  heartbeats[0] = 1;
+  expect(thread.check(70_000)).toBe(false);
+});

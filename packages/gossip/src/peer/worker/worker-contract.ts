@@ -1,0 +1,26 @@
+// What the worker is started with, and what it tells the application's thread. `WorkerHost` has the calls the other way.
+
+import type { EngineListener } from "../engine/engine-setup.js";
+import type { MessagesSide } from "../messages/messages-driver.js";
+import type { Logger } from "../monitoring/logger.js";
+import type { ResolvedOptions } from "../options/options.js";
+import type { ChannelHandles } from "./thread-channel.js";
+
+/** The worker's `workerData`. */
+export interface WorkerSetup {
+  readonly handles: ChannelHandles;
+  readonly heartbeats: Int32Array;
+  readonly options: Omit<ResolvedOptions, "logger" | "health" | "signal">;
+  readonly hasLogger: boolean;
+}
+
+/** What the worker tells. */
+export interface WorkerNotices
+  extends Omit<EngineListener, "onTried">,
+    Pick<MessagesSide, "onLinkReady" | "onLinkOver" | "onData" | "onMemberDead" | "onClockStep"> {
+  log(level: keyof Logger, fields: object, message: string, kind: string | undefined): void;
+  /** The network has taken so many more bytes of messages on that link. */
+  onTaken(linkId: number, bytes: number): void;
+  /** The peer leaves; `onMessagesSent` answers. */
+  onLeave(withinMs: number): void;
+}

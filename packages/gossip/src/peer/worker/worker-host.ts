@@ -1,0 +1,211 @@
+// In the worker: the network and the engine of a peer. The application's thread calls the public methods.
+
+import type { PeerInfo } from "../../core/base/record.js";
+import type { Beginning } from "../../core/discovery/snapshot.js";
+import { availabilityEntries } from "../../core/membership/availability.js";
+import type { Membership } from "../../core/messages/membership.js";
+import { monotonicMs, queueMicrotask } from "../../transport/platform-timers.js";
+import type { Engine } from "../engine/engine.js";
+import type { EngineListener } from "../engine/engine-setup.js";
+import { LocalNetwork } from "../local-network.js";
+import type { MessageLinks, MessagesBase, MessagesSide } from "../messages/messages-driver.js";
+import { type Logger, SILENT_LOGGER } from "../monitoring/logger.js";
+import type { ResolvedOptions } from "../options/options.js";
+import type { TlsOptions } from "../security/tls-files.js";
+import { BlockedThread } from "./blocked-thread.js";
+import type { WorkerEnd } from "./thread-channel.js";
+import type { WorkerNotices, WorkerSetup } from "./worker-contract.js";
+
+const BLOCKED = availabilityEntries(
+  { phase: "ready", health: "not-serving" },
+  { health: "its event loop is blocked" },
+);
+
+/** One peer's side in its worker. */
+export class WorkerHost {
+  readonly #channel: WorkerEnd<WorkerNotices>;
+  readonly #options: ResolvedOptions;
+  readonly #blocked: BlockedThread;
+  /** By link: bytes of messages that the application's thread counts as unsent. */
+  readonly #unsent = new Map<number, number>();
+  // The application's thread calls `open`, and then `newEngine`, before all that needs these.
+  #network!: LocalNetwork;
+  #engine!: Engine<MessagesSide>;
+  #base!: MessagesBase;
+  #info!: PeerInfo;
+  #isBlocked = false;
+  /** What the other thread's copies depend on, as it was when that was last told of a change. */
+  #state: readonly unknown[] = [];
+  #onMessagesSent = (): void => {};
+
+  constructor(setup: WorkerSetup, channel: WorkerEnd<WorkerNotices>) {
+    const log = (level: keyof Logger) => (fields: object, message: string, kind?: string) =>
+      channel.notify("log", level, fields, message, kind);
+    const levels = {
+      debug: log("debug"),
+      info: log("info"),
+      warn: log("warn"),
+      error: log("error"),
+    };
+    const logger = setup.hasLogger ? levels : SILENT_LOGGER;
+    this.#channel = channel;
+    this.#options = { ...setup.options, logger, health: undefined, signal: undefined };
+    this.#blocked = new BlockedThread(setup.heartbeats, monotonicMs());
+  }
+
+  // The network.
+
+  async open(): Promise<void> {
+    this.#network = await LocalNetwork.open(this.#options);
+  }
+
+  listen(): Promise<number> {
+    return this.#network.listen();
+  }
+
+  figures() {
+    return this.#network.figures();
+  }
+
+  async reloadTls(tls: TlsOptions | undefined): Promise<void> {
+    await this.#network.tls?.reload(tls);
+  }
+
+  setJoined(isJoined: boolean): void {
+    this.#network.serveHealth(() => {
+      const isSound = !this.#isBlocked && this.#network.tls?.fault(Date.now()) === undefined;
+      return { isJoined: isJoined && isSound, score: this.#engine.healthScore };
+    });
+  }
+
+  close(): Promise<void> {
+    return this.#network.close();
+  }
+
+  // The engine.
+
+  newEngine(address: string, info: PeerInfo, beginning: Beginning) {
+    const { environment } = this.#network;
+    const options = { ...this.#options, info };
+    const order = { address, options, environment, beginning, listener: this.#listener() };
+    this.#info = info;
+    this.#engine = this.#network.newEngine(order, (base) => {
+      this.#base = base;
+      return this.#messagesSide();
+    });
+    const { process, maxUnsentBytes } = this.#base;
+    return { process, maxUnsentBytes };
+  }
+
+  /** Reads a property of the engine, or calls a method of it. */
+  engine(name: keyof Engine, argv: readonly unknown[]): unknown {
+    return use(this.#engine, name, argv);
+  }
+
+  updateInfo(info: PeerInfo): void {
+    this.#info = info;
+    const metadata = { ...info.metadata, ...BLOCKED };
+    this.#engine.updateInfo(this.#isBlocked ? { ...info, metadata } : info);
+  }
+
+  // What messages use.
+
+  membership(name: keyof Membership, argv: readonly unknown[]): unknown {
+    return use(this.#base.membership, name, argv);
+  }
+
+  links(name: keyof MessageLinks, argv: readonly unknown[]): void {
+    use(this.#base.links, name, argv);
+    this.#base.links.drain();
+  }
+
+  send(linkId: number, data: Uint8Array): void {
+    if (!this.#base.links.isOpen(linkId)) return;
+    this.#unsent.set(linkId, (this.#unsent.get(linkId) ?? 0) + data.length);
+    this.links("send", [linkId, data]);
+  }
+
+  onMessagesSent(): void {
+    this.#onMessagesSent();
+  }
+
+  #listener(): EngineListener {
+    const channel = this.#channel;
+    return {
+      onCoreChanged: () => {
+        this.#checkBlocked();
+        this.#tellOfChange();
+      },
+      onMemberEvent: (event) => {
+        channel.notify("onMemberEvent", event);
+        for (const { length } of Object.values(event.member.info.metadata ?? {}))
+          channel.charge(length);
+      },
+      onSeedOutcome: (outcome) => channel.notify("onSeedOutcome", outcome),
+      onLeaveEnded: () => channel.notify("onLeaveEnded"),
+      onLinkInquiryEnded: (end) => channel.notify("onLinkInquiryEnded", end),
+    };
+  }
+
+  #checkBlocked(): void {
+    const isBlocked = this.#blocked.check(monotonicMs());
+    if (isBlocked === this.#isBlocked || this.#engine.isLeaving) return;
+    this.#isBlocked = isBlocked;
+    // Not within a step of the core.
+    queueMicrotask(() => this.updateInfo(this.#info));
+  }
+
+  /** Most steps change nothing, and are not to wake the application. */
+  #tellOfChange(): void {
+    const { fingerprint, listSize, whyUnlisted } = this.#engine;
+    const { membership } = this.#base;
+    const state = [
+      fingerprint,
+      listSize,
+      whyUnlisted,
+      membership.neighbours(),
+      membership.wallMs(0),
+    ];
+    if (state.every((part, index) => part === this.#state[index])) return;
+    this.#state = state;
+    this.#channel.notify("onCoreChanged");
+  }
+
+  #messagesSide(): MessagesSide {
+    const channel = this.#channel;
+    return {
+      onLinkReady: (link) => channel.notify("onLinkReady", link),
+      onLinkOver: (linkId) => {
+        this.#unsent.delete(linkId);
+        channel.notify("onLinkOver", linkId);
+      },
+      onData: (linkId, data) => {
+        // A view would take its whole buffer along.
+        channel.notify("onData", linkId, new Uint8Array(data));
+        channel.charge(data.length);
+      },
+      onDrained: (linkId) => {
+        const left = this.#base.links.unsentBytes(linkId);
+        const taken = (this.#unsent.get(linkId) ?? 0) - left;
+        if (taken <= 0) return;
+        this.#unsent.set(linkId, left);
+        channel.notify("onTaken", linkId, taken);
+      },
+      onMemberDead: (address, status) => channel.notify("onMemberDead", address, status),
+      onClockStep: (stepMs) => channel.notify("onClockStep", stepMs),
+      onLeave: (onSent, withinMs) => {
+        this.#onMessagesSent = onSent;
+        channel.notify("onLeave", withinMs);
+      },
+      // The other thread steps and stops its own core.
+      step: () => false,
+      settle: () => {},
+      stop: () => {},
+    };
+  }
+}
+
+function use<T>(target: T, name: keyof T, argv: readonly unknown[]): unknown {
+  const member = target[name];
+  return typeof member === "function" ? Reflect.apply(member, target, argv) : member;
+}

@@ -1,0 +1,10 @@
+// The thread of `detector: "worker"` begins here.
+
+import { workerData } from "node:worker_threads";
+import { WorkerEnd } from "./thread-channel.js";
+import type { WorkerNotices, WorkerSetup } from "./worker-contract.js";
+import { WorkerHost } from "./worker-host.js";
+
+const setup: WorkerSetup = workerData;
+const channel = new WorkerEnd<WorkerNotices>(setup.handles);
+channel.serve(new WorkerHost(setup, channel));

@@ -1,0 +1,149 @@
+// `detector: "worker"`: starts the thread in which a peer's links, probes and membership run, and ends it.
+
+import { once } from "node:events";
+import { join } from "node:path";
+import { fileURLToPath } from "node:url";
+import { Worker } from "node:worker_threads";
+import { GossipError } from "../../core/base/errors.js";
+import { thrownText } from "../../core/base/thrown.js";
+import { clearInterval, queueMicrotask, setInterval } from "../../transport/platform-timers.js";
+import type { EngineOrder } from "../engine/engine-setup.js";
+import type { Environment } from "../environment.js";
+import { LocalNetwork } from "../local-network.js";
+import type { MessagesBase, MessagesDriver } from "../messages/messages-driver.js";
+import { SILENT_LOGGER } from "../monitoring/logger.js";
+import type { PeerHealth } from "../monitoring/peer-health.js";
+import type { ResolvedOptions } from "../options/options.js";
+import type { NetworkFigures, PeerNetwork } from "../peer-setup.js";
+import { endedText } from "../security/certificate-expiry.js";
+import { HEARTBEAT_MS } from "./blocked-thread.js";
+import { ApplicationEnd } from "./thread-channel.js";
+import type { WorkerNotices, WorkerSetup } from "./worker-contract.js";
+import { WorkerEngine } from "./worker-engine.js";
+import type { WorkerHost } from "./worker-host.js";
+
+/** The worker makes little garbage; V8's default would take several times the memory. */
+const YOUNG_GENERATION_MB = 3;
+
+/** A peer's network in a worker, as the application's thread holds it. */
+export class WorkerNetwork implements PeerNetwork {
+  readonly environment: Environment;
+  readonly tls: PeerNetwork["tls"];
+  /** It never listens. It gives this thread its timers and its look-ups of names. */
+  readonly #local: LocalNetwork;
+  readonly #notices: Partial<WorkerNotices>;
+  readonly #channel: ApplicationEnd<WorkerHost>;
+  readonly #worker: Worker;
+  readonly #heartbeat: NodeJS.Timeout;
+  #health: (() => PeerHealth) | undefined;
+  #isHealthDue = false;
+  #final: NetworkFigures | undefined;
+
+  private constructor(resolved: ResolvedOptions) {
+    const { logger, health: _health, signal: _signal, ...options } = resolved;
+    this.#local = new LocalNetwork(resolved);
+    this.environment = this.#local.environment;
+    this.#notices = { log: (level, fields, message, kind) => logger[level](fields, message, kind) };
+    this.#channel = new ApplicationEnd(this.#notices);
+    const { handles } = this.#channel;
+    const heartbeats = new Int32Array(new SharedArrayBuffer(Int32Array.BYTES_PER_ELEMENT));
+    this.#worker = new Worker(workerFile(), {
+      workerData: {
+        handles,
+        heartbeats,
+        options,
+        hasLogger: logger !== SILENT_LOGGER,
+      } satisfies WorkerSetup,
+      transferList: [handles.port, handles.answers],
+      // The application's loaders and flags are not for this code.
+      execArgv: [],
+      resourceLimits: { maxYoungGenerationSizeMb: YOUNG_GENERATION_MB },
+    });
+    this.#heartbeat = setInterval(() => Atomics.add(heartbeats, 0, 1), HEARTBEAT_MS);
+    this.tls = options.tls && {
+      fault: (nowMs) => endedText(this.figures().certificateExpiresAt ?? 0, nowMs),
+      reload: (tls) => this.#channel.ask("reloadTls", tls),
+    };
+  }
+
+  /** Once the worker runs, an error that nothing in it catches ends the process, as it would without a worker. */
+  static async open(options: ResolvedOptions): Promise<WorkerNetwork> {
+    const over = new AbortController();
+    let network: WorkerNetwork | undefined;
+    try {
+      network = new WorkerNetwork(options);
+      await Promise.race([network.#channel.ask("open"), once(network.#worker, "exit", over)]);
+      return network;
+    } catch (cause) {
+      if (network !== undefined) await network.#end();
+      if (cause instanceof GossipError) throw cause;
+      const message = `detector "worker" cannot start its thread (${thrownText(cause)}): allow workers, and keep the package gossip out of your bundle`;
+      throw new GossipError("INVALID_OPTION", message, { cause });
+    } finally {
+      over.abort();
+    }
+  }
+
+  listen(): Promise<number> {
+    return this.#channel.ask("listen");
+  }
+
+  serveHealth(health: () => PeerHealth): void {
+    this.#health = health;
+    this.#tellHealthSoon();
+  }
+
+  newEngine(order: EngineOrder, newMessages: (base: MessagesBase) => MessagesDriver): WorkerEngine {
+    const isAllowed = this.#local.allowedBeside(order.address);
+    const engine = new WorkerEngine(this.#channel, order, (base) =>
+      newMessages({ ...base, isAllowed }),
+    );
+    Object.assign(
+      this.#notices,
+      this.#local.barrier.each(engine.notices(() => this.#tellHealthSoon())),
+    );
+    return engine;
+  }
+
+  figures(): NetworkFigures {
+    const figures = this.#final ?? this.#channel.call("figures");
+    return { ...figures, faults: figures.faults + this.#local.barrier.faults };
+  }
+
+  async close(): Promise<void> {
+    this.#final = this.#channel.call("figures");
+    await this.#channel.ask("close");
+    await this.#end();
+  }
+
+  async #end(): Promise<void> {
+    clearInterval(this.#heartbeat);
+    this.#channel.close();
+    await Promise.all([this.#worker.terminate(), this.#local.close()]);
+  }
+
+  #tellHealthSoon(): void {
+    if (this.#isHealthDue) return;
+    this.#isHealthDue = true;
+    queueMicrotask(() => {
+      this.#isHealthDue = false;
+      this.#channel.post("setJoined", this.#health?.().isJoined === true);
+    });
+  }
+}
+
+/**
+ * From the chunk that the build puts this code into. The stack names that file: `import.meta` would be a syntax error for
+ * all who compile this package to CommonJS, as Jest does.
+ */
+function workerFile(): string {
+  const { prepareStackTrace, stackTraceLimit } = Error;
+  Error.stackTraceLimit = 1;
+  Error.prepareStackTrace = (_, [site]) => site?.getFileName();
+  const { stack: here = "" } = new Error("here");
+  Object.assign(Error, { prepareStackTrace, stackTraceLimit });
+  return join(
+    here.startsWith("file:") ? fileURLToPath(here) : here,
+    "../../peer/worker/worker-main.js",
+  );
+}
