@@ -5,7 +5,7 @@ import { parseArgs } from "node:util";
 import { measure } from "./cluster/child.js";
 import type { Figures, Job, Rule } from "./cluster/messages.js";
 import { markdown, NOT_ASKED, type Row, row } from "./cluster/report.js";
-import { BENCHMARKS_FILE, describeMachine, writeSection } from "./section.js";
+import { BENCHMARKS_FILE, columns, describeMachine, report, writeSection } from "./section.js";
 
 const SIZES = [50, 100, 200] as const;
 const PEERS = 100;
@@ -22,16 +22,31 @@ async function main(): Promise<void> {
     options: {
       write: { type: "boolean", default: false },
       runs: { type: "string", default: "1" },
+      rest: { type: "boolean", default: false },
+      account: { type: "boolean", default: false },
+      peers: { type: "string", default: String(PEERS) },
       profile: { type: "boolean", default: false },
     },
   });
   const runs = Number(values.runs);
   console.log(describeMachine());
-  if (values.profile) return console.table(await measure({ type: "profile", peers: PEERS }));
+  const peers = Number(values.peers);
+  if (values.profile) return console.table(await measure({ type: "profile", peers }));
+  if (values.account) {
+    const table = columns({
+      [`a peer of ${peers}, a second`]: await measure({ type: "account", peers }),
+    });
+    return report("account", "npm run bench -- --rest --account", table);
+  }
+  if (values.rest) return console.table(await measure({ type: "rest", rule: "suspicion", peers }));
   const echo = await quietest({ type: "echo", streams: PEERS }, runs);
   const ours = await measureRule("suspicion", runs);
   const seed = await measureRule("immediate", runs);
-  const rows = rowsOf(ours, seed, echo);
+  const { copies } = await measure({ type: "copies", peers: 200 });
+  const rows = [
+    ...rowsOf(ours, seed, echo),
+    row("copies of a record that a peer gets in a join of 200", [copies, NOT_ASKED], 2),
+  ];
   console.table(rows);
   if (!values.write) return console.log("Not written; --write puts it into docs/BENCHMARKS.md.");
   await writeSection("cluster", markdown(rows, runs));

@@ -22,6 +22,7 @@ import { type FloorCosts, measureFloors } from "./peers/floors.js";
 import { compareMessaging } from "./peers/messaging/compare.js";
 import { canMakeNamespaces } from "./peers/namespace.js";
 import { plan, type Session, type Wanted } from "./peers/plan.js";
+import { bareNodeMb } from "./peers/process-figures.js";
 import { type Findings, measureContender } from "./peers/work.js";
 import {
   BENCHMARKS_FILE,
@@ -32,11 +33,11 @@ import {
 } from "./section.js";
 
 const PLOTS = new URL("../docs/plots/", import.meta.url);
-const DEFAULT_RUNS = 2;
+const DEFAULT_RUNS = 3;
 const FLOOR_REPETITIONS = 4;
 /** After so long no cluster is begun any more, so that a full run has an end. */
-const LAST_START_MS = 17.5 * 60_000;
-const HELP = `npm run bench:peers -- [--runs 2] [--peers 10,50,100,200] [--contender name]... [--floors | --messages] [--write]
+const LAST_START_MS = 35 * 60_000;
+const HELP = `npm run bench:peers -- [--runs 3] [--peers 10,50,100,200] [--contender name]... [--floors | --messages] [--write]
 
   --runs       how often; the first run has all, those after it what the goals are about
   --peers      other sizes; all contenders are then run at each of them, in every run
@@ -69,6 +70,7 @@ async function main(): Promise<void> {
   const report: Report = {
     results,
     floors,
+    bareMb: bareNodeMb(),
     contenders,
     command: commandOf(flags),
     machine: describeMachine(),

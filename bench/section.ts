@@ -43,3 +43,28 @@ export function markdownTable(
   const line = (cells: readonly string[]): string => `| ${cells.join(" | ")} |`;
   return [line(head), line(head.map(() => "---")), ...rows.map(line)];
 }
+
+/** Prints a table with the command that made it; with `--write` it also replaces that part of docs/BENCHMARKS.md. */
+export async function report(
+  name: string,
+  command: string,
+  table: readonly string[],
+): Promise<void> {
+  const lines = [`\`${command}\`; ${describeMachine()}.`, "", ...table];
+  console.log(`${lines.join("\n")}\n`);
+  if (process.argv.includes("--write")) await writeSection(name, lines);
+}
+
+/** Figures by their names, a column for each set of them. */
+export function columns(
+  sets: Readonly<Record<string, Readonly<Record<string, number | undefined>>>>,
+): string[] {
+  const all = Object.values(sets);
+  const names = new Set(all.flatMap((figures) => Object.keys(figures)));
+  const text = (value: number | undefined) =>
+    value?.toLocaleString("en", { maximumSignificantDigits: 3 }) ?? "–";
+  return markdownTable(
+    ["", ...Object.keys(sets)],
+    Array.from(names, (name) => [name, ...all.map((figures) => text(figures[name]))]),
+  );
+}

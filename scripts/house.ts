@@ -1,10 +1,11 @@
-// `npm run house`: how the source trees are, as figures. Each has a goal, and what it may be at most today: that only
-// ever goes down, and `--check` fails where a figure is above it.
+// `npm run house`: the source trees and the installed library, as figures. `--check` fails where one is above its bound.
 
 import { readdirSync, readFileSync } from "node:fs";
 import { fileURLToPath } from "node:url";
 import { cruise, type ICruiseResult } from "dependency-cruiser";
 import ts from "typescript";
+import { measureLibrary } from "../bench/install/library.js";
+import { importFigures } from "../bench/install/measure.js";
 import { plainTable } from "../packages/agent/src/cli/output/output.js";
 
 const ROOT = fileURLToPath(new URL("..", import.meta.url));
@@ -15,11 +16,9 @@ const MOST_FUNCTION_LINES = 60;
 /** One figure. */
 interface Figure {
   readonly what: string;
-  readonly goal: number;
-  /** What it may be at most today. */
-  readonly most: number;
-  /** Where it is not as it should be. */
-  readonly places: readonly string[];
+  readonly value: number;
+  /** Undefined for one that is only told. */
+  readonly most?: number;
 }
 
 const files = TREES.flatMap((tree) =>
@@ -32,34 +31,45 @@ const sources = files.map((file) => {
   return { file, text, lines: text.split("\n").length - 1 };
 });
 
+const faults = {
+  "circles of imports": await circles(),
+  [`files over ${MOST_FILE_LINES} lines`]: sources
+    .filter(({ lines }) => lines > MOST_FILE_LINES)
+    .map(({ file, lines }) => `${file}: ${lines}`),
+  [`functions over ${MOST_FUNCTION_LINES} lines`]: sources.flatMap(longFunctions),
+};
+const installed = await measureLibrary();
+const folders = new Set(files.map((file) => file.replace(/(src\/[^/]*).*/, "$1")));
 const figures: readonly Figure[] = [
-  { what: "circles of imports", goal: 0, most: 0, places: await circles() },
+  ...Object.entries(faults).map(([what, { length }]) => ({ what, value: length, most: 0 })),
+  { what: "packages installed", value: installed.packages, most: 8 },
+  { what: "MB installed", value: installed.megabytes, most: 8 },
+  { what: "MB of an import", value: installed.importMegabytes, most: 12 },
+  // Milliseconds depend on the machine, and so are held as a ratio.
+  { what: "ms of an import", value: installed.importMs },
   {
-    what: `files over ${MOST_FILE_LINES} lines`,
-    goal: 0,
-    most: 1,
-    places: sources
-      .filter(({ lines }) => lines > MOST_FILE_LINES)
-      .map(({ file, lines }) => `${file}: ${lines}`),
+    what: "its CPU over that of node:http2",
+    value: installed.importCpuMs / importFigures(ROOT, "node:http2").importCpuMs,
+    most: 10,
   },
-  {
-    what: `functions over ${MOST_FUNCTION_LINES} lines`,
-    goal: 0,
-    most: 0,
-    places: sources.flatMap(longFunctions),
-  },
+  ...Array.from([...folders, "packages"], (folder) => ({
+    what: `lines in ${folder}`,
+    value: sources.reduce((sum, { file, lines }) => sum + (file.startsWith(folder) ? lines : 0), 0),
+  })),
 ];
 
-const rows = figures.map(({ what, goal, most, places }) => {
-  return [what, `${places.length}`, `${goal}`, `${most}`];
-});
-console.log(plainTable(["FIGURE", "NOW", "GOAL", "AT MOST TODAY"], rows));
-for (const { what, places } of figures) {
+const rows = figures.map(({ what, value, most }) => [
+  what,
+  `${Number(value.toFixed(1))}`,
+  `${most ?? ""}`,
+]);
+console.log(plainTable(["FIGURE", "NOW", "AT MOST"], rows));
+for (const [what, places] of Object.entries(faults)) {
   if (places.length > 0) console.log(`\n${what}:\n  ${places.join("\n  ")}`);
 }
-const worse = figures.filter(({ places, most }) => places.length > most);
+const worse = figures.filter(({ value, most = value }) => value > most);
 if (process.argv.includes("--check") && worse.length > 0) {
-  console.error(`\nmore than before: ${worse.map(({ what }) => what).join(", ")}`);
+  console.error(`\ntoo many: ${worse.map(({ what }) => what).join(", ")}`);
   process.exitCode = 1;
 }
 

@@ -1,7 +1,9 @@
 // Where the CPU time of peers goes: a profile of the join and one of the rest, summed by the parts of
 // the code that run.
 
+import { readFileSync } from "node:fs";
 import { Session } from "node:inspector/promises";
+import { SourceMap } from "node:module";
 import { setTimeout } from "node:timers/promises";
 import type { Figures } from "./messages.js";
 import { allList, startPeers } from "./peers.js";
@@ -11,10 +13,10 @@ const SETTLE_MS = 25_000;
 const MEASURED_MS = 12_000;
 /** By what the address of a function's file contains, the first that fits. */
 const PARTS: readonly (readonly [part: string, pattern: RegExp])[] = [
-  ["the core", /\/(?:dist|src)\/core\//],
-  ["frames to bytes and back", /\/(?:dist|src)\/wire\//],
-  ["the transport", /\/(?:dist|src)\/transport\//],
-  ["the peer and its driver", /\/(?:dist|src)\/peer\//],
+  ["the core", /\/src\/core\//],
+  ["frames to bytes and back", /\/src\/wire\//],
+  ["the transport", /\/src\/transport\//],
+  ["the peer and its driver", /\/src\/peer\//],
   ["the measurement itself", /\/bench\//],
   ["grpc-js", /@grpc\/grpc-js/],
   ["node:http2", /^node:internal\/http2/],
@@ -39,11 +41,18 @@ export async function measureProfile(count: number): Promise<Figures> {
   return { ...join, ...shares("rest", (await session.post("Profiler.stop")).profile) };
 }
 
+interface CallFrame {
+  readonly functionName: string;
+  readonly url: string;
+  readonly lineNumber: number;
+  readonly columnNumber: number;
+}
+
 /** What of a profile is read. */
 interface Profile {
   readonly nodes: readonly {
     readonly id: number;
-    readonly callFrame: { readonly functionName: string; readonly url: string };
+    readonly callFrame: CallFrame;
   }[];
   readonly samples?: readonly number[] | undefined;
   readonly timeDeltas?: readonly number[] | undefined;
@@ -67,15 +76,23 @@ function shares(phase: string, { nodes, samples = [], timeDeltas = [] }: Profile
 }
 
 /** Undefined for the time in which nothing runs. */
-function partOfFrame({
-  functionName,
-  url,
-}: {
-  functionName: string;
-  url: string;
-}): string | undefined {
+function partOfFrame(frame: CallFrame): string | undefined {
+  const { functionName } = frame;
+  const url = sourceOf(frame);
   if (functionName === "(idle)" || functionName === "(root)") return undefined;
   if (functionName === "(garbage collector)") return "garbage collection";
   if (functionName === "(program)" || url === "") return "native code";
   return PARTS.find(([, pattern]) => pattern.test(url))?.[0] ?? "other";
+}
+
+const MAPS = new Map<string, SourceMap>();
+
+/** The library is bundled: its source maps tell in which file a function was written. */
+function sourceOf({ url, lineNumber, columnNumber }: CallFrame): string {
+  if (!url.includes("/gossip/dist/")) return url;
+  const map =
+    MAPS.get(url) ?? new SourceMap(JSON.parse(readFileSync(new URL(`${url}.map`), "utf8")));
+  MAPS.set(url, map);
+  const entry = map.findEntry(lineNumber, columnNumber);
+  return "originalSource" in entry ? entry.originalSource : url;
 }

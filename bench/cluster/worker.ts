@@ -1,5 +1,6 @@
 // Makes one measurement of the cluster benchmark, in a process that does nothing else.
 
+import { measureAccount, measureCopies } from "./account.js";
 import { measureEcho } from "./echo.js";
 import { measureMemberMemory } from "./member-memory.js";
 import type { Figures, Job } from "./messages.js";
@@ -20,6 +21,10 @@ function measure(job: Job): Promise<Figures> {
       return measureNews(job.peers, job.rule);
     case "profile":
       return measureProfile(job.peers);
+    case "account":
+      return measureAccount(job.peers);
+    case "copies":
+      return measureCopies(job.peers);
     case "member-memory":
       return measureMemberMemory(job.rule);
     default:

@@ -31,7 +31,12 @@ export interface Contender {
   host(place: Place): Host;
 }
 
-function ours(name: string, title: string, options: Readonly<Record<string, unknown>>): Contender {
+/** Peers of this package with these options. */
+export function ours(
+  name: string,
+  title: string,
+  options: Readonly<Record<string, unknown>>,
+): Contender {
   const command = [process.execPath, `${BUILD}gossip-host.js`, JSON.stringify(options)];
   return {
     name,

@@ -18,6 +18,8 @@ import { goalRows, type Results } from "./goals.js";
 export interface Report {
   readonly results: Results;
   readonly floors: FloorCosts | undefined;
+  /** What a Node takes that only listens. */
+  readonly bareMb: number;
   readonly contenders: readonly Contender[];
   /** The command that gives the like, the machine, the versions and the time that it took. */
   readonly command: string;
@@ -36,12 +38,12 @@ export interface TextTable {
 const FIGURE_NAMES = Object.keys(FIGURES).filter((name): name is FigureName => name in FIGURES);
 
 /** Whether each goal is met. */
-export function goalTable({ results, floors }: Report): TextTable {
+export function goalTable({ results, floors, bareMb }: Report): TextTable {
   const verdict = (met: boolean | undefined): string => (met === true ? "yes" : "no");
   return {
     title: "Goals",
     head: ["ratio of medians", "came out", "goal", "met"],
-    rows: goalRows(results, floors).map(({ what, ratio, goal, met }) => [
+    rows: goalRows(results, floors, bareMb).map(({ what, ratio, goal, met }) => [
       what,
       ratio,
       goal,
@@ -58,7 +60,7 @@ export function sizeTables({ results, contenders }: Report): TextTable[] {
       here.some(({ name }) => summarize(figure, byName.get(name) ?? []) !== undefined),
     );
     return {
-      title: `${peers} peers`,
+      title: peers === 1 ? "One peer, and one that crashes" : `${peers} peers`,
       head: ["", ...here.map(({ title }) => title)],
       rows: names.map((figure) => [
         FIGURES[figure].title,

@@ -6,14 +6,8 @@ import type { Findings } from "./work.js";
 
 /** The size at which the goals are set. */
 export const GOAL_PEERS = 100;
-const LARGE = 200;
-const SMALL = 50;
-
-/**
- * What as many originals take in one process, each with a connection to each other: 3,667 MB, as it was
- * measured once, since the original is not run here.
- */
-const ORIGINAL_MEMORY_MB = 3_667e6 / 2 ** 20;
+/** How many agents are compared. */
+export const AGENTS = 10;
 
 /** The findings of each contender at each size. */
 export type Results = ReadonlyMap<number, ReadonlyMap<string, readonly Findings[]>>;
@@ -27,36 +21,53 @@ export interface GoalRow {
 }
 
 /** All goals. */
-export function goalRows(results: Results, floors: FloorCosts | undefined): GoalRow[] {
+export function goalRows(
+  results: Results,
+  floors: FloorCosts | undefined,
+  bareMb: number,
+): GoalRow[] {
   const figureOf = (contender: string, name: FigureName, peers = GOAL_PEERS): number | undefined =>
     summarize(name, results.get(peers)?.get(contender) ?? [])?.median;
   const sooner = (name: FigureName, suffix = ""): number | undefined =>
     ratio(figureOf(`memberlist${suffix}`, name), figureOf(`gossip${suffix}`, name));
   const share = (name: FigureName, peers = GOAL_PEERS): number | undefined =>
     ratio(figureOf("gossip", name, peers), figureOf("memberlist", name, peers));
-  const growth = ratio(figureOf("gossip", "bytes", LARGE), figureOf("gossip", "bytes", SMALL));
+  const shares = (what: string, name: FigureName, sizes: readonly number[], most: number) =>
+    sizes.map((peers) =>
+      atMost(`${what}, share of memberlist's, ${peers} peers`, share(name, peers), most),
+    );
+  const growth = ratio(figureOf("gossip", "join", 500), figureOf("gossip", "join"));
+  const agentMb = ratio(figureOf("gossip-agents", "memory", AGENTS), AGENTS);
+  const agentCpu = ratio(
+    figureOf("gossip-agents", "cpu", AGENTS),
+    figureOf("serf-agents", "cpu", AGENTS),
+  );
   const at = `, ${GOAL_PEERS} peers`;
   return [
-    atLeast(`crash seen by all, times sooner${at}`, sooner("crash"), 20),
-    atLeast(`crash seen by all, times sooner, both at 200 ms${at}`, sooner("crash", "-200"), 5),
-    atLeast(`update seen by all, times sooner${at}`, sooner("update"), 8),
-    atMost(`join of all, share of memberlist's time${at}`, share("join"), 1),
-    atMost(`CPU at rest, share of memberlist's${at}`, share("cpu"), 1),
-    atMost(`bytes at rest, share of memberlist's${at}`, share("bytes"), 1),
-    atMost(`bytes at rest, share of memberlist's, ${LARGE} peers`, share("bytes", LARGE), 1),
-    atMost(`bytes at rest, growth from ${SMALL} to ${LARGE} peers`, growth, 1.1),
-    atMost(`memory, share of memberlist's${at}`, share("memory"), 4),
+    ...shares("join", "join", [10, 50, 100, 200, 500], 0.8),
     atMost(
-      `memory, share of the original's${at}`,
-      ratio(figureOf("gossip", "memory"), ORIGINAL_MEMORY_MB),
-      0.1,
+      "join from 100 to 500 peers grows as N to the power of",
+      growth && Math.log(growth) / Math.log(5),
+      1.3,
     ),
+    ...shares("CPU at rest", "cpu", [10], 1.5),
+    ...shares("CPU at rest", "cpu", [50, 100, 200], 1),
+    ...shares("bytes at rest", "bytes", [100, 200], 1.1),
+    ...shares("memory", "memory", [100], 2.5),
+    atMost("a crash in a cluster of two, s", figureOf("gossip", "crash", 1), 0.3),
+    atLeast(`update seen by all, times sooner${at}`, sooner("update"), 20),
+    atLeast(`crash seen by all, times sooner${at}`, sooner("crash"), 57),
+    atLeast(`crash seen by all, times sooner, both at 200 ms${at}`, sooner("crash", "-200"), 5),
+    atLeast(`leave seen by all, times sooner${at}`, sooner("leave"), 12),
+    atMost("CPU of an agent at rest, share of serf's", agentCpu, 1.2),
+    atMost("memory of an agent, MiB", agentMb, 55),
+    atMost("the same, share of a Node that only listens for HTTP/2", ratio(agentMb, bareMb), 1.25),
     removals("removals of peers that ran, less memberlist's", "removedRunning", figureOf),
     removals("removals of peers that were stopped, less memberlist's", "removedStopped", figureOf),
     atMost(
       "CPU of a message over a link, share of raw http2 frames'",
       ratio(floors?.link, floors?.http2),
-      2,
+      1.4,
     ),
   ];
 }

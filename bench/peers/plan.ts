@@ -2,22 +2,23 @@
 // alike.
 
 import type { Contender } from "./contenders.js";
-import { GOAL_PEERS } from "./goals.js";
+import { AGENTS, GOAL_PEERS } from "./goals.js";
+import type { Extent } from "./work.js";
 
 const PEERS = [10, 50, 100, 200] as const;
-const AGENTS = 10;
 /** These two are run at every size. */
 const MAIN = ["gossip", "memberlist"];
-/** And these at the size of the goals, in every run. */
-const REPEATED = [...MAIN, "gossip-200", "memberlist-200"];
+/** Sizes for one figure each. The one that crashes comes on top: it is a cluster of two. */
+const SINGLE_FIGURES = [
+  { peers: 1, only: "crash" },
+  { peers: 500, only: "nothing" },
+] as const;
 /** Of those that are stopped now and then, at the size of the goals. */
 const STOPS = 1;
 
 /** One contender at one size. */
-export interface Session {
+export interface Session extends Extent {
   readonly contender: Contender;
-  readonly peers: number;
-  readonly stops: number;
 }
 
 /** What was asked for. */
@@ -32,27 +33,22 @@ export interface Wanted {
  * about; with sizes given, all runs have all.
  */
 export function plan(contenders: readonly Contender[], { runs, peers }: Wanted): Session[] {
-  const sessions: Session[] = [];
-  for (let run = 0; run < runs; run += 1) {
-    for (const size of peers ?? PEERS) {
-      for (const contender of contenders) {
-        if (
-          contender.isAgent !== true &&
-          (peers !== undefined || isPlanned(contender, size, run))
-        ) {
-          sessions.push({ contender, peers: size, stops: size === GOAL_PEERS ? STOPS : 0 });
-        }
-      }
-    }
-    if (run > 0 && peers === undefined) continue;
-    for (const contender of contenders) {
-      if (contender.isAgent === true) sessions.push({ contender, peers: AGENTS, stops: STOPS });
-    }
-  }
-  return sessions;
-}
-
-function isPlanned({ name }: Contender, size: number, run: number): boolean {
-  if (run === 0) return size === GOAL_PEERS || MAIN.includes(name);
-  return size === GOAL_PEERS && REPEATED.includes(name);
+  const agents = contenders.filter(({ isAgent }) => isAgent === true);
+  const hosted = contenders.filter(({ isAgent }) => isAgent !== true);
+  const main = hosted.filter(({ name }) => MAIN.includes(name));
+  const each = (those: readonly Contender[], extent: Extent) =>
+    those.map((contender) => ({ contender, ...extent }));
+  return Array.from({ length: runs }, (_, run) => {
+    const isWhole = run === 0 || peers !== undefined;
+    const [stops, only] = isWhole ? [STOPS] : [0, "rest" as const];
+    return [
+      ...(peers ?? PEERS).flatMap((size) =>
+        size === GOAL_PEERS
+          ? each(isWhole ? hosted : main, { peers: size, stops })
+          : each(peers ? hosted : main, { peers: size, stops: 0, only }),
+      ),
+      ...(peers ? [] : SINGLE_FIGURES).flatMap((extent) => each(main, { ...extent, stops: 0 })),
+      ...each(agents, { peers: AGENTS, stops, only }),
+    ];
+  }).flat();
 }

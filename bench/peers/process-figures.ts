@@ -1,11 +1,8 @@
 // What processes spend, as the system counts it: asked from outside, so that asking costs them nothing.
 
 import { execFileSync } from "node:child_process";
-import { readFileSync } from "node:fs";
+import { readdirSync, readFileSync } from "node:fs";
 
-const TICKS_PER_SECOND = Number(execFileSync("getconf", ["CLK_TCK"], { encoding: "utf8" }));
-/** In the line of /proc/PID/stat, behind the name of the program. */
-const USER_TICKS_FIELD = 11;
 const KIBIBYTES_PER_MEBIBYTE = 1_024;
 
 /** CPU time of these processes since they began, in milliseconds. */
@@ -18,11 +15,25 @@ export function residentMbOf(pids: readonly number[]): number {
   return sum(pids.map((pid) => residentKb(pid))) / KIBIBYTES_PER_MEBIBYTE;
 }
 
+/** The same of a Node that listens on one port for HTTP/2, and does nothing. */
+export function bareNodeMb(): number {
+  const program = `const server = http2.createServer().listen(0, "127.0.0.1", () => {
+    process.stdout.write(String(process.memoryUsage.rss() / 2 ** 20));
+    server.close();
+  })`;
+  return Number(execFileSync(process.execPath, ["--eval", program]));
+}
+
+/** By the scheduler's nanoseconds for each thread: ticks of 10 ms are too coarse for a process at rest. */
 function cpuMs(pid: number): number {
-  const stat = readFileSync(`/proc/${pid}/stat`, "utf8");
-  const fields = stat.slice(stat.lastIndexOf(")") + 2).split(" ");
-  const ticks = Number(fields[USER_TICKS_FIELD]) + Number(fields[USER_TICKS_FIELD + 1]);
-  return (1_000 * ticks) / TICKS_PER_SECOND;
+  const threads = readdirSync(`/proc/${pid}/task`);
+  return (
+    sum(
+      threads.map((id) =>
+        Number.parseInt(readFileSync(`/proc/${pid}/task/${id}/schedstat`, "utf8"), 10),
+      ),
+    ) / 1e6
+  );
 }
 
 function residentKb(pid: number): number {

@@ -10,8 +10,8 @@ import { cpuMsOf, residentMbOf } from "./process-figures.js";
 const FIRST_PORT = 20_000;
 /** What takes longer is given up, and told as such. */
 const TIMEOUT_MS = 60_000;
-/** Until what a join leaves behind is done with. */
-const SETTLE_MS = 6_000;
+/** Until what a join leaves behind is done with: our links to the seed close ten seconds after their last use. */
+const SETTLE_MS = 12_000;
 const REST_MS = 10_000;
 const UPDATES = 3;
 /** Between updates, so that each is alone; no multiple of anybody's interval. */
@@ -46,6 +46,8 @@ export interface Extent {
   readonly peers: number;
   /** How often 5 % of the peers are stopped for 5 s of 20. */
   readonly stops: number;
+  /** Only this after the join; by default all. */
+  readonly only?: "nothing" | "rest" | "crash" | undefined;
 }
 
 const NOTHING: Findings = {
@@ -76,11 +78,19 @@ export async function measureContender(
   }
 }
 
-async function work(cluster: Cluster, { stops }: Extent): Promise<Findings> {
+async function work(cluster: Cluster, { stops, only }: Extent): Promise<Findings> {
   const joinS = await cluster.join();
   if (joinS === undefined) return NOTHING;
+  const joined = { ...NOTHING, joinS, updateS: [], crashS: [], leaveS: [] };
+  if (only === "nothing") return joined;
+  if (only === "crash") {
+    const [other] = (await cluster.addOthers(1)) ?? [];
+    await setTimeout(NEXT_CRASH_MS);
+    return { ...joined, crashS: [other && (await cluster.crash(other))] };
+  }
   await setTimeout(SETTLE_MS);
   const rest = await cluster.rest();
+  if (only === "rest") return { ...joined, ...rest };
   const updateS: (number | undefined)[] = [];
   for (let round = 0; round < UPDATES && !isLate(updateS); round += 1) {
     updateS.push(await cluster.update(7 * round + 1));

@@ -4,8 +4,9 @@ import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
+import { findRelease, install } from "../../scripts/other-node.js";
 import { PACKAGES } from "../package/packages.js";
-import { makeProjects, node } from "./projects.js";
+import { makeProjects, node, run } from "./projects.js";
 
 const FOLDER = mkdtempSync(join(tmpdir(), "gossip-packed-"));
 const BARE = join(FOLDER, "bare");
@@ -36,6 +37,18 @@ describe.concurrent("Node", () => {
     );
   });
 });
+
+test.concurrent.each(["20.19", "22", "24", "newest"])(
+  "Node %s requires all, and runs an application and a worker",
+  async (version) => {
+    const program = await install(await findRelease(version));
+    const script = `${JSON.stringify(ENTRIES)}.forEach((entry) => require(entry));
+    require("gossip").Peer.start({ address: "127.0.0.1:0", detector: "worker" })
+      .then((peer) => peer.leave()).then(() => console.log("left"))`;
+    expect(await run(program, FULL, "--input-type=commonjs", "--eval", script)).toBe("left\n");
+    expect(await run(program, BARE, "main.js")).toContain(`"${VERSION}"`);
+  },
+);
 
 describe.concurrent.each(["oldest", "newest"])("the %s TypeScript", (age) => {
   function check(project: string, file: string, resolution: string, globals: readonly string[]) {

@@ -60,10 +60,15 @@ async function npmIn(cwd: string, ...argv: readonly string[]): Promise<string> {
 
 /** Runs Node and returns its standard output; rejects with all of its output if it fails. */
 export function node(cwd: string, ...argv: readonly string[]): Promise<string> {
+  return run(process.execPath, cwd, ...argv);
+}
+
+/** The same with another Node. */
+export function run(program: string, cwd: string, ...argv: readonly string[]): Promise<string> {
   // NODE_PATH and the variables of the outer vitest would lead back to the repository.
   const options = { cwd, env: { PATH: process.env["PATH"] }, timeout: RUN_TIMEOUT_MS };
   return new Promise((resolve, reject) => {
-    execFile(process.execPath, argv, options, (error, stdout) => {
+    execFile(program, argv, options, (error, stdout) => {
       if (error === null) resolve(stdout);
       else reject(new Error(`${error.message}\n${stdout}`));
     });

@@ -148,16 +148,18 @@ function watched(
     onRequestUpgrade: (...received) => inner.onRequestUpgrade?.(...received),
     onResponseStart: (controller, status, ...rest) => {
       if (status >= 200) outcome = FAILURES.has(status) ? "failed" : "ok";
+      // Its body may never end.
+      if (outcome === "failed") report(outcome);
       inner.onResponseStart?.(controller, status, ...rest);
     },
     onResponseData: (...received) => inner.onResponseData?.(...received),
     onResponseEnd: (...received) => {
-      if (outcome !== undefined) report(outcome);
+      if (outcome === "ok") report(outcome);
       inner.onResponseEnd?.(...received);
     },
     onResponseError: (controller, error) => {
-      if (!isCallersDoing(error, controller)) report("failed");
-      else if (outcome !== undefined) report(outcome);
+      const last = isCallersDoing(error, controller) ? outcome : "failed";
+      if (outcome !== "failed" && last !== undefined) report(last);
       if (hasBegun || next === undefined) inner.onResponseError?.(controller, error);
       else next();
     },
