@@ -41,8 +41,8 @@ function forgiven(profile: "local" | "lan" | "wan") {
 }
 
 async function measure(detector: "main" | "worker") {
-  using cluster = new SpreadCluster(Array(PEERS).fill(1), { detector });
-  await cluster.join();
+  using cluster = new SpreadCluster();
+  await cluster.join(Array(PEERS).fill(1), { detector });
   const [rest, block] = await Promise.all([cluster.rest(), watchBlock(detector)]);
   return { ...rest, ...block };
 }

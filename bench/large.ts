@@ -1,6 +1,7 @@
 // `npm run bench:large -- [--real 500,1000] [--simulated 10000] [--write]`: large clusters. `none` leaves a part out.
 // The real ones need root.
 
+import { availableParallelism } from "node:os";
 import { parseArgs } from "node:util";
 import { DEFAULT_LIMITS } from "gossip";
 import { Simulator } from "gossip/simulator";
@@ -9,6 +10,8 @@ import { SpreadCluster } from "./peers/spread-cluster.js";
 import { columns, report } from "./section.js";
 
 const PEERS_A_PROCESS = 250;
+/** With more peers than this to a core, a turn of the event loop takes seconds while they start. */
+const CROWDED_PEERS = 250;
 const KILLED_PEERS = 50;
 const CHURNING_PEERS = 10;
 const REST_S = 4;
@@ -37,17 +40,20 @@ process.exit();
 
 /** The seed has a process of its own: Node accepts one connection for each turn of its event loop. */
 async function real(size: number) {
+  using cluster = new SpreadCluster();
   const counts = [1];
-  for (let left = size - KILLED_PEERS - 2; left > 0; left -= PEERS_A_PROCESS)
+  for (let left = size - KILLED_PEERS - 1; left > 0; left -= PEERS_A_PROCESS)
     counts.push(Math.min(left, PEERS_A_PROCESS));
-  using cluster = new SpreadCluster([...counts, KILLED_PEERS, 1]);
-  const joinS = await cluster.join();
+  const options = { probeTimeoutMs: size / availableParallelism() > CROWDED_PEERS ? 5_000 : 500 };
+  const joinS = await cluster.join([...counts, KILLED_PEERS], options);
   return {
+    ...options,
     "all joined through one seed, s": joinS,
     ...(joinS !== undefined && {
       ...(await cluster.rest()),
       "an update seen by all, s": await cluster.update(),
-      "a crash seen by all, s": await cluster.killLast(),
+      "one more started and listed by all, s": await cluster.join([1], options),
+      "its crash seen by all, s": await cluster.killLast(),
       [`a process with ${KILLED_PEERS} peers killed, seen by all, s`]: await cluster.killLast(),
     }),
     "running peers that somebody removed": await cluster.wronglyRemoved(),

@@ -8,38 +8,33 @@ import { loopbackBytes, Namespace } from "./namespace.js";
 import { cpuMsOf, residentMbOf } from "./process-figures.js";
 
 const FIRST_PORT = 20_000;
-const TIMEOUT_MS = 120_000;
+const TIMEOUT_MS = 60_000;
 const SETTLE_MS = 20_000;
 const REST_MS = 15_000;
 
 interface Process {
   readonly host: Host;
-  readonly first: number;
   readonly count: number;
 }
 
-/** Times are in seconds, and undefined for what did not happen in two minutes. */
+/** Times are in seconds, and undefined for what did not happen in a minute. */
 export class SpreadCluster implements Disposable {
   readonly #place = new Namespace();
   readonly #processes: Process[] = [];
   #size = 0;
 
-  /** One process for each count of peers. */
-  constructor(counts: readonly number[], options: Readonly<Record<string, unknown>> = {}) {
-    for (const count of counts) {
-      this.#processes.push({
-        host: ours("", "", options).host(this.#place),
-        first: this.#size,
-        count,
-      });
-      this.#size += count;
-    }
-  }
-
-  join(): Promise<number | undefined> {
+  /** Starts one more process for each count of peers, and waits until all list all. */
+  join(
+    counts: readonly number[],
+    options: Readonly<Record<string, unknown>> = {},
+  ): Promise<number | undefined> {
     return timed(async () => {
-      for (const { host, first, count } of this.#processes)
-        await host.ask({ type: "start", first, count, port: FIRST_PORT, seed: 0 });
+      for (const count of counts) {
+        const host = ours("", "", options).host(this.#place);
+        this.#processes.push({ host, count });
+        await host.ask({ type: "start", first: this.#size, count, port: FIRST_PORT, seed: 0 });
+        this.#size += count;
+      }
       await this.#askAll({ type: "await-listed", size: this.#size });
     });
   }

@@ -1,11 +1,12 @@
 // `detector: "worker"`. The project `worker` of vitest.config.ts runs the other scenarios with it.
 
 import { spawn } from "node:child_process";
+import { once } from "node:events";
 import { fileURLToPath } from "node:url";
 import { Peer } from "gossip";
 import { expect, onTestFinished, test } from "vitest";
 import { eventually } from "../support/eventually.js";
-import { errorCodeOf, startPeer } from "../support/peers.js";
+import { startPeer } from "../support/peers.js";
 
 const BLOCKED_PEER = fileURLToPath(new URL("blocked-peer.js", import.meta.url));
 const detector = "worker";
@@ -38,9 +39,19 @@ test("a peer reads its own writes at once, and can be read after it has stopped"
   expect([peer.members().size, peer.stats().faults, peer.health().isJoined]).toEqual([1, 0, false]);
 });
 
-test("an error of the worker keeps its code", async () => {
+test("an error of the worker keeps its code and its cause", async () => {
   const { address } = await startPeer();
-  expect(await errorCodeOf(startPeer({ address, detector }))).toBe("ADDRESS_IN_USE");
+  await expect(startPeer({ address, detector })).rejects.toMatchObject({
+    code: "ADDRESS_IN_USE",
+    cause: { code: "EADDRINUSE" },
+  });
+});
+
+test("a peer whose worker has died says so, and can be left", async () => {
+  const [[worker], peer] = await Promise.all([once(process, "worker"), startPeer({ detector })]);
+  await worker.terminate();
+  expect(() => peer.details()).toThrow("start a new peer");
+  await peer.leave();
 });
 
 test.each([

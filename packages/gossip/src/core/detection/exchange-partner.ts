@@ -66,7 +66,9 @@ export class ExchangePartner {
     const neighbours = this.#table.neighbours();
     const roundMs = Math.floor(ROUND_PERIODS_EACH * neighbours.size) * pingPeriodMs;
     const latest = (address: string): number =>
-      this.#massJoin.awaitsDial(address, now) ? now : this.#latest(address, roundMs, now);
+      this.#massJoin.awaitsDial(address, now)
+        ? Number.POSITIVE_INFINITY
+        : this.#latest(address, roundMs, now);
     const address = this.#longestUntouched(neighbours, latest);
     if (address === undefined) return undefined;
     const isDue = now - latest(address) >= roundMs - pingPeriodMs / 2;

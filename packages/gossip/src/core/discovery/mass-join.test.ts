@@ -2,7 +2,7 @@
 
 import { expect, test } from "vitest";
 import { forged, GENERATION } from "../../../../../test/support/lone-node.js";
-import { ALICE, loneParts, readyLink } from "../../../../../test/support/lone-parts.js";
+import { ALICE, BOB, loneParts, readyLink } from "../../../../../test/support/lone-parts.js";
 import { MASS_JOIN_MS, NEWCOMER_MS, RUMOR_FLUSH_MS } from "../base/detection-timing.js";
 import { mostBytesOf } from "../membership/record-size.js";
 import { MASS_JOIN_BYTES_PER_SECOND } from "./mass-join.js";
@@ -52,4 +52,20 @@ test("rumors go to others than neighbours as far as the budget allows", () => {
   const half = Array(Math.ceil(MASS_JOIN_BYTES_PER_SECOND / mostBytesOf(record) / 2)).fill(record);
   const receivers = [0, 0, 0, 1_000].map((now) => massJoin.extraReceivers(half, now));
   expect(receivers).toEqual([[ALICE], [ALICE], [], [ALICE]]);
+});
+
+test("a stall prolongs the postponement, and the word of another than the seed does not", () => {
+  const { massJoin } = told(99);
+  massJoin.onNewMember(forged(BOB), BOB, 100);
+  expect(massJoin.postponedUntilMs(100)).toBe(750);
+  massJoin.delayBy(9_000, 9_100);
+  expect(massJoin.postponedUntilMs(9_100)).toBe(9_750);
+});
+
+test("a member a second never adds up to a mass join of a hundred", () => {
+  const { massJoin } = told(0, 99);
+  for (let now = 0; now < 200_000; now += 1_000) {
+    massJoin.onNewMember(forged(BOB, { generation: GENERATION + now }), ALICE, now);
+    expect(massJoin.pauseMs(now)).toBe(RUMOR_FLUSH_MS);
+  }
 });

@@ -35,13 +35,16 @@ export interface MassJoinContext {
 /** What one peer sees of a mass join. */
 export class MassJoin {
   readonly #context: MassJoinContext;
-  readonly #startedAtMs: number;
+  #startedAtMs: number;
   readonly #budget: RateLimit;
-  /** Members that have just started, in a series without a long gap. */
+  /** Members that have just started, in a series without a long gap. A series ends, or steady churn would add up to one. */
   #count = 0;
+  #seriesAtMs = 0;
   #grownAtMs = Number.NEGATIVE_INFINITY;
   /** Who told us of the first of them, and so is to tell us of the rest. */
   #source = "";
+  /** When it last did. Nobody else can keep this peer from its neighbours. */
+  #toldAtMs = 0;
 
   constructor(context: MassJoinContext, now: number) {
     this.#context = context;
@@ -52,11 +55,24 @@ export class MassJoin {
   /** `from` told us of a live member that we had never heard of. */
   onNewMember({ generation }: MemberRecord, from: string, now: number): void {
     if (this.#context.wallClock.wallMs(now) - generation > MASS_JOIN_MS) return;
-    if (now - this.#grownAtMs > NEWCOMER_MS) [this.#count, this.#source] = [0, from];
+    const isNewSeries =
+      now - this.#grownAtMs > NEWCOMER_MS || now - this.#seriesAtMs > MASS_JOIN_MS;
+    if (isNewSeries) [this.#count, this.#source, this.#seriesAtMs] = [0, from, now];
     this.#count += 1;
     this.#grownAtMs = now;
+    if (from !== this.#source) return;
+    this.#toldAtMs = now;
     const link = this.#context.links.readyTo(this.#source);
     if (link !== undefined && this.postponedUntilMs(now) !== undefined) link.usedAtMs = now;
+  }
+
+  /** This process stood still: that it heard of nobody meanwhile does not mean that the list has stopped growing. */
+  delayBy(durationMs: number, now: number): void {
+    if (!this.#isLarge(now - durationMs)) return;
+    this.#startedAtMs += durationMs;
+    this.#seriesAtMs += durationMs;
+    this.#grownAtMs += durationMs;
+    this.#toldAtMs += durationMs;
   }
 
   /** True during one, and while the overlay forms after it. */
@@ -78,7 +94,7 @@ export class MassJoin {
   postponedUntilMs(now: number): number | undefined {
     if (!this.#isLarge(now) || this.#context.links.readyTo(this.#source) === undefined)
       return undefined;
-    const quietAtMs = this.#grownAtMs + QUIET_PAUSES * this.pauseMs(now);
+    const quietAtMs = this.#toldAtMs + QUIET_PAUSES * this.pauseMs(now);
     const untilMs = Math.min(quietAtMs, this.#startedAtMs + MASS_JOIN_MS);
     return now < untilMs ? untilMs : undefined;
   }
@@ -87,6 +103,9 @@ export class MassJoin {
   awaitsDial(address: string, now: number): boolean {
     const { table, links } = this.#context;
     if (!this.#isLarge(now) || links.to(address) !== undefined) return false;
+    if (now - this.#startedAtMs > MASS_JOIN_MS + NEWCOMER_MS) return false;
+    // One at a time, so that a machine that is behind makes itself no more work.
+    for (const neighbour of table.neighbours()) if (links.isOpening(neighbour)) return true;
     const own = table.own.address;
     const isSmallerDialling = ((hashText(own, 0) ^ hashText(address, 0)) & 1) === 0;
     return isSmallerDialling === address < own;

@@ -6,6 +6,7 @@ import { STALL_MS } from "../base/detection-timing.js";
 import type { Detector } from "../detection/detector.js";
 import type { LocalHealth } from "../detection/local-health.js";
 import type { Probes } from "../detection/pending-probes.js";
+import type { MassJoin } from "../discovery/mass-join.js";
 import type { Updates } from "../updates/updates.js";
 
 /** Who has to know of a stall. */
@@ -14,6 +15,7 @@ export interface StallsContext {
   readonly health: LocalHealth;
   readonly probes: Probes;
   readonly detector: Detector;
+  readonly massJoin: MassJoin;
   readonly updates: Updates;
 }
 
@@ -40,11 +42,12 @@ export class Stalls {
     this.dueAtMs = Number.POSITIVE_INFINITY;
     if (lateMs < STALL_MS) return;
     this.#untilMs = now;
-    const { counters, health, probes, detector, updates } = this.#context;
+    const { counters, health, probes, detector, updates, massJoin } = this.#context;
     counters.stalls += 1;
     health.onOwnFault();
     probes.delayBy(lateMs);
     detector.onStall(lateMs);
     updates.delayBy(lateMs);
+    massJoin.delayBy(lateMs, now);
   }
 }

@@ -5,7 +5,7 @@ export const HEARTBEAT_MS = 1_000;
 /** Without a heartbeat for so long it is blocked. */
 const BLOCKED_MS = 1_500;
 
-/** Follows the heartbeats. It has no timer: the worker wakes at least once a period anyway. */
+/** Follows the heartbeats. It is to be asked about once for each. */
 export class BlockedThread {
   readonly #heartbeats: Int32Array;
   #count = 0;

@@ -3,7 +3,7 @@
 
 import { MessageChannel, type MessagePort, receiveMessageOnPort } from "node:worker_threads";
 import { GossipError, type GossipErrorCode } from "../../core/base/errors.js";
-import { thrownText } from "../../core/base/thrown.js";
+import { thrownCode, thrownText } from "../../core/base/thrown.js";
 import { queueMicrotask } from "../../transport/platform-timers.js";
 
 /** What may wait for a blocked application. Beyond it the worker stands still too, as a peer without one would. */
@@ -25,6 +25,8 @@ type Answer =
       readonly type: "error";
       readonly code: GossipErrorCode | undefined;
       readonly message: string;
+      /** A cloned error would lose its code. */
+      readonly cause?: { readonly message: string; readonly code: string | undefined };
     };
 /** How the caller wants the answer: not at all, while it waits, or later under that number. */
 type Order = { readonly call: Call; readonly answer: "none" | "now" | number };
@@ -48,7 +50,7 @@ export class ApplicationEnd<Calls extends Offer<Calls>> {
   readonly #steps = new Set<() => void>();
   readonly #awaited = new Map<number, (answer: Answer) => void>();
   #lastId = 0;
-  #isClosed = false;
+  isClosed = false;
 
   constructor(notices: object) {
     const [main, answers] = [new MessageChannel(), new MessageChannel()];
@@ -79,7 +81,7 @@ export class ApplicationEnd<Calls extends Offer<Calls>> {
     Atomics.store(shared, ANSWERED, 0);
     this.#order({ call: [name, argv], answer: "now" });
     for (let waits = 0; Atomics.load(shared, ANSWERED) === 0; waits += 1) {
-      if (this.#isClosed || waits === ANSWER_WAITS)
+      if (this.isClosed || waits === ANSWER_WAITS)
         throw new GossipError(
           "STOPPED",
           "the peer's worker thread does not answer: start a new peer",
@@ -112,7 +114,7 @@ export class ApplicationEnd<Calls extends Offer<Calls>> {
   }
 
   close(): void {
-    this.#isClosed = true;
+    this.isClosed = true;
     this.#port.close();
     this.#answers.close();
     for (const resolve of this.#awaited.values())
@@ -209,12 +211,20 @@ async function answerOf(functions: object, call: Call): Promise<Answer> {
     return { type: "value", value: await invoke(functions, call) };
   } catch (error) {
     const code = error instanceof GossipError ? error.code : undefined;
-    return { type: "error", code, message: thrownText(error) };
+    const under = error instanceof GossipError ? error.cause : undefined;
+    const cause = { message: thrownText(under), code: thrownCode(under) };
+    return {
+      type: "error",
+      code,
+      message: thrownText(error),
+      ...(under !== undefined && { cause }),
+    };
   }
 }
 
 function resultOf<Value>(answer: Answer): Value {
   if (answer.type === "value") return answer.value as Value;
-  const { code, message } = answer;
-  throw code === undefined ? new Error(message) : new GossipError(code, message);
+  const { code, message, cause } = answer;
+  const options = cause && { cause: Object.assign(new Error(cause.message), cause) };
+  throw code === undefined ? new Error(message) : new GossipError(code, message, options);
 }

@@ -87,7 +87,8 @@ export class WorkerEngine implements EngineApi {
   readonly start = () => this.#read("start");
   readonly addSeed = (seed: string) => this.#read("addSeed", seed);
   readonly askLinks: EngineApi["askLinks"] = (...argv) => this.#read("askLinks", ...argv);
-  readonly leave = () => this.#read("leave");
+  readonly leave = () =>
+    this.#channel.isClosed ? this.#order.listener.onLeaveEnded() : this.#read("leave");
   readonly checkWake = () => this.messages.checkWake();
 
   detail(address: string) {
@@ -117,6 +118,7 @@ export class WorkerEngine implements EngineApi {
 
   stop(): void {
     this.messages.stop();
+    if (this.#channel.isClosed) return;
     this.#read("stop");
     this.#final = new Map(FINAL.map((name) => [name, this.#read(name)]));
   }

@@ -4,7 +4,7 @@ import type { PeerInfo } from "../../core/base/record.js";
 import type { Beginning } from "../../core/discovery/snapshot.js";
 import { availabilityEntries } from "../../core/membership/availability.js";
 import type { Membership } from "../../core/messages/membership.js";
-import { monotonicMs, queueMicrotask } from "../../transport/platform-timers.js";
+import { monotonicMs, queueMicrotask, setInterval } from "../../transport/platform-timers.js";
 import type { Engine } from "../engine/engine.js";
 import type { EngineListener } from "../engine/engine-setup.js";
 import { LocalNetwork } from "../local-network.js";
@@ -12,7 +12,7 @@ import type { MessageLinks, MessagesBase, MessagesSide } from "../messages/messa
 import { type Logger, SILENT_LOGGER } from "../monitoring/logger.js";
 import type { ResolvedOptions } from "../options/options.js";
 import type { TlsOptions } from "../security/tls-files.js";
-import { BlockedThread } from "./blocked-thread.js";
+import { BlockedThread, HEARTBEAT_MS } from "./blocked-thread.js";
 import type { WorkerEnd } from "./thread-channel.js";
 import type { WorkerNotices, WorkerSetup } from "./worker-contract.js";
 
@@ -93,6 +93,9 @@ export class WorkerHost {
       this.#base = base;
       return this.#messagesSide();
     });
+    // With shorter periods the core's own steps come often enough.
+    if (options.timing.pingPeriodMs > HEARTBEAT_MS)
+      setInterval(() => this.#checkBlocked(), HEARTBEAT_MS);
     const { process, maxUnsentBytes } = this.#base;
     return { process, maxUnsentBytes };
   }
@@ -194,7 +197,13 @@ export class WorkerHost {
       onMemberDead: (address, status) => channel.notify("onMemberDead", address, status),
       onClockStep: (stepMs) => channel.notify("onClockStep", stepMs),
       onLeave: (onSent, withinMs) => {
-        this.#onMessagesSent = onSent;
+        // The other thread may be blocked.
+        const cancel = this.#network.environment.setTimer(() => this.onMessagesSent(), withinMs);
+        this.#onMessagesSent = () => {
+          this.#onMessagesSent = () => {};
+          cancel();
+          onSent();
+        };
         channel.notify("onLeave", withinMs);
       },
       // The other thread steps and stops its own core.

@@ -60,9 +60,15 @@ export class WorkerNetwork implements PeerNetwork {
       resourceLimits: { maxYoungGenerationSizeMb: YOUNG_GENERATION_MB },
     });
     this.#heartbeat = setInterval(() => Atomics.add(heartbeats, 0, 1), HEARTBEAT_MS);
+    // If it dies, nothing waits for it, and all that needs it throws STOPPED.
+    this.#worker.once("exit", () => {
+      clearInterval(this.#heartbeat);
+      this.#channel.close();
+      this.#notices.onLeaveEnded?.();
+    });
     this.tls = options.tls && {
       fault: (nowMs) => endedText(this.figures().certificateExpiresAt ?? 0, nowMs),
-      reload: (tls) => this.#channel.ask("reloadTls", tls),
+      reload: (tls) => this.#channel.ask("reloadTls", tls).then(() => this.#tellHealthSoon()),
     };
   }
 
@@ -111,14 +117,14 @@ export class WorkerNetwork implements PeerNetwork {
   }
 
   async close(): Promise<void> {
-    this.#final = this.#channel.call("figures");
-    await this.#channel.ask("close");
+    if (!this.#channel.isClosed) {
+      this.#final = this.#channel.call("figures");
+      await this.#channel.ask("close");
+    }
     await this.#end();
   }
 
   async #end(): Promise<void> {
-    clearInterval(this.#heartbeat);
-    this.#channel.close();
     await Promise.all([this.#worker.terminate(), this.#local.close()]);
   }
 
@@ -127,7 +133,8 @@ export class WorkerNetwork implements PeerNetwork {
     this.#isHealthDue = true;
     queueMicrotask(() => {
       this.#isHealthDue = false;
-      this.#channel.post("setJoined", this.#health?.().isJoined === true);
+      if (!this.#channel.isClosed)
+        this.#channel.post("setJoined", this.#health?.().isJoined === true);
     });
   }
 }
