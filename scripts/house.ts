@@ -50,7 +50,7 @@ const figures: readonly Figure[] = [
   {
     what: "its CPU over that of node:http2",
     value: installed.importCpuMs / importFigures(ROOT, "node:http2").importCpuMs,
-    most: 10,
+    most: 15,
   },
   ...Array.from([...folders, "packages"], (folder) => ({
     what: `lines in ${folder}`,

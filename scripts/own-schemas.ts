@@ -87,16 +87,6 @@ const RUNS = object(
   },
   { coverage: object({ ...COVERAGE, files: list(object({ ...COVERAGE, file: TEXT })) }) },
 );
-const ROW = object(
-  { what: TEXT, unit: TEXT, note: TEXT },
-  {
-    ours: NUMBER,
-    atLeast: NUMBER,
-    isBound: FLAG,
-    anchor: { anyOf: [NUMBER, TEXT] },
-    goal: object({}, { atMost: NUMBER, atLeast: NUMBER }),
-  },
-);
 
 /** By the command, as it is typed after `gossip`. All commands under `certs` print the same. */
 export const OWN_SCHEMAS = {

@@ -104,7 +104,7 @@ describe("golden hashes", () => {
       [
         "cd608222bfd6debd after 8965 steps, suspicion: a quiet cluster of 50 that begins joined",
         "24eb7d4967d80627 after 1242 steps, suspicion: a join of 30 through one seed",
-        "7ea31c28d9ccafe1 after 9132 steps, suspicion: a partition under loss, between zones, with encryption",
+        "be518218f51aa503 after 9262 steps, suspicion: a partition under loss, between zones, with encryption",
         "c69044c2c3cc68ee after 14370 steps, suspicion: troubled processes among originals",
         "02d704c6bb8a185d after 11501 steps, immediate: a quiet cluster of 50 that begins joined",
         "07c4e82b1818f145 after 9465 steps, immediate: a join of 30 through one seed",
@@ -128,7 +128,7 @@ describe("golden hashes", () => {
         "cae22abab14780a2 after 7642 steps, suspicion: seed 1",
         "84e6d3b42cb97146 after 3933 steps, suspicion: seed 2",
         "1827b8bef77e9837 after 9741 steps, suspicion: seed 3",
-        "146bd0fe8a22da32 after 74035 steps, suspicion: seed 17",
+        "bfc0910d8531edfc after 74362 steps, suspicion: seed 17",
         "4f6f76f9b3964643 after 9522 steps, suspicion: seed 119",
         "77019dab8140d126 after 9946 steps, suspicion: seed 4000000000",
         "013af74ed3ca6f54 after 8063 steps, immediate: seed 1",

@@ -3,7 +3,6 @@
 import { rulesOf } from "../rule-mutant.js";
 
 const CALENDAR = "packages/gossip/src/core/self/wall-clock.ts";
-const NEWS = "packages/gossip/src/core/updates/updates.ts";
 const ROSTER = "packages/gossip/src/core/membership/membership-table.ts";
 const ABSENCE = "packages/gossip/src/core/detection/long-absence.ts";
 const CORE = "packages/gossip/src/core/node.ts";

@@ -20,7 +20,7 @@ import { EventLoopDelay } from "./event-loop-delay.js";
 import { FigureHistory } from "./figure-history.js";
 import { keptFigures } from "./kept-figures.js";
 import { OpenCalls } from "./open-calls.js";
-import { type AdminOptions, type ResolvedAdminOptions } from "./options.js";
+import type { AdminOptions, ResolvedAdminOptions } from "./options.js";
 import { PortMux } from "./port-mux.js";
 
 /** How long calls that are under way may take to end at the close. */

@@ -1,4 +1,4 @@
-import { type Peer } from "gossip/internal/peer.js";
+import type { Peer } from "gossip/internal/peer.js";
 import { EventFeed } from "./event-feed.js";
 import type { EventLog } from "./event-log.js";
 import type { AdminLimits } from "./limits.js";

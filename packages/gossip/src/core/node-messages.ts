@@ -39,7 +39,7 @@ export type NodeInput =
   | SeedResolved;
 
 /** A link can be used by what is built on membership. */
-export interface LinkReady {
+interface LinkReady {
   readonly type: "link-ready";
   readonly linkId: number;
   /** Who is at the other end. */

@@ -5,7 +5,7 @@ import { NodeCounters } from "./base/counters.js";
 import { type NativeTiming, nativeTiming } from "./base/detection-timing.js";
 import type { Limits } from "./base/limits.js";
 import { RequestRates } from "./base/link-request-rates.js";
-import { type Random } from "./base/random.js";
+import type { Random } from "./base/random.js";
 import { RejectionCounter } from "./base/rejection.js";
 import { Detector } from "./detection/detector.js";
 import { ExchangePartner } from "./detection/exchange-partner.js";

@@ -4,7 +4,7 @@ import { once } from "node:events";
 import { GossipError, type GossipErrorCode } from "../core/base/errors.js";
 import { monotonicMs } from "../transport/platform-timers.js";
 import { Callbacks, kept } from "./callbacks.js";
-import { type Environment } from "./environment.js";
+import type { Environment } from "./environment.js";
 import { LocalNetwork } from "./local-network.js";
 import type { PeerHealth } from "./monitoring/peer-health.js";
 import { collapsed } from "./monitoring/repeated-log-lines.js";

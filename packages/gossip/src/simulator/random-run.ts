@@ -34,7 +34,7 @@ export interface RandomRunOptions {
 }
 
 /** What was thrown in a run, which ended by it. */
-export interface ThrownInRun {
+interface ThrownInRun {
   readonly atMs: number;
   readonly error: unknown;
 }

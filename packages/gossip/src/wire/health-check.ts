@@ -5,7 +5,7 @@ import { ByteWriter } from "./byte-writer.js";
 import { NativeFields } from "./native-fields.js";
 
 /** The service. */
-export const HEALTH_SERVICE = "grpc.health.v1.Health";
+const HEALTH_SERVICE = "grpc.health.v1.Health";
 /** The gRPC path of one question. */
 export const HEALTH_CHECK_METHOD: string = `/${HEALTH_SERVICE}/Check`;
 /** The gRPC path of a stream of answers. */

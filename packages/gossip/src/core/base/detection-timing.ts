@@ -203,7 +203,7 @@ export const LINKS_ASKED_PERIOD_MS = 2 * LINKS_TOLD_PERIOD_MS;
 // Of detection/link-quality.ts.
 
 /** After the last probe of a quality check its end is this far away at most. */
-export const QUALITY_CHECK_END_MS = MAX_CHECK_MS;
+export const QUALITY_CHECK_END_MS = 5_000;
 
 // Of detection/isolation.ts.
 

@@ -12,7 +12,7 @@ import {
 } from "../base/detection-timing.js";
 import { hashText } from "../base/fingerprint.js";
 import { RateLimit } from "../base/rate-limit.js";
-import { type LinkTable } from "../links/link-table.js";
+import type { LinkTable } from "../links/link-table.js";
 import type { MemberRecord } from "../membership/member-record.js";
 import type { MembershipTable } from "../membership/membership-table.js";
 import { mostBytesOf } from "../membership/record-size.js";

@@ -76,13 +76,20 @@ export class LinkPurposes {
     this.#tell(link, purpose, { type: "served" }, now);
   }
 
+  #endDial(address: string, now: number): void {
+    const { dials, view, former } = this.#context;
+    dials.end(address);
+    const isKnown = view.remembers(address) || former.has(address);
+    dials.rest(address, isKnown ? DEAD_BACKOFF : CANDIDATE_BACKOFF, now);
+  }
+
   #tell(
     { address }: LinkState,
     purpose: LinkPurpose | undefined,
     outcome: LinkOutcome,
     now: number,
   ): void {
-    const { seeds, dials, view, former, addressConflict, emit } = this.#context;
+    const { seeds, addressConflict, emit } = this.#context;
     if (purpose?.type === "seed") {
       if (outcome.type === "served-otherwise") seeds.onOtherDialect(purpose.seed, address ?? "");
       else seeds.onDialEnded(purpose.seed, outcome.type === "failed" ? outcome : undefined, now);
@@ -96,9 +103,7 @@ export class LinkPurposes {
         emit({ type: "dialect", address, dialect: "unreachable" });
       }
     } else if (purpose?.type === "dial") {
-      dials.end(address);
-      const isKnown = view.remembers(address) || former.has(address);
-      dials.rest(address, isKnown ? DEAD_BACKOFF : CANDIDATE_BACKOFF, now);
+      this.#endDial(address, now);
     }
   }
 }

@@ -30,7 +30,7 @@ export interface HeldLog {
 }
 
 /** Those of {@link Limits} that bound it. */
-export type LogTableLimits = Pick<Limits, "maxTopics" | "maxPublishers" | "maxRetainedBytes">;
+type LogTableLimits = Pick<Limits, "maxTopics" | "maxPublishers" | "maxRetainedBytes">;
 
 /** What a table needs to know of all else. */
 export interface LogTableContext {

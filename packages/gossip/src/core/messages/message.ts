@@ -89,7 +89,7 @@ export interface Answers extends QuestionId {
 }
 
 /** The asker waits no longer. */
-export interface Cancel extends QuestionId {
+interface Cancel extends QuestionId {
   readonly type: "cancel";
 }
 

@@ -51,7 +51,7 @@ export interface TopicRun extends LogId, LogBase {
 }
 
 /** Messages. */
-export interface TopicMessages {
+interface TopicMessages {
   readonly type: "topic-messages";
   readonly runs: readonly TopicRun[];
 }
@@ -73,7 +73,7 @@ export interface TopicHeads {
 }
 
 /** A hash of how far the sender has all logs, when a link begins. */
-export interface TopicsHash {
+interface TopicsHash {
   readonly type: "topics-hash";
   readonly hash: number;
 }
@@ -86,7 +86,7 @@ export interface TopicRequest {
 }
 
 /** The sender gets the messages of these logs from others sooner: announcements are enough. */
-export interface TopicPrune {
+interface TopicPrune {
   readonly type: "topic-prune";
   readonly logs: readonly LogId[];
 }

@@ -9,7 +9,7 @@ import { HASHES_PER_SECOND } from "./topic-timing.js";
  * How messages of one log go over one link. `untried`: it is not known yet whether the other side gets them
  * sooner from elsewhere. `eager`: at once. `lazy`: they are announced.
  */
-export type PushMode = "untried" | "eager" | "lazy";
+type PushMode = "untried" | "eager" | "lazy";
 
 /** What is known of a log at the other end of a link. */
 export interface LogProgress {

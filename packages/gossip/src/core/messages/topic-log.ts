@@ -19,7 +19,7 @@ export function mostOf(a: Retention, b: Retention): Retention {
 /** What is kept beyond the retention, for at most {@link REPAIR_MS}. */
 export const REPAIR_BYTES = 4 * 1_024 * 1_024;
 /** Messages beyond a hole that are kept until it is filled, and their bytes. */
-export const MAX_EARLY = 4_096;
+const MAX_EARLY = 4_096;
 const MAX_EARLY_BYTES = 4 * 1_024 * 1_024;
 
 /** What a message takes in memory beside its payload, about. */

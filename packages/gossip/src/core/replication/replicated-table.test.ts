@@ -1,6 +1,6 @@
 // Replication with a kind that is no member record: sets of bits, merged by union.
 
-import * as fc from "fast-check";
+import fc from "fast-check";
 import { expect, test } from "vitest";
 import { NodeCounters } from "../base/counters.js";
 import { hashLanes } from "../base/fingerprint.js";

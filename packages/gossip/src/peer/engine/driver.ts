@@ -1,7 +1,7 @@
 // The loop that runs a core: it hands the core its inputs and the time, carries out its effects, and sets its timer.
 // It uses no promises, so that the simulator can run it step by step.
 
-import { type Rejection, type RejectionReason } from "../../core/base/rejection.js";
+import type { Rejection, RejectionReason } from "../../core/base/rejection.js";
 import type { SeedEffect, SeedResolved } from "../../core/discovery/seed-dials.js";
 import type { NodeEffect } from "../../core/node-messages.js";
 import { type Environment, lookUpSeed } from "../environment.js";

@@ -84,7 +84,8 @@ export class WorkerNetwork implements PeerNetwork {
       if (network !== undefined) await network.#end();
       if (cause instanceof GossipError) throw cause;
       const message = `detector "worker" cannot start its thread (${thrownText(cause)}): allow workers, and keep the package gossip out of your bundle`;
-      throw new GossipError("INVALID_OPTION", message, { cause });
+      const error = new GossipError("INVALID_OPTION", message, { cause });
+      throw error;
     } finally {
       over.abort();
     }
