@@ -2,7 +2,7 @@
 // Entry points share their chunks, so each class exists once. Dependencies stay outside.
 
 import { readdirSync, readFileSync, rmSync } from "node:fs";
-import { basename, join } from "node:path";
+import { basename, join, resolve } from "node:path";
 import { build, type Plugin, transform } from "esbuild";
 
 /** The folders of the packages. */
@@ -18,18 +18,25 @@ const PROGRAMS = {
   ],
 };
 
-/** V8 keeps the text of all code in memory. The types and the source maps keep the comments. */
-const withoutComments: Plugin = {
-  name: "without-comments",
+const LIBRARY = resolve("packages/gossip/src/index.ts");
+const LIBRARY_ENTRIES = new Set(entriesOf("packages/gossip").map((file) => resolve(file)));
+
+/**
+ * Drops the comments, since V8 keeps the text of all code in memory; the types and the source maps keep them. And each entry
+ * of the library imports all of `gossip`, which so stays one chunk.
+ */
+const prepare: Plugin = {
+  name: "prepare",
   setup: ({ onLoad }) => {
     onLoad({ filter: /\.ts$/ }, async ({ path }) => {
+      const whole = LIBRARY_ENTRIES.has(path) ? `import ${JSON.stringify(LIBRARY)};\n` : "";
       const { code } = await transform(readFileSync(path), {
         loader: "ts",
         minifyWhitespace: true,
         sourcemap: "inline",
         sourcefile: basename(path),
       });
-      return { contents: code, loader: "js" };
+      return { contents: code + whole, loader: "js" };
     });
   },
 };
@@ -37,9 +44,7 @@ const withoutComments: Plugin = {
 /** Writes the code of a package into `outdir`, and removes that of earlier builds. */
 export async function bundle(folder: (typeof PACKAGES)[number], outdir: string): Promise<void> {
   const { metafile } = await build({
-    entryPoints: [...exportedSources(folder), ...PROGRAMS[folder]].map((file) =>
-      join(folder, file),
-    ),
+    entryPoints: entriesOf(folder),
     outbase: join(folder, "src"),
     outdir,
     // As deep as `admin/` and `cli/`: their code finds files from where it is.
@@ -52,7 +57,7 @@ export async function bundle(folder: (typeof PACKAGES)[number], outdir: string):
     target: "node20",
     sourcemap: true,
     metafile: true,
-    plugins: [withoutComments],
+    plugins: [prepare],
     logLevel: "warning",
   });
   const written = new Set(Object.keys(metafile.outputs).map((file) => join(file)));
@@ -60,6 +65,10 @@ export async function bundle(folder: (typeof PACKAGES)[number], outdir: string):
     const isCode = /\.js(\.map)?$/.test(file) && !file.startsWith("dashboard");
     if (isCode && !written.has(join(outdir, file))) rmSync(join(outdir, file));
   }
+}
+
+function entriesOf(folder: (typeof PACKAGES)[number]): string[] {
+  return [...exportedSources(folder), ...PROGRAMS[folder]].map((file) => join(folder, file));
 }
 
 function exportedSources(folder: string): string[] {
