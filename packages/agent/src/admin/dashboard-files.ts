@@ -80,9 +80,10 @@ export class DashboardFiles implements Responder {
 /** Where the build puts the page. Undefined in a bundle, whose place says nothing of the package's. */
 function builtPage(): string | undefined {
   const here = import.meta.url;
-  if (!/\/admin\/dashboard-files\.[jt]s$/.test(here)) return undefined;
+  if (!/^file:.*\/(admin|chunks)\/[^/]+$/.test(here)) return undefined;
   // Bundlers would take `new URL(path, import.meta.url)` for an import.
-  return join(fileURLToPath(here), "../../../dist/dashboard");
+  const built = join(fileURLToPath(here), "../../../dist");
+  return existsSync(join(built, "admin/admin-servers.js")) ? join(built, "dashboard") : undefined;
 }
 
 /** The files by the path at which they are served. */
