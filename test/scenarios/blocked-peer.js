@@ -15,3 +15,4 @@ await peer.ready();
 readSync(0, Buffer.alloc(1));
 const { value: message } = await messages.next();
 peer.update({ name: Buffer.from(message.value).toString() });
+process.stdout.write(message.value);

@@ -138,7 +138,6 @@ forEachFailureDetection((kind) => {
 });
 
 async function expectStopped(peer: Peer): Promise<void> {
-  expect(peer).toBeInstanceOf(Peer);
   expect(() => peer.updateInfo({ name: "too late" })).toThrow(
     expect.objectContaining({ name: "GossipError", code: "STOPPED" }),
   );

@@ -29,6 +29,17 @@ test("a blocked application stays listed, does not serve, and misses no message"
   expect(watcher.stats().failuresDeclared).toBe(0);
 });
 
+test("a blocked application gets the message of a member that has left meanwhile", async () => {
+  const publisher = await startPeer();
+  const child = spawn(process.execPath, [BLOCKED_PEER, publisher.address]);
+  onTestFinished(() => void child.kill("SIGKILL"));
+  await eventually(() => expect([...publisher.members().values()][1]?.health).toBe("not-serving"));
+  publisher.topic("meanwhile").publish(Buffer.from("farewell"));
+  await publisher.leave();
+  child.stdin.write("x");
+  expect(String(await once(child.stdout, "data"))).toBe("farewell");
+});
+
 test("a peer reads its own writes at once, and can be read after it has stopped", async () => {
   const peer = await startPeer({ detector });
   expect(peer.isOwner("key")).toBe(true);

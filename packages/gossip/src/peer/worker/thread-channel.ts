@@ -88,9 +88,10 @@ export class ApplicationEnd<Calls extends Offer<Calls>> {
         );
       if (Atomics.wait(shared, ANSWERED, 0, ANSWER_WAIT_MS) !== "timed-out") continue;
       // The worker may be waiting for us.
-      this.#takeAll();
-      queueMicrotask(() => this.#run());
+      this.#catchUpSoon();
     }
+    // The application acts on the answer, so it must not be behind on what led to it.
+    this.#catchUpSoon();
     return resultOf(receiveMessageOnPort(this.#answers)?.message);
   }
 
@@ -123,6 +124,12 @@ export class ApplicationEnd<Calls extends Offer<Calls>> {
 
   #order(order: Order): void {
     this.#port.postMessage(order);
+  }
+
+  /** Not within the application's call. */
+  #catchUpSoon(): void {
+    this.#takeAll();
+    if (this.#steps.size > 0) queueMicrotask(() => this.#run());
   }
 
   #takeAll(): void {

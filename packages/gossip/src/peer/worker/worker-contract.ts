@@ -16,8 +16,9 @@ export interface WorkerSetup {
 
 /** What the worker tells. */
 export interface WorkerNotices
-  extends Omit<EngineListener, "onTried">,
+  extends Omit<EngineListener, "onTried" | "onCoreChanged">,
     Pick<MessagesSide, "onLinkReady" | "onLinkOver" | "onData" | "onMemberDead" | "onClockStep"> {
+  onCoreChanged(neighbours: ReadonlySet<string>): void;
   log(level: keyof Logger, fields: object, message: string, kind: string | undefined): void;
   /** The network has taken so many more bytes of messages on that link. */
   onTaken(linkId: number, bytes: number): void;

@@ -39,6 +39,8 @@ export class WorkerEngine implements EngineApi {
   readonly #answers = new Map<string, unknown>();
   /** By ready link: bytes of messages that the network has not taken. */
   readonly #unsent = new Map<number, number>();
+  /** Told in order with messages, not asked for: by now the worker may know that their sender has left. */
+  #neighbours: ReadonlySet<string> = new Set();
   #final: ReadonlyMap<string, unknown> | undefined;
 
   constructor(
@@ -140,7 +142,10 @@ export class WorkerEngine implements EngineApi {
       onChanged();
     };
     return {
-      onCoreChanged: step(onCoreChanged),
+      onCoreChanged: step((neighbours) => {
+        this.#neighbours = neighbours;
+        onCoreChanged();
+      }),
       onMemberEvent: step((event) => {
         // The fingerprint does not cover legacy peers.
         if (event.type === "member-updated") onCoreChanged();
@@ -233,7 +238,7 @@ export class WorkerEngine implements EngineApi {
       overlay: () => ask("overlay"),
       // The threads of a process share their monotonic clock.
       wallMs: (now) => ask("wallMs", 0) + now,
-      neighbours: () => ask("neighbours"),
+      neighbours: () => this.#neighbours,
     };
   }
 }

@@ -171,7 +171,7 @@ export class WorkerHost {
     ];
     if (state.every((part, index) => part === this.#state[index])) return;
     this.#state = state;
-    this.#channel.notify("onCoreChanged");
+    this.#channel.notify("onCoreChanged", membership.neighbours());
   }
 
   #messagesSide(): MessagesSide {

@@ -119,8 +119,8 @@ export class WorkerNetwork implements PeerNetwork {
 
   async close(): Promise<void> {
     if (!this.#channel.isClosed) {
-      this.#final = this.#channel.call("figures");
       await this.#channel.ask("close");
+      this.#final = this.#channel.call("figures");
     }
     await this.#end();
   }
