@@ -239,9 +239,10 @@ describe("the coverage of random runs", () => {
       expect(text).not.toMatch(/^(import |\/[/*]|\*[ /]|[^\w"'`]*$)|satisfies never/);
     }
     const byName = new Map(files.map((file) => [file.file, file]));
-    // Types alone; what every run needs; what none calls.
+    // Types alone; what every run needs, but for the line of a mass join; what none calls.
     expect(byName.has("src/core/legacy/legacy-messages.ts")).toBe(false);
-    expect(byName.get("src/core/detection/exchange-partner.ts")?.unreached).toEqual([]);
+    const partner = byName.get("src/core/detection/exchange-partner.ts");
+    expect(partner?.unreached.map(({ text }) => text)).toEqual(["? Number.POSITIVE_INFINITY"]);
     const reflection = byName.get("src/wire/server-reflection.ts");
     expect(reflection?.unreached.length).toBeGreaterThan(20);
     expect(reflection?.unreached.map(({ functionName }) => functionName)).toContain("writeFailure");

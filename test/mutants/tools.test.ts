@@ -56,7 +56,7 @@ describe("a sample", async () => {
 
 const MERGE = "packages/gossip/src/core/membership/merge.ts";
 const MUTANTS = [
-  { file: MERGE, from: "{ live: 0, failed: 1,", to: "{ failed: 1, live: 0," },
+  { file: MERGE, from: "live: 0,\n  failed: 1,", to: "failed: 1,\n  live: 0," },
   { file: MERGE, from: "const info = compareInfo(a, b);", to: "const info = 1;" },
   { file: MERGE, from: "  if (a === b) return a;\n", to: '  throw new Error("x");\n' },
   { file: MERGE, from: "  if (a === b) return a;\n", to: "  for (;;);\n" },

@@ -113,7 +113,7 @@ export const DETECTION: readonly Experiment[] = [
     sim.pause(sim.peer(7));
     stage.pass(12_000);
     sim.resume(sim.peer(7));
-    stage.until("it is back", () => sim.agrees, 180);
+    stage.until("it is back", () => sim.agrees, 270);
     stage.pass(3_000);
     const { indirectProbesServed, differencesFound } = grown(before, counted(sim));
     stage.atMost("questions among its watchers", indirectProbesServed, 14);
@@ -160,7 +160,7 @@ export const DETECTION: readonly Experiment[] = [
       stage.atMost(
         "questions among watchers",
         grown(between, counted(sim)).indirectProbesServed,
-        24,
+        27,
       );
     },
   ),

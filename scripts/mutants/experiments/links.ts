@@ -59,8 +59,8 @@ export const LINKS: readonly Experiment[] = [
     const probes = growth(stage, 2 * MINUTE_MS, ({ native }) => native?.counters.probesSent ?? 0);
     stage.atMost("probes of a peer in a period", probes / 120, 0.75);
     stage.expect("a peer probes its neighbours", probes > 60);
-    const far = growth(stage, 2 * MINUTE_MS, dials);
-    stage.atMost("dials of a peer in two minutes", far, 3);
+    const far = growth(stage, 8 * MINUTE_MS, dials);
+    stage.atMost("dials of a peer in eight minutes", far, 3);
     stage.expect("each meets others than its neighbours", far > 1);
   }),
   experiment(

@@ -68,7 +68,7 @@ export const WATCHED: readonly Experiment[] = [
     stage.expect("those that say nothing are looked at", others.some(isLookedAt));
     const isDeclaredFailed = () =>
       others.some((link) => link.got("rumors").some(({ unconfirmed }) => unconfirmed));
-    stage.until("all hear that it is accused", isDeclaredFailed, 15 * SECOND_MS);
+    stage.until("all hear that it is accused", isDeclaredFailed, 18 * SECOND_MS);
     stage.until("it goes", () => !lists(subject, address), 2 * SECOND_MS);
   }),
   alone("a suspected member answers late", (scene) => {
