@@ -1,6 +1,6 @@
 // Leaving and stopping: what the others are told, and that both can be asked for at any moment.
 
-import { Peer } from "gossip";
+import type { Peer } from "gossip";
 import { expect, test } from "vitest";
 import { EventLog } from "../support/event-log.js";
 import { eventually } from "../support/eventually.js";
