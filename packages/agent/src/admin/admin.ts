@@ -1,6 +1,7 @@
 // The admin service of one peer: made from its parts, and listening on a port of its own.
 
 import { setMaxListeners } from "node:events";
+import type { TlsOptions } from "gossip";
 import {
   Acceptance,
   Callbacks,
@@ -11,7 +12,6 @@ import {
   type Peer,
   PeerTls,
   parseListenAddress,
-  type TlsOptions,
 } from "gossip/internal/peer.js";
 import type { newServers } from "./admin-servers.js";
 import { CertifiedCallers } from "./certified-callers.js";

@@ -1,15 +1,14 @@
 // The options of the admin service: what each means, its default, and the check of what a user gave.
 
+import type { Logger, TlsOptions } from "gossip";
 import {
   addressHint,
   checkedOptions,
   GossipError,
   isLoopback,
   isTlsOptions,
-  type Logger,
   parseListenAddress,
   SILENT_LOGGER,
-  type TlsOptions,
 } from "gossip/internal/peer.js";
 import * as v from "valibot";
 import { type AdminLimits, DEFAULT_ADMIN_LIMITS } from "./limits.js";

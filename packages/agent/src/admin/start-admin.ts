@@ -1,6 +1,7 @@
 // The admin service for applications that run a peer themselves.
 
-import { kept, type Peer } from "gossip/internal/peer.js";
+import type { Peer } from "gossip";
+import { kept } from "gossip/internal/peer.js";
 import { Admin } from "./admin.js";
 import { newServers } from "./admin-servers.js";
 import { type AdminOptions, resolveAdminOptions } from "./options.js";
