@@ -28,7 +28,11 @@ const directions = Object.entries(mayImport).map(([folder, others]) => ({
   comment: `src/${folder} may import of ours only: ${[folder, ...others].join(", ")}.`,
   severity: "error",
   from: { path: `${sources}${folder}/` },
-  to: { path: sources, pathNot: `${sources}(${[folder, ...others].join("|")})/` },
+  // Of index.ts, see "index-is-the-door".
+  to: {
+    path: `${sources}(?!index[.]ts$)`,
+    pathNot: `${sources}(${[folder, ...others].join("|")})/`,
+  },
 }));
 
 /** @type {import("dependency-cruiser").IConfiguration} */

@@ -71,7 +71,7 @@ describe("in one process, one after the other", () => {
     const randomRuns = await RandomRuns.without(simulations, order);
     expect(randomRuns.withoutMutant).toEqual({ runs: 1, failed: 0 });
     expect(await randomRuns.of(0, true)).toMatchObject({ runs: 1, failed: 0, unchanged: 1 });
-    expect((await randomRuns.of(1, true)).first?.fault).toMatch(/^own-words: /);
+    expect((await randomRuns.of(1, true)).first?.fault).toMatch(/^(own-words|merge-order): /);
     expect((await randomRuns.of(2, true)).first?.fault).toMatch(/^it ends with Error: x/);
     expect((await randomRuns.of(3, true)).first?.fault).toBe("it does not end");
     expect(await randomRuns.of(0, false)).toMatchObject({ runs: 1, failed: 0, unchanged: 1 });

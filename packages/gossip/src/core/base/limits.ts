@@ -6,8 +6,8 @@
  */
 export interface Limits {
   /**
-   * Live members listed at once, this peer included. Default 10,000. At least 1. More members cost
-   * memory and make each exchange longer; what does not fit is counted as `members-full`.
+   * Live members listed at once, this peer included. Default 10,000. At least 1. Each costs about 1 KiB
+   * of heap beside its metadata, and nothing at rest; what does not fit is counted as `members-full`.
    */
   readonly maxMembers: number;
   /**

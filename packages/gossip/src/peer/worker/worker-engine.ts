@@ -122,7 +122,12 @@ export class WorkerEngine implements EngineApi {
     this.messages.stop();
     if (this.#channel.isClosed) return;
     this.#read("stop");
-    this.#final = new Map(FINAL.map((name) => [name, this.#read(name)]));
+    this.keepFinal();
+  }
+
+  /** Copies what can still be read once the worker has ended. */
+  keepFinal(): void {
+    this.#final = new Map(FINAL.map((name) => [name, this.#channel.call("engine", name, [])]));
   }
 
   /** What the worker tells; `onChanged` is called where this peer may have joined, or ceased to be. */

@@ -36,6 +36,7 @@ export class WorkerNetwork implements PeerNetwork {
   readonly #worker: Worker;
   readonly #heartbeat: NodeJS.Timeout;
   #health: (() => PeerHealth) | undefined;
+  #engine: WorkerEngine | undefined;
   #isHealthDue = false;
   #final: NetworkFigures | undefined;
 
@@ -109,6 +110,7 @@ export class WorkerNetwork implements PeerNetwork {
       this.#notices,
       this.#local.barrier.each(engine.notices(() => this.#tellHealthSoon())),
     );
+    this.#engine = engine;
     return engine;
   }
 
@@ -120,6 +122,7 @@ export class WorkerNetwork implements PeerNetwork {
   async close(): Promise<void> {
     if (!this.#channel.isClosed) {
       await this.#channel.ask("close");
+      this.#engine?.keepFinal();
       this.#final = this.#channel.call("figures");
     }
     await this.#end();
