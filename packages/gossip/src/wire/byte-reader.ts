@@ -86,11 +86,16 @@ export class ByteReader {
     return short ?? UTF8.decode(this.bytes.subarray(start, start + size));
   }
 
-  /** A copy of `size` bytes: the message is a view of a larger buffer, which it would keep alive. */
-  copy(size: number): Uint8Array {
+  /** A view of `size` bytes, for a short life. */
+  view(size: number): Uint8Array {
     const start = this.position;
     this.#advance(size);
-    return new Uint8Array(this.bytes.subarray(start, start + size));
+    return this.bytes.subarray(start, start + size);
+  }
+
+  /** A copy of `size` bytes: the message is a view of a larger buffer, which it would keep alive. */
+  copy(size: number): Uint8Array {
+    return new Uint8Array(this.view(size));
   }
 
   /** Passes over the content of a field that is not known here. */

@@ -40,8 +40,6 @@ const MAX_LOGS = 1_024;
 const MAX_AGE_MS = 2 ** 40;
 /** Messages of one run. */
 const MAX_RUN_MESSAGES = 16_384;
-/** Payloads that come together are kept together, up to so many bytes: each has one array less. */
-const SHARED_BYTES = 4_096;
 const NOTHING = new Uint8Array(0);
 
 // To bytes.
@@ -263,13 +261,10 @@ export class TopicFrameReader {
 
   #readMessages(parts: readonly number[], reader: ByteReader): SentMessage[] | RejectionReason {
     if (parts.length > 2 * MAX_RUN_MESSAGES) return "too-many-records";
-    const shelf = new PayloadShelf();
-    const end = parts.at(-1) ?? 0;
     const messages: SentMessage[] = [];
     for (let index = 0; index < parts.length; index += 2) {
       reader.position = parts[index] ?? 0;
-      shelf.end = end;
-      const message = readMessage(reader, parts[index + 1] ?? 0, shelf);
+      const message = readMessage(reader, parts[index + 1] ?? 0);
       // Not what may be published here: peers with other limits would never get on.
       if (message.payload.length > MAX_PAYLOAD_BYTES) return "payload-too-long";
       messages.push(message);
@@ -278,35 +273,8 @@ export class TopicFrameReader {
   }
 }
 
-/** Copies of payloads: what they came in would be kept alive by them. */
-class PayloadShelf {
-  #shared = NOTHING;
-  #used = 0;
-  /** Where that ends in which they came: no more is needed than what is left. */
-  end = 0;
-
-  copy(reader: ByteReader, size: number): Uint8Array {
-    if (size === 0) return NOTHING;
-    if (size > SHARED_BYTES / 4) return reader.copy(size);
-    if (this.#used + size > this.#shared.length) {
-      const left = this.end - reader.position;
-      this.#shared = new Uint8Array(Math.min(SHARED_BYTES, left, Math.max(size, 8 * this.#used)));
-      this.#used = 0;
-    }
-    const start = this.#used;
-    this.#used += size;
-    const { bytes, position } = reader;
-    const shared = this.#shared;
-    for (let index = 0; index < size; index += 1) {
-      shared[start + index] = bytes[position + index] ?? 0;
-    }
-    reader.position += size;
-    return shared.subarray(start, start + size);
-  }
-}
-
-/** By hand, since there are so many. */
-function readMessage(reader: ByteReader, end: number, shelf: PayloadShelf): SentMessage {
+/** By hand, since there are so many. The payload is a view: most are duplicates, and the log copies the others. */
+function readMessage(reader: ByteReader, end: number): SentMessage {
   let clock = 0;
   let ageMs = 0;
   let encoding = 0;
@@ -316,7 +284,7 @@ function readMessage(reader: ByteReader, end: number, shelf: PayloadShelf): Sent
     if (tag === TOPIC_MESSAGE.clock) clock = wholeNumber(reader);
     else if (tag === TOPIC_MESSAGE.ageMs) ageMs = Math.min(wholeNumber(reader), MAX_AGE_MS);
     else if (tag === TOPIC_MESSAGE.encoding) encoding = reader.number();
-    else if (tag === TOPIC_MESSAGE.data) payload = shelf.copy(reader, reader.size());
+    else if (tag === TOPIC_MESSAGE.data) payload = reader.view(reader.size());
     else reader.skip(tag);
   }
   reader.expectEnd(end);

@@ -27,6 +27,8 @@ export interface HeldLog {
   behindSinceMs: number;
   /** When that is to be asked for. */
   askAtMs: number;
+  /** When a neighbour last delivered a part of a burst. */
+  burstAtMs: number;
 }
 
 /** Those of {@link Limits} that bound it. */
@@ -153,6 +155,7 @@ export class LogTable {
       asked: undefined,
       behindSinceMs: Number.POSITIVE_INFINITY,
       askAtMs: Number.POSITIVE_INFINITY,
+      burstAtMs: Number.NEGATIVE_INFINITY,
     };
     this.#logs.set(key, held);
     addTo(this.#topics, topic, held);

@@ -4,7 +4,7 @@ import type { HeldLog } from "./log-table.js";
 import type { LogId, TopicRequest } from "./topic-frames.js";
 import type { LogProgress, TopicLink } from "./topic-links.js";
 import type { TopicLog } from "./topic-log.js";
-import { ANSWER_TIMEOUT_MS, LOSS_DELAY_MS, MAX_UNANSWERED } from "./topic-timing.js";
+import { ANSWER_TIMEOUT_MS, BUSY_ANSWER_TIMEOUT_MS, LATE_TIMER_MS, LOSS_DELAY_MS, MAX_UNANSWERED } from "./topic-timing.js";
 
 /** Logs that are asked for together. */
 const MAX_WANTED = 256;
@@ -28,6 +28,8 @@ export class TopicRepair {
   readonly #context: RepairContext;
   readonly #behind = new Set<HeldLog>();
   readonly #wanted = new Map<TopicLink, (LogId & { readonly from: number })[]>();
+  /** Until then our own timers came late, so answers may wait unread. */
+  #busyUntilMs = Number.NEGATIVE_INFINITY;
 
   constructor(context: RepairContext) {
     this.#context = context;
@@ -86,7 +88,10 @@ export class TopicRepair {
   }
 
   onTimeout(now: number): void {
-    for (const held of this.#behind) if (held.askAtMs <= now) this.#repair(held, now);
+    for (const held of this.#behind) {
+      if (held.askAtMs + LATE_TIMER_MS < now) this.#busyUntilMs = now + BUSY_ANSWER_TIMEOUT_MS;
+      if (held.askAtMs <= now) this.#repair(held, now);
+    }
   }
 
   forget(held: HeldLog): void {
@@ -107,8 +112,11 @@ export class TopicRepair {
 
   #repair(held: HeldLog, now: number): void {
     const { log, asked } = held;
-    if (asked !== undefined && now < asked.atMs + ANSWER_TIMEOUT_MS) {
-      held.askAtMs = asked.atMs + ANSWER_TIMEOUT_MS;
+    // A neighbour in the middle of a burst gets as much time as one that we asked: a second sender would double the load.
+    const heardAtMs = Math.max(asked?.atMs ?? Number.NEGATIVE_INFINITY, held.burstAtMs);
+    const timeoutMs = now < this.#busyUntilMs ? BUSY_ANSWER_TIMEOUT_MS : ANSWER_TIMEOUT_MS;
+    if (now < heardAtMs + timeoutMs) {
+      held.askAtMs = heardAtMs + timeoutMs;
       return;
     }
     this.#noteUnanswered(held);

@@ -5,6 +5,7 @@ import type { Limits } from "../base/limits.js";
 import { RateLimit } from "../base/rate-limit.js";
 import type { RejectionReason } from "../base/rejection.js";
 import type { HeldLog, LogTable } from "./log-table.js";
+import { PayloadShelf } from "./payload-shelf.js";
 import type { LogBase, LogId, Retention, TopicFrame, TopicHead, TopicRun } from "./topic-frames.js";
 import { TopicHeads } from "./topic-heads.js";
 import { type LogProgress, TopicLink } from "./topic-links.js";
@@ -103,6 +104,7 @@ export class TopicSpread {
     for (const held of this.#context.table.all()) {
       if (held.parent !== linkId) continue;
       held.parent = undefined;
+      held.burstAtMs = Number.NEGATIVE_INFINITY;
       // While each message goes over all links, nobody need be asked.
       const isBusy = now - held.activeAtMs < BUSY_MS && held.spareHead < held.log.head;
       if (isBusy && !held.isOwn) this.#repair.graft(held);
@@ -339,6 +341,7 @@ export class TopicSpread {
     if (askedAtMs !== undefined) this.#repair.onAnswer(held, progress, log.head > before, now);
     if (log.head > before) {
       if (progress.prunedAtMs === undefined) held.parent = link.id;
+      if (count > 1 && bytesOf(run) > RUN_BYTES / 2) held.burstAtMs = now;
       this.spread(held, before, now);
     }
     if (log.head < last) this.#repair.begin(held, log.isFresh ? 0 : GRAFT_DELAY_MS, now);
@@ -350,15 +353,18 @@ export class TopicSpread {
   /** Puts messages into their log; returns how many were new. */
   #add(held: HeldLog, run: TopicRun, now: number): number {
     const { log } = held;
+    const skipped = Math.max(0, log.head + 1 - run.first);
+    const messages = run.messages.slice(skipped);
+    const shelf = new PayloadShelf(messages);
     let count = 0;
     let bytes = 0;
     let latestClock = 0;
-    for (const [index, message] of run.messages.entries()) {
-      const sequence = run.first + index;
+    let sequence = run.first + skipped - 1;
+    for (const message of messages) {
+      sequence += 1;
       if (log.has(sequence)) continue;
       const { ageMs, clock, encoding } = message;
-      // Payloads that came together share their memory, and would keep that of those that are here already.
-      const payload = count === index ? message.payload : message.payload.slice();
+      const payload = shelf.copy(message.payload);
       const publishedAtMs = now - ageMs;
       if (!log.add({ sequence, clock, publishedAtMs, arrivedAtMs: now, encoding, payload })) break;
       latestClock = Math.max(latestClock, clock);

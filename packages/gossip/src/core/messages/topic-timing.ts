@@ -8,6 +8,9 @@ export const ANNOUNCE_PERIOD_MS = 40;
 export const GRAFT_DELAY_MS = 20;
 /** Whoever was asked for messages has so long to give the next ones; then another one is asked. */
 export const ANSWER_TIMEOUT_MS = 500;
+/** A peer whose timer comes so late is busy. It then gives its neighbours the longer time. */
+export const LATE_TIMER_MS = 50;
+export const BUSY_ANSWER_TIMEOUT_MS = 2_000;
 /** Who gave nothing so often does not have what it says. */
 export const MAX_UNANSWERED = 3;
 /** So long others may tell that they have what one neighbour has not; then it is lost. */
