@@ -16,7 +16,7 @@ export const EXCHANGE = rulesOf("ALGORITHM", [
   {
     name: "no exchange is ever with others than neighbours",
     rule: "Every 240th period it opens a link to the least recently contacted of all other members, so every pair meets in time.",
-    file: "packages/gossip/src/core/node.ts",
+    file: "packages/gossip/src/core/detection/exchange-schedule.ts",
     from: "this.#periods % FAR_EXCHANGE_PERIODS === 0;",
     to: "this.#periods % FAR_EXCHANGE_PERIODS === -1;",
   },
@@ -51,7 +51,7 @@ export const EXCHANGE = rulesOf("ALGORITHM", [
   {
     name: "a newcomer has no exchanges beside its periods",
     rule: "A newcomer makes four extra exchanges, after a sixteenth, an eighth, a quarter and a half of its first period.",
-    file: "packages/gossip/src/core/node.ts",
+    file: "packages/gossip/src/core/detection/exchange-schedule.ts",
     from: "    this.#catchUp = { atMs: now + (1 + random()) * waitMs, waitMs };\n",
     to: "    this.#catchUp = { atMs: Number.POSITIVE_INFINITY * (1 + random()), waitMs };\n",
   },

@@ -2,7 +2,6 @@
 
 import { rulesOf } from "../rule-mutant.js";
 
-const CORE = "packages/gossip/src/core/node.ts";
 const FORMER = "packages/gossip/src/core/discovery/former-members.ts";
 const SEEDS = "packages/gossip/src/core/discovery/seed-schedule.ts";
 const SNAPSHOT = "packages/gossip/src/core/discovery/snapshot.ts";
@@ -39,7 +38,7 @@ export const HEALING = rulesOf("ALGORITHM", [
   {
     name: "failed members are not dialled",
     rule: "Every 2 s a peer may dial one failed member, drawn at random",
-    file: CORE,
+    file: "packages/gossip/src/core/discovery/reconnects.ts",
     from: "    if (address !== undefined && random() < share) dials.suggest(address, now);\n",
     to: "",
   },

@@ -2,6 +2,7 @@
 
 import { rulesOf } from "../rule-mutant.js";
 
+const DOUBTS = "packages/gossip/src/core/updates/doubted-claims.ts";
 const CREDIT = "packages/gossip/src/core/updates/reporter-trust.ts";
 const NEWCOMERS = "packages/gossip/src/core/updates/newcomers.ts";
 const NEWS = "packages/gossip/src/core/updates/updates.ts";
@@ -10,9 +11,9 @@ export const LIARS = rulesOf("ALGORITHM", [
   {
     name: "that a member which answers us is dead is believed",
     rule: "The peer watches it, or heard it on a link within two periods.",
-    file: NEWS,
-    from: "if (this.#isAnswering(record.address, now) || !this.#isReporter(from, record)) return true;",
-    to: "if (!this.#isReporter(from, record)) return true;",
+    file: DOUBTS,
+    from: "=> claim.isMemberAnswering()]",
+    to: "=> claim.isMemberAnswering() && false]",
   },
   {
     name: "a member that is suspected is defended all the same",
@@ -24,23 +25,23 @@ export const LIARS = rulesOf("ALGORITHM", [
   {
     name: "who is no member is believed on others",
     rule: "The reporter is not a listed member.",
-    file: NEWS,
-    from: "if (this.#isAnswering(record.address, now) || !this.#isReporter(from, record)) return true;",
-    to: "if (this.#isAnswering(record.address, now)) return true;",
+    file: DOUBTS,
+    from: "=> !claim.isReporterListed()]",
+    to: "=> !claim.isReporterListed() && false]",
   },
   {
     name: "that a live member is forgotten is believed at once",
     rule: "Its status is `forgotten`.",
-    file: NEWS,
-    from: 'if (record.status === "forgotten" || record.generation !== listed.generation) return true;',
-    to: "if (record.generation !== listed.generation) return true;",
+    file: DOUBTS,
+    from: '=> record.status === "forgotten"]',
+    to: '=> record.status === "forgotten" && false]',
   },
   {
     name: "that a boot failed which nobody heard of is believed at once",
     rule: "It names a boot that the peer does not know yet.",
-    file: NEWS,
-    from: 'if (record.status === "forgotten" || record.generation !== listed.generation) return true;',
-    to: 'if (record.status === "forgotten") return true;',
+    file: DOUBTS,
+    from: "=> record.generation !== listed.generation]",
+    to: "=> record.generation !== listed.generation && false]",
   },
   {
     name: "who was wrong time and again is believed at once",

@@ -144,9 +144,9 @@ export const RUMORS = rulesOf("ALGORITHM", [
   {
     name: "a farewell goes to neighbours alone",
     rule: "A leaving peer announces its leave on every link, also outside the overlay.",
-    file: "packages/gossip/src/core/node.ts",
-    from: "    this.#parts.updates.flushTo(this.#parts.links.readyAddresses(), now);\n",
-    to: "    this.#parts.updates.flush(now);\n",
+    file: "packages/gossip/src/core/self/leave-announcement.ts",
+    from: "  updates.flushTo(links.readyAddresses(), now);\n",
+    to: "  updates.flush(now);\n",
   },
   {
     name: "who leaves ends without passing on",

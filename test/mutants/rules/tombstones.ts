@@ -33,7 +33,7 @@ export const TOMBSTONES = rulesOf("ALGORITHM", [
   {
     name: "tombstones are kept for ever",
     rule: "A peer keeps failed and left members as **tombstones** for `deadRetentionMs`.",
-    file: "packages/gossip/src/core/node.ts",
+    file: "packages/gossip/src/core/discovery/reconnects.ts",
     from: "    table.forgetExpired(wallClock.minutes(now));\n",
     to: "",
   },
@@ -103,9 +103,9 @@ export const TOMBSTONES = rulesOf("ALGORITHM", [
   {
     name: "who leaves says that it failed",
     rule: "The _status_ is live, failed, left or forgotten",
-    file: CORE,
-    from: '{ ...this.#parts.table.own, status: "left", expiresAt: this.#parts.wallClock.expiry(now) },',
-    to: '{ ...this.#parts.table.own, status: "failed", expiresAt: this.#parts.wallClock.expiry(now) },',
+    file: "packages/gossip/src/core/self/leave-announcement.ts",
+    from: '{ ...table.own, status: "left",',
+    to: '{ ...table.own, status: "failed",',
   },
   {
     name: "a tombstone too many is learnt again",

@@ -67,4 +67,20 @@ export const TOPICS = rulesOf("ALGORITHM", [
     to: "",
     test: "test/native/topics.test.ts",
   },
+  {
+    name: "a second neighbour is asked in the middle of a burst",
+    rule: "The peer gives it the same time for the rest, and asks nobody else.",
+    file: "packages/gossip/src/core/messages/topic-spread.ts",
+    from: "RUN_BYTES / 2) held.burstAtMs = now;",
+    to: "RUN_BYTES * 2) held.burstAtMs = now;",
+    test: "packages/gossip/src/core/messages/topic-spread.test.ts",
+  },
+  {
+    name: "a busy peer blames its neighbour",
+    rule: "It waits 2 s instead of 500 ms, because the answer may wait unread.",
+    file: "packages/gossip/src/core/messages/topic-repair.ts",
+    from: "now < this.#busyUntilMs ?",
+    to: "now < this.#busyUntilMs && false ?",
+    test: "packages/gossip/src/core/messages/topic-spread.test.ts",
+  },
 ]);

@@ -9,6 +9,7 @@ import type { Random } from "./base/random.js";
 import { RejectionCounter } from "./base/rejection.js";
 import { Detector } from "./detection/detector.js";
 import { ExchangePartner } from "./detection/exchange-partner.js";
+import { ExchangeSchedule } from "./detection/exchange-schedule.js";
 import { LocalHealth } from "./detection/local-health.js";
 import { Absence } from "./detection/long-absence.js";
 import { Probes } from "./detection/pending-probes.js";
@@ -17,6 +18,7 @@ import { ClusterIds } from "./discovery/cluster-ids.js";
 import { DialQueue } from "./discovery/dial-queue.js";
 import { FormerMembers } from "./discovery/former-members.js";
 import { MassJoin } from "./discovery/mass-join.js";
+import { Reconnects } from "./discovery/reconnects.js";
 import { SeedDials } from "./discovery/seed-dials.js";
 import { SeedSchedule } from "./discovery/seed-schedule.js";
 import { Handshake } from "./links/handshake.js";
@@ -42,6 +44,7 @@ import { Exchanges } from "./replication/exchanges.js";
 import { RumorQueue } from "./replication/rumor-queue.js";
 import { AddressConflict } from "./self/address-conflict.js";
 import { ClockComparison } from "./self/clock-comparison.js";
+import { announceOverNewLinks } from "./self/leave-announcement.js";
 import { Leaving } from "./self/leaving.js";
 import { Refutation } from "./self/refutation.js";
 import { SelfCorrection } from "./self/self-correction.js";
@@ -106,6 +109,8 @@ export class NodeServices {
   /** Members are remembered, and not of which cluster: a version before this one kept them. */
   readonly isMemoryWithoutIds: boolean;
   readonly exchangePartner: ExchangePartner;
+  readonly exchangeSchedule: ExchangeSchedule;
+  readonly reconnects: Reconnects;
   readonly absence: Absence;
   readonly inquiries: LinkInquiries;
   readonly requestRates: RequestRates;
@@ -113,8 +118,8 @@ export class NodeServices {
   now: number;
   /** When the next exchange of a period is due. */
   pingAtMs: number;
-  readonly leaving = new Leaving({
-    tell: (addresses) => this.selfCorrection.tellOfLeaving(addresses),
+  readonly leaving: Leaving = new Leaving({
+    tell: (addresses) => announceOverNewLinks(this, addresses, this.now),
     listed: () => this.table.neighbours(),
     onEnded: (end) => {
       // What was heard meanwhile, as of others that leave too, is for us to pass on.
@@ -177,6 +182,8 @@ export class NodeServices {
     this.prober = new Prober(this);
     // A random phase, so that peers started together do not act together for ever.
     this.pingAtMs = now + random() * this.timing.pingPeriodMs;
+    this.exchangeSchedule = new ExchangeSchedule(this, now);
+    this.reconnects = new Reconnects(this, now);
   }
 
   // What several parts do. These are bound, so that a part can take them out.

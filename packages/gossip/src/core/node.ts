@@ -1,15 +1,9 @@
-// The protocol as a pure state machine: it is told what happened and what time it is, and says what to do. Here is what
-// comes in, and which part deals with it; docs/ALGORITHM.md tells the rules.
+// The protocol as a pure state machine. It gets an input and the time, and returns effects. This file lists the inputs and
+// the timers, and names the part that handles each. docs/ALGORITHM.md states the rules.
 
-import {
-  FAR_EXCHANGE_PERIODS,
-  FIRST_CATCH_UP_PERIODS,
-  RECONNECTING,
-} from "./base/detection-timing.js";
-import { randomIndex } from "./base/random.js";
 import type { PeerInfo } from "./base/record.js";
 import type { Frame, Hello } from "./links/frames.js";
-import { isHung, type LinkState } from "./links/link-table.js";
+import type { LinkState } from "./links/link-table.js";
 import { deadRecord } from "./membership/member-record.js";
 import { wholeRecord, writeInfo } from "./membership/own-member.js";
 import type { NodeEffect, NodeInput } from "./node-messages.js";
@@ -17,15 +11,12 @@ import type { NodeOptions } from "./node-options.js";
 import { NodeServices } from "./node-services.js";
 import { NodeView } from "./node-view.js";
 import type { ProbeAnswer } from "./replication/exchange-frames.js";
+import { announceLeave } from "./self/leave-announcement.js";
 import { Stalls } from "./self/stalls.js";
 
 /** One peer's knowledge of its cluster, and what it does next. */
 export class Node extends NodeView {
   readonly #parts: NodeServices;
-  /** When a newcomer exchanges once more beside its periods, and after how long it does again. */
-  #catchUp: { atMs: number; waitMs: number };
-  #periods: number;
-  #reconnectAtMs: number;
   readonly #stalls: Stalls;
 
   constructor(options: NodeOptions, now: number) {
@@ -33,18 +24,11 @@ export class Node extends NodeView {
     super(parts);
     this.#parts = parts;
     this.#stalls = new Stalls(parts);
-    const { random } = options;
-    const { pingPeriodMs, reconnectPeriodMs } = parts.timing;
-    const waitMs = pingPeriodMs * FIRST_CATCH_UP_PERIODS;
-    this.#catchUp = { atMs: now + (1 + random()) * waitMs, waitMs };
-    this.#periods = randomIndex(FAR_EXCHANGE_PERIODS, random);
-    this.#reconnectAtMs = now + random() * reconnectPeriodMs;
-    this.#seekFormer(now);
   }
 
-  // What the application does.
+  // Inputs from the application.
 
-  /** Writes our info; it is on its way at once. */
+  /** Writes our info, and sends it as a rumor. */
   updateInfo(info: PeerInfo, now: number): void {
     this.#enter(now);
     const waiting = this.#parts.rumors.waiting(this.#parts.address);
@@ -61,12 +45,12 @@ export class Node extends NodeView {
     return this.#parts.seeds.add(seed, now);
   }
 
-  /** Takes a member that is dead off all lists: ours and, as that spreads, those of the others. */
+  /** Removes a dead member from our list and, by a rumor, from all others. */
   forget(address: string, now: number): void {
     const record = this.#parts.table.get(address)?.record;
     if (record === undefined || address === this.#parts.address || this.lists(address)) return;
     this.#enter(now);
-    // It outlasts what others hold of the member, so that nobody learns it again from them.
+    // The tombstone outlasts those of others, so that nobody learns the member again from them.
     const expiresAt = Math.max(record.expiresAt, this.#parts.wallClock.expiry(now));
     this.#parts.updates.tell(deadRecord(record, "forgotten", expiresAt), now);
   }
@@ -78,9 +62,8 @@ export class Node extends NodeView {
   }
 
   /**
-   * For what is built on membership: sees to a link to that member, and that it is not closed for want of
-   * use. There may be none at present; one that is there, or comes to be, was or will be told by a
-   * `link-ready` effect.
+   * Opens a link to that member for requests, or keeps the present one from closing as idle. Each link has one `link-ready`
+   * effect.
    */
   useLink(address: string, now: number): void {
     this.#enter(now);
@@ -88,17 +71,17 @@ export class Node extends NodeView {
     if (link !== undefined) link.usedAtMs = now;
   }
 
-  /** True while it is to be found out whether a peer of the seed dialect is at an address of a seed. */
+  /** True until we know whether a legacy peer listens at a seed's address. */
   isUntriedSeed(address: string): boolean {
     return this.#parts.seeds.isUntried(address);
   }
 
-  /** A peer of the seed dialect is at an address of a seed, or none is, for that reason. */
+  /** A legacy peer answered at a seed's address, or `failure` says why none did. */
   onSeedTried(address: string, failure: string | undefined, now: number): void {
     this.#parts.seeds.onTried(address, failure, now);
   }
 
-  /** Tells those whom we are linked to that an original does not answer us: they ask it themselves. */
+  /** Tells all linked peers that a legacy peer does not answer us. Each then probes it itself. */
   tellSilentOriginal(address: string): void {
     for (const to of this.#parts.links.readyAddresses()) {
       const link = this.#parts.links.readyTo(to);
@@ -106,59 +89,29 @@ export class Node extends NodeView {
     }
   }
 
-  /** Raises our version: others hold us dead who know no incarnations. */
+  /** Raises our version, because a legacy peer deleted us. It knows no incarnations. */
   raiseVersion(version: number, now: number): void {
     this.#parts.selfCorrection.raiseVersion(version, now);
   }
 
   /**
-   * Finds out which dialect an address speaks; ends with a `dialect` effect. `isRemembered`: nobody told us of it now,
-   * so that whoever is there may be of another cluster.
+   * Finds out which dialect an address speaks; ends with a `dialect` effect. `isRemembered`: the address comes from
+   * memory, so its present owner may belong to another cluster.
    */
   findDialect(address: string, isRemembered: boolean, now: number): void {
     this.#parts.control.open(address, { type: "dialect", isRemembered }, true, now);
   }
 
-  /** Tells the others that we go; ends with a `leave-ended` effect. */
+  /** Announces our leave; ends with a `leave-ended` effect. */
   leave(now: number): void {
     if (this.isLeaving) return;
     this.#enter(now);
     this.#parts.seeds.end();
-    this.#parts.updates.tell(
-      { ...this.#parts.table.own, status: "left", expiresAt: this.#parts.wallClock.expiry(now) },
-      now,
-    );
-    // Whoever sees a link of ours end has heard why before, neighbour or not: who joined through us just now lists
-    // us, and is not on our list yet; and one that was declared failed, and answers us, may list us too.
-    const told = this.#parts.links.readyAddresses().filter((address) => this.#isPresent(address));
-    this.#parts.updates.flushTo(this.#parts.links.readyAddresses(), now);
-    this.#parts.leaving.begin(
-      told,
-      this.#parts.probes.nextSeq(),
-      now + this.#parts.timing.leaveTimeoutMs,
-    );
-    for (const address of told) {
-      const link = this.#parts.links.to(address);
-      // Where nothing comes back on a link, what was said on it is not heard either.
-      if (link === undefined || isHung(link)) this.#parts.selfCorrection.tellOfLeaving([address]);
-      // Answered after what was sent before it.
-      else this.#parts.prober.probe(address, false, now);
-    }
-    this.#parts.leaving.endIfTold();
-  }
-
-  /** Whether somebody is at the other end of our link to that member, as far as we know. */
-  #isPresent(address: string): boolean {
-    const { table, newcomers } = this.#parts;
-    const status = (table.get(address)?.record ?? newcomers.leftLately(address))?.status ?? "live";
-    return (
-      status === "live" || (status === "failed" && this.#parts.links.readyTo(address) !== undefined)
-    );
+    announceLeave(this.#parts, now);
   }
 
   /**
-   * This machine's clock went ahead by that much of the one that `now` is on, or back where below 0: it
-   * was set, or the machine slept and `now` stood still.
+   * The wall clock jumped by `byMs` against the monotonic clock. Somebody set it, or the machine slept.
    */
   onClockStep(byMs: number, now: number): void {
     this.#parts.absence.onStep(byMs, now);
@@ -167,9 +120,9 @@ export class Node extends NodeView {
     this.#parts.selfCorrection.warnOfClock(now);
   }
 
-  // Inputs.
+  // Inputs from the network.
 
-  /** Takes in one message, or the end of something that was asked for. */
+  /** Takes a frame, the start or end of a link, or the result of an effect. */
   handle(input: NodeInput, now: number): void {
     this.#enter(now);
     switch (input.type) {
@@ -218,12 +171,8 @@ export class Node extends NodeView {
     }
     return Math.min(
       this.#parts.pingAtMs,
-      this.#catchUp.atMs,
-      // Without any dead there is no need to wake up for them; once one goes it may be long due,
-      // which is not to be taken for a stall.
-      this.#parts.table.deadCount + this.#parts.former.size > 0
-        ? Math.max(now, this.#reconnectAtMs)
-        : Number.POSITIVE_INFINITY,
+      this.#parts.exchangeSchedule.nextAtMs(),
+      this.#parts.reconnects.nextAtMs(now),
       this.#parts.neighbourLinks.dueAtMs,
       this.#parts.rumors.flushAtMs ?? Number.POSITIVE_INFINITY,
       this.#parts.probes.nextAtMs(),
@@ -236,7 +185,7 @@ export class Node extends NodeView {
     );
   }
 
-  /** Gives what is to be done since the last call, in order. */
+  /** Returns the effects since the last call, in order. */
   takeEffects(): readonly NodeEffect[] {
     const effects = this.#parts.effects;
     if (effects.length > 0) this.#parts.effects = [];
@@ -254,32 +203,31 @@ export class Node extends NodeView {
     if (this.isLeaving) return this.#parts.leaving.onTimeout(now);
     this.#parts.prober.onTimeout(now);
     if (now >= this.#parts.pingAtMs) this.#onPingPeriodTimeout(now);
-    if (now >= this.#catchUp.atMs) this.#onCatchUpTimeout(now);
-    if (now >= this.#reconnectAtMs) this.#onReconnectTimeout(now);
+    this.#parts.exchangeSchedule.onTimeout(now);
+    this.#parts.reconnects.onTimeout(now);
     this.#parts.detector.onTimeout(now);
     this.#parts.inquiries.onTimeout(now);
     this.#parts.updates.onTimeout(now);
     this.#parts.seeds.onTimeout(now);
-    this.#onDialTimeout(now);
+    this.#parts.reconnects.onDialTimeout(now);
     this.#maintain(now);
   }
 
-  /** Keeps the links to our neighbours, unless we go, or have yielded our address. */
+  /** Keeps the links to our neighbours, unless we are leaving, or have yielded our address. */
   #maintain(now: number): void {
     if (!this.isLeaving && !this.#parts.addressConflict.hasYielded)
       this.#parts.neighbourLinks.maintain(now);
   }
 
-  /** Every way in: notices when this process, or its machine, stood still. */
+  /** Every input passes here, so that the peer notices its own stalls. */
   #enter(now: number): void {
     this.#parts.now = now;
     this.#stalls.onInput(now);
   }
 
-  /** The exchange of a period: with the neighbour untouched for longest, now and then with another. */
   #onPingPeriodTimeout(now: number): void {
     const { pingPeriodMs } = this.#parts.timing;
-    // Without others there are no answers that would show that our timers can be trusted again.
+    // A lone peer gets no acks, so timely timers restore its local health.
     const isTimely = now - this.#stalls.untilMs > pingPeriodMs;
     if (this.liveCount === 1 && isTimely) this.#parts.health.onTimely();
     const missedPeriods = Math.floor((now - this.#parts.pingAtMs) / pingPeriodMs);
@@ -290,67 +238,10 @@ export class Node extends NodeView {
     this.#parts.detector.onPeriod(now);
     this.#parts.refutation.onPeriod(now);
     this.#parts.clockComparison.onPeriod(now);
-    if (this.#parts.massJoin.postponedUntilMs(now) !== undefined) return;
-    this.#periods += 1;
-    const { exchangePartner, random } = this.#parts;
-    const isFar = this.#periods % FAR_EXCHANGE_PERIODS === 0;
-    const far = isFar ? exchangePartner.untouchedFar(random) : undefined;
-    const address = far ?? exchangePartner.dueNeighbour(pingPeriodMs, now);
-    if (address === undefined) return;
-    if (far !== undefined) exchangePartner.touch(far, now);
-    this.#parts.prober.probe(address, true, now);
+    this.#parts.exchangeSchedule.onPeriod(now);
   }
 
-  /**
-   * A newcomer was given a list on which others that came at the same time are missing, and nobody yet
-   * has it as a neighbour whom he would tell. It asks again, ever more rarely, within its first period.
-   */
-  #onCatchUpTimeout(now: number): void {
-    this.#catchUp.atMs = this.#parts.massJoin.postponedUntilMs(now) ?? now;
-    if (now < this.#catchUp.atMs) return;
-    const { waitMs } = this.#catchUp;
-    const isLast = 2 * waitMs >= this.#parts.timing.pingPeriodMs;
-    const atMs = isLast ? Number.POSITIVE_INFINITY : now + 2 * waitMs;
-    this.#catchUp = { atMs, waitMs: 2 * waitMs };
-    const address = this.#parts.exchangePartner.dueNeighbour(waitMs, now);
-    if (address !== undefined) this.#parts.prober.probe(address, true, now);
-  }
-
-  /** Forgets who is dead for long, and looks whether one of the failed is back, where it is our turn. */
-  #onReconnectTimeout(now: number): void {
-    const { table, wallClock, dials, random, timing } = this.#parts;
-    this.#reconnectAtMs = now + timing.reconnectPeriodMs;
-    table.forgetExpired(wallClock.minutes(now));
-    const failed = table.failed();
-    // Each of the failed is dialled by a few at a time, however many there are that could.
-    const share = (RECONNECTING * failed.length) / this.liveCount;
-    const address = failed[randomIndex(failed.length, random)];
-    if (address !== undefined && random() < share) dials.suggest(address, now);
-    this.#seekFormer(now);
-  }
-
-  #seekFormer(now: number): void {
-    const isAlone = this.liveCount <= 1;
-    for (const address of this.#parts.former.take(isAlone, this.#parts.random, now)) {
-      this.#parts.suggestDial(address, now);
-    }
-  }
-
-  #onDialTimeout(now: number): void {
-    for (;;) {
-      const address = this.#parts.dials.take(now);
-      if (address === undefined) return;
-      if (this.#parts.links.readyTo(address) === undefined) {
-        this.#parts.control.open(address, { type: "dial" }, true, now);
-        continue;
-      }
-      // It reaches us; whether we reach it, its answer tells.
-      this.#parts.dials.end(address);
-      this.#parts.prober.probe(address, true, now);
-    }
-  }
-
-  // Frames.
+  // Dispatch of frames.
 
   #onFrame(linkId: number, frame: Frame, now: number): void {
     const link = this.#parts.links.get(linkId);
@@ -423,7 +314,7 @@ export class Node extends NodeView {
     }
   }
 
-  /** True for a question that is not taken in, since that link asks too many. */
+  /** True for a request beyond the link's rate, which we drop. */
   #asksTooMuch({ id, address }: LinkState, { type }: Frame, now: number): boolean {
     const isPass = type === "symbols-request" || type === "records-request";
     const isQuestion = type === "indirect-probe" || type === "probe" || type === "silent-original";

@@ -1,7 +1,7 @@
 // The durations of the native protocol. All derive from the ping period and the probe timeout, which
 // are the two that a user sets.
 
-import type { Timing } from "./timing.js";
+import type { BackoffRange, Timing } from "./timing.js";
 
 /** The durations that the native core works with, in milliseconds. */
 export interface NativeTiming {
@@ -134,6 +134,8 @@ export const QUIET_PAUSES = 3;
 
 /** With many links, a peer compares their clocks at most so often. */
 export const CLOCK_COMPARISON_MS = 100;
+/** After its clock jumped, a peer compares the clocks of others in each of so many periods. */
+export const COMPARED_PERIODS = 60;
 
 // Of self/warnings.ts.
 
@@ -209,3 +211,24 @@ export const QUALITY_CHECK_END_MS = 5_000;
 
 /** The longest pause between two rounds of probes by which a peer checks whether it is cut off. */
 export const ISOLATION_PAUSE_MS = 4_000;
+
+// Of detection/exchange-partner.ts.
+
+/**
+ * An exchange that the other side began does not show that it hears us. So we begin one with each neighbour after so many
+ * rounds, and one with any after so many periods: a peer without recent acks must not declare failures.
+ */
+export const OWN_ROUNDS = 2;
+export const OWN_PERIODS = 1.5;
+/** A round has so many periods for each neighbour. With 1, neighbours fall due just before their turn, a third more often. */
+export const ROUND_PERIODS_EACH = 1.25;
+
+// Of detection/suspicion.ts.
+
+/** For so many periods after a member went, another may be about to leave too. */
+export const JUST_DEAD_PERIODS = 3;
+
+// Of links/neighbour-links.ts.
+
+/** The pause after a failed attempt to link to a neighbour. */
+export const LINK_BACKOFF: BackoffRange = { baseMs: 250, maxMs: 5_000 };

@@ -1,20 +1,11 @@
 // Who exchanged with us when, and whose turn it is: the seed's rule, among the neighbours, and now and
 // then among all others.
 
+import { OWN_PERIODS, OWN_ROUNDS, ROUND_PERIODS_EACH } from "../base/detection-timing.js";
 import { type Random, randomIndex } from "../base/random.js";
 import type { MassJoin } from "../discovery/mass-join.js";
 import type { MembershipTable } from "../membership/membership-table.js";
 import type { Probes } from "./pending-probes.js";
-
-/**
- * An exchange that the other side began is as good as one of ours, but for this: it does not show that
- * the other hears us, and answers. So ours with each is due at the latest after as many rounds, and one
- * with any after as many periods, since only who was answered lately may judge others.
- */
-const OWN_ROUNDS = 2;
-const OWN_PERIODS = 1.5;
-/** A round has so many periods for each neighbour. With 1, neighbours fall due just before their turn, a third more often. */
-const ROUND_PERIODS_EACH = 1.25;
 
 /** The latest exchanges, by member. */
 export class ExchangePartner {

@@ -6,6 +6,7 @@ import {
   ASK_ALL_MS,
   COORDINATOR_PATIENCE_MS,
   FIRST_ASKED,
+  JUST_DEAD_PERIODS,
   REFUSED_ALONE_MS,
 } from "../base/detection-timing.js";
 import type { IndirectResult, ProbeResult } from "../links/frames.js";
@@ -15,8 +16,6 @@ import type { Isolation, IsolationContext } from "./isolation.js";
 import type { Checks } from "./reachability-checks.js";
 import { confirmationsNeeded, suspicionMs } from "./suspicion-timeout.js";
 
-/** So long after a member went, in periods, another may be about to leave too. */
-const JUST_DEAD_PERIODS = 3;
 /** How much more slowly a peer looks at its suspects while nobody answers it. */
 const UNPROVEN_PAUSE = 4;
 

@@ -26,7 +26,7 @@ export function newEntry(address: string, claim: Claim): MemberEntry {
 }
 
 /** As applications see it. */
-export function memberOf(entry: MemberEntry): Member {
+export function legacyMemberOf(entry: MemberEntry): Member {
   const { name, version } = entry.claim.record;
   return { address: entry.address, info: { name }, status: entry.status, ...AVAILABLE, version };
 }

@@ -7,7 +7,7 @@ import { type Random, randomIndex } from "../base/random.js";
 import type { PeerRecord } from "../base/record.js";
 import { AWAY_MS } from "../base/timing.js";
 import type { Member, MemberEvent } from "../membership/member.js";
-import { type MemberEntry, memberOf, newEntry } from "./legacy-entry.js";
+import { legacyMemberOf, type MemberEntry, newEntry } from "./legacy-entry.js";
 import { type Claim, comparePrecedence } from "./precedence.js";
 import { Rotation } from "./rotation.js";
 import type { MemberBase } from "./shared-peers.js";
@@ -103,8 +103,8 @@ export class MemberTable {
 
   /** Snapshots of the live members, or of all with `dead` included. */
   *snapshots(include: "live" | "all"): Generator<Member> {
-    for (const entry of this.#liveEntries()) yield memberOf(entry);
-    if (include === "all") for (const entry of this.#dead.values()) yield memberOf(entry);
+    for (const entry of this.#liveEntries()) yield legacyMemberOf(entry);
+    if (include === "all") for (const entry of this.#dead.values()) yield legacyMemberOf(entry);
   }
 
   /** Adds the live members' records to `records`, but for those that `isWithheld`. */
@@ -167,7 +167,7 @@ export class MemberTable {
     this.#sum.add(claim.record);
     this.#changed(address, undefined, claim.record, dead !== undefined);
     this.rotation.addUntouched(address);
-    this.#onEvent({ type: "member-joined", member: memberOf(entry) });
+    this.#onEvent({ type: "member-joined", member: legacyMemberOf(entry) });
     return true;
   }
 
@@ -210,7 +210,7 @@ export class MemberTable {
     entry.status = entry.saidToLeave ? "left" : "failed";
     entry.deadAtMs = now;
     this.#dead.set(address, entry);
-    const member = memberOf(entry);
+    const member = legacyMemberOf(entry);
     this.#onEvent(
       entry.status === "left"
         ? { type: "member-left", member }
@@ -264,7 +264,7 @@ export class MemberTable {
     this.#sum.add(claim.record);
     this.#changed(entry.address, entry.claim.record, claim.record, false);
     entry.claim = claim;
-    if (isUpdate) this.#onEvent({ type: "member-updated", member: memberOf(entry) });
+    if (isUpdate) this.#onEvent({ type: "member-updated", member: legacyMemberOf(entry) });
   }
 
   #changed(

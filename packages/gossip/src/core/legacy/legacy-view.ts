@@ -7,7 +7,7 @@ import type { KeptMember } from "../discovery/snapshot.js";
 import { AVAILABLE } from "../membership/availability.js";
 import type { Member, MemberDetail } from "../membership/member.js";
 import type { CoreCounters } from "./legacy-counters.js";
-import { memberOf } from "./legacy-entry.js";
+import { legacyMemberOf } from "./legacy-entry.js";
 import type { LegacyState } from "./legacy-state.js";
 import { answerTo } from "./outgoing-records.js";
 
@@ -55,7 +55,7 @@ export class LegacyView {
   detail(address: string, wallOffsetMs: number): MemberDetail | undefined {
     if (address === this.address) return this.#detailOf(this.self, wallOffsetMs);
     const entry = this.#state.members.get(address);
-    return entry && this.#detailOf(memberOf(entry), wallOffsetMs);
+    return entry && this.#detailOf(legacyMemberOf(entry), wallOffsetMs);
   }
 
   #detailOf(member: Member, wallOffsetMs: number): MemberDetail {

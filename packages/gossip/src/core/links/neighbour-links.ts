@@ -2,6 +2,7 @@
 // lazily, a few at a time, since a link costs far more to set up than to hold.
 
 import {
+  LINK_BACKOFF,
   LINK_PATIENCE_MS,
   NEWCOMER_MS,
   OVERLAY_LINKS_PER_SECOND,
@@ -9,14 +10,10 @@ import {
 import { setLatest } from "../base/latest-entries.js";
 import { backoffMs, type Random } from "../base/random.js";
 import { RateLimit } from "../base/rate-limit.js";
-import type { BackoffRange } from "../base/timing.js";
 import type { MassJoin } from "../discovery/mass-join.js";
 import type { MembershipTable } from "../membership/membership-table.js";
 import type { WallClock } from "../self/wall-clock.js";
 import { isHung, type LinkTable } from "./link-table.js";
-
-/** Between two attempts to link to a neighbour in vain. */
-const LINK_BACKOFF: BackoffRange = { baseMs: 250, maxMs: 5_000 };
 
 /** What an overlay works on. */
 export interface NeighbourLinksContext {

@@ -92,11 +92,7 @@ export class LogTable {
 
   /** A hash of how far all logs are. */
   get hash(): number {
-    let sum = 0;
-    for (const { key, log } of this.#logs.values()) {
-      sum = (sum + hashText(`${log.head} ${key}`, HASH_SEED)) >>> 0;
-    }
-    return sum;
+    return hashOfLogs(this.#logs.values());
   }
 
   all(): Iterable<HeldLog> {
@@ -342,4 +338,11 @@ function areIdleAt(logs: Iterable<HeldLog>, now: number): boolean {
 
 function keyOf({ topic, origin, generation }: LogId): string {
   return `${generation} ${origin} ${topic}`;
+}
+
+/** A hash of the heads of these logs, in any order. */
+export function hashOfLogs(logs: Iterable<HeldLog>): number {
+  let sum = 0;
+  for (const { key, log } of logs) sum = (sum + hashText(`${log.head} ${key}`, HASH_SEED)) >>> 0;
+  return sum;
 }

@@ -4,7 +4,13 @@ import type { HeldLog } from "./log-table.js";
 import type { LogId, TopicRequest } from "./topic-frames.js";
 import type { LogProgress, TopicLink } from "./topic-links.js";
 import type { TopicLog } from "./topic-log.js";
-import { ANSWER_TIMEOUT_MS, BUSY_ANSWER_TIMEOUT_MS, LATE_TIMER_MS, LOSS_DELAY_MS, MAX_UNANSWERED } from "./topic-timing.js";
+import {
+  ANSWER_TIMEOUT_MS,
+  BUSY_ANSWER_TIMEOUT_MS,
+  LATE_TIMER_MS,
+  LOSS_DELAY_MS,
+  MAX_UNANSWERED,
+} from "./topic-timing.js";
 
 /** Logs that are asked for together. */
 const MAX_WANTED = 256;

@@ -6,7 +6,12 @@ import { BOB } from "../../../../../test/support/lone-parts.js";
 import type { MessagesEffect } from "./messages-core.js";
 import type { TopicFrame } from "./topic-frames.js";
 import { DEFAULT_RETENTION } from "./topic-log.js";
-import { SMALL_BYTES } from "./topic-timing.js";
+import {
+  ANSWER_TIMEOUT_MS,
+  BUSY_ANSWER_TIMEOUT_MS,
+  LATE_TIMER_MS,
+  SMALL_BYTES,
+} from "./topic-timing.js";
 
 const LARGE = { encoding: "bytes", payload: new Uint8Array(SMALL_BYTES + 1) } as const;
 const SMALL = { encoding: "bytes", payload: Uint8Array.of(1) } as const;
@@ -75,4 +80,35 @@ test("a large message is not pushed before neighbours had time to prune", () => 
   for (let count = 0; count < 10; count += 1) lone.wait(10);
   lone.core.publish("t", LARGE, DEFAULT_RETENTION, lone.now);
   expect(linksWith("topic-messages", lone.wait(20))).toEqual([]);
+});
+
+function headAt(head: number): TopicFrame {
+  return { type: "topic-heads", heads: [{ ...runOf(), head }], isUrgent: true, isAsking: false };
+}
+
+test("nobody else is asked while a neighbour delivers a burst, until that neighbour falls silent", () => {
+  const lone = linked();
+  const messages = Array.from({ length: 5 }, () => ({ clock: 1, ageMs: 0, ...LARGE }));
+  lone.hear({ type: "topic-messages", runs: [runOf({ messages })] }, 1);
+  expect(linksWith("topic-request", lone.hear(headAt(100), 2))).toEqual([]);
+  expect(linksWith("topic-request", lone.wait(ANSWER_TIMEOUT_MS))).toEqual([2]);
+});
+
+test.each([
+  ["at once if its timer is on time", 0, [2]],
+  ["later if its timer is late, since the answer may wait unread", LATE_TIMER_MS + 1, []],
+])("a peer without an answer asks another neighbour %s", (_, lateMs, asked) => {
+  const lone = linked();
+  expect(linksWith("topic-request", lone.hear(headAt(3), 1))).toEqual([1]);
+  lone.hear(headAt(3), 2);
+  expect(linksWith("topic-request", lone.wait(ANSWER_TIMEOUT_MS + lateMs))).toEqual(asked);
+  expect(linksWith("topic-request", lone.wait(BUSY_ANSWER_TIMEOUT_MS))).toHaveLength(1);
+});
+
+test("a log does not keep the frame alive in which a message came", () => {
+  const lone = linked();
+  const payload = new Uint8Array(60_000).subarray(10, 20);
+  const messages = [{ clock: 1, ageMs: 0, encoding: "bytes", payload } as const];
+  lone.hear({ type: "topic-messages", runs: [runOf({ messages })] });
+  expect(lone.core.topics.table.find(runOf())?.log.get(1)?.payload.buffer.byteLength).toBe(10);
 });

@@ -3,7 +3,7 @@
 // heard where this machine's clock says the same, and else makes us ask others.
 
 import { isOwnHost } from "../base/address.js";
-import { CLOCK_COMPARISON_MS } from "../base/detection-timing.js";
+import { CLOCK_COMPARISON_MS, COMPARED_PERIODS } from "../base/detection-timing.js";
 import type { LinkState, LinkTable } from "../links/link-table.js";
 import { FEWEST_CLOCKS, medianOf, type WallClock } from "./wall-clock.js";
 
@@ -29,9 +29,6 @@ interface ClockActions {
   /** Most of those that are linked to us go by a time that is as far from ours; undefined: they do not. */
   onClocksCompared(leadMs: number | undefined, now: number): void;
 }
-
-/** After a step the clocks of others are compared at each of so many periods. */
-const COMPARED_PERIODS = 60;
 
 /**
  * With more links than that, what they tell is looked at once in so long: each look goes over all of them, and a

@@ -4,7 +4,6 @@ import type { NativeTiming } from "../base/detection-timing.js";
 import { FUTURE_WARNING_MS } from "../base/detection-timing.js";
 import type { Limits } from "../base/limits.js";
 import type { RejectionReason } from "../base/rejection.js";
-import type { Prober } from "../detection/prober.js";
 import type { FormerMembers } from "../discovery/former-members.js";
 import type { SeedDials } from "../discovery/seed-dials.js";
 import type { LinkControl } from "../links/link-control.js";
@@ -18,12 +17,10 @@ import {
   versionAboveFormer,
   wholeRecord,
 } from "../membership/own-member.js";
-import type { PeerStatistics } from "../membership/peer-statistics.js";
 import type { NodeView } from "../node-view.js";
 import type { RumorQueue } from "../replication/rumor-queue.js";
 import type { Updates } from "../updates/updates.js";
 import type { AddressConflict } from "./address-conflict.js";
-import { leftLately } from "./leaving.js";
 import type { ClaimKind, Refutation } from "./refutation.js";
 import type { WallClock } from "./wall-clock.js";
 import type { Warnings } from "./warnings.js";
@@ -38,10 +35,7 @@ export interface SelfCorrectionContext {
   readonly history: History;
   readonly limits: Limits;
   readonly links: LinkTable;
-  now: number;
-  readonly peerStatistics: PeerStatistics;
   pingAtMs: number;
-  readonly prober: Prober;
   readonly rumors: RumorQueue<SentRecord>;
   readonly seeds: SeedDials;
   readonly table: MembershipTable;
@@ -217,23 +211,6 @@ export class SelfCorrection {
     this.#parts.updates.tell({ ...this.#parts.table.own, generation, incarnation: 0 }, now);
     this.#parts.pingAtMs = now + this.#parts.timing.pingPeriodMs;
     this.#parts.seeds.hurry(now);
-  }
-
-  /** Over links that are made for it; of the others that left just now, too, since all that heard may be dead. */
-  tellOfLeaving(addresses: readonly string[]): void {
-    const now = this.#parts.now;
-    const others = this.#parts.table
-      .records()
-      .filter(({ address }) => address !== this.#parts.address);
-    const changedAtMs = (address: string) => this.#parts.peerStatistics.of(address).changedAtMs;
-    const records = [...leftLately(others, changedAtMs, now), this.#parts.table.own].map(
-      wholeRecord,
-    );
-    for (const address of addresses) {
-      const link = this.#parts.control.open(address, { type: "other" }, false, now);
-      this.#parts.control.send(link, { type: "rumors", records, first: false, unconfirmed: false });
-      this.#parts.prober.probeOver(link, address, false, now);
-    }
   }
 
   /** What was told of a member was not taken in: `explain` tells why, and a warning where only people can help. */

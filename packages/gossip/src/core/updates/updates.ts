@@ -27,6 +27,7 @@ import type { ClaimKind } from "../self/refutation.js";
 import type { WallClock } from "../self/wall-clock.js";
 import { ChangeRates } from "./change-rates.js";
 import { DisputedInfo } from "./disputed-info.js";
+import { doubtOf } from "./doubted-claims.js";
 import { FailureReports } from "./failure-reports.js";
 import type { Newcomers } from "./newcomers.js";
 import type { RecordAdmission } from "./record-admission.js";
@@ -305,18 +306,17 @@ export class Updates {
     return false;
   }
 
-  /**
-   * True when a declaration on a listed member is not to be believed at once, whatever its reporter says of
-   * who agreed: it answers us; nobody forgets a live one; we never heard of that boot of it; or the
-   * reporter is no member that we list, or was wrong too often.
-   */
+  /** True when we do not believe at once that a listed member is dead. */
   #isDoubtful(record: MemberRecord, listed: MemberRecord, from: string, now: number): boolean {
-    const { rejections } = this.#context;
-    if (record.status === "forgotten" || record.generation !== listed.generation) return true;
-    if (this.#isAnswering(record.address, now) || !this.#isReporter(from, record)) return true;
-    if (!this.#reporterTrust.isSpent(from, now)) return false;
-    rejections.add("reporter-often-wrong", from);
-    return true;
+    const doubt = doubtOf({
+      record,
+      listed,
+      isMemberAnswering: () => this.#isAnswering(record.address, now),
+      isReporterListed: () => this.#isReporter(from, record),
+      isReporterOftenWrong: () => this.#reporterTrust.isSpent(from, now),
+    });
+    if (doubt === "reporter-often-wrong") this.#context.rejections.add(doubt, from);
+    return doubt !== undefined;
   }
 
   /** True when we watch a member, or heard it just now: then we know better than a peer that calls it dead. */
