@@ -174,6 +174,7 @@ describe("a server that is no peer", () => {
       "CALL_FAILED",
     ],
     ["a reset of the call", (stream) => stream.close(2), "CALL_FAILED"],
+    ["a refused stream", (stream) => stream.close(7), "CALL_UNREACHABLE"],
     [
       "a status that does not exist",
       (stream) => {

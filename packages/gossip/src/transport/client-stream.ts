@@ -2,7 +2,7 @@
 // made on it.
 
 import { type ClientHttp2Stream, constants } from "node:http2";
-import { statusOf } from "./grpc-headers.js";
+import { deadlineHeader, statusOf } from "./grpc-headers.js";
 import { framed, MessageReader } from "./grpc-message.js";
 import { type GrpcStatus, STATUS, type StatusCode } from "./grpc-status.js";
 import type { Http2Connection } from "./http2-connection.js";
@@ -29,6 +29,8 @@ export interface StreamRequest {
   readonly maxMessageBytes: number;
   /** Of the first message, where that has to be short. */
   readonly maxFirstBytes?: number | undefined;
+  /** After so long the server may give the call up. A link has no deadline. */
+  readonly timeoutMs?: number | undefined;
 }
 
 /** Who is told what comes. */
@@ -55,7 +57,7 @@ export class ClientStream {
 
   constructor(
     connection: Http2Connection,
-    { method, maxMessageBytes, maxFirstBytes }: StreamRequest,
+    { method, maxMessageBytes, maxFirstBytes, timeoutMs }: StreamRequest,
     listener: StreamListener,
   ) {
     this.#connection = connection;
@@ -69,7 +71,7 @@ export class ClientStream {
       },
     });
     connection.request({
-      headers: { ...REQUEST, ":path": method },
+      headers: { ...REQUEST, ":path": method, ...deadlineHeader(timeoutMs) },
       onStream: (stream) => this.#begin(stream),
       onFailure: (failure) => this.#end(this.#brokenBy(failure)),
     });

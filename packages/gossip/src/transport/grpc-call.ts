@@ -10,6 +10,9 @@ import { type GrpcStatus, STATUS } from "./grpc-status.js";
 import { clearTimeout, queueMicrotask, setImmediate, setTimeout } from "./platform-timers.js";
 import type { CallOutcome, CallRequest } from "./transport.js";
 
+/** The server's deadline is so much later than ours. Servers end a late call in different ways, so our timer decides. */
+const SERVER_SLACK_MS = 100;
+
 /** How an attempt left its connection. */
 type ConnectionState = "sound" | "broken";
 
@@ -54,12 +57,12 @@ export class GrpcCall {
   }
 
   #open(pooled: PooledConnection): void {
-    const { method, messages, maxMessages } = this.#request;
+    const { method, messages, maxMessages, timeoutMs } = this.#request;
     const inbox = new Inbox(maxMessages);
     const { maxMessageBytes } = this.#pool;
     const stream = new ClientStream(
       pooled.connection,
-      { method, maxMessageBytes },
+      { method, maxMessageBytes, timeoutMs: timeoutMs + SERVER_SLACK_MS },
       {
         onMessage: (message) => inbox.add(message),
         onEnd: (status) => this.#onEnded(status, inbox),

@@ -26,6 +26,7 @@ export function linkEnd(address: string, cause: GrpcStatus): LinkEnd {
 
 function callErrorCode(cause: GrpcStatus): GossipErrorCode {
   if (cause.code === STATUS.UNAVAILABLE) return "CALL_UNREACHABLE";
+  if (cause.code === STATUS.DEADLINE_EXCEEDED) return "CALL_TIMEOUT";
   if (cause.code === STATUS.UNIMPLEMENTED) return "CALL_UNSUPPORTED";
   return "CALL_FAILED";
 }

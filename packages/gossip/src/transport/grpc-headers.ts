@@ -32,6 +32,12 @@ export function deadlineMs(text: string): number | undefined {
   return Math.min(Number(digits) * unitMs, MAX_TIMER_MS);
 }
 
+/** The header that tells a server how long a call may take; none without a time, or beyond gRPC's eight digits. */
+export function deadlineHeader(timeoutMs: number | undefined): Record<string, string> {
+  const digits = `${Math.ceil(timeoutMs ?? Number.POSITIVE_INFINITY)}`;
+  return /^\d{1,8}$/.test(digits) ? { "grpc-timeout": `${digits}m` } : {};
+}
+
 /** Details as they go into a header: all but printable ASCII percent-encoded, byte by byte. */
 export function encodeDetails(details: string): string {
   // A lone surrogate would throw.
