@@ -3,6 +3,7 @@
 import { afterEach, describe, expect, test, vi } from "vitest";
 import type * as IncomingModule from "../../packages/gossip/src/core/messages/incoming-requests.js";
 import type * as ReaderModule from "../../packages/gossip/src/core/messages/subscriber-queue.js";
+import type { TopicLog as Log } from "../../packages/gossip/src/core/messages/topic-log.js";
 import type * as OwnerSetModule from "../../packages/gossip/src/core/ownership/owner-set.js";
 import { MESSAGE_PROMISES } from "../../packages/gossip/src/simulator/checkers/violation.js";
 import { drawShape } from "../../packages/gossip/src/simulator/run-shape.js";
@@ -15,13 +16,14 @@ const SEEDS = Array.from({ length: 100 }, (_, seed) => seed)
   .filter((seed) => drawShape({ seed }).hasApplications)
   .slice(0, 5);
 
-/** The invariants that are broken in some runs without any fault. */
-async function brokenInvariants(): Promise<string[]> {
+/** The invariants that are broken in some runs without any fault, by violations that say so. */
+async function brokenInvariants(saying = ""): Promise<string[]> {
   const { runRandom } = await import("../../packages/gossip/src/simulator/random-run.js");
   const broken = new Set<string>();
   for (const seed of SEEDS) {
     const { violations } = await runRandom({ seed, faults: [] });
-    for (const { invariant } of violations) broken.add(invariant);
+    for (const { invariant, message } of violations)
+      if (message.includes(saying)) broken.add(invariant);
   }
   return [...broken];
 }
@@ -30,6 +32,7 @@ afterEach(() => {
   vi.doUnmock(READER);
   vi.doUnmock(INCOMING);
   vi.doUnmock(OWNER_SET);
+  vi.restoreAllMocks();
   vi.resetModules();
 });
 
@@ -52,6 +55,25 @@ describe("applications of a random run", () => {
       };
     });
     expect(await brokenInvariants()).toEqual([MESSAGE_PROMISES[0]]);
+  });
+
+  test("notice a log that lags behind that of its publisher", async () => {
+    const { TopicLog } = await import("../../packages/gossip/src/core/messages/topic-log.js");
+    const { has } = TopicLog.prototype;
+    vi.spyOn(TopicLog.prototype, "has").mockImplementation(function (this: Log, sequence) {
+      return sequence > 1 || has.call(this, sequence);
+    });
+    expect(await brokenInvariants(" messages of ")).toEqual([MESSAGE_PROMISES[0]]);
+  });
+
+  test("notice messages that differ from peer to peer", async () => {
+    const { PayloadShelf } = await import(
+      "../../packages/gossip/src/core/messages/payload-shelf.js"
+    );
+    vi.spyOn(PayloadShelf.prototype, "copy").mockImplementation((payload) =>
+      payload.map((byte) => byte + 1),
+    );
+    expect(await brokenInvariants("differ in message")).toEqual([MESSAGE_PROMISES[0]]);
   });
 
   test("notice a question that runs twice", async () => {

@@ -7,6 +7,7 @@ import type { HandlerRemoval } from "../peer/messages/requests.js";
 import { keyOf, OwnerAccount } from "./checkers/owners.js";
 import { QuestionAccount } from "./checkers/questions.js";
 import { SubscriberAccount } from "./checkers/subscribers.js";
+import { differingMessages, laggingLogs, misleadingHashes } from "./checkers/topic-logs.js";
 import type { Violate } from "./checkers/violation.js";
 import type { StepObserver } from "./observers.js";
 import type { SimPeer } from "./sim-peer.js";
@@ -105,16 +106,20 @@ export class Applications implements StepObserver {
   async checkAtRest(): Promise<void> {
     const { sim, violate } = this.#context;
     const present = this.#present;
+    const peers = present.map((each) => each.sim);
     const ids = present.flatMap((each) => this.#publish(each, TOPICS[0], "the last"));
     for (const each of present) void this.#ask(each, { name: QUESTION, share: 1 });
     const untold = (): string[] => {
-      return this.#isBeyondLimit ? [] : present.flatMap((each) => untoldOf(each, ids));
+      if (this.#isBeyondLimit) return [];
+      return [...present.flatMap((each) => untoldOf(each, ids)), ...laggingLogs(peers)];
     };
     for (let ms = 0; ms < TOLD_WITHIN_MS && untold().length > 0; ms += LOOK_MS) {
       await sim.runForAsync(LOOK_MS);
     }
-    for (const message of untold()) violate("messages", message);
-    this.#owners.checkAgreement(present.map((each) => each.sim));
+    for (const message of [...untold(), ...differingMessages(peers), ...misleadingHashes(peers)]) {
+      violate("messages", message);
+    }
+    this.#owners.checkAgreement(peers);
     await sim.runForAsync(2 * QUESTION_TIMEOUT_MS);
     this.#questions.checkEnded();
   }

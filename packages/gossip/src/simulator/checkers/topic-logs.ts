@@ -1,0 +1,67 @@
+// Invariants 3, 4 and 5 for topics: in a calm cluster, all peers hold the same of each log.
+
+import { type HeldLog, hashOfLogs } from "../../core/messages/log-table.js";
+import type { TopicLog } from "../../core/messages/topic-log.js";
+import type { SimPeer } from "../sim-peer.js";
+
+/** A peer, and its logs by their keys. */
+interface Holder {
+  readonly address: string;
+  readonly logs: ReadonlyMap<string, HeldLog>;
+}
+
+/** Invariant 5: says which peers lag behind a publisher that is among them. */
+export function laggingLogs(peers: readonly SimPeer[]): string[] {
+  const holders = peers.map(holderOf);
+  const written = holders.flatMap(({ logs }) => [...logs.values()].filter(({ isOwn }) => isOwn));
+  return written.flatMap(({ key, id, log }) =>
+    holders.flatMap(({ address, logs }) => {
+      const head = logs.get(key)?.log.head ?? 0;
+      if (head === log.head) return [];
+      return `${address} has ${head} of ${log.head} messages of ${id.origin} on ${id.topic}`;
+    }),
+  );
+}
+
+/** Invariant 3: says where two peers hold different messages under one id, whichever way each came. */
+export function differingMessages(peers: readonly SimPeer[]): string[] {
+  const [first, ...others] = peers.map(holderOf);
+  if (first === undefined) return [];
+  return others.flatMap(({ address, logs }) =>
+    [...logs.values()].flatMap(({ key, id, log }) => {
+      const sequence = firstDifference(log, first.logs.get(key)?.log);
+      if (sequence === undefined) return [];
+      return `${address} and ${first.address} differ in message ${sequence} of ${id.origin} on ${id.topic}`;
+    }),
+  );
+}
+
+/** Invariant 4: says which peers have equal hashes and different heads. They would never repair each other. */
+export function misleadingHashes(peers: readonly SimPeer[]): string[] {
+  const seen = new Map<number, { readonly address: string; readonly heads: string }>();
+  return peers.map(holderOf).flatMap(({ address, logs }) => {
+    const heads = Array.from(logs.values(), ({ key, log }) => `${log.head} ${key}`)
+      .sort()
+      .join();
+    const hash = hashOfLogs(logs.values());
+    const other = seen.get(hash) ?? { address, heads };
+    seen.set(hash, other);
+    return other.heads === heads
+      ? []
+      : `${address} and ${other.address} have one hash of different logs`;
+  });
+}
+
+function holderOf({ address, topicLogs }: SimPeer): Holder {
+  return { address, logs: new Map(Array.from(topicLogs, (held) => [held.key, held])) };
+}
+
+function firstDifference(log: TopicLog, other: TopicLog | undefined): number | undefined {
+  for (let sequence = log.first; sequence <= log.head; sequence += 1) {
+    const [a, b] = [log.get(sequence), other?.get(sequence)];
+    if (a === undefined || b === undefined) continue;
+    const isSame = a.clock === b.clock && a.encoding === b.encoding;
+    if (!isSame || Buffer.compare(a.payload, b.payload) !== 0) return sequence;
+  }
+  return undefined;
+}
