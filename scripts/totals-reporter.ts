@@ -5,15 +5,22 @@ import { availableParallelism } from "node:os";
 import { relative } from "node:path";
 import type { Reporter, SerializedError, TestModule, TestSpecification } from "vitest/node";
 
-/** What a quick file takes on the average, of one core. */
-const SECONDS_A_FILE = 1.2;
+const QUICK_PROJECTS = ["tests", "isolated"];
+/** What a file takes on the average, of one core. */
+const QUICK_FILE_S = 1.2;
+const LONG_FILE_S = 20;
 /** Fewer are not worth a word. */
 const MANY_FILES = 50;
 
 export default class TotalsReporter implements Reporter {
   onTestRunStart(files: readonly TestSpecification[]): void {
     if (files.length < MANY_FILES) return;
-    const minutes = Math.ceil((files.length * SECONDS_A_FILE) / availableParallelism() / 60);
+    const isQuick = ({ project }: TestSpecification) => QUICK_PROJECTS.includes(project.name);
+    const seconds = files.reduce(
+      (sum, file) => sum + (isQuick(file) ? QUICK_FILE_S : LONG_FILE_S),
+      0,
+    );
+    const minutes = Math.ceil(seconds / availableParallelism() / 60);
     process.stdout.write(`${files.length} files of tests: some ${minutes} minutes\n`);
   }
 

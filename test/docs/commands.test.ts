@@ -1,6 +1,6 @@
 // Runs what README.md, ADMIN.md, CLI.md and SIMULATOR.md show, with free loopback ports for their addresses.
 
-import { execFile, spawn } from "node:child_process";
+import { execFile, spawn, spawnSync } from "node:child_process";
 import { randomUUID } from "node:crypto";
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
@@ -129,3 +129,15 @@ test("the admin service accepts each curl of docs/ADMIN.md", { timeout: BOUND_MS
   }
   await admin.left;
 });
+
+// Node is all that the other tests need. `.ci/run` installs Python.
+test.skipIf(spawnSync("python3", ["--version"]).error !== undefined)(
+  "the Python example publishes, subscribes, asks and answers",
+  async () => {
+    const peer = await startPeer();
+    await using admin = await startAdmin(peer, { address: "127.0.0.1:0" });
+    const argv = ["examples/beside-an-agent.py", `http://${admin.address}`];
+    const { stdout } = await run("python3", argv, { env: { PATH: process.env["PATH"] } });
+    expect(stdout).toBe(`{'json': {'release': 7}}\n${peer.address} {'json': 42}\n`);
+  },
+);

@@ -294,7 +294,11 @@ export class AdminActions {
     signal: AbortSignal,
   ): AsyncGenerator<MessageInitShape<typeof AskResponseSchema>> {
     const { name, value, timeout } = request;
-    const options = { signal, timeoutMs: timeoutMsOf(timeout), where: isAskedBy(request) };
+    const options = {
+      signal,
+      timeoutMs: timeoutMsOf(timeout),
+      where: isAskedBy(request, this.#peer),
+    };
     for await (const reply of this.#peer.ask(name, sentValue(value), options)) {
       yield { reply: replyMessage(reply) };
     }

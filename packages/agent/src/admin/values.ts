@@ -3,12 +3,8 @@
 import { isUint8Array } from "node:util/types";
 import { fromJson, type JsonValue, type MessageInitShape, toJson } from "@bufbuild/protobuf";
 import { type Duration, ValueSchema as JsonSchema } from "@bufbuild/protobuf/wkt";
-import {
-  type AskedMember,
-  memberPredicateOf,
-  type QuestionReply,
-  type StandardSchema,
-} from "gossip/internal/peer.js";
+import type { Peer } from "gossip";
+import type { AskedMember, QuestionReply, StandardSchema } from "gossip/internal/peer.js";
 import type {
   AskAllRequest,
   AskRequest,
@@ -59,14 +55,17 @@ export function timeoutMsOf(timeout: Duration | undefined): number | undefined {
 }
 
 /** Whom a question is for: those at one of the addresses, where any is given, with all of the metadata. */
-export function isAskedBy(request: AskRequest | AskAllRequest): (member: AskedMember) => boolean {
+export function isAskedBy(
+  request: AskRequest | AskAllRequest,
+  peer: Pick<Peer, "members">,
+): (member: AskedMember) => boolean {
   const { addresses, metadata, where } = request;
   const wanted = Object.entries(metadata);
-  const isPicked = memberPredicateOf(where);
+  const picked = peer.members({ where });
   return (member) => {
     const { address, info } = member;
     if (addresses.length > 0 && !addresses.includes(address)) return false;
     const held = new Map(Object.entries(info.metadata));
-    return isPicked(member) && wanted.every(([key, text]) => held.get(key) === text);
+    return picked.has(address) && wanted.every(([key, text]) => held.get(key) === text);
   };
 }

@@ -25,7 +25,7 @@ export { MANY_KEYS } from "../core/membership/member-record.js";
 export { Callbacks, kept } from "../peer/callbacks.js";
 export type { PeerEvent } from "../peer/members/event-queue.js";
 export type { ExplainedStep } from "../peer/members/explained-step.js";
-export { type AskedMember, memberPredicateOf, predicateOf } from "../peer/members/member-filter.js";
+export { type AskedMember, predicateOf } from "../peer/members/member-filter.js";
 export type { QuestionReply, RequestContext, RequestHandler } from "../peer/messages/requests.js";
 export type { StandardSchema } from "../peer/messages/standard-schema.js";
 export type { Subscription, TopicEvent, TopicSubscription } from "../peer/messages/subscription.js";

@@ -12,7 +12,7 @@ import type { AsyncItems } from "./async-items.js";
 import { kept } from "./callbacks.js";
 import type { Environment } from "./environment.js";
 import type { AskLinksOptions } from "./members/link-requests.js";
-import { memberPredicateOf, withWhere } from "./members/member-filter.js";
+import { withWhere } from "./members/member-filter.js";
 import type { SeenOptions } from "./members/update-acks.js";
 import { Question } from "./messages/question.js";
 import type {
@@ -293,8 +293,7 @@ export class Peer extends PeerView implements AsyncDisposable {
   ): AsyncItems<QuestionReply<AnswerOf<Result>>> {
     const { requests, members } = this.#running;
     const { where, answer, signal, timeoutMs } = withWhere(options);
-    const picked = [...members.live().values()].filter(memberPredicateOf(where));
-    const targets = picked.map(({ address }) => address);
+    const targets = [...members.live(where).keys()];
     const setup = { name, value, targets, signal, timeoutMs };
     return new Question<AnswerOf<Result>>(requests, setup, answer);
   }

@@ -3,19 +3,20 @@
 
 import { GossipError } from "../../core/base/errors.js";
 import type { PeerInfo, PeerMetadata } from "../../core/base/record.js";
-import type { Member } from "../../core/membership/member.js";
+import type { Member, MemberDetail } from "../../core/membership/member.js";
 import { knownOptions } from "../options/call-options.js";
 
-/** A member, and how long its latest answer took, where that is known. */
-export type FilteredMember = Member & {
-  readonly roundTripMs?: number | undefined;
-  readonly isSuspected?: boolean | undefined;
-};
+/** What each peer knows of a member for itself. */
+type LocalDetail = Partial<Pick<MemberDetail, "roundTripMs" | "isSuspected" | "dialect">>;
+
+/** A member, with that where it is known. */
+export type FilteredMember = Member & LocalDetail;
 
 /**
  * Which members are meant: a function, or text. Text compares fields with `=`, `!=`, `<`, `<=`, `>`, `>=` and
  * `in (…)`, and joins that with `and` (or a comma), `or`, `not` and brackets. The fields are `name`, `address`, `status`,
- * `phase`, `health`, `version` (the metadata key where a member has one) and `rtt` (as `5ms`); all else is a key of metadata, which `metadata.key` names too. A
+ * `phase`, `health`, `version` (the metadata key where a member has one), `rtt` (as `5ms`) and `dialect` (`native`, or `seed` for
+ * a legacy peer, which gets no messages); all else is a key of metadata, which `metadata.key` names too. A
  * word alone is a state: `live`, `suspected`, `failed`, `left`, `joining`, `ready`, `cordoned`, `serving`,
  * `not-serving`, `degraded`; or a key that is there.
  */
@@ -56,14 +57,15 @@ export function predicateOf(filter: MemberFilter | undefined): Predicate {
 }
 
 /**
- * The same for members as all see them: without `rtt`, which each peer measures for itself, and of which no event tells.
+ * The same for members as all see them: without `rtt`, `suspected` and `dialect`, which each peer knows for itself.
  *
- * @throws GossipError INVALID_OPTION, as above, and for `rtt`.
+ * @throws GossipError INVALID_OPTION, as above, and for those three.
  */
 export function memberPredicateOf(filter: MemberFilter | undefined): (member: Member) => boolean {
   const isPicked = predicateOf(filter);
   if (typeof filter !== "string" || !readFilter(filter).usesDetail) return isPicked;
-  const message = "where: rtt and suspected can be asked for in peer.members() alone";
+  const message =
+    "where: rtt, suspected and dialect can be asked for in peer.members() and peer.ask() alone";
   throw new GossipError("INVALID_OPTION", message);
 }
 
@@ -100,11 +102,12 @@ function readFilter(text: string): ReadFilter {
 /** A member as texts may ask for it; what this peer alone knows of it is looked up where one does. */
 export function withDetail(
   member: Member,
-  detailOf: (address: string) => Pick<FilteredMember, "roundTripMs" | "isSuspected"> | undefined,
+  detailOf: (address: string) => LocalDetail | undefined,
 ): FilteredMember {
   return Object.create(member, {
     roundTripMs: { get: () => detailOf(member.address)?.roundTripMs },
     isSuspected: { get: () => detailOf(member.address)?.isSuspected },
+    dialect: { get: () => detailOf(member.address)?.dialect },
   });
 }
 
@@ -127,7 +130,7 @@ const HEALTH = ["serving", "not-serving", "degraded"];
 /** What those fields can be. */
 const VALUES: Readonly<Record<string, readonly string[] | undefined>> = Object.assign(
   Object.create(null),
-  { status: [...STATES, SUSPECTED], phase: PHASES, health: HEALTH },
+  { status: [...STATES, SUSPECTED], phase: PHASES, health: HEALTH, dialect: ["native", "seed"] },
 );
 const UNITS_MS: Readonly<Record<string, number>> = {
   us: 0.001,
@@ -199,7 +202,7 @@ class FilterReader {
 
   #comparison(): Predicate {
     const field = this.#value("a field").replace(/^info\.(?=name$|metadata\.)/u, "");
-    this.usesDetail ||= field === "rtt" || field === SUSPECTED;
+    this.usesDetail ||= field === "rtt" || field === "dialect" || field === SUSPECTED;
     const read = readerOf(field);
     if (this.#takes("in")) {
       this.#expect("(");
@@ -230,7 +233,7 @@ class FilterReader {
   /** The word that was just read stands alone. Two slips look like that, and would pick nobody without a word. */
   #alone(word: string): Predicate {
     const [before, own] = [this.#tokens[this.#next - 2], this.#tokens[this.#next - 1]];
-    const isState = Object.values(VALUES).some((values) => values?.includes(word));
+    const isState = [SUSPECTED, ...STATES, ...PHASES, ...HEALTH].includes(word);
     if (own?.kind !== "word" || isState) return stateOf(word);
     if (word.includes(":"))
       throw this.#fault('a field is compared by "=", and not by ":",', own.at);
@@ -330,6 +333,8 @@ function readerOf(field: string): (member: FilteredMember) => Value {
     case "version":
       // Who has a key of that name means it, and not the counter of a record.
       return ({ info, version }) => info.metadata?.["version"] ?? version;
+    case "dialect":
+      return ({ dialect }) => dialect;
     case "rtt":
       return ({ roundTripMs }) => roundTripMs;
     default: {

@@ -14,7 +14,7 @@ import type { StandardSchema } from "./standard-schema.js";
 
 /** What is told of a message, whether its value could be read or not. */
 interface MessageHead {
-  /** The address of the member that published it. */
+  /** The address of the member that published it. It is not authenticated: a hostile member can forge it, also with TLS. */
   readonly from: string;
   /** No other message has it; it names the publisher, when that one started, and which of its messages it is. */
   readonly id: string;
