@@ -100,7 +100,7 @@ function rowsOf(ours: Measured, seed: Measured, echo: Figures): Row[] {
     row("an update seen by all, s, worst", news("worstUpdate")),
     row("a crash seen by all, s, median", news("crash"), 0.5),
     row("a crash seen by all, s, worst", news("worstCrash")),
-    row("live members not listed somewhere, in the end", news("wronglyGone"), 0),
+    row("live members not listed somewhere, in the end", news("wronglyDead"), 0),
     row("memory of the process, MiB", rest(PEERS, "rssMb"), 250),
     row("its heap, MiB", rest(PEERS, "heapMb")),
     ...linkRows,

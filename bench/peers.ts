@@ -12,7 +12,7 @@ import {
   floorTable,
   goalTable,
   markdown,
-  newsCharts,
+  spreadCharts,
   type Report,
   readmeLines,
   sizeTables,
@@ -182,7 +182,7 @@ function print({ title, head, rows }: TextTable): void {
 
 async function write(report: Report): Promise<void> {
   await mkdir(PLOTS, { recursive: true });
-  await writeFile(new URL("peers-news.svg", PLOTS), await drawSvg(newsCharts(report)));
+  await writeFile(new URL("peers-news.svg", PLOTS), await drawSvg(spreadCharts(report)));
   await writeFile(new URL("peers-costs.svg", PLOTS), await drawSvg(costCharts(report)));
   await writeSection("peers", markdown(report));
   await writeSection("peers-plot", readmeLines(report), README_FILE);

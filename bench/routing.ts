@@ -1,4 +1,4 @@
-// `npm run bench:routing`: how soon the real grpc-js, undici and socket.io stop calling a member that is sick or gone,
+// `npm run bench:routing`: how soon the real grpc-js, undici and socket.io stop calling a member that is sick or dead,
 // what an owner costs to look up, and how often a scheduled job runs twice.
 
 import { parseArgs } from "node:util";

@@ -47,7 +47,7 @@ export class Crowd implements Transport {
     return false;
   }
 
-  /** One member after another changes its name; the news comes by one that is linked. */
+  /** One member after another changes its name; the update comes by one that is linked. */
   change(): void {
     const index = this.#changed % this.records.length;
     const record = this.records[index];

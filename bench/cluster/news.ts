@@ -50,7 +50,7 @@ export async function measureNews(count: number, rule: Rule): Promise<Figures> {
     worstUpdate: worst(updates),
     crash: middle(crashes),
     worstCrash: worst(crashes),
-    wronglyGone: failed,
+    wronglyDead: failed,
   };
 }
 

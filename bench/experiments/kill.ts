@@ -159,8 +159,8 @@ function killAndWait(
 ): { readonly removals: Removals; readonly waited: Waited } {
   const { sim } = cluster;
   const killed = cluster.draw(count, "killed");
-  const gone = new Set<SimPeer>(killed);
-  const rest = sim.peers.filter((peer) => !gone.has(peer));
+  const dead = new Set<SimPeer>(killed);
+  const rest = sim.peers.filter((peer) => !dead.has(peer));
   cluster.startCounting();
   const removals = new Removals(cluster, killed, rest);
   for (const peer of killed) {

@@ -110,7 +110,7 @@ export class AgentHost implements Host {
     this.#views.updated(observer, member);
   }
 
-  /** Resolves when the agent itself tells of it: how long its command takes to start is not news. */
+  /** Resolves when the agent itself tells of it: how long its command takes to start does not count. */
   #update(member: number): Promise<void> {
     this.#updates += 1;
     const [file = "", ...argv] = this.#kind.update(

@@ -120,8 +120,8 @@ export function readmeLines({ machine }: Report): string[] {
   ];
 }
 
-/** How long news takes: what the README shows. */
-export function newsCharts(report: Report): Chart[] {
+/** How long updates take: what the README shows. */
+export function spreadCharts(report: Report): Chart[] {
   return [
     chart(report, "crash", "A crash seen by all", "seconds", true),
     chart(report, "update", "An update seen by all", "seconds", true),

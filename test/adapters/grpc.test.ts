@@ -67,7 +67,7 @@ async function namesBy(client: Client): Promise<Set<string>> {
   return names;
 }
 
-test("a channel calls all members that serve in turn, and not those that are cordoned or gone", async () => {
+test("a channel calls all members that serve in turn, and not those that are cordoned or dead", async () => {
   const peers = (await startCluster(3)) as [Peer, Peer, Peer];
   await serveNames(peers);
   registerGossipResolver(peers[0]);

@@ -108,7 +108,7 @@ test("a member that is no server cannot say that a client has connected", async 
   expect(connections).toEqual([]);
 });
 
-test("a server that is gone without a word is not waited for", async () => {
+test("a server that dies without a word is not waited for", async () => {
   await peers[2]?.stop();
   const found = await servers[0]?.fetchSockets();
   expect(found?.map(({ id }) => id).sort()).toEqual(

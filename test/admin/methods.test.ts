@@ -31,9 +31,9 @@ describe.each(PROTOCOLS)("by %s", (protocol) => {
     expect(named.members.map((member) => member.info?.name)).toEqual(["peer2"]);
     const limited = await client.listMembers({ limit: 2 });
     expect(limited.members).toHaveLength(2);
-    const gone = await client.listMembers({ statuses: [MemberStatus.FAILED, MemberStatus.LEFT] });
-    expect(gone.members).toEqual([]);
-    expect(gone.counts?.live).toBe(3);
+    const dead = await client.listMembers({ statuses: [MemberStatus.FAILED, MemberStatus.LEFT] });
+    expect(dead.members).toEqual([]);
+    expect(dead.counts?.live).toBe(3);
   });
 
   test("the info is read and changed, key by key", async () => {

@@ -70,8 +70,8 @@ export const MEMBER_ATTACKS = {
     const [victim = "", ...others] = round.target.honest;
     const generation = generationNow() + 47 * HOUR_MS;
     link(round).tells([lie(victim, { generation })]);
-    const gone = others.map((address) => lie(address, { generation, status: "failed" }));
-    link(round, {}, "127.9.0.2:9").tells(gone);
+    const dead = others.map((address) => lie(address, { generation, status: "failed" }));
+    link(round, {}, "127.9.0.2:9").tells(dead);
     await round.wait(Number.POSITIVE_INFINITY);
     return undefined;
   },
@@ -79,10 +79,10 @@ export const MEMBER_ATTACKS = {
     const clock = generationNow() + 10 * YEAR_MS;
     const links = Array.from({ length: 30 }, () => link(round, { hello: { clock } }));
     await round.wait(1_000);
-    const gone = round.target.honest.map((address) =>
+    const dead = round.target.honest.map((address) =>
       lie(address, { generation: clock, status: "failed" }),
     );
-    for (const each of links) each.tells(gone);
+    for (const each of links) each.tells(dead);
     await round.wait(Number.POSITIVE_INFINITY);
     return undefined;
   },
@@ -179,7 +179,7 @@ export const MEMBER_ATTACKS = {
   "tombstones of members that there never were": repeats((one, _round, step) => {
     one.tells(many(200, 9, 200 * step).map((address) => lie(address, { status: "failed" })));
   }, 20),
-  "100 false members that accuse one": async (round) => {
+  "100 false members that report one": async (round) => {
     const [, victim = ""] = round.target.honest;
     const addresses = many(100, 9);
     const links = addresses.map((address) => link(round, { result: "silent" }, address));

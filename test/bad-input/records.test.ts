@@ -80,7 +80,7 @@ forEachFailureDetection(() => {
     const newcomer = await startPeer({ name: "newcomer" });
     const messages = [
       ...badMessages.map(([, , message]) => message),
-      peerData({ addr: newcomer.address, version: 1, name: "hearsay" }),
+      peerData({ addr: newcomer.address, version: 1, name: "third-party" }),
       ...badMessages.map(([, , message]) => message),
     ];
     const { code } = await victim.attacker.call(SHARE_DATA, messages);

@@ -109,7 +109,7 @@ test("by the seed's rule, a deleted record about a live member is a reason to as
   await victim.expectUnharmed();
 });
 
-test("and when it does not answer, it is gone", async () => {
+test("and when it does not answer, it is dead", async () => {
   const victim = await Victim.start({ ...SEEDS_RULE, pingPeriodMs: 3_600_000 });
   const version = victim.versionOf(victim.friend) + 1;
   await victim.friend.stop();

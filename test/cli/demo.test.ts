@@ -114,7 +114,7 @@ describe("gossip demo", () => {
       "everyone has heard of it",
       "all five have the message",
       "all five have answered with their names",
-      "the other four have noticed that carol is gone",
+      "the other four have noticed that carol is dead",
       "carol is back on every list",
       "those who stay know that she left, and did not crash",
     ]);

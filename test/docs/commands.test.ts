@@ -90,14 +90,14 @@ describe("docs/SIMULATOR.md", { timeout: 3 * BOUND_MS }, () => {
 test("the admin service accepts each curl of docs/ADMIN.md", { timeout: BOUND_MS }, async () => {
   const peer = await startPeer();
   const live = await startPeer({ seeds: [peer.address] });
-  const gone = await startPeer({ seeds: [peer.address] });
+  const dead = await startPeer({ seeds: [peer.address] });
   live.handle("reindex", {}, () => "done");
   await peer.waitFor((members) => members.size === 3);
-  await gone.leave();
+  await dead.leave();
   await peer.waitFor((members) => members.size === 2);
   await using admin = await startAdmin(peer, { address: "127.0.0.1:0" });
   const lines = linesOf("docs/ADMIN.md", /^(curl|call)/).map((line) => {
-    const member = line.includes("Forget") ? gone : live;
+    const member = line.includes("Forget") ? dead : live;
     return line.replace(/[\w.-]+:79\d\d/g, (shown) =>
       shown.endsWith(":7980") ? admin.address : member.address,
     );

@@ -39,7 +39,7 @@ async function jump(cluster: FaultCluster, hours: number): Promise<void> {
   await setClock(cluster.folder, victim, hours);
   await cluster.update();
   await cluster.agreed();
-  await cluster.until(async () => expect(await hoursAtNews(cluster, victim)).toBe(hours));
+  await cluster.until(async () => expect(await hoursAtUpdate(cluster, victim)).toBe(hours));
   await cluster.lasted(FAULT_MS);
   cluster.expectRemovedOnly([]);
   cluster.sightings.begin("h6 killed, and started again by that clock");
@@ -83,7 +83,7 @@ function clockFile(folder: string, { name }: Host): string {
 }
 
 /** By how many hours the clock is wrong by which that agent notes what it learns of the first one. */
-async function hoursAtNews(cluster: FaultCluster, by: Host): Promise<number> {
+async function hoursAtUpdate(cluster: FaultCluster, by: Host): Promise<number> {
   return hoursFromNow((await memberAt(cluster, by, cluster.host(1))).changedAt);
 }
 

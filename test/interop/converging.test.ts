@@ -1,4 +1,4 @@
-// Clusters of both kinds find each other, and news of each kind reaches both kinds.
+// Clusters of both kinds find each other, and updates of each kind reach both kinds.
 
 import { expect, test } from "vitest";
 import { forEachFailureDetection } from "../support/peers.js";

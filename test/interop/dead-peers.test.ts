@@ -58,7 +58,7 @@ forEachFailureDetection((kind) => {
     cluster.expectNoHarm();
   });
 
-  test("so it does beside other originals, once these know that ours is gone", async () => {
+  test("so it does beside other originals, once these know that ours is dead", async () => {
     const cluster = await MixedCluster.start({ originals: 2, ours: 3 });
     const crashed = cluster.our(1);
     await cluster.kill(crashed);

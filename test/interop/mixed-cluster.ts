@@ -287,7 +287,7 @@ export class MixedCluster {
     original: OriginalPeer,
     { dialled, error }: Extract<Observation, { kind: "exchange" }>,
   ): void {
-    // Who went and came back may be found gone by a call that began in between.
+    // Who went and came back may be found dead by a call that began in between.
     const lives = this.all.some((peer) => addressOf(peer) === dialled);
     if (!lives || this.#dead.has(dialled)) return;
     this.#harm.push(`${nameOf(original)} deleted ${dialled}, which lives: ${error}`);

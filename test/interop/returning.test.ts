@@ -9,7 +9,7 @@ import { MixedCluster, namesListedBy } from "./mixed-cluster.js";
 /** A dead member is dialled again every few seconds. */
 const RETURN_BOUND_MS = 25_000;
 
-/** How soon a peer comes back: before anybody noticed that it was gone, or after all did. */
+/** How soon a peer comes back: before anybody noticed that it was dead, or after all did. */
 const returns = ["at once", "once all have noticed"];
 
 forEachFailureDetection(() => {

@@ -15,7 +15,7 @@ import { commandCheck } from "../../packages/agent/src/cli/agent/command-check.j
 import { readConfigFile } from "../../packages/agent/src/cli/agent/config-file.js";
 import { parseAddress } from "../../packages/gossip/src/core/base/address.js";
 import { CallerShares } from "../../packages/gossip/src/core/base/caller-shares.js";
-import { mayBeOriginals } from "../../packages/gossip/src/core/base/legacy-versions.js";
+import { mayBeLegacy } from "../../packages/gossip/src/core/base/legacy-versions.js";
 import { RejectionCounter } from "../../packages/gossip/src/core/base/rejection.js";
 import type { MemberRecord } from "../../packages/gossip/src/core/membership/member-record.js";
 import { wholeRecord } from "../../packages/gossip/src/core/membership/own-member.js";
@@ -254,23 +254,23 @@ function tellsLinks(count: number): boolean {
 }
 
 /** Whether the first of so many declarations, each of another reporter, is known when it is contradicted. */
-function remembersVerdicts(count: number): boolean {
-  const credit = new ReporterTrust(1);
+function remembersDeclarations(count: number): boolean {
+  const trust = new ReporterTrust(1);
   for (let index = 0; index < count; index += 1) {
-    credit.onBelieved(nativeRecord(addressOf(index)), `reporter ${index}`);
+    trust.onBelieved(nativeRecord(addressOf(index)), `reporter ${index}`);
   }
-  credit.onLive(nativeRecord(addressOf(0), { incarnation: 1 }), 0);
-  return credit.isSpent("reporter 0", 0);
+  trust.onLive(nativeRecord(addressOf(0), { incarnation: 1 }), 0);
+  return trust.isSpent("reporter 0", 0);
 }
 
 /** Whether the first of so many reporters that were wrong is known as such. */
-function remembersTellers(count: number): boolean {
-  const credit = new ReporterTrust(1);
+function remembersReporters(count: number): boolean {
+  const trust = new ReporterTrust(1);
   for (let index = 0; index < count; index += 1) {
-    credit.onBelieved(nativeRecord(addressOf(index)), `reporter ${index}`);
-    credit.onLive(nativeRecord(addressOf(index), { incarnation: 1 }), 0);
+    trust.onBelieved(nativeRecord(addressOf(index)), `reporter ${index}`);
+    trust.onLive(nativeRecord(addressOf(index), { incarnation: 1 }), 0);
   }
-  return credit.isSpent("reporter 0", 0);
+  return trust.isSpent("reporter 0", 0);
 }
 
 /** Whether the codec remembers a record of so many bytes, and gives the same one again. */
@@ -572,7 +572,7 @@ const BOUNDS: Readonly<Record<string, readonly Row[]>> = {
   "Members that steps are kept of": [
     elsewhere(
       "packages/gossip/src/core/membership/history.test.ts",
-      "of too many members that with the oldest news is forgotten",
+      "of too many members the one with the oldest change is forgotten",
     ),
   ],
   "Members asked for their links at once": [
@@ -584,8 +584,8 @@ const BOUNDS: Readonly<Record<string, readonly Row[]>> = {
     elsewhere(LINK_INQUIRIES_TEST, "tells its links, at most once in a while on each link"),
   ],
   "Declarations remembered until contradicted, and reporters that were wrong": [
-    fixed(1_024, remembersVerdicts),
-    fixed(1_024, remembersTellers),
+    fixed(1_024, remembersDeclarations),
+    fixed(1_024, remembersReporters),
   ],
   "Members whose last change of name or metadata is remembered, and those that took such words back":
     [
@@ -714,7 +714,7 @@ const BOUNDS: Readonly<Record<string, readonly Row[]>> = {
     ),
   ],
   "Versions that may be an original's own count": [
-    fixed(2 ** 24 - 1, (version) => mayBeOriginals(record(ADDRESS, version))),
+    fixed(2 ** 24 - 1, (version) => mayBeLegacy(record(ADDRESS, version))),
   ],
   "Members that a watcher of who reaches whom waits for at once": [
     elsewhere(

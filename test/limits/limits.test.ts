@@ -242,9 +242,9 @@ const LIMITS = {
   }),
   maxFailureReports: few((count, maxFailureReports) => {
     const lone = new LoneNode({ limits: { maxFailureReports } });
-    const accuser = lone.meets("10.9.9.9:7946");
-    accuser.tells(...addresses(count).map((address) => forged(address)));
-    accuser.exchanges(...addresses(count).map((address) => forged(address, { status: "failed" })));
+    const reporter = lone.meets("10.9.9.9:7946");
+    reporter.tells(...addresses(count).map((address) => forged(address)));
+    reporter.exchanges(...addresses(count).map((address) => forged(address, { status: "failed" })));
     return lone.rejected("too-many-failure-reports") === 0;
   }),
   maxMetadataKeys: few((count, maxMetadataKeys) =>

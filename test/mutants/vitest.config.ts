@@ -13,7 +13,7 @@ const ACROSS = [
   "test/native/*.test.ts",
   "test/limits/{limits,fixed-bounds}.test.ts",
   "test/fuzz/{merging,decoding}.test.ts",
-  "test/bad-input/{hearsay,later-frames,records,versions}.test.ts",
+  "test/bad-input/{later-frames,records,third-party,versions}.test.ts",
   "test/simulator/{record-order,example}.test.ts",
 ];
 

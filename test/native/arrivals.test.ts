@@ -1,4 +1,4 @@
-// How long news takes is measured without trusting anyone's clock: the simulation knows the truth.
+// How long updates take is measured without trusting anyone's clock: the simulation knows the truth.
 
 import { expect, test } from "vitest";
 import { type SimPeer, Simulator } from "../../packages/gossip/src/simulator/index.js";

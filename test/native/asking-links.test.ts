@@ -84,13 +84,13 @@ test("all members of a cluster can be asked, and nothing is left open", async ()
   expect(sim.agrees).toBe(true);
 });
 
-test("who is gone, unknown or silent is told apart", async () => {
+test("who is dead, unknown or silent is told apart", async () => {
   const sim = newCluster(12);
-  const [first, gone, silent] = [sim.peer(0), sim.peer(5), sim.peer(7)];
+  const [first, dead, silent] = [sim.peer(0), sim.peer(5), sim.peer(7)];
   expect(await errorCodeOf(first.peer.askLinks("10.99.99.99:1"))).toBe("UNKNOWN_MEMBER");
-  sim.leave(gone);
+  sim.leave(dead);
   sim.runFor(5_000);
-  expect(await errorCodeOf(first.peer.askLinks(gone.address))).toBe("CALL_UNREACHABLE");
+  expect(await errorCodeOf(first.peer.askLinks(dead.address))).toBe("CALL_UNREACHABLE");
   sim.pause(silent);
   expect(await errorCodeOf(ask(sim, silent, 300))).toBe("CALL_TIMEOUT");
   expect(await errorCodeOf(first.peer.askLinks(silent.address, { timeoutMs: 0 }))).toBe(

@@ -1,4 +1,4 @@
-// The dead stay dead: neither old news nor second-hand news brings back a member that is gone, and a
+// The dead stay dead: neither old nor second-hand records bring back a member that is dead, and a
 // tombstone that only some have forgotten does no harm.
 
 import { describe, expect, test } from "vitest";
@@ -48,7 +48,7 @@ describe("failure reports that change nothing", () => {
     const other = lone.meets(OTHER);
     other.tells(forged(OTHER), forged(SUBJECT, { incarnation: 1 }));
     other.tells(forged(SUBJECT, { incarnation: 1, status: "failed" }));
-    // It is gone already, so for the list this is no news.
+    // It is dead already, so the list does not change.
     other.tells(forged(SUBJECT, { incarnation: 10, status: "failed" }));
     other.tells(forged(SUBJECT, { incarnation: 2 }));
     expect(lone.core.lists(SUBJECT)).toBe(false);
@@ -72,7 +72,7 @@ describe("failure reports that change nothing", () => {
     expect(third.heardOf(SUBJECT)).toMatchObject({ incarnation: 10, status: "failed" });
   });
 
-  test("are risen above by its subject, however high", () => {
+  test("are refuted by their subject, however high", () => {
     const lone = new LoneNode();
     const other = lone.meets(OTHER);
     other.tells(forged(OTHER));
@@ -127,7 +127,7 @@ describe("a tombstone", () => {
   });
 });
 
-describe("second-hand news of a dead peer", () => {
+describe("second-hand records of a dead peer", () => {
   test("lets a newcomer list it only until the declaration is known", () => {
     const sim = new Simulator({ seed: 1, peers: 8, start: "stopped" });
     const [late, dead] = [sim.peer(7), sim.peer(5)];

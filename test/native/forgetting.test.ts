@@ -1,4 +1,4 @@
-// A member that is gone can be taken off all lists before its time: the word spreads as any other,
+// A member that is dead can be taken off all lists before its time: the word spreads as any other,
 // nobody learns the member again from those who have not heard it, and one that lives comes back.
 
 import { describe, expect, test } from "vitest";
@@ -22,54 +22,54 @@ function knows(peer: SimPeer, { address }: SimPeer): boolean {
 describe("a member that is forgotten", () => {
   test.each(["failed", "left"] as const)("after it %s is off all lists soon", (how) => {
     const { sim, checker } = newCluster(20);
-    const gone = sim.peer(7);
-    if (how === "failed") sim.killHost(gone);
-    else sim.leave(gone);
+    const dead = sim.peer(7);
+    if (how === "failed") sim.killHost(dead);
+    else sim.leave(dead);
     sim.expectAgreement({ withinMs: 20_000 });
-    sim.runUntil(() => isListedByNone(sim.running, gone), { withinMs: 20_000 });
-    expect(sim.running.every((peer) => knows(peer, gone))).toBe(true);
-    expect(sim.peer(3).peer.detail(gone.address)?.status).toBe(how);
+    sim.runUntil(() => isListedByNone(sim.running, dead), { withinMs: 20_000 });
+    expect(sim.running.every((peer) => knows(peer, dead))).toBe(true);
+    expect(sim.peer(3).peer.detail(dead.address)?.status).toBe(how);
 
-    sim.peer(3).peer.forget(gone.address);
-    expect(knows(sim.peer(3), gone)).toBe(false);
-    const tookMs = sim.runUntil(() => !sim.running.some((peer) => knows(peer, gone)), {
+    sim.peer(3).peer.forget(dead.address);
+    expect(knows(sim.peer(3), dead)).toBe(false);
+    const tookMs = sim.runUntil(() => !sim.running.some((peer) => knows(peer, dead)), {
       withinMs: 1_000,
     });
     expect(tookMs).toBeDefined();
     expect(sim.peer(3).peer.details()).toHaveLength(19);
     sim.runFor(60_000);
-    expect(sim.running.filter((peer) => knows(peer, gone))).toEqual([]);
+    expect(sim.running.filter((peer) => knows(peer, dead))).toEqual([]);
     expect(sim.agrees).toBe(true);
     expect(checker.violations).toEqual([]);
   });
 
   test("stays so when one who did not hear of it comes back", () => {
     const { sim, checker } = newCluster(12);
-    const [gone, asleep] = [sim.peer(4), sim.peer(9)];
-    sim.killHost(gone);
-    sim.runUntil(() => isListedByNone(sim.running, gone), { withinMs: 20_000 });
+    const [dead, asleep] = [sim.peer(4), sim.peer(9)];
+    sim.killHost(dead);
+    sim.runUntil(() => isListedByNone(sim.running, dead), { withinMs: 20_000 });
     sim.pause(asleep);
-    sim.peer(0).peer.forget(gone.address);
+    sim.peer(0).peer.forget(dead.address);
     sim.runFor(30_000);
     sim.resume(asleep);
     sim.runFor(10_000);
     sim.expectAgreement({ withinMs: 20_000 });
-    expect(sim.running.filter((peer) => knows(peer, gone))).toEqual([]);
+    expect(sim.running.filter((peer) => knows(peer, dead))).toEqual([]);
     expect(checker.violations).toEqual([]);
   });
 
   test("comes back when it is started again, and is known since then", () => {
     const { sim, checker } = newCluster(8);
-    const gone = sim.peer(5);
-    const knownSinceMs = sim.peer(0).peer.detail(gone.address)?.knownSinceMs ?? Number.NaN;
-    sim.killHost(gone);
-    sim.runUntil(() => isListedByNone(sim.running, gone), { withinMs: 20_000 });
-    sim.peer(0).peer.forget(gone.address);
+    const dead = sim.peer(5);
+    const knownSinceMs = sim.peer(0).peer.detail(dead.address)?.knownSinceMs ?? Number.NaN;
+    sim.killHost(dead);
+    sim.runUntil(() => isListedByNone(sim.running, dead), { withinMs: 20_000 });
+    sim.peer(0).peer.forget(dead.address);
     sim.runFor(1_000);
-    sim.restart(gone);
+    sim.restart(dead);
     sim.expectAgreement({ withinMs: 20_000 });
-    expect(isListedByAll(sim.running, gone)).toBe(true);
-    expect(sim.peer(0).peer.detail(gone.address)?.knownSinceMs).toBeGreaterThan(knownSinceMs);
+    expect(isListedByAll(sim.running, dead)).toBe(true);
+    expect(sim.peer(0).peer.detail(dead.address)?.knownSinceMs).toBeGreaterThan(knownSinceMs);
     expect(checker.violations).toEqual([]);
   });
 
@@ -95,13 +95,13 @@ describe("a member that is forgotten", () => {
 
 test("a survivor of two, which nobody can confirm a failure to, can forget the other", () => {
   const { sim } = newCluster(2);
-  const [survivor, gone] = [sim.peer(0), sim.peer(1)];
-  sim.killHost(gone);
-  expect(sim.runUntil(() => isListedByNone([survivor], gone), { withinMs: 60_000 })).toBeDefined();
-  survivor.peer.forget(gone.address);
-  expect(knows(survivor, gone)).toBe(false);
+  const [survivor, dead] = [sim.peer(0), sim.peer(1)];
+  sim.killHost(dead);
+  expect(sim.runUntil(() => isListedByNone([survivor], dead), { withinMs: 60_000 })).toBeDefined();
+  survivor.peer.forget(dead.address);
+  expect(knows(survivor, dead)).toBe(false);
   sim.runFor(30_000);
-  expect(knows(survivor, gone)).toBe(false);
+  expect(knows(survivor, dead)).toBe(false);
 });
 
 describe("one core by itself", () => {

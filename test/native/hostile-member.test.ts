@@ -14,9 +14,9 @@ import { isListedByAll, isListedByNone, ListWatch } from "../support/removals.js
 /** Generations and expiries count from here. */
 const YEAR_2024_MS = Date.UTC(2024, 0, 1);
 const DAY_MS = 86_400_000;
-/** More than a full mesh, so that news travels over others. */
+/** More than a full mesh, so that updates travel over others. */
 const PEERS = 16;
-const ACCUSE_EVERY_MS = 200;
+const REPORT_EVERY_MS = 200;
 const LOOK_EVERY_MS = 100;
 const WATCHED_MS = 20_000;
 /** Long enough for whoever is wrong to be known for it. */
@@ -42,7 +42,7 @@ function minutesOf(sim: Simulator): number {
   return Math.floor((EPOCH_MS - YEAR_2024_MS + sim.nowMs) / 60_000);
 }
 
-/** That a member is gone which lives, as if most of its watchers had found so. */
+/** That a live member is dead, as if most of its watchers had found so. */
 function reportFailure({ sim, liar }: Scene, victim: SimPeer, status: RecordStatus): void {
   const expiresAt = minutesOf(sim) + DAY_MINUTES;
   liar.tells({ ...liar.record(victim), status, expiresAt });
@@ -59,7 +59,7 @@ describe.each(["failed", "left", "forgotten"] as const)(
       const it = scene();
       const { sim, liar, victim, honest } = it;
       const watch = new ListWatch(sim);
-      liar.every(ACCUSE_EVERY_MS, () => reportFailure(it, victim, status));
+      liar.every(REPORT_EVERY_MS, () => reportFailure(it, victim, status));
       sim.runFor(WARM_UP_MS);
       expect(absence(it, WATCHED_MS)).toBeLessThan(0.01);
       // Each peer believes so many, of each that tells it of them.
@@ -80,7 +80,7 @@ describe.each(["failed", "left", "forgotten"] as const)(
     test("where all watch each other, strikes nobody at all", () => {
       const it = scene(8);
       const watch = new ListWatch(it.sim);
-      it.liar.every(ACCUSE_EVERY_MS, () => reportFailure(it, it.victim, status));
+      it.liar.every(REPORT_EVERY_MS, () => reportFailure(it, it.victim, status));
       it.sim.runFor(20_000);
       expect(it.liar.sent).toBeGreaterThan(100);
       expect(watch.removals).toEqual([]);
@@ -119,7 +119,7 @@ test("one that says so over and over does not keep a member out that really fail
   ).toBeDefined();
   sim.resume(victim);
   expect(sim.runUntil(() => isListedByAll(honest, victim), { withinMs: 30_000 })).toBeDefined();
-  liar.every(ACCUSE_EVERY_MS, () => reportFailure(it, victim, "failed"));
+  liar.every(REPORT_EVERY_MS, () => reportFailure(it, victim, "failed"));
   expect(absence(it, WATCHED_MS)).toBeLessThan(0.01);
 });
 
@@ -261,7 +261,7 @@ test("a tombstone of one that came back long since is not believed, however ofte
 
 describe("one that lies as a watcher", () => {
   test.each(["reachable", "silent", "refused"] as const)(
-    "and finds %s whatever it is asked: who is gone goes, and who lives stays",
+    "and finds %s whatever it is asked: dead members go, and live ones stay",
     (result) => {
       const { sim, liar, victim, honest } = scene();
       liar.rewrite = (frame) =>
@@ -269,7 +269,7 @@ describe("one that lies as a watcher", () => {
           ? { ...frame, result, late: result === "reachable" ? 0 : 10 }
           : frame;
       const watch = new ListWatch(sim);
-      // Asked by a peer that cannot reach it, the others vouch.
+      // Asked by a peer that cannot reach it, the others ack.
       const deaf = sim.peer(9);
       sim.cut([sim.peer(11)], [deaf]);
       sim.runFor(20_000);
@@ -321,7 +321,7 @@ describe("one that asks without end", () => {
   });
 });
 
-test("one that accuses more members at once than wait is cut short, and counted", () => {
+test("one that reports more members at once than wait is cut short, and counted", () => {
   const limits = { maxFailureReports: 4 };
   const lone = new LoneNode({ limits });
   const liar = lone.meets("10.0.0.9:7946");

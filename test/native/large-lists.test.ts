@@ -50,7 +50,7 @@ test("a newcomer that takes far less at once than the others is listed, and list
   expect(sim.running.map(({ peer }) => peer.members().size)).toEqual([6, 6, 6, 6, 6, 6]);
 });
 
-test("a newcomer is told nothing of the metadata of those that are gone", () => {
+test("a newcomer is told nothing of the metadata of those that are dead", () => {
   const sim = new Simulator({ seed: 1, peers: 12, start: "stopped" });
   const [newcomer, ...others] = sim.peers.slice().reverse();
   if (newcomer === undefined) throw new Error("there are twelve");

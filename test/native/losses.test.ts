@@ -1,4 +1,4 @@
-// Much goes wrong at once: packets lost on every path, and most of a cluster gone in one moment.
+// Much goes wrong at once: packets lost on every path, and most of a cluster dead in one moment.
 
 import { expect, test } from "vitest";
 import { Simulator } from "../../packages/gossip/src/simulator/index.js";
@@ -52,18 +52,18 @@ test("peers that lose most of what they send go, and take nobody with them, at 1
   const areDead = (): boolean => lossy.every((peer) => isListedByNone(sound, peer));
   expect(sim.runUntil(areDead, { withinMs: 30_000 })).toBeDefined();
   sim.runFor(200_000);
-  const gone = new Set(lossy.map(({ name }) => name));
-  expect(lists.removedByOthersThan(...lossy).filter((name) => !gone.has(name))).toEqual([]);
+  const dead = new Set(lossy.map(({ name }) => name));
+  expect(lists.removedByOthersThan(...lossy).filter((name) => !dead.has(name))).toEqual([]);
 });
 
 test.each(["crash", "killHost"] as const)(
-  "four fifths of the peers gone at once (%s): the rest agree, and an update reaches all of them",
+  "four fifths of the peers dead at once (%s): the rest agree, and an update reaches all of them",
   (how) => {
     const sim = new Simulator({ seed: 1, peers: 50, start: "converged" });
     sim.runFor(5_000);
-    const [rest, gone] = [sim.peers.slice(0, 10), sim.peers.slice(10)];
+    const [rest, dead] = [sim.peers.slice(0, 10), sim.peers.slice(10)];
     const lists = new ListWatch(sim);
-    for (const peer of gone) sim[how](peer);
+    for (const peer of dead) sim[how](peer);
     sim.expectAgreement({ withinMs: 30_000 });
     expect(namesListedBy(sim.peer(4))).toEqual(rest.map(({ name }) => name).sort());
     const innocent = lists.removed.filter((name) => rest.some((peer) => peer.name === name));

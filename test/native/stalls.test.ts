@@ -49,7 +49,7 @@ function namesOf(peers: readonly SimPeer[]): string[] {
 }
 
 test.each([6, 7])(
-  "what was found of a member before a sleep convicts it no more after it (seed %i)",
+  "what was found of a member before a sleep does not count against it afterwards (seed %i)",
   (seed) => {
     const sim = new Simulator({ seed, peers: 6, start: "converged" });
     sim.runFor(2_000);

@@ -14,15 +14,15 @@ function pair(): Simulator {
 describe("two peers alone, one of which", () => {
   test("vanishes: the other waits out the longest suspicion, then is alone", () => {
     const sim = pair();
-    const [left, gone] = [sim.peer(0), sim.peer(1)];
-    sim.killHost(gone);
+    const [left, dead] = [sim.peer(0), sim.peer(1)];
+    sim.killHost(dead);
     const isAlone = (): boolean => left.listSize === 1;
     const tookMs = sim.runUntil(isAlone, { withinMs: 30_000 }) ?? expect.fail("it still lists it");
     expect(tookMs).toBeGreaterThan(8_000);
     expect(tookMs).toBeLessThan(12_000);
 
     sim.runFor(600_000);
-    sim.restart(gone);
+    sim.restart(dead);
     sim.expectAgreement({ withinMs: 10_000 });
     expect(namesListedBy(left)).toEqual(["peer-0", "peer-1"]);
   });

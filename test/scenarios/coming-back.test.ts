@@ -48,7 +48,7 @@ forEachFailureDetection(() => {
     await eventually(() => expectAllSeeAll([restarted, peer0]), RETURN_BOUND_MS);
   });
 
-  test("of many that are gone, one that makes itself heard is not kept waiting for its turn", async () => {
+  test("of many that are dead, one that makes itself heard is not kept waiting for its turn", async () => {
     const [peer0, ...many] = await startCluster(16, { pingPeriodMs: 250 });
     await Promise.all(many.map((peer) => peer.stop()));
     await eventually(() => expectAllSeeAll([peer0]));

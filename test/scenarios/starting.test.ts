@@ -116,7 +116,7 @@ test("an update is waited for before anybody is there, again without a change, a
   expect(valueAt()).toBe("99");
 });
 
-test("who is alone, or gone, is not waited for", async () => {
+test("who is alone, or dead, is not waited for", async () => {
   const [writer, other] = await startCluster(2);
   const seen = writer.update({ name: "y" }, { seenBy: "all" });
   await other?.leave();

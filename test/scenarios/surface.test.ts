@@ -26,7 +26,7 @@ function codeThrownBy(act: () => void): GossipErrorCode | undefined {
 forEachFailureDetection((kind) => {
   const isNative = kind === "suspicion";
 
-  test("details tell of this peer first and of the others by address, those gone included", async () => {
+  test("details tell of this peer first and of the others by address, dead ones included", async () => {
     const startedAtMs = Date.now();
     const [peer0, peer1, peer2] = await startCluster(3);
     await peer1?.leave();
@@ -56,7 +56,7 @@ forEachFailureDetection((kind) => {
     });
   });
 
-  test("of a few everyone watches everyone, and nobody watches who is gone", async () => {
+  test("of a few everyone watches everyone, and nobody watches a dead member", async () => {
     const [peer0, peer1, peer2] = await startCluster(3);
     const [first, second] = [peer1?.address ?? "", peer2?.address ?? ""];
     await eventually(() => expect(peer0.watchersOf(first)).toEqual([peer0.address, second].sort()));
@@ -67,22 +67,22 @@ forEachFailureDetection((kind) => {
 
   test("a member that failed can be forgotten; a live or unknown one, or the peer itself, cannot", async () => {
     const [peer0, peer1, peer2] = await startCluster(3);
-    const [gone, live] = [peer1?.address ?? "", peer2?.address ?? ""];
+    const [dead, live] = [peer1?.address ?? "", peer2?.address ?? ""];
     await peer1?.stop();
     await eventually(() => {
-      for (const peer of [peer0, peer2]) expect(peer?.detail(gone)?.status).toBe("failed");
+      for (const peer of [peer0, peer2]) expect(peer?.detail(dead)?.status).toBe("failed");
     });
-    peer0.forget(gone);
-    expect(peer0.detail(gone)).toBeUndefined();
+    peer0.forget(dead);
+    expect(peer0.detail(dead)).toBeUndefined();
     // The protocol of the original has no word for it.
-    if (isNative) await eventually(() => expect(peer2?.detail(gone)).toBeUndefined());
-    else expect(peer2?.detail(gone)?.status).toBe("failed");
+    if (isNative) await eventually(() => expect(peer2?.detail(dead)).toBeUndefined());
+    else expect(peer2?.detail(dead)?.status).toBe("failed");
 
-    expect(codeThrownBy(() => peer0.forget(gone))).toBe("UNKNOWN_MEMBER");
+    expect(codeThrownBy(() => peer0.forget(dead))).toBe("UNKNOWN_MEMBER");
     expect(codeThrownBy(() => peer0.forget(live))).toBe("MEMBER_LIVE");
     expect(codeThrownBy(() => peer0.forget(peer0.address))).toBe("MEMBER_LIVE");
     await peer0.stop();
-    expect(codeThrownBy(() => peer0.forget(gone))).toBe("STOPPED");
+    expect(codeThrownBy(() => peer0.forget(dead))).toBe("STOPPED");
   });
 
   test("a peer is joined without seeds, or once one has answered or another is listed", async () => {

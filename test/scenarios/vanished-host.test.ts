@@ -17,7 +17,7 @@ import {
 const IMPATIENT = { probeTimeoutMs: 500, exchangeTimeoutMs: 500, pingTimeoutMs: 500 };
 
 forEachFailureDetection((kind) => {
-  test("a member whose host vanishes is given up by all, while news still travels", async () => {
+  test("a member whose host vanishes is given up by all, while updates still travel", async () => {
     const [peer0, peer1] = await startCluster(2, IMPATIENT);
     const others = [peer0, peer1 ?? expect.fail("no peer1")];
     const { peer: victim, road } = await startPeerBehindRoad({

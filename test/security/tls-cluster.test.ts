@@ -13,7 +13,7 @@ import { startTlsCluster, startTlsPeer } from "../support/tls-peers.js";
 const authority = await TestAuthority.make();
 const sound = await authority.issue();
 
-test("five peers join, tell news, find a crash and a leave", async () => {
+test("five peers join, spread updates, find a crash and a leave", async () => {
   const cluster = await startTlsCluster([sound, sound, sound, sound, sound]);
   const peers = cluster.map(({ peer }) => peer);
   const [a, b, c, d, e] = peers;
@@ -52,7 +52,7 @@ test("the authority is replaced without losing a member", async () => {
     await newcomer.peer.leave();
     await eventually(() => expectAllSeeAll(peers));
   }
-  // A newcomer that leaves at once may be found gone before its word is heard; none of these may.
+  // A newcomer that leaves at once may be found dead before its word is heard; none of these may.
   const isOfThese = (message: string) => peers.some(({ address }) => message.includes(address));
   for (const { logger } of cluster) {
     const lost = logger.messages.filter((message) => /^(deleted|suspect)/.test(message));

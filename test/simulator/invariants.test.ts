@@ -95,7 +95,7 @@ function massJoinAndExit(stage: Stage): void {
   endWithAgreement(stage);
 }
 
-/** News travels, nobody is in trouble, and now and then a packet is late. */
+/** Updates travel, nobody is in trouble, and now and then a packet is late. */
 function calmWeather(stage: Stage): void {
   const { sim } = stage;
   for (let round = 0; round < 20; round += 1) {
@@ -105,7 +105,7 @@ function calmWeather(stage: Stage): void {
   endWithAgreement(stage);
 }
 
-/** News travels while packets get lost, so that answers are overtaken by newer news. */
+/** Updates travel while packets get lost, so that answers are overtaken by newer updates. */
 function packetLoss(stage: Stage): void {
   stage.sim.runFor(5_000);
   stage.sim.lose(stage.sim.peers, stage.sim.peers, 0.25);
@@ -192,7 +192,7 @@ const BROKEN: readonly Broken[] = [
           const isKnown = this.#members.live(record.address) !== undefined;
           const isOwn = record.address === this.#own.record.address;
           if (isKnown || isOwn || record.deleted) super.learn(record, now);
-          else this.#members.join(record.address, { record, evidence: "relayed" });
+          else this.#members.join(record.address, { record, source: "relayed" });
         }
       },
     }),
@@ -272,7 +272,7 @@ const BROKEN: readonly Broken[] = [
   },
   {
     invariant: "no-false-removal",
-    how: "removes members on hearsay: takes older news for a fall",
+    how: "removes members on third-party records: takes an older record for a fall",
     module: "legacy/third-party-records",
     replace: ({ ThirdPartyRecords }: typeof ThirdPartyRecordsModule) => ({
       ThirdPartyRecords: class extends ThirdPartyRecords {

@@ -15,7 +15,7 @@ import type * as MergeModule from "../../packages/gossip/src/core/membership/mer
 import type * as OwnMemberModule from "../../packages/gossip/src/core/membership/own-member.js";
 import type * as RecordHashModule from "../../packages/gossip/src/core/membership/record-hash.js";
 import type * as NativeCoreModule from "../../packages/gossip/src/core/node.js";
-import type * as RosterSumModule from "../../packages/gossip/src/core/replication/digest.js";
+import type * as DigestModule from "../../packages/gossip/src/core/replication/digest.js";
 import type * as SketchModule from "../../packages/gossip/src/core/replication/sketch.js";
 import type { NativeRules } from "../../packages/gossip/src/simulator/checkers/native-rules.js";
 import {
@@ -86,7 +86,7 @@ function forgetLive(stage: Stage): void {
   endWithAgreement(stage);
 }
 
-/** News travels, and nobody is in trouble. */
+/** Updates travel, and nobody is in trouble. */
 function calmWeather(stage: Stage): void {
   const { sim } = stage;
   for (let round = 0; round < 10; round += 1) {
@@ -109,8 +109,8 @@ function muchMetadata(stage: Stage): void {
   endWithAgreement(stage);
 }
 
-/** Two sides convict one peer apart from each other, by clocks that differ. */
-function verdictsOfTwoClocks(stage: Stage): void {
+/** Two sides declare one peer failed apart from each other, by clocks that differ. */
+function declarationsOfTwoClocks(stage: Stage): void {
   const { sim } = stage;
   sim.runFor(3_000);
   // Half of all, so that each side has clocks of its own.
@@ -259,17 +259,17 @@ const BROKEN: readonly Broken[] = [
     module: "membership/merge",
     replace: ({ mergeRecords }: typeof MergeModule) => ({
       mergeRecords: (a: MemberRecord, b: MemberRecord): MemberRecord => {
-        const isOneVerdict = a.status === b.status && a.incarnation === b.incarnation;
-        return mergeRecords(a, isOneVerdict ? { ...b, expiresAt: a.expiresAt } : b);
+        const isOneDeclaration = a.status === b.status && a.incarnation === b.incarnation;
+        return mergeRecords(a, isOneDeclaration ? { ...b, expiresAt: a.expiresAt } : b);
       },
     }),
-    scenario: verdictsOfTwoClocks,
+    scenario: declarationsOfTwoClocks,
   },
   {
     invariant: "fingerprint",
     how: "forgets to take out of it what was replaced",
     module: "replication/digest",
-    replace: ({ TableDigest }: typeof RosterSumModule) => ({
+    replace: ({ TableDigest }: typeof DigestModule) => ({
       TableDigest: class extends TableDigest<MemberRecord> {
         override subtract(): void {}
       },
@@ -331,7 +331,7 @@ const BROKEN: readonly Broken[] = [
   },
   {
     invariant: "no-false-removal",
-    how: "convicts whom another only asks about",
+    how: "declares a member failed that another only asks about",
     module: "detection/detector",
     replace: ({ Detector }: typeof DetectorModule) => ({
       Detector: class extends Detector {

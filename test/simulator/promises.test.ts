@@ -19,8 +19,8 @@ import type { MemberRecord } from "../../packages/gossip/src/core/membership/mem
 import type * as TableModule from "../../packages/gossip/src/core/membership/membership-table.js";
 import type * as OwnMemberModule from "../../packages/gossip/src/core/membership/own-member.js";
 import type * as RumorQueueModule from "../../packages/gossip/src/core/replication/rumor-queue.js";
-import type * as StandingModule from "../../packages/gossip/src/core/self/refutation.js";
-import type * as CalendarModule from "../../packages/gossip/src/core/self/wall-clock.js";
+import type * as RefutationModule from "../../packages/gossip/src/core/self/refutation.js";
+import type * as WallClockModule from "../../packages/gossip/src/core/self/wall-clock.js";
 import type * as EngineModule from "../../packages/gossip/src/peer/engine/engine.js";
 import type * as PeerModule from "../../packages/gossip/src/peer/peer.js";
 import {
@@ -195,7 +195,7 @@ const BROKEN: readonly Broken[] = [
   },
   {
     invariant: "declared-by-most",
-    how: "takes its own finding for that of most",
+    how: "takes its own probe result for that of most",
     module: "core/detection/detector",
     replace: ({ Detector }: typeof DetectorModule) => ({
       Detector: class extends Detector {
@@ -220,7 +220,7 @@ const BROKEN: readonly Broken[] = [
     invariant: "returns-by-itself",
     how: "remembers who is dead until a minute of its own",
     module: "core/self/wall-clock",
-    replace: ({ WallClock }: typeof CalendarModule) => ({
+    replace: ({ WallClock }: typeof WallClockModule) => ({
       WallClock: class extends WallClock {
         override expiry(now: number): number {
           return super.expiry(now) + 1;
@@ -278,10 +278,10 @@ const BROKEN: readonly Broken[] = [
     invariant: "rest",
     how: "writes its own record anew in each period",
     module: "core/self/refutation",
-    replace: ({ Refutation }: typeof StandingModule) => ({
+    replace: ({ Refutation }: typeof RefutationModule) => ({
       Refutation: class extends Refutation {
-        readonly #sound: StandingModule.RefutationContext;
-        constructor(context: StandingModule.RefutationContext) {
+        readonly #sound: RefutationModule.RefutationContext;
+        constructor(context: RefutationModule.RefutationContext) {
           super(context);
           this.#sound = context;
         }
@@ -354,7 +354,7 @@ const BROKEN: readonly Broken[] = [
     invariant: "clock",
     how: "goes by the clock that is furthest ahead",
     module: "core/self/wall-clock",
-    replace: ({ WallClock }: typeof CalendarModule) => ({
+    replace: ({ WallClock }: typeof WallClockModule) => ({
       WallClock: class extends WallClock {
         override confirm(offsetsMs: readonly number[]): boolean {
           const furthestMs = Math.max(...offsetsMs);

@@ -153,7 +153,7 @@ const UNSAID: readonly ExplainedLines[] = [
     "no liar of the random world names an address that cannot be dialled, or more than a frame may hold",
     {
       "src/wire/message-codec.ts": ["#readRequest", "#readAnswers"],
-      "src/wire/native-frame-reader.ts": ["#readSilentOriginal", "#readAddresses"],
+      "src/wire/native-frame-reader.ts": ["#readSilentLegacyPeer", "#readAddresses"],
       "src/wire/native-links.ts": ["readLinks"],
       "src/wire/native-record-memory.ts": ["read"],
       "src/wire/topic-codec.ts": ["#logs"],
@@ -290,7 +290,7 @@ export const UNREACHED_LINES: readonly ExplainedLines[] = [
 export interface UnexplainedLines {
   /** Unreached lines that nothing explains, as in `src/core/legacy/legacy-core.ts:12: text`. */
   readonly unexplained: readonly string[];
-  /** Entries of the list that no unreached line fits: they are reached by now, or dead. */
+  /** Entries of the list that no unreached line fits: they are reached by now, or deleted. */
   readonly stale: readonly ExplainedLines[];
 }
 

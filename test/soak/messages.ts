@@ -14,7 +14,7 @@ export type WorkerRequest =
       readonly seeds: readonly string[];
     }
   | { readonly type: "update"; readonly id: number }
-  /** Those at these addresses are about to go: whoever finds that they are gone is right. */
+  /** Those at these addresses are about to go: whoever finds that they are dead is right. */
   | { readonly type: "excuse"; readonly address: string; readonly untilMs: number }
   | { readonly type: "sample" }
   /** What each peer lists, and what it last heard of each. */
@@ -30,7 +30,7 @@ export interface Sample {
   readonly handles: number;
   /** What is in the bounded queues, by name, of all its peers together. */
   readonly queues: Readonly<Record<string, number>>;
-  /** Members that are gone and remembered, of all its peers together. */
+  /** Members that are dead and remembered, of all its peers together. */
   readonly deadMembers: number;
   readonly suspicions: number;
 }
@@ -41,7 +41,7 @@ export interface PeerList {
   readonly updates: Readonly<Record<string, number>>;
 }
 
-/** A member that was said to be gone, and was not. */
+/** A member that was said to be dead, and was not. */
 export interface FalseFailure {
   readonly by: string;
   readonly of: string;

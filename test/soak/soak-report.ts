@@ -54,7 +54,7 @@ function countRows(result: SoakResult): Row[] {
     isHeld: count === 0,
   });
   return [
-    none("live members taken for gone", falseFailures.length),
+    none("live members taken for dead", falseFailures.length),
     none("differences of the lists and updates, after", differences.length),
     none("events that no reader took in time", eventsDropped),
     told("updates that came at another peer", String(arrived)),
@@ -98,7 +98,7 @@ function growthRows({ peers }: SoakPlan, { samples, window }: SoakResult): Row[]
   );
   const mib = (sample: Sample): number => sample.memoryBytes / BYTES_IN_MIB;
   const resident = summed("resident memory, MiB", 0, (s) => s.residentBytes / BYTES_IN_MIB);
-  const gone = summed("members remembered as gone", 0, (sample) => sample.deadMembers);
+  const dead = summed("members remembered as dead", 0, (sample) => sample.deadMembers);
   return [
     bounded(summed("memory, MiB", 0, mib), window),
     { ...bounded(resident, window), bound: "", isHeld: true },
@@ -108,7 +108,7 @@ function growthRows({ peers }: SoakPlan, { samples, window }: SoakResult): Row[]
     ),
     ...queues.map((series) => bounded(series, window)),
     // One for each that went, until its time is over; their number has a limit.
-    { ...bounded(gone, window), bound: "", isHeld: true },
+    { ...bounded(dead, window), bound: "", isHeld: true },
   ];
 }
 

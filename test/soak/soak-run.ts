@@ -39,7 +39,7 @@ const MAX_WINDOW = 60_000 / SAMPLE_EVERY_MS;
 const EXCUSED_MS = 30_000;
 /** How long all have to come to agree, at the begin and at the end. */
 const PATIENCE_MS = 60_000;
-/** So many of those that were taken for gone in error are told at once; all are counted. */
+/** So many of those that were taken for dead in error are told at once; all are counted. */
 const MAX_TOLD = 20;
 const UPDATE_STEP_MS = 20;
 const DEPARTURES: readonly Departure[] = ["leave", "stop", "restart"];
@@ -167,7 +167,7 @@ export class Soak {
   async #replace(id: number, departure: Departure): Promise<void> {
     const address = this.#addresses.get(id) ?? "";
     const untilMs = performance.timeOrigin + performance.now() + EXCUSED_MS;
-    // All have to know before it happens: news of it is faster than another message to them.
+    // All have to know before it happens: the rumor of it is faster than another message to them.
     const excuse = { type: "excuse", address, untilMs } as const;
     await Promise.all(this.#workers.map((worker) => worker.ask(excuse, "excused")));
     const request = { type: "replace", id, departure, seeds: this.#seeds } as const;
@@ -222,7 +222,7 @@ function differencesOf(lists: readonly PeerList[], peers: number): string[] {
   const differences = lists.flatMap(({ address, updates }) => [
     ...Object.keys(updates)
       .filter((of) => !truth.has(of))
-      .map((of) => `${address} lists ${of}, which is gone`),
+      .map((of) => `${address} lists ${of}, which is dead`),
     ...Array.from(truth)
       .filter(([of, update]) => updates[of] !== update)
       .map(([of, update]) => `${address} has update ${updates[of]} of ${of}, and not ${update}`),

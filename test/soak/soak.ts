@@ -1,5 +1,5 @@
 // `npm run soak`: a cluster of several processes under churn and updates, for long: nobody who lives is
-// taken for gone, nothing grows, and every update comes everywhere. Options: --minutes, --peers,
+// taken for dead, nothing grows, and every update comes everywhere. Options: --minutes, --peers,
 // --processes, --churn (percent of the peers replaced in a minute), --updates (in a second).
 
 import { parseArgs } from "node:util";

@@ -66,7 +66,7 @@ function onEvent(watched: Watched, event: PeerEvent): void {
   }
 }
 
-/** Whoever was not about to go has been taken for gone in error. */
+/** Whoever was not about to go has been taken for dead in error. */
 function judge(by: string, of: string, what: string): void {
   const atMs = nowMs();
   if ((excused.get(of) ?? 0) >= atMs) return;
@@ -79,7 +79,7 @@ function noteUpdate({ heard }: Watched, { address, info }: Member): void {
     .map(Number);
   const before = heard.get(address);
   heard.set(address, update);
-  // What came with the member itself, or of a boot before, is no news that was on its way.
+  // What came with the member itself, or of a boot before, is no update that was on its way.
   if (before === undefined || update <= before || atMs === undefined) return;
   if (update > before + 1) overtaken += update - before - 1;
   const exponent = Math.ceil(Math.log2(Math.max(1, nowMs() - atMs)));

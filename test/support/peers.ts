@@ -19,7 +19,7 @@ export interface TestPeerOptions extends Partial<PeerOptions> {
 
 /**
  * As long as a busy machine may keep the whole process from running: nobody is to be given up for
- * that. What is really gone refuses connections, and is found out at once; a test of silence sets
+ * that. What is really dead refuses connections, and is found out at once; a test of silence sets
  * timeouts of its own.
  */
 const PATIENCE = { probeTimeoutMs: 2_000, exchangeTimeoutMs: 10_000, pingTimeoutMs: 10_000 };

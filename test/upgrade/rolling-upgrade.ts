@@ -87,7 +87,7 @@ async function replace(
   const faults = await settle(agents);
   const seconds = (performance.now() - startedAtMs) / 1_000;
   const lost = [...agents.values()].flatMap(({ name: by, removals }) =>
-    removals.filter((of) => of !== old.address).map((of) => `${by} took ${of} for gone`),
+    removals.filter((of) => of !== old.address).map((of) => `${by} took ${of} for dead`),
   );
   return {
     agent: name,

@@ -68,10 +68,10 @@ export const APART: readonly Experiment[] = [
     leaver.tells([forged(leaver.address, { status: "left" })], { first: true });
     stage.pass(LINKED_MS);
     const late = forger.accepted.slice(before);
-    const verdictsOf = (of: string) =>
+    const statusesOf = (of: string) =>
       late.flatMap((link) => link.heardOf(of).map(({ status }) => status));
-    stage.expect("that one is told", verdictsOf(subject.address).includes("left"));
-    stage.expect("of the other, too", verdictsOf(leaver.address).includes("left"));
+    stage.expect("that one is told", statusesOf(subject.address).includes("left"));
+    stage.expect("of the other, too", statusesOf(leaver.address).includes("left"));
   }),
   alone(
     "a kept time that was wrong, and one other clock",

@@ -78,7 +78,7 @@ export const ASKED: readonly Experiment[] = [
     { maxMetadataOfAllBytes: 80_000, maxMembers: 100 },
   ),
   alone(
-    "more news at once than there are members",
+    "more updates at once than there are members",
     ({ stage, subject, forger }) => {
       const links = forger.members(subject, 2);
       const [reporter, listener] = [nth(links, 0), nth(links, 1)];
@@ -260,7 +260,7 @@ export const ASKED: readonly Experiment[] = [
       asked.some(({ fingerprint }) => fingerprint !== undefined),
     );
   }),
-  alone("news on its way through one peer", ({ stage, subject, forger }) => {
+  alone("an update on its way through one peer", ({ stage, subject, forger }) => {
     const links = forger.members(subject, 3);
     const [reporter, listener, third] = [nth(links, 0), nth(links, 1), nth(links, 2)];
     stage.pass(5_000);
@@ -299,13 +299,13 @@ export const ASKED: readonly Experiment[] = [
     for (let round = 0; round < 10; round += 1) {
       one.tells(tombstones(1, 5_000 + round));
       stage.pass(0.8);
-      const news = tombstones(20, 1_000 + 20 * round);
-      one.tells(news);
-      two.tells(news);
+      const updates = tombstones(20, 1_000 + 20 * round);
+      one.tells(updates);
+      two.tells(updates);
       stage.pass(HEARD_MS);
-      back += news.filter(({ address }) => two.heardOf(address).length > 0).length;
+      back += updates.filter(({ address }) => two.heardOf(address).length > 0).length;
     }
-    stage.atMost("news that goes back to who told it", back, 40);
+    stage.atMost("updates that go back to their reporter", back, 40);
   }),
   alone("a word of one's own is held up", ({ stage, subject, forger }) => {
     const link = nth(forger.members(subject, 1), 0);

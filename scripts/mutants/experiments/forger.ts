@@ -66,7 +66,7 @@ export class ForgedLink {
     this.#say(frame);
   }
 
-  /** Passes on what most watchers are said to have agreed on, unless it accuses. */
+  /** Passes on what most watchers are said to have agreed on, unless it is a failure report. */
   tells(
     records: readonly MemberRecord[],
     more: { first?: boolean; unconfirmed?: boolean } = {},

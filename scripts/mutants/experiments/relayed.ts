@@ -89,13 +89,13 @@ export const RELAYED: readonly Experiment[] = [
     tell(OUR_VERSION + 50, "forged");
     stage.expect("what was outdone is not believed again", nameOf(subject, member) === "said");
   }),
-  between("an answer is overtaken by news", [1, 0], ({ stage, subject, members }) => {
+  between("an answer is overtaken by an update", [1, 0], ({ stage, subject, members }) => {
     const member = nth(members, 0);
     asked(stage, member);
     call(subject, said(member.address, OUR_VERSION + 1, { name: "newer" }));
     member.release(said(member.address, OUR_VERSION));
     stage.pass(SOON_MS);
-    stage.expect("the news stays", nameOf(subject, member) === "newer");
+    stage.expect("the update stays", nameOf(subject, member) === "newer");
   }),
   between("an answer was on its way as its sender left", [1, 0], (scene) => {
     const { stage, subject, members } = scene;

@@ -189,12 +189,12 @@ export const TOLD: readonly Experiment[] = [
     ({ stage, subject, forger }) => {
       const links = forger.members(subject, 8);
       stage.pass(HEARD_MS);
-      const accused = links.slice(1, 6);
-      for (const { address } of accused) {
+      const reported = links.slice(1, 6);
+      for (const { address } of reported) {
         nth(links, 0).tells([forged(address, { status: "failed" })], { unconfirmed: true });
       }
       stage.pass(GRACE_MS + HEARD_MS);
-      const dead = accused.filter(({ address }) => !lists(subject, address));
+      const dead = reported.filter(({ address }) => !lists(subject, address));
       stage.atMost("failure reports that took effect", dead.length, 3);
       stage.expect("three did", dead.length === 3);
     },

@@ -68,7 +68,7 @@ export const WATCHED: readonly Experiment[] = [
     stage.expect("those that say nothing are looked at", others.some(isLookedAt));
     const isDeclaredFailed = () =>
       others.some((link) => link.got("rumors").some(({ unconfirmed }) => unconfirmed));
-    stage.until("all hear that it is accused", isDeclaredFailed, 18 * SECOND_MS);
+    stage.until("all hear that it is reported failed", isDeclaredFailed, 18 * SECOND_MS);
     stage.until("it goes", () => !lists(subject, address), 2 * SECOND_MS);
   }),
   alone("a suspected member answers late", (scene) => {
@@ -99,8 +99,8 @@ export const WATCHED: readonly Experiment[] = [
       const [silent, asker] = [nth(links, 0), nth(links, 1)];
       silent.answers = false;
       let askedAtMs = Number.POSITIVE_INFINITY;
-      let accusedAtMs = Number.POSITIVE_INFINITY;
-      for (let step = 0; step < 400 && accusedAtMs === Number.POSITIVE_INFINITY; step += 1) {
+      let reportedAtMs = Number.POSITIVE_INFINITY;
+      for (let step = 0; step < 400 && reportedAtMs === Number.POSITIVE_INFINITY; step += 1) {
         if (step % 10 === 0) {
           const about = { address: silent.address, generation: GENERATION, qualityCheck: 0 };
           asker.sends({ type: "indirect-probe", seq: step + 1, ...about });
@@ -110,11 +110,11 @@ export const WATCHED: readonly Experiment[] = [
         if (links.some((link) => link.got("indirect-probe").length > 0))
           askedAtMs = Math.min(askedAtMs, now);
         if (links.some((link) => link.got("rumors").some(({ unconfirmed }) => unconfirmed))) {
-          accusedAtMs = now;
+          reportedAtMs = now;
         }
       }
-      stage.expect("it accuses it in the end", accusedAtMs < Number.POSITIVE_INFINITY);
-      stage.expect("once all had the time to answer", accusedAtMs - askedAtMs > 500);
+      stage.expect("it reports it failed in the end", reportedAtMs < Number.POSITIVE_INFINITY);
+      stage.expect("once all had the time to answer", reportedAtMs - askedAtMs > 500);
     },
     {},
     { pingPeriodMs: 200 },
@@ -165,7 +165,7 @@ export const WATCHED: readonly Experiment[] = [
       for (const link of links) [link.answers, link.finds] = [false, undefined];
       stage.pass(1_200);
       stage.expect(
-        "who was answered last before that convicts nobody",
+        "who was answered last before that declares no failure",
         lists(subject, silent.address),
       );
       const bare = (link: ForgedLink) =>
@@ -319,7 +319,7 @@ export const WATCHED: readonly Experiment[] = [
     stage.expect("it is still held as failed", incarnation(scene) === 1);
     stage.expect("it suspects the silent one", (subject.native?.counters.suspicions ?? 0) > 0);
     const said = nth(links, 7).heardOf(silent.address).at(-1)?.status ?? "live";
-    stage.expect("and accuses nobody", said === "live");
+    stage.expect("and reports nobody", said === "live");
   }),
   experiment("another program takes a member's port", { peers: 4, isChecked: false }, (stage) => {
     const { sim } = stage;

@@ -249,7 +249,7 @@ function liveOf(members: readonly Member[]): string[] {
     .sort();
 }
 
-/** All that peers have to agree on, those that are gone included. */
+/** All that peers have to agree on, those that are dead included. */
 function countersOf(members: readonly Member[]): string[] {
   return members
     .map(({ address, startedAt, incarnation, version, status }) =>

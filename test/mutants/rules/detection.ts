@@ -4,11 +4,11 @@ import { rulesOf } from "../rule-mutant.js";
 
 const CHECKS = "packages/gossip/src/core/detection/reachability-checks.ts";
 const DETECTOR = "packages/gossip/src/core/detection/detector.ts";
-const NEWS = "packages/gossip/src/core/updates/updates.ts";
+const UPDATES = "packages/gossip/src/core/updates/updates.ts";
 const SUSPICION = "packages/gossip/src/core/detection/suspicion.ts";
 const SUSPICION_TIME = "packages/gossip/src/core/detection/suspicion-timeout.ts";
 const TIMING = "packages/gossip/src/core/base/detection-timing.ts";
-const TRIALS = "packages/gossip/src/core/detection/link-quality.ts";
+const LINK_QUALITY = "packages/gossip/src/core/detection/link-quality.ts";
 
 export const DETECTION = rulesOf("ALGORITHM", [
   {
@@ -62,7 +62,7 @@ export const DETECTION = rulesOf("ALGORITHM", [
     to: '    else this.#answer(asker, "silent", 0);\n',
   },
   {
-    name: "a voucher does not end a suspicion",
+    name: "an ack does not end a suspicion",
     rule: "A watcher gets an **ack**.",
     file: SUSPICION,
     from: '    if (result === "reachable") {\n',
@@ -154,7 +154,7 @@ export const DETECTION = rulesOf("ALGORITHM", [
     to: "    if (!isAgreed) return;\n",
   },
   {
-    name: "a failure report does not wait for a peer that was declared failed",
+    name: "a failure report does not wait for its subject",
     rule: "It takes effect two probe timeouts later, unless the suspect refutes it first.",
     file: "packages/gossip/src/core/base/detection-timing.ts",
     from: "graceMs: 2 * probeTimeoutMs,",
@@ -163,21 +163,21 @@ export const DETECTION = rulesOf("ALGORITHM", [
   {
     name: "a failure report never takes effect",
     rule: "It takes effect two probe timeouts later, unless the suspect refutes it first.",
-    file: NEWS,
+    file: UPDATES,
     from: "      const merged = table.merge(record, reason, isDoubted);\n",
     to: "      const merged = isDoubted ? undefined : table.merge(record, reason, isDoubted);\n",
   },
   {
     name: "what an exchange tells takes effect at once",
     rule: "A failure learnt in an exchange also counts as a report.",
-    file: NEWS,
+    file: UPDATES,
     from: 'if (claimKind !== "passed" || this.#isDoubtful(record, listed, from, now)) {',
     to: 'if (claimKind === "reported" || (claimKind === "passed" && this.#isDoubtful(record, listed, from, now))) {',
   },
   {
     name: "who is held as failed is believed on others",
     rule: "A peer ignores failures from a reporter that it holds as failed",
-    file: NEWS,
+    file: UPDATES,
     from: '      if (this.#isCutOff(from) && record.status === "failed") return false;\n',
     to: "",
   },
@@ -196,7 +196,7 @@ export const DETECTION = rulesOf("ALGORITHM", [
     to: "      check.relinks += 1;\n",
   },
   {
-    name: "one refused dial is evidence",
+    name: "one refused dial confirms a failure",
     rule: "The port refuses twice, 50 ms apart.",
     file: CHECKS,
     from: 'if (check.refusals >= 2) this.#end(check, "refused", now);',
@@ -261,7 +261,7 @@ export const DETECTION = rulesOf("ALGORITHM", [
   {
     name: "one other watcher decides a quality check",
     rule: "If most of them agree, the member is declared failed, as in Rapid.",
-    file: TRIALS,
+    file: LINK_QUALITY,
     from: "if (joint.confirmations >= confirmationsNeeded(joint.watchers)) {",
     to: "if (joint.confirmations >= 1) {",
   },

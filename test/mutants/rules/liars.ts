@@ -4,13 +4,13 @@ import { rulesOf } from "../rule-mutant.js";
 
 const CREDIT = "packages/gossip/src/core/updates/reporter-trust.ts";
 const NEWCOMERS = "packages/gossip/src/core/updates/newcomers.ts";
-const NEWS = "packages/gossip/src/core/updates/updates.ts";
+const UPDATES = "packages/gossip/src/core/updates/updates.ts";
 
 export const LIARS = rulesOf("ALGORITHM", [
   {
     name: "that a member which answers us is dead is believed",
     rule: "The peer watches it, or heard it on a link within two periods.",
-    file: NEWS,
+    file: UPDATES,
     from: "if (this.#isAnswering(record.address, now) || !this.#isReporter(from, record)) return true;",
     to: "if (!this.#isReporter(from, record)) return true;",
   },
@@ -24,21 +24,21 @@ export const LIARS = rulesOf("ALGORITHM", [
   {
     name: "who is no member is believed on others",
     rule: "The reporter is not a listed member.",
-    file: NEWS,
+    file: UPDATES,
     from: "if (this.#isAnswering(record.address, now) || !this.#isReporter(from, record)) return true;",
     to: "if (this.#isAnswering(record.address, now)) return true;",
   },
   {
     name: "that a live member is forgotten is believed at once",
     rule: "Its status is `forgotten`.",
-    file: NEWS,
+    file: UPDATES,
     from: 'if (record.status === "forgotten" || record.generation !== listed.generation) return true;',
     to: "if (record.generation !== listed.generation) return true;",
   },
   {
     name: "that a boot failed which nobody heard of is believed at once",
     rule: "It names a boot that the peer does not know yet.",
-    file: NEWS,
+    file: UPDATES,
     from: 'if (record.status === "forgotten" || record.generation !== listed.generation) return true;',
     to: 'if (record.status === "forgotten") return true;',
   },
@@ -52,14 +52,14 @@ export const LIARS = rulesOf("ALGORITHM", [
   {
     name: "that a member left is believed of all at once",
     rule: "A peer believes a leave at once from the leaver itself, and applies the same table to other reporters.",
-    file: NEWS,
+    file: UPDATES,
     from: 'if (listed === undefined || record.status === "live") return undefined;',
     to: 'if (listed === undefined || record.status === "live" || record.status === "left") return undefined;',
   },
   {
     name: "that a member leaves is not believed of itself",
     rule: "A peer believes a leave at once from the leaver itself, and applies the same table to other reporters.",
-    file: NEWS,
+    file: UPDATES,
     from: "if (listed !== undefined && from !== record.address) {",
     to: 'if (listed !== undefined && (from !== record.address || record.status === "left")) {',
   },
@@ -74,7 +74,7 @@ export const LIARS = rulesOf("ALGORITHM", [
     name: "what others say of a member is its name at once, where all are linked to all",
     test: "test/native/targeted-lies.test.ts",
     rule: "Info from a third party waits",
-    file: NEWS,
+    file: UPDATES,
     from: "    return table.liveCount <= FULL_MESH_MEMBERS && this.#isAnswering(address, now);\n",
     to: "    return false;\n",
   },
@@ -82,7 +82,7 @@ export const LIARS = rulesOf("ALGORITHM", [
     name: "what others say of a neighbour waits in any cluster",
     test: "test/native/losses.test.ts",
     rule: "Info does not wait for the member's own link",
-    file: NEWS,
+    file: UPDATES,
     from: "    return table.liveCount <= FULL_MESH_MEMBERS && this.#isAnswering(address, now);\n",
     to: "    return table.neighbours().has(address) && this.#isAnswering(address, now);\n",
   },
@@ -90,7 +90,7 @@ export const LIARS = rulesOf("ALGORITHM", [
     name: "who is said to have another name does not confirm it",
     test: "test/native/targeted-lies.test.ts",
     rule: "The member hears of it at once, and confirms or refutes it.",
-    file: NEWS,
+    file: UPDATES,
     from: "    if (link !== undefined && own !== undefined) this.tellEntry(link, own);\n",
     to: "",
   },
@@ -98,7 +98,7 @@ export const LIARS = rulesOf("ALGORITHM", [
     name: "a name is believed however often it was taken back",
     test: "test/native/targeted-lies.test.ts",
     rule: "The member refuted info three times within 15 s.",
-    file: NEWS,
+    file: UPDATES,
     from: "    if (this.#disputedInfo.has(address, now)) return true;\n",
     to: "",
   },
@@ -106,7 +106,7 @@ export const LIARS = rulesOf("ALGORITHM", [
     name: "metadata may change without end",
     test: "test/native/targeted-lies.test.ts",
     rule: "A member changes more than 256 KiB of metadata within a second.",
-    file: NEWS,
+    file: UPDATES,
     from: "    if (!this.#changeRates.allows(record, now)) return true;\n",
     to: "",
   },
@@ -185,7 +185,7 @@ export const LIARS = rulesOf("ALGORITHM", [
     name: "a peer that joins tells whoever lets it join of the others that do",
     test: "test/native/joining.test.ts",
     rule: "They forward no newcomers to it, because most join through it anyway.",
-    file: NEWS,
+    file: UPDATES,
     from: "    if (teacher !== undefined) rumors.noteKnown(record.address, teacher);\n",
     to: "",
   },

@@ -7,7 +7,7 @@ const TABLE = "packages/gossip/src/core/links/link-table.ts";
 const INQUIRIES = "packages/gossip/src/core/links/link-inquiries.ts";
 const OVERLAY = "packages/gossip/src/core/links/neighbour-links.ts";
 const RINGS = "packages/gossip/src/core/membership/rings.ts";
-const ROSTER = "packages/gossip/src/core/membership/membership-table.ts";
+const MEMBERS = "packages/gossip/src/core/membership/membership-table.ts";
 const TIMING = "packages/gossip/src/core/base/detection-timing.ts";
 
 export const LINKS = rulesOf("ALGORITHM", [
@@ -140,14 +140,14 @@ export const LINKS = rulesOf("ALGORITHM", [
   {
     name: "peers do not agree on who watches whom",
     rule: "Peers with equal lists agree on who watches whom.",
-    file: ROSTER,
+    file: MEMBERS,
     from: "    const search = new NeighbourSearch(around);\n",
     to: "    const positions = around.positions.toReversed();\n    const isOwn = around.address === this.#own;\n    const search = new NeighbourSearch(isOwn ? around : { ...around, positions });\n",
   },
   {
     name: "suspected members are watchers all the same",
     rule: "The rings skip suspects, so the members behind them get watchers at once, and a suspected watcher has no vote.",
-    file: ROSTER,
+    file: MEMBERS,
     from: "  return isListed(entry) && !entry.isSuspected;\n",
     to: "  return isListed(entry);\n",
   },

@@ -49,7 +49,7 @@ export const MERGING = rulesOf("ALGORITHM", [
     to: "{ live: 0, failed: 2, left: 1, forgotten: 3 }",
   },
   {
-    name: "a forgotten member is the least dead",
+    name: "forgotten is the least final status",
     rule: "Forgotten is the most final status, and it spreads like any other.",
     file: MERGE,
     from: "{\n  live: 0,\n  failed: 1,\n  left: 2,\n  forgotten: 3,\n}",

@@ -2,7 +2,7 @@
 
 import { rulesOf } from "../rule-mutant.js";
 
-const NEWS = "packages/gossip/src/core/updates/updates.ts";
+const UPDATES = "packages/gossip/src/core/updates/updates.ts";
 const MASS_JOIN = "packages/gossip/src/core/discovery/mass-join.ts";
 const QUEUE = "packages/gossip/src/core/replication/rumor-queue.ts";
 const OWN_MEMBER = "packages/gossip/src/core/membership/own-member.ts";
@@ -46,7 +46,7 @@ export const RUMORS = rulesOf("ALGORITHM", [
   {
     name: "nobody passes on what it hears",
     rule: "A peer sends each change once, on the next turn",
-    file: NEWS,
+    file: UPDATES,
     from: "    rumors.add(isAsSent ? sent : wholeRecord(merged), from, false, now, pauseMs);\n",
     to: "",
   },
@@ -74,7 +74,7 @@ export const RUMORS = rulesOf("ALGORITHM", [
   {
     name: "a change goes back to who told of it meanwhile",
     rule: "If another link brings the change meanwhile, the peer skips that link too.",
-    file: NEWS,
+    file: UPDATES,
     from: "      rumors.noteKnown(record.address, from);\n",
     to: "",
   },
@@ -102,21 +102,21 @@ export const RUMORS = rulesOf("ALGORITHM", [
   {
     name: "nobody asks for the whole of an update that it cannot read",
     rule: "A peer without that version requests the whole record.",
-    file: NEWS,
+    file: UPDATES,
     from: "    if (record === undefined) return prober.compareOver(link, from, now);\n",
     to: "    if (record === undefined) return;\n",
   },
   {
     name: "in a full mesh all pass everything on",
     rule: "In a full mesh, of up to nine, only the originator sends.",
-    file: NEWS,
+    file: UPDATES,
     from: 'table.liveCount <= FULL_MESH_MEMBERS && first && record.status !== "left";',
     to: "table.liveCount === 0 && first;",
   },
   {
     name: "in a full mesh nobody passes on that one leaves",
     rule: "The others still forward a leave.",
-    file: NEWS,
+    file: UPDATES,
     from: 'table.liveCount <= FULL_MESH_MEMBERS && first && record.status !== "left";',
     to: "table.liveCount <= FULL_MESH_MEMBERS && first;",
   },
@@ -130,7 +130,7 @@ export const RUMORS = rulesOf("ALGORITHM", [
   {
     name: "the way of a rumor does not count",
     rule: "The receiver adds half of the latest round trip that it measured on that link.",
-    file: NEWS,
+    file: UPDATES,
     from: "const ageMs = sentAgeMs + roundTripMs / 2;",
     to: "const ageMs = sentAgeMs;",
   },

@@ -118,7 +118,7 @@ export const SELF_DOUBT = rulesOf("ALGORITHM", [
     to: "const WORST = 1_000_000;",
   },
   {
-    name: "who is held as failed accuses others",
+    name: "who is held as failed reports others",
     rule: "It reports no failures itself.",
     file: "packages/gossip/src/core/detection/detector.ts",
     from: "isDeclaredFailed: () => context.refutation.isDeclaredFailed,",
@@ -133,14 +133,14 @@ export const SELF_DOUBT = rulesOf("ALGORITHM", [
     isInTable: true,
   },
   {
-    name: "its subject is not told when it links",
+    name: "a member that was declared failed is not told when it links",
     rule: "A member learns of its own failure from the coordinator, from the first peer that it links to, or in an exchange.",
     file: "packages/gossip/src/core/links/handshake.ts",
     from: 'else if (held !== undefined && held.record.status !== "live") {',
     to: 'else if (held !== undefined && held.record.status === "forgotten") {',
   },
   {
-    name: "its subject is not told by who gave it up",
+    name: "a member is not told by the peer that declared it failed",
     rule: "A member learns of its own failure from the coordinator, from the first peer that it links to, or in an exchange.",
     file: "packages/gossip/src/core/membership/table-changes.ts",
     from: "    if (entry !== undefined) this.#parts.updates.tellEntry(link, entry);\n    if (link.isOutbound)",
@@ -169,7 +169,7 @@ export const SELF_DOUBT = rulesOf("ALGORITHM", [
     test: "packages/gossip/src/core/self/rejoin-backoff.test.ts",
   },
   {
-    name: "answers of those who were not asked bring its subject back",
+    name: "answers of those who were not asked bring a failed member back",
     rule: "It raises its incarnation once most of its watchers ack in time.",
     file: STANDING,
     from: "    if (isOpen || asked.has(address)) timely.add(address);\n",
@@ -204,7 +204,7 @@ export const SELF_DOUBT = rulesOf("ALGORITHM", [
     to: "const MANY_HOLD = 1;",
   },
   {
-    name: "a failure that its subject saw itself does not count",
+    name: "a failure that the member saw itself does not count",
     rule: "the member saw the failure itself",
     file: STANDING,
     from: "    if (this.#isInTrouble(now)) this.#count(now);\n",

@@ -3,7 +3,7 @@
 import { rulesOf } from "../rule-mutant.js";
 
 const CALENDAR = "packages/gossip/src/core/self/wall-clock.ts";
-const ROSTER = "packages/gossip/src/core/membership/membership-table.ts";
+const TABLE = "packages/gossip/src/core/membership/membership-table.ts";
 const ABSENCE = "packages/gossip/src/core/detection/long-absence.ts";
 const CORE = "packages/gossip/src/core/node.ts";
 
@@ -40,7 +40,7 @@ export const TOMBSTONES = rulesOf("ALGORITHM", [
   {
     name: "tombstones are forgotten at once",
     rule: "A peer keeps failed and left members as **tombstones** for `deadRetentionMs`.",
-    file: ROSTER,
+    file: TABLE,
     from: "if (entry.record.expiresAt <= nowMinutes) this.#forget(entry);",
     to: "this.#forget(entry);",
   },
@@ -82,7 +82,7 @@ export const TOMBSTONES = rulesOf("ALGORITHM", [
   {
     name: "a forgotten member is dialled",
     rule: "No peer lists or dials a forgotten member.",
-    file: ROSTER,
+    file: TABLE,
     from: 'if (this.get(address)?.record.status === "failed") failed.push(address);',
     to: 'if (this.get(address)?.record.status !== "left") failed.push(address);',
   },
@@ -110,7 +110,7 @@ export const TOMBSTONES = rulesOf("ALGORITHM", [
   {
     name: "a tombstone too many is learnt again",
     rule: "It does not learn them again while it has no room.",
-    file: ROSTER,
+    file: TABLE,
     from: '      if (record.status !== "live" && this.#isExcess(record)) return undefined;\n',
     to: "",
   },

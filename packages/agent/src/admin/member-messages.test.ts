@@ -28,7 +28,7 @@ test.each([
   expect(second).not.toEqual(first);
 });
 
-test("a member that is gone from the list is forgotten", () => {
+test("a member that is dead from the list is forgotten", () => {
   const messages = new MemberMessages();
   const [first] = messages.ofList([MEMBER]);
   messages.ofList([]);

@@ -38,7 +38,7 @@ export function stepText(step: HistoryStep): StepText {
         other: step.by,
       };
     case "refuted":
-      return { text: `it rose against a declaration, to incarnation ${step.incarnation}` };
+      return { text: `it refuted a declaration, with incarnation ${step.incarnation}` };
     default:
       return step satisfies never;
   }

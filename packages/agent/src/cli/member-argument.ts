@@ -7,7 +7,7 @@ import { type ClientFlags, isAddress } from "./admin-client.js";
 import { AdminRefusal } from "./admin-failure.js";
 import { listAll } from "./member-list.js";
 
-/** The address of the member that is meant: one that lives, or one that is gone, where there is any. */
+/** The address of the member that is meant: one that lives, or one that is dead, where there is any. */
 export async function addressOf(
   member: string,
   flags: ClientFlags,

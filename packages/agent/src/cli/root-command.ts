@@ -7,7 +7,7 @@ import { packageVersion } from "../admin/package-version.js";
 export function rootCommand(commands: readonly Command[]): Command {
   const root = new Command("gossip")
     .description(
-      "Peers that find each other, share what they know over gRPC, and notice who is gone.",
+      "Peers that find each other, share what they know over gRPC, and notice who is dead.",
     )
     .version(packageVersion())
     .exitOverride()

@@ -36,7 +36,7 @@ export type AdapterFactory = (namespace: SocketNamespace) => ClusterAdapter;
 
 /**
  * An adapter for socket.io: what is emitted at one server reaches the clients of all, and `fetchSockets` knows all
- * sockets. A server that is gone is not waited for.
+ * sockets. A server that is dead is not waited for.
  *
  * ```ts
  * const io = new Server({ adapter: createAdapter(peer) });
@@ -111,7 +111,7 @@ class Servers {
     this.#end = undefined;
   }
 
-  /** The addresses of those that have that namespace: each says so itself, or is known to be gone. */
+  /** The addresses of those that have that namespace: each says so itself, or is known to be dead. */
   async having(name: string): Promise<Set<string>> {
     const having = new Set<string>();
     for await (const reply of this.#peer.ask(HAS_NAMESPACE, Buffer.from(name))) {
@@ -198,7 +198,7 @@ class GossipAdapter extends ClusterAdapter {
   take(message: ClusterMessage, from: string, id: string): void {
     if (typeof message.uid !== "string" || message.uid.length > MAX_UID_LENGTH) return;
     if (isForged(message)) return;
-    // The one that spoke last is the last; of those who are gone the oldest go first.
+    // The one that spoke last is the last; of those who are dead the oldest go first.
     this.#speakers.delete(from);
     this.#speakers.set(from, message.uid);
     const [oldest] = this.#speakers.keys();
@@ -212,7 +212,7 @@ class GossipAdapter extends ClusterAdapter {
     this.onResponse(response);
   }
 
-  /** That member is gone, and its sockets with it. */
+  /** That member is dead, and its sockets with it. */
   onDead(address: string): void {
     for (const [requestId, untold] of this.#untold) {
       if (!untold.delete(address)) continue;

@@ -42,7 +42,7 @@ export interface NodeOptions {
   /** Draws numbers from 1 to 2^52 that no other peer draws. */
   readonly uniqueId: () => number;
   /** Some of the members that speak the seed dialect only. */
-  readonly originals?: (() => readonly string[]) | undefined;
+  readonly legacyPeers?: (() => readonly string[]) | undefined;
   /** Told of what happens, at once; the simulator's checkers listen. */
   readonly observer?: NativeObserver | undefined;
 }

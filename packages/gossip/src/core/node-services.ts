@@ -71,7 +71,7 @@ export class NodeServices {
   readonly random: Random;
   readonly wallClock: WallClock;
   readonly clockComparison: ClockComparison;
-  readonly originals: () => readonly string[];
+  readonly legacyPeers: () => readonly string[];
   readonly observer: NativeObserver | undefined;
   readonly rejections = new RejectionCounter();
   readonly memberEvents = new MemberEvents((event) => this.event(event));
@@ -134,7 +134,7 @@ export class NodeServices {
     const { generation, wallMs = generation, systemMs = wallMs } = options;
     this.wallClock = new WallClock(wallMs, systemMs, options.timing.deadRetentionMs, now);
     this.observer = options.observer;
-    this.originals = options.originals ?? (() => []);
+    this.legacyPeers = options.legacyPeers ?? (() => []);
     this.now = now;
     this.peerStatistics = new PeerStatistics(now);
     this.links = new LinkTable(address, limits.maxLinks);

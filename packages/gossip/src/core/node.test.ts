@@ -29,7 +29,7 @@ test("a member whose link hangs is told of our leaving over a new one", () => {
   expect(told).toMatchObject([{ frame: { records: [{ status: "left" }] } }]);
 });
 
-test("evidence that was asked for before a sleep does not count after it", () => {
+test("an indirect probe that was sent before a sleep does not count after it", () => {
   for (const stepMs of [0, 60_000]) {
     const lone = new LoneNode();
     const alice = lone.meets(ALICE);

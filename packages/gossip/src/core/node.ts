@@ -99,7 +99,7 @@ export class Node extends NodeView {
   }
 
   /** Tells those whom we are linked to that an original does not answer us: they ask it themselves. */
-  tellSilentOriginal(address: string): void {
+  tellSilentLegacyPeer(address: string): void {
     for (const to of this.#parts.links.readyAddresses()) {
       const link = this.#parts.links.readyTo(to);
       if (link !== undefined) this.#parts.control.send(link, { type: "silent-original", address });

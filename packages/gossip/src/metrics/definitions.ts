@@ -66,7 +66,7 @@ export const METRIC_DEFINITIONS: readonly MetricDefinition[] = [
   ),
   counterBy(
     "refutations",
-    "Times that this peer rose above a declaration on itself",
+    "Times that this peer refuted a declaration about itself",
     "dialect",
     (stats) => ({
       native: stats.nativeRefutations,
@@ -80,7 +80,7 @@ export const METRIC_DEFINITIONS: readonly MetricDefinition[] = [
   ),
   counter(
     "indirect_probes_served",
-    "Questions about a silent member that this peer looked into",
+    "Indirect probes that this peer served for others",
     "indirectProbesServed",
   ),
   counter("epoch_changes", "Look-ups of an owner that found a new set of owners", "epochChanges"),
@@ -129,7 +129,7 @@ export const METRIC_DEFINITIONS: readonly MetricDefinition[] = [
     answered: stats.pingsAnswered,
     failed: stats.pingsFailed,
   })),
-  counter("dials", "Dials to addresses heard of, gone, or to be checked", "dialsStarted"),
+  counter("dials", "Dials to addresses heard of, dead, or to be checked", "dialsStarted"),
   queue("queue_length", "How much there is of what has a limit", "length"),
   queue("queue_limit", "How much there may be of it", "limit"),
   counterBy(

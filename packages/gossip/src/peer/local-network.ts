@@ -23,7 +23,7 @@ import type { NetworkFigures, PeerNetwork } from "./peer-setup.js";
 import { NO_TLS, PeerTls } from "./security/tls-reload.js";
 import { refusedService, standardServices } from "./standard-services.js";
 
-/** How long a caller may take to send its records; an original is answered within 2 s whatever. */
+/** How long a caller may take to send its records; a legacy peer is answered within 2 s whatever. */
 const RECEIVE_TIMEOUT_MS = 1_500;
 /** How long a caller may take to read our answer. */
 const SEND_TIMEOUT_MS = 10_000;

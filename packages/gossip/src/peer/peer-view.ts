@@ -120,12 +120,12 @@ export class PeerView {
     return this.#runtime.members.detail(address);
   }
 
-  /** Who watches that member: its neighbours in the overlay, by address. None where it is gone. */
+  /** Who watches that member: its neighbours in the overlay, by address. None where it is dead. */
   watchersOf(address: string): readonly string[] {
     return this.#watched.engine.watchersOf(address);
   }
 
-  /** This peer's own links that are there, by address. None in the protocol of the original. */
+  /** This peer's own links that are there, by address. None in the protocol of the original program. */
   links(): readonly LinkDetail[] {
     return this.#watched.engine.linkDetails();
   }

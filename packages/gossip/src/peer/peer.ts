@@ -202,8 +202,8 @@ export class Peer extends PeerView implements AsyncDisposable {
    * that is opened for this alone. A few members are asked at once; the others wait for their turn.
    * `timeoutMs` bounds that too, and is 5,000 unless given.
    *
-   * @throws {@link GossipError} UNKNOWN_MEMBER; CALL_UNREACHABLE for a member that is gone or cannot be
-   * reached; CALL_UNSUPPORTED for one that speaks the protocol of the original; CALL_TIMEOUT; STOPPED.
+   * @throws {@link GossipError} UNKNOWN_MEMBER; CALL_UNREACHABLE for a member that is dead or cannot be
+   * reached; CALL_UNSUPPORTED for one that speaks the protocol of the original program; CALL_TIMEOUT; STOPPED.
    */
   askLinks(address: string, options: AskLinksOptions = {}): Promise<readonly LinkDetail[]> {
     return kept(this.#whileRunning(({ linkRequests }) => linkRequests.ask(address, options)));
@@ -321,7 +321,7 @@ export class Peer extends PeerView implements AsyncDisposable {
 
   /**
    * Takes a member that failed or left off this peer's list, and as that spreads off all lists. One
-   * that lives after all comes back by itself. A member that speaks the protocol of the original is
+   * that lives after all comes back by itself. A member that speaks the protocol of the original program is
    * taken off this peer's list alone.
    *
    * @throws {@link GossipError} UNKNOWN_MEMBER, MEMBER_LIVE, or STOPPED.

@@ -160,7 +160,7 @@ export class Host {
     this.clockRate = rate;
   }
 
-  /** Begins a process; what was left of the one before is dead. */
+  /** Begins a process; what was left of the one before is discarded. */
   startProcess(): void {
     this.#reset();
     this.life += 1;
@@ -178,7 +178,7 @@ export class Host {
     this.#isStopped = true;
   }
 
-  /** The lid is closed: nothing runs, as if paused, and the network is dead too. */
+  /** The lid is closed: nothing runs, as if paused, and the network is down too. */
   sleep(): void {
     this.#asleepSinceMs ??= this.#schedule.nowMs;
   }
@@ -260,7 +260,7 @@ export class Host {
     });
   }
 
-  /** A timer of the process: late when the process is paused or busy, dead when it ends. */
+  /** A timer of the process: late when the process is paused or busy, cancelled when it ends. */
   setTimer(onTimeout: () => void, delayMs: number): () => void {
     const { life } = this;
     let dueMs = this.#schedule.nowMs + delayMs / this.clockRate;

@@ -34,9 +34,9 @@ export async function storyOf(failed: RandomRunResult): Promise<string[]> {
   const ending = endingOf(failed);
   if (ending === undefined) return [];
   const { seed, peers, failureDetection, faults, faultsForMs } = failed;
-  const reporter = new Storyteller(ending);
-  await tryRandom({ seed, peers, failureDetection, faults, faultsForMs, observer: reporter });
-  return reporter.lines();
+  const narrator = new Narrator(ending);
+  await tryRandom({ seed, peers, failureDetection, faults, faultsForMs, observer: narrator });
+  return narrator.lines();
 }
 
 /** What was thrown concerns nobody in particular, so that all is told before it. */
@@ -49,7 +49,7 @@ function endingOf({ thrown, violations: [violation] }: RandomRunResult): Ending 
 }
 
 /** Notes what matters to one ending. */
-class Storyteller implements StepObserver {
+class Narrator implements StepObserver {
   readonly #ending: Ending;
   readonly #told: { readonly atMs: number; readonly text: string }[] = [];
 

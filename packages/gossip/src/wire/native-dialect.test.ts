@@ -215,7 +215,7 @@ describe("a frame is dropped with its reason", () => {
     ["address-empty", "a hello of nobody", message({ case: "hello", value: {} }), ""],
     [
       "address-malformed",
-      "an ask",
+      "an indirect probe",
       message({ case: "indirectProbe", value: { address: "me" } }),
       "me",
     ],

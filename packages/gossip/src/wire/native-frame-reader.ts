@@ -10,7 +10,7 @@ import type {
   IndirectProbe,
   IndirectResult,
   Messages,
-  SilentOriginal,
+  SilentLegacyPeer,
 } from "../core/links/frames.js";
 import type {
   Comparison,
@@ -40,7 +40,7 @@ import {
   PROBE_RESULTS,
   RECORDS_REQUEST,
   SEQ,
-  SILENT_ORIGINAL,
+  SILENT_LEGACY_PEER,
   SYMBOLS,
   SYMBOLS_REQUEST,
 } from "./native-tags.js";
@@ -102,7 +102,7 @@ export class NativeFrameReader {
           readHello(
             fields,
             readIds(reader, fields.begin(HELLO.clusterIds)),
-            this.#originalsIn(reader, start, end, rejections),
+            this.#legacyPeersIn(reader, start, end, rejections),
           ),
           rejections,
         );
@@ -125,7 +125,7 @@ export class NativeFrameReader {
       case FRAME["links-request"]:
         return { type: "links-request", seq: fields.uint32(SEQ) };
       case FRAME["silent-original"]:
-        return this.#readSilentOriginal(fields, rejections);
+        return this.#readSilentLegacyPeer(fields, rejections);
       case FRAME.messages:
         return readMessages(reader, fields);
       case FRAME.links:
@@ -137,7 +137,7 @@ export class NativeFrameReader {
     }
   }
 
-  #originalsIn(
+  #legacyPeersIn(
     reader: ByteReader,
     start: number,
     end: number,
@@ -161,11 +161,11 @@ export class NativeFrameReader {
     return undefined;
   }
 
-  #readSilentOriginal(
+  #readSilentLegacyPeer(
     fields: NativeFields,
     rejections: RejectionCounter,
-  ): SilentOriginal | undefined {
-    const address = fields.text(SILENT_ORIGINAL.address);
+  ): SilentLegacyPeer | undefined {
+    const address = fields.text(SILENT_LEGACY_PEER.address);
     const reason = addressRejection(address, this.#limits);
     if (reason === undefined) return { type: "silent-original", address };
     rejections.add(reason, address);

@@ -25,7 +25,7 @@ import {
   RECORDS_REQUEST,
   RUMORS,
   SEQ,
-  SILENT_ORIGINAL,
+  SILENT_LEGACY_PEER,
   SYMBOLS,
   SYMBOLS_REQUEST,
 } from "./native-tags.js";
@@ -83,7 +83,7 @@ export class NativeFrameWriter {
       case "links-request":
         return;
       case "silent-original":
-        return writer.text(SILENT_ORIGINAL.address, frame.address);
+        return writer.text(SILENT_LEGACY_PEER.address, frame.address);
       case "messages":
         if (frame.data.length > 0) writer.bytes(MESSAGES.data, frame.data);
         return;

@@ -246,14 +246,14 @@ const live = fc.record({
 });
 /** Tombstones expire at these. */
 const tenMinutes = fc.nat(2 ** 28).map((tens) => 10 * tens);
-const gone = fc
+const dead = fc
   .tuple(
     live,
     fc.constantFrom("left" as const, "failed" as const, "forgotten" as const),
     tenMinutes,
   )
   .map(([record, status, expiresAt]) => ({ ...record, status, expiresAt, metadata: new Map() }));
-const whole: fc.Arbitrary<SentRecord> = fc.oneof(live, gone);
+const whole: fc.Arbitrary<SentRecord> = fc.oneof(live, dead);
 const partial: fc.Arbitrary<SentRecord> = fc
   .tuple(live, fc.integer({ min: 1, max: VERSION }), fc.uniqueArray(key, { maxLength: 3 }))
   .map(([record, sinceVersion, keys]) => {
@@ -412,7 +412,7 @@ describe("every frame", () => {
   });
 });
 
-describe("of a member that is gone", () => {
+describe("of a member that is dead", () => {
   const info = { name: "me", metadata: new Map([["k", { value: "1", version: 2 }]]) };
   const numbers = { generation: 1, incarnation: 0, version: 2, expiresAt: 100 };
   const told = { address: ADDRESS, status: "failed" as const, ...numbers, ...info };

@@ -117,7 +117,7 @@ export function readRecord(
 /** Field by field: to spread an object takes several times as long, and a join reads very many. */
 function recordOf(read: ReadRecord, status: RecordStatus): SentRecord {
   const { address, generation, incarnation, version, name, expiresAt, sinceVersion } = read;
-  // Peers of earlier versions send metadata of those that are gone too, or what changed of it.
+  // Peers of earlier versions send metadata of those that are dead too, or what changed of it.
   const isLive = status === "live";
   return {
     address,

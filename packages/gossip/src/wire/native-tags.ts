@@ -47,7 +47,7 @@ export const RUMORS = { records: 0x0a, first: 0x10, unconfirmed: 0x18, agesUs: 0
 export const INDIRECT_PROBE = { address: 0x12, generation: 0x18, qualityCheck: 0x20 } as const;
 export const INDIRECT_RESULT = { result: 0x10, late: 0x18 } as const;
 export const GOODBYE = { reason: 0x0a } as const;
-export const SILENT_ORIGINAL = { address: 0x0a } as const;
+export const SILENT_LEGACY_PEER = { address: 0x0a } as const;
 export const MESSAGES = { data: 0x0a } as const;
 
 export const LINKS = { links: 0x12 } as const;

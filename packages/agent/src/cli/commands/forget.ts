@@ -1,4 +1,4 @@
-// `gossip forget`: takes a member that is gone off every list before its time.
+// `gossip forget`: takes a member that is dead off every list before its time.
 
 import type { Command } from "commander";
 import { printable } from "gossip/internal/peer.js";
@@ -13,7 +13,7 @@ export function forgetCommand(): Command {
     .description(
       "take a member that failed or left off every list, before it is forgotten by itself",
     )
-    .argument("<member>", "its address, or its name if no other that is gone has the same")
+    .argument("<member>", "its address, or its name if no other dead member has the same")
     .action((member: string, flags: ClientFlags) => forget(member, flags));
   return teach(command, {
     examples: [

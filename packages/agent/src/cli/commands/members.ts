@@ -56,7 +56,7 @@ export function membersCommand(): Command {
   return teach(command, {
     examples: [
       ["gossip members", "the agent itself is marked with *"],
-      ["gossip members --status failed left", "those that are gone"],
+      ["gossip members --status failed left", "those that are dead"],
       ['gossip members --where "role=api and zone in (a, b)"', "by what they say of themselves"],
       ["gossip members --watch", "the list, then a line for each change"],
       ["gossip members --watch --where joining", "who starts just now"],

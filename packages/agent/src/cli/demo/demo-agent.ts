@@ -1,5 +1,5 @@
 // One agent of the demo: a process of its own, whose admin service says which members it lists, and what
-// became of those that are gone.
+// became of those that are dead.
 
 import { type ChildProcessByStdio, spawn } from "node:child_process";
 import { createInterface } from "node:readline";

@@ -5,7 +5,7 @@ import { formatDuration, plainTable } from "../output/output.js";
 import type { DemoAgent } from "./demo-agent.js";
 
 /** What the demo tells. */
-export type DemoNews =
+export type DemoEvent =
   | { readonly type: "dashboard"; readonly agent: DemoAgent }
   | { readonly type: "scene"; readonly text: string }
   | {
@@ -19,45 +19,45 @@ export type DemoNews =
   | { readonly type: "end"; readonly text: string };
 
 /** Tells one thing on standard output. */
-export type Tell = (news: DemoNews) => void;
+export type Tell = (event: DemoEvent) => void;
 
 /** For people. */
-export function tellPeople(news: DemoNews): void {
-  switch (news.type) {
+export function tellPeople(event: DemoEvent): void {
+  switch (event.type) {
     case "dashboard":
-      return console.log(dashboardText(news.agent));
+      return console.log(dashboardText(event.agent));
     case "scene":
-      return console.log(`\n${news.text}`);
+      return console.log(`\n${event.text}`);
     case "step":
-      console.log(`  ${formatDuration(news.afterMs)} later, ${news.text}.`);
-      if (news.step === "join") console.log(`\n${agentTable(news.agents)}`);
+      console.log(`  ${formatDuration(event.afterMs)} later, ${event.text}.`);
+      if (event.step === "join") console.log(`\n${agentTable(event.agents)}`);
       return;
     case "end":
-      return console.log(`\n${news.text}`);
+      return console.log(`\n${event.text}`);
     default:
-      news satisfies never;
+      event satisfies never;
   }
 }
 
 /** For programs; what is about to happen is left out. */
-export function tellPrograms(news: DemoNews): void {
-  switch (news.type) {
+export function tellPrograms(event: DemoEvent): void {
+  switch (event.type) {
     case "dashboard": {
-      const { name, admin, pid } = news.agent;
-      return printLine({ type: news.type, url: urlOf(admin), agent: name, pid });
+      const { name, admin, pid } = event.agent;
+      return printLine({ type: event.type, url: urlOf(admin), agent: name, pid });
     }
     case "scene":
       return;
     case "step":
       return printLine({
-        ...news,
-        afterMs: Math.round(news.afterMs),
-        agents: news.agents.map(agentJson),
+        ...event,
+        afterMs: Math.round(event.afterMs),
+        agents: event.agents.map(agentJson),
       });
     case "end":
-      return printLine(news);
+      return printLine(event);
     default:
-      news satisfies never;
+      event satisfies never;
   }
 }
 

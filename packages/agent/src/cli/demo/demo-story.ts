@@ -9,12 +9,12 @@ import { formatDuration } from "../output/output.js";
 import type { DemoAgent, DemoMember } from "./demo-agent.js";
 import { type DemoCast, NAMES, type Name } from "./demo-cluster.js";
 import { askEveryone, publishRelease, QUESTION, receives, TOPIC } from "./demo-messages.js";
-import type { DemoNews, Tell } from "./demo-output.js";
+import type { DemoEvent, Tell } from "./demo-output.js";
 
 /** A step takes a second at most where nothing else runs. The first that is late ends the demo. */
 const STEP_TIMEOUT_MS = 20_000;
 
-type Step = Extract<DemoNews, { type: "step" }>["step"];
+type Step = Extract<DemoEvent, { type: "step" }>["step"];
 
 /** What the story is played with. */
 export interface Stage {
@@ -54,7 +54,7 @@ export async function playRound(stage: Stage, round: number): Promise<void> {
 
   await pause(stage);
   scene("carol is killed without warning (kill -9).");
-  const noticed = "the other four have noticed that carol is gone";
+  const noticed = "the other four have noticed that carol is dead";
   await reach(stage, { step: "crash", round, text: noticed }, async () => {
     cast.get("carol").kill();
     return () => othersSay(cast, "carol", ({ status }) => status === "failed");

@@ -54,7 +54,7 @@ async function demo({ once, json }: DemoFlags): Promise<void> {
   try {
     await (isRepeated ? playOn(stage) : playOnce(stage));
   } catch (error) {
-    // Whatever was under way breaks off then; that is no news.
+    // Whatever was under way breaks off then; that is expected.
     if (!quitter.signal.aborted) throw error;
   } finally {
     await cast.end();

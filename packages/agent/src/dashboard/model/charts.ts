@@ -76,9 +76,9 @@ const CHARTS: readonly ChartModel[] = [
   },
   {
     title: "Rumors",
-    about: "Changes that were passed on; many say the same, so that few are news.",
+    about: "Changes that were passed on; many say the same, so that few are new.",
     needs: "rumorsReceived",
-    series: [rate("In", "rumorsReceived"), rate("News", "rumorsNew"), rate("Out", "rumorsSent")],
+    series: [rate("In", "rumorsReceived"), rate("New", "rumorsNew"), rate("Out", "rumorsSent")],
     format: aSecond,
   },
   {
@@ -99,7 +99,7 @@ const CHARTS: readonly ChartModel[] = [
     title: "Members",
     about: "Those on this agent's list.",
     needs: "liveMembers",
-    series: [value("Live", "liveMembers"), value("Gone", "deadMembers")],
+    series: [value("Live", "liveMembers"), value("Dead", "deadMembers")],
     format: count,
   },
 ];

@@ -10,7 +10,7 @@ export type JoinState =
   | { readonly type: "among-others" }
   /** It was given no seeds, and nobody has come yet. */
   | { readonly type: "first" }
-  /** It was given no seeds, and all others are gone. */
+  /** It was given no seeds, and all others are dead. */
   | { readonly type: "last" }
   /** It is to be part of a cluster, and is not. */
   | { readonly type: "not-joined"; readonly reason: string };
@@ -23,7 +23,7 @@ export function joinStateOf({ joined, reason, counts }: GetHealthResponse): Join
   return { type: failed + left === 0 ? "first" : "last" };
 }
 
-/** The joinState in few words, for the card of the agent. */
+/** The join state in few words, for the card of the agent. */
 export function joinStateWords(joinState: JoinState): string {
   switch (joinState.type) {
     case "among-others":
@@ -31,7 +31,7 @@ export function joinStateWords(joinState: JoinState): string {
     case "first":
       return "Alone: nobody has joined yet";
     case "last":
-      return "Alone: the others are gone";
+      return "Alone: the others are dead";
     case "not-joined":
       return "Not joined";
     default:

@@ -78,16 +78,16 @@ test("round trips that were asked for count as those of the agent do", () => {
   expect([first?.title, second?.title]).toEqual(["web-9", "web-10"]);
 });
 
-test("one that is gone has no round trip and no phase, and is not asked for any", () => {
-  const gone = { roundTrip: millis(3), phase: "cordoned" };
+test("one that is dead has no round trip and no phase, and is not asked for any", () => {
+  const dead = { roundTrip: millis(3), phase: "cordoned" };
   for (const status of [MemberStatus.FAILED, MemberStatus.LEFT]) {
-    const view = member({ address: "10.0.0.5:1", status, ...gone });
+    const view = member({ address: "10.0.0.5:1", status, ...dead });
     expect([view.roundTripMs, view.phase, lacksRoundTrip(view)]).toEqual([
       undefined,
       undefined,
       false,
     ]);
   }
-  expect(member({ status: MemberStatus.SUSPECTED, ...gone }).roundTripMs).toBe(3);
+  expect(member({ status: MemberStatus.SUSPECTED, ...dead }).roundTripMs).toBe(3);
   expect(MEMBERS.filter(lacksRoundTrip).map(({ title }) => title)).toEqual(["web-9"]);
 });

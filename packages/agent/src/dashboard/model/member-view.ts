@@ -24,7 +24,7 @@ export interface MemberView {
   readonly title: string;
   readonly metadata: readonly MetadataEntry[];
   readonly status: Status;
-  /** Undefined for one that is gone. */
+  /** Undefined for one that is dead. */
   readonly phase: Phase | undefined;
   /** "serving", "degraded" or "not-serving". */
   readonly health: string;
@@ -37,7 +37,7 @@ export interface MemberView {
   readonly version: number;
   readonly knownSinceMs: number | undefined;
   readonly changedAtMs: number | undefined;
-  /** Undefined for one that is gone, too: how it once answered says nothing of it now. */
+  /** Undefined for one that is dead, too: how it once answered says nothing of it now. */
   readonly roundTripMs: number | undefined;
   /** All that a search looks through, in lower case. */
   readonly searchText: string;

@@ -1,4 +1,4 @@
-// Waiting that can be cut short: by whoever ends the work, and by the news that the agent is back.
+// Waiting that can be cut short: by whoever ends the work, and by the agent's return.
 
 const waiting = new Set<() => void>();
 

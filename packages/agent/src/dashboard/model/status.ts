@@ -69,7 +69,7 @@ export function healthName(health: string): string {
   return HEALTH_NAMES.get(health) ?? health;
 }
 
-/** The phase and health of a member, where they are unusual. Empty when it is ready and serving, or gone. */
+/** The phase and health of a member, where they are unusual. Empty when it is ready and serving, or dead. */
 export function conditionOf({
   phase,
   health,

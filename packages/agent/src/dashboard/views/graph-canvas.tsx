@@ -146,7 +146,7 @@ function show(scene: SceneModule.GraphScene, { links, places }: GraphModel): voi
   scene.show(nodes, places, shown);
 }
 
-/** Lets an event spread from the member that it is about, or from those around one that is gone. */
+/** Lets an event spread from the member that it is about, or from those around one that is dead. */
 function spread(
   scene: SceneModule.GraphScene,
   { adjacency }: GraphModel,

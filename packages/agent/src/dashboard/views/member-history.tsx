@@ -5,7 +5,7 @@ import { timeOfDay, UNKNOWN } from "../model/format.js";
 import { NamedText } from "../parts/named-text.js";
 import { Empty } from "../parts/view.js";
 
-/** What kind of news a step is: it chooses the colour of its mark. */
+/** The kind of a step: it chooses the colour of its mark. */
 const TONES: ReadonlyMap<string, string> = new Map([
   ["cleared", "is-live"],
   ["refuted", "is-refuted"],

@@ -34,6 +34,6 @@ export class NodeCounters {
   stalls = 0;
   /** Links with a peer of another cluster, which were refused. */
   otherClustersMet = 0;
-  /** Times that this peer rose above a declaration on itself. */
+  /** Times that this peer refuted a declaration about itself. */
   nativeRefutations = 0;
 }

@@ -49,7 +49,7 @@ export type FailureReason =
   | "timed-out"
   | "member-failed"
   | "member-left"
-  /** The member speaks the protocol of the original, or a version without requests. */
+  /** The member speaks the protocol of the original program, or a version without requests. */
   | "unsupported";
 
 /** What all copies of the class have, of whatever realm: symbols of this registry are shared. */

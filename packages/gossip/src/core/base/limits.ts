@@ -54,7 +54,7 @@ export interface Limits {
    */
   readonly maxVersionJump: number;
   /**
-   * How far ahead of the clock this peer raises its own version because an original does not list it.
+   * How far ahead of the clock this peer raises its own version because a legacy peer does not list it.
    * Default 2^28, eight years of seconds: as much as a clock that begins anew at each start can lack.
    */
   readonly maxVersionLead: number;
@@ -145,7 +145,7 @@ export interface Limits {
    */
   readonly maxRequestsOfAllPerSecond: number;
   /**
-   * Declarations of one reporter that their subjects contradicted, within ten minutes, after which what it
+   * Refuted declarations of one reporter, within ten minutes, after which what it
    * says of live members only takes effect when they do not contradict in time. Default 4. At least 1.
    * It bounds how often one member that lies can strike others, for the moment, from this peer's list.
    * Each declaration that has to wait counts as `reporter-often-wrong`.
@@ -192,7 +192,7 @@ export interface Limits {
   /**
    * Calls that one connection may begin towards us in a second, with a burst of as many. Default 2,000.
    * At least 1. One that begins more is cut, and counted as `caller-too-fast`: each call costs far more to
-   * take than to begin. An original makes up to 1,000, and deletes for ever whoever cuts it off.
+   * take than to begin. A legacy peer makes up to 1,000, and deletes for ever whoever cuts it off.
    */
   readonly maxCallsPerSecond: number;
   /**

@@ -3,7 +3,7 @@
 
 import fc from "fast-check";
 import { describe, expect, test } from "vitest";
-import { ORIGINAL_VERSION_END } from "./legacy-versions.js";
+import { LEGACY_VERSION_END } from "./legacy-versions.js";
 import { DEFAULT_LIMITS, type Limits } from "./limits.js";
 import { OwnRecord, startVersion } from "./own-record.js";
 import type { PeerRecord } from "./record.js";
@@ -11,9 +11,9 @@ import type { PeerRecord } from "./record.js";
 const ADDRESS = "10.0.0.1:7946";
 const MAX_INT32 = 2 ** 31 - 1;
 const START_MS = 5_000;
-const ORIGINAL = "10.0.0.2:7946";
-/** An original counts from 0, and never gets there. */
-const LOWEST = ORIGINAL_VERSION_END;
+const LEGACY = "10.0.0.2:7946";
+/** A legacy peer counts from 0, and never gets there. */
+const LOWEST = LEGACY_VERSION_END;
 const { maxVersion } = DEFAULT_LIMITS;
 
 function ownRecord(version: number, limits: Partial<Limits> = {}): OwnRecord {
@@ -109,7 +109,7 @@ describe("refuting", () => {
 describe("not being listed by an original", () => {
   test("raises the version by 2: it deleted us at ours and one more", () => {
     const own = ownRecord(100);
-    expect(own.onUnlisted(ORIGINAL, 100, START_MS)).toBe(true);
+    expect(own.onUnlisted(LEGACY, 100, START_MS)).toBe(true);
     expect(own.record).toEqual(claim(102, "me"));
   });
 
@@ -118,25 +118,25 @@ describe("not being listed by an original", () => {
     const deletedAt = 100 + 86_400;
     let answers = 0;
     for (; own.record.version <= deletedAt; answers += 1) {
-      own.onUnlisted(ORIGINAL, own.record.version, START_MS);
+      own.onUnlisted(LEGACY, own.record.version, START_MS);
     }
     expect(answers).toBeLessThanOrEqual(Math.ceil(Math.log2(86_400)));
-    own.onListed(ORIGINAL);
+    own.onListed(LEGACY);
     const { version } = own.record;
-    own.onUnlisted(ORIGINAL, version, START_MS);
+    own.onUnlisted(LEGACY, version, START_MS);
     expect(own.record.version).toBe(version + 2);
   });
 
   test("raises nothing when it was sent an older record than ours is by now", () => {
     const own = ownRecord(100);
     own.updateInfo({ name: "new" });
-    expect(own.onUnlisted(ORIGINAL, 100, START_MS)).toBe(true);
+    expect(own.onUnlisted(LEGACY, 100, START_MS)).toBe(true);
     expect(own.record).toEqual(claim(101, "new"));
   });
 
   test("raises it no further ahead of the clock than the lead", () => {
     const own = ownRecord(100, { maxVersionLead: 16 });
-    const unlist = (now: number) => own.onUnlisted(ORIGINAL, own.record.version, now);
+    const unlist = (now: number) => own.onUnlisted(LEGACY, own.record.version, now);
     expect([unlist(START_MS), unlist(START_MS), unlist(START_MS)]).toEqual([true, true, true]);
     expect(own.record.version).toBe(114);
     expect(unlist(START_MS)).toBe(false);
@@ -147,7 +147,7 @@ describe("not being listed by an original", () => {
 
   test("raises it to no version out of range", () => {
     const own = ownRecord(MAX_INT32 - 1);
-    expect(own.onUnlisted(ORIGINAL, MAX_INT32 - 1, START_MS)).toBe(false);
+    expect(own.onUnlisted(LEGACY, MAX_INT32 - 1, START_MS)).toBe(false);
     expect(own.record.version).toBe(MAX_INT32 - 1);
   });
 });
@@ -180,7 +180,7 @@ test("the version never falls, and the name is only what its owner wrote", () =>
           expect(own.record.version > before.version).toBe(rose);
         } else {
           now += step.afterMs;
-          own.onUnlisted(ORIGINAL, before.version, now);
+          own.onUnlisted(LEGACY, before.version, now);
         }
         expect(own.record.version).toBeGreaterThanOrEqual(before.version);
         expect(own.record.version).toBeLessThanOrEqual(MAX_INT32);

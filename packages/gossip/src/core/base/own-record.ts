@@ -1,7 +1,7 @@
 // What this peer says of itself: only its owner writes it, and its version rises above whatever
 // others say of it, within bounds.
 
-import { ORIGINAL_VERSION_END } from "./legacy-versions.js";
+import { LEGACY_VERSION_END } from "./legacy-versions.js";
 import type { Limits } from "./limits.js";
 import { MAX_VERSION_ON_WIRE, type PeerInfo, type PeerRecord, sameRecord } from "./record.js";
 
@@ -15,11 +15,11 @@ export const MAX_CLOCK_ERROR_MS = 12 * 3_600_000;
 /**
  * The version at which a boot begins: the seconds since 2024-01-01. A restart is then newer than
  * the boot before it without a file, unless the clock was set back; then others tell. Never so low that
- * it could be an original's.
+ * it could be a legacy peer's.
  */
 export function startVersion(wallClockMs: number): number {
   const seconds = Math.floor((wallClockMs - GENERATION_EPOCH_MS) / 1_000);
-  return Math.min(Math.max(seconds, ORIGINAL_VERSION_END), MAX_VERSION_ON_WIRE);
+  return Math.min(Math.max(seconds, LEGACY_VERSION_END), MAX_VERSION_ON_WIRE);
 }
 
 /** The generation of a boot: the milliseconds since 2024-01-01, so that a later one is higher. */
@@ -34,7 +34,7 @@ export class OwnRecord {
   readonly #startMs: number;
   /** The version that we last wrote, or refuted another's claim with. */
   #writtenVersion: number;
-  /** By how much we last rose for each original that did not list us. */
+  /** By how much we last rose for each legacy peer that did not list us. */
   readonly #steps = new Map<string, number>();
   #record: PeerRecord;
 
@@ -78,7 +78,7 @@ export class OwnRecord {
   }
 
   /**
-   * The original `by` was sent our record at `sentVersion`, and does not list us: it holds us deleted,
+   * The legacy peer `by` was sent our record at `sentVersion`, and does not list us: it holds us deleted,
    * at that version or above. Mostly at one above what it held, and two more is newer. But it may be an
    * earlier boot, whose clock was ahead of ours, that it deleted: so each step is twice the one before.
    * At most `maxVersionLead` ahead of the clock, or of what we wrote where that is more. Returns whether
@@ -96,7 +96,7 @@ export class OwnRecord {
     return true;
   }
 
-  /** The original `by` lists us, or is dead. */
+  /** The legacy peer `by` lists us, or is dead. */
   onListed(by: string): void {
     this.#steps.delete(by);
   }

@@ -146,7 +146,7 @@ export class Detector {
   /** It did not answer in time. */
   onMissed(address: string, now: number): void {
     const { table, history } = this.#context;
-    // Of one that is dead it is nothing new, and would push out how it went.
+    // For a dead member this says nothing new, and would push out how it died.
     if (table.live(address) !== undefined) history.add(address, { type: "probe-missed" }, now);
     this.#qualityChecks.onResult(address, false, now);
     if (this.#checks.has(address)) this.#checks.onMissed(address, now);
@@ -223,7 +223,7 @@ export class Detector {
     }
   }
 
-  /** What is held of the member changed: an old suspicion has no object any more, nor has a quality check of who is dead. */
+  /** What is held of the member changed: an old suspicion has no object any more, nor has a quality check of a dead member. */
   onRecordChanged(address: string, isListed: boolean, now: number): void {
     if (isListed) this.#qualityChecks.onListed(address, now);
     else {
@@ -296,7 +296,7 @@ export class Detector {
     // Who hears from nobody, or is itself held as failed, looks to itself first.
     const isInDoubt = refutation.isDeclaredFailed || !this.#isolation.isProven(now);
     if (this.#suspicions.size >= FEW_SUSPECTS && isInDoubt) return;
-    // More than can be declared failed only make more traffic; a closed port is soon settled.
+    // More suspicions than can end in a declaration only add traffic; a closed port is soon settled.
     if (this.#suspicions.size >= MANY_SUSPECTS && result !== "refused") return;
     counters.suspicions += 1;
     const reason = result === "refused" ? "its port is closed" : "it does not answer";
@@ -309,7 +309,7 @@ export class Detector {
     suspicion.evaluate(now);
   }
 
-  /** One coordinator of results is enough; the others wait for what becomes of it. */
+  /** One suspicion coordinator is enough; the others wait for its outcome. */
   #askDelayMs(address: string, result: Confirmation, now: number): number {
     const askedAtMs = this.#askedAtMs.get(address) ?? Number.NEGATIVE_INFINITY;
     if (now - askedAtMs < COORDINATOR_PATIENCE_MS) return COORDINATOR_PATIENCE_MS;

@@ -80,7 +80,7 @@ export class Absence {
     return !this.#maySettle(silent, now);
   }
 
-  /** Those that have not answered, but for who is dead: a machine that vanished has ended none of its links. */
+  /** Those that have not answered, except dead members: a machine that vanished has ended none of its links. */
   #silent(asked: ReadonlyMap<number, string>): number[] {
     return Array.from(asked)
       .filter(([, address]) => !this.#isDead(address))

@@ -117,7 +117,7 @@ test("the first of several deadlines is the next", () => {
   expect([probes.isProbing(BOB), probes.isProbing(CAROL)]).toEqual([true, false]);
 });
 
-test("a link that is dead takes its probes with it, the missed ones too", () => {
+test("a link that is closed takes its probes with it, the missed ones too", () => {
   const { probes, toBob, toCarol } = setup();
   const missed = probes.begin(BOB, toBob, true, 100, NOW);
   probes.takeMissed(1_200);

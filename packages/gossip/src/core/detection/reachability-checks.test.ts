@@ -140,7 +140,7 @@ describe("a probe that went down with its link", () => {
     expect(doneNow()).toEqual([`probe ${BOB}`, `probe ${BOB}`]);
   });
 
-  test("is not while its port is knocked at", () => {
+  test("is not while its port is probed", () => {
     checks.onLinkBroken(BOB, NOW);
     checks.onLost(BOB, NOW);
     expect(doneNow()).toEqual([`probePort ${BOB}`]);

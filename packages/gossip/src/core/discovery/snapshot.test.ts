@@ -1,11 +1,11 @@
 import { describe, expect, test } from "vitest";
-import { ORIGINAL_VERSION_END } from "../base/legacy-versions.js";
+import { LEGACY_VERSION_END } from "../base/legacy-versions.js";
 import { GENERATION_EPOCH_MS, MAX_GENERATION_LEAD_MS } from "../base/own-record.js";
 import { beginningOf, keptMembers, type Snapshot } from "./snapshot.js";
 
 const CLOCK_MS = GENERATION_EPOCH_MS + 1_000_000;
 /** Where versions begin by a clock that is as early as that. */
-const VERSION = ORIGINAL_VERSION_END;
+const VERSION = LEGACY_VERSION_END;
 const KEPT: Snapshot = {
   generation: 400_000,
   version: 450,

@@ -1,4 +1,4 @@
-// What a relayed record about a live member is worth, case by case: news, a reason to ask the member
+// What a relayed record about a live member is worth, case by case: an update, a reason to ask the member
 // itself, or nothing.
 
 import { expect, test } from "vitest";
@@ -14,7 +14,7 @@ const NO_CEILING = -1;
 interface Case {
   readonly what: string;
   /** What we hold: version, name, and how we came by it. */
-  readonly held: readonly [version: number, name: string, evidence: Claim["evidence"]];
+  readonly held: readonly [version: number, name: string, source: Claim["source"]];
   readonly ceiling?: number;
   readonly relayed: readonly [version: number, name: string];
   readonly acceptance: Acceptance;
@@ -22,13 +22,13 @@ interface Case {
 
 const CASES: readonly Case[] = [
   {
-    what: "a lower version is old news",
+    what: "a lower version is out of date",
     held: [10, "m", "first-hand"],
     relayed: [9, "z"],
     acceptance: "ignore",
   },
   {
-    what: "a lower version is old news also below a ceiling",
+    what: "a lower version is out of date also below a ceiling",
     held: [10, "m", "first-hand"],
     ceiling: 50,
     relayed: [9, "z"],
@@ -48,13 +48,13 @@ const CASES: readonly Case[] = [
     acceptance: "ignore",
   },
   {
-    what: "a higher version is new",
+    what: "a higher version is an update",
     held: [10, "m", "first-hand"],
     relayed: [11, "z"],
     acceptance: "accept",
   },
   {
-    what: "a higher version with the same name is new",
+    what: "a higher version with the same name is an update",
     held: [10, "m", "relayed"],
     relayed: [11, "m"],
     acceptance: "accept",
@@ -92,7 +92,7 @@ const CASES: readonly Case[] = [
     acceptance: "check",
   },
   {
-    what: "after a fall, what is above the ceiling is new",
+    what: "after a fall, what is above the ceiling is an update",
     held: [3, "m", "first-hand"],
     ceiling: 10,
     relayed: [11, "z"],
@@ -132,10 +132,10 @@ const CASES: readonly Case[] = [
 
 test.each(CASES)("$what", ({ held, ceiling, relayed, acceptance }) => {
   const address = "10.0.0.1:7946";
-  const [version, name, evidence] = held;
+  const [version, name, source] = held;
   const entry: MemberEntry = {
     address,
-    claim: { record: { address, version, deleted: false, name }, evidence },
+    claim: { record: { address, version, deleted: false, name }, source },
     status: "live",
     ceiling: ceiling ?? NO_CEILING,
     saidToLeave: false,

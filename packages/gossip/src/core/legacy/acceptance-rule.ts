@@ -22,6 +22,6 @@ export function judgeRelayed(entry: MemberEntry, record: PeerRecord, limits: Lim
   if (record.version <= entry.ceiling) return "check";
   if (record.version > limits.maxVersion) return "check";
   if (record.version > held.version + limits.maxVersionJump) return "check";
-  const wins = comparePrecedence({ record, evidence: "relayed" }, entry.claim) > 0;
+  const wins = comparePrecedence({ record, source: "relayed" }, entry.claim) > 0;
   return wins ? "accept" : "check";
 }

@@ -1,9 +1,9 @@
-// What an original lists of peers of our kind that are dead. An original finds out by itself only about
+// What a legacy peer lists of peers of our kind that are dead. A legacy peer finds out by itself only about
 // those that it dials, and it never again dials one that it deleted: a peer that left, started again and
 // then crashed would stay on its list for ever. So it is sent the deleted record of such a peer, but only
 // where it lists that peer: an address that it does not know it would ping, and wait for.
 
-import { mayBeOriginals, ORIGINAL_VERSION_END } from "../base/legacy-versions.js";
+import { mayBeLegacy, LEGACY_VERSION_END } from "../base/legacy-versions.js";
 import type { Limits } from "../base/limits.js";
 import { MAX_VERSION_ON_WIRE, type PeerRecord } from "../base/record.js";
 import type { MemberEntry } from "./legacy-entry.js";
@@ -17,7 +17,7 @@ export interface DeadCorrectionsContext {
   readonly limits: Pick<Limits, "maxDeadMembers">;
 }
 
-/** Finds what an original has to be told. */
+/** Finds what a legacy peer has to be told. */
 export class DeadCorrections {
   readonly #context: DeadCorrectionsContext;
   /** Addresses of our kind where nobody answered, by the version that is out of date since then. */
@@ -29,7 +29,7 @@ export class DeadCorrections {
 
   /**
    * Nobody answered at that address, of which a live record of that version is told. Returns whether
-   * originals have to be told something new.
+   * legacy peers have to be told something new.
    */
   onAbsent(address: string, version: number): boolean {
     const held = this.#deadVersion(address);
@@ -52,13 +52,13 @@ export class DeadCorrections {
     return held !== undefined && version <= Math.max(held, this.#absentVersion(address));
   }
 
-  /** The deleted records that end what the original at `address` lists of those that are dead. */
+  /** The deleted records that end what the legacy peer at `address` lists of those that are dead. */
   of(listed: readonly PeerRecord[], address: string): PeerRecord[] {
     const wrong = listed.filter(
       (record) =>
         !record.deleted &&
         record.address !== address &&
-        !mayBeOriginals(record) &&
+        !mayBeLegacy(record) &&
         record.version < MAX_VERSION_ON_WIRE &&
         this.isOutdated(record),
     );
@@ -81,8 +81,8 @@ export class DeadCorrections {
 }
 
 function deadVersionOf({ claim, status, ceiling }: MemberEntry): number | undefined {
-  // An original that was started where one of our kind had been: what was held before is the ceiling.
-  if (mayBeOriginals(claim.record)) return ceiling < ORIGINAL_VERSION_END ? undefined : ceiling;
+  // A legacy peer that was started where one of our kind had been: what was held before is the ceiling.
+  if (mayBeLegacy(claim.record)) return ceiling < LEGACY_VERSION_END ? undefined : ceiling;
   if (status === "live") return undefined;
   // By the seed's rule one call without an answer is a failure: only a second one is told to others.
   return status === "left" ? claim.record.version : -1;

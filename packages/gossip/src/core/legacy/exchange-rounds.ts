@@ -1,13 +1,13 @@
 // Whom this peer exchanges with, and when: with one member each period, by the seed's rule, and out of turn
-// with originals that have deleted us, or list peers of our kind that are dead.
+// with legacy peers that have deleted us, or list peers of our kind that are dead.
 
-import { mayBeOriginals } from "../base/legacy-versions.js";
+import { mayBeLegacy } from "../base/legacy-versions.js";
 import type { PeerRecord } from "../base/record.js";
 import type { Calls, PendingCall } from "./calls.js";
 import type { ExchangeAnswer } from "./legacy-messages.js";
 import type { LegacyState } from "./legacy-state.js";
 
-/** So many peers of our kind tell each original of one of them that is dead. */
+/** So many peers of our kind tell each legacy peer of one of them that is dead. */
 const REPORTERS = 4;
 
 /** Begins the exchanges with members. */
@@ -54,18 +54,18 @@ export class ExchangeRounds {
     }
   }
 
-  /** Peers of our kind are dead: a few of us look at once whether originals still list them. */
+  /** Peers of our kind are dead: a few of us look at once whether legacy peers still list them. */
   onDead(now: number): void {
     const { members, natives, random } = this.#state;
     const share = REPORTERS / (natives?.count() ?? members.liveCount + 1);
-    const originals: PeerRecord[] = [];
-    members.appendRecords(originals, (record) => !mayBeOriginals(record));
-    for (const { address } of originals) if (random() < share) this.#hurried.add(address);
+    const legacyPeers: PeerRecord[] = [];
+    members.appendRecords(legacyPeers, (record) => !mayBeLegacy(record));
+    for (const { address } of legacyPeers) if (random() < share) this.#hurried.add(address);
     this.exchangeHurried(now);
   }
 
-  /** An original has answered. One that does not list us has deleted us, and is asked again at once. */
-  onOriginal(call: PendingCall, { records, complete }: ExchangeAnswer, now: number): void {
+  /** A legacy peer has answered. One that does not list us has deleted us, and is asked again at once. */
+  onLegacyAnswer(call: PendingCall, { records, complete }: ExchangeAnswer, now: number): void {
     const { own } = this.#state;
     const { address, sentVersion } = call;
     if (records.some((record) => record.address === own.record.address)) own.onListed(address);
@@ -73,7 +73,7 @@ export class ExchangeRounds {
     this.#correct(call, records, now);
   }
 
-  /** Tells an original at once which of those that it lists are peers of our kind that are dead. */
+  /** Tells a legacy peer at once which of those that it lists are peers of our kind that are dead. */
   #correct({ address, purpose }: PendingCall, listed: readonly PeerRecord[], now: number): void {
     const { corrections, limits } = this.#state;
     if (purpose.type === "correction" || this.#calls.isInRotation(address)) return;

@@ -33,7 +33,7 @@ export class FirstHandRecords {
       return;
     }
     if (entry === undefined) {
-      this.#join(address, { record, evidence: "first-hand" }, now);
+      this.#join(address, { record, source: "first-hand" }, now);
     } else {
       this.#onOutlived(entry, call);
       members.adoptFirstHand(entry, record, call.heldVersion);
@@ -43,7 +43,7 @@ export class FirstHandRecords {
 
   /**
    * It answered an exchange, but not under the address that we dialled: a member under another name, such
-   * as an alias that a seed was given by. One that is listed stays so: it may be an original that was
+   * as an alias that a seed was given by. One that is listed stays so: it may be a legacy peer that was
    * told that it is deleted.
    */
   onUnnamed({ address, purpose }: PendingCall, now: number): void {
@@ -60,7 +60,7 @@ export class FirstHandRecords {
     const { address } = call;
     if (members.live(address) === undefined && call.purpose.type === "dial") {
       const record = members.get(address)?.claim.record ?? this.#thirdParty.candidate(address);
-      if (record !== undefined) this.#join(address, { record, evidence: "relayed" }, now);
+      if (record !== undefined) this.#join(address, { record, source: "relayed" }, now);
     }
     const entry = members.live(address);
     if (entry !== undefined) this.#onOutlived(entry, call);
@@ -85,7 +85,7 @@ export class FirstHandRecords {
   }
 
   /**
-   * An original lists itself also by what others dialled, as localhost for 127.0.0.1. Of two such
+   * A legacy peer lists itself also by what others dialled, as localhost for 127.0.0.1. Of two such
    * addresses that one is the member that somebody wrote a record for. True for the other one.
    */
   #isOtherName(address: string, record: PeerRecord, now: number): boolean {

@@ -1,4 +1,4 @@
-// The rules by which a peer lives with others, originals among them: one core with made-up time and
+// The rules by which a peer lives with others, legacy peers among them: one core with made-up time and
 // seeded chance, against a script of what the others say and do.
 
 import { describe, expect, test } from "vitest";
@@ -11,7 +11,7 @@ import { AVAILABLE } from "../membership/availability.js";
 const ALICE = "10.0.0.2:7946";
 const BOB = "10.0.0.3:7946";
 const CAROL = "10.0.0.4:7946";
-/** Peers of this project count from the seconds since 2024, originals from 0. */
+/** Peers of this project count from the seconds since 2024, legacy peers from 0. */
 const V = 60_000_000;
 const MAX_INT32 = 2 ** 31 - 1;
 const { maxVersion, maxVersionJump } = DEFAULT_LIMITS;
@@ -424,7 +424,7 @@ describe("what a member says of itself when it is dialled is true", () => {
     },
   );
 
-  test("after a fall from 7 to 0, a relayed version 8 is new", () => {
+  test("after a fall from 7 to 0, a relayed version 8 is an update", () => {
     const peer = fallen();
     const before = peer.dialsOf(ALICE);
     peer.ask(record(ALICE, 8, "relayed"));

@@ -2,7 +2,7 @@
 // do. It has no clock, timer, socket or randomness of its own. docs/SEED-DIALECT.md tells the rules.
 
 import { ECHO } from "../base/errors.js";
-import { mayBeOriginals } from "../base/legacy-versions.js";
+import { mayBeLegacy } from "../base/legacy-versions.js";
 import type { PeerInfo, PeerRecord } from "../base/record.js";
 import { CANDIDATE_BACKOFF, CHECK_BACKOFF, DEAD_BACKOFF } from "../base/timing.js";
 import { type DialFailure, SeedDials } from "../discovery/seed-dials.js";
@@ -168,7 +168,7 @@ export class Core extends LegacyView {
     this.#state.own.raiseTo(version);
   }
 
-  /** Peers of our kind are dead: a few of us look at once whether originals still list them. */
+  /** Peers of our kind are dead: a few of us look at once whether legacy peers still list them. */
   onDead(now: number): void {
     if (!this.#farewell.isBegun) this.#rounds.onDead(now);
   }
@@ -223,7 +223,7 @@ export class Core extends LegacyView {
     this.#onDialTimeout(now);
   }
 
-  /** Forgets who is dead for long, and looks whether one of the others is back. */
+  /** Forgets members that have long been dead, and looks whether one of the others is back. */
   #onReconnectTimeout(now: number): void {
     const { members, peerStatistics, timing, random } = this.#state;
     this.#reconnectAtMs = now + timing.reconnectPeriodMs;
@@ -280,8 +280,8 @@ export class Core extends LegacyView {
     }
     if (firstHand === undefined) this.#firstHand.onUnnamed(call, now);
     else this.#firstHand.onRecord(call, firstHand, now);
-    if (firstHand !== undefined && mayBeOriginals(firstHand)) {
-      this.#rounds.onOriginal(call, input, now);
+    if (firstHand !== undefined && mayBeLegacy(firstHand)) {
+      this.#rounds.onLegacyAnswer(call, input, now);
     }
     this.#onReached(call, wasLive, now);
   }
@@ -292,7 +292,7 @@ export class Core extends LegacyView {
     return complete && isOursAlone && !this.#isLive(address) && this.#calledSelfAtMs < begunAtMs;
   }
 
-  /** It is there, though its exchange failed: an original may be waiting for a silent address. */
+  /** It is there, though its exchange failed: a legacy peer may be waiting for a silent address. */
   #onPong(callId: number, now: number): void {
     const call = this.#calls.end(callId);
     if (call === undefined) return;

@@ -14,7 +14,7 @@ export type CallPurpose =
   | { readonly type: "dial" }
   /** One of a seed's addresses. */
   | { readonly type: "seed"; readonly seed: string }
-  /** Telling an original that peers of our kind are dead which it lists. */
+  /** Telling a legacy peer that peers of our kind are dead which it lists. */
   | { readonly type: "correction"; readonly records: readonly PeerRecord[] }
   /** Telling a member that we leave. */
   | { readonly type: "leave" };

@@ -23,7 +23,7 @@ function record(address: string, version: number, name = ""): PeerRecord {
 }
 
 function firstHand(of: PeerRecord): Claim {
-  return { record: of, evidence: "first-hand" };
+  return { record: of, source: "first-hand" };
 }
 
 function table(limits: Partial<Limits> = {}, base?: MemberBase) {
@@ -137,7 +137,7 @@ describe("the ceiling", () => {
     ["a fall makes the version before it the ceiling", [7, 0], 7],
     ["a second, lower fall leaves it where it is", [7, 2, 0], 7],
     ["below it, it stays", [7, 0, 6, 7], 7],
-    ["above it, it is dead", [7, 0, 8], -1],
+    ["above it, it is gone", [7, 0, 8], -1],
   ])("%s", (_, versions, ceiling) => {
     const { members } = table();
     const [first = 0, ...later] = versions;

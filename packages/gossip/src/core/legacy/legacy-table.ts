@@ -129,7 +129,7 @@ export class MemberTable {
   }
 
   /**
-   * This machine slept, or stood still, for so long. An original that is told of one that is dead lists it
+   * This machine slept, or stood still, for so long. A legacy peer that is told of one that is dead lists it
    * for ever, so each member that has not answered since then has to before others are told of it again.
    */
   onAway(forMs: number, sinceMs: number): void {
@@ -177,7 +177,7 @@ export class MemberTable {
    * member after it: what is newer than all that we held when we dialled, `askedVersion`, stays.
    */
   adoptFirstHand(held: MemberEntry, record: PeerRecord, askedVersion: number): void {
-    const claim: Claim = { record, evidence: "first-hand" };
+    const claim: Claim = { record, source: "first-hand" };
     if (comparePrecedence(claim, held.claim) === 0) return;
     const isOvertaken =
       record.version < held.claim.record.version && record.version >= askedVersion;
@@ -189,7 +189,7 @@ export class MemberTable {
 
   /** Takes a relayed record that was judged to be an update. */
   acceptRelayed(held: MemberEntry, record: PeerRecord): void {
-    this.#setClaim(this.#changeable(held), { record, evidence: "relayed" });
+    this.#setClaim(this.#changeable(held), { record, source: "relayed" });
   }
 
   /** Notes that a live member is said to have left: when it does not answer, it has. */

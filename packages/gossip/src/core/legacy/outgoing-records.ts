@@ -1,14 +1,14 @@
 // What goes out: always our own record and the live members', each of which has answered us, so
 // that nobody is sent after an address that may be silent or invented.
 
-import { mayBeOriginals, mayHaveReplaced } from "../base/legacy-versions.js";
+import { mayBeLegacy, mayHaveReplaced } from "../base/legacy-versions.js";
 import type { PeerRecord } from "../base/record.js";
 import type { MemberTable } from "./legacy-table.js";
 import type { Natives } from "./natives.js";
 
 /**
  * What goes to an address that we dial. Never its own record: only a peer itself writes that, and an
- * original would take ours for it. An address that is no live member may be the alias of any original,
+ * legacy peer would take ours for it. An address that is no live member may be the alias of any legacy peer,
  * also of one that was started where a peer of our kind has just crashed: it hears of nobody but us.
  */
 export function recordsFor(
@@ -25,10 +25,10 @@ export function recordsFor(
 }
 
 /**
- * The answer to a caller that we do not know and that sent `records`. It may be any original among
+ * The answer to a caller that we do not know and that sent `records`. It may be any legacy peer among
  * those that it sends at an older version than ours, started anew and counting from 0; what we hold of
  * these addresses is withheld, since the caller would take it for its own record. Where one of our kind
- * was there until just now, it hears of nobody but us: the other originals would tell it the same.
+ * was there until just now, it hears of nobody but us: the other legacy peers would tell it the same.
  */
 export function answerTo(
   records: readonly PeerRecord[],
@@ -38,7 +38,7 @@ export function answerTo(
 ): readonly PeerRecord[] {
   const withheld = new Set<string>();
   for (const record of records) {
-    if (!mayBeOriginals(record)) continue;
+    if (!mayBeLegacy(record)) continue;
     const held = natives?.recordOf(record.address) ?? members.live(record.address)?.claim.record;
     if (held === undefined || held.version <= record.version) continue;
     if (mayHaveReplaced(record, held)) return [own];

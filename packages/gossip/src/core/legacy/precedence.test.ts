@@ -5,8 +5,8 @@ import fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { type Claim, comparePrecedence, mergeClaims } from "./precedence.js";
 
-type Evidence = Claim["evidence"];
-type Row = readonly [version: number, evidence: Evidence, status: "live" | "deleted", name: string];
+type ClaimSource = Claim["source"];
+type Row = readonly [version: number, source: ClaimSource, status: "live" | "deleted", name: string];
 
 const MAX_INT32 = 2 ** 31 - 1;
 
@@ -37,14 +37,14 @@ const ASCENDING: readonly Row[] = [
   [MAX_INT32, "first-hand", "deleted", ""],
 ];
 
-function claimOf([version, evidence, status, name]: Row): Claim {
+function claimOf([version, source, status, name]: Row): Claim {
   const deleted = status === "deleted";
-  return { evidence, record: { address: "10.0.0.1:7946", version, deleted, name } };
+  return { source, record: { address: "10.0.0.1:7946", version, deleted, name } };
 }
 
 /** Few values of each kind, so that ties are common. */
 const claims: fc.Arbitrary<Claim> = fc.record({
-  evidence: fc.constantFrom<Evidence>("relayed", "first-hand"),
+  source: fc.constantFrom<ClaimSource>("relayed", "first-hand"),
   record: fc.record({
     address: fc.constant("10.0.0.1:7946"),
     version: fc.oneof(fc.constantFrom(0, 1, 2, MAX_INT32), fc.nat(MAX_INT32)),

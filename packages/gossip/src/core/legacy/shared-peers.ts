@@ -17,7 +17,7 @@ export class MemberBase {
     this.entries = new Map(
       records.map((record) => {
         const { address } = record;
-        return [address, newEntry(address, { record, evidence: "first-hand" })];
+        return [address, newEntry(address, { record, source: "first-hand" })];
       }),
     );
     for (const record of records) this.sum.add(record);

@@ -93,5 +93,5 @@ export class ThirdPartyRecords {
 }
 
 function newer(a: PeerRecord, b: PeerRecord): PeerRecord {
-  return mergeClaims({ record: a, evidence: "relayed" }, { record: b, evidence: "relayed" }).record;
+  return mergeClaims({ record: a, source: "relayed" }, { record: b, source: "relayed" }).record;
 }

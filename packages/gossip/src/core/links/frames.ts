@@ -75,7 +75,7 @@ export interface Links {
 }
 
 /** A member that speaks the seed dialect only did not answer the sender. */
-export interface SilentOriginal {
+export interface SilentLegacyPeer {
   readonly type: "silent-original";
   readonly address: string;
 }
@@ -102,5 +102,5 @@ export type Frame =
   | Goodbye
   | LinksRequest
   | Links
-  | SilentOriginal
+  | SilentLegacyPeer
   | Messages;

@@ -46,7 +46,7 @@ export interface LinkControlContext {
   readonly links: LinkTable;
   readonly neighbourLinks: NeighbourLinks;
   now: number;
-  readonly originals: () => readonly string[];
+  readonly legacyPeers: () => readonly string[];
   readonly addressConflict: AddressConflict;
   readonly prober: Prober;
   readonly probes: Probes;
@@ -86,7 +86,7 @@ export class LinkControl {
   }
 
   /**
-   * Seeds merge clusters, and so do those of whom originals tell us, which know no clusters; memory does
+   * Seeds merge clusters, and so do those of whom legacy peers tell us, which know no clusters; memory does
    * not. Who has members and no id has met only peers of versions that know none.
    */
   #mergesBy(purpose: LinkPurpose): boolean {
@@ -106,7 +106,7 @@ export class LinkControl {
       generation: this.#parts.table.own.generation,
       minVersion: PROTOCOL_VERSION,
       maxVersion: PROTOCOL_VERSION,
-      originals: this.#parts.originals(),
+      originals: this.#parts.legacyPeers(),
       clock: Math.floor(this.#parts.wallClock.wallMs(this.#parts.now)),
       process: this.#parts.process,
       clusterIds: this.#parts.clusterIds.all,

@@ -43,7 +43,7 @@ describe("a link", () => {
     expect(links.to(BOB)).toBeUndefined();
   });
 
-  test("that is deleted is dead, once", () => {
+  test("that is deleted is gone, once", () => {
     const links = new LinkTable(OWN, 16);
     const [one, two] = [links.addOutbound(BOB, 5), links.addOutbound(BOB, 6)];
     expect([...links.values()]).toEqual([one, two]);

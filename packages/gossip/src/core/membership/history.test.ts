@@ -28,11 +28,11 @@ test("of one member the latest are kept", () => {
   expect(times).toEqual(Array.from({ length: MAX_STEPS }, (_, index) => 100 - MAX_STEPS + index));
 });
 
-test("of too many members that with the oldest news is forgotten", () => {
+test("of too many members the one with the oldest change is forgotten", () => {
   const history = new History();
   const add = (index: number) => history.add(addressOf(index), { type: "probe-missed" }, index);
   for (let index = 0; index < MAX_SUBJECTS; index += 1) add(index);
-  // News of the first make the second the one with the oldest.
+  // A change of the first leaves the second with the oldest one.
   add(0);
   add(MAX_SUBJECTS);
   const kept = (index: number) => history.of(addressOf(index)).length;

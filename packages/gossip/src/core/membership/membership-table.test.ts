@@ -27,7 +27,7 @@ interface Setup {
   readonly changes?: TableChange[];
 }
 
-function rosterOf({ limits = {}, base, own = OWN, changes = [] }: Setup = {}): MembershipTable {
+function newTable({ limits = {}, base, own = OWN, changes = [] }: Setup = {}): MembershipTable {
   const onChange = (change: TableChange) => void changes.push(change);
   return new MembershipTable({ own, limits: { ...DEFAULT_LIMITS, ...limits }, base, onChange });
 }
@@ -102,7 +102,7 @@ describe.each([2, 9, 11, 12, 40])("of %i members", (members) => {
     const base = kind === "alone" ? undefined : new NativeBase(recordsUpTo(members));
     const random = seededRandom(members);
     for (let run = 0; run < 4; run += 1) {
-      const table = rosterOf(base === undefined ? {} : { base });
+      const table = newTable(base === undefined ? {} : { base });
       expectConsistent(table);
       for (let step = 0; step < 60; step += 1) {
         const version = table.listVersion;
@@ -117,8 +117,8 @@ describe.each([2, 9, 11, 12, 40])("of %i members", (members) => {
 
   test("with and without a shared list the same comes out", () => {
     const records = recordsUpTo(members);
-    const shared = rosterOf({ base: new NativeBase(records) });
-    const alone = rosterOf();
+    const shared = newTable({ base: new NativeBase(records) });
+    const alone = newTable();
     for (const record of records) alone.merge(record);
     const random = seededRandom(100 + members);
     for (let step = 0; step < 200; step += 1) {
@@ -136,7 +136,7 @@ describe.each([2, 9, 11, 12, 40])("of %i members", (members) => {
 
 test("a table on a shared list leaves that list, and the others on it, as they were", () => {
   const base = new NativeBase(recordsUpTo(20));
-  const [one, two] = [rosterOf({ base }), rosterOf({ base })];
+  const [one, two] = [newTable({ base }), newTable({ base })];
   const untouched = two.records();
   const random = seededRandom(7);
   for (let step = 0; step < 200; step += 1) randomStep(20, random)(one);
@@ -163,7 +163,7 @@ test("two members at one place of a ring are told apart by their addresses, on a
   );
   for (const order of [twins, twins.toReversed()]) {
     const members = [...order, ...others].map((index) => nativeRecord(addressOf(index)));
-    const shared = rosterOf({ base: new NativeBase([OWN, ...members]) });
+    const shared = newTable({ base: new NativeBase([OWN, ...members]) });
     for (const { address } of members) {
       const around = entryOf(shared, address);
       expect(shared.neighboursOf(around)).toEqual(searchedAmongAll(shared, address));
@@ -178,8 +178,8 @@ test("peers whose lists agree agree on who watches whom, whatever came to them i
   );
   const [first, second] = [records[0], records[1]];
   if (first === undefined || second === undefined) throw new Error("there are sixty");
-  const one = rosterOf({ own: first });
-  const two = rosterOf({ own: second });
+  const one = newTable({ own: first });
+  const two = newTable({ own: second });
   for (const record of records) one.merge(record);
   for (const record of records.toReversed()) {
     two.merge(nativeRecord(record.address));
@@ -200,7 +200,7 @@ test("peers whose lists agree agree on who watches whom, whatever came to them i
 describe("what changes is told", () => {
   test("with what was held and what is, listed or not", () => {
     const changes: TableChange[] = [];
-    const table = rosterOf({ changes });
+    const table = newTable({ changes });
     changes.length = 0;
     const address = addressOf(1);
     const live = nativeRecord(address);
@@ -219,7 +219,7 @@ describe("what changes is told", () => {
 
   test("when a member is out of reach, which no fingerprint shows, and when its record changes", () => {
     const changes: TableChange[] = [];
-    const table = rosterOf({ changes });
+    const table = newTable({ changes });
     const address = addressOf(1);
     const live = nativeRecord(address);
     table.merge(live);
@@ -243,7 +243,7 @@ describe("limits", () => {
     nativeRecord(addressOf(index), { status: "failed", expiresAt });
 
   test("no more live members are listed than there may be, and those that are held change on", () => {
-    const table = rosterOf({ limits });
+    const table = newTable({ limits });
     for (let index = 1; index < 10; index += 1) table.merge(nativeRecord(addressOf(index)));
     expect([table.liveCount, table.isFull]).toEqual([5, true]);
     expect(table.get(addressOf(5))).toBeUndefined();
@@ -257,7 +257,7 @@ describe("limits", () => {
   });
 
   test("one that comes back finds no room where others took its place", () => {
-    const table = rosterOf({ limits });
+    const table = newTable({ limits });
     for (let index = 1; index < 5; index += 1) table.merge(nativeRecord(addressOf(index)));
     table.merge(dead(1, 100));
     table.merge(nativeRecord(addressOf(5)));
@@ -270,7 +270,7 @@ describe("limits", () => {
   test("of too many that are dead those are forgotten that expire first, whatever their order", () => {
     const records = [dead(1, 130), dead(2, 110), dead(3, 120), dead(4, 110), dead(5, 130)];
     for (const order of [records, records.toReversed()]) {
-      const table = rosterOf({ limits });
+      const table = newTable({ limits });
       for (const record of order) table.merge(record);
       table.forgetExcess();
       expect(table.failed().sort()).toEqual([addressOf(1), addressOf(3), addressOf(5)]);
@@ -281,14 +281,14 @@ describe("limits", () => {
   });
 
   test("what was forgotten as too many is not learnt again, unless there is room", () => {
-    const table = rosterOf({ limits });
+    const table = newTable({ limits });
     for (const index of [1, 2, 3, 4, 5]) table.merge(dead(index, 100 + 10 * index));
     table.forgetExcess();
     expect(table.merge(dead(2, 120))).toBeUndefined();
     expect(table.merge(dead(1, 110))).toBeUndefined();
     expect(table.merge(dead(6, 160))).toBeDefined();
     table.forgetExcess();
-    // Of a live one it is new that it is dead, and then it is one too many.
+    // The death of a live member is an update, and then it is one too many.
     table.merge(nativeRecord(addressOf(7)));
     expect(table.merge(dead(7, 90))).toBeDefined();
     table.forgetExcess();
@@ -299,7 +299,7 @@ describe("limits", () => {
   });
 
   test("which of many stay does not depend on what was there before", () => {
-    const table = rosterOf({ limits });
+    const table = newTable({ limits });
     for (const index of [4, 5, 6, 7]) table.merge(dead(index, 100));
     table.forgetExcess();
     for (const index of [5, 6, 7]) {
@@ -311,7 +311,7 @@ describe("limits", () => {
   });
 
   test("what has expired is forgotten, and what has not is kept", () => {
-    const table = rosterOf();
+    const table = newTable();
     for (const record of [dead(1, 99), dead(2, 100), dead(3, 101)]) table.merge(record);
     table.merge(nativeRecord(addressOf(4)));
     table.forgetExpired(100);
@@ -321,7 +321,7 @@ describe("limits", () => {
   });
 
   test("its owner is never forgotten, not even after it left", () => {
-    const table = rosterOf({ limits: { maxDeadMembers: 0 } });
+    const table = newTable({ limits: { maxDeadMembers: 0 } });
     table.merge({ ...OWN, status: "left", expiresAt: 10 });
     table.forgetExpired(100);
     table.forgetExcess();

@@ -181,7 +181,7 @@ export class MembershipTable extends ReplicatedTable<MemberRecord> {
   setUnreachable(address: string, isUnreachable: boolean, reason = ""): void {
     const entry = this.get(address);
     if (entry === undefined || entry.isUnreachable === isUnreachable) return;
-    // Who is dead is not listed anyway, and dialled as one that is dead.
+    // A dead member is not listed anyway, and is dialled like other dead members.
     if (entry.record.status !== "live") return;
     const wasListed = isListed(entry);
     const own = this.#changeable(entry);

@@ -68,7 +68,7 @@ describe("a write", () => {
     );
   });
 
-  test("sends only the keys that changed, and names those that are dead", () => {
+  test("sends only the keys that changed, and names those that were removed", () => {
     const own = firstRecord(ADDRESS, { name: "a", metadata: { k: "1", l: "1", m: "1" } }, 1_000, 4);
     const { sent } = writeInfo(own, { name: "b", metadata: { k: "1", l: "2", n: "1" } });
     expect(sent).toMatchObject({ sinceVersion: 4, version: 5, name: "b", deletedKeys: ["m"] });

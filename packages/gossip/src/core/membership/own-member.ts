@@ -7,7 +7,7 @@ import { compareInfo, compareLife } from "./merge.js";
 /** The highest version and incarnation; a new generation begins where one would pass it. */
 export const MAX_COUNTER = 2 ** 30;
 
-/** So much above its last version originals may hold a peer deleted: each that finds it dead adds one. */
+/** So much above its last version legacy peers may hold a peer deleted: each that finds it dead adds one. */
 const DELETED_ABOVE = 2;
 /** No version is followed that would leave less than half of the range to write in. */
 const MAX_FORMER_VERSION = MAX_COUNTER / 2;
@@ -102,7 +102,7 @@ export function risenAbove(own: MemberRecord, claim: MemberRecord): MemberRecord
 }
 
 /**
- * The version that originals take from us where they hold an earlier boot of ours deleted, of which
+ * The version that legacy peers take from us where they hold an earlier boot of ours deleted, of which
  * `former` is the last record; undefined where ours is as high already.
  */
 export function versionAboveFormer(own: MemberRecord, former: MemberRecord): number | undefined {

@@ -145,7 +145,7 @@ describe("a request of another", () => {
     expect(served(answer(lone, first))).toEqual([first + 2]);
   });
 
-  test("is aborted when the asker cancels it, is dead, or its time is over", () => {
+  test("is aborted when the asker cancels it or dies, or its time is over", () => {
     const aborted = (end: (lone: LoneMessagesCore) => readonly MessagesEffect[]) => {
       const lone = serving();
       const [serveId] = served(lone.hear(requestOf(1, { timeoutMs: 5_000 })));

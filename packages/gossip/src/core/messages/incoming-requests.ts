@@ -167,7 +167,7 @@ export class IncomingRequests {
     if (incoming !== undefined) this.#abort(incoming, "the asker waits no longer", now);
   }
 
-  /** Who asked is dead, and nobody waits. */
+  /** The asker is dead, so nobody waits. */
   onMemberDead(address: string, now: number): void {
     for (const incoming of this.#all()) {
       if (incoming.asker === address) this.#abort(incoming, `${address} is dead`, now);

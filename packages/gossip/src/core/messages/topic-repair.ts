@@ -67,7 +67,7 @@ export class TopicRepair {
     if (held.log.firstEarly === undefined && this.#claims(held).length === 0) this.forget(held);
   }
 
-  /** Has another neighbour bring the messages of a log, since the one that did is gone. */
+  /** Has another neighbour bring the messages of a log, since the link that brought them is gone. */
   graft(held: HeldLog): void {
     let best: Claim | undefined;
     for (const link of this.#context.links.values()) {

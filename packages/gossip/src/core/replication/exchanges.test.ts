@@ -166,11 +166,11 @@ describe("what the other side lacked as it answered", () => {
   function answered(isChanged: boolean): readonly string[] {
     const { one, two } = newPair();
     for (const side of [one, two]) fill(side, 20);
-    const news = nativeRecord(addressOf(5), { version: 2 });
-    one.table.merge(news);
+    const update = nativeRecord(addressOf(5), { version: 2 });
+    one.table.merge(update);
     two.receive({ type: "probe", seq: 7, fingerprint: one.table.fingerprint }, NOW);
     // A rumor overtakes the exchange: the other side has it by now.
-    if (isChanged) two.table.merge(news);
+    if (isChanged) two.table.merge(update);
     for (const frame of two.sent.splice(0)) one.receive(frame, NOW);
     for (const frame of one.sent.splice(0)) two.receive(frame, NOW);
     for (const frame of two.sent.splice(0)) one.receive(frame, NOW);

@@ -51,7 +51,7 @@ test("one that a neighbour told us of meanwhile does not go back there", () => {
   expect(Object.keys(take(queue, [ALICE, BOB, CAROL]))).toEqual([CAROL]);
 });
 
-test("news of the same member take the place of what waits, and go to those again who knew that", () => {
+test("an update of the same member takes the place of what waits, and goes to those again who knew that", () => {
   const queue = new RumorQueue<SentRecord>(MEMBER_KIND, 10);
   queue.add(rumor(1, 1), ALICE, false, NOW);
   expect(queue.waiting(addressOf(1))?.version).toBe(1);
@@ -64,7 +64,7 @@ test("news of the same member take the place of what waits, and go to those agai
 test("when too many wait, the oldest is left to the exchanges", () => {
   const queue = new RumorQueue<SentRecord>(MEMBER_KIND, 3);
   for (const index of [1, 2, 3]) queue.add(rumor(index), undefined, false, NOW);
-  // News make a rumor the youngest.
+  // An update makes a rumor the youngest.
   queue.add(rumor(1, 2), undefined, false, NOW);
   queue.add(rumor(4), undefined, false, NOW);
   expect(queue.size).toBe(3);

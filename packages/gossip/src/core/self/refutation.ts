@@ -29,7 +29,7 @@ const FEW_JUDGES = 8;
  */
 export type ClaimKind = "passed" | "reported" | "exchanged";
 
-/** What refutation works on. */
+/** What the refutation logic needs. */
 export interface RefutationContext {
   readonly table: MembershipTable;
   readonly history: History;

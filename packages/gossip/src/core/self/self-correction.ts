@@ -65,7 +65,7 @@ export class SelfCorrection {
     this.#parts = parts;
   }
 
-  /** Raises our version: others hold us dead who know no incarnations. */
+  /** Raises our version: peers that know no incarnations hold us dead. */
   raiseVersion(version: number, now: number): void {
     const { own } = this.#parts.table;
     if (version <= own.version || version > MAX_COUNTER) return;
@@ -115,7 +115,7 @@ export class SelfCorrection {
     this.#parts.rumors.add(wholeRecord(this.#parts.table.own), undefined, false, now);
   }
 
-  /** Originals take nothing from us that is older than what they hold of an earlier boot. */
+  /** Legacy peers take nothing from us that is older than what they hold of an earlier boot. */
   riseAboveFormer(former: MemberRecord, now: number): void {
     const version = versionAboveFormer(this.#parts.table.own, former);
     if (

@@ -11,7 +11,7 @@ export interface FailureReport {
   readonly record: MemberRecord;
   /** Who told us; undefined where we found it ourselves. */
   readonly from: string | undefined;
-  /** Whether it is a declaration, and none of most watchers, even to who tells of it. */
+  /** Whether it is a declaration that even its reporter calls unconfirmed by most watchers. */
   readonly isDoubted: boolean;
   /** Why, for people. */
   readonly reason: string;

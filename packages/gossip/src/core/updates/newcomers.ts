@@ -32,7 +32,7 @@ const CANDIDATES_OF_ALL = 1 / 8;
 export interface Introduction {
   /** The member says so itself, over a link. */
   readonly isFirstHand: boolean;
-  /** Gone a short while ago, and forgotten since there were too many: others may not know that yet. */
+  /** Died a short while ago, and forgotten since there were too many: others may not know that yet. */
   readonly isGivenUp: boolean;
   /** We join just now, by who tells this. */
   readonly isJoining: boolean;

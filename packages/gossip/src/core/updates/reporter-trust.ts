@@ -16,7 +16,7 @@ interface Believed {
   readonly incarnation: number;
 }
 
-/** Who told us of declarations that were contradicted. */
+/** The reporters of declarations that were refuted. */
 export class ReporterTrust {
   /** By the member that was said to be dead. */
   readonly #believed = new Map<string, Believed>();

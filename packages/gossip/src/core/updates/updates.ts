@@ -32,7 +32,7 @@ import type { Newcomers } from "./newcomers.js";
 import type { RecordAdmission } from "./record-admission.js";
 import { ReporterTrust } from "./reporter-trust.js";
 
-/** What updates work on. */
+/** What the handling of updates needs. */
 export interface UpdatesContext {
   readonly table: MembershipTable;
   readonly newcomers: Newcomers;

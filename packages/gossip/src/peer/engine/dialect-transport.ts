@@ -57,7 +57,7 @@ export class DialectTransport implements Transport {
     const { address } = request;
     const { hasYielded, isLeaving } = this.#native;
     const left = hasYielded ? 0 : (this.#seeds.get(address) ?? 0);
-    // Where the connection is dead, another peer may be there by now, also one of another cluster. Who leaves has no
+    // Where the connection has ended, another peer may be there by now, also one of another cluster. Who leaves has no
     // time to ask, and joins nobody.
     const isKnown = left === CALLS_UNASKED || isLeaving || this.#inner.isConnectedTo(address);
     if (left > 0 && isKnown) {

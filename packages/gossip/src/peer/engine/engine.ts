@@ -330,10 +330,10 @@ export class Engine<Messages extends MessagesSide = MessagesDriver> {
     const { cluster, info, limits, timing, probeTimeoutMs } = options;
     const { random, uniqueId } = environment;
     const systemMs = startGeneration(environment.wallClockMs());
-    const originals = () => this.#bridge?.addressesForHello() ?? [];
+    const legacyPeers = () => this.#bridge?.addressesForHello() ?? [];
     const settings = { address, cluster, info, limits, timing, probeTimeoutMs, ...beginning };
     return new Node(
-      { ...settings, systemMs, originals, random, uniqueId, base, observer },
+      { ...settings, systemMs, legacyPeers, random, uniqueId, base, observer },
       this.#now,
     );
   }

@@ -15,8 +15,8 @@ import type { EngineListener, EngineSetup } from "./engine-setup.js";
 import { LegacyDriver } from "./legacy-driver.js";
 import { LegacyHistory } from "./legacy-history.js";
 
-/** Originals that a hello tells of. */
-const NAMED_ORIGINALS = 64;
+/** Legacy peers that a hello tells of. */
+const NAMED_LEGACY_PEERS = 64;
 
 /** Reaches legacy peers by their own rule. */
 export class LegacyBridge {
@@ -73,7 +73,7 @@ export class LegacyBridge {
 
   addressesForHello(): string[] {
     const live = Array.from(this.core.members("live"), ({ address }) => address);
-    return live.filter((address) => address !== this.core.address).slice(0, NAMED_ORIGINALS);
+    return live.filter((address) => address !== this.core.address).slice(0, NAMED_LEGACY_PEERS);
   }
 
   updateInfo(info: PeerInfo): void {
@@ -90,10 +90,10 @@ export class LegacyBridge {
   }
 
   /** Another told us of members that speak the seed dialect only. */
-  onOriginals(addresses: readonly string[]): void {
+  onLegacyPeers(addresses: readonly string[]): void {
     if (this.#isSeedDialectOff) return;
     const now = this.#environment.now();
-    for (const address of addresses.slice(0, NAMED_ORIGINALS)) {
+    for (const address of addresses.slice(0, NAMED_LEGACY_PEERS)) {
       if (!this.core.remembers(address)) this.core.suggestDial(address, now);
     }
     this.core.onTimeout(now);
@@ -101,12 +101,12 @@ export class LegacyBridge {
   }
 
   /** Another told us that one of them does not answer it. */
-  onSilentOriginal(address: string): void {
+  onSilentLegacyPeer(address: string): void {
     this.core.check(address, this.#environment.now());
     this.driver.drain();
   }
 
-  /** A native member is dead: originals may list it for ever unless they are told. */
+  /** A native member is dead: legacy peers may list it for ever unless they are told. */
   onNativeDead(): void {
     if (this.core.liveCount === 1) return;
     this.core.onDead(this.#environment.now());
@@ -129,7 +129,7 @@ export class LegacyBridge {
   #listener(listener: EngineListener): EngineListener {
     return {
       onCoreChanged: () => {
-        // An original that has deleted us made our version rise; the native members have to know it.
+        // A legacy peer that has deleted us made our version rise; the native members have to know it.
         const { version } = this.core.own;
         if (version > this.#native.own.version) {
           this.#native.raiseVersion(version, this.#environment.now());
@@ -152,18 +152,18 @@ export class LegacyBridge {
     };
   }
 
-  /** Who finds that an original is dead has the others look at once. */
+  /** Who finds that a legacy peer is dead has the others look at once. */
   #onMemberEvent(event: MemberEvent, listener: EngineListener): void {
     this.history.onEvent(event, this.#environment.now());
     listener.onMemberEvent(event);
     if (event.type !== "member-failed" || this.#native.lists(event.member.address)) return;
-    this.#native.tellSilentOriginal(event.member.address);
+    this.#native.tellSilentLegacyPeer(event.member.address);
     this.#drainNative();
   }
 
   #findDialect(address: string): void {
     const { now, setTimer } = this.#environment;
-    // Who keeps still does so in both dialects: originals would have it and the owner of its address outbid each other.
+    // Who keeps still does so in both dialects: legacy peers would have it and the owner of its address outbid each other.
     if (this.#native.hasYielded || this.#native.lists(address)) {
       const dialect = this.#native.hasYielded ? "unreachable" : "native";
       setTimer(() => this.#dialects.onDialect(address, dialect), 0);
@@ -189,7 +189,7 @@ export class LegacyBridge {
     };
   }
 
-  /** The native members as originals may know them: each has answered one of us. */
+  /** The native members as legacy peers may know them: each has answered one of us. */
   *#nativeRecords(): Generator<PeerRecord> {
     // They would keep a ghost for ever.
     if (this.#native.isOutOfDate(this.#environment.now())) return;

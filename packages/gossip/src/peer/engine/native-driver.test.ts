@@ -50,8 +50,8 @@ function driverAt(nowMs: number, limits = DEFAULT_LIMITS): NativeDriver<Messages
     },
     legacy: {
       onDialect: NOTHING,
-      onOriginals: NOTHING,
-      onSilentOriginal: NOTHING,
+      onLegacyPeers: NOTHING,
+      onSilentLegacyPeer: NOTHING,
       onNativeStep: NOTHING,
     },
   });

@@ -27,7 +27,7 @@ export interface NativeDriverOptions<Messages> extends DriverOptions {
   readonly limits: Limits;
   readonly legacy: Pick<
     LegacyBridge,
-    "onDialect" | "onOriginals" | "onSilentOriginal" | "onNativeStep"
+    "onDialect" | "onLegacyPeers" | "onSilentLegacyPeer" | "onNativeStep"
   >;
   readonly admission: Admission;
   readonly accounts: CallerAccounts;
@@ -123,10 +123,10 @@ export class NativeDriver<Messages extends MessagesSide> extends Driver<NodeInpu
         this.#options.legacy.onDialect(effect.address, effect.dialect);
         break;
       case "originals":
-        this.#options.legacy.onOriginals(effect.addresses);
+        this.#options.legacy.onLegacyPeers(effect.addresses);
         break;
       case "silent-original":
-        this.#options.legacy.onSilentOriginal(effect.address);
+        this.#options.legacy.onSilentLegacyPeer(effect.address);
         break;
       case "link-ready":
         this.messages.onLinkReady(effect);

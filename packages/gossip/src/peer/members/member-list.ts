@@ -88,7 +88,7 @@ export class MemberList {
   }
 
   /**
-   * A member that is known, be it gone.
+   * A known member, live or dead.
    *
    * @throws GossipError UNKNOWN_MEMBER.
    */
@@ -101,7 +101,7 @@ export class MemberList {
   }
 
   /**
-   * Takes a member that is gone off the list.
+   * Takes a member that is dead off the list.
    *
    * @throws GossipError UNKNOWN_MEMBER, or MEMBER_LIVE.
    */

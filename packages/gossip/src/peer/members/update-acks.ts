@@ -37,7 +37,7 @@ const CONCURRENCY = 1_024;
 const MOST_OF_ONE = 64;
 /** So many are asked about at once; by the time that others have their turn, most have been seen. */
 const MOST_ASKED = MOST_OF_ONE / 2;
-/** Why a member may lack the update; the others cannot tell, or are gone. */
+/** Why a member may lack the update; the others cannot tell, or are dead. */
 const LATE: ReadonlySet<string> = new Set(["timed-out", "refused", "handler-failed"]);
 
 /** The questions of one peer, and its answers. */

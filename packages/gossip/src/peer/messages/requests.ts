@@ -52,7 +52,7 @@ export interface HandlerOptions<
 export interface RequestContext {
   /** The address of the member that asks. */
   readonly from: string;
-  /** Aborted once nobody waits for the answer: the asker gave up, is gone, or its time is over. */
+  /** Aborted once nobody waits for the answer: the asker gave up, is dead, or its time is over. */
   readonly signal: AbortSignal;
 }
 

@@ -21,7 +21,7 @@ test.each<[string, (each: number) => MemberEvent]>([
     "cleared",
     (each) => ({ type: "suspicion-cleared", member, reason: `10.0.0.${each}:1 reaches it` }),
   ],
-  ["gone", (each) => ({ type: "member-failed", member, reason: `10.0.0.${each}:1 says so` })],
+  ["dead", (each) => ({ type: "member-failed", member, reason: `10.0.0.${each}:1 says so` })],
   [
     "of another cluster",
     (each) => ({

@@ -60,7 +60,7 @@ export class EngineLog {
         this.#logger.info(fields, `suspect ${address} no longer: ${event.reason}`, kind);
         break;
       case "self-refuted":
-        this.#logger.warn(fields, "others held us to be gone: we told them that we are here", kind);
+        this.#logger.warn(fields, "others held us to be dead: we told them that we are here", kind);
         break;
       case "peer-warned":
         this.#logger.warn(fields, event.message, kind);

@@ -116,7 +116,7 @@ export interface PeerStats
   readonly callsReported: Readonly<Record<CallOutcome, number>>;
   /** How far this peer distrusts its own timers: 0 is good, 8 is worst. */
   readonly healthScore: number;
-  /** How long answers took: of probes on links, and of calls in the protocol of the original. */
+  /** How long answers took: of probes on links, and of calls in the protocol of the original program. */
   readonly roundTrips: HistogramFigures;
   /**
    * How long changes of members had been on their way when they came here as rumors: the time that

@@ -147,7 +147,7 @@ export class SnapshotKeeper {
   #giveUp(): void {
     this.#dir.giveUp();
     this.#failed += 1;
-    // What comes of the write is no news any more.
+    // What comes of the write no longer matters.
     this.#hasJustFailed = true;
     const { file } = this.#dir;
     const message = `${file} is as it was before the last changes: the disk, or a thread to write with, did not come within ${LAST_WRITE_MS} ms`;

@@ -10,7 +10,7 @@ import { EXPIRY_STEP_MINUTES, mostOf } from "./promises.js";
 import type { Violate } from "./violation.js";
 
 /** What one process has found out of the members that it suspects, and declared of others. */
-interface Findings {
+interface ProbeResults {
   /** The watchers that found a suspect silent, or its port closed. */
   readonly confirmedBy: Map<string, Set<string>>;
   /** What it has just declared, and with how many watchers of how many. */
@@ -27,7 +27,7 @@ interface Findings {
 /** Checks each declaration. */
 export class DeclarationChecker implements StepObserver {
   readonly #violate: Violate;
-  readonly #results = new Map<SimPeer, Findings>();
+  readonly #results = new Map<SimPeer, ProbeResults>();
 
   constructor(violate: Violate) {
     this.#violate = violate;
@@ -71,14 +71,14 @@ export class DeclarationChecker implements StepObserver {
     );
   }
 
-  #onResult({ confirmedBy }: Findings, address: string, watcher: string, isSilent: boolean): void {
+  #onResult({ confirmedBy }: ProbeResults, address: string, watcher: string, isSilent: boolean): void {
     const watchers = confirmedBy.get(address) ?? new Set();
     if (isSilent) confirmedBy.set(address, watchers.add(watcher));
     else confirmedBy.delete(address);
   }
 
-  /** A member that answers too rarely is tried by its watchers, of which no results are told. */
-  #onDeclared(observer: SimPeer, results: Findings, address: string, reason: string): void {
+  /** A member that answers too rarely gets a link-quality check, whose results are not told. */
+  #onDeclared(observer: SimPeer, results: ProbeResults, address: string, reason: string): void {
     const others = (observer.native?.watchersOf(address) ?? []).filter(
       (watcher) => watcher !== observer.advertised,
     );
@@ -96,7 +96,7 @@ export class DeclarationChecker implements StepObserver {
     this.#violate("returns-by-itself", message, { observer: observer.address, subject: address });
   }
 
-  #of(observer: SimPeer): Findings {
+  #of(observer: SimPeer): ProbeResults {
     const held = this.#results.get(observer);
     if (held !== undefined) return held;
     const results = { confirmedBy: new Map(), declared: undefined };

@@ -47,7 +47,7 @@ export class LeaveChecker implements StepObserver {
 
   onMemberEvent(observer: SimPeer, { type, member }: MemberEvent): void {
     if (type !== "member-failed") return;
-    // Where all who heard it are gone too, nobody is left who could tell.
+    // Where all who heard it are dead too, nobody is left who could tell.
     const heardBy = this.#leaves.get(member.address) ?? [];
     if (!heardBy.some(({ peer, life }) => peer.isRunning && peer.host.life === life)) return;
     const subject = this.#sim.peerAt(member.address);

@@ -218,5 +218,5 @@ function recordOf({ address, version, status, info }: Member): PeerRecord {
 }
 
 function merge(a: PeerRecord, b: PeerRecord): PeerRecord {
-  return mergeClaims({ record: a, evidence: "relayed" }, { record: b, evidence: "relayed" }).record;
+  return mergeClaims({ record: a, source: "relayed" }, { record: b, source: "relayed" }).record;
 }

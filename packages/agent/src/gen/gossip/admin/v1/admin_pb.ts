@@ -2551,7 +2551,7 @@ export enum EventType {
   CLEARED = 4,
 
   /**
-   * The peer that is asked rose above a declaration on itself.
+   * The peer that is asked refuted a declaration about itself.
    *
    * @generated from enum value: EVENT_TYPE_REFUTED = 5;
    */
