@@ -20,7 +20,7 @@ import type { KeyMove, OwnersOptions } from "./routing/ownership.js";
 import type { SeedAttempt } from "./seeds.js";
 import type { WaitOptions } from "./waits.js";
 
-/** The methods of a {@link Peer} that change nothing. Give this type to code that is only to look. */
+/** The read-only methods of a {@link Peer}. Give this type to code that must not change the peer. */
 export class PeerView {
   readonly #runtime: PeerRuntime;
 
@@ -54,8 +54,8 @@ export class PeerView {
   }
 
   /**
-   * The members that are there, one after the other, and from then on what becomes of them. A slow reader gets of each
-   * the newest state alone.
+   * Yields each current member, and then each change. A slow reader gets only the newest state of each
+   * member.
    *
    * ```ts
    * for await (const { address, before, after } of peer.watch({ where: "role=api" })) console.log(address, after?.phase);
@@ -68,7 +68,8 @@ export class PeerView {
   }
 
   /**
-   * Resolves with the member list once it is as wanted: `peer.waitFor((members) => members.size === 3)`.
+   * Resolves with the member list once it meets the condition: `peer.waitFor((members) => members.size ===
+   * 3)`.
    *
    * @throws {@link GossipError} NOT_READY when `timeoutMs` is over; STOPPED. Whatever the signal was aborted with.
    */
@@ -80,8 +81,8 @@ export class PeerView {
   }
 
   /**
-   * Who owns that key, among the members that are ready and serve; undefined where nobody does. All members that list
-   * the same name the same owner. A member's metadata `weight` gives it more keys, or fewer.
+   * The owner of a key, among the members that are ready and serving; undefined if there is none. Peers with
+   * the same member list name the same owner. A member's metadata `weight` gives it more keys, or fewer.
    */
   owner(key: string): Member | undefined {
     return this.#runtime.ownership.owner(key);
@@ -97,12 +98,12 @@ export class PeerView {
     return this.#runtime.ownership.owner(key)?.address === this.address;
   }
 
-  /** A hash of the members that own keys: where two peers have the same, they name the same owners. */
+  /** A hash of the members that own keys. Two peers with the same epoch name the same owners. */
   get epoch(): string {
     return this.#runtime.ownership.epoch;
   }
 
-  /** The owners of these keys, and then each that has another: what to take over, and what to give up. */
+  /** Yields the owners of these keys, and then each change of owner: what to take over, and what to give up. */
   moves(options: MovesOptions): AsyncItems<KeyMove> {
     return this.#runtime.watchers.moves(options);
   }
@@ -120,12 +121,12 @@ export class PeerView {
     return this.#runtime.members.detail(address);
   }
 
-  /** Who watches that member: its neighbours in the overlay, by address. None where it is dead. */
+  /** The addresses of a member's watchers: its neighbours in the overlay. Empty for a dead member. */
   watchersOf(address: string): readonly string[] {
     return this.#watched.engine.watchersOf(address);
   }
 
-  /** This peer's own links that are there, by address. None in the protocol of the original program. */
+  /** This peer's open links, by address. The seed dialect has no links. */
   links(): readonly LinkDetail[] {
     return this.#watched.engine.linkDetails();
   }
@@ -136,9 +137,9 @@ export class PeerView {
   }
 
   /**
-   * What happens to members from now on, until the peer stops or the reader breaks off. Each call
-   * gives a reader with a queue of its own, of `limits.maxQueuedEvents`; one that is too slow loses
-   * the oldest events and is told how many.
+   * What happens to members from now on, until the peer stops or the reader ends its loop. Each call gives a
+   * reader with a queue of its own, of `limits.maxQueuedEvents`; one that is too slow loses the oldest events
+   * and is told how many.
    */
   events(options: { readonly signal?: AbortSignal } = {}): AsyncIterableIterator<PeerEvent> {
     const { signal } = knownOptions(options);
@@ -148,9 +149,9 @@ export class PeerView {
   }
 
   /**
-   * What this peer knows of that member, and why: who was asked about it, who confirmed that it is
-   * silent and who contradicted, what was decided, and when. The latest 32 steps, oldest first, of
-   * the 256 members with the latest change. Empty for one of which there is nothing to tell.
+   * What this peer knows of that member, and why: who was asked about it, who confirmed that it is silent and
+   * who contradicted, what was decided, and when. The latest 32 steps, oldest first, of the 256 members with
+   * the latest change. Empty for a member without any steps.
    */
   explain(address: string): readonly ExplainedStep[] {
     return this.#watched.engine.explain(address);

@@ -41,8 +41,8 @@ import { startListening } from "./start.js";
 import type { WaitOptions } from "./waits.js";
 
 /**
- * A running participant of a cluster: it finds the others from its seeds, exchanges what it knows
- * with the one untouched for longest once a ping period, and keeps the list of those that live.
+ * A running participant of a cluster: it finds the others from its seeds, compares its membership table with
+ * theirs, and keeps the list of live members.
  *
  * ```ts
  * const peer = await Peer.start({ address: "127.0.0.1:0", info: { name: "peer0" } });
@@ -68,11 +68,11 @@ export class Peer extends PeerView implements AsyncDisposable {
   }
 
   /**
-   * Starts a peer: resolves once it listens. It waits for the seeds with `waitForSeeds` alone.
+   * Starts a peer: resolves once it listens. It waits for the seeds only with `waitForSeeds`.
    *
-   * @throws {@link GossipError} INVALID_OPTION, INVALID_ADDRESS, INVALID_INFO, INVALID_TLS or
-   * TOO_MANY_SEEDS for options that cannot be; ADDRESS_IN_USE, LISTEN_FAILED or DATA_DIR_IN_USE for what it cannot have.
-   * Whatever the signal was aborted with.
+   * @throws {@link GossipError} INVALID_OPTION, INVALID_ADDRESS, INVALID_INFO, INVALID_TLS or TOO_MANY_SEEDS
+   * for invalid options; ADDRESS_IN_USE, LISTEN_FAILED or DATA_DIR_IN_USE when it cannot get its port or
+   * directory. Whatever the signal was aborted with.
    */
   static start(options: PeerOptions): Promise<Peer> {
     return startListening(options, (setup) => new Peer(setup));
@@ -88,8 +88,9 @@ export class Peer extends PeerView implements AsyncDisposable {
   }
 
   /**
-   * Changes this peer's info: a name, and keys of its metadata; `undefined` deletes a key, and what is not named stays.
-   * The others are told as by {@link Peer.setInfo}; with `seenBy` it resolves once they say that they have it.
+   * Changes this peer's info: a name, and keys of its metadata; `undefined` deletes a key, and keys that are
+   * left out stay. The others are told as by {@link Peer.setInfo}; with `seenBy` it resolves once they
+   * acknowledge the update.
    *
    * ```ts
    * await peer.update({ metadata: { leader: "yes" } }, { seenBy: "all", timeoutMs: 1_000 });
@@ -125,8 +126,8 @@ export class Peer extends PeerView implements AsyncDisposable {
   }
 
   /**
-   * Resolves once this peer is part of its cluster, its list is that of another member, and it takes work. With
-   * `timeoutMs` it may reject, with what its seeds said.
+   * Resolves once this peer is part of its cluster, its list matches another member's, and it takes work.
+   * With `timeoutMs` it may reject; the error says how its seeds answered.
    *
    * @throws {@link GossipError} NOT_READY, or STOPPED. Whatever the signal was aborted with.
    */
@@ -134,27 +135,28 @@ export class Peer extends PeerView implements AsyncDisposable {
     return kept(this.#runtime.readiness.ready(options));
   }
 
-  /** The application is ready too; see {@link PeerOptions.ready}. */
+  /** Marks the application as ready; see {@link PeerOptions.ready}. */
   setReady(): void {
     this.#running.readiness.setReady();
   }
 
   /**
-   * Says what keeps this process from doing its work, or, without a fault, that nothing does: as the option `health`
-   * finds out by itself. The others are told at once.
+   * Reports a fault that keeps this process from doing its work; without an argument, clears it. The option
+   * `health` does the same automatically. The others are told at once.
    *
-   * @throws {@link GossipError} INVALID_OPTION with `failureDetection: "immediate"`, which cannot tell it; STOPPED.
+   * @throws {@link GossipError} INVALID_OPTION with `failureDetection: "immediate"`, which cannot announce
+   * it; STOPPED.
    */
   setHealth(fault?: string): void {
     this.#running.readiness.setHealth(fault);
   }
 
   /**
-   * Says how a call of the application to a member ended; `gossip/grpc` and `gossip/undici` do so by themselves. A
-   * caller finds a member failing while most of its last five calls failed, and for 10 s after the last. Where most
-   * of its callers find that, and at least two, its health is `degraded` everywhere: it stays a member, and routers and
-   * {@link Peer.owner} pass it over. Does nothing for an address that is no other live member, after the peer has
-   * stopped, or with `failureDetection: "immediate"`.
+   * Reports how a call of the application to a member ended; `gossip/grpc` and `gossip/undici` do so by
+   * themselves. A caller finds a member failing while most of its last five calls failed, and for 10 s after
+   * the last. Where most of its callers find that, and at least two, its health is `degraded` everywhere: it
+   * stays a member, and routers and {@link Peer.owner} skip it. Does nothing for an address that is no other
+   * live member, after the peer has stopped, or with `failureDetection: "immediate"`.
    *
    * @throws {@link GossipError} INVALID_OPTION.
    */
@@ -163,10 +165,12 @@ export class Peer extends PeerView implements AsyncDisposable {
   }
 
   /**
-   * Takes no new work from now on: it owns no keys, and routers leave it out. It stays a member, and what it works on is
-   * not touched. The reason is told to all. With a `dataDir` it stays so over restarts, unless `untilRestart` is true.
+   * Stops taking new work: this peer owns no keys, and routers skip it. It stays a member, and running work
+   * goes on. All members learn the reason. With a `dataDir` the cordon survives restarts, unless
+   * `untilRestart` is true.
    *
-   * @throws {@link GossipError} INVALID_OPTION with `failureDetection: "immediate"`, which cannot tell it; STOPPED.
+   * @throws {@link GossipError} INVALID_OPTION with `failureDetection: "immediate"`, which cannot announce
+   * it; STOPPED.
    */
   cordon(reason = "", options: CordonOptions = {}): void {
     this.#running.readiness.cordon(reason, options);
@@ -178,13 +182,13 @@ export class Peer extends PeerView implements AsyncDisposable {
   }
 
   /**
-   * Adds an address by which the cluster is found, and dials it. Resolves once it, or for a DNS name
-   * one of its addresses, answered. The seed is dialled on for ever, also after a rejection. Who has no
-   * use for the outcome need not await it: it is logged.
+   * Adds a seed and dials it. Resolves once the seed answers, or for a DNS name one of its addresses. The
+   * peer keeps dialling the seed for ever, even after a rejection. You need not await the promise: the peer
+   * logs the outcome.
    *
-   * @throws {@link GossipError} INVALID_ADDRESS or TOO_MANY_SEEDS when it cannot be added;
-   * SEED_UNREACHABLE when it did not answer this time; STOPPED. Whatever the signal was aborted with, which ends the
-   * waiting alone.
+   * @throws {@link GossipError} INVALID_ADDRESS or TOO_MANY_SEEDS when it cannot be added; SEED_UNREACHABLE
+   * when it did not answer this time; STOPPED. Whatever the signal was aborted with, which only ends the
+   * wait.
    */
   addSeed(seed: string, options: WaitOptions = {}): Promise<void> {
     const added = this.#whileRunning(({ seeds }) => seeds.add(seed, knownOptions(options)));
@@ -198,9 +202,8 @@ export class Peer extends PeerView implements AsyncDisposable {
   }
 
   /**
-   * The links of another member, as it tells them itself when it is asked: over the link to it, or one
-   * that is opened for this alone. A few members are asked at once; the others wait for their turn.
-   * `timeoutMs` bounds that too, and is 5,000 unless given.
+   * Asks another member for its links, over the link to it or over a temporary one. The peer asks a few
+   * members at once and queues the rest. `timeoutMs` includes that wait, and defaults to 5,000.
    *
    * @throws {@link GossipError} UNKNOWN_MEMBER; CALL_UNREACHABLE for a member that is dead or cannot be
    * reached; CALL_UNSUPPORTED for one that speaks the protocol of the original program; CALL_TIMEOUT; STOPPED.
@@ -210,8 +213,8 @@ export class Peer extends PeerView implements AsyncDisposable {
   }
 
   /**
-   * Answers requests of that name, of other members and of this peer itself, until the returned function is
-   * called. Each request runs once, however often it comes.
+   * Answers requests of that name, from other members and from this peer itself, until the returned function
+   * is called. Each request runs once, however often it comes.
    *
    * ```ts
    * peer.handle("reindex", { schema, concurrency: 4 }, async (task, { from, signal }) => result);
@@ -254,9 +257,9 @@ export class Peer extends PeerView implements AsyncDisposable {
   }
 
   /**
-   * Asks the owner of a key. Where that is another by the time that the request comes there, whoever owns it then is
-   * asked, until one answers or the time is over. So no request runs twice, unless `idempotent` says that it may: then
-   * one that may have run is asked of the next owner too.
+   * Sends a request to the owner of a key. If the owner has changed when the request arrives, the peer
+   * retries with the new owner, until one answers or the time is over. No request runs twice, unless
+   * `idempotent` is set: then the peer also retries a request that may have run.
    *
    * @throws {@link GossipError} NOT_OWNER where nobody owns the key; all else as {@link Peer.request}.
    */
@@ -320,9 +323,8 @@ export class Peer extends PeerView implements AsyncDisposable {
   }
 
   /**
-   * Takes a member that failed or left off this peer's list, and as that spreads off all lists. One
-   * that lives after all comes back by itself. A member that speaks the protocol of the original program is
-   * taken off this peer's list alone.
+   * Removes a failed or left member from this peer's list and, as that spreads, from all lists. A member that
+   * is alive after all comes back by itself. A legacy peer is removed from this peer's list only.
    *
    * @throws {@link GossipError} UNKNOWN_MEMBER, MEMBER_LIVE, or STOPPED.
    */
@@ -331,9 +333,9 @@ export class Peer extends PeerView implements AsyncDisposable {
   }
 
   /**
-   * Reads the files of {@link PeerOptions.tls} again, or takes other certificates in their place. New
-   * links have them; those that stand go on until the other side's certificate ends. What cannot be used
-   * changes nothing.
+   * Rereads the files of {@link PeerOptions.tls}, or takes other certificates in their place. New links use
+   * them; existing links stay until the other side's certificate expires. Unusable certificates change
+   * nothing.
    *
    * @throws {@link GossipError} INVALID_TLS; INVALID_OPTION for a peer that was started without TLS;
    * STOPPED.
@@ -349,8 +351,8 @@ export class Peer extends PeerView implements AsyncDisposable {
   }
 
   /**
-   * Stops without a word, as a crash would look to others. Resolves when nothing is left behind: no
-   * timer, socket or pending promise. Can be called twice, and at any moment.
+   * Stops without telling the others, so that it looks like a crash to them. Resolves when no timer, socket
+   * or pending promise is left. Can be called twice, and at any moment.
    */
   stop(): Promise<void> {
     return this.#runtime.stop();

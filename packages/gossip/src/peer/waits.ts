@@ -14,7 +14,7 @@ declare global {
 
 /** How long to wait. */
 export interface WaitOptions {
-  /** Gives up waiting: the promise rejects with its reason. */
+  /** Cancels the wait: the promise rejects with the signal's reason. */
   readonly signal?: AbortSignal | undefined;
   /** How long to wait at most, in milliseconds. Default: for ever. */
   readonly timeoutMs?: number | undefined;

@@ -6,19 +6,19 @@ import { SharedRate } from "./caller-rates.js";
 import { CallerShares } from "./caller-shares.js";
 import type { Limits } from "./limits.js";
 
-/** What callers have their shares of, by its name in `peer.stats()`. */
+/** A resource that callers share, named as in `peer.stats()`. */
 export type SharedResource =
   /** Connections that others opened. */
   | "inboundConnections"
   /** Links that others opened. */
   | "inboundLinks"
-  /** Calls and links that others opened, and what came on them that is not complete. */
+  /** Bytes of incomplete inbound calls and messages, plus a fixed cost for each inbound call and link. */
   | "unfinishedBytes"
-  /** What waits on all links for their readers. */
+  /** Bytes that wait to be sent, on all links together. */
   | "unsentBytesOfAll"
-  /** Decompressed in a second. */
+  /** Bytes decompressed per second. */
   | "inflatedBytes"
-  /** Questions in a second, by what they cost. */
+  /** Requests per second, weighted by their cost. */
   | "requests";
 
 const SHARED_RESOURCES: readonly SharedResource[] = [

@@ -39,11 +39,11 @@ export type GossipErrorCode = (typeof GOSSIP_ERROR_CODES)[number];
  * have run.
  */
 export type FailureReason =
-  /** No link to the member came to be, or it is no live member. */
+  /** No link to the member could be opened, or the member is not live. */
   | "not-sent"
   /** Nothing handles requests of that name there. */
   | "no-handler"
-  /** The handler has too much to do, or does not take such a value. */
+  /** The handler is overloaded, or rejects the value. */
   | "refused"
   | "handler-failed"
   | "timed-out"
@@ -77,10 +77,10 @@ export class GossipError extends Error {
   /** What went wrong, for programs to branch on. */
   readonly code: GossipErrorCode;
 
-  /** Of a REQUEST_FAILED: why, and so whether it may have run. */
+  /** For REQUEST_FAILED: why the request failed, which also tells whether it may have run. */
   readonly reason?: FailureReason;
 
-  /** Of a request whose handler failed: the `code` of its error, where that has one. */
+  /** For a request whose handler failed: the `code` of the handler's error, if it has one. */
   readonly handlerCode?: string;
 
   constructor(code: GossipErrorCode, message: string, options: GossipErrorOptions = {}) {

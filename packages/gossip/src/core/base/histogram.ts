@@ -5,11 +5,11 @@
 export interface HistogramFigures {
   /** The upper bounds of the buckets, in milliseconds, ascending; the last bucket has none. */
   readonly boundsMs: readonly number[];
-  /** How many were in each bucket, above the bound before it; one more than there are bounds. */
+  /** The count of each bucket (not cumulative). It has one more entry than `boundsMs`. */
   readonly counts: readonly number[];
-  /** All of them together. */
+  /** The sum of all values. */
   readonly sumMs: number;
-  /** How many there were. */
+  /** The number of values. */
   readonly count: number;
 }
 

@@ -16,8 +16,9 @@ export interface Limits {
    */
   readonly maxDeadMembers: number;
   /**
-   * Members of an earlier boot, known from `dataDir`, that are looked for until they answer or expire.
-   * Default 1,024. At least 1. As many are kept for the next boot; one that answers knows the others.
+   * Members of an earlier boot, read from `dataDir`, that the peer dials until they answer or expire. Default
+   * 1,024. At least 1. It saves as many for the next boot; one member that answers is enough to find the
+   * others.
    */
   readonly maxFormerMembers: number;
   /**
@@ -42,20 +43,20 @@ export interface Limits {
    */
   readonly maxAddressLength: number;
   /**
-   * The highest version believed when it is relayed, and the highest up to which this peer raises its
-   * own above what is said of it. Default 2^30, half the range: a forged version near the end of int32
-   * then locks nobody, since there is always one above it. A higher one counts as
-   * `version-out-of-range`, and is only a reason to dial that peer.
+   * The highest relayed version that this peer accepts, and the highest to which it raises its own to refute
+   * a claim. Default 2^30, half the range: a forged version near the end of int32 then cannot lock a member
+   * out, since a higher one always exists. A higher one counts as `version-out-of-range`, and is only a
+   * reason to dial that peer.
    */
   readonly maxVersion: number;
   /**
-   * How far above the held version a relayed one is believed. Default 2^20. Beyond it the record is
-   * only a reason to dial the peer and ask it. That counts as `version-jump`.
+   * How far a relayed version may exceed the held one. Default 2^20. Beyond it the record is only a reason to
+   * dial the peer and ask it. That counts as `version-jump`.
    */
   readonly maxVersionJump: number;
   /**
    * How far ahead of the clock this peer raises its own version because a legacy peer does not list it.
-   * Default 2^28, eight years of seconds: as much as a clock that begins anew at each start can lack.
+   * Default 2^28, eight years of seconds: enough for a clock that resets at each start.
    */
   readonly maxVersionLead: number;
   /**
@@ -65,9 +66,9 @@ export interface Limits {
    */
   readonly maxExchanges: number;
   /**
-   * Dials to addresses that are not live members (heard of, dead, to be checked) under way at once.
-   * Default 16. At least 1. The rest waits. The peer dials as many again of seeds. It also bounds,
-   * while leaving, the members that are being told.
+   * Dials to addresses that are not live members (heard of, dead, to be checked) under way at once. Default
+   * 16. At least 1. The rest waits. Seeds have a separate budget of the same size. It also bounds how many
+   * members a leaving peer notifies at once.
    */
   readonly maxDials: number;
   /**
@@ -89,32 +90,30 @@ export interface Limits {
    */
   readonly maxConnections: number;
   /**
-   * Connections that others may have open towards this peer. Default 4,096. At least 1. For one more the
-   * oldest is closed on which no call has come yet; where there is none, it is closed itself.
+   * Connections that others may have open towards this peer. Default 4,096. At least 1. At the limit the peer
+   * closes the oldest connection that has made no call yet, or else the new one.
    */
   readonly maxInboundConnections: number;
   /**
-   * TLS handshakes of others with this peer under way at once. Default 256. At least 1. When there are
-   * as many, the oldest is given up and counted as `too-many` (`tlsRefused`): a sound one takes
-   * milliseconds.
+   * TLS handshakes of others with this peer under way at once. Default 256. At least 1. At the limit the peer
+   * aborts the oldest and counts it as `too-many` (`tlsRefused`): a healthy one takes milliseconds.
    */
   readonly maxHandshakes: number;
   /**
-   * Links of the native protocol, those that others opened included. Default 4,096. At least 32. In an
-   * overlay of any size some ten are used; the rest is for those who come and go. At the limit the
-   * peer refuses links of others, with the reason; of our own, only those to seeds and neighbours are
-   * opened.
+   * Links of the native protocol, those that others opened included. Default 4,096. At least 32. The overlay
+   * uses about ten at any cluster size; the rest is for short-lived links. At the limit the peer refuses
+   * links of others, with the reason; it opens its own only to seeds and neighbours.
    */
   readonly maxLinks: number;
   /**
-   * Bytes that may wait on one link for the network or for a reader. Default 4 MiB. At least 64 KiB;
-   * two of the longest records that the other limits allow always may. A link with more is closed, so
-   * that a slow reader never makes this peer's memory grow. That counts as `reader-too-slow`.
+   * Bytes that may wait on one link for the network or for a reader. Default 4 MiB. At least 64 KiB; two of
+   * the longest records that the other limits allow always fit. A link with more is closed, so that a slow
+   * reader never makes this peer's memory grow. That counts as `reader-too-slow`.
    */
   readonly maxUnsentBytes: number;
   /**
-   * Bytes that may wait on all links together. Default 64 MiB. At least 1. Beyond it the link with the most
-   * is closed, of the caller with the most.
+   * Bytes that may wait on all links together. Default 64 MiB. At least 1. Beyond it the peer closes the
+   * fullest link of the caller with the most waiting bytes.
    */
   readonly maxUnsentBytesOfAll: number;
   /**
@@ -123,9 +122,9 @@ export interface Limits {
    */
   readonly maxUnfinishedBytes: number;
   /**
-   * Bytes that are decompressed in a second for all others together, with a burst of as many. Default
-   * 32 MiB. At least 1. Once half is used up, nobody gets more than a quarter; more is dropped as
-   * `over-share`. A call over its share ends with an error.
+   * Bytes that are decompressed in a second for all others together, with a burst of as many. Default 32 MiB.
+   * At least 1. Once half is used up, no caller gets more than a quarter; more is dropped as `over-share`. A
+   * call over its share ends with an error.
    */
   readonly maxInflatedBytesPerSecond: number;
   /**
@@ -134,9 +133,9 @@ export interface Limits {
    */
   readonly maxRecordsPerFrame: number;
   /**
-   * Probes, and questions over one link in a second that cost this peer a look at a member, with a burst of
-   * as many; one that costs a pass over all records counts once for each hundred of them. Default 500. At
-   * least 1. More are dropped as `frame-too-often`; whoever asked is not answered.
+   * Probes, and requests that make this peer check a member, per link and second, with a burst of as many. A
+   * request that needs a pass over all records counts once per hundred records. Default 500. At least 1. More
+   * are dropped as `frame-too-often`; the sender gets no answer.
    */
   readonly maxRequestsPerSecond: number;
   /**
@@ -145,15 +144,15 @@ export interface Limits {
    */
   readonly maxRequestsOfAllPerSecond: number;
   /**
-   * Refuted declarations of one reporter, within ten minutes, after which what it
-   * says of live members only takes effect when they do not contradict in time. Default 4. At least 1.
-   * It bounds how often one member that lies can strike others, for the moment, from this peer's list.
-   * Each declaration that has to wait counts as `reporter-often-wrong`.
+   * Refuted declarations of one reporter within ten minutes that cost it this peer's trust. Default 4. At
+   * least 1. After that, its claims about live members take effect only if they do not refute them in time.
+   * It bounds how often a lying member can briefly remove others from this peer's list. Each declaration that
+   * has to wait counts as `reporter-often-wrong`.
    */
   readonly maxRefutedReports: number;
   /**
-   * Failure reports of one reporter that wait at once for what their subjects say. Default 1,024. At least
-   * 1. One more is dropped as `too-many-failure-reports`; the exchanges bring it again.
+   * Pending failure reports of one reporter, which wait for their subjects to refute them. Default 1,024. At
+   * least 1. One more is dropped as `too-many-failure-reports`; the exchanges bring it again.
    */
   readonly maxFailureReports: number;
   /**
@@ -167,10 +166,9 @@ export interface Limits {
    */
   readonly maxMetadataBytes: number;
   /**
-   * Bytes of the metadata of all members together; each key counts for 256 more. Default 128 MiB. At
-   * least 1. Half of it is for whoever comes first, and of the other half each of `maxMembers` has an
-   * equal share. A record that needs more is dropped as `metadata-full`, and this peer warns of it
-   * (`peer-warned`, health).
+   * Bytes of the metadata of all members together; each key counts for 256 more. Default 128 MiB. At least 1.
+   * Half of it is first come, first served; the other half is split equally among `maxMembers`. A record that
+   * needs more is dropped as `metadata-full`, and this peer warns of it (`peer-warned`, health).
    */
   readonly maxMetadataOfAllBytes: number;
   /**
@@ -190,9 +188,9 @@ export interface Limits {
    */
   readonly maxCallsPerConnection: number;
   /**
-   * Calls that one connection may begin towards us in a second, with a burst of as many. Default 2,000.
-   * At least 1. One that begins more is cut, and counted as `caller-too-fast`: each call costs far more to
-   * take than to begin. A legacy peer makes up to 1,000, and deletes for ever whoever cuts it off.
+   * Calls that one connection may begin towards us in a second, with a burst of as many. Default 2,000. At
+   * least 1. One that begins more is cut, and counted as `caller-too-fast`: each call costs far more to take
+   * than to begin. A legacy peer makes up to 1,000, and permanently deletes a peer that cuts it off.
    */
   readonly maxCallsPerSecond: number;
   /**
@@ -214,16 +212,14 @@ export interface Limits {
    */
   readonly maxPayloadBytes: number;
   /**
-   * Requests of others that are held at once: those that wait, those that are worked on, and those
-   * answered lately, whose answers are kept for askers that lost their link. Default 16,384. At least
-   * 1. More are refused. This peer's own application may have as many under way. Further ones fail as
-   * `not-sent`.
+   * Incoming requests held at once: waiting, running, or recently answered (the peer keeps answers for askers
+   * that lost their link). Default 16,384. At least 1. More are refused. This peer's own application may have
+   * as many under way. Further ones fail as `not-sent`.
    */
   readonly maxRequests: number;
   /**
-   * Those of one member. Default 2,048. At least 1. As many questions to many that one hands on go
-   * over this peer at once; each counts once for each hundred members that it goes to. More are
-   * refused.
+   * Incoming requests of one member held at once. Default 2,048. At least 1. This peer also relays as many
+   * questions at once for one member; each counts once per hundred recipients. More are refused.
    */
   readonly maxRequestsPerMember: number;
   /**

@@ -26,9 +26,9 @@ export interface PeerInfo {
   /** A name for people; empty by default, at most `limits.maxNameBytes` bytes of UTF-8. */
   readonly name: string;
   /**
-   * What else the application tells of this peer, by key. Default none. At most
-   * `limits.maxMetadataKeys` keys and `limits.maxMetadataBytes` bytes. Only the keys that changed
-   * travel. It needs the native protocol: peers of the seed dialect see the name alone.
+   * Further data about this peer, by key. Default none. At most `limits.maxMetadataKeys` keys and
+   * `limits.maxMetadataBytes` bytes. Only the keys that changed travel. It needs the native protocol: peers
+   * of the seed dialect see the name alone.
    */
   readonly metadata?: PeerMetadata | undefined;
 }

@@ -4,10 +4,10 @@
 import { DIFFERENCE_TIMEOUT_MS } from "../base/detection-timing.js";
 import type { LinkState } from "../links/link-table.js";
 
-/** How an exchange ended: what was found, or that no answer came in time, or before its link went. */
+/** How an exchange ended: with the result of the comparison, with a timeout, or with the loss of its link. */
 export type ExchangeOutcome = "same" | "different" | "whole-list" | "busy" | "unanswered";
 
-/** How many exchanges ended in which way. */
+/** The number of exchanges, by outcome. */
 export type ExchangeOutcomes = Record<ExchangeOutcome, number>;
 
 /** A probe that was sent. */

@@ -49,7 +49,7 @@ export interface IndirectProbe {
   readonly qualityCheck: number;
 }
 
-/** What a watcher found. */
+/** The result of a watcher's probe of a member. */
 export type ProbeResult = "reachable" | "silent" | "refused";
 
 /** The answer to an indirect probe. */

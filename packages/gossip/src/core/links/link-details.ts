@@ -4,17 +4,17 @@ import type { MembershipTable } from "../membership/membership-table.js";
 import type { PeerStatistics } from "../membership/peer-statistics.js";
 import type { LinkTable } from "./link-table.js";
 
-/** A link that is there, as the peer at one end of it tells. */
+/** An open link, as the peer at one end reports it. */
 export interface LinkDetail {
-  /** Who is at the other end. */
+  /** The address of the peer at the other end. */
   readonly address: string;
-  /** Whether the peer that tells opened it. */
+  /** Whether the reporting peer opened the link. */
   readonly isOutbound: boolean;
   /** Whether the two are neighbours in the overlay, and watch each other. */
   readonly isNeighbour: boolean;
-  /** How long the latest answer took of the peer at the other end; undefined before the first. */
+  /** The latest round-trip time to the other end; undefined before the first answer. */
   readonly roundTripMs: number | undefined;
-  /** How long ago something last came over it. */
+  /** The time since the link last received anything. */
   readonly silentForMs: number;
   /** Whether the latest probe was answered in time; undefined before the first. */
   readonly isLatestProbeTimely: boolean | undefined;

@@ -4,32 +4,32 @@
 import type { MetadataValue } from "../base/record.js";
 
 /**
- * - `joining`: its list does not agree with that of the others yet, or its application is not ready;
+ * - `joining`: its member list has not converged yet, or its application is not ready;
  * - `ready`: it takes work;
  * - `cordoned`: somebody wants it to take no new work.
  */
 export type MemberPhase = "joining" | "ready" | "cordoned";
 
 /**
- * - `serving`: nothing speaks against it;
+ * - `serving`: no check or report finds a fault;
  * - `not-serving`: its application's own check fails;
  * - `degraded`: most of its callers find it failing; see {@link Peer.report}.
  */
 export type MemberHealth = "serving" | "not-serving" | "degraded";
 
-/** How a call to a member ended, as far as that is the member's doing. */
+/** The outcome of a call to a member, as far as the member is responsible for it. */
 export type CallOutcome = "ok" | "failed";
 
-/** What a caller finds of the members that it calls, by their addresses. */
+/** A caller's reports on the members that it calls, by address. */
 export type CallReports = Readonly<Record<string, CallOutcome>>;
 
-/** What a member says of whether it takes work. */
+/** Whether a member takes work, as it announces that itself. */
 export interface Availability {
   readonly phase: MemberPhase;
   readonly health: MemberHealth;
   /** Why it is cordoned, does not serve, or is degraded. */
   readonly reason?: string;
-  /** What it finds of members that it or others find failing, of 16 at most. Undefined where there are none. */
+  /** Its reports on up to 16 members that it or others find failing. Undefined if there are none. */
   readonly reports?: CallReports;
 }
 

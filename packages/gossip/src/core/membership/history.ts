@@ -3,13 +3,13 @@
 import { setLatest } from "../base/latest-entries.js";
 import type { ProbeResult } from "../links/frames.js";
 
-/** It did not answer our probe in time. */
+/** The member did not answer our probe in time. */
 export interface ProbeMissed {
   /** The tag of the union. */
   readonly type: "probe-missed";
 }
 
-/** Our link to it broke. */
+/** Our link to the member broke. */
 export interface LinkBroken {
   /** The tag of the union. */
   readonly type: "link-broken";
@@ -17,7 +17,7 @@ export interface LinkBroken {
   readonly reason: string;
 }
 
-/** We began to suspect it. */
+/** We began to suspect the member. */
 export interface Suspected {
   /** The tag of the union. */
   readonly type: "suspected";
@@ -25,7 +25,7 @@ export interface Suspected {
   readonly reason: string;
 }
 
-/** We asked a watcher what it finds. */
+/** We sent a watcher an indirect probe. */
 export interface WatcherAsked {
   /** The tag of the union. */
   readonly type: "asked";
@@ -33,17 +33,17 @@ export interface WatcherAsked {
   readonly watcher: string;
 }
 
-/** A watcher told us what it found. */
+/** A watcher sent us the result of an indirect probe. */
 export interface IndirectProbeAnswered {
   /** The tag of the union. */
   readonly type: "indirect-result";
   /** The address of the watcher. */
   readonly watcher: string;
-  /** `reachable` is an ack, the others confirm. */
+  /** `reachable` is an ack; the other results confirm the suspicion. */
   readonly result: ProbeResult;
 }
 
-/** We no longer suspect it. */
+/** We no longer suspect the member. */
 export interface SuspicionCleared {
   /** The tag of the union. */
   readonly type: "cleared";
@@ -51,7 +51,7 @@ export interface SuspicionCleared {
   readonly reason: string;
 }
 
-/** We gave it up, and told the others. */
+/** We declared the member failed, and told the others. */
 export interface DeclaredFailed {
   /** The tag of the union. */
   readonly type: "declared-failed";
@@ -59,17 +59,17 @@ export interface DeclaredFailed {
   readonly reason: string;
 }
 
-/** We list it no longer, but blame ourselves: we hear from nobody. */
+/** We no longer list the member, but do not declare it failed: we hear from no peer, so the fault may be ours. */
 export interface OutOfReach {
   /** The tag of the union. */
   readonly type: "out-of-reach";
 }
 
-/** What we hold of it changed. */
+/** Our record of the member changed. */
 export interface RecordChanged {
   /** The tag of the union. */
   readonly type: "changed";
-  /** What became of it: live, failed, left, or forgotten. */
+  /** Its status: live, failed, left, or forgotten. */
   readonly status: string;
   /** Its incarnation. */
   readonly incarnation: number;
@@ -77,7 +77,7 @@ export interface RecordChanged {
   readonly by: string;
 }
 
-/** What was told of it was not taken in, and is told again: only the first time is kept. */
+/** We rejected an update about the member. The history keeps only the first of repeated rejections. */
 export interface UpdateRejected {
   /** The tag of the union. */
   readonly type: "rejected";
@@ -87,7 +87,7 @@ export interface UpdateRejected {
   readonly by: string;
 }
 
-/** It raised its incarnation against a declaration. */
+/** The member refuted a declaration by raising its incarnation. */
 export interface Refuted {
   /** The tag of the union. */
   readonly type: "refuted";
@@ -111,7 +111,7 @@ export type HistoryStep =
 
 /** A step with its time. */
 export type TimedStep = HistoryStep & {
-  /** When, in milliseconds on the peer's own clock, which begins anywhere. */
+  /** When, in milliseconds on the peer's own clock, which has an arbitrary origin. */
   readonly atMs: number;
 };
 

@@ -14,7 +14,7 @@ export type MemberStatus = "live" | "failed" | "left";
 export interface Member extends Availability {
   /** The advertised address, `host:port`: the member's identity. */
   readonly address: string;
-  /** What its owner says of it. */
+  /** The info that the member publishes. */
   readonly info: PeerInfo;
   /** Whether it is there, as far as this peer knows. */
   readonly status: MemberStatus;
@@ -23,27 +23,27 @@ export interface Member extends Availability {
 }
 
 /**
- * All that a peer knows of a member. Times are in milliseconds since 1970 by the wall clock of the
- * peer that is asked, but for `startedAtMs`.
+ * All that a peer knows of a member. Times are in milliseconds since 1970 by this peer's wall clock, except
+ * `startedAtMs`.
  */
 export interface MemberDetail extends Member {
-  /** Whether it is the peer that is asked. */
+  /** Whether the member is this peer. */
   readonly isSelf: boolean;
-  /** The protocol that the peer that is asked speaks with it. */
+  /** The protocol that this peer speaks with the member. */
   readonly dialect: "native" | "seed";
   /** Whether it is listed, but under suspicion. */
   readonly isSuspected: boolean;
   /** When its process began, by its own clock; undefined where it speaks the seed dialect. */
   readonly startedAtMs: number | undefined;
-  /** Raised by the member alone, against what is said of it; 0 in the seed dialect. */
+  /** A counter that only the member raises, to refute claims about it; 0 in the seed dialect. */
   readonly incarnation: number;
-  /** Since when the peer that is asked has known it. */
+  /** When this peer first learnt of the member. */
   readonly knownSinceMs: number;
-  /** When the peer that is asked last learnt something new of it. */
+  /** When this peer last learnt something new about the member. */
   readonly changedAtMs: number;
   /**
-   * How long its latest answer took: to a probe on a link that was there, or in the seed dialect to
-   * a whole call. Undefined before the first one.
+   * The latest round-trip time: of a probe on an open link, or of a whole call in the seed dialect. Undefined
+   * before the first answer.
    */
   readonly roundTripMs: number | undefined;
 }
@@ -55,7 +55,7 @@ export function compareDetails(a: MemberDetail, b: MemberDetail): number {
   return a.address < b.address ? -1 : 1;
 }
 
-/** Listed for the first time, or back after it failed or left. */
+/** A member is listed for the first time, or is back after it failed or left. */
 export interface MemberJoined {
   /** The tag of the union. */
   readonly type: "member-joined";
@@ -81,7 +81,7 @@ export interface MemberFailed {
   readonly reason: string;
 }
 
-/** A member left. It may be listed as failed by then: that it had said so was heard late. */
+/** A member left. If its leave arrived late, this peer may already have reported it as failed. */
 export interface MemberLeft {
   /** The tag of the union. */
   readonly type: "member-left";
@@ -90,7 +90,7 @@ export interface MemberLeft {
 }
 
 /**
- * A member does not answer this peer: it is listed until others confirm that, or it takes too long.
+ * A member does not answer this peer: it stays listed until others confirm that or the suspicion times out.
  * Ends with `suspicion-cleared`, `member-failed` or `member-left`.
  */
 export interface MemberSuspected {
@@ -112,7 +112,7 @@ export interface SuspicionEnded {
   readonly reason: string;
 }
 
-/** Others held that this peer is dead, and it rose above that. */
+/** Others held this peer dead, and it refuted that. */
 export interface SelfRefuted {
   /** The tag of the union. */
   readonly type: "self-refuted";
@@ -123,12 +123,12 @@ export interface SelfRefuted {
 }
 
 /**
- * What only people can mend:
+ * A problem that needs an operator:
  * - `clock-wrong`: this machine's clock is far from that of most others, or that of another member is;
- * - `address-taken`: another process goes by this peer's address;
+ * - `address-taken`: another process uses this peer's address;
  * - `other-cluster`: at an address that this peer knows there is now a peer of another cluster.
  * - `metadata-full`: the metadata of all members takes as much as `limits.maxMetadataOfAllBytes` allows;
- * - `generation-ahead`: another tells of a start of this peer that lies more than an hour in the future.
+ * - `generation-ahead`: another peer reports a boot of this peer more than an hour in the future.
  */
 export type PeerWarning =
   | "clock-wrong"
@@ -137,15 +137,15 @@ export type PeerWarning =
   | "metadata-full"
   | "generation-ahead";
 
-/** Something is wrong that only people can mend. Told once; it stands in {@link Peer.health} while it lasts. */
+/** A problem needs an operator. The event comes once; {@link Peer.health} shows the problem while it lasts. */
 export interface PeerWarned {
   /** The tag of the union. */
   readonly type: "peer-warned";
   /** This peer. */
   readonly member: Member;
-  /** What it is. */
+  /** The kind of problem. */
   readonly warning: PeerWarning;
-  /** The same for people, with what to do. */
+  /** A description for people, with what to do. */
   readonly message: string;
 }
 

@@ -10,7 +10,7 @@ export interface LogId {
   readonly generation: number;
 }
 
-/** What is kept of a log for who comes later. */
+/** How much of a log peers keep for later subscribers. */
 export interface Retention {
   readonly messages: number;
   readonly bytes: number;

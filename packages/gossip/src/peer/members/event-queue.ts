@@ -7,7 +7,7 @@ import type { AsyncItems } from "../async-items.js";
 export interface EventsDropped {
   /** The tag of the union. */
   readonly type: "events-dropped";
-  /** How many, the oldest of those that waited. `members()` still has the present state. */
+  /** How many events were dropped, oldest first. `members()` still has the present state. */
   readonly count: number;
 }
 

@@ -13,7 +13,7 @@ const MAX_ASK_LINKS_TIMEOUT_MS = 600_000;
 
 /** Options of {@link Peer.askLinks}. */
 export interface AskLinksOptions {
-  /** How long the answer may take, the wait for the turn included. Default 5,000; 1 to 600,000. */
+  /** How long the answer may take, including the wait in the queue. Default 5,000; 1 to 600,000. */
   readonly timeoutMs?: number | undefined;
 }
 

@@ -9,12 +9,12 @@ import { type Change, Changes } from "./coalesced-changes.js";
 import { type MemberFilter, memberPredicateOf, withWhere } from "./member-filter.js";
 import type { MemberMap } from "./member-list.js";
 
-/** What became of one member since the reader was last told: first of each that is there. */
+/** How one member changed since the reader last saw it. A reader first gets one change for each current member. */
 export interface MemberChange {
   readonly address: string;
-  /** As the reader knows it; undefined where it is new to it. */
+  /** The member as the reader last saw it; undefined if it is new to the reader. */
   readonly before: Member | undefined;
-  /** As it is; undefined where it is no more among those that are watched. */
+  /** The member as it is now; undefined if it is no longer among the watched members. */
   readonly after: Member | undefined;
 }
 
@@ -22,15 +22,15 @@ export interface MemberChange {
 export interface WatchOptions {
   /** Which members. Default: all. */
   readonly where?: MemberFilter | undefined;
-  /** Ends it. */
+  /** Ends the iteration when it is aborted. */
   readonly signal?: AbortSignal | undefined;
 }
 
 /** Options of {@link Peer.moves}. */
 export interface MovesOptions {
-  /** The keys of which it is told when they have another owner. */
+  /** The keys whose changes of owner to report. */
   readonly keys: Iterable<string>;
-  /** Ends it. */
+  /** Ends the iteration when it is aborted. */
   readonly signal?: AbortSignal | undefined;
 }
 

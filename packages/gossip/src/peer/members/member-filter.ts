@@ -13,15 +13,16 @@ export type FilteredMember = Member & {
 };
 
 /**
- * Which members are meant: a function, or text. Text compares fields with `=`, `!=`, `<`, `<=`, `>`, `>=` and
- * `in (…)`, and joins that with `and` (or a comma), `or`, `not` and brackets. The fields are `name`, `address`, `status`,
- * `phase`, `health`, `version` (the metadata key where a member has one) and `rtt` (as `5ms`); all else is a key of metadata, which `metadata.key` names too. A
- * word alone is a state: `live`, `suspected`, `failed`, `left`, `joining`, `ready`, `cordoned`, `serving`,
- * `not-serving`, `degraded`; or a key that is there.
+ * Selects members: a function, or text. Text compares fields with `=`, `!=`, `<`, `<=`, `>`, `>=` and `in
+ * (…)`, and joins that with `and` (or a comma), `or`, `not` and brackets. The fields are `name`, `address`,
+ * `status`, `phase`, `health`, `version` (the metadata key where a member has one) and `rtt` (as `5ms`); all
+ * else is a key of metadata, which `metadata.key` names too. A word alone is a state: `live`, `suspected`,
+ * `failed`, `left`, `joining`, `ready`, `cordoned`, `serving`, `not-serving`, `degraded`; or a key that is
+ * there.
  */
 export type MemberFilter = string | ((member: AskedMember) => boolean);
 
-/** A member as a filter sees it: its metadata is there, be it empty. */
+/** A member as a filter sees it: its metadata is always defined, though it may be empty. */
 export interface AskedMember extends Member {
   readonly info: PeerInfo & { readonly metadata: PeerMetadata };
 }

@@ -8,11 +8,12 @@ import type { RequestOptions, Requests } from "../messages/requests.js";
 import { Waits } from "../waits.js";
 import type { MemberMap } from "./member-list.js";
 
-/** Options of {@link Peer.update}, for those who wait until others have it. */
+/** Options of {@link Peer.update}, to wait until other members have the update. */
 export interface SeenOptions extends Pick<RequestOptions, "signal" | "timeoutMs"> {
   /**
-   * Who has to have it: all members that this peer is linked to, all members, or any so many of them. Those that fail or
-   * leave meanwhile are not waited for, nor those whose version, or protocol, cannot tell.
+   * Which members must have the update: all that this peer is linked to, all members, or a number of them.
+   * The call does not wait for members that fail or leave meanwhile, or whose version or protocol cannot
+   * acknowledge it.
    */
   readonly seenBy: "neighbours" | "all" | number;
 }

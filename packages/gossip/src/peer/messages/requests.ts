@@ -26,11 +26,11 @@ import {
   type StandardSchema,
 } from "./standard-schema.js";
 
-/** What a value is by its schema; bytes without one. */
+/** The type of a handler's task under its schema; bytes without a schema. */
 export type TaskOf<Schema> = Schema extends StandardSchema ? SchemaOutput<Schema> : Uint8Array;
-/** What a handler may return by the schema of its answers. */
+/** The type that a handler may return under its answer schema. */
 export type ResultOf<Schema> = Schema extends StandardSchema ? SchemaInput<Schema> : unknown;
-/** What an answer is by the schema that the asker gives. */
+/** The type of an answer under the asker's schema. */
 export type AnswerOf<Schema> = Schema extends StandardSchema ? SchemaOutput<Schema> : unknown;
 
 /** Options of {@link Peer.handle}. */
@@ -38,9 +38,12 @@ export interface HandlerOptions<
   Task extends StandardSchema | undefined = undefined,
   Result extends StandardSchema | undefined = undefined,
 > {
-  /** What tasks are: others are refused. Without it a handler gets their bytes, which for JSON are its text. */
+  /**
+   * The schema of tasks; the peer refuses tasks that do not match. Without it a handler gets bytes, which for
+   * JSON are its text.
+   */
   readonly schema?: Task;
-  /** What answers are; one that is not so fails. */
+  /** The schema of answers; an answer that does not match fails the request. */
   readonly answer?: Result;
   /** Requests that are worked on at once. Default 16; 1 to 65,536. */
   readonly concurrency?: number | undefined;
@@ -48,32 +51,32 @@ export interface HandlerOptions<
   readonly maxWaiting?: number | undefined;
 }
 
-/** What a handler is told beside its task. */
+/** What a handler gets beside its task. */
 export interface RequestContext {
   /** The address of the member that asks. */
   readonly from: string;
-  /** Aborted once nobody waits for the answer: the asker gave up, is dead, or its time is over. */
+  /** Aborted once nobody waits for the answer: the asker gave up or died, or the request timed out. */
   readonly signal: AbortSignal;
 }
 
-/** Answers requests. What it throws is told to the asker: the message, and the `code` where it has one. */
+/** Answers requests. If it throws, the asker gets the error's message, and its `code` if it has one. */
 export type RequestHandler<Task, Result> = (
   task: Task,
   context: RequestContext,
 ) => Result | Promise<Result>;
 
-/** Takes a handler away again; requests that it works on are still answered. */
+/** Removes a handler. Requests that it is working on still get their answers. */
 export type HandlerRemoval = (() => void) & Disposable;
 
 /** Options of {@link Peer.request}. */
 export interface RequestOptions<Result extends StandardSchema | undefined = undefined> {
-  /** What the answer has to be. Without it an answer is what was sent: bytes, or the value of its JSON. */
+  /** The schema of the answer. Without it the answer is what the handler sent: bytes, or the value of its JSON. */
   readonly answer?: Result;
-  /** Gives up, and has the handler's own signal aborted. */
+  /** Cancels the request, and aborts the handler's signal. */
   readonly signal?: AbortSignal | undefined;
   /** How long the answer may take. Default 10,000; 1 to 3,600,000. */
   readonly timeoutMs?: number | undefined;
-  /** A key whose owner alone is to run it: any other member refuses it, with NOT_OWNER. */
+  /** Only the owner of this key may run the request; any other member refuses it with NOT_OWNER. */
   readonly key?: string | undefined;
   /** With `key`: the {@link Peer.epoch} by which the owner was chosen. Default: the present one. */
   readonly epoch?: string | undefined;
@@ -129,7 +132,7 @@ interface Asked {
   onAbort(): void;
 }
 
-/** What came of a question at one member. */
+/** One member's reply to a question: an answer or a failure. */
 export type QuestionReply<Answer = unknown> =
   | {
       readonly type: "answered";
@@ -140,7 +143,7 @@ export type QuestionReply<Answer = unknown> =
   | {
       readonly type: "failed";
       readonly from: string;
-      /** Why, and so whether it may have run. */
+      /** Why the request failed, which also tells whether it may have run. */
       readonly reason: FailureReason;
       /** For people. */
       readonly message: string;

@@ -21,22 +21,25 @@ import {
 import { messageId, type Subscription, TopicSubscription } from "./subscription.js";
 import { TopicCounters, type TopicDetail, type TopicStats, topicDetail } from "./topic-stats.js";
 
-/** What a topic takes by its schema; bytes without one. */
+/** The type that a topic accepts under its schema; bytes without a schema. */
 export type PublishedValue<Schema> = Schema extends StandardSchema
   ? SchemaInput<Schema>
   : Uint8Array;
-/** What subscribers of a topic get by its schema; bytes without one. */
+/** The type that subscribers get under the topic's schema; bytes without a schema. */
 export type ReceivedValue<Schema> = Schema extends StandardSchema
   ? SchemaOutput<Schema>
   : Uint8Array;
 
 /** Options of {@link Peer.topic}. */
 export interface TopicOptions<Schema extends StandardSchema | undefined = undefined> {
-  /** What values are: others cannot be published, and subscribers are told of those that came. */
+  /**
+   * The schema of values. `publish` refuses values that do not match; subscribers are told when such a value
+   * arrives.
+   */
   readonly schema?: Schema;
   /**
-   * What each peer keeps of what this one publishes, for subscribers who come later or were away. Default 256
-   * messages, of 1 MiB in all, for 60 s; what is over any of the three is let go.
+   * How much of this peer's messages each peer keeps, for subscribers that come later or were away. Default
+   * 256 messages, of 1 MiB in all, for 60 s; peers drop what exceeds any of the three.
    */
   readonly retain?: Partial<Retention> | undefined;
 }
@@ -149,7 +152,7 @@ export class Topic<Schema extends StandardSchema | undefined = undefined> {
   }
 
   /**
-   * The messages of all members, this peer included, from the moment of this call: until the reader breaks off,
+   * The messages of all members, this peer included, from the moment of this call: until the reader stops,
    * the signal is aborted or the peer stops. Each call gives a reader of its own.
    *
    * @throws {@link GossipError} INVALID_OPTION for what is no cursor, or for too many topics; STOPPED.

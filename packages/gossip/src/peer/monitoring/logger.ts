@@ -4,13 +4,13 @@
  * Anything with pino's four methods. `fields` is for programs, `message` for people.
  */
 export interface Logger {
-  /** What happens all the time. */
+  /** Routine activity. */
   debug(fields: object, message: string): void;
-  /** What changed. */
+  /** Changes of state. */
   info(fields: object, message: string): void;
-  /** What should not be, and is dealt with. */
+  /** Problems that the peer handles. */
   warn(fields: object, message: string): void;
-  /** What is not dealt with. */
+  /** Problems that the peer cannot handle. */
   error(fields: object, message: string): void;
 }
 

@@ -8,19 +8,22 @@ import type { Seeds } from "../seeds.js";
 /** What {@link Peer.health} gives. */
 export interface PeerHealth {
   /**
-   * Whether the peer is part of a cluster now: it lists another member, or it was given no seeds, and is
-   * the first, or all others have left. False while it has found nobody though it has seeds, or has lost others that
-   * failed, from the end of its certificate on, and once it leaves or stops.
+   * Whether the peer is part of a cluster now. True if it lists another member, has no seeds and is the
+   * first, or all others have left. False if it has seeds but has found no member, or is alone because the
+   * others failed. Also false once its certificate expires, and once it leaves or stops.
    */
   readonly isJoined: boolean;
   /** Why it is not joined, and what to do; undefined where it is. */
   readonly reason?: string | undefined;
-  /** True while all others that it listed have failed, or it is cut off from them: it goes on by itself. Else undefined. */
+  /**
+   * True while all members that it listed have failed or are out of reach, so that it runs alone. Otherwise
+   * undefined.
+   */
   readonly isCutOff?: boolean;
   /**
-   * What is wrong now that only people can mend, and what to do: this machine's clock is far from that of
-   * most others, another process goes by this peer's address, or a peer of another cluster is met at
-   * an address that was a member's. Undefined where nothing is.
+   * Current problems that need an operator, with what to do: this machine's clock is far from that of most
+   * others, another process uses this peer's address, or a peer of another cluster answers at a former
+   * member's address. Undefined if there are none.
    */
   readonly warnings?: readonly string[] | undefined;
   /** How far it distrusts its own timers, as in Lifeguard: 0 is good, 8 is worst. */

@@ -13,7 +13,7 @@ import type { TlsFigures } from "../security/tls-reload.js";
 import type { SnapshotFigures } from "../storage/snapshot-saving.js";
 import type { FrameCounts } from "./frame-counters.js";
 
-/** What is kept in a bounded number. */
+/** The name of a bounded queue or store. */
 export type QueueName =
   | SharedResource
   | "members"
@@ -23,11 +23,11 @@ export type QueueName =
   | "links"
   | "rumors"
   | "connections"
-  /** Bytes that wait on one link; those of the link with the most. */
+  /** Bytes that wait on the link with the longest queue. */
   | "unsentBytes"
-  /** Topics that messages are kept of; those that the application has opened may be more than the limit. */
+  /** Topics with held messages. Topics that the application opened may take this above the limit. */
   | "topics"
-  /** What all messages that are kept take, in bytes. */
+  /** The size of all held messages, in bytes. */
   | "retainedBytes"
   /** Requests of this peer's own application that are under way. */
   | "ownRequests"
@@ -35,14 +35,14 @@ export type QueueName =
   | "heldRequests"
   /** Requests of others that this peer has passed on. */
   | "relayedRequests"
-  /** Events that wait for a reader of `events()`; those of the slowest. */
+  /** Events that wait for the slowest reader of `events()`. */
   | "events";
 
-/** How full something is. */
+/** How full a queue is. */
 export interface QueueFill {
-  /** How much is in it. */
+  /** Its current size. */
   readonly length: number;
-  /** How much there may be. */
+  /** Its maximum size. */
   readonly limit: number;
 }
 
@@ -50,7 +50,7 @@ export interface QueueFill {
 export interface OwnershipFigures {
   /** How often a look-up of an owner found another {@link Peer.epoch} than the look-up before it. */
   epochChanges: number;
-  /** Keys that readers of {@link Peer.moves} were told have left their owner. */
+  /** Keys that {@link Peer.moves} reported as having left their owner. */
   keysMoved: number;
   /** Requests that this peer refused with NOT_OWNER. */
   ownerRefusals: number;
@@ -106,11 +106,11 @@ export interface PeerStats
   readonly bytesIn: Readonly<FrameCounts>;
   /** See {@link bytesIn}. */
   readonly bytesOut: Readonly<FrameCounts>;
-  /** How the exchanges over links ended that this peer began. */
+  /** Exchanges over links that this peer began, by outcome. */
   readonly exchanges: Readonly<ExchangeOutcomes>;
-  /** How full is what has a limit. */
+  /** How full each bounded queue is. */
   readonly queues: Readonly<Record<QueueName, QueueFill>>;
-  /** How often a caller was held back, since it used more than its share, by what of. */
+  /** How often a caller was throttled for exceeding its share, by resource. */
   readonly heldBack: Readonly<Record<SharedResource, number>>;
   /** Calls that {@link Peer.report} has counted, by outcome. */
   readonly callsReported: Readonly<Record<CallOutcome, number>>;
@@ -119,9 +119,9 @@ export interface PeerStats
   /** How long answers took: of probes on links, and of calls in the protocol of the original program. */
   readonly roundTrips: HistogramFigures;
   /**
-   * How long changes of members had been on their way when they came here as rumors: the time that
-   * each peer on the way kept them, and half a round trip for each link. No two clocks are compared.
-   * What came by an exchange, or over a link whose round trip is not known yet, is not in it.
+   * How long rumors took to arrive: the time that each peer on the way held them, plus half a round trip for
+   * each link. It compares no clocks. It leaves out updates that came by an exchange, or over a link whose
+   * round trip is not known yet.
    */
   readonly arrivals: HistogramFigures;
   /** Events dropped because a reader of `events()` was too slow. */
@@ -133,9 +133,9 @@ export interface PeerStats
    * descriptor is left, the platform closes them unseen.
    */
   readonly connectionsNotAccepted: number;
-  /** How often something was not taken in by a fault of this package. */
+  /** How often a bug in this package kept the peer from processing input. */
   readonly faults: number;
-  /** How often something that others sent was not taken in, by reason. */
+  /** How often the peer rejected input from others, by reason. */
   readonly rejected: Readonly<Record<RejectionReason, number>>;
 }
 

@@ -4,7 +4,7 @@ import { isIP } from "node:net";
 import { thrownCode, thrownText } from "../../core/base/thrown.js";
 import type { NameSources } from "../../transport/name-resolver.js";
 
-/** Gives the IP addresses of a host name; one that it does not know has none, or a rejection says why. */
+/** Resolves a host name to IP addresses. For an unknown name it returns none, or rejects with the reason. */
 export type Lookup = (name: string) => Promise<readonly string[]>;
 
 type OnEnd = (addresses: readonly string[], code: string | undefined) => void;

@@ -63,16 +63,16 @@ export interface PeerOptions {
    */
   readonly info?: PeerInfo | undefined;
   /**
-   * Addresses by which the cluster is found. Default none. `host:port`; a DNS name with several
-   * addresses means all of them, looked up anew at each try. They are dialled at once and for ever,
-   * with back-off and jitter; `start` does not wait for them.
+   * Addresses through which the peer finds the cluster. Default none. `host:port`; a DNS name with several
+   * addresses means all of them, looked up anew at each try. They are dialled at once and for ever, with
+   * back-off and jitter; `start` does not wait for them.
    */
   readonly seeds?: readonly string[] | undefined;
   /**
-   * The name of the cluster. Default `""`. At most 256 bytes of UTF-8. Peers of different clusters
-   * refuse each other's links, with the reason, so that a wrong address cannot make two clusters one.
-   * The seed dialect has no place for it, so a name turns that dialect off: peers that speak nothing
-   * else are then neither dialled nor answered.
+   * The name of the cluster. Default `""`. At most 256 bytes of UTF-8. Peers of different clusters refuse
+   * each other's links, with the reason, so that a wrong address cannot merge two clusters. The seed dialect
+   * has no place for it, so a name turns that dialect off: peers that speak nothing else are then neither
+   * dialled nor answered.
    */
   readonly cluster?: string | undefined;
   /**
@@ -84,45 +84,46 @@ export interface PeerOptions {
    */
   readonly tls?: TlsOptions | undefined;
   /**
-   * IP addresses and networks (`127.0.0.0/8`) that this peer has to do with. Default all. None other may
-   * connect, none other is dialled, and what others tell of members at other IP addresses is dropped. It must hold every peer of the cluster; a list is no proof of who
-   * somebody is, which {@link PeerOptions.tls} is.
+   * IP addresses and networks (`127.0.0.0/8`) that this peer may talk to. Default all. The peer accepts and
+   * dials no others, and drops records of members at other IP addresses. It must hold every peer of the
+   * cluster; the list does not authenticate peers, as {@link PeerOptions.tls} does.
    */
   readonly allowedAddresses?: readonly string[] | undefined;
   /**
-   * Decides whether to link with a peer that says who it is. Default: with all of the cluster. It is called
-   * for each new link, must answer at once with true or false, and one that throws refuses. What is
-   * refused here may still be listed when others tell of it, so give all peers the same rule. It turns the seed dialect
-   * off, in which nobody says who it is.
+   * Decides whether to link with a peer, given the identity that it claims. Default: with all of the cluster.
+   * It is called for each new link, must answer at once with true or false, and refuses the link if it
+   * throws. A refused peer may still be listed when others report it, so give all peers the same rule. It
+   * turns the seed dialect off, in which callers do not identify themselves.
    */
   readonly allow?: ((candidate: LinkCandidate) => boolean) | undefined;
   /**
    * What the network between the peers is like, from which other options derive. Default `"lan"`:
-   * `pingPeriodMs` 1,000 and `probeTimeoutMs` 500. `"wan"`: 5,000 and 3,000, for peers far apart.
-   * `"local"`: 1,000 and 200, for peers on one machine. Options that are given themselves win.
+   * `pingPeriodMs` 1,000 and `probeTimeoutMs` 500. `"wan"`: 5,000 and 3,000, for peers far apart. `"local"`:
+   * 1,000 and 200, for peers on one machine. Explicit options override the profile.
    */
   readonly profile?: Profile | undefined;
   /**
-   * How long a member may take to answer a probe, in milliseconds. Default 500, or by the profile.
-   * From 10 to 60,000. Then others are asked about it, and it is suspected for one ping period, or
-   * for twice as long, with the confirmation of most of its watchers, and for up to eight without. Shorter finds vanished
-   * hosts sooner, and asks more often in vain. It should be well above the round-trip time.
+   * How long a member may take to answer a probe, in milliseconds. Default 500, or by the profile. From 10 to
+   * 60,000. After that the peer sends indirect probes and suspects the member: for one ping period, or twice
+   * as long, if most of its watchers confirm, and for up to eight if they do not. Shorter finds vanished
+   * hosts sooner, and causes more needless indirect probes. It should be well above the round-trip time.
    */
   readonly probeTimeoutMs?: number | undefined;
   /**
-   * How a member that does not answer is judged. Default `"suspicion"`: the native protocol, in which
-   * a member is given up when most of those who watch it find it silent; with peers that speak the
-   * seed dialect only, its own rule. `"immediate"`: the seed's rule and dialect with everyone: an
-   * exchange and then a ping without an answer, and it has failed. Simple, at the price of a false
-   * alarm when a peer is merely slower than its timeouts, and of a cost that grows with the cluster. Clusters that meet
-   * become one, and nobody is told of two processes at one address.
+   * How a member that does not answer is judged. Default `"suspicion"`: the native protocol, which declares a
+   * member failed when most of its watchers find it silent; peers that speak only the seed dialect are judged
+   * by that dialect's rule. `"immediate"`: the seed's rule and dialect with everyone: a member has failed
+   * once it misses an exchange and then a ping. Simple, at the price of a false alarm when a peer is merely
+   * slower than its timeouts, and of a cost that grows with the cluster. Clusters that meet merge, and two
+   * processes at one address cause no warning.
    */
   readonly failureDetection?: FailureDetection | undefined;
   /**
-   * Where links, probes and the membership run. Default `"main"`: in the thread that starts the peer, so others declare it
-   * failed when the application blocks the event loop for seconds. `"worker"`: in a thread of their own. A blocked
-   * application then stays a member, and is told of as `not-serving`. It costs some 20 MB, and does not go with `allow`,
-   * `lookup`, `failureDetection: "immediate"`, or a bundle that contains this package.
+   * Where links, probes and the membership run. Default `"main"`: in the thread that starts the peer, so
+   * others declare it failed when the application blocks the event loop for seconds. `"worker"`: in a thread
+   * of their own. A blocked application then stays a member, and is reported as `not-serving`. It costs some
+   * 20 MB, and does not go with `allow`, `lookup`, `failureDetection: "immediate"`, or a bundle that contains
+   * this package.
    */
   readonly detector?: "main" | "worker" | undefined;
   /**
@@ -137,29 +138,29 @@ export interface PeerOptions {
    */
   readonly pingTimeoutMs?: number | undefined;
   /**
-   * How long a member that failed or left is remembered, and now and then dialled again, in
-   * milliseconds. Default 86,400,000 (a day). From 1,000 to 2,147,483,647. The native protocol rounds
-   * it up to ten minutes. Longer lets it be found again after a longer absence by others than its
-   * seeds.
+   * How long a member that failed or left is remembered, and now and then dialled again, in milliseconds.
+   * Default 86,400,000 (a day). From 1,000 to 2,147,483,647. The native protocol rounds it up to ten minutes.
+   * Longer lets peers other than its seeds find it again after a longer absence.
    */
   readonly deadRetentionMs?: number | undefined;
   /**
-   * The longest time that `leave` spends on telling the others, in milliseconds. Default 5,000. From
-   * 0 to 600,000. Those not told find out by their own exchanges.
+   * The longest time that `leave` spends on telling the others, in milliseconds. Default 5,000. From 0 to
+   * 600,000. Members that it does not reach find out by their own exchanges.
    */
   readonly leaveTimeoutMs?: number | undefined;
   /**
    * A directory in which this peer keeps the members that it knows, and the numbers of its own record.
-   * Default none. At most 90 bytes as an absolute path, made if it is not there; each peer needs one of
-   * its own, and so does each worker of a cluster of processes. A peer that was restarted looks there for
-   * members besides its seeds, and what it says of itself is newer than before also after its clock was
-   * set back. What cannot be read or written is logged, and stops nothing.
+   * Default none. At most 90 bytes as an absolute path, made if it is not there; each peer needs one of its
+   * own, and so does each worker of a cluster of processes. A restarted peer dials these members besides its
+   * seeds, and its record stays newer than the old one even if its clock was set back. Read and write errors
+   * are logged, and do not stop the peer.
    */
   readonly dataDir?: string | undefined;
   /**
-   * Who says when this peer takes work. Default: it does from the start. `"auto"`: once it is part of its cluster and
-   * its list is that of another member; until then its phase is `joining`, and it owns no keys. `"manual"`: once
-   * {@link Peer.setReady} was called, too. Give it to all peers that own keys or are routed to.
+   * When this peer begins to take work. Default: it does from the start. `"auto"`: once it is part of its
+   * cluster and its list matches another member's; until then its phase is `joining`, and it owns no keys.
+   * `"manual"`: once {@link Peer.setReady} was called, too. Give it to all peers that own keys or are routed
+   * to.
    */
   readonly ready?: ReadyMode | undefined;
   /**
@@ -168,13 +169,13 @@ export interface PeerOptions {
    */
   readonly health?: HealthCheckOptions | undefined;
   /**
-   * Members that have to be ready before anybody owns a key. Default 1. From 1 to 1,000,000. So the first to come up
-   * does not take everything.
+   * Members that have to be ready before any member owns a key. Default 1. From 1 to 1,000,000. It keeps the
+   * first member that starts from taking all keys.
    */
   readonly minMembers?: number | undefined;
   /**
-   * Whether `start` waits until this peer is part of a cluster, as one of its seeds has to answer for. Default false: it
-   * resolves once it listens. {@link PeerOptions.signal} gives it up.
+   * Whether `start` waits until this peer is part of a cluster, which needs an answer from one of its seeds.
+   * Default false: it resolves once it listens. {@link PeerOptions.signal} cancels the wait.
    */
   readonly waitForSeeds?: boolean | undefined;
   /**
@@ -187,7 +188,7 @@ export interface PeerOptions {
    * anew for each connection, so it should remember what it found for a while.
    */
   readonly lookup?: Lookup | undefined;
-  /** Gives up the start, which then rejects with its reason. Once the peer has started it means nothing. */
+  /** Cancels the start, which then rejects with the signal's reason. It has no effect once the peer has started. */
   readonly signal?: AbortSignal | undefined;
   /** Bounds on what is taken in, kept and done at once. Default {@link DEFAULT_LIMITS}. */
   readonly limits?: Partial<Limits> | undefined;

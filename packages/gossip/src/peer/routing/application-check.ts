@@ -6,12 +6,13 @@ import { WakeUp, type WakeUpEnvironment } from "../engine/wake-up-timer.js";
 /** The application's own check; see {@link PeerOptions.health}. */
 export interface HealthCheckOptions {
   /**
-   * Whether this process can do its work: it throws, rejects or gives false where it cannot; a text is the reason.
+   * Checks whether this process can do its work. If it cannot, the check throws, rejects or returns false; a
+   * text is the reason.
    */
   readonly check: () => unknown;
   /** From the end of one check to the next, in milliseconds. Default 1,000. From 10 to 3,600,000. */
   readonly intervalMs?: number | undefined;
-  /** How long one may take. Default 1,000. From 10 to 600,000. Then the peer says that it does not serve. */
+  /** How long one check may take. Default 1,000. From 10 to 600,000. After that the peer reports `not-serving`. */
   readonly timeoutMs?: number | undefined;
 }
 

@@ -9,7 +9,7 @@ import type { WaitOptions } from "../waits.js";
 /** Options of {@link Peer.requestOwner}. */
 export interface OwnerRequestOptions<Result extends StandardSchema | undefined = undefined>
   extends Omit<RequestOptions<Result>, "key" | "epoch"> {
-  /** Whether it may run twice: then one of which nobody knows whether it ran is asked of the next owner. */
+  /** Whether the request may run twice. If so, the peer retries a request that may have run with the next owner. */
   readonly idempotent?: boolean | undefined;
 }
 

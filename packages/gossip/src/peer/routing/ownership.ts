@@ -16,16 +16,16 @@ export interface OwnersOptions {
   readonly count?: number | undefined;
   /** Among which members. Default: all that are ready and serve. */
   readonly where?: MemberFilter | undefined;
-  /** A key of metadata: those with different values of it first, as for copies in several zones. */
+  /** A metadata key. Members with different values of it come first, as for copies in several zones. */
   readonly spread?: string | undefined;
 }
 
-/** A key that has another owner. */
+/** A key whose owner changed. */
 export interface KeyMove {
   readonly key: string;
-  /** The address of who owned it; undefined where nobody did. */
+  /** The address of the previous owner; undefined if there was none. */
   readonly from: string | undefined;
-  /** The address of who owns it; undefined where nobody does. */
+  /** The address of the new owner; undefined if there is none. */
   readonly to: string | undefined;
 }
 

@@ -8,7 +8,7 @@ import type { CordonFile } from "../storage/cordon-file.js";
 import { type WaitOptions, Waits } from "../waits.js";
 import { HealthCheck, type HealthCheckOptions } from "./application-check.js";
 
-/** Who says when a peer is ready; see {@link PeerOptions.ready}. */
+/** When a peer becomes ready; see {@link PeerOptions.ready}. */
 export type ReadyMode = "auto" | "manual";
 
 /** Options of {@link Peer.cordon}. */

@@ -16,11 +16,11 @@ export type TlsSource = string | Uint8Array;
 
 /** Certificates for both directions; see {@link PeerOptions.tls}. */
 export interface TlsOptions {
-  /** The authorities that are trusted: one, or several while one takes the place of another. */
+  /** The trusted certificate authorities: one, or several during a rotation. */
   readonly ca: TlsSource | readonly TlsSource[];
-  /** This side's own certificate, with those between it and the authority after it. */
+  /** This peer's certificate, followed by any intermediate certificates. */
   readonly cert: TlsSource;
-  /** The private key of it. */
+  /** The certificate's private key. */
   readonly key: TlsSource;
 }
 

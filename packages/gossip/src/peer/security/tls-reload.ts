@@ -19,9 +19,9 @@ import { readTls, type TlsOptions, tlsWarning } from "./tls-files.js";
 /** Lines about handshakes in a second; what is not logged is still counted. */
 const MAX_LINES_PER_SECOND = 10;
 
-/** The figures of it. */
+/** A peer's TLS figures. */
 export interface TlsFigures {
-  /** When this peer's own certificate ends, in milliseconds since 1970; undefined without TLS. */
+  /** When this peer's own certificate expires, in milliseconds since 1970; undefined without TLS. */
   readonly certificateExpiresAt: number | undefined;
   /** TLS handshakes that this peer refused, by cause. */
   readonly tlsRefused: Readonly<Record<TlsRefusalCause, number>>;
