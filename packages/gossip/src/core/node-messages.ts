@@ -1,4 +1,4 @@
-// What goes into the native core and what comes out of it.
+// The inputs and effects of the native core.
 
 import type { Rejection } from "./base/rejection.js";
 import type { SeedLookup, SeedResolved } from "./discovery/seed-dials.js";

@@ -1,4 +1,4 @@
-// What a node is made from.
+// The options of a node.
 
 import type { Limits } from "./base/limits.js";
 import type { Random } from "./base/random.js";

@@ -1,4 +1,4 @@
-// What can be asked of a node: its members, its links, and how it is.
+// Read-only queries of a node: its members, its links and its health.
 
 import type { NodeCounters } from "./base/counters.js";
 import type { Fingerprint } from "./base/fingerprint.js";

@@ -1,5 +1,4 @@
-// Where functions of the application are called: what one throws, or rejects with, ends here, and is
-// counted.
+// Calls the application's functions. It catches and counts what they throw or reject with.
 
 import { thrownText } from "../core/base/thrown.js";
 import { type KindLogger, type Logger, SILENT_LOGGER } from "./monitoring/logger.js";

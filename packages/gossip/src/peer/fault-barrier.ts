@@ -1,5 +1,4 @@
-// Between the outside and the peer: a fault of ours in taking in what another sent ends that call or
-// that link, and never the process.
+// Contains our own bugs in handling input: an exception ends that call or link, never the process.
 
 import { thrownStack } from "../core/base/thrown.js";
 import type {

@@ -1,4 +1,5 @@
-// Who is told of each step of a peer at once, before its application is: the checkers of the simulator.
+// An observer that sees each step of a peer at once, before the application does. The simulator's checkers use
+// it.
 
 import type { PeerInfo } from "../core/base/record.js";
 import type { RecordChange } from "../core/legacy/legacy-table.js";

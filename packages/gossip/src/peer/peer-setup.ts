@@ -1,4 +1,4 @@
-// What a peer is made from, and what there is once it is.
+// The inputs for building a peer, and the parts that result.
 
 import { CallerAccounts } from "../core/base/caller-accounts.js";
 import type { Beginning } from "../core/discovery/snapshot.js";

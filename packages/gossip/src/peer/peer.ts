@@ -1,4 +1,4 @@
-// The public face: a running participant, as an application holds it.
+// The public class `Peer`: a running participant, as an application holds it.
 
 /// <reference lib="esnext.disposable" preserve="true" />
 

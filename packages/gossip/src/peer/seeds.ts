@@ -1,4 +1,4 @@
-// The seeds of a peer: what came of the latest attempt at each, and who waits for an answer.
+// Tracks a peer's seeds: the outcome of the latest attempt at each, and the callers that wait for an answer.
 
 import { GossipError } from "../core/base/errors.js";
 import { SEED_BACKOFF } from "../core/base/timing.js";

@@ -1,4 +1,4 @@
-// Starts a peer on a real network: it listens, and finds out what an earlier boot left.
+// Starts a peer on a real network: it listens, and loads the state of an earlier boot.
 
 import { once } from "node:events";
 import { GossipError, type GossipErrorCode } from "../core/base/errors.js";

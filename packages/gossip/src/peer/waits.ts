@@ -1,4 +1,4 @@
-// Waiting until something is so: for a while, until a signal says otherwise, or until the peer stops.
+// Waits for a condition, until a timeout, an abort signal or the stop of the peer.
 
 import { GossipError } from "../core/base/errors.js";
 import { MAX_TIMER_MS } from "../transport/platform-timers.js";

@@ -1,4 +1,4 @@
-// Which IP addresses a peer has to do with: only those may connect, and only those are dialled.
+// The IP addresses that a peer may talk to: only those may connect, and only those are dialled.
 
 import { BlockList, isIP, isIPv6 } from "node:net";
 import { bareIp, parseAddress } from "../core/base/address.js";

@@ -1,5 +1,5 @@
-// A timer for a time of day, such as the end of a certificate: it goes by the clock also when that is
-// set, and when the time is further away than a timer can wait. It keeps no process alive.
+// A timer for a wall-clock time, such as the expiry of a certificate. It follows the clock when that is set,
+// and can wait longer than a plain timer. It does not keep the process alive.
 
 import { clearTimeout, setTimeout } from "./platform-timers.js";
 

@@ -1,4 +1,4 @@
-// The messages of one call as they come in: so many are kept, and so many bytes; the rest is counted.
+// Collects the incoming messages of one call, up to a count and a size, and counts the rest.
 
 /**
  * The bytes that are kept of one call: room for far more than the records of a whole list, and an

@@ -1,4 +1,4 @@
-// The place that a connection of another takes among all that there may be.
+// The slot that an inbound connection takes within the limit on connections.
 
 import type { Socket } from "node:net";
 import { callerAt } from "../core/base/caller-accounts.js";

@@ -1,6 +1,6 @@
-// Connections that nobody of ours answered on: how many this peer makes in a second, in all and to one IP
-// address, and how soon again to one port. Whoever tells of addresses has them dialled, and is not to turn
-// peers against a third party with it.
+// Limits connections on which no peer answered: how many per second, in all and to one IP address, and how soon
+// again to one port. Peers dial the addresses that they hear of, so without it a liar could turn them against a
+// third party.
 
 import type { HostAndPort } from "../core/base/address.js";
 import { callerAt } from "../core/base/caller-accounts.js";

@@ -1,6 +1,6 @@
-// A TCP connection to a host that may have several addresses: they are tried one after the other, each a
-// little after the one before, and none is given up while there is time (RFC 8305). What Node does for a
-// name gives each address a quarter of a second, and then never goes back to it.
+// Opens a TCP connection to a host that may have several addresses. Attempts start staggered, and none is
+// abandoned before the deadline (RFC 8305). Node's own method gives each address a quarter of a second, and
+// never returns to it.
 
 import { connect, isIP, type Socket } from "node:net";
 import type { HostAndPort } from "../core/base/address.js";

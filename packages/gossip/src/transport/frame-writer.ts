@@ -1,5 +1,5 @@
-// The sending half of a link on gRPC: frames that are sent together leave together, no more at once
-// than the network takes soon, and the bytes that wait are counted.
+// The sending half of a gRPC link. It batches frames that are sent together, writes no more at once than the
+// network can take soon, and counts the bytes that wait.
 
 import { queueMicrotask } from "./platform-timers.js";
 /** How long the rest of a link may take once one side has closed it. */

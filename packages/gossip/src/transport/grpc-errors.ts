@@ -1,4 +1,4 @@
-// What gRPC and the operating system say of a failure, as a GossipError that says what to do.
+// Turns failures of gRPC and of the operating system into a GossipError that says what to do.
 
 import { parseAddress } from "../core/base/address.js";
 import { GossipError, type GossipErrorCode } from "../core/base/errors.js";

@@ -1,5 +1,5 @@
-// Messages as gRPC puts them on a stream: a flag, a length, and the bytes. Written, and read again
-// from whatever pieces HTTP/2 brings them in.
+// gRPC's message framing: a flag, a length, and the bytes. Writes messages, and reassembles them from HTTP/2's
+// chunks.
 
 import { gunzipSync, inflateSync } from "node:zlib";
 import { ANY_INFLATION, type Inflation } from "../core/base/caller-accounts.js";

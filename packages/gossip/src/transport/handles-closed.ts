@@ -1,4 +1,4 @@
-// The end of closing: Node closes a socket or a server a little after it is told to.
+// Waits until handles are closed: Node closes a socket or a server a little after it is told to.
 
 import { nextTurn } from "./platform-timers.js";
 

@@ -1,5 +1,5 @@
-// A call that another makes to us: takes in its messages for a bounded time, has it answered, and
-// sends the answer, for a bounded time too, no faster than it is read.
+// An inbound call: reads its messages, gets the answer, and sends it no faster than the caller reads. Reading
+// and sending each have a time limit.
 
 import { Inbox } from "./call-inbox.js";
 import type { InboundConnection } from "./inbound-connection.js";

@@ -1,5 +1,5 @@
-// A connection that another made to us: how many calls it has under way, and when to let go of it.
-// Whatever the other side does or leaves undone, it ends in bounded time.
+// An inbound connection: counts its calls under way, and decides when to close it. It ends in bounded time,
+// whatever the other side does.
 
 import type { ServerHttp2Session } from "node:http2";
 import type { Socket } from "node:net";

@@ -1,6 +1,5 @@
-// The stream of a call that another makes to us, as gRPC has it on HTTP/2: messages both ways, and a
-// status at the end. It is made here, on node:http2 alone, since a link lives on it: what each frame
-// costs is what a peer at rest costs.
+// The stream of an inbound gRPC call on HTTP/2: messages both ways, and a status at the end. It uses node:http2
+// directly, since links run on it and the cost per frame is the cost of an idle peer.
 
 import type { IncomingHttpHeaders, ServerHttp2Stream } from "node:http2";
 import type { CallerShares, Holder } from "../core/base/caller-shares.js";

@@ -1,6 +1,6 @@
-// How names become addresses: by the hosts file and DNS, as the C library would, but without it. That
-// takes one of the four threads that the whole process shares for as long as DNS does not answer, can not
-// be called off, and holds up the process's end. Other sources that it may have (mDNS, NIS) are not asked.
+// Resolves names by the hosts file and DNS, as the C library would, but without it. The C library blocks one of
+// the process's four shared threads while DNS does not answer, cannot be cancelled, and delays the exit. Its
+// other sources (mDNS, NIS) are not consulted.
 
 import { Resolver } from "node:dns";
 import { NameFiles } from "./hosts-and-resolv-conf.js";

@@ -1,6 +1,6 @@
-// The timers and the clock of the platform, as they were when this file was loaded. A test of an
-// application may put doubles in their place for a while: what was set on those never comes once they
-// are taken back, and their clock jumps. What runs beside such a test takes all of them from here.
+// The platform's timers and clock, captured when this file loads. An application's test may install fake
+// timers: a timer set on those never fires once they are removed, and their clock jumps. Code that may run
+// beside such a test takes its timers from here.
 
 import { performance } from "node:perf_hooks";
 import * as timers from "node:timers";

@@ -1,5 +1,5 @@
-// How long one turn of the event loop reads what others send, and answers their calls. The rest waits for the next one,
-// so that timers, answers to probes and other links come in between.
+// Limits how long one turn of the event loop reads input and answers calls. The rest waits for the next turn,
+// so that timers, acks and other links run in between.
 
 import { monotonicMs, nextTurn } from "./platform-timers.js";
 

@@ -1,5 +1,5 @@
-// The TLS of a port: does the handshake of each connection that comes in, within a time and a number,
-// and hands on those that are secure.
+// Inbound TLS: runs the handshake of each connection, with limits on time and concurrency, and hands on the
+// secured connections.
 
 import type { X509Certificate } from "node:crypto";
 import { Socket } from "node:net";

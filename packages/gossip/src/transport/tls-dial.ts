@@ -1,5 +1,4 @@
-// The TLS of the connections that we make: with the whole check of who answers, and with the reason where
-// that fails.
+// Outbound TLS: fully verifies the peer that answers, and gives the reason when that fails.
 
 import { X509Certificate } from "node:crypto";
 import type { Socket } from "node:net";

@@ -1,4 +1,4 @@
-// What a certificate says of its holder: for which hosts it speaks, as which peer, and how long.
+// What a certificate says about its holder: its hosts, its peer addresses and its validity.
 
 import type { X509Certificate } from "node:crypto";
 import { isIP } from "node:net";

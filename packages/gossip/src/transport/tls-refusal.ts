@@ -1,4 +1,4 @@
-// Why a TLS handshake came to nothing: what this side refused, and what the other side made of ours.
+// Why a TLS handshake failed: what this side refused, or why the other side refused us.
 
 /** Why this side refused another. docs/SECURITY.md says what each means and what to do. */
 export const TLS_REFUSAL_CAUSES = [

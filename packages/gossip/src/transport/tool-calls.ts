@@ -1,5 +1,5 @@
-// Calls to the services that gRPC's tools know, beside those of peers: few at once, with few requests that
-// wait, answered message by message, no faster than the answers are read.
+// Serves the standard services that gRPC tools call. It allows few calls and few waiting requests at once, and
+// answers message by message, no faster than the caller reads.
 
 import { Readable } from "node:stream";
 import { STATUS, type StatusCode } from "./grpc-status.js";

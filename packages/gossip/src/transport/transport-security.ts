@@ -1,4 +1,4 @@
-// Who may connect to a transport and is dialled by it, how, and what that may cost.
+// A transport's security settings: who may connect or be dialled, how, and at what cost.
 
 import type { CallerAccounts } from "../core/base/caller-accounts.js";
 import type { AddressFilter } from "./address-filter.js";

@@ -1,5 +1,5 @@
-// The TLS of a transport: its own certificate and the authorities that it trusts, for both directions;
-// and who is told of the handshakes that come to nothing.
+// A transport's TLS settings for both directions: its certificate, the trusted authorities, and the listener
+// for failed handshakes.
 
 import { constants, X509Certificate } from "node:crypto";
 import { createSecureContext, type SecureContext, type SecureContextOptions } from "node:tls";

@@ -1,5 +1,5 @@
-// Remembers what bytes were decoded to. The same bytes then give the same object again, which costs
-// less than to decode them, and lets others keep what they computed from the object.
+// Caches decoded values by their bytes. The same bytes give the same object again, which is cheaper than
+// decoding and lets others keep what they computed from the object.
 
 /**
  * Slots of the memory at first and at most, powers of two. A value can be in one of two neighbouring

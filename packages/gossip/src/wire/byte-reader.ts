@@ -1,5 +1,5 @@
-// Reads protobuf. What is no protobuf is an exception, for the caller to catch: it is rare, and
-// checks at every field would cost more than they are worth.
+// Reads protobuf. Malformed input throws, and the caller catches: it is rare, and checks at every field would
+// cost more than they are worth.
 
 /** Up to that length a loop over the bytes is faster than a call of the decoder. */
 const MAX_SHORT_TEXT = 64;

@@ -1,5 +1,5 @@
-// Messages between applications to bytes and back, as proto/gossip/v1/gossip.proto has them, and the
-// check of each: behind this file a message is trusted to be well-formed.
+// Encodes, decodes and validates application messages, as proto/gossip/v1/gossip.proto defines them. Code
+// behind this file trusts a message to be well-formed.
 
 import { type Limits, MAX_PAYLOAD_BYTES } from "../core/base/limits.js";
 import type { RejectionCounter } from "../core/base/rejection.js";

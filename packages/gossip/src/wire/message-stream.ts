@@ -1,5 +1,5 @@
-// Messages on their way over one link: each after its length, small ones together, and large ones in
-// pieces, so that whatever else is sent on the link goes between them.
+// Streams messages over one link, each prefixed with its length. Small ones are batched; large ones are split,
+// so that other frames can go between the pieces.
 
 import { ByteReader } from "./byte-reader.js";
 import { ByteWriter } from "./byte-writer.js";

@@ -1,4 +1,4 @@
-// The fields of a small message, read before it is known what they mean.
+// Reads the fields of a small message before its type is known.
 
 import type { ByteReader } from "./byte-reader.js";
 

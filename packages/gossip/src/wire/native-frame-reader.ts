@@ -1,5 +1,4 @@
-// Frames of the native protocol from bytes, and the check of each: behind this file a frame is
-// trusted to be well-formed.
+// Decodes and validates frames of the native protocol. Code behind this file trusts a frame to be well-formed.
 
 import type { Inflation } from "../core/base/caller-accounts.js";
 import type { Fingerprint } from "../core/base/fingerprint.js";

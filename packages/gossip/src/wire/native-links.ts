@@ -1,4 +1,4 @@
-// What a peer tells of its links, to bytes and back.
+// Encodes and decodes a peer's report of its links.
 
 import type { RejectionCounter } from "../core/base/rejection.js";
 import type { Links } from "../core/links/frames.js";

@@ -1,5 +1,4 @@
-// A record of the native protocol to bytes and back, and the check of each that comes in; behind
-// this file a record is trusted.
+// Encodes, decodes and validates records of the native protocol. Code behind this file trusts a record.
 
 import type { RejectionCounter, RejectionReason } from "../core/base/rejection.js";
 import {

@@ -1,5 +1,5 @@
-// Metadata as it is held for each member: many keys as bytes, which are read each time that somebody asks.
-// As objects, 128 keys of a few bytes would take a hundred times as much.
+// Stores a member's metadata compactly: many keys as bytes, decoded on each access. As objects, 128 keys of a
+// few bytes would take a hundred times as much memory.
 
 import { MANY_KEYS, type MetadataEntry } from "../core/membership/member-record.js";
 import { ByteReader } from "./byte-reader.js";

@@ -1,5 +1,5 @@
-// What this peer spends on others, in one place: whoever lets something in asks here first. A caller is an IP
-// address, or who its certificate names; with plenty left nobody is held back (docs/LIMITS.md).
+// Accounts for the resources that callers use; all code that admits input asks here first. A caller is an IP
+// address, or the identity in its certificate. No caller is throttled while plenty is left (docs/LIMITS.md).
 
 import { bareIp } from "./address.js";
 import { SharedRate } from "./caller-rates.js";

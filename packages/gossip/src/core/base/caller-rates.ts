@@ -1,5 +1,5 @@
-// What all callers of this peer may use up of something in a second. While half of it is left everybody takes
-// what they want; below that, nobody takes more than a share.
+// A per-second budget that all callers share. While half of it is left, a caller may take any amount; below
+// that, each gets only its share.
 
 import { RateLimit } from "./rate-limit.js";
 

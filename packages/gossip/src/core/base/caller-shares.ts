@@ -1,5 +1,5 @@
-// What all callers of this peer hold of something that there is only so much of. While it is plenty nobody
-// is held back; when it is over, whoever holds the most lets go of some.
+// Tracks how much of a limited resource each caller holds. No caller is throttled while there is plenty; when
+// it runs out, the caller that holds the most must release some.
 
 /** One that holds a part of it: a connection, a call, a link. */
 export interface Holder {

@@ -1,4 +1,4 @@
-// What the native core counts of its own doings.
+// The counters of the native core.
 
 /** Counts since the peer started. */
 export class NodeCounters {

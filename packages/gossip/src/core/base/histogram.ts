@@ -1,5 +1,4 @@
-// How often a duration was how long: counts by upper bounds, so that its cost does not grow with what
-// it has seen.
+// A histogram of durations with fixed buckets, so that its cost does not grow with the number of samples.
 
 /** What a histogram has seen so far. */
 export interface HistogramFigures {

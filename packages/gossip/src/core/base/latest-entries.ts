@@ -1,4 +1,4 @@
-// Maps of bounded size: what was put in last is forgotten last.
+// Maps of bounded size that evict the oldest entry first.
 
 /** Puts an entry in as the latest. Of more than `limit` entries the oldest is forgotten. */
 export function setLatest<K, V>(map: Map<K, V>, key: K, value: V, limit: number): void {

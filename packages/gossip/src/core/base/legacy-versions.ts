@@ -1,4 +1,4 @@
-// What tells a legacy peer's record from one of our kind, in a dialect that has no field for it.
+// Tells a legacy peer's record from ours by its version, since the seed dialect has no field for that.
 
 import type { PeerRecord } from "./record.js";
 

@@ -1,4 +1,4 @@
-// Every limit of a peer, with its default. What grows with what others send has its bound here.
+// Every limit of a peer, with its default. All state that grows with input from others has its bound here.
 
 /**
  * The bounds on what a peer takes in, keeps and does at once. Each can be set through the option

@@ -1,5 +1,5 @@
-// What one link may ask of this peer in a second. A question costs its sender a few bytes, and us a
-// look at a member, or a pass over all that we hold.
+// Limits the requests per second on one link. A request costs its sender a few bytes, but costs us a check of a
+// member or a pass over the whole table.
 
 import { RateLimit } from "./rate-limit.js";
 

@@ -1,5 +1,5 @@
-// What this peer says of itself: only its owner writes it, and its version rises above whatever
-// others say of it, within bounds.
+// This peer's own record in the seed dialect. Only this peer writes it, and raises its version above any claim
+// about it, within bounds.
 
 import { LEGACY_VERSION_END } from "./legacy-versions.js";
 import type { Limits } from "./limits.js";

@@ -1,4 +1,4 @@
-// A set of strings that gives up a random element in constant time.
+// A set of strings that picks a random element in constant time.
 
 import { type Random, randomIndex } from "./random.js";
 

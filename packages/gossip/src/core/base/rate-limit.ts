@@ -1,4 +1,4 @@
-// A token bucket over time that is handed in.
+// A token bucket; the caller passes in the time.
 
 /** A token this near to a whole one counts as one: adding up fractions loses a little. */
 const WHOLE_TOKEN = 1 - 1e-6;

@@ -1,4 +1,4 @@
-// How often something happened to each of many, within a while.
+// Counts recent events by key.
 
 import { setLatest } from "./latest-entries.js";
 

@@ -1,4 +1,4 @@
-// A record: what is said of one peer at one moment, in the form the seed dialect sends it.
+// A record: the state of one peer at one moment, in the form that the seed dialect sends.
 
 /** The largest version that the wire's int32 holds. */
 export const MAX_VERSION_ON_WIRE = 2 ** 31 - 1;

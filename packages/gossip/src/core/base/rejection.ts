@@ -1,4 +1,4 @@
-// Why something that others sent was not taken in. Bad input is never fatal: it is counted here.
+// The reasons for rejecting input from others. Bad input is never fatal: it is counted here.
 
 /**
  * Why a record was dropped, or believed only in part. docs/LIMITS.md says what each means.

@@ -1,5 +1,5 @@
-// What was caught, told apart by what it has and never by its class: where a test runner loads this
-// package into a context of its own, the errors of Node's modules are of classes that it cannot name.
+// Inspects caught values by their properties, never by their class. A test runner may load this package into
+// its own context, where the errors of Node's modules fail `instanceof`.
 
 /** The words of it, for people. */
 export function thrownText(thrown: unknown): string {

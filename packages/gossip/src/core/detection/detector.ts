@@ -1,6 +1,6 @@
-// Failure detection by suspicion: who does not answer is looked at by all its watchers at once, and
-// only what most of them find, or what nobody contradicts for long, is a declaration. SWIM's indirect
-// probe and suspicion in one, with Lifeguard's decay and local health.
+// Failure detection by suspicion. When a member does not answer, all its watchers probe it at once. It is
+// declared failed only if most of them confirm, or if nobody contradicts for a long time. This combines SWIM's
+// indirect probe and suspicion, with Lifeguard's decay and local health.
 
 import type { NodeCounters } from "../base/counters.js";
 import {

@@ -1,5 +1,5 @@
-// Who exchanged with us when, and whose turn it is: the seed's rule, among the neighbours, and now and
-// then among all others.
+// Picks the partner of the next exchange by the seed's rule (longest without contact first): among the
+// neighbours, and now and then among all other members.
 
 import { type Random, randomIndex } from "../base/random.js";
 import type { MassJoin } from "../discovery/mass-join.js";

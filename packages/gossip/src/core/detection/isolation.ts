@@ -1,5 +1,5 @@
-// Whether it is this peer that is cut off, and not the others that are dead. Only a peer that gets answers may declare
-// others failed; one that gets none asks some of them, and waits far longer.
+// Decides whether this peer is cut off, rather than the others dead. Only a peer that gets acks may declare
+// failures; a peer without acks probes some members, and waits far longer.
 
 import type { NativeTiming } from "../base/detection-timing.js";
 import { ISOLATION_PAUSE_MS } from "../base/detection-timing.js";

@@ -1,5 +1,6 @@
-// A quality check of a member that answers now and then: a row of probes, counted. When most watchers find
-// most of theirs late, a member that nobody finds silent goes all the same, as in Rapid.
+// The link-quality check of a member that answers only now and then: a counted series of probes. If most
+// watchers find most of their probes late, the member is declared failed though none finds it silent, as in
+// Rapid.
 
 import {
   QUALITY_CHECK_END_MS,

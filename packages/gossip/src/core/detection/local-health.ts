@@ -1,5 +1,5 @@
-// Lifeguard's local health: how far a peer trusts its own timers. It is bad while others contradict
-// what this peer finds, or while its own event loop is late; then it waits longer before it blames.
+// Lifeguard's local health: how far a peer trusts its own timers. It worsens when others contradict this peer's
+// results or its event loop is late; the peer then waits longer before it blames a member.
 
 /** The worst health. */
 const WORST = 8;

@@ -1,5 +1,5 @@
-// Whether a peer was away, asleep or cut off, for longer than the dead are remembered. Then it cannot tell
-// who of its list went meanwhile and was forgotten by the others, and tells nobody of its list.
+// Detects that this peer was asleep or cut off for longer than tombstones last. It then cannot know which of
+// its members died and were forgotten meanwhile, so it shares its list with nobody.
 
 import type { NativeTiming } from "../base/detection-timing.js";
 import type { LinkState, LinkTable } from "../links/link-table.js";

@@ -1,5 +1,5 @@
-// Probes under way: each a question on a link that the other side answers at once. What is not
-// answered in time counts as missed; an answer that comes later is still an answer.
+// Tracks the probes under way. The other end of a link acks a probe at once. A probe without a timely ack
+// counts as missed; a late ack still counts as an answer.
 
 import { DIFFERENCE_TIMEOUT_MS } from "../base/detection-timing.js";
 import type { LinkState } from "../links/link-table.js";

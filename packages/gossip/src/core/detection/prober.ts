@@ -1,5 +1,4 @@
-// Exchanges and probes that we begin: over which link, with how much time, and who is told of what
-// came of them.
+// Starts exchanges and probes: picks the link and the timeout, and passes on the outcome.
 
 import type { NodeCounters } from "../base/counters.js";
 import {

@@ -1,5 +1,5 @@
-// A look at one member: a probe over a link, and where the link breaks, a probe of its port. It ends
-// with a result, for this peer itself and for those who asked.
+// Checks whether one member is reachable: a probe over a link and, if the link breaks, a port probe. The result
+// goes to this peer and to those that asked by an indirect probe.
 
 import { MAX_CHECK_MS, SECOND_PORT_PROBE_MS } from "../base/detection-timing.js";
 import type { ProbeResult } from "../links/frames.js";

@@ -1,5 +1,5 @@
-// One member under suspicion: since when it is, which of its watchers confirm that it does not answer, and when the time
-// is over. SWIM's indirect probes and suspicion in one, with Lifeguard's decay.
+// The suspicion of one member: when it began, which watchers confirm it, and when it times out. This combines
+// SWIM's indirect probes and suspicion, with Lifeguard's decay.
 
 import {
   ACK_PATIENCE_MS,

@@ -1,7 +1,7 @@
-// Which cluster a peer is part of. Two clusters become one where a person wants it, by a seed, and not
-// where a peer of one happens to be at an address that the other remembers. The id of a cluster is drawn
-// when its first two peers meet; of two clusters that become one the smaller id stays, and the other is
-// remembered, so that those who have not heard of it are known.
+// Tracks which cluster a peer belongs to. Two clusters merge when a person connects them by a seed, but not
+// when a peer of one happens to have an address that the other remembers. The first two peers of a cluster draw
+// its id when they meet. A merge keeps the smaller id and remembers the other, to recognise peers that have not
+// heard of the merge.
 
 /** Ids that are remembered beside the present one: the smallest, and one that was there from the start. */
 export const MAX_FORMER_IDS = 255;

@@ -1,5 +1,5 @@
-// Addresses that there is a reason to dial, other than their turn in the rotation: heard of, dead
-// but said to live, or live but said to be otherwise. Nothing is believed before such a dial.
+// Addresses to dial outside the rotation: newly heard of, dead but reported live, or live but reported
+// otherwise. The peer believes no such claim before it has dialled.
 
 import { setLatest } from "../base/latest-entries.js";
 import type { Limits } from "../base/limits.js";

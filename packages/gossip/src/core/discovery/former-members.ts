@@ -1,5 +1,5 @@
-// The members of an earlier boot, or of a time too long ago, that were not met since. They are looked for as those who are
-// dead are, until they expire: so a cluster that was restarted whole finds itself again.
+// Members from an earlier boot or from before a long absence that this peer has not met since. It dials them
+// like dead members until they expire, so that a cluster finds itself again after a full restart.
 
 import type { Limits } from "../base/limits.js";
 import { type Random, randomIndex } from "../base/random.js";

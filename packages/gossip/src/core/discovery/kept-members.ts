@@ -1,5 +1,5 @@
-// Which members the next boot has to know of: those that are there, and those that failed and may be
-// back. Whoever left, or was forgotten, is not looked for.
+// Selects the members to save for the next boot: live ones, and failed ones that may return. Members that left
+// or were forgotten are not saved.
 
 import type { MembershipTable } from "../membership/membership-table.js";
 import type { WallClock } from "../self/wall-clock.js";

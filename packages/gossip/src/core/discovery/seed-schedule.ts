@@ -1,5 +1,5 @@
-// The seeds: addresses that a person or discovery gave. They are dialled for ever, since they are
-// what brings a cluster together again, however long it was apart.
+// Schedules the dials of seeds, the addresses that a person or discovery gave. The peer dials them for ever,
+// since they reunite a cluster however long it was split.
 
 import type { Limits } from "../base/limits.js";
 import { backoffMs, type Random } from "../base/random.js";

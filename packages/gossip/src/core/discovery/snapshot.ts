@@ -1,5 +1,5 @@
-// What a peer keeps from one boot to the next, and what the next one makes of it: who was there, and
-// numbers above which it has to begin.
+// The state that a peer keeps between boots, and how the next boot uses it: the known members, and the counters
+// that it must start above.
 
 import { MAX_GENERATION_LEAD_MS, startGeneration, startVersion } from "../base/own-record.js";
 

@@ -1,5 +1,4 @@
-// What a relayed record about a live member is worth: it may be an update, a reason to ask the member
-// itself, or nothing.
+// Classifies a relayed record about a live member: an update, a reason to ask the member itself, or nothing.
 
 import { mayHaveReplaced } from "../base/legacy-versions.js";
 import type { Limits } from "../base/limits.js";

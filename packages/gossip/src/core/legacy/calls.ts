@@ -1,4 +1,4 @@
-// The calls that this peer makes: what each tells, what was held when it began, and which have not ended yet.
+// Tracks this peer's outgoing calls: what each sends, what the peer held when it began, and which are pending.
 
 import type { PeerRecord } from "../base/record.js";
 import type { CallPurpose } from "./legacy-messages.js";

@@ -1,7 +1,7 @@
-// What a legacy peer lists of peers of our kind that are dead. A legacy peer finds out by itself only about
-// those that it dials, and it never again dials one that it deleted: a peer that left, started again and
-// then crashed would stay on its list for ever. So it is sent the deleted record of such a peer, but only
-// where it lists that peer: an address that it does not know it would ping, and wait for.
+// Corrects a legacy peer that still lists dead peers of our kind. A legacy peer detects only the failures of
+// peers that it dials, and never redials one that it deleted. A peer that left, restarted and then crashed
+// would stay on its list for ever. So we send it that peer's deleted record, but only if it lists the peer: it
+// would ping an unknown address and wait for it.
 
 import { mayBeLegacy, LEGACY_VERSION_END } from "../base/legacy-versions.js";
 import type { Limits } from "../base/limits.js";

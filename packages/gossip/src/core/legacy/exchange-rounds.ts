@@ -1,5 +1,5 @@
-// Whom this peer exchanges with, and when: with one member each period, by the seed's rule, and out of turn
-// with legacy peers that have deleted us, or list peers of our kind that are dead.
+// Schedules exchanges: one member each period, by the seed's rule, and extra ones with legacy peers that have
+// deleted us or that list dead peers of our kind.
 
 import { mayBeLegacy } from "../base/legacy-versions.js";
 import type { PeerRecord } from "../base/record.js";

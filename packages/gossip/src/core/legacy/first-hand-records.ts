@@ -1,5 +1,5 @@
-// What an answer tells of whoever gave it: an address is listed once it has answered us, and what it says of
-// itself when we dialled it is true, whatever we held.
+// Handles what an answer says about its sender. We list an address once it has answered us. What a peer that we
+// dialled says about itself overrides what we held.
 
 import { otherNamesOf } from "../base/address.js";
 import { isUnwritten } from "../base/legacy-versions.js";

@@ -1,5 +1,5 @@
-// Telling every member that this peer goes: each is called once, a bounded number at a time, until
-// all were told or the time for it runs out.
+// Announces this peer's leave: calls each member once, a bounded number at a time, until all know or the time
+// runs out.
 
 /** What a farewell works on. */
 export interface FarewellContext {

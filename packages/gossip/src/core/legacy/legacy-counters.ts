@@ -1,4 +1,4 @@
-// What the core counts of its own doings; rejected input is counted by whoever drives it.
+// The counters of the legacy core. Its driver counts rejected input.
 
 /** Counts since the peer started. */
 export class CoreCounters {

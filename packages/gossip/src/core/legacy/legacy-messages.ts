@@ -1,5 +1,5 @@
-// What goes into the core and what comes out of it. The core does nothing else: whoever drives it
-// makes the calls, keeps the time and tells the application.
+// The inputs and effects of the legacy core. The core does no I/O: its driver makes the calls, keeps the time
+// and tells the application.
 
 import type { PeerRecord } from "../base/record.js";
 import type { Rejection } from "../base/rejection.js";

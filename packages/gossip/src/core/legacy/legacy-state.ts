@@ -1,5 +1,5 @@
-// What one peer holds by the seed dialect, for all that deal with it: itself, the others, whom it has to dial,
-// and what it has to tell.
+// The state that the parts of the legacy core share: the own record, the members, the addresses to dial, and
+// the pending output.
 
 import type { Limits } from "../base/limits.js";
 import { OwnRecord } from "../base/own-record.js";

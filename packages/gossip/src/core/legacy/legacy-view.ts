@@ -1,4 +1,4 @@
-// What can be asked of the core of the seed dialect: who is there, and what it has found out about each.
+// Read-only queries of the legacy core: the members, and what it knows about each.
 
 import type { Fingerprint } from "../base/fingerprint.js";
 import type { HistogramFigures } from "../base/histogram.js";

@@ -1,4 +1,4 @@
-// What the core of the seed dialect is told of the members that speak the native protocol.
+// What the legacy core needs to know about native members.
 
 import type { PeerRecord } from "../base/record.js";
 

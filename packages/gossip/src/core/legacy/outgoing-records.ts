@@ -1,5 +1,5 @@
-// What goes out: always our own record and the live members', each of which has answered us, so
-// that nobody is sent after an address that may be silent or invented.
+// Selects the records to send: our own and the live members'. Each of those has answered us, so we never send a
+// peer after an address that may be silent or invented.
 
 import { mayBeLegacy, mayHaveReplaced } from "../base/legacy-versions.js";
 import type { PeerRecord } from "../base/record.js";

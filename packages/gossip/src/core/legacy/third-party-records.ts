@@ -1,5 +1,5 @@
-// What others say of peers, ourselves included. It is never more than a claim: it can bring a newer
-// record of a live member, or be a reason to dial, and that is all.
+// Handles what others say about peers, this one included. Such a record is only a claim: it can update a live
+// member or trigger a dial, and nothing else.
 
 import type { PeerRecord } from "../base/record.js";
 import { judgeRelayed } from "./acceptance-rule.js";

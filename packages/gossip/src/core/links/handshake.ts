@@ -1,4 +1,4 @@
-// The hello of the other side: whether we link with it, and what is known from then on.
+// Handles the other side's hello: decides whether to accept the link, and records what the hello says.
 
 import type { NodeCounters } from "../base/counters.js";
 import { ECHO } from "../base/errors.js";

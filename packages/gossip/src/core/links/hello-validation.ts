@@ -1,4 +1,4 @@
-// The first frame on a link: whether we link with the peer that says it.
+// Validates a hello, the first frame on a link: decides whether we link with its sender.
 
 import { parseAddress } from "../base/address.js";
 import type { Hello } from "./frames.js";

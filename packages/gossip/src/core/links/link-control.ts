@@ -1,4 +1,4 @@
-// The links of a peer as it opens, uses and ends them; what is said on each comes from elsewhere.
+// Opens, uses and closes a peer's links. Other modules decide what to send on them.
 
 import { parseAddress } from "../base/address.js";
 import type { NodeCounters } from "../base/counters.js";

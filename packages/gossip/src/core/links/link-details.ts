@@ -1,4 +1,4 @@
-// The links of a peer as it tells of them: to whom they lead, and how well they bring answers.
+// Describes a peer's links: where each leads, and how well it answers.
 
 import type { MembershipTable } from "../membership/membership-table.js";
 import type { PeerStatistics } from "../membership/peer-statistics.js";

@@ -1,5 +1,5 @@
-// Asking another peer for its own links, and telling ours: only while somebody looks, a few at a time,
-// and over links that are closed again where there was no other reason for them.
+// Asks other peers for their links, and reports ours. Inquiries run only on demand, a few at a time; a link
+// that was opened only for an inquiry is closed afterwards.
 
 import { LINKS_ASKED_PERIOD_MS, LINKS_TOLD_PERIOD_MS } from "../base/detection-timing.js";
 import { RateLimit } from "../base/rate-limit.js";

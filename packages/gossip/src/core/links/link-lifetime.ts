@@ -1,5 +1,5 @@
-// Which links are to end: the side that opened one closes it once it is needed no longer, and either
-// side closes one that hangs or on which nothing comes, since the other end may be dead.
+// Decides when to close links. The opener closes a link that it no longer needs. Either side closes a link that
+// hangs or is silent, since the other end may be dead.
 
 import {
   IDLE_LINK_MS,

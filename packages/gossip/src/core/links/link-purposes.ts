@@ -1,4 +1,4 @@
-// Why a link was opened, beyond its use by the overlay: who waits for what comes of it is told once.
+// Tracks why a link was opened, apart from the overlay, and notifies each waiter of the outcome once.
 
 import { CANDIDATE_BACKOFF, DEAD_BACKOFF } from "../base/timing.js";
 import type { DialQueue } from "../discovery/dial-queue.js";

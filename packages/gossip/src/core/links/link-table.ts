@@ -1,5 +1,5 @@
-// The links of a peer: those that it opened and those that others did, by whom they lead to. Between
-// two peers one link is enough; where there are two, that of the smaller id is used.
+// A peer's inbound and outbound links, by remote peer. One link between two peers is enough; if there are two,
+// they use that of the smaller id.
 
 import { bareIp, parseAddress } from "../base/address.js";
 

@@ -1,5 +1,5 @@
-// The links to our neighbours: which of them are missing, and when each is to be opened. Changed
-// lazily, a few at a time, since a link costs far more to set up than to hold.
+// Tracks which links to neighbours are missing, and when to open each. Links change lazily, a few at a time,
+// since a link costs far more to set up than to hold.
 
 import {
   LINK_PATIENCE_MS,

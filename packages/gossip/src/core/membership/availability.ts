@@ -1,5 +1,5 @@
-// What a member says of whether it takes work: its phase, and its health. It travels as metadata, under keys that
-// no application can write, so that peers of versions without it pass it on.
+// A member's phase and health, which say whether it takes work. They travel as metadata, under keys that no
+// application can write, so that older versions pass them on.
 
 import type { MetadataValue } from "../base/record.js";
 

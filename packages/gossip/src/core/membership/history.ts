@@ -1,4 +1,4 @@
-// What happened between this peer and each other, step by step, bounded: what `peer.explain` tells.
+// A bounded history of the steps between this peer and each member, for `peer.explain`.
 
 import { setLatest } from "../base/latest-entries.js";
 import type { ProbeResult } from "../links/frames.js";

@@ -1,5 +1,5 @@
-// The order of what two owners of one address say in the same version: any will do that is total, and the
-// same at all peers. Nothing is made of the metadata for it, which may be long.
+// Breaks the tie when two processes at one address publish different info at the same version. Any total order
+// that all peers share will do. It builds nothing from the metadata, which may be long.
 
 import type { MetadataValue } from "../base/record.js";
 import type { MemberRecord, MetadataEntry } from "./member-record.js";

@@ -1,4 +1,4 @@
-// What the application is told: the events that are made of changes of the table, and of suspicions.
+// Turns changes of the table, and suspicions, into events for the application.
 
 import { compareContent } from "./info-order.js";
 import type { MemberEvent } from "./member.js";

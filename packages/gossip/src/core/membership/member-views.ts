@@ -1,5 +1,4 @@
-// The members as an application sees them: what the table holds, with what this peer alone knows of
-// each.
+// Builds the application's view of members from the table and from this peer's local knowledge of each.
 
 import { GENERATION_EPOCH_MS } from "../base/own-record.js";
 import type { PeerInfo, PeerMetadata } from "../base/record.js";

@@ -1,4 +1,4 @@
-// What a peer knows of one other, and what it tells its application about it.
+// The public types for members and their events.
 
 import type { PeerInfo } from "../base/record.js";
 import type { Availability } from "./availability.js";

@@ -1,7 +1,7 @@
-// Which of two records of one member wins. This is the only place that decides it. A higher generation
-// or incarnation replaces all: its owner wrote it later, and wrote it whole. Within one incarnation what
-// became of the member and what its owner says merge apart, and each is totally ordered. So merging is
-// commutative, associative and idempotent (see the property tests).
+// Decides which of two records of one member wins; no other code does. A higher generation or incarnation
+// replaces the whole record, since its owner wrote it later and wrote it whole. Within one incarnation, status
+// and info merge separately, each in a total order. So merging is commutative, associative and idempotent (see
+// the property tests).
 
 import { compareContent } from "./info-order.js";
 import { deadRecord, type MemberRecord, type RecordStatus } from "./member-record.js";

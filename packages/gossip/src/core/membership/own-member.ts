@@ -1,4 +1,4 @@
-// What this peer says of itself: only its owner writes it, and it rises above whatever others say.
+// This peer's own record. Only this peer writes it, and raises it above any claim that others make about it.
 
 import type { MetadataValue, PeerInfo } from "../base/record.js";
 import type { MemberRecord, MetadataEntry, SentRecord } from "./member-record.js";

@@ -1,5 +1,5 @@
-// What a peer knows of each member by itself alone: since when it knows it, when it last learnt
-// something new of it, and how quickly it answered. Nothing of this is told to others.
+// Local statistics of each member: when this peer first knew it, when it last changed, and how quickly it
+// answered. The peer shares none of them.
 
 import { Histogram } from "../base/histogram.js";
 

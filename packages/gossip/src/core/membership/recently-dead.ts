@@ -1,6 +1,6 @@
-// Boots of members that went a short while ago, their tombstones forgotten or not: what is still on its way of
-// them must not bring them back. Where more leave at once than there is room for tombstones, the rumor that
-// they live and the rumor that they left would else chase each other through the cluster for ever.
+// Remembers the boots that died recently, even after their tombstones are evicted, so that rumors still in
+// flight cannot revive them. Otherwise, when more members leave at once than tombstones fit, their "live" and
+// "left" rumors would chase each other through the cluster for ever.
 
 import type { MemberRecord } from "./member-record.js";
 import { type Boot, isSaidAfter } from "./merge.js";

@@ -1,4 +1,4 @@
-// The hash of a record: what fingerprints sum and what names a record when two lists are compared.
+// The hash of a record. Fingerprints sum these hashes, and exchanges identify records by them.
 
 import { hashLanes, LaneHash } from "../base/fingerprint.js";
 import type { EntryHash } from "../replication/entry-kind.js";

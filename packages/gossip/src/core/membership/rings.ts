@@ -1,6 +1,6 @@
-// K pseudo-random rings over the member ids: each peer links to the member before it and the member
-// after it on each. That is an expander: short ways from everyone to everyone, and every peer has
-// several watchers that all agree upon as soon as their lists agree.
+// K pseudo-random rings over the member ids: each peer links to its predecessor and successor on each. The
+// result is an expander: all paths are short, and every peer has several watchers. Peers with the same list
+// agree on who those are.
 
 import { hashText } from "../base/fingerprint.js";
 

@@ -1,5 +1,5 @@
-// A list of live members that many table share, each keeping only its differences: how a simulated
-// cluster that starts joined fits into memory.
+// A list of live members that many tables share, each keeping only its differences. It lets a simulated cluster
+// that starts joined fit into memory.
 
 import { TableDigest } from "../replication/digest.js";
 import { MEMBER_KIND } from "./member-kind.js";

@@ -1,5 +1,5 @@
-// What follows where the table changes: links, newcomers and watchers of a member go with it, and the application is
-// told.
+// Reacts to changes of the table: updates the member's links, newcomer state and watchers, and tells the
+// application.
 
 import type { Detector } from "../detection/detector.js";
 import type { Prober } from "../detection/prober.js";

@@ -1,5 +1,5 @@
-// The records of members that are dead, in the order in which they are forgotten: whoever tells of more of them
-// than there is room for costs a search for each, and not a look at all.
+// The records of dead members, in the order of eviction. Each tombstone beyond the limit then costs one search,
+// not a scan of all.
 
 import type { MemberRecord } from "./member-record.js";
 

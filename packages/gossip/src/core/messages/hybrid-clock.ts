@@ -1,4 +1,4 @@
-// A hybrid logical clock: near the time of day, and later than all that was seen before.
+// A hybrid logical clock: close to the wall clock, and later than every timestamp seen before.
 
 import { MOST_LEAD_MS } from "./topic-timing.js";
 

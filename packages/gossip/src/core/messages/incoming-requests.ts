@@ -1,5 +1,5 @@
-// The side that answers: each question runs once here, however often it comes, in the order and number that
-// its handler allows.
+// The answering side of requests. Each request runs once, however often it arrives, in the order and with the
+// concurrency that its handler allows.
 
 import type { Limits } from "../base/limits.js";
 import {

@@ -1,4 +1,4 @@
-// What messages have to know of the members, asked for when it is needed.
+// The queries that the messages core makes about members, on demand.
 
 import type { Overlay } from "./routes.js";
 

@@ -1,5 +1,5 @@
-// What two peers say to each other for their applications. src/wire/message-codec.ts has it as bytes,
-// and proto/gossip/v1/gossip.proto says what each field means.
+// The messages that peers exchange for their applications. src/wire/message-codec.ts encodes them, and
+// proto/gossip/v1/gossip.proto says what each field means.
 
 import type { Encoding, TopicFrame } from "./topic-frames.js";
 

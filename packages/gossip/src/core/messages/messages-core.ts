@@ -1,5 +1,5 @@
-// What members say to each other for their applications, as a pure state machine beside the membership core:
-// told of links, members, messages and what the application wants, it says what to do.
+// Application messaging as a pure state machine beside the membership core. Its inputs are links, members,
+// messages and the application's calls; its outputs are effects.
 
 import type { Limits } from "../base/limits.js";
 import { MAX_CLOCK_ERROR_MS } from "../base/own-record.js";

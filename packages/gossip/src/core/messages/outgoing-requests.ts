@@ -1,5 +1,5 @@
-// The side that asks: each question until all who were asked have answered, failed or left, or its time
-// is over.
+// The asking side of requests. Tracks each question until every recipient has answered, failed or left, or
+// until it times out.
 
 import { bracketsHint } from "../base/address.js";
 import type { FailureReason } from "../base/errors.js";

@@ -1,4 +1,4 @@
-// Those whom a question goes to, and how each was asked.
+// The recipients of a question, and how each was asked.
 
 import type { Hop } from "./message.js";
 

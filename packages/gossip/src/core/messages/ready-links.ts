@@ -1,4 +1,4 @@
-// The links that messages can take, and the members to whom one is needed.
+// The links that can carry messages, and the members that still need a link.
 
 import { LINK_REFRESH_MS, LINK_RETRY_MS } from "./message-timing.js";
 

@@ -1,4 +1,4 @@
-// The peers between: a question to many goes on to those below, and what they answer goes back together.
+// Relays a question to many: passes it down the tree, and sends the answers back up together.
 
 import type { Limits } from "../base/limits.js";
 import type { Answer, Answers, Hop, Message, Outcome, QuestionId, Request } from "./message.js";

@@ -1,5 +1,5 @@
-// The way of a question to many members: a tree along the links of the overlay, cut where nobody is to be
-// asked.
+// Routes a question to many members: a tree along the overlay's links, without the branches that have no
+// recipient.
 
 import type { Hop } from "./message.js";
 

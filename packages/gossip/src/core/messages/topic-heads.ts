@@ -1,4 +1,4 @@
-// Telling neighbours how far we have logs: soon, where messages are not sent at once, and once for each link.
+// Announces our position in each log to neighbours: soon, where we do not push the messages, and once per link.
 
 import type { HeldLog, LogTable } from "./log-table.js";
 import type { TopicFrame, TopicHead } from "./topic-frames.js";

@@ -1,5 +1,4 @@
-// What is known of a neighbour as far as topics go: how far it has each log, and whether it wants the messages
-// at once.
+// The topic state of one neighbour: its position in each log, and whether it wants messages pushed.
 
 import { RateLimit } from "../base/rate-limit.js";
 import type { HeldLog } from "./log-table.js";

@@ -1,5 +1,5 @@
-// The links over which topics travel: one to each neighbour in the overlay, and none before anything is
-// published, so that a cluster without topics has no costs by them.
+// The links that carry topics: one to each overlay neighbour. None is used before the first publish, so a
+// cluster without topics pays nothing for them.
 
 import type { ReadyLink } from "./ready-links.js";
 import type { TopicFrame } from "./topic-frames.js";

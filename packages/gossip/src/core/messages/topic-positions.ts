@@ -1,5 +1,5 @@
-// How far a subscriber is with each publisher of a topic; as a text it is the cursor by which a later
-// subscriber goes on.
+// A subscriber's position with each publisher of a topic. As text it is the cursor from which a later
+// subscriber resumes.
 
 import type { LogId } from "./topic-frames.js";
 

@@ -1,4 +1,4 @@
-// What is missing of logs: whom to ask for it, and when it is to be given up. Each repair is a whole range.
+// Repairs holes in logs: decides which neighbour to ask, and when to give up. Each repair covers a whole range.
 
 import type { HeldLog } from "./log-table.js";
 import type { LogId, TopicRequest } from "./topic-frames.js";

@@ -1,4 +1,4 @@
-// Messages of a log, and how far it is, as they are told to a neighbour.
+// Builds what a neighbour is sent of a log: runs of messages, and the log's position.
 
 import type { HeldLog } from "./log-table.js";
 import type { LogBase, SentMessage, TopicHead, TopicRun } from "./topic-frames.js";

@@ -1,5 +1,5 @@
-// How messages of topics get to all peers: along a tree for each publisher, made of the links that are quickest,
-// with announcements on all others, and whole ranges asked for where something is missing (Plumtree, over logs).
+// Spreads topic messages to all peers (Plumtree, over logs). Each publisher has a tree of the quickest links;
+// the other links carry announcements, and a peer requests whole ranges that it misses.
 
 import type { Limits } from "../base/limits.js";
 import { RateLimit } from "../base/rate-limit.js";

@@ -1,5 +1,5 @@
-// Whose key: rendezvous hashing. Each member has a score for each key, and the highest owns it. So all who know the
-// same members name the same owner, and a member that comes or goes moves its own keys alone.
+// Key ownership by rendezvous hashing. Each member has a score for each key, and the highest score owns it.
+// Peers with the same members name the same owner, and a member that joins or leaves moves only its own keys.
 
 import { hashText } from "../base/fingerprint.js";
 

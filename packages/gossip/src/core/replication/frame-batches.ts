@@ -1,4 +1,4 @@
-// How many records go in one frame: no more than any receiver takes, by their number and by their bytes.
+// Splits records into frames that any receiver accepts, by count and by bytes.
 
 import type { EntryKind } from "./entry-kind.js";
 

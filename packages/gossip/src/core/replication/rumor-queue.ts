@@ -1,6 +1,6 @@
-// Changes on their way out: each goes once over every overlay link but those it came by. They leave
-// on the next turn when all is quiet, and within two milliseconds under load, so that several share
-// a frame and one that comes in meanwhile by another link is not sent back there.
+// Queues outgoing rumors. Each goes once over every overlay link except those that brought it. Rumors leave on
+// the next turn when idle, and within two milliseconds under load. That lets several share a frame, and skips a
+// link that brings the same rumor meanwhile.
 
 import { RUMOR_FLUSH_MS } from "../base/detection-timing.js";
 import { setLatest } from "../base/latest-entries.js";

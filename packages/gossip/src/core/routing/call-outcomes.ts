@@ -1,4 +1,4 @@
-// What this peer's own calls say of the members that it calls.
+// Tracks the outcomes of this peer's own calls, by member.
 
 import type { CallOutcome } from "../membership/availability.js";
 import { OUTCOME_KEPT_MS } from "./routing-timing.js";

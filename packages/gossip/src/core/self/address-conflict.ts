@@ -1,8 +1,8 @@
-// Whether our address is ours. Two processes that go by one address outdo each other's records for ever,
-// and everyone is told of each. So who is outdone dials its own address: where another answers there, that
-// one keeps it, since that is whom all others reach, and this peer keeps still until nobody answers there.
-// Where both reach themselves, as behind two gateways, each outdoes the other twice a second at most; no more
-// rarely, since it may as well be a member that lies.
+// Detects two processes at one address. They would refute each other's records for ever, and every refutation
+// goes to all peers. So a peer whose record is superseded dials its own address. If another process answers,
+// that one keeps the address, since all others reach it; this peer stays quiet until nothing answers there. If
+// both reach themselves, as behind two gateways, each refutes the other at most twice a second. They do not
+// slow down further, since the rival may be a lying member.
 
 import {
   CONFLICT_SERIES_MS,

@@ -1,6 +1,6 @@
-// Keeps the time that we go by right: by the clocks of those that we are linked to, and by this machine's
-// own where it was set or slept. Whom we dialled we chose ourselves. Who dials us chooses how many it is: it is
-// heard where this machine's clock says the same, and else makes us ask others.
+// Corrects this peer's time by the clocks of linked peers, and by the machine's clock after it was set or the
+// machine slept. We trust peers that we dialled, since we chose them. An inbound caller can pose as many peers,
+// so it counts only if the machine's clock agrees; otherwise it makes us ask others.
 
 import { isOwnHost } from "../base/address.js";
 import { CLOCK_COMPARISON_MS } from "../base/detection-timing.js";

@@ -1,5 +1,5 @@
-// What others say of this peer, and its answer: words are outdone at once, a declaration once most of
-// our watchers answer us, for as long as the rejoin back-off asks.
+// Refutes what others say about this peer. It refutes mere claims at once. It refutes a declaration once most
+// of its watchers have acked for as long as the rejoin back-off requires.
 
 import type { NodeCounters } from "../base/counters.js";
 import { TROUBLE_MEMORY_MS } from "../base/detection-timing.js";

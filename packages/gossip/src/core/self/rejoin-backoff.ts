@@ -1,7 +1,7 @@
-// How a peer that is said to have failed comes back: at once the first time, unless it found its own line bad,
-// and then only after most of its watchers answered it in time for a while that doubles with each failure. A peer on a bad
-// line then does not come and go for ever. What only one of its watchers says is no failure: else one
-// that lies could keep it out.
+// Decides when a peer that was declared failed may rejoin. The first time it rejoins at once, unless it found
+// its own network bad. After that, most of its watchers must ack in time for a period that doubles with each
+// failure, so a peer on a bad network does not flap for ever. A claim of a single watcher is no failure:
+// otherwise one liar could keep the peer out.
 
 import {
   BAD_LINE_REJOIN_MS,

@@ -1,5 +1,5 @@
-// Notices when this process, or its machine, stood still: then what was due is overdue, and the time until now
-// counts for nothing.
+// Detects that this process or its machine stalled. Timers are then overdue, and the stalled time must not
+// count.
 
 import type { NodeCounters } from "../base/counters.js";
 import { STALL_MS } from "../base/detection-timing.js";

@@ -1,7 +1,7 @@
-// The time of day as a peer knows it: that of its start, and the time since. What others say is held
-// against it, since a number from the far future could never be outdone; and it against the clocks of
-// the others: by one that was set back all of them would be from the far future, and by one that is ahead
-// we would be so to them.
+// A peer's wall clock: its start time plus the time elapsed. The peer checks others' timestamps against it,
+// since a number from the far future could never be superseded. It also checks this clock against the others':
+// if ours is behind, all their records seem to come from the far future, and if it is ahead, ours seem so to
+// them.
 
 import { SAME_CLOCK_MS, UNPROVEN_RETENTION_MS } from "../base/detection-timing.js";
 import { MAX_CLOCK_ERROR_MS, MAX_GENERATION_LEAD_MS } from "../base/own-record.js";

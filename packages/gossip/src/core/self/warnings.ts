@@ -1,5 +1,5 @@
-// What is wrong with this peer's surroundings, and only people can mend: each is told once, and stands in
-// the health for as long as it lasts.
+// Problems in this peer's surroundings that need an operator. The peer reports each once, and shows it in its
+// health while it lasts.
 
 import { WARNING_LASTS_MS, WARNING_SETTLES_MS } from "../base/detection-timing.js";
 import { setLatest } from "../base/latest-entries.js";

@@ -1,5 +1,5 @@
-// How quickly members may change long metadata: each change goes to everyone, who hash it and pass it on. What
-// comes too quickly waits, and the latest of it is taken.
+// Limits how fast a member may change long metadata, since every peer must hash and forward each change.
+// Changes that come too fast wait, and only the latest is applied.
 
 import { setLatest } from "../base/latest-entries.js";
 import { RateLimit } from "../base/rate-limit.js";

@@ -1,5 +1,5 @@
-// Whose name and metadata are in dispute: another says something else of a member, and the member takes it
-// back, again and again. Nobody signs what it says, so that this is how a lie is known.
+// Detects disputes over a member's name and metadata: another peer keeps claiming other values, and the member
+// keeps refuting them. Records are unsigned, so this pattern is how a lie shows.
 
 import { DISPUTE_MS, TAKEN_BACK_MS } from "../base/detection-timing.js";
 import { setLatest } from "../base/latest-entries.js";

@@ -1,7 +1,7 @@
-// What others say of a member and it may contradict: declarations that most watchers have not agreed on or that were
-// learnt in an exchange, and names and metadata that are in dispute. It takes effect only after a grace, in which
-// the member, who hears of it first, can answer. What one peer with a bad line finds then removes nobody, and two
-// halves that meet again keep their own.
+// Holds claims that their subject may still refute: declarations that most watchers have not confirmed or that
+// came by an exchange, and disputed names and metadata. A claim takes effect only after a grace period, in
+// which the member, which hears of it first, can answer. So one peer with a bad network removes nobody, and two
+// halves of a split keep their members when they meet again.
 
 import type { MemberRecord } from "../membership/member-record.js";
 import { compareInfo, compareLife } from "../membership/merge.js";

@@ -1,5 +1,4 @@
-// What others told, by who told it: each claim counts against its reporter for a while, so that none can
-// tell of more than its share.
+// Counts recent claims by reporter, so that no reporter can introduce more members than its share.
 
 interface Claim {
   readonly reporter: string;

@@ -1,7 +1,7 @@
-// Members that are new to us. Nobody signs what it says, so that whoever tells of a member may have made it
-// up. It is listed at once all the same, or a join would wait for a dial of everyone by everyone; but no
-// reporter brings more than its share, and what is beyond that is a candidate: dialled, and listed once it
-// answers. Who is listed and has not answered us takes nobody's place (see `MembershipTable.neighbours`).
+// Admits members that are new to us. Records are unsigned, so a reporter may have invented one. We still list
+// it at once, or a join would need every peer to dial every other. But each reporter has a share; a member
+// beyond it is a candidate, which we dial and list once it answers. A listed member that has not answered us
+// displaces no neighbour (see `MembershipTable.neighbours`).
 
 import { CANDIDATE_REDIAL_MS, type NativeTiming, NEWCOMER_MS } from "../base/detection-timing.js";
 import type { Limits } from "../base/limits.js";

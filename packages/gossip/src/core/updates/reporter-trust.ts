@@ -1,6 +1,6 @@
-// How far the declarations of others are believed at once. Nobody signs what it says, and a declaration of
-// most watchers looks like one that a single member made up. But a member that lives contradicts, and
-// so whoever tells of it is known by how often that happened.
+// Decides whether to believe a reporter's declarations at once. Records are unsigned, so an invented
+// declaration looks like one that most watchers confirmed. But a live member refutes it, so we judge each
+// reporter by how often its declarations were refuted.
 
 import { REPORTER_TRUST_MEMORY_MS } from "../base/detection-timing.js";
 import { setLatest } from "../base/latest-entries.js";

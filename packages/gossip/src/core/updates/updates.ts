@@ -1,5 +1,4 @@
-// What others tell of members, and how it goes on from here: taken in where it is newer, and passed
-// on where it is new.
+// Handles incoming member records: merges those that are newer than ours, and passes them on.
 
 import type { NodeCounters } from "../base/counters.js";
 import type { NativeTiming } from "../base/detection-timing.js";

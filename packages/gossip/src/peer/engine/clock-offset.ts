@@ -1,4 +1,4 @@
-// The time of day of what happened at times on the clock that never jumps.
+// Converts times on the monotonic clock to wall-clock times.
 
 import type { Environment } from "../environment.js";
 

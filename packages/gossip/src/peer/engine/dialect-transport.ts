@@ -1,5 +1,5 @@
-// The transport of the seed dialect in a peer that speaks the native protocol too: a call goes out
-// once it is known that its address does not speak the native one.
+// The seed dialect's transport in a peer that also speaks the native protocol. It sends a call only once it
+// knows that the address does not speak the native protocol.
 
 import { GossipError } from "../../core/base/errors.js";
 import type { Node } from "../../core/node.js";

@@ -1,4 +1,4 @@
-// What an engine is made from, and what it tells.
+// The settings and callbacks of an engine.
 
 import type { CallerAccounts } from "../../core/base/caller-accounts.js";
 import type { SeedOutcome } from "../../core/discovery/seed-schedule.js";

@@ -1,5 +1,5 @@
-// The members that speak the seed dialect alone, in a cluster of native ones: a core of that dialect for them, and what
-// the two protocols tell each other.
+// Connects legacy peers to a native cluster: runs a legacy core for them, and passes information between the
+// two protocols.
 
 import type { PeerInfo, PeerRecord } from "../../core/base/record.js";
 import { Core } from "../../core/legacy/legacy-core.js";

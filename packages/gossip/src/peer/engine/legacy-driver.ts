@@ -1,4 +1,4 @@
-// The way of the legacy core to the network: calls of the seed dialect, in both directions.
+// Connects the legacy core to the network: calls of the seed dialect, in both directions.
 
 import type { Limits } from "../../core/base/limits.js";
 import { RejectionCounter } from "../../core/base/rejection.js";

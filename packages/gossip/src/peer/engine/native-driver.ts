@@ -1,4 +1,4 @@
-// The way of the native core to the network: links, frames and port probes.
+// Connects the native core to the network: links, frames and port probes.
 
 import type { CallerAccounts } from "../../core/base/caller-accounts.js";
 import type { Limits } from "../../core/base/limits.js";

@@ -1,5 +1,5 @@
-// The links of a peer that are open: which frames go out at once, which wait for the reader, and what the caller at the
-// other end is charged for that.
+// A peer's open links: decides which frames go out at once and which wait for the reader, and charges the
+// caller at the other end for those that wait.
 
 import type { CallerAccounts } from "../../core/base/caller-accounts.js";
 import type { Holder } from "../../core/base/caller-shares.js";

@@ -1,4 +1,4 @@
-// What waits for its turn on one link: rumors before lists, since they are urgent; each in its order.
+// The send queue of one link. Rumors go before lists, since they are urgent; each kind keeps its order.
 
 import type { Frame, Rumors } from "../../core/links/frames.js";
 import type { MemberRecord, SentRecord } from "../../core/membership/member-record.js";

@@ -1,5 +1,5 @@
-// The one timer that a protocol waits for, and what to do where it does not come: where timers were
-// doubles of a test's for a while, that is noticed at the next thing that happens.
+// The one timer of a protocol. If it never fires, as after a test used fake timers, the next event detects
+// that.
 
 import type { Environment } from "../environment.js";
 

@@ -1,4 +1,4 @@
-// What changes for a reader that may be slow: of each thing the first state that it has not seen, and the newest.
+// Coalesces changes for a slow reader: keeps the first unseen state and the newest state of each item.
 
 import type { AsyncItems } from "../async-items.js";
 /** What became of one thing since the reader was last told. */

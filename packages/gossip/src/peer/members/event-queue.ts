@@ -1,4 +1,4 @@
-// Events on their way to the readers of `peer.events()`: bounded, and honest about what was dropped.
+// The bounded queues of the readers of `peer.events()`. A queue reports how many events it dropped.
 
 import type { MemberEvent } from "../../core/membership/member.js";
 import type { AsyncItems } from "../async-items.js";

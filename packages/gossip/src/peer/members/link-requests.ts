@@ -1,4 +1,4 @@
-// Those who wait for what another member tells of its links.
+// Tracks pending requests for another member's links.
 
 import { GossipError } from "../../core/base/errors.js";
 import type { LinkDetail } from "../../core/links/link-details.js";

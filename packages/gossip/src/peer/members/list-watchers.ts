@@ -1,4 +1,4 @@
-// Who waits for what the member list comes to: readers of members, of the owners of keys, and of a condition.
+// Notifies those that wait on the member list: readers of members, readers of key owners, and conditions.
 
 import type { Member } from "../../core/membership/member.js";
 import type { AsyncItems } from "../async-items.js";

@@ -1,5 +1,4 @@
-// Which members are meant: a function, or one line that people can write too, as
-// `role=api and zone in (a, b) and not cordoned`.
+// Member filters: a function, or a line of text such as `role=api and zone in (a, b) and not cordoned`.
 
 import { GossipError } from "../../core/base/errors.js";
 import type { PeerInfo, PeerMetadata } from "../../core/base/record.js";

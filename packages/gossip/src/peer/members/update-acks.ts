@@ -1,4 +1,4 @@
-// Who has heard of an update: asked of the members themselves, each of which answers once it has it.
+// Finds out which members have an update. The peer asks them, and each answers once it has the update.
 
 import { GossipError } from "../../core/base/errors.js";
 import { REQUEST_TIMEOUT_MS } from "../../core/messages/message-timing.js";

@@ -1,5 +1,5 @@
-// Drives the core of messages: what goes over the links of the native driver, the time, and what the
-// application is told. No promises, as in the native driver.
+// Drives the messages core: connects it to the native driver's links, the time and the application. Like the
+// native driver, it uses no promises.
 
 import type { Limits } from "../../core/base/limits.js";
 import { RateLimit } from "../../core/base/rate-limit.js";

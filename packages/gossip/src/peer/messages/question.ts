@@ -1,4 +1,4 @@
-// A question to many members, as its asker reads the replies: as they come, until all have replied.
+// A question to many members, on the asker's side: yields replies as they come, until all have replied.
 
 import { thrownCode } from "../../core/base/thrown.js";
 import type { Reply } from "../../core/messages/outgoing-requests.js";

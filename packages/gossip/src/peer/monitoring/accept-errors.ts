@@ -1,4 +1,4 @@
-// Connections of others that came to nothing before a byte of theirs was read.
+// Inbound connections that failed before their first byte was read.
 
 import type { Logger } from "./logger.js";
 

@@ -1,4 +1,4 @@
-// What a peer's engine logs: what happens to members and seeds, and what was not taken in.
+// The engine's log lines: member events, seed events and rejected input.
 
 import { RateLimit } from "../../core/base/rate-limit.js";
 import type { Rejection } from "../../core/base/rejection.js";

@@ -1,4 +1,4 @@
-// A peer's figures as one flat list of names and numbers, for those who show whatever there is.
+// A peer's figures as one flat list of names and numbers, for generic displays.
 
 import type { PeerStats } from "./stats.js";
 

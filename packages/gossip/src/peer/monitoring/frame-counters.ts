@@ -1,4 +1,4 @@
-// What went over the links of a peer, by the kind of frame.
+// Counts the traffic on a peer's links, by kind of frame.
 
 /** The kinds of frames of the native protocol. */
 export type FrameKind =

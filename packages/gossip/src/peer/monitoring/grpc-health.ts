@@ -1,4 +1,4 @@
-// What gRPC's health check tells of a peer, on its own port and on that of its admin service.
+// A peer's status for gRPC's health check, on its own port and on that of its admin service.
 
 import { pause } from "../../transport/platform-timers.js";
 import type { ServingStatus } from "../../wire/health-check.js";

@@ -1,4 +1,4 @@
-// How a peer is: what decides whether work is given to it.
+// A peer's health, which decides whether it is given work.
 
 import type { EngineApi } from "../engine/engine.js";
 import type { MemberList } from "../members/member-list.js";

@@ -1,4 +1,4 @@
-// Text of others on its way to a log or a terminal.
+// Makes text from other peers safe for a log or a terminal.
 
 /** Control characters, line separators, and marks that turn the direction of what follows. */
 const UNPRINTABLE = /[\p{Cc}\u2028\u2029\u200e\u200f\u202a-\u202e\u2066-\u2069]/gu;

@@ -1,4 +1,4 @@
-// Lines that repeat: the first few are written, the others are counted, and told of in one line.
+// Limits repeated log lines: writes the first few, counts the rest, and sums them up in one line.
 
 import { type KindLogger, type Logger, SILENT_LOGGER } from "./logger.js";
 

@@ -1,5 +1,5 @@
-// The options of the methods of a peer. One that no method knows is mistyped, and the call would do more than was
-// meant: ask all members, or wait for ever.
+// Checks the options of a peer's methods. An unknown option is a typo, and ignoring it would make the call do
+// more than intended: ask all members, or wait for ever.
 
 import { GossipError } from "../../core/base/errors.js";
 import { mostLike } from "./typo-suggestions.js";

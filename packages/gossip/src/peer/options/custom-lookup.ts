@@ -1,4 +1,4 @@
-// An application's own way from names to addresses, in the place of the hosts file and DNS.
+// An application's own name resolver, in place of the hosts file and DNS.
 
 import { isIP } from "node:net";
 import { thrownCode, thrownText } from "../../core/base/thrown.js";

@@ -1,4 +1,4 @@
-// The check of an info that an application gave.
+// Validates the info that an application gives.
 
 import { isUint8Array } from "node:util/types";
 import { GossipError } from "../../core/base/errors.js";

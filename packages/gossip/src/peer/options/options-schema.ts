@@ -1,4 +1,4 @@
-// What each option of a peer may be, and what is said of one that is not.
+// The valid values of each peer option, and the error message for an invalid one.
 
 import { resolve } from "node:path";
 import * as v from "valibot";

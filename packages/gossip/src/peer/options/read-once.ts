@@ -1,5 +1,5 @@
-// What an application gave, read once and in one place: its getters may throw, or say something else the
-// next time.
+// Reads an application's input once, in one place: its getters may throw, or return another value the next
+// time.
 
 import * as v from "valibot";
 import { GossipError, type GossipErrorCode } from "../../core/base/errors.js";

@@ -1,4 +1,4 @@
-// The application's own check of whether this process can do its work, made again and again.
+// Runs the application's health check periodically.
 
 import { thrownText } from "../../core/base/thrown.js";
 import { WakeUp, type WakeUpEnvironment } from "../engine/wake-up-timer.js";

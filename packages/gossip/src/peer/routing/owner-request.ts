@@ -1,4 +1,4 @@
-// A request for whoever owns a key, while the owners change.
+// Sends a request to the owner of a key, and follows changes of owner.
 
 import { GossipError } from "../../core/base/errors.js";
 import type { Member } from "../../core/membership/member.js";

@@ -1,4 +1,4 @@
-// The end of one's own certificate: from then on others refuse it, so that it is told when it comes.
+// Reports the expiry of this peer's certificate, since others refuse the peer from then on.
 
 import { setAlarm } from "../../transport/alarm.js";
 

@@ -1,5 +1,5 @@
-// Who may link with a peer: what another says of itself is held against its certificate, and against
-// the rule that the user gave.
+// Decides who may link with this peer: checks the other's claimed identity against its certificate and against
+// the user's rule.
 
 import { networkInterfaces } from "node:os";
 import { bareIp, isLoopback, parseAddress } from "../../core/base/address.js";

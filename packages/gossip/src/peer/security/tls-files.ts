@@ -1,4 +1,4 @@
-// The certificates that a user names: read, and checked for what can be known before anyone is met.
+// Reads the user's certificates, and checks all that can be checked before a connection.
 
 import { createPrivateKey, X509Certificate } from "node:crypto";
 import { createSecureContext } from "node:tls";

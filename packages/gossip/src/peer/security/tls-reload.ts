@@ -1,5 +1,4 @@
-// The TLS of a peer: its certificates, read anew when told to, and a count and a line in the log of
-// each handshake that came to nothing.
+// A peer's TLS: reloads its certificates on request, and counts and logs each failed handshake.
 
 import { GossipError } from "../../core/base/errors.js";
 import { RateLimit } from "../../core/base/rate-limit.js";

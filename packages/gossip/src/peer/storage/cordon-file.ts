@@ -1,4 +1,4 @@
-// The file that says that a peer is to take no work after a restart either, with the reason in it.
+// The file that keeps a peer cordoned across restarts. It holds the reason.
 
 import { unlink } from "node:fs/promises";
 import { join } from "node:path";

@@ -1,5 +1,5 @@
-// Keeps two peers from one data directory: whoever uses it listens on a socket in it. The system ends
-// that with the process, however it ends, so that what a crash leaves behind locks nobody out.
+// Locks a data directory against a second peer: the holder listens on a socket in it. The system closes the
+// socket when the process ends, so a crash leaves no lock behind.
 
 import { lstat, rm } from "node:fs/promises";
 import { connect, createServer, type Server } from "node:net";

@@ -1,5 +1,5 @@
-// The files of a peer's data directory: the snapshot, which is replaced whole or not at all, and what
-// was found in its place and could not be used.
+// The files of a peer's data directory: the snapshot, which is replaced atomically, and any unusable file that
+// was found in its place.
 
 import { lstat, mkdir, readdir, rename, unlink } from "node:fs/promises";
 import { join } from "node:path";

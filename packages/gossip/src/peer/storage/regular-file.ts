@@ -1,5 +1,5 @@
-// Files that are read no further than a bound, and replaced whole. Regular files alone: a pipe may never
-// begin or end, a device may never end or do something once it is opened.
+// Reads files up to a size limit, and replaces them whole. It accepts only regular files: a pipe may block for
+// ever, and a device may never end or may act when it is opened.
 
 import { randomBytes } from "node:crypto";
 import { constants, type Stats } from "node:fs";

@@ -1,5 +1,5 @@
-// A snapshot as the text of a file, and back. What was not written by this code, whole and for this
-// cluster, is told as a fault.
+// Converts a snapshot to the text of a file, and back. Text that is incomplete, foreign or from another cluster
+// is reported as a fault.
 
 import { createHash } from "node:crypto";
 import * as v from "valibot";

@@ -1,5 +1,5 @@
-// Keeps a peer's snapshot up to date: read once as it starts, written soon after a change and now and
-// then besides, and a last time when it stops. What fails is logged and counted, and stops nothing.
+// Keeps a peer's snapshot up to date: reads it at the start, and writes it soon after a change, periodically,
+// and at the stop. Errors are logged and counted, and do not stop the peer.
 
 import { GossipError } from "../../core/base/errors.js";
 import { thrownText } from "../../core/base/thrown.js";
