@@ -159,7 +159,7 @@ export class Detector {
     if (isLinked) this.#checks.onLost(address, now);
   }
 
-  /** What we asked it went down with a link that was no longer needed. */
+  /** Our probe of the member was lost with a link that was closed as unneeded. */
   onUnneeded(address: string, now: number): void {
     this.#checks.onLost(address, now);
   }
@@ -223,7 +223,7 @@ export class Detector {
     }
   }
 
-  /** What is held of the member changed: an old suspicion has no object any more, nor has a quality check of a dead member. */
+  /** The member's record changed. That ends an old suspicion, and the quality check of a member that is now dead. */
   onRecordChanged(address: string, isListed: boolean, now: number): void {
     if (isListed) this.#qualityChecks.onListed(address, now);
     else {
@@ -293,7 +293,7 @@ export class Detector {
     const { table, history, counters, refutation, memberEvents } = this.#context;
     const record = table.live(address)?.record;
     if (record === undefined || address === table.own.address) return;
-    // Who hears from nobody, or is itself held as failed, looks to itself first.
+    // A peer without recent acks, or that was declared failed itself, doubts itself first.
     const isInDoubt = refutation.isDeclaredFailed || !this.#isolation.isProven(now);
     if (this.#suspicions.size >= FEW_SUSPECTS && isInDoubt) return;
     // More suspicions than can end in a declaration only add traffic; a closed port is soon settled.
@@ -376,7 +376,7 @@ export class Detector {
   }
 }
 
-/** Notes when something happened to a member, and forgets of whom it is longer ago than that. */
+/** Notes when something happened to a member, and drops the entries older than `forMs`. */
 function remember(times: Map<string, number>, address: string, forMs: number, now: number): void {
   times.delete(address);
   times.set(address, now);

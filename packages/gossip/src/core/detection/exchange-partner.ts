@@ -7,9 +7,9 @@ import type { MembershipTable } from "../membership/membership-table.js";
 import type { Probes } from "./pending-probes.js";
 
 /**
- * An exchange that the other side began is as good as one of ours, but for this: it does not show that
- * the other hears us, and answers. So ours with each is due at the latest after as many rounds, and one
- * with any after as many periods, since only who was answered lately may judge others.
+ * An exchange that the other side began counts as ours, but does not prove that the other side hears us. So we
+ * begin one with each neighbour at least every `OWN_ROUNDS` rounds, and one with any neighbour at least every
+ * `OWN_PERIODS` periods: a peer without recent acks must not declare failures.
  */
 const OWN_ROUNDS = 2;
 const OWN_PERIODS = 1.5;
@@ -87,14 +87,14 @@ export class ExchangePartner {
     return this.#contacts.get(address) ?? Number.NEGATIVE_INFINITY;
   }
 
-  /** The longest-untouched of those who are no neighbours: in time everyone meets everyone. */
+  /** The non-neighbour that was untouched for longest, so that in time all members meet. */
   untouchedFar(random: Random): string | undefined {
     // From a random one on, so that those never touched are not dialled by all in one order.
     const others = this.#farFrom(randomIndex(this.#table.liveCount, random));
     return this.#longestUntouched(others, (address) => this.#contactMs(address));
   }
 
-  /** From that place on, and then those before it. There may be thousands: who finds one early looks no further. */
+  /** Yields from `start` on, and wraps around. It is lazy, since there may be thousands. */
   *#farFrom(start: number): Generator<string> {
     let place = 0;
     for (const address of this.#far()) {

@@ -79,7 +79,7 @@ export class Isolation {
     return isPortClosed && this.#portProbedAtMs >= sinceMs;
   }
 
-  /** True when nobody answered us for so long that it must be us: then we list the others no longer. */
+  /** True when we had no ack for so long that the fault must be ours. We then stop listing the others. */
   isCutOff(unansweredMs: number, now: number): boolean {
     const { table, timing } = this.#context;
     if (table.liveCount - 1 <= FEW_OTHERS) return unansweredMs >= timing.maxSuspicionMs;
@@ -87,7 +87,7 @@ export class Isolation {
     return Math.min(unansweredMs, now - this.#heardAtMs) >= timing.isolationMs;
   }
 
-  /** Asks a few whether they answer us, those first to whom we have links, and ever more rarely. */
+  /** Probes a few members, linked ones first, at growing intervals. */
   askOthers(now: number): void {
     const { table, random, probe, timing } = this.#context;
     if (this.isProven(now)) this.#pauseMs = timing.probeTimeoutMs;

@@ -51,7 +51,7 @@ export class QualityChecks {
   readonly #joint = new Map<string, JointQualityCheck>();
   /** Until when a member is left in peace, and what its latest quality check found. */
   readonly #rests = new Map<string, { readonly untilMs: number; readonly isLate: boolean }>();
-  /** Those who went while their line was in doubt, and until when that matters. */
+  /** Members that died while their link quality was in doubt, and until when that matters. */
   readonly #unsettled = new Map<string, number>();
 
   constructor(context: QualityCheckContext) {
@@ -122,7 +122,7 @@ export class QualityChecks {
     this.#rests.delete(address);
   }
 
-  /** One whose line was in doubt as it went is checked anew at once. */
+  /** A member that died while its link quality was in doubt is checked again at once. */
   onListed(address: string, now: number): void {
     if (this.#unsettled.delete(address)) this.beginOwn(address, now);
   }
@@ -131,7 +131,7 @@ export class QualityChecks {
     for (const [address, qualityCheck] of this.#qualityChecks) {
       if (now < qualityCheck.nextAtMs) continue;
       if (qualityCheck.sent >= QUALITY_CHECK_PROBES) {
-        // Some could not be sent: they say nothing, and nobody is to wait for them.
+        // Some probes could not be sent. They prove nothing, so the check does not wait for them.
         this.#end(address, qualityCheck, now);
         continue;
       }

@@ -67,7 +67,7 @@ export class Absence {
 
   /** Whether it is known by now if we slept. */
   #isSettled(link: LinkState, answered: number | undefined, now: number): boolean {
-    // What comes by such a link may have come before a sleep, and waited; but not an answer to what we asked since.
+    // A frame on such a link may have arrived before a sleep and waited. An answer to a later probe cannot have.
     const isOutlasting = this.#isFromBefore(link) && this.#isAskedSince(link, answered);
     if (this.#asked === undefined) return isOutlasting || !this.#isFromBefore(link);
     if (isOutlasting && this.#asked.delete(link.id)) this.#outlasting += 1;

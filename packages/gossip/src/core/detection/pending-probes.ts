@@ -112,7 +112,7 @@ export class Probes {
     const missed: PendingProbe[] = [];
     for (const probe of this.#pending.values()) {
       if (now < probe.deadlineMs) continue;
-      // Never before it was missed: whoever waits for its outcome would wait for ever.
+      // Never drop a probe before it counts as missed: its waiter would wait for ever.
       if (now >= probe.sentAtMs + DIFFERENCE_TIMEOUT_MS) this.#pending.delete(probe.seq);
       if (probe.isMissed) continue;
       probe.isMissed = true;

@@ -98,7 +98,7 @@ export class Prober {
     return isReady ? timeoutMs : Math.max(timeoutMs, DIAL_PATIENCE_MS);
   }
 
-  /** Takes in an answer; gives who answered, undefined where it was not asked. */
+  /** Handles an ack. Returns the sender's address, or undefined if we sent no such probe. */
   onAnswer(link: LinkState, answer: ProbeAnswer, now: number): string | undefined {
     const { table, probes, counters, exchangePartner, detector, refutation, newcomers } =
       this.#context;
@@ -109,7 +109,7 @@ export class Prober {
     this.#noteAnswer(probe, now);
     probes.noteOutcome(probe, answer.comparison.type);
     table.setUnreachable(address, false);
-    // Of one mind with another: whoever we could not reach is there, or would be held as dead.
+    // Our table equals another's, so the members that we could not reach are live: it would hold them as dead.
     const isAgreed = probe.isExchange && answer.comparison.type === "same";
     if (isAgreed) {
       table.setAllReachable();

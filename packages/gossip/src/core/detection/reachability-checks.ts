@@ -54,7 +54,7 @@ export class Checks {
     return this.#checks.has(address);
   }
 
-  /** Looks at a member; a look under way serves those who ask meanwhile too. */
+  /** Checks a member. A check under way also serves peers that ask meanwhile. */
   begin(address: string, asker: Asker | undefined, now: number): void {
     const held = this.#checks.get(address);
     if (held !== undefined) {
@@ -65,7 +65,7 @@ export class Checks {
     this.#context.probe(address, now);
   }
 
-  /** Its link is gone with our probe. Who refuses one link after the other is not dialled for as long as the check lasts. */
+  /** The link closed with our probe on it. A member that refuses link after link is not redialled for the whole check. */
   onLost(address: string, now: number): void {
     const check = this.#checks.get(address);
     if (check === undefined || check.portProbeAtMs !== undefined) return;

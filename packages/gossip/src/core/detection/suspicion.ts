@@ -105,7 +105,7 @@ export class Suspicion {
     return generation === this.#record.generation && incarnation === this.#record.incarnation;
   }
 
-  /** Another watcher asks us about the member: whoever asks first collects. */
+  /** Another watcher sent us an indirect probe for the member. The first watcher to ask is the coordinator. */
   onIndirectProbe(now: number): void {
     if (this.#questions.size > 0) return;
     this.#askAtMs = Math.max(this.#askAtMs, now + COORDINATOR_PATIENCE_MS);
@@ -227,8 +227,8 @@ export class Suspicion {
       return declareFailed(address, "its port is closed", true, now);
     }
     const isConfirmed = this.#confirmations.size >= needed;
-    // Only time in which others answer us counts: who was cut off first catches up. Nor does time, as
-    // long as most watchers do not agree, in which we were seen to be the one with the bad line.
+    // Only time in which others ack us counts: a peer that was cut off must catch up first. Until most watchers
+    // agree, time in which our own network was seen to be bad does not count either.
     const isSound = isolation.isProvenSince(this.#startedAtMs, isRefused, now);
     if (!isSound) this.#soundSinceMs = now;
     else if (!isConfirmed) this.#soundSinceMs = Math.max(this.#soundSinceMs, isolation.faultAtMs);
@@ -240,7 +240,7 @@ export class Suspicion {
     }
     if (now < this.#decideAtMs || isDeclaredFailed()) return;
     if (!isConfirmed) {
-      // Somebody else collects, or answers are on their way: nobody is given up alone unasked.
+      // Another watcher coordinates, or results are on their way. We never declare a failure alone without asking.
       this.#askAtMs = Math.min(this.#askAtMs, now);
       this.#askAllAtMs = Math.min(this.#askAllAtMs, now);
       this.#giveSecondChance();

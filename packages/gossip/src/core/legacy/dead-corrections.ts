@@ -3,7 +3,7 @@
 // would stay on its list for ever. So we send it that peer's deleted record, but only if it lists the peer: it
 // would ping an unknown address and wait for it.
 
-import { mayBeLegacy, LEGACY_VERSION_END } from "../base/legacy-versions.js";
+import { LEGACY_VERSION_END, mayBeLegacy } from "../base/legacy-versions.js";
 import type { Limits } from "../base/limits.js";
 import { MAX_VERSION_ON_WIRE, type PeerRecord } from "../base/record.js";
 import type { MemberEntry } from "./legacy-entry.js";

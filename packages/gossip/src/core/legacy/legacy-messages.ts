@@ -14,7 +14,7 @@ export type CallPurpose =
   | { readonly type: "dial" }
   /** One of a seed's addresses. */
   | { readonly type: "seed"; readonly seed: string }
-  /** Telling a legacy peer that peers of our kind are dead which it lists. */
+  /** Telling a legacy peer that it lists dead peers of our kind. */
   | { readonly type: "correction"; readonly records: readonly PeerRecord[] }
   /** Telling a member that we leave. */
   | { readonly type: "leave" };

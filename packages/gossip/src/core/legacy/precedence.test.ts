@@ -6,7 +6,12 @@ import { describe, expect, test } from "vitest";
 import { type Claim, comparePrecedence, mergeClaims } from "./precedence.js";
 
 type ClaimSource = Claim["source"];
-type Row = readonly [version: number, source: ClaimSource, status: "live" | "deleted", name: string];
+type Row = readonly [
+  version: number,
+  source: ClaimSource,
+  status: "live" | "deleted",
+  name: string,
+];
 
 const MAX_INT32 = 2 ** 31 - 1;
 

@@ -50,7 +50,7 @@ export class MembershipTable extends ReplicatedTable<MemberRecord> {
   readonly #unreachable = new Set<string>();
   #liveCount = 0;
   #neighbours: Set<string> | undefined;
-  /** Whether one of them is known by the word of others alone. */
+  /** Whether a neighbour is known only from third-party records. */
   #isNeighbourUnproven = false;
   /** Counts the changes of who is listed and of who is suspected. */
   #listVersion = 0;
@@ -95,7 +95,7 @@ export class MembershipTable extends ReplicatedTable<MemberRecord> {
     return this.#overridden.has(address) ? undefined : this.#base?.entries.get(address);
   }
 
-  /** True for an address at which we list nobody: whoever is said to be there, or back there, may be made up. */
+  /** True if we list no member at this address. A member that is said to be there, or back there, may be invented. */
   isNew(address: string): boolean {
     const entry = this.get(address);
     return entry === undefined || entry.record.status !== "live";
@@ -107,7 +107,7 @@ export class MembershipTable extends ReplicatedTable<MemberRecord> {
     return entry !== undefined && isListed(entry) ? entry : undefined;
   }
 
-  /** Everyone who is held. Without a base no generator stands in between: every exchange goes by here. */
+  /** All entries. Without a base it avoids a generator, since every exchange calls this. */
   entries(): Iterable<TableEntry> {
     return this.#base === undefined ? this.#entries.values() : this.#withBase(this.#base);
   }
@@ -204,7 +204,7 @@ export class MembershipTable extends ReplicatedTable<MemberRecord> {
     this.#listVersion += 1;
   }
 
-  /** Whether a member is known by the word of others alone; see `newcomers.ts`. */
+  /** Sets whether a member is known only from third-party records; see `newcomers.ts`. */
   setUnproven(address: string, isUnproven: boolean): void {
     const entry = this.get(address);
     if (entry === undefined || entry.isUnproven === isUnproven) return;
@@ -237,7 +237,7 @@ export class MembershipTable extends ReplicatedTable<MemberRecord> {
     return addresses;
   }
 
-  /** Our own record anew, though it is older: nobody believed what we held. */
+  /** Replaces our own record with an older one, since no peer accepted the one that we held. */
   restate(record: MemberRecord): void {
     this.#replace(this.get(this.#own), record, false);
   }
@@ -252,8 +252,8 @@ export class MembershipTable extends ReplicatedTable<MemberRecord> {
   }
 
   /**
-   * What is beyond the limit is not learnt again from those who have not forgotten it yet. What was forgotten
-   * before says nothing: peers with another past would hold others for ever.
+   * We do not relearn a tombstone beyond the limit from peers that still hold it. What we evicted earlier must
+   * not matter: peers with different histories would then hold different tombstones for ever.
    */
   #isExcess(record: MemberRecord): boolean {
     return this.#dead.size >= this.#limits.maxDeadMembers && this.#dead.isBeforeAll(record);
@@ -266,8 +266,8 @@ export class MembershipTable extends ReplicatedTable<MemberRecord> {
   }
 
   /**
-   * Those whom we link to: our neighbours on the rings among the members not suspected. Until each of them
-   * has answered, those whom we would have without the unproven ones stay beside them.
+   * The members that we link to: our ring neighbours among the unsuspected members. Until each has answered, we
+   * also keep the neighbours that we would have without the unproven ones.
    */
   neighbours(): ReadonlySet<string> {
     const own = this.get(this.#own);
@@ -290,7 +290,7 @@ export class MembershipTable extends ReplicatedTable<MemberRecord> {
     return neighbours;
   }
 
-  /** Whom we would have as neighbours if there were none but the proven. */
+  /** The neighbours that we would have if only proven members counted. */
   #provenNeighbours(own: TableEntry): Iterable<string> {
     const isProven = (entry: TableEntry) => isEligible(entry) && !entry.isUnproven;
     const few: string[] = [];
@@ -307,7 +307,7 @@ export class MembershipTable extends ReplicatedTable<MemberRecord> {
     return this.#nearest(around, isEligible);
   }
 
-  /** Who watches a member beside us, but for those under suspicion. */
+  /** A member's watchers, except this peer and suspected ones. */
   otherWatchersOf(address: string): Set<string> {
     const entry = this.get(address);
     const watchers = entry === undefined ? new Set<string>() : this.neighboursOf(entry);
@@ -348,7 +348,7 @@ export class MembershipTable extends ReplicatedTable<MemberRecord> {
     this.#unreachable.delete(record.address);
     if (before !== undefined) this.digest.subtract(before);
     this.digest.add(record);
-    // What is said of ourselves is no tombstone: we are never forgotten.
+    // Our own record is never a tombstone: a peer does not forget itself.
     const isOwn = record.address === this.#own;
     if (record.status === "live" || isOwn) this.#dead.delete(record.address);
     else this.#dead.set(record);

@@ -67,7 +67,7 @@ export class TableChanges {
     if (after !== undefined && wasListed && !isListed) this.#onDead(after);
   }
 
-  /** Who answered us before it failed is looked for until its time is over, however many others are dead. */
+  /** We keep dialling a failed member that once answered us until it expires, however many others are dead. */
   #onForgotten({ address, status, expiresAt }: MemberRecord): void {
     const { former, peerStatistics, wallClock, now } = this.#parts;
     const remainingMs = wallClock.untilMinuteMs(expiresAt, now);

@@ -9,8 +9,8 @@ export interface TableEntry {
   readonly positions: RingPositions;
   record: MemberRecord;
   /**
-   * We got no answer for too long and could ask nobody: not listed here, and nothing that others are
-   * told, since it may be ourselves that are cut off.
+   * The member was silent for too long and we could ask no watcher. We do not list it, and we tell no other
+   * peer, since we may be the one that is cut off.
    */
   isUnreachable: boolean;
   /** Under suspicion: not counted among the watchers of others meanwhile. */

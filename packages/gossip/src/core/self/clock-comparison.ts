@@ -111,7 +111,7 @@ export class ClockComparison {
     return links;
   }
 
-  /** `all`: what those told whom we are linked to, whoever dialled. */
+  /** `all`: the clocks of all linked peers, inbound and outbound. */
   #compare(all: readonly number[], now: number): void {
     const { wallClock, isAlone, selfCorrection } = this.#context;
     const { clocks, members } = this.#told(true);
@@ -122,9 +122,9 @@ export class ClockComparison {
   }
 
   /**
-   * What others told: those whom we dialled, or all. Each host has one clock, and one voice: one that lies may
-   * be many members there. Those of our own host go by this machine's clock, which counts anyway, and are heard,
-   * each address once, only where there are no others.
+   * The clocks that others reported: of the peers that we dialled, or of all. Each host has one vote, since a
+   * liar may run many members on it. Peers on our own host share this machine's clock, which counts anyway;
+   * they vote, once per address, only if there are no others.
    */
   #told(areDialled: boolean): { readonly clocks: readonly number[]; readonly members: number } {
     const ours = new Map<string, number>();

@@ -16,7 +16,7 @@ const MANY_HOLD = 2;
 const MAX_OUTCOMES = 32;
 /** So many members have to be silent, or all of fewer: one alone can be so on purpose. */
 const FEW_SILENT = 3;
-/** So often an answer follows a missed one on a line that is bad, and not merely cut for a while. */
+/** So many acks after a missed one mean a bad network, not a single outage. */
 const FEW_RETURNS = 3;
 /** So many are asked where most of our neighbours never answered us. */
 const FEW_JUDGES = 8;
@@ -48,7 +48,7 @@ interface Outcome {
   readonly atMs: number;
 }
 
-/** Who was asked for the way back, and whose answers came in time. */
+/** The watchers that we probed in order to rejoin, and those that acked in time. */
 interface Round {
   readonly asked: ReadonlySet<string>;
   /** Whether the answers of those count, too, that were asked for another reason. */
@@ -70,12 +70,12 @@ export class Refutation {
     this.#context = context;
   }
 
-  /** True while we are said to have failed, and have not risen above that. */
+  /** True while we are declared failed and have not refuted that. */
   get isDeclaredFailed(): boolean {
     return this.#rejoinBackoff.isOn;
   }
 
-  /** `from` says this of us. What nobody agreed on, who did not fail lately contradicts at once. */
+  /** Handles a claim of `from` about us. A peer without recent failures refutes an unconfirmed claim at once. */
   onClaim(claim: MemberRecord, claimKind: ClaimKind, from: string, now: number): void {
     const { table, updates } = this.#context;
     const { own } = table;
@@ -90,7 +90,7 @@ export class Refutation {
       updates.tell(risen, now);
       return;
     }
-    // It is held as by everyone else until we rise above it, so that our fingerprints are equal.
+    // We hold the declaration like all others until we refute it, so that our fingerprints are equal.
     const { incarnation, status, expiresAt } = claim;
     table.merge({ ...own, incarnation, status, expiresAt });
     if (!this.#rejoinBackoff.isOn) this.#beginRejoinBackoff(claim, now);
@@ -98,8 +98,8 @@ export class Refutation {
   }
 
   /**
-   * What is contradicted at once: what nobody agreed on, unless we failed lately; and that we left, or are
-   * forgotten, which nobody can find out who watches us.
+   * True for claims that we refute at once: unconfirmed ones, unless we failed lately; and claims that we left
+   * or are forgotten, which no watcher can observe.
    */
   #isMereWord({ status }: MemberRecord, claimKind: ClaimKind, now: number): boolean {
     if (this.#rejoinBackoff.isOn) return false;
@@ -113,7 +113,7 @@ export class Refutation {
     this.#beginRound(now);
   }
 
-  /** What we know ourselves to be true needs no other to hold it. */
+  /** A failure that we saw ourselves counts even if no watcher holds it. */
   #noteDeclaration({ generation, incarnation }: MemberRecord, now: number): void {
     this.#declaration = { generation, incarnation, heldBy: new Set(), counts: false };
     if (this.#isInTrouble(now)) this.#count(now);
@@ -137,7 +137,7 @@ export class Refutation {
     return silent >= few && 2 * silent > balances.size;
   }
 
-  /** True when most answers came and went; who was cut off, or stood still, misses all and then none. */
+  /** True when most acks came and went. A peer that was cut off or stalled misses all of them, and then none. */
   #isOnBadLine(now: number): boolean {
     const recent = this.#recentOutcomes(now);
     const returns = recent.filter(
@@ -194,8 +194,8 @@ export class Refutation {
   #beginRound(now: number): void {
     const neighbours = this.#context.table.neighbours();
     const answered = [...neighbours].filter(this.#context.hasAnswered).length;
-    // They may be dead, or have been made up: a peer that was declared failed declares nobody failed, and would wait for
-    // them for ever. Then whoever answers counts.
+    // Our neighbours may be dead or invented. A peer that was declared failed declares no failures, so it would
+    // wait for them for ever. In that case any member that answers counts.
     const isOpen = 2 * answered < neighbours.size;
     const others = isOpen ? this.#someWhoAnswered() : [];
     const asked = others.length > 0 ? new Set(others) : neighbours;

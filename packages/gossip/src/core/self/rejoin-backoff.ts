@@ -56,9 +56,9 @@ export class RejoinBackoff {
   }
 
   /**
-   * Once a round: whether most of those asked answered in time. Returns true when the peer may come
-   * back. One that has one or two to ask misses an answer now and then on any line that loses packets: to
-   * begin anew each time would keep it out for ever.
+   * Called once a round with whether most of the probed watchers acked in time. Returns true when the peer may
+   * rejoin. A peer with one or two watchers misses an ack now and then on any lossy network; restarting the
+   * back-off each time would keep it out for ever.
    */
   onRound(isSound: boolean, now: number): boolean {
     if (!this.#isOn) return false;

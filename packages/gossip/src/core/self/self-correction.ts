@@ -73,8 +73,8 @@ export class SelfCorrection {
   }
 
   /**
-   * Who heard from nobody for longer than the dead are remembered cannot tell who of its list went
-   * meanwhile, and was forgotten by the others: it learns the list anew, and looks for who was there.
+   * A peer that heard nothing for longer than tombstones last cannot know which of its members died and were
+   * forgotten meanwhile. It learns the list anew, and dials its former members.
    */
   forgetOfOld(now: number): void {
     const reason = "nobody was heard for longer than the dead are remembered";
@@ -91,16 +91,15 @@ export class SelfCorrection {
   }
 
   /**
-   * We go by another time of day. Where by that one our own generation is from the far future, nobody
-   * believes it, and we begin anew in the present; and so do those that believed it, as their clocks
-   * were as wrong.
+   * Our wall clock changed. If our generation now lies in the far future, no peer accepts it, so we begin a new
+   * one in the present. So do the peers that accepted it, since their clocks were equally wrong.
    */
   onClockChanged(now: number): void {
     this.warnOfClock(now);
     // Those who go by what we told before may follow us.
     this.#parts.control.tellHello();
     const reason = "its clock is far ahead";
-    // What was written by that clock, as when a tombstone expires, nobody would take from us.
+    // No peer would accept the times that the old clock wrote, such as a tombstone's expiry.
     const isRefused = (record: MemberRecord) =>
       this.#parts.wallClock.faultOf(record, now) !== undefined;
     this.#seek(this.#parts.table.forgetWhere(isRefused, reason), now);
@@ -140,8 +139,8 @@ export class SelfCorrection {
   }
 
   /**
-   * Once a period, with how far most of those that are linked to us go by another time; undefined where they do not. Who
-   * dialled us may say what it likes: it is not believed, but whoever reads this can find out.
+   * Called once a period with how far most linked peers' time is from ours; undefined if it is not. Inbound
+   * peers can claim anything, so we do not believe them, but an operator who reads the warning can check.
    */
   onClocksCompared(leadMs: number | undefined, now: number): void {
     // Clocks that lie hours apart may agree on a time by which our own start is from the far future.
@@ -195,7 +194,7 @@ export class SelfCorrection {
     this.#parts.warnings.raise("address-taken", "", message, now);
   }
 
-  /** Another process answers at our address: who is told of us is told of it. */
+  /** Another process answers at our address, so peers that hear of us reach that process. */
   onYield(now: number): void {
     const reason = "another process goes by the address of this peer, which keeps still";
     for (const link of [...this.#parts.links.values()]) this.#parts.control.close(link, reason);
@@ -236,13 +235,13 @@ export class SelfCorrection {
     }
   }
 
-  /** What was told of a member was not taken in: `explain` tells why, and a warning where only people can help. */
+  /** We rejected a record of a member. `explain` shows why, and we warn if only an operator can help. */
   onRefused(record: MemberRecord, fault: RejectionReason, from: string, now: number): void {
     const { address, status } = record;
     if (status !== "live") return;
     const reason = this.#rejectionOf(record, fault, now);
     const isFirstHand = from === address;
-    // What others say of a member may be made up, but how much they say of it is so.
+    // A third-party record may be invented, but its size is a fact.
     const isKept = isFirstHand || (fault === "metadata-full" && this.#parts.view.lists(address));
     if (isKept && this.#parts.history.of(address).at(-1)?.type !== "rejected") {
       this.#parts.history.add(address, { type: "rejected", reason, by: from }, now);

@@ -65,8 +65,8 @@ export class WallClock {
   }
 
   /**
-   * The time of day by which what others say is judged. Clocks may be hours apart: peers that went by their own
-   * would differ for ever on who is forgotten, and on whose start is too far ahead.
+   * The time by which we judge what others say. Clocks may be hours apart: peers that used their own would
+   * disagree for ever on which members are forgotten, and on which boots lie too far ahead.
    */
   commonMs(now: number): number {
     return (this.#commonOffsetMs ?? this.#offsetMs) + now;
@@ -81,13 +81,13 @@ export class WallClock {
     return minutes * MINUTE_MS - this.commonMs(now);
   }
 
-  /** The others go by these, whoever they are: what they change is bounded by how far a clock may be from ours. */
+  /** Takes in the clocks of others, trusted or not. Their effect is bounded by how far a clock may be from ours. */
   hear(offsetsMs: readonly number[]): void {
     const near = offsetsMs.filter((each) => !this.isFar(each));
     this.#commonOffsetMs = medianOf([this.#offsetMs, ...near]);
   }
 
-  /** When a member that goes now is forgotten; soon where nobody knows whether it ever was there. */
+  /** When a member that dies now will be forgotten; soon if it may never have existed. */
   expiry(now: number, isUnproven = false): number {
     const retentionMs = isUnproven
       ? Math.min(this.#deadRetentionMs, UNPROVEN_RETENTION_MS)
@@ -96,10 +96,10 @@ export class WallClock {
   }
 
   /**
-   * Others told the time, each as its difference to the core's own time. Where most clocks, this
-   * machine's among them, are far from the time that we go by, theirs is taken: ours was set back, or
-   * ahead. One alone is believed by who has nobody else. `told` is how many members told it, where several
-   * of them have one clock. Returns whether it was changed.
+   * Compares the clocks that others reported, each as an offset from the core's time. If most clocks, this
+   * machine's included, are far from our time, ours was set back or ahead, and we adopt theirs. A peer with no
+   * other members believes a single clock. `told` is the number of reporting members, where several share one
+   * clock. Returns whether our time changed.
    */
   compare(offsetsMs: readonly number[], isAlone: boolean, told = offsetsMs.length): boolean {
     const isEnough = told >= FEWEST_CLOCKS && offsetsMs.length > 1;
@@ -111,7 +111,7 @@ export class WallClock {
     const away = clocks.filter(
       (each) => this.isFar(each) && Math.sign(each - this.#offsetMs) === way,
     );
-    // Where but half say so, each of two times would spread among those that go by the other, without end.
+    // Half is not enough: two times would then replace each other for ever.
     return 2 * away.length > clocks.length && this.#take(median);
   }
 
@@ -174,8 +174,8 @@ export class WallClock {
   }
 
   /**
-   * The same as {@link faultOf} of what is said of ourselves, by the time of most others, which may be hours
-   * from ours: we rise above what they believe, and never above what they would not.
+   * Like {@link faultOf}, for claims about this peer. It judges by the time of most others, which may be hours
+   * from ours: we refute what they would accept, and never what they would not.
    */
   ownFaultOf(record: MemberRecord, now: number): RejectionReason | undefined {
     const commonOffsetMs = this.commonMs(now) - now;

@@ -7,7 +7,7 @@ import { RecentCounts } from "../base/recent-counts.js";
 import { compareContent } from "../membership/info-order.js";
 import type { MemberRecord } from "../membership/member-record.js";
 
-/** Taken back so often within that time, it is in dispute. An application may change its mind now and then. */
+/** Info that was refuted so often within that time is in dispute. An application may change it now and then. */
 const OFTEN = 3;
 /** Members whose last change is remembered, and that were seen to take something back. */
 const MAX_REMEMBERED = 256;

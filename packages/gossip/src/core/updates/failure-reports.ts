@@ -45,7 +45,7 @@ export class FailureReports {
     if (held !== undefined && !isNewer(record, held.record)) return "known";
     if (from !== undefined && (this.#counts.get(from) ?? 0) >= this.#limit) return "too-many";
     if (held !== undefined) this.#end(held);
-    // Who changes its mind all the time is heard once a grace.
+    // Info that changes all the time is applied once per grace period.
     const isWord = record.status === "live" && held?.record.status === "live";
     const dueAtMs = isWord ? held.dueAtMs : now + this.#graceMs;
     this.#waiting.set(record.address, { ...failureReport, dueAtMs });

@@ -75,7 +75,7 @@ interface Dialled extends Boot {
   readonly atMs: number;
 }
 
-/** Those who have not answered us yet, by who told us of them. */
+/** The members that have not answered us yet, by reporter. */
 export class Newcomers {
   readonly #context: NewcomersContext;
   /** Listed, or given up since. */
@@ -106,8 +106,8 @@ export class Newcomers {
   }
 
   /**
-   * Our list is that of another: what changes from now on is told one by one. But of those that start
-   * together a few soon agree that they know nobody else.
+   * Our list matches another peer's, so further changes arrive one by one. But among peers that start together,
+   * a few soon agree while they still know no others.
    */
   onAgreed(now: number): void {
     this.#hasAgreed = true;
@@ -116,7 +116,7 @@ export class Newcomers {
     if (now - sinceMs > leastMs) this.#joiningSinceMs = undefined;
   }
 
-  /** The member from which we learn who there is; undefined once we know. Where many do at once, it has much to do. */
+  /** The member from which we learn the list; undefined once we have it. It is busy when many join at once. */
   teacher(now: number): string | undefined {
     const isTaught = !this.#hasAgreed && this.#isJoiningBy(this.#joinedBy, now);
     return isTaught ? this.#joinedBy : undefined;
@@ -126,7 +126,7 @@ export class Newcomers {
   admits(record: MemberRecord, from: string, now: number): boolean {
     const { table, links } = this.#context;
     const { address } = record;
-    // Who is held as dead is not back by what was said before that, and nobody need be asked.
+    // A record from before a member's death does not revive it, so no dial is needed.
     const held = table.get(address)?.record;
     if (held !== undefined && !isSaidAfter(record, held)) return true;
     this.#tellOfLeave(record, from);
@@ -247,14 +247,14 @@ export class Newcomers {
   }
 
   /**
-   * While many join at once, they hear of each other sooner than from whoever was there before, and cannot all dial each
-   * other. Whoever makes members up then does not fill the list.
+   * In a mass join, newcomers hear of each other sooner than from older members, and cannot all dial each
+   * other. A peer that invents members then still cannot fill the list.
    */
   #isWelcome(now: number): boolean {
     return this.#isJoiningBy(this.#joinedBy, now) && this.#areFew;
   }
 
-  /** Those whom we list by the word of others fill less than half of the table: beyond it, some may be made up. */
+  /** True while members known only from third parties fill less than half the table. Beyond that, some may be invented. */
   get #areFew(): boolean {
     return this.#listed.size < this.#context.limits.maxMembers / 2;
   }
@@ -266,7 +266,7 @@ export class Newcomers {
     return now - this.#joiningSinceMs < provingMs;
   }
 
-  /** Newcomers, and who is not listed, share one account: one may say that it is many. */
+  /** Newcomers and unlisted peers share one account, since one peer may pose as many. */
   #reporter(from: string): string {
     const isKnown = this.#context.table.live(from) !== undefined && !this.#told.has(from);
     return isKnown ? from : "";

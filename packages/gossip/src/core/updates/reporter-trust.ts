@@ -37,7 +37,7 @@ export class ReporterTrust {
     setLatest(this.#believed, address, { from, generation, incarnation }, MAX_REMEMBERED);
   }
 
-  /** A member says that it lives: whoever said otherwise of that boot of it was wrong. */
+  /** A member says that it is live, so the reporter that declared this boot dead was wrong. */
   onLive({ address, generation, incarnation }: MemberRecord, now: number): void {
     const believed = this.#believed.get(address);
     if (believed === undefined) return;

@@ -101,8 +101,8 @@ export class Updates {
     this.#noteOwnWord(sent, link);
     const record = completedRecord(sent, table.get(sent.address)?.record);
     if (record === undefined) return prober.compareOver(link, from, now);
-    // Where all are linked to all, who began it tells all. But who has no link to one that leaves, as
-    // right after its own start, would take it for dead before the next exchange.
+    // In a full mesh the origin tells all peers. But a peer without a link to a leaving member, as right after
+    // its own start, would declare it failed before the next exchange.
     const isToldToAll = table.liveCount <= FULL_MESH_MEMBERS && first && record.status !== "left";
     const claimKind = unconfirmed ? "reported" : "passed";
     const isUpdate = this.#learn(record, sent, { from, passOn: !isToldToAll, claimKind }, now);
@@ -115,7 +115,7 @@ export class Updates {
     if (!isToldToAll) this.#context.rumors.noteAge(record.address, ageMs);
   }
 
-  /** An exchange told us of a record. Who agreed on a declaration in it cannot be told. */
+  /** An exchange brought a record. We cannot know which watchers confirmed a declaration in it. */
   onExchanged(record: MemberRecord, link: LinkState, now: number): void {
     const { address: from } = link;
     if (from === undefined) return;
@@ -128,7 +128,7 @@ export class Updates {
     if (isOwnWord) this.#context.links.noteGeneration(link, generation);
   }
 
-  /** Tells one peer what is held of a member: of itself, so that it can rise above that, or of another. */
+  /** Sends one peer our record of a member: its own, so that it can refute it, or another's. */
   tellEntry(
     link: LinkState,
     { record, isDoubted }: Pick<TableEntry, "record" | "isDoubted">,
@@ -137,7 +137,7 @@ export class Updates {
     this.#context.send(link, { type: "rumors", records, first: false, unconfirmed: isDoubted });
   }
 
-  /** Who heard by another what we say of ourselves, and is linked to us, waits for our own word. */
+  /** A linked peer that heard our update from a third party waits for us to confirm it. */
   confirmOwn(asker: string): void {
     const { table, links } = this.#context;
     const [link, own] = [links.readyTo(asker), table.get(table.own.address)];
@@ -249,15 +249,15 @@ export class Updates {
     const isAsSent = waiting === undefined && merged.version === sent?.version;
     const pauseMs = isJoin ? massJoin.pauseMs(now) : undefined;
     rumors.add(isAsSent ? sent : wholeRecord(merged), from, false, now, pauseMs);
-    // Who joins hears of newcomers later than whoever lets it join.
+    // A joining peer hears of newcomers later than the member that it joins through.
     const teacher = isUnheard ? this.#context.newcomers.teacher(now) : undefined;
     if (teacher !== undefined) rumors.noteKnown(record.address, teacher);
     return true;
   }
 
   /**
-   * Whoever says that a listed member is dead may have a clock by which that is forgotten already: it is
-   * remembered from now on, by ours.
+   * A reporter's clock may be so far off that its tombstone for a listed member has already expired. We then
+   * keep the tombstone from now on, by our clock.
    */
   #lasting(told: MemberRecord, now: number): MemberRecord {
     const { wallClock } = this.#context;
@@ -305,9 +305,9 @@ export class Updates {
   }
 
   /**
-   * True when a declaration on a listed member is not to be believed at once, whatever its reporter says of
-   * who agreed: it answers us; nobody forgets a live one; we never heard of that boot of it; or the
-   * reporter is no member that we list, or was wrong too often.
+   * True when we must not believe a declaration about a listed member at once, even if its reporter calls it
+   * confirmed: the member answers us; the record forgets a live member; we never heard of that boot; or the
+   * reporter is not listed, or was wrong too often.
    */
   #isDoubtful(record: MemberRecord, listed: MemberRecord, from: string, now: number): boolean {
     const { rejections } = this.#context;
@@ -327,13 +327,13 @@ export class Updates {
     return isRecent || table.neighbours().has(address);
   }
 
-  /** Who is itself held as failed may be cut off from all whom it holds as failed. */
+  /** A reporter that is itself held as failed may be cut off from all the members that it holds as failed. */
   #isCutOff(reporter: string): boolean {
     const record = this.#context.table.get(reporter)?.record;
     return record !== undefined && record.status !== "live";
   }
 
-  /** Members are believed on others; and who left on those that leave with it: nobody else may have heard. */
+  /** We believe members about others. We also believe a leaving peer about other leaves: no other peer may have heard. */
   #isReporter(from: string, { status }: MemberRecord): boolean {
     const { table } = this.#context;
     if (table.live(from) !== undefined) return true;
@@ -358,7 +358,7 @@ export class Updates {
     return true;
   }
 
-  /** Whoever began it may have told all but the one whom it is about, which can contradict. */
+  /** The origin may have told all peers except the subject, which can refute the claim. */
   #tellSubject(record: MemberRecord): void {
     const subject = this.#context.links.readyTo(record.address);
     if (subject === undefined) return;
