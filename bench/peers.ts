@@ -12,10 +12,10 @@ import {
   floorTable,
   goalTable,
   markdown,
-  spreadCharts,
   type Report,
   readmeLines,
   sizeTables,
+  spreadCharts,
   type TextTable,
 } from "./peers/document.js";
 import { type FloorCosts, measureFloors } from "./peers/floors.js";

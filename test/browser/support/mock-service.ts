@@ -245,7 +245,12 @@ function stepsOf(cluster: MockCluster, address: string): MessageInitShape<typeof
     { at: at(0), type: "probe-missed", text: "it did not answer our probe in time", other: "" },
     { at: at(2), type: "suspected", text: "we began to suspect it: silence", other: "" },
     { at: at(2), type: "asked", text: `we asked ${first} whether it answers`, other: first ?? "" },
-    { at: at(3), type: "indirect-result", text: `${second} found it answering`, other: second ?? "" },
+    {
+      at: at(3),
+      type: "indirect-result",
+      text: `${second} found it answering`,
+      other: second ?? "",
+    },
     { at: at(4), type: "cleared", text: "we no longer suspect it: it answers", other: "" },
   ];
 }

@@ -105,14 +105,14 @@ export const BOUNDS = rulesOf("LIMITS", [
   },
   {
     name: "any number of members is told at once by who leaves",
-    rule: "while leaving, the members that are being told",
+    rule: "how many members a leaving peer notifies at once",
     file: "packages/gossip/src/core/legacy/leave-calls.ts",
     from: "while (this.#underWay < this.#context.maxUnderWay)",
     to: "while (this.#underWay < 100 * this.#context.maxUnderWay)",
   },
   {
     name: "any number of seeds is dialled at once",
-    rule: "as many again of seeds",
+    rule: "Seeds have a separate budget of the same size",
     file: "packages/gossip/src/core/discovery/seed-schedule.ts",
     from: "    if (this.#dialsUnderWay >= this.#limits.maxDials) return undefined;\n",
     to: "    if (this.#dialsUnderWay >= 100 * this.#limits.maxDials) return undefined;\n",
@@ -147,14 +147,14 @@ export const BOUNDS = rulesOf("LIMITS", [
   },
   {
     name: "a peer opens any number of links",
-    rule: "of our own, only those to seeds and neighbours are opened",
+    rule: "it opens its own only to seeds and neighbours",
     file: "packages/gossip/src/core/links/link-control.ts",
     from: "    if (this.#parts.links.size >= this.#parts.limits.maxLinks) return undefined;\n",
     to: "    if (this.#parts.links.size >= 2 * this.#parts.limits.maxLinks) return undefined;\n",
   },
   {
     name: "a pass over all records is as cheap as a look at one",
-    rule: "a pass over all records counts once for each hundred of them",
+    rule: "a pass over all records counts once per hundred records",
     file: "packages/gossip/src/core/base/link-request-rates.ts",
     from: "return rate.take(now, Math.max(1, records / RECORDS_EACH));",
     to: "return rate.take(now, Math.max(1, 0 * records));",
@@ -315,7 +315,7 @@ export const BOUNDS = rulesOf("LIMITS", [
   },
   {
     name: "one member hands any number of questions on over us",
-    rule: "questions to many that one hands on go over this peer",
+    rule: "relays as many questions at once for one member",
     file: RELAYED,
     from: "if (weightOfAll > maxRequestsPerMember || isTooMuch)",
     to: "if (weightOfAll > 2 * maxRequestsPerMember || isTooMuch)",

@@ -71,7 +71,12 @@ export class DeclarationChecker implements StepObserver {
     );
   }
 
-  #onResult({ confirmedBy }: ProbeResults, address: string, watcher: string, isSilent: boolean): void {
+  #onResult(
+    { confirmedBy }: ProbeResults,
+    address: string,
+    watcher: string,
+    isSilent: boolean,
+  ): void {
     const watchers = confirmedBy.get(address) ?? new Set();
     if (isSilent) confirmedBy.set(address, watchers.add(watcher));
     else confirmedBy.delete(address);

@@ -60,7 +60,7 @@ export class NativeRules extends InvariantChecker<MemberRecord> {
   readonly #words = new OwnerWords();
   /** What each process holds of itself. */
   readonly #own = new Map<SimPeer, { readonly life: number; readonly record: MemberRecord }>();
-  /** The declarations that were passed on each address: who failed repeatedly is long on rejoin back-off. */
+  /** The declarations about each address: a peer that failed repeatedly has a long rejoin back-off. */
   readonly #declarations = new Map<string, Set<string>>();
   readonly #clockSetAtMs = new Map<SimProcess, number>();
   #otherFaultAtMs = Number.NEGATIVE_INFINITY;
