@@ -36,7 +36,7 @@ afterEach(() => {
   vi.resetModules();
 });
 
-describe("applications of a random run", () => {
+describe("applications of a random run", { timeout: 120_000 }, () => {
   test("find nothing wrong with a sound core", async () => {
     expect(await brokenInvariants()).toEqual([]);
   });

@@ -3,9 +3,9 @@
 import { rulesOf } from "../rule-mutant.js";
 
 const DOUBTS = "packages/gossip/src/core/updates/doubted-claims.ts";
-const CREDIT = "packages/gossip/src/core/updates/reporter-trust.ts";
+const TRUST = "packages/gossip/src/core/updates/reporter-trust.ts";
 const NEWCOMERS = "packages/gossip/src/core/updates/newcomers.ts";
-const NEWS = "packages/gossip/src/core/updates/updates.ts";
+const UPDATES = "packages/gossip/src/core/updates/updates.ts";
 
 export const LIARS = rulesOf("ALGORITHM", [
   {
@@ -46,21 +46,21 @@ export const LIARS = rulesOf("ALGORITHM", [
   {
     name: "who was wrong time and again is believed at once",
     rule: "Members refuted `maxRefutedReports` (4) of its claims within ten minutes.",
-    file: CREDIT,
+    file: TRUST,
     from: "often: limit,",
     to: "often: limit + 1,",
   },
   {
     name: "that a member left is believed of all at once",
     rule: "A peer believes a leave at once from the leaver itself, and applies the same table to other reporters.",
-    file: NEWS,
+    file: UPDATES,
     from: 'if (listed === undefined || record.status === "live") return undefined;',
     to: 'if (listed === undefined || record.status === "live" || record.status === "left") return undefined;',
   },
   {
     name: "that a member leaves is not believed of itself",
     rule: "A peer believes a leave at once from the leaver itself, and applies the same table to other reporters.",
-    file: NEWS,
+    file: UPDATES,
     from: "if (listed !== undefined && from !== record.address) {",
     to: 'if (listed !== undefined && (from !== record.address || record.status === "left")) {',
   },
@@ -75,7 +75,7 @@ export const LIARS = rulesOf("ALGORITHM", [
     name: "what others say of a member is its name at once, where all are linked to all",
     test: "test/native/targeted-lies.test.ts",
     rule: "Info from a third party waits",
-    file: NEWS,
+    file: UPDATES,
     from: "    return table.liveCount <= FULL_MESH_MEMBERS && this.#isAnswering(address, now);\n",
     to: "    return false;\n",
   },
@@ -83,7 +83,7 @@ export const LIARS = rulesOf("ALGORITHM", [
     name: "what others say of a neighbour waits in any cluster",
     test: "test/native/losses.test.ts",
     rule: "Info does not wait for the member's own link",
-    file: NEWS,
+    file: UPDATES,
     from: "    return table.liveCount <= FULL_MESH_MEMBERS && this.#isAnswering(address, now);\n",
     to: "    return table.neighbours().has(address) && this.#isAnswering(address, now);\n",
   },
@@ -91,7 +91,7 @@ export const LIARS = rulesOf("ALGORITHM", [
     name: "who is said to have another name does not confirm it",
     test: "test/native/targeted-lies.test.ts",
     rule: "The member hears of it at once, and confirms or refutes it.",
-    file: NEWS,
+    file: UPDATES,
     from: "    if (link !== undefined && own !== undefined) this.tellEntry(link, own);\n",
     to: "",
   },
@@ -99,7 +99,7 @@ export const LIARS = rulesOf("ALGORITHM", [
     name: "a name is believed however often it was taken back",
     test: "test/native/targeted-lies.test.ts",
     rule: "The member refuted info three times within 15 s.",
-    file: NEWS,
+    file: UPDATES,
     from: "    if (this.#disputedInfo.has(address, now)) return true;\n",
     to: "",
   },
@@ -107,7 +107,7 @@ export const LIARS = rulesOf("ALGORITHM", [
     name: "metadata may change without end",
     test: "test/native/targeted-lies.test.ts",
     rule: "A member changes more than 256 KiB of metadata within a second.",
-    file: NEWS,
+    file: UPDATES,
     from: "    if (!this.#changeRates.allows(record, now)) return true;\n",
     to: "",
   },
@@ -186,7 +186,7 @@ export const LIARS = rulesOf("ALGORITHM", [
     name: "a peer that joins tells whoever lets it join of the others that do",
     test: "test/native/joining.test.ts",
     rule: "They forward no newcomers to it, because most join through it anyway.",
-    file: NEWS,
+    file: UPDATES,
     from: "    if (teacher !== undefined) rumors.noteKnown(record.address, teacher);\n",
     to: "",
   },

@@ -82,7 +82,7 @@ export class Node extends NodeView {
   }
 
   /** Tells all linked peers that a legacy peer does not answer us. Each then probes it itself. */
-  tellSilentOriginal(address: string): void {
+  tellSilentLegacyPeer(address: string): void {
     for (const to of this.#parts.links.readyAddresses()) {
       const link = this.#parts.links.readyTo(to);
       if (link !== undefined) this.#parts.control.send(link, { type: "silent-original", address });

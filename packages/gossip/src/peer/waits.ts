@@ -1,4 +1,4 @@
-// Waiting until something is so: for a while, until a signal says otherwise, or until the peer stops.
+// Waits for a condition, until a timeout, an abort signal or the stop of the peer.
 
 import { GossipError } from "../core/base/errors.js";
 import { MAX_TIMER_MS } from "../transport/platform-timers.js";
@@ -14,7 +14,7 @@ declare global {
 
 /** How long to wait. */
 export interface WaitOptions {
-  /** Gives up waiting: the promise rejects with its reason. */
+  /** Cancels the wait: the promise rejects with the signal's reason. */
   readonly signal?: AbortSignal | undefined;
   /** How long to wait at most, in milliseconds. Default: for ever. */
   readonly timeoutMs?: number | undefined;

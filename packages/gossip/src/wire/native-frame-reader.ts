@@ -1,5 +1,4 @@
-// Frames of the native protocol from bytes, and the check of each: behind this file a frame is
-// trusted to be well-formed.
+// Decodes and validates frames of the native protocol. Code behind this file trusts a frame to be well-formed.
 
 import type { Inflation } from "../core/base/caller-accounts.js";
 import type { Fingerprint } from "../core/base/fingerprint.js";
@@ -10,7 +9,7 @@ import type {
   IndirectProbe,
   IndirectResult,
   Messages,
-  SilentOriginal,
+  SilentLegacyPeer,
 } from "../core/links/frames.js";
 import type {
   Comparison,
@@ -40,7 +39,7 @@ import {
   PROBE_RESULTS,
   RECORDS_REQUEST,
   SEQ,
-  SILENT_ORIGINAL,
+  SILENT_LEGACY_PEER,
   SYMBOLS,
   SYMBOLS_REQUEST,
 } from "./native-tags.js";
@@ -102,7 +101,7 @@ export class NativeFrameReader {
           readHello(
             fields,
             readIds(reader, fields.begin(HELLO.clusterIds)),
-            this.#originalsIn(reader, start, end, rejections),
+            this.#legacyPeersIn(reader, start, end, rejections),
           ),
           rejections,
         );
@@ -125,7 +124,7 @@ export class NativeFrameReader {
       case FRAME["links-request"]:
         return { type: "links-request", seq: fields.uint32(SEQ) };
       case FRAME["silent-original"]:
-        return this.#readSilentOriginal(fields, rejections);
+        return this.#readSilentLegacyPeer(fields, rejections);
       case FRAME.messages:
         return readMessages(reader, fields);
       case FRAME.links:
@@ -137,7 +136,7 @@ export class NativeFrameReader {
     }
   }
 
-  #originalsIn(
+  #legacyPeersIn(
     reader: ByteReader,
     start: number,
     end: number,
@@ -161,11 +160,11 @@ export class NativeFrameReader {
     return undefined;
   }
 
-  #readSilentOriginal(
+  #readSilentLegacyPeer(
     fields: NativeFields,
     rejections: RejectionCounter,
-  ): SilentOriginal | undefined {
-    const address = fields.text(SILENT_ORIGINAL.address);
+  ): SilentLegacyPeer | undefined {
+    const address = fields.text(SILENT_LEGACY_PEER.address);
     const reason = addressRejection(address, this.#limits);
     if (reason === undefined) return { type: "silent-original", address };
     rejections.add(reason, address);

@@ -1,5 +1,4 @@
-// A record of the native protocol to bytes and back, and the check of each that comes in; behind
-// this file a record is trusted.
+// Encodes, decodes and validates records of the native protocol. Code behind this file trusts a record.
 
 import type { RejectionCounter, RejectionReason } from "../core/base/rejection.js";
 import {
@@ -117,7 +116,7 @@ export function readRecord(
 /** Field by field: to spread an object takes several times as long, and a join reads very many. */
 function recordOf(read: ReadRecord, status: RecordStatus): SentRecord {
   const { address, generation, incarnation, version, name, expiresAt, sinceVersion } = read;
-  // Peers of earlier versions send metadata of those that are gone too, or what changed of it.
+  // Peers of earlier versions send metadata of those that are dead too, or what changed of it.
   const isLive = status === "live";
   return {
     address,

@@ -1,15 +1,14 @@
-// How often a duration was how long: counts by upper bounds, so that its cost does not grow with what
-// it has seen.
+// A histogram of durations with fixed buckets, so that its cost does not grow with the number of samples.
 
 /** What a histogram has seen so far. */
 export interface HistogramFigures {
   /** The upper bounds of the buckets, in milliseconds, ascending; the last bucket has none. */
   readonly boundsMs: readonly number[];
-  /** How many were in each bucket, above the bound before it; one more than there are bounds. */
+  /** The count of each bucket (not cumulative). It has one more entry than `boundsMs`. */
   readonly counts: readonly number[];
-  /** All of them together. */
+  /** The sum of all values. */
   readonly sumMs: number;
-  /** How many there were. */
+  /** The number of values. */
   readonly count: number;
 }
 

@@ -1,6 +1,6 @@
-// Failure detection by suspicion: who does not answer is looked at by all its watchers at once, and
-// only what most of them find, or what nobody contradicts for long, is a declaration. SWIM's indirect
-// probe and suspicion in one, with Lifeguard's decay and local health.
+// Failure detection by suspicion. When a member does not answer, all its watchers probe it at once. It is
+// declared failed only if most of them confirm, or if nobody contradicts for a long time. This combines SWIM's
+// indirect probe and suspicion, with Lifeguard's decay and local health.
 
 import type { NodeCounters } from "../base/counters.js";
 import {
@@ -146,7 +146,7 @@ export class Detector {
   /** It did not answer in time. */
   onMissed(address: string, now: number): void {
     const { table, history } = this.#context;
-    // Of one that is dead it is nothing new, and would push out how it went.
+    // For a dead member this says nothing new, and would push out how it died.
     if (table.live(address) !== undefined) history.add(address, { type: "probe-missed" }, now);
     this.#qualityChecks.onResult(address, false, now);
     if (this.#checks.has(address)) this.#checks.onMissed(address, now);
@@ -159,7 +159,7 @@ export class Detector {
     if (isLinked) this.#checks.onLost(address, now);
   }
 
-  /** What we asked it went down with a link that was no longer needed. */
+  /** Our probe of the member was lost with a link that was closed as unneeded. */
   onUnneeded(address: string, now: number): void {
     this.#checks.onLost(address, now);
   }
@@ -223,7 +223,7 @@ export class Detector {
     }
   }
 
-  /** What is held of the member changed: an old suspicion has no object any more, nor has a quality check of who is dead. */
+  /** The member's record changed. That ends an old suspicion, and the quality check of a member that is now dead. */
   onRecordChanged(address: string, isListed: boolean, now: number): void {
     if (isListed) this.#qualityChecks.onListed(address, now);
     else {
@@ -293,10 +293,10 @@ export class Detector {
     const { table, history, counters, refutation, memberEvents } = this.#context;
     const record = table.live(address)?.record;
     if (record === undefined || address === table.own.address) return;
-    // Who hears from nobody, or is itself held as failed, looks to itself first.
+    // A peer without recent acks, or that was declared failed itself, doubts itself first.
     const isInDoubt = refutation.isDeclaredFailed || !this.#isolation.isProven(now);
     if (this.#suspicions.size >= FEW_SUSPECTS && isInDoubt) return;
-    // More than can be declared failed only make more traffic; a closed port is soon settled.
+    // More suspicions than can end in a declaration only add traffic; a closed port is soon settled.
     if (this.#suspicions.size >= MANY_SUSPECTS && result !== "refused") return;
     counters.suspicions += 1;
     const reason = result === "refused" ? "its port is closed" : "it does not answer";
@@ -309,7 +309,7 @@ export class Detector {
     suspicion.evaluate(now);
   }
 
-  /** One coordinator of results is enough; the others wait for what becomes of it. */
+  /** One suspicion coordinator is enough; the others wait for its outcome. */
   #askDelayMs(address: string, result: Confirmation, now: number): number {
     const askedAtMs = this.#askedAtMs.get(address) ?? Number.NEGATIVE_INFINITY;
     if (now - askedAtMs < COORDINATOR_PATIENCE_MS) return COORDINATOR_PATIENCE_MS;
@@ -376,7 +376,7 @@ export class Detector {
   }
 }
 
-/** Notes when something happened to a member, and forgets of whom it is longer ago than that. */
+/** Notes when something happened to a member, and drops the entries older than `forMs`. */
 function remember(times: Map<string, number>, address: string, forMs: number, now: number): void {
   times.delete(address);
   times.set(address, now);

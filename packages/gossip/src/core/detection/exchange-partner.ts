@@ -1,5 +1,5 @@
-// Who exchanged with us when, and whose turn it is: the seed's rule, among the neighbours, and now and
-// then among all others.
+// Picks the partner of the next exchange by the seed's rule (longest without contact first): among the
+// neighbours, and now and then among all other members.
 
 import { OWN_PERIODS, OWN_ROUNDS, ROUND_PERIODS_EACH } from "../base/detection-timing.js";
 import { type Random, randomIndex } from "../base/random.js";
@@ -78,14 +78,14 @@ export class ExchangePartner {
     return this.#contacts.get(address) ?? Number.NEGATIVE_INFINITY;
   }
 
-  /** The longest-untouched of those who are no neighbours: in time everyone meets everyone. */
+  /** The non-neighbour that was untouched for longest, so that in time all members meet. */
   untouchedFar(random: Random): string | undefined {
     // From a random one on, so that those never touched are not dialled by all in one order.
     const others = this.#farFrom(randomIndex(this.#table.liveCount, random));
     return this.#longestUntouched(others, (address) => this.#contactMs(address));
   }
 
-  /** From that place on, and then those before it. There may be thousands: who finds one early looks no further. */
+  /** Yields from `start` on, and wraps around. It is lazy, since there may be thousands. */
   *#farFrom(start: number): Generator<string> {
     let place = 0;
     for (const address of this.#far()) {

@@ -1,5 +1,5 @@
-// Whether a peer was away, asleep or cut off, for longer than the dead are remembered. Then it cannot tell
-// who of its list went meanwhile and was forgotten by the others, and tells nobody of its list.
+// Detects that this peer was asleep or cut off for longer than tombstones last. It then cannot know which of
+// its members died and were forgotten meanwhile, so it shares its list with nobody.
 
 import type { NativeTiming } from "../base/detection-timing.js";
 import type { LinkState, LinkTable } from "../links/link-table.js";
@@ -67,7 +67,7 @@ export class Absence {
 
   /** Whether it is known by now if we slept. */
   #isSettled(link: LinkState, answered: number | undefined, now: number): boolean {
-    // What comes by such a link may have come before a sleep, and waited; but not an answer to what we asked since.
+    // A frame on such a link may have arrived before a sleep and waited. An answer to a later probe cannot have.
     const isOutlasting = this.#isFromBefore(link) && this.#isAskedSince(link, answered);
     if (this.#asked === undefined) return isOutlasting || !this.#isFromBefore(link);
     if (isOutlasting && this.#asked.delete(link.id)) this.#outlasting += 1;
@@ -80,7 +80,7 @@ export class Absence {
     return !this.#maySettle(silent, now);
   }
 
-  /** Those that have not answered, but for who is dead: a machine that vanished has ended none of its links. */
+  /** Those that have not answered, except dead members: a machine that vanished has ended none of its links. */
   #silent(asked: ReadonlyMap<number, string>): number[] {
     return Array.from(asked)
       .filter(([, address]) => !this.#isDead(address))

@@ -1,13 +1,13 @@
-// Probes under way: each a question on a link that the other side answers at once. What is not
-// answered in time counts as missed; an answer that comes later is still an answer.
+// Tracks the probes under way. The other end of a link acks a probe at once. A probe without a timely ack
+// counts as missed; a late ack still counts as an answer.
 
 import { DIFFERENCE_TIMEOUT_MS } from "../base/detection-timing.js";
 import type { LinkState } from "../links/link-table.js";
 
-/** How an exchange ended: what was found, or that no answer came in time, or before its link went. */
+/** How an exchange ended: with the result of the comparison, with a timeout, or with the loss of its link. */
 export type ExchangeOutcome = "same" | "different" | "whole-list" | "busy" | "unanswered";
 
-/** How many exchanges ended in which way. */
+/** The number of exchanges, by outcome. */
 export type ExchangeOutcomes = Record<ExchangeOutcome, number>;
 
 /** A probe that was sent. */
@@ -112,7 +112,7 @@ export class Probes {
     const missed: PendingProbe[] = [];
     for (const probe of this.#pending.values()) {
       if (now < probe.deadlineMs) continue;
-      // Never before it was missed: whoever waits for its outcome would wait for ever.
+      // Never drop a probe before it counts as missed: its waiter would wait for ever.
       if (now >= probe.sentAtMs + DIFFERENCE_TIMEOUT_MS) this.#pending.delete(probe.seq);
       if (probe.isMissed) continue;
       probe.isMissed = true;

@@ -1,5 +1,4 @@
-// What a relayed record about a live member is worth: it may be an update, a reason to ask the member
-// itself, or nothing.
+// Classifies a relayed record about a live member: an update, a reason to ask the member itself, or nothing.
 
 import { mayHaveReplaced } from "../base/legacy-versions.js";
 import type { Limits } from "../base/limits.js";
@@ -22,6 +21,6 @@ export function judgeRelayed(entry: MemberEntry, record: PeerRecord, limits: Lim
   if (record.version <= entry.ceiling) return "check";
   if (record.version > limits.maxVersion) return "check";
   if (record.version > held.version + limits.maxVersionJump) return "check";
-  const wins = comparePrecedence({ record, evidence: "relayed" }, entry.claim) > 0;
+  const wins = comparePrecedence({ record, source: "relayed" }, entry.claim) > 0;
   return wins ? "accept" : "check";
 }

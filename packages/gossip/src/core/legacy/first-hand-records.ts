@@ -1,5 +1,5 @@
-// What an answer tells of whoever gave it: an address is listed once it has answered us, and what it says of
-// itself when we dialled it is true, whatever we held.
+// Handles what an answer says about its sender. We list an address once it has answered us. What a peer that we
+// dialled says about itself overrides what we held.
 
 import { otherNamesOf } from "../base/address.js";
 import { isUnwritten } from "../base/legacy-versions.js";
@@ -33,7 +33,7 @@ export class FirstHandRecords {
       return;
     }
     if (entry === undefined) {
-      this.#join(address, { record, evidence: "first-hand" }, now);
+      this.#join(address, { record, source: "first-hand" }, now);
     } else {
       this.#onOutlived(entry, call);
       members.adoptFirstHand(entry, record, call.heldVersion);
@@ -43,7 +43,7 @@ export class FirstHandRecords {
 
   /**
    * It answered an exchange, but not under the address that we dialled: a member under another name, such
-   * as an alias that a seed was given by. One that is listed stays so: it may be an original that was
+   * as an alias that a seed was given by. One that is listed stays so: it may be a legacy peer that was
    * told that it is deleted.
    */
   onUnnamed({ address, purpose }: PendingCall, now: number): void {
@@ -60,7 +60,7 @@ export class FirstHandRecords {
     const { address } = call;
     if (members.live(address) === undefined && call.purpose.type === "dial") {
       const record = members.get(address)?.claim.record ?? this.#thirdParty.candidate(address);
-      if (record !== undefined) this.#join(address, { record, evidence: "relayed" }, now);
+      if (record !== undefined) this.#join(address, { record, source: "relayed" }, now);
     }
     const entry = members.live(address);
     if (entry !== undefined) this.#onOutlived(entry, call);
@@ -85,7 +85,7 @@ export class FirstHandRecords {
   }
 
   /**
-   * An original lists itself also by what others dialled, as localhost for 127.0.0.1. Of two such
+   * A legacy peer lists itself also by what others dialled, as localhost for 127.0.0.1. Of two such
    * addresses that one is the member that somebody wrote a record for. True for the other one.
    */
   #isOtherName(address: string, record: PeerRecord, now: number): boolean {

@@ -1,5 +1,5 @@
-// What goes into the core and what comes out of it. The core does nothing else: whoever drives it
-// makes the calls, keeps the time and tells the application.
+// The inputs and effects of the legacy core. The core does no I/O: its driver makes the calls, keeps the time
+// and tells the application.
 
 import type { PeerRecord } from "../base/record.js";
 import type { Rejection } from "../base/rejection.js";
@@ -14,7 +14,7 @@ export type CallPurpose =
   | { readonly type: "dial" }
   /** One of a seed's addresses. */
   | { readonly type: "seed"; readonly seed: string }
-  /** Telling an original that peers of our kind are dead which it lists. */
+  /** Telling a legacy peer that it lists dead peers of our kind. */
   | { readonly type: "correction"; readonly records: readonly PeerRecord[] }
   /** Telling a member that we leave. */
   | { readonly type: "leave" };

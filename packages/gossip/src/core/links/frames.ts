@@ -49,7 +49,7 @@ export interface IndirectProbe {
   readonly qualityCheck: number;
 }
 
-/** What a watcher found. */
+/** The result of a watcher's probe of a member. */
 export type ProbeResult = "reachable" | "silent" | "refused";
 
 /** The answer to an indirect probe. */
@@ -75,7 +75,7 @@ export interface Links {
 }
 
 /** A member that speaks the seed dialect only did not answer the sender. */
-export interface SilentOriginal {
+export interface SilentLegacyPeer {
   readonly type: "silent-original";
   readonly address: string;
 }
@@ -102,5 +102,5 @@ export type Frame =
   | Goodbye
   | LinksRequest
   | Links
-  | SilentOriginal
+  | SilentLegacyPeer
   | Messages;

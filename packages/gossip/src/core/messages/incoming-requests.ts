@@ -1,5 +1,5 @@
-// The side that answers: each question runs once here, however often it comes, in the order and number that
-// its handler allows.
+// The answering side of requests. Each request runs once, however often it arrives, in the order and with the
+// concurrency that its handler allows.
 
 import type { Limits } from "../base/limits.js";
 import {
@@ -167,7 +167,7 @@ export class IncomingRequests {
     if (incoming !== undefined) this.#abort(incoming, "the asker waits no longer", now);
   }
 
-  /** Who asked is dead, and nobody waits. */
+  /** The asker is dead, so nobody waits. */
   onMemberDead(address: string, now: number): void {
     for (const incoming of this.#all()) {
       if (incoming.asker === address) this.#abort(incoming, `${address} is dead`, now);

@@ -1,4 +1,4 @@
-// What is missing of logs: whom to ask for it, and when it is to be given up. Each repair is a whole range.
+// Repairs holes in logs: decides which neighbour to ask, and when to give up. Each repair covers a whole range.
 
 import type { HeldLog } from "./log-table.js";
 import type { LogId, TopicRequest } from "./topic-frames.js";
@@ -75,7 +75,7 @@ export class TopicRepair {
     if (held.log.firstEarly === undefined && this.#claims(held).length === 0) this.forget(held);
   }
 
-  /** Has another neighbour bring the messages of a log, since the one that did is gone. */
+  /** Has another neighbour bring the messages of a log, since the link that brought them is gone. */
   graft(held: HeldLog): void {
     let best: Claim | undefined;
     for (const link of this.#context.links.values()) {

@@ -1,6 +1,6 @@
-// Keeps the time that we go by right: by the clocks of those that we are linked to, and by this machine's
-// own where it was set or slept. Whom we dialled we chose ourselves. Who dials us chooses how many it is: it is
-// heard where this machine's clock says the same, and else makes us ask others.
+// Corrects this peer's time by the clocks of linked peers, and by the machine's clock after it was set or the
+// machine slept. We trust peers that we dialled, since we chose them. An inbound caller can pose as many peers,
+// so it counts only if the machine's clock agrees; otherwise it makes us ask others.
 
 import { isOwnHost } from "../base/address.js";
 import { CLOCK_COMPARISON_MS, COMPARED_PERIODS } from "../base/detection-timing.js";
@@ -108,7 +108,7 @@ export class ClockComparison {
     return links;
   }
 
-  /** `all`: what those told whom we are linked to, whoever dialled. */
+  /** `all`: the clocks of all linked peers, inbound and outbound. */
   #compare(all: readonly number[], now: number): void {
     const { wallClock, isAlone, selfCorrection } = this.#context;
     const { clocks, members } = this.#told(true);
@@ -119,9 +119,9 @@ export class ClockComparison {
   }
 
   /**
-   * What others told: those whom we dialled, or all. Each host has one clock, and one voice: one that lies may
-   * be many members there. Those of our own host go by this machine's clock, which counts anyway, and are heard,
-   * each address once, only where there are no others.
+   * The clocks that others reported: of the peers that we dialled, or of all. Each host has one vote, since a
+   * liar may run many members on it. Peers on our own host share this machine's clock, which counts anyway;
+   * they vote, once per address, only if there are no others.
    */
   #told(areDialled: boolean): { readonly clocks: readonly number[]; readonly members: number } {
     const ours = new Map<string, number>();

@@ -1,7 +1,7 @@
-// How a peer that is said to have failed comes back: at once the first time, unless it found its own line bad,
-// and then only after most of its watchers answered it in time for a while that doubles with each failure. A peer on a bad
-// line then does not come and go for ever. What only one of its watchers says is no failure: else one
-// that lies could keep it out.
+// Decides when a peer that was declared failed may rejoin. The first time it rejoins at once, unless it found
+// its own network bad. After that, most of its watchers must ack in time for a period that doubles with each
+// failure, so a peer on a bad network does not flap for ever. A claim of a single watcher is no failure:
+// otherwise one liar could keep the peer out.
 
 import {
   BAD_LINE_REJOIN_MS,
@@ -56,9 +56,9 @@ export class RejoinBackoff {
   }
 
   /**
-   * Once a round: whether most of those asked answered in time. Returns true when the peer may come
-   * back. One that has one or two to ask misses an answer now and then on any line that loses packets: to
-   * begin anew each time would keep it out for ever.
+   * Called once a round with whether most of the probed watchers acked in time. Returns true when the peer may
+   * rejoin. A peer with one or two watchers misses an ack now and then on any lossy network; restarting the
+   * back-off each time would keep it out for ever.
    */
   onRound(isSound: boolean, now: number): boolean {
     if (!this.#isOn) return false;

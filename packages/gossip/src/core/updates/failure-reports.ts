@@ -1,7 +1,7 @@
-// What others say of a member and it may contradict: declarations that most watchers have not agreed on or that were
-// learnt in an exchange, and names and metadata that are in dispute. It takes effect only after a grace, in which
-// the member, who hears of it first, can answer. What one peer with a bad line finds then removes nobody, and two
-// halves that meet again keep their own.
+// Holds claims that their subject may still refute: declarations that most watchers have not confirmed or that
+// came by an exchange, and disputed names and metadata. A claim takes effect only after a grace period, in
+// which the member, which hears of it first, can answer. So one peer with a bad network removes nobody, and two
+// halves of a split keep their members when they meet again.
 
 import type { MemberRecord } from "../membership/member-record.js";
 import { compareInfo, compareLife } from "../membership/merge.js";
@@ -11,7 +11,7 @@ export interface FailureReport {
   readonly record: MemberRecord;
   /** Who told us; undefined where we found it ourselves. */
   readonly from: string | undefined;
-  /** Whether it is a declaration, and none of most watchers, even to who tells of it. */
+  /** Whether it is a declaration that even its reporter calls unconfirmed by most watchers. */
   readonly isDoubted: boolean;
   /** Why, for people. */
   readonly reason: string;
@@ -45,7 +45,7 @@ export class FailureReports {
     if (held !== undefined && !isNewer(record, held.record)) return "known";
     if (from !== undefined && (this.#counts.get(from) ?? 0) >= this.#limit) return "too-many";
     if (held !== undefined) this.#end(held);
-    // Who changes its mind all the time is heard once a grace.
+    // Info that changes all the time is applied once per grace period.
     const isWord = record.status === "live" && held?.record.status === "live";
     const dueAtMs = isWord ? held.dueAtMs : now + this.#graceMs;
     this.#waiting.set(record.address, { ...failureReport, dueAtMs });

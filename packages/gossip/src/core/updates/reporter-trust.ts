@@ -1,6 +1,6 @@
-// How far the declarations of others are believed at once. Nobody signs what it says, and a declaration of
-// most watchers looks like one that a single member made up. But a member that lives contradicts, and
-// so whoever tells of it is known by how often that happened.
+// Decides whether to believe a reporter's declarations at once. Records are unsigned, so an invented
+// declaration looks like one that most watchers confirmed. But a live member refutes it, so we judge each
+// reporter by how often its declarations were refuted.
 
 import { REPORTER_TRUST_MEMORY_MS } from "../base/detection-timing.js";
 import { setLatest } from "../base/latest-entries.js";
@@ -16,7 +16,7 @@ interface Believed {
   readonly incarnation: number;
 }
 
-/** Who told us of declarations that were contradicted. */
+/** The reporters of declarations that were refuted. */
 export class ReporterTrust {
   /** By the member that was said to be dead. */
   readonly #believed = new Map<string, Believed>();
@@ -37,7 +37,7 @@ export class ReporterTrust {
     setLatest(this.#believed, address, { from, generation, incarnation }, MAX_REMEMBERED);
   }
 
-  /** A member says that it lives: whoever said otherwise of that boot of it was wrong. */
+  /** A member says that it is live, so the reporter that declared this boot dead was wrong. */
   onLive({ address, generation, incarnation }: MemberRecord, now: number): void {
     const believed = this.#believed.get(address);
     if (believed === undefined) return;

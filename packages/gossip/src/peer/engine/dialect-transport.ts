@@ -1,5 +1,5 @@
-// The transport of the seed dialect in a peer that speaks the native protocol too: a call goes out
-// once it is known that its address does not speak the native one.
+// The seed dialect's transport in a peer that also speaks the native protocol. It sends a call only once it
+// knows that the address does not speak the native protocol.
 
 import { GossipError } from "../../core/base/errors.js";
 import type { Node } from "../../core/node.js";
@@ -57,7 +57,7 @@ export class DialectTransport implements Transport {
     const { address } = request;
     const { hasYielded, isLeaving } = this.#native;
     const left = hasYielded ? 0 : (this.#seeds.get(address) ?? 0);
-    // Where the connection is dead, another peer may be there by now, also one of another cluster. Who leaves has no
+    // Where the connection has ended, another peer may be there by now, also one of another cluster. Who leaves has no
     // time to ask, and joins nobody.
     const isKnown = left === CALLS_UNASKED || isLeaving || this.#inner.isConnectedTo(address);
     if (left > 0 && isKnown) {

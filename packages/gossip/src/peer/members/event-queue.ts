@@ -1,4 +1,4 @@
-// Events on their way to the readers of `peer.events()`: bounded, and honest about what was dropped.
+// The bounded queues of the readers of `peer.events()`. A queue reports how many events it dropped.
 
 import type { MemberEvent } from "../../core/membership/member.js";
 import type { AsyncItems } from "../async-items.js";
@@ -7,7 +7,7 @@ import type { AsyncItems } from "../async-items.js";
 export interface EventsDropped {
   /** The tag of the union. */
   readonly type: "events-dropped";
-  /** How many, the oldest of those that waited. `members()` still has the present state. */
+  /** How many events were dropped, oldest first. `members()` still has the present state. */
   readonly count: number;
 }
 

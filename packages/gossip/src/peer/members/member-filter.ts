@@ -1,5 +1,4 @@
-// Which members are meant: a function, or one line that people can write too, as
-// `role=api and zone in (a, b) and not cordoned`.
+// Member filters: a function, or a line of text such as `role=api and zone in (a, b) and not cordoned`.
 
 import { GossipError } from "../../core/base/errors.js";
 import type { PeerInfo, PeerMetadata } from "../../core/base/record.js";
@@ -13,16 +12,16 @@ type LocalDetail = Partial<Pick<MemberDetail, "roundTripMs" | "isSuspected" | "d
 export type FilteredMember = Member & LocalDetail;
 
 /**
- * Which members are meant: a function, or text. Text compares fields with `=`, `!=`, `<`, `<=`, `>`, `>=` and
- * `in (…)`, and joins that with `and` (or a comma), `or`, `not` and brackets. The fields are `name`, `address`, `status`,
- * `phase`, `health`, `version` (the metadata key where a member has one), `rtt` (as `5ms`) and `dialect` (`native`, or `seed` for
- * a legacy peer, which gets no messages); all else is a key of metadata, which `metadata.key` names too. A
- * word alone is a state: `live`, `suspected`, `failed`, `left`, `joining`, `ready`, `cordoned`, `serving`,
- * `not-serving`, `degraded`; or a key that is there.
+ * Selects members: a function, or text. Text compares fields with `=`, `!=`, `<`, `<=`, `>`, `>=` and `in (…)`, and
+ * joins that with `and` (or a comma), `or`, `not` and brackets. The fields are `name`, `address`, `status`, `phase`,
+ * `health`, `version` (the metadata key where a member has one), `rtt` (as `5ms`) and `dialect` (`native`, or `seed` for a
+ * legacy peer, which gets no messages). Any other field is a key of metadata, which `metadata.key` names too. A word alone
+ * is a state (`live`, `suspected`, `failed`, `left`, `joining`, `ready`, `cordoned`, `serving`, `not-serving`, `degraded`),
+ * or a key that is there.
  */
 export type MemberFilter = string | ((member: AskedMember) => boolean);
 
-/** A member as a filter sees it: its metadata is there, be it empty. */
+/** A member as a filter sees it: its metadata is always defined, though it may be empty. */
 export interface AskedMember extends Member {
   readonly info: PeerInfo & { readonly metadata: PeerMetadata };
 }

@@ -1,4 +1,4 @@
-// Who has heard of an update: asked of the members themselves, each of which answers once it has it.
+// Finds out which members have an update. The peer asks them, and each answers once it has the update.
 
 import { GossipError } from "../../core/base/errors.js";
 import { REQUEST_TIMEOUT_MS } from "../../core/messages/message-timing.js";
@@ -8,11 +8,12 @@ import type { RequestOptions, Requests } from "../messages/requests.js";
 import { Waits } from "../waits.js";
 import type { MemberMap } from "./member-list.js";
 
-/** Options of {@link Peer.update}, for those who wait until others have it. */
+/** Options of {@link Peer.update}, to wait until other members have the update. */
 export interface SeenOptions extends Pick<RequestOptions, "signal" | "timeoutMs"> {
   /**
-   * Who has to have it: all members that this peer is linked to, all members, or any so many of them. Those that fail or
-   * leave meanwhile are not waited for, nor those whose version, or protocol, cannot tell.
+   * Which members must have the update: all that this peer is linked to, all members, or a number of them.
+   * The call does not wait for members that fail or leave meanwhile, or whose version or protocol cannot
+   * acknowledge it.
    */
   readonly seenBy: "neighbours" | "all" | number;
 }
@@ -37,7 +38,7 @@ const CONCURRENCY = 1_024;
 const MOST_OF_ONE = 64;
 /** So many are asked about at once; by the time that others have their turn, most have been seen. */
 const MOST_ASKED = MOST_OF_ONE / 2;
-/** Why a member may lack the update; the others cannot tell, or are gone. */
+/** Why a member may lack the update; the others cannot tell, or are dead. */
 const LATE: ReadonlySet<string> = new Set(["timed-out", "refused", "handler-failed"]);
 
 /** The questions of one peer, and its answers. */

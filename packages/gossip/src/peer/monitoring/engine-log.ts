@@ -1,4 +1,4 @@
-// What a peer's engine logs: what happens to members and seeds, and what was not taken in.
+// The engine's log lines: member events, seed events and rejected input.
 
 import { RateLimit } from "../../core/base/rate-limit.js";
 import type { Rejection } from "../../core/base/rejection.js";
@@ -60,7 +60,7 @@ export class EngineLog {
         this.#logger.info(fields, `suspect ${address} no longer: ${event.reason}`, kind);
         break;
       case "self-refuted":
-        this.#logger.warn(fields, "others held us to be gone: we told them that we are here", kind);
+        this.#logger.warn(fields, "others held us to be dead: we told them that we are here", kind);
         break;
       case "peer-warned":
         this.#logger.warn(fields, event.message, kind);

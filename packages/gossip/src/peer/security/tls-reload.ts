@@ -1,5 +1,4 @@
-// The TLS of a peer: its certificates, read anew when told to, and a count and a line in the log of
-// each handshake that came to nothing.
+// A peer's TLS: reloads its certificates on request, and counts and logs each failed handshake.
 
 import { GossipError } from "../../core/base/errors.js";
 import { RateLimit } from "../../core/base/rate-limit.js";
@@ -19,9 +18,9 @@ import { readTls, type TlsOptions, tlsWarning } from "./tls-files.js";
 /** Lines about handshakes in a second; what is not logged is still counted. */
 const MAX_LINES_PER_SECOND = 10;
 
-/** The figures of it. */
+/** A peer's TLS figures. */
 export interface TlsFigures {
-  /** When this peer's own certificate ends, in milliseconds since 1970; undefined without TLS. */
+  /** When this peer's own certificate expires, in milliseconds since 1970; undefined without TLS. */
   readonly certificateExpiresAt: number | undefined;
   /** TLS handshakes that this peer refused, by cause. */
   readonly tlsRefused: Readonly<Record<TlsRefusalCause, number>>;

@@ -1,5 +1,5 @@
-// Keeps a peer's snapshot up to date: read once as it starts, written soon after a change and now and
-// then besides, and a last time when it stops. What fails is logged and counted, and stops nothing.
+// Keeps a peer's snapshot up to date: reads it at the start, and writes it soon after a change, periodically,
+// and at the stop. Errors are logged and counted, and do not stop the peer.
 
 import { GossipError } from "../../core/base/errors.js";
 import { thrownText } from "../../core/base/thrown.js";
@@ -147,7 +147,7 @@ export class SnapshotKeeper {
   #giveUp(): void {
     this.#dir.giveUp();
     this.#failed += 1;
-    // What comes of the write is no news any more.
+    // What comes of the write no longer matters.
     this.#hasJustFailed = true;
     const { file } = this.#dir;
     const message = `${file} is as it was before the last changes: the disk, or a thread to write with, did not come within ${LAST_WRITE_MS} ms`;
