@@ -5,6 +5,7 @@ import { parseArgs } from "node:util";
 import { measure } from "./cluster/child.js";
 import type { Figures, Job, Rule } from "./cluster/messages.js";
 import { markdown, NOT_ASKED, type Row, row } from "./cluster/report.js";
+import { canMakeNamespaces, Namespace } from "./peers/namespace.js";
 import { BENCHMARKS_FILE, columns, describeMachine, report, writeSection } from "./section.js";
 
 const SIZES = [50, 100, 200] as const;
@@ -33,9 +34,12 @@ async function main(): Promise<void> {
   const peers = Number(values.peers);
   if (values.profile) return console.table(await measure({ type: "profile", peers }));
   if (values.account) {
-    const table = columns({
-      [`a peer of ${peers}, a second`]: await measure({ type: "account", peers }),
-    });
+    if (!canMakeNamespaces())
+      throw new Error("--account needs root: it counts the packets of a network namespace");
+    const place = new Namespace();
+    const figures = await measure({ type: "account", peers }, place);
+    place.remove();
+    const table = columns({ [`a peer of ${peers}, a second`]: figures });
     return report("account", "npm run bench -- --rest --account", table);
   }
   if (values.rest) return console.table(await measure({ type: "rest", rule: "suspicion", peers }));

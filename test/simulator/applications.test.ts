@@ -3,7 +3,6 @@
 import { afterEach, describe, expect, test, vi } from "vitest";
 import type * as IncomingModule from "../../packages/gossip/src/core/messages/incoming-requests.js";
 import type * as ReaderModule from "../../packages/gossip/src/core/messages/subscriber-queue.js";
-import type { TopicLog as Log } from "../../packages/gossip/src/core/messages/topic-log.js";
 import type * as OwnerSetModule from "../../packages/gossip/src/core/ownership/owner-set.js";
 import { MESSAGE_PROMISES } from "../../packages/gossip/src/simulator/checkers/violation.js";
 import { drawShape } from "../../packages/gossip/src/simulator/run-shape.js";
@@ -57,11 +56,18 @@ describe("applications of a random run", { timeout: 120_000 }, () => {
     expect(await brokenInvariants()).toEqual([MESSAGE_PROMISES[0]]);
   });
 
-  test("notice a log that lags behind that of its publisher", async () => {
-    const { TopicLog } = await import("../../packages/gossip/src/core/messages/topic-log.js");
-    const { has } = TopicLog.prototype;
-    vi.spyOn(TopicLog.prototype, "has").mockImplementation(function (this: Log, sequence) {
-      return sequence > 1 || has.call(this, sequence);
+  test("notice a log that does not spread, also on a topic that few subscribe to", async () => {
+    const { Topics } = await import("../../packages/gossip/src/core/messages/topics.js");
+    const { onFrame } = Topics.prototype;
+    vi.spyOn(Topics.prototype, "onFrame").mockImplementation(function (
+      this: unknown,
+      linkId,
+      frame,
+      now,
+    ) {
+      const isDropped =
+        frame.type === "topic-messages" && frame.runs.every(({ topic }) => topic !== "news");
+      if (!isDropped) onFrame.call(this, linkId, frame, now);
     });
     expect(await brokenInvariants(" messages of ")).toEqual([MESSAGE_PROMISES[0]]);
   });
