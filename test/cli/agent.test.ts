@@ -177,6 +177,12 @@ describe("a running agent", () => {
   });
 });
 
+test("an agent does not load what prints tables", async () => {
+  const { stderr } = await gossip(["agent", "--help"], { env: { NODE_DEBUG: "module" } });
+  expect(stderr).toContain("commander");
+  expect(stderr).not.toContain("cli-table3");
+});
+
 /** What it said of reloads that came to nothing. */
 function refusals({ log }: TestAgent): string[] {
   return log.map(({ msg }) => msg).filter((text) => text.startsWith("not reloaded"));

@@ -1,7 +1,6 @@
 // A check by HTTP: it passes when the URL answers with a status of 200 to 299.
 
-import { request as requestHttp } from "node:http";
-import { request as requestHttps } from "node:https";
+import { createRequire } from "node:module";
 import { MAX_TIMER_MS, thrownCause, thrownCode, thrownText } from "gossip/internal/peer.js";
 import { directConnection } from "../direct-connection.js";
 import type { Check, CheckResult } from "./service-health.js";
@@ -12,6 +11,10 @@ const CONNECT_TIMEOUT_MS = MAX_TIMER_MS;
 /** Asks that URL. A redirect is not followed: what it leads to may be another service. */
 export function httpCheck(url: string): Check {
   const isSecure = url.startsWith("https:");
+  // Loaded here: most agents have no such check.
+  const client: Pick<typeof import("node:https"), "request"> = createRequire(import.meta.url)(
+    isSecure ? "node:https" : "node:http",
+  );
   return (signal) =>
     new Promise<CheckResult>((resolve) => {
       const fail = (error: unknown): void => {
@@ -22,7 +25,7 @@ export function httpCheck(url: string): Check {
         signal,
         tls: isSecure ? {} : undefined,
       });
-      const request = (isSecure ? requestHttps : requestHttp)(url, { createConnection, signal });
+      const request = client.request(url, { createConnection, signal });
       request.on("error", fail);
       request.on("response", (response) => {
         const { statusCode = 0 } = response;
