@@ -10,13 +10,16 @@ export const PACKAGES = ["packages/gossip", "packages/agent"] as const;
 
 /** What is started or loaded by its path, and so is in no `exports`. */
 const PROGRAMS = {
-  "packages/gossip": ["src/peer/worker/worker-main.ts"],
+  "packages/gossip": [],
   "packages/agent": [
     "src/cli/main.ts",
     "src/cli/simulate/run-worker.ts",
     "src/admin/admin-servers.ts",
   ],
 };
+
+/** The thread of `detector: "worker"`. */
+const WORKER = "peer/worker/worker-main";
 
 const LIBRARY = resolve("packages/gossip/src/index.ts");
 const LIBRARY_ENTRIES = new Set(entriesOf("packages/gossip").map((file) => resolve(file)));
@@ -60,11 +63,33 @@ export async function bundle(folder: (typeof PACKAGES)[number], outdir: string):
     plugins: [prepare],
     logLevel: "warning",
   });
+  if (folder === "packages/gossip") await bundleWorker(folder, outdir);
   const written = new Set(Object.keys(metafile.outputs).map((file) => join(file)));
   for (const file of readdirSync(outdir, { recursive: true, encoding: "utf8" })) {
     const isCode = /\.js(\.map)?$/.test(file) && !file.startsWith("dashboard");
     if (isCode && !written.has(join(outdir, file))) rmSync(join(outdir, file));
   }
+}
+
+/**
+ * A thread shares no code with another, so it gets a file of its own with only what it runs. As CommonJS, which spares it
+ * Node's loader of modules. Minified, since V8 keeps the text; the stack of a fault still names the methods.
+ */
+async function bundleWorker(folder: string, outdir: string): Promise<void> {
+  await build({
+    entryPoints: [join(folder, "src", `${WORKER}.ts`)],
+    outfile: join(outdir, `${WORKER}.cjs`),
+    bundle: true,
+    packages: "external",
+    format: "cjs",
+    platform: "node",
+    target: "node20",
+    minify: true,
+    lineLimit: 200,
+    sourcemap: true,
+    sourcesContent: false,
+    logLevel: "warning",
+  });
 }
 
 function entriesOf(folder: (typeof PACKAGES)[number]): string[] {

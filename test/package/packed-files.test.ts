@@ -48,7 +48,7 @@ describe.each(PACKAGES)("$folder, packed,", ({ folder, path: root, manifest }) =
     const wanted = [
       ...modules.map((path) => `${path}.d.ts`),
       ...packed
-        .filter((path) => /^dist\/(?!dashboard).*\.js$/.test(path))
+        .filter((path) => /^dist\/(?!dashboard).*\.c?js$/.test(path))
         .map((path) => `${path}.map`),
     ];
     expect(wanted.length).toBeGreaterThan(100);
@@ -82,6 +82,7 @@ describe.each(PACKAGES)("$folder, packed,", ({ folder, path: root, manifest }) =
     );
     const isMeant = (path: string): boolean =>
       compiled.has(path) ||
+      /^dist\/peer\/worker\/worker-main\.cjs(\.map)?$/.test(path) ||
       /^dist\/(chunks|dashboard)\//.test(path) ||
       /^docs\/[\w-]+\.md$/.test(path) ||
       // What the documents lead to.

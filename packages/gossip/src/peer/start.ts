@@ -8,12 +8,8 @@ import type { Environment } from "./environment.js";
 import { LocalNetwork } from "./local-network.js";
 import type { PeerHealth } from "./monitoring/peer-health.js";
 import { collapsed } from "./monitoring/repeated-log-lines.js";
-import {
-  advertisedAddress,
-  type PeerOptions,
-  type ResolvedOptions,
-  resolveOptions,
-} from "./options/options.js";
+import { advertisedAddress } from "./options/advertised-address.js";
+import { type PeerOptions, type ResolvedOptions, resolveOptions } from "./options/options.js";
 import type { PeerSetup } from "./peer-setup.js";
 import { CordonFile } from "./storage/cordon-file.js";
 import { SnapshotKeeper } from "./storage/snapshot-saving.js";

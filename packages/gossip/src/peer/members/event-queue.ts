@@ -126,7 +126,7 @@ export class EventReaders {
 
   onEvent(event: MemberEvent): void {
     if (this.#queues.size === 0) return;
-    // The spread comes last: V8 is several times slower where a key follows it.
+    // The spread comes last: V8 is several times slower where a key follows it. And a worker's event has its own time.
     const timed = { at: this.#wallClockMs(), ...event };
     for (const queue of this.#queues) this.#dropped += queue.push(timed);
   }

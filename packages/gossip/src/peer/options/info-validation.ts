@@ -6,7 +6,7 @@ import type { Limits } from "../../core/base/limits.js";
 import type { MetadataValue, PeerInfo, PeerMetadata } from "../../core/base/record.js";
 import { RESERVED_PREFIX } from "../../core/membership/availability.js";
 import { utf8Length } from "../../wire/utf8.js";
-import { readGiven } from "./read-once.js";
+import { readGiven } from "./read-given.js";
 
 /** What {@link Peer.update} changes. */
 export interface InfoChange {

@@ -5,12 +5,8 @@ import { describe, expect, test } from "vitest";
 import { DEFAULT_LIMITS } from "../../core/base/limits.js";
 import { DEFAULT_TIMING } from "../../core/base/timing.js";
 import { SILENT_LOGGER } from "../monitoring/logger.js";
-import {
-  advertisedAddress,
-  checkDialAddress,
-  type PeerOptions,
-  resolveOptions,
-} from "./options.js";
+import { advertisedAddress } from "./advertised-address.js";
+import { checkDialAddress, type PeerOptions, resolveOptions } from "./options.js";
 
 const ADDRESS = "127.0.0.1:0";
 

@@ -3,12 +3,7 @@
 import { resolve } from "node:path";
 import { inspect } from "node:util";
 import * as v from "valibot";
-import {
-  addressHint,
-  formatAddress,
-  parseAddress,
-  parseListenAddress,
-} from "../../core/base/address.js";
+import { addressHint, parseAddress, parseListenAddress } from "../../core/base/address.js";
 import { GossipError } from "../../core/base/errors.js";
 import { DEFAULT_LIMITS, type Limits } from "../../core/base/limits.js";
 import type { PeerInfo } from "../../core/base/record.js";
@@ -121,7 +116,7 @@ export interface PeerOptions {
   /**
    * Where links, probes and the membership run. Default `"main"`: in the thread that starts the peer, so others declare it
    * failed when the application blocks the event loop for seconds. `"worker"`: in a thread of their own. A blocked
-   * application then stays a member, and is told of as `not-serving`. It costs some 20 MB, and does not go with `allow`,
+   * application then stays a member, and is told of as `not-serving`. It costs some 10 MiB, and does not go with `allow`,
    * `lookup`, `failureDetection: "immediate"`, or a bundle that contains this package.
    */
   readonly detector?: "main" | "worker" | undefined;
@@ -275,13 +270,6 @@ export function checkDialAddress(address: string): void {
   const shown = isText ? JSON.stringify(address) : inspect(address, { depth: 0 });
   const hint = addressHint(isText ? address : "", "10.0.0.5:7946, name:7946 or [::1]:7946");
   throw new GossipError("INVALID_ADDRESS", `${shown} is no host:port to dial: ${hint}`);
-}
-
-/** What others dial, once the port is known. */
-export function advertisedAddress(options: ResolvedOptions, port: number): string {
-  const parts = parseListenAddress(options.advertiseAddress ?? options.address);
-  if (parts === undefined) throw new GossipError("INVALID_ADDRESS", "no address to advertise");
-  return formatAddress(parts.host, parts.port === 0 ? port : parts.port);
 }
 
 function checkDialect(options: PeerOptions, isSeedDialectOff: boolean): void {

@@ -2,21 +2,9 @@
 // next time.
 
 import * as v from "valibot";
-import { GossipError, type GossipErrorCode } from "../../core/base/errors.js";
-import { thrownText } from "../../core/base/thrown.js";
+import type { GossipError } from "../../core/base/errors.js";
+import { readGiven } from "./read-given.js";
 import { likelyKey } from "./typo-suggestions.js";
-
-/** What `read` makes of it; a {@link GossipError} of that code where reading it throws anything else. */
-export function readGiven<T>(code: GossipErrorCode, what: string, read: () => T): T {
-  try {
-    return read();
-  } catch (cause) {
-    if (cause instanceof GossipError) throw cause;
-    const message = `${what} cannot be read (${thrownText(cause)}): pass plain values`;
-    const failure = new GossipError(code, message, { cause });
-    throw failure;
-  }
-}
 
 /** A copy of options that fit the schema; the first that does not is told by `errorOf`, with what to do where nobody knows it. */
 export function checkedOptions<const Schema extends v.GenericSchema>(

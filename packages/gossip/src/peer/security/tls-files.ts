@@ -7,7 +7,7 @@ import { GossipError } from "../../core/base/errors.js";
 import { thrownText } from "../../core/base/thrown.js";
 import { isSignedBy } from "../../transport/tls-identity.js";
 import { certificatesOf, type TlsMaterial } from "../../transport/transport-tls.js";
-import { readGiven } from "../options/read-once.js";
+import { readGiven } from "../options/read-given.js";
 import { type FileReading, readRegularFile } from "../storage/regular-file.js";
 import { endedText } from "./certificate-expiry.js";
 
@@ -32,16 +32,21 @@ const BEGIN = "-----BEGIN ";
 
 /** Reads the files; rejects with INVALID_TLS where one cannot be, or where they do not fit together. */
 export async function readTls(options: TlsOptions, option = OPTION): Promise<TlsMaterial> {
-  const given = readGiven("INVALID_TLS", option, () => {
-    const { ca, cert, key } = options;
-    return { authorities: isSource(ca) ? [ca] : [...ca], cert, key };
-  });
-  const ca = await Promise.all(given.authorities.map((source) => readPem(source, `${option}.ca`)));
+  const given = givenTls(options, option);
+  const ca = await Promise.all(given.ca.map((source) => readPem(source, `${option}.ca`)));
   const cert = await readPem(given.cert, `${option}.cert`);
   const key = await readPem(given.key, `${option}.key`);
   const material = { ca: ca.join("\n"), cert, key };
   checkTogether(material, option);
   return material;
+}
+
+/** What counts of the application's object, read once, as plain data. */
+export function givenTls(options: TlsOptions, option = OPTION) {
+  return readGiven("INVALID_TLS", option, () => {
+    const { ca, cert, key } = options;
+    return { ca: isSource(ca) ? [ca] : [...ca], cert, key };
+  });
 }
 
 /** Whether `value` is one source, and not a list of them. */

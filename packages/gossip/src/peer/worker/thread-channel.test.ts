@@ -1,19 +1,34 @@
+import { receiveMessageOnPort } from "node:worker_threads";
 import { expect, onTestFinished, test, vi } from "vitest";
 import { ApplicationEnd, MAX_BACKLOG_BYTES, WorkerEnd } from "./thread-channel.js";
 
-test("the worker waits for an application that is too far behind, and loses nothing", async () => {
-  const heard: number[] = [];
-  const notices = { onNumber: (number: number) => heard.push(number) };
-  const application = new ApplicationEnd(notices);
-  const worker = new WorkerEnd<typeof notices>(application.handles);
-  // Both ends are in this thread, so the application has its turn when the worker waits.
-  const wait = vi.spyOn(Atomics, "wait").mockImplementation(() => {
-    application.catchUp();
+const CALLS = { echo: (value: unknown) => value };
+
+/** Both ends are in this thread, so one has its turn when the other waits. */
+function newChannel(onNumber: (number: number) => unknown = () => {}) {
+  const application = new ApplicationEnd<typeof CALLS>({ onNumber });
+  const worker = new WorkerEnd<{ onNumber: typeof onNumber }>(application.handles);
+  worker.serve(CALLS);
+  const { port } = application.handles;
+  const takeOrders = (): "ok" => {
+    for (let next = receiveMessageOnPort(port); next; next = receiveMessageOnPort(port))
+      port.emit("message", next.message);
     return "ok";
-  });
+  };
+  const wait = vi.spyOn(Atomics, "wait").mockImplementation(takeOrders);
   onTestFinished(() => {
     wait.mockRestore();
     application.close();
+  });
+  return { application, worker, wait, takeOrders };
+}
+
+test("the worker waits for an application that is too far behind, and loses nothing", async () => {
+  const heard: number[] = [];
+  const { application, worker, wait } = newChannel((number) => heard.push(number));
+  wait.mockImplementation(() => {
+    application.catchUp();
+    return "ok";
   });
   for (const number of [1, 2, 3]) {
     expect(heard).toEqual([]);
@@ -22,4 +37,63 @@ test("the worker waits for an application that is too far behind, and loses noth
     await Promise.resolve();
   }
   expect(heard).toEqual([1, 2, 3]);
+});
+
+test("the calls of a blocked application make no room for more notices", async () => {
+  const { application, worker, wait } = newChannel();
+  for (const number of [1, 2, 3]) {
+    worker.notify("onNumber", number);
+    worker.charge(MAX_BACKLOG_BYTES / 3);
+    expect(application.call("echo", number)).toBe(number);
+  }
+  // The worker's turn ends before the application's.
+  wait.mockClear().mockImplementation(() => {
+    application.catchUp();
+    return "ok";
+  });
+  await Promise.resolve();
+  expect(wait).toHaveBeenCalled();
+});
+
+test("a worker that stands still answers calls", async () => {
+  const { application, worker, wait } = newChannel();
+  worker.notify("onNumber", 1);
+  worker.charge(MAX_BACKLOG_BYTES);
+  const answer = application.ask("echo", 0);
+  let isAsked = false;
+  wait.mockImplementation(() => {
+    isAsked = receiveMessageOnPort(application.handles.port) === undefined;
+    application.catchUp();
+    return "ok";
+  });
+  await Promise.resolve();
+  expect(isAsked).toBe(true);
+  expect(await answer).toBe(0);
+});
+
+test("the late answer to a call that was given up is not taken for that of the next", () => {
+  const { application, wait, takeOrders } = newChannel();
+  wait.mockReturnValue("timed-out");
+  expect(() => application.call("echo", "first")).toThrow("does not answer");
+  wait.mockImplementation(takeOrders);
+  expect(application.call("echo", "second")).toBe("second");
+});
+
+test("a notice ends before the next begins, also where it catches up", async () => {
+  const heard: number[] = [];
+  const { application, worker } = newChannel((number) => {
+    application.catchUp();
+    heard.push(number);
+  });
+  for (const number of [1, 2, 3]) worker.notify("onNumber", number);
+  await Promise.resolve();
+  application.catchUp();
+  expect(heard).toEqual([1, 2, 3]);
+});
+
+test("what cannot cross, and what is asked after the end, fails with a code", async () => {
+  const { application } = newChannel();
+  await expect(application.ask("echo", () => {})).rejects.toMatchObject({ code: "INVALID_OPTION" });
+  application.close();
+  await expect(application.ask("echo", 1)).rejects.toMatchObject({ code: "STOPPED" });
 });

@@ -2,9 +2,16 @@
 // The worker waits for the application only when that is too far behind.
 
 import { MessageChannel, type MessagePort, receiveMessageOnPort } from "node:worker_threads";
-import { GossipError, type GossipErrorCode } from "../../core/base/errors.js";
-import { thrownCode, thrownText } from "../../core/base/thrown.js";
+import { GossipError } from "../../core/base/errors.js";
+import { thrownText } from "../../core/base/thrown.js";
 import { queueMicrotask } from "../../transport/platform-timers.js";
+import {
+  copyOf,
+  type ErrorCopy,
+  errorOf,
+  withCausesCopied,
+  withCausesRestored,
+} from "./error-copy.js";
 
 /** What may wait for a blocked application. Beyond it the worker stands still too, as a peer without one would. */
 export const MAX_BACKLOG_BYTES = 64 * 1_024 * 1_024;
@@ -13,26 +20,26 @@ const NOTICE_BYTES = 512;
 /** A worker that does not answer in so many waits, each so long, has ended. */
 const ANSWER_WAITS = 300;
 const ANSWER_WAIT_MS = 100;
-/** Places in the shared memory: whether an answer is there, and the bytes that wait. */
-const [ANSWERED, BACKLOG] = [0, 1];
+/** Places in the shared memory: a count of answers, the bytes that wait, and a count that wakes a worker that stands still. */
+const [ANSWERS, BACKLOG, BELL] = [0, 1, 2];
+const STOPPED = "the peer's worker thread does not answer: start a new peer";
 
 /** The functions that one thread offers to the other. */
 type Offer<T> = Record<keyof T, (...argv: never[]) => unknown>;
 type Call = readonly [name: PropertyKey, argv: readonly unknown[]];
-type Answer =
-  | { readonly type: "value"; readonly value: unknown }
-  | {
-      readonly type: "error";
-      readonly code: GossipErrorCode | undefined;
-      readonly message: string;
-      /** A cloned error would lose its code. */
-      readonly cause?: { readonly message: string; readonly code: string | undefined };
-    };
-/** How the caller wants the answer: not at all, while it waits, or later under that number. */
-type Order = { readonly call: Call; readonly answer: "none" | "now" | number };
+type Answer = { readonly type: "answer"; readonly id: number } & (
+  | { readonly value: unknown }
+  | { readonly error: ErrorCopy }
+);
+/** How the caller wants the answer: not at all, while it waits, or later. */
+type Order = {
+  readonly id: number;
+  readonly call: Call;
+  readonly answer: "none" | "now" | "later";
+};
 type Report =
   | { readonly type: "notices"; readonly calls: readonly Call[]; readonly bytes: number }
-  | { readonly type: "answer"; readonly id: number; readonly answer: Answer };
+  | Answer;
 
 /** What the worker's end is made from; the ports are to be transferred. */
 export interface ChannelHandles {
@@ -47,14 +54,16 @@ export class ApplicationEnd<Calls extends Offer<Calls>> {
   readonly #port: MessagePort;
   readonly #answers: MessagePort;
   readonly #notices: object;
-  readonly #steps = new Set<() => void>();
-  readonly #awaited = new Map<number, (answer: Answer) => void>();
+  readonly #steps = new Set<Call>();
+  readonly #awaited = new Map<number, (answer: Answer | undefined) => void>();
   #lastId = 0;
+  #isRunning = false;
+  #isCatchUpDue = false;
   isClosed = false;
 
   constructor(notices: object) {
     const [main, answers] = [new MessageChannel(), new MessageChannel()];
-    const shared = new Int32Array(new SharedArrayBuffer(2 * Int32Array.BYTES_PER_ELEMENT));
+    const shared = new Int32Array(new SharedArrayBuffer(3 * Int32Array.BYTES_PER_ELEMENT));
     this.handles = { port: main.port2, answers: answers.port2, shared };
     this.#port = main.port1;
     this.#answers = answers.port1;
@@ -69,7 +78,7 @@ export class ApplicationEnd<Calls extends Offer<Calls>> {
 
   /** Calls without waiting. */
   post<Name extends keyof Calls>(name: Name, ...argv: Parameters<Calls[Name]>): void {
-    this.#order({ call: [name, argv], answer: "none" });
+    this.#order([name, argv], "none");
   }
 
   /** Calls, and blocks this thread until the answer is there. */
@@ -77,22 +86,10 @@ export class ApplicationEnd<Calls extends Offer<Calls>> {
     name: Name,
     ...argv: Parameters<Calls[Name]>
   ): ReturnType<Calls[Name]> {
-    const { shared } = this.handles;
-    Atomics.store(shared, ANSWERED, 0);
-    this.#order({ call: [name, argv], answer: "now" });
-    for (let waits = 0; Atomics.load(shared, ANSWERED) === 0; waits += 1) {
-      if (this.isClosed || waits === ANSWER_WAITS)
-        throw new GossipError(
-          "STOPPED",
-          "the peer's worker thread does not answer: start a new peer",
-        );
-      if (Atomics.wait(shared, ANSWERED, 0, ANSWER_WAIT_MS) !== "timed-out") continue;
-      // The worker may be waiting for us.
-      this.#catchUpSoon();
-    }
+    const answer = this.#answerTo(this.#order([name, argv], "now"));
     // The application acts on the answer, so it must not be behind on what led to it.
     this.#catchUpSoon();
-    return resultOf(receiveMessageOnPort(this.#answers)?.message);
+    return resultOf(answer);
   }
 
   /** Calls a function that returns a promise. */
@@ -101,59 +98,91 @@ export class ApplicationEnd<Calls extends Offer<Calls>> {
     ...argv: Parameters<Calls[Name]>
   ): Promise<Awaited<ReturnType<Calls[Name]>>> {
     type Result = Awaited<ReturnType<Calls[Name]>>;
-    this.#lastId += 1;
-    this.#order({ call: [name, argv], answer: this.#lastId });
-    return resultOf<Result>(
-      await new Promise<Answer>((resolve) => this.#awaited.set(this.#lastId, resolve)),
-    );
+    const id = this.#order([name, argv], "later");
+    const answer = new Promise<Answer | undefined>((resolve) => {
+      if (this.isClosed) resolve(undefined);
+      else this.#awaited.set(id, resolve);
+    });
+    return resultOf<Result>(await answer);
   }
 
-  /** Deals with all that the worker has told so far. */
-  catchUp(): void {
-    this.#takeAll();
+  /** Deals with all that the worker has told so far. False within a notice: the others wait for its end. */
+  catchUp(): boolean {
+    if (this.#isRunning) return false;
+    for (let next = receiveMessageOnPort(this.#port); next; next = receiveMessageOnPort(this.#port))
+      this.#take(next.message);
     this.#run();
+    return true;
   }
 
   close(): void {
     this.isClosed = true;
     this.#port.close();
     this.#answers.close();
-    for (const resolve of this.#awaited.values())
-      resolve({ type: "error", code: "STOPPED", message: "the peer has stopped: start a new one" });
+    for (const resolve of this.#awaited.values()) resolve(undefined);
   }
 
-  #order(order: Order): void {
-    this.#port.postMessage(order);
+  /** Returns the number that the answer will have. */
+  #order(call: Call, answer: Order["answer"]): number {
+    this.#lastId += 1;
+    try {
+      this.#port.postMessage({ id: this.#lastId, call, answer } satisfies Order);
+    } catch (cause) {
+      const message = `this cannot go to the peer's worker (${thrownText(cause)}): give plain data`;
+      const error = new GossipError("INVALID_OPTION", message, { cause });
+      throw error;
+    }
+    if (Atomics.load(this.handles.shared, BACKLOG) > MAX_BACKLOG_BYTES) this.#ring();
+    return this.#lastId;
   }
 
-  /** Not within the application's call. */
+  #answerTo(id: number): Answer | undefined {
+    const { shared } = this.handles;
+    for (let waits = 0; !this.isClosed && waits < ANSWER_WAITS; ) {
+      const count = Atomics.load(shared, ANSWERS);
+      const answer: Answer | undefined = receiveMessageOnPort(this.#answers)?.message;
+      // Another is the late answer to a call that was given up.
+      if (answer?.id === id) return answer;
+      if (answer !== undefined) continue;
+      if (Atomics.wait(shared, ANSWERS, count, ANSWER_WAIT_MS) === "timed-out") waits += 1;
+    }
+    return undefined;
+  }
+
+  #ring(): void {
+    Atomics.add(this.handles.shared, BELL, 1);
+    Atomics.notify(this.handles.shared, BELL);
+  }
+
+  /** Not within the application's call. Until then all stays in the backlog: a blocked thread may call for ever. */
   #catchUpSoon(): void {
-    this.#takeAll();
-    if (this.#steps.size > 0) queueMicrotask(() => this.#run());
-  }
-
-  #takeAll(): void {
-    for (let next = receiveMessageOnPort(this.#port); next; next = receiveMessageOnPort(this.#port))
-      this.#take(next.message);
+    if (this.#isCatchUpDue) return;
+    this.#isCatchUpDue = true;
+    queueMicrotask(() => {
+      this.#isCatchUpDue = false;
+      this.catchUp();
+    });
   }
 
   #take(report: Report): void {
     if (report.type === "answer") {
-      this.#awaited.get(report.id)?.(report.answer);
+      this.#awaited.get(report.id)?.(report);
       this.#awaited.delete(report.id);
       return;
     }
-    const { shared } = this.handles;
-    if (Atomics.sub(shared, BACKLOG, report.bytes) > MAX_BACKLOG_BYTES)
-      Atomics.notify(shared, BACKLOG);
-    for (const call of report.calls) this.#steps.add(() => invoke(this.#notices, call));
+    if (Atomics.sub(this.handles.shared, BACKLOG, report.bytes) > MAX_BACKLOG_BYTES) this.#ring();
+    for (const [name, argv] of report.calls) this.#steps.add([name, withCausesRestored(argv)]);
   }
 
-  /** A step may come here again; the order holds all the same. */
   #run(): void {
-    for (const step of this.#steps) {
-      this.#steps.delete(step);
-      step();
+    this.#isRunning = true;
+    try {
+      for (const step of this.#steps) {
+        this.#steps.delete(step);
+        invoke(this.#notices, step);
+      }
+    } finally {
+      this.#isRunning = false;
     }
   }
 }
@@ -161,6 +190,7 @@ export class ApplicationEnd<Calls extends Offer<Calls>> {
 /** The end in the worker. */
 export class WorkerEnd<Notices extends Offer<Notices>> {
   readonly #handles: ChannelHandles;
+  #offer: object = {};
   #calls: Call[] = [];
   #bytes = 0;
 
@@ -170,23 +200,14 @@ export class WorkerEnd<Notices extends Offer<Notices>> {
 
   /** Takes the application's calls from now on. */
   serve(calls: object): void {
-    const { port, answers, shared } = this.#handles;
-    port.on("message", async ({ call, answer: how }: Order) => {
-      if (how === "none") return void invoke(calls, call);
-      const answer = await answerOf(calls, call);
-      this.#flush();
-      if (how !== "now")
-        return port.postMessage({ type: "answer", id: how, answer } satisfies Report);
-      answers.postMessage(answer);
-      Atomics.store(shared, ANSWERED, 1);
-      Atomics.notify(shared, ANSWERED);
-    });
+    this.#offer = calls;
+    this.#handles.port.on("message", (order: Order) => this.#carryOut(order));
   }
 
   /** Notices of one turn go together. */
   notify<Name extends keyof Notices>(name: Name, ...argv: Parameters<Notices[Name]>): void {
-    if (this.#calls.length === 0) queueMicrotask(() => this.#flush());
-    this.#calls.push([name, argv]);
+    if (this.#calls.length === 0) queueMicrotask(() => this.#endTurn());
+    this.#calls.push([name, withCausesCopied(argv)]);
     this.#bytes += NOTICE_BYTES;
   }
 
@@ -195,17 +216,49 @@ export class WorkerEnd<Notices extends Offer<Notices>> {
     this.#bytes += bytes;
   }
 
+  #carryOut({ id, call, answer: how }: Order): void {
+    const { port, answers, shared } = this.#handles;
+    if (how === "none") return void invoke(this.#offer, call);
+    const reply = (result: { value: unknown } | { error: ErrorCopy }): void => {
+      this.#flush();
+      (how === "now" ? answers : port).postMessage({
+        type: "answer",
+        id,
+        ...result,
+      } satisfies Answer);
+      Atomics.add(shared, ANSWERS, 1);
+      Atomics.notify(shared, ANSWERS);
+    };
+    const fail = (error: unknown): void => reply({ error: copyOf(error) });
+    try {
+      const value = invoke(this.#offer, call);
+      // Without a promise: none settles while the worker stands still.
+      if (how === "now") reply({ value });
+      else Promise.resolve(value).then((settled) => reply({ value: settled }), fail);
+    } catch (error) {
+      fail(error);
+    }
+  }
+
+  /** While the application is too far behind, nothing is done but what it asks: it may be waiting for the answer. */
+  #endTurn(): void {
+    const { port, shared } = this.#handles;
+    for (;;) {
+      this.#flush();
+      const rings = Atomics.load(shared, BELL);
+      if (Atomics.load(shared, BACKLOG) <= MAX_BACKLOG_BYTES) return;
+      const order = receiveMessageOnPort(port);
+      if (order === undefined) Atomics.wait(shared, BELL, rings);
+      else this.#carryOut(order.message);
+    }
+  }
+
   #flush(): void {
     if (this.#calls.length === 0) return;
     const { port, shared } = this.#handles;
     Atomics.add(shared, BACKLOG, this.#bytes);
     port.postMessage({ type: "notices", calls: this.#calls, bytes: this.#bytes } satisfies Report);
     [this.#calls, this.#bytes] = [[], 0];
-    let backlog = Atomics.load(shared, BACKLOG);
-    while (backlog > MAX_BACKLOG_BYTES) {
-      Atomics.wait(shared, BACKLOG, backlog);
-      backlog = Atomics.load(shared, BACKLOG);
-    }
   }
 }
 
@@ -213,25 +266,8 @@ function invoke(functions: object, [name, argv]: Call): unknown {
   return Reflect.apply(Reflect.get(functions, name), functions, argv);
 }
 
-async function answerOf(functions: object, call: Call): Promise<Answer> {
-  try {
-    return { type: "value", value: await invoke(functions, call) };
-  } catch (error) {
-    const code = error instanceof GossipError ? error.code : undefined;
-    const under = error instanceof GossipError ? error.cause : undefined;
-    const cause = { message: thrownText(under), code: thrownCode(under) };
-    return {
-      type: "error",
-      code,
-      message: thrownText(error),
-      ...(under !== undefined && { cause }),
-    };
-  }
-}
-
-function resultOf<Value>(answer: Answer): Value {
-  if (answer.type === "value") return answer.value as Value;
-  const { code, message, cause } = answer;
-  const options = cause && { cause: Object.assign(new Error(cause.message), cause) };
-  throw code === undefined ? new Error(message) : new GossipError(code, message, options);
+function resultOf<Value>(answer: Answer | undefined): Value {
+  if (answer === undefined) throw new GossipError("STOPPED", STOPPED);
+  if ("error" in answer) throw errorOf(answer.error);
+  return answer.value as Value;
 }

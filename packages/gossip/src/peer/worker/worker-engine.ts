@@ -42,6 +42,7 @@ export class WorkerEngine implements EngineApi {
   /** Told in order with messages, not asked for: by now the worker may know that their sender has left. */
   #neighbours: ReadonlySet<string> = new Set();
   #final: ReadonlyMap<string, unknown> | undefined;
+  #finalAccounts: ReturnType<WorkerHost["accounts"]> | undefined;
 
   constructor(
     channel: ApplicationEnd<WorkerHost>,
@@ -84,14 +85,22 @@ export class WorkerEngine implements EngineApi {
   readonly linkDetails = () => this.#read("linkDetails");
   readonly snapshot = () => this.#read("snapshot");
   readonly stats: EngineApi["stats"] = (ofMessages) => this.#read("stats", ofMessages);
-  readonly watchersOf = (address: string) => (this.#final ? [] : this.#read("watchersOf", address));
-  readonly explain = (address: string) => (this.#final ? [] : this.#read("explain", address));
   readonly start = () => this.#read("start");
   readonly addSeed = (seed: string) => this.#read("addSeed", seed);
   readonly askLinks: EngineApi["askLinks"] = (...argv) => this.#read("askLinks", ...argv);
   readonly leave = () =>
     this.#channel.isClosed ? this.#order.listener.onLeaveEnded() : this.#read("leave");
   readonly checkWake = () => this.messages.checkWake();
+
+  watchersOf(address: string) {
+    if (this.#final === undefined) return this.#read("watchersOf", address);
+    return this.#finalAccounts?.get(address)?.watchers ?? [];
+  }
+
+  explain(address: string) {
+    if (this.#final === undefined) return this.#read("explain", address);
+    return this.#finalAccounts?.get(address)?.steps ?? [];
+  }
 
   detail(address: string) {
     if (this.#final === undefined) return this.#read("detail", address);
@@ -109,13 +118,12 @@ export class WorkerEngine implements EngineApi {
 
   forget(address: string): void {
     this.#read("forget", address);
-    this.#channel.catchUp();
+    this.#seeOwnWrite();
   }
 
-  /** The application reads its own write at once. */
   updateInfo(info: PeerInfo): void {
     this.#channel.call("updateInfo", info);
-    this.#channel.catchUp();
+    this.#seeOwnWrite();
   }
 
   stop(): void {
@@ -128,6 +136,7 @@ export class WorkerEngine implements EngineApi {
   /** Copies what can still be read once the worker has ended. */
   keepFinal(): void {
     this.#final = new Map(FINAL.map((name) => [name, this.#channel.call("engine", name, [])]));
+    this.#finalAccounts = this.#channel.call("accounts");
   }
 
   /** What the worker tells; `onChanged` is called where this peer may have joined, or ceased to be. */
@@ -142,8 +151,7 @@ export class WorkerEngine implements EngineApi {
         this.#drain();
       };
     const onCoreChanged = (): void => {
-      this.#answers.clear();
-      listener.onCoreChanged();
+      this.#dropAnswers();
       onChanged();
     };
     return {
@@ -182,6 +190,16 @@ export class WorkerEngine implements EngineApi {
         messages.onLeave(() => this.#channel.post("onMessagesSent"), withinMs);
       }),
     };
+  }
+
+  /** The application reads its own write at once, also where the event of it has to wait for its turn. */
+  #seeOwnWrite(): void {
+    if (!this.#channel.catchUp()) this.#dropAnswers();
+  }
+
+  #dropAnswers(): void {
+    this.#answers.clear();
+    this.#order.listener.onCoreChanged();
   }
 
   #read<Name extends keyof EngineApi>(name: Name, ...argv: unknown[]): Read<EngineApi[Name]> {

@@ -105,6 +105,16 @@ export class WorkerHost {
     return use(this.#engine, name, argv);
   }
 
+  /** By member: what can be asked about it once the worker has ended. */
+  accounts() {
+    const engine = this.#engine;
+    const accountOf = (address: string) => ({
+      steps: engine.explain(address),
+      watchers: engine.watchersOf(address),
+    });
+    return new Map(engine.details().map(({ address }) => [address, accountOf(address)]));
+  }
+
   updateInfo(info: PeerInfo): void {
     this.#info = info;
     const metadata = { ...info.metadata, ...BLOCKED };
@@ -140,7 +150,9 @@ export class WorkerHost {
         this.#tellOfChange();
       },
       onMemberEvent: (event) => {
-        channel.notify("onMemberEvent", event);
+        // Readers get this time, not that at which a blocked thread comes to it.
+        const timed = { at: this.#network.environment.wallClockMs(), ...event };
+        channel.notify("onMemberEvent", timed);
         for (const { length } of Object.values(event.member.info.metadata ?? {}))
           channel.charge(length);
       },

@@ -3,7 +3,7 @@
 import { once } from "node:events";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
-import { Worker } from "node:worker_threads";
+import { Worker, type WorkerOptions } from "node:worker_threads";
 import { GossipError } from "../../core/base/errors.js";
 import { thrownText } from "../../core/base/thrown.js";
 import { clearInterval, queueMicrotask, setInterval } from "../../transport/platform-timers.js";
@@ -16,6 +16,7 @@ import type { PeerHealth } from "../monitoring/peer-health.js";
 import type { ResolvedOptions } from "../options/options.js";
 import type { NetworkFigures, PeerNetwork } from "../peer-setup.js";
 import { endedText } from "../security/certificate-expiry.js";
+import { givenTls } from "../security/tls-files.js";
 import { HEARTBEAT_MS } from "./blocked-thread.js";
 import { ApplicationEnd } from "./thread-channel.js";
 import type { WorkerNotices, WorkerSetup } from "./worker-contract.js";
@@ -58,6 +59,7 @@ export class WorkerNetwork implements PeerNetwork {
       transferList: [handles.port, handles.answers],
       // The application's loaders and flags are not for this code.
       execArgv: [],
+      ...withoutNodeOptions(),
       resourceLimits: { maxYoungGenerationSizeMb: YOUNG_GENERATION_MB },
     });
     this.#heartbeat = setInterval(() => Atomics.add(heartbeats, 0, 1), HEARTBEAT_MS);
@@ -69,7 +71,10 @@ export class WorkerNetwork implements PeerNetwork {
     });
     this.tls = options.tls && {
       fault: (nowMs) => endedText(this.figures().certificateExpiresAt ?? 0, nowMs),
-      reload: (tls) => this.#channel.ask("reloadTls", tls).then(() => this.#tellHealthSoon()),
+      reload: async (tls) => {
+        await this.#channel.ask("reloadTls", tls && givenTls(tls));
+        this.#tellHealthSoon();
+      },
     };
   }
 
@@ -120,12 +125,16 @@ export class WorkerNetwork implements PeerNetwork {
   }
 
   async close(): Promise<void> {
-    if (!this.#channel.isClosed) {
+    try {
       await this.#channel.ask("close");
       this.#engine?.keepFinal();
       this.#final = this.#channel.call("figures");
+    } catch (error) {
+      // A worker that has died, also just now, has nothing left to close.
+      if (!this.#channel.isClosed) throw error;
+    } finally {
+      await this.#end();
     }
-    await this.#end();
   }
 
   async #end(): Promise<void> {
@@ -144,6 +153,15 @@ export class WorkerNetwork implements PeerNetwork {
 }
 
 /**
+ * What NODE_OPTIONS preloads would run once more, and may start a peer itself. Only Yarn's Plug'n'Play needs it, to read this
+ * package from an archive.
+ */
+function withoutNodeOptions(): Pick<WorkerOptions, "env"> {
+  const { NODE_OPTIONS: _flags, ...env } = process.env;
+  return process.versions["pnp"] === undefined ? { env } : {};
+}
+
+/**
  * From the chunk that the build puts this code into. The stack names that file: `import.meta` would be a syntax error for
  * all who compile this package to CommonJS, as Jest does.
  */
@@ -155,6 +173,6 @@ function workerFile(): string {
   Object.assign(Error, { prepareStackTrace, stackTraceLimit });
   return join(
     here.startsWith("file:") ? fileURLToPath(here) : here,
-    "../../peer/worker/worker-main.js",
+    "../../peer/worker/worker-main.cjs",
   );
 }

@@ -1,0 +1,12 @@
+// The address that a peer goes by. Apart from the check of options, which a worker is not to load.
+
+import { formatAddress, parseListenAddress } from "../../core/base/address.js";
+import { GossipError } from "../../core/base/errors.js";
+import type { ResolvedOptions } from "./options.js";
+
+/** What others dial, once the port is known. */
+export function advertisedAddress(options: ResolvedOptions, port: number): string {
+  const parts = parseListenAddress(options.advertiseAddress ?? options.address);
+  if (parts === undefined) throw new GossipError("INVALID_ADDRESS", "no address to advertise");
+  return formatAddress(parts.host, parts.port === 0 ? port : parts.port);
+}

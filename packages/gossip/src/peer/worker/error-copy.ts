@@ -1,0 +1,53 @@
+// Errors on their way from the worker. One that is merely cloned loses its class, its code and those of its causes.
+
+import { GossipError, type GossipErrorCode } from "../../core/base/errors.js";
+import { thrownCause, thrownText } from "../../core/base/thrown.js";
+
+/** Causes may run in a circle. */
+const MOST_CAUSES = 8;
+
+/** An error as plain data. */
+export interface ErrorCopy {
+  readonly message: string;
+  /** Of a `GossipError`. */
+  readonly code: GossipErrorCode | undefined;
+  /** Such as Node's `code`, `errno` and `syscall`. */
+  readonly fields: object;
+  readonly cause: ErrorCopy | undefined;
+}
+
+export function copyOf(thrown: unknown, depth = 0): ErrorCopy {
+  const cause = depth < MOST_CAUSES ? thrownCause(thrown) : undefined;
+  const entries = typeof thrown === "object" ? Object.entries(thrown ?? {}) : [];
+  const plain = entries.filter(([, value]) => ["string", "number"].includes(typeof value));
+  return {
+    message: thrownText(thrown),
+    code: thrown instanceof GossipError ? thrown.code : undefined,
+    fields: Object.fromEntries(plain),
+    cause: cause === undefined ? undefined : copyOf(cause, depth + 1),
+  };
+}
+
+export function errorOf({ message, code, fields, cause }: ErrorCopy): Error {
+  const options = cause && { cause: errorOf(cause) };
+  const error =
+    code === undefined ? new Error(message, options) : new GossipError(code, message, options);
+  return Object.assign(error, fields);
+}
+
+/** The arguments of a notice, as they are sent: an error is in them as a `cause`. */
+export function withCausesCopied(argv: readonly unknown[]): readonly unknown[] {
+  return withCauses(argv, copyOf);
+}
+
+/** The arguments of a notice, as they were given. */
+export function withCausesRestored(argv: readonly unknown[]): readonly unknown[] {
+  return withCauses(argv, (cause) => errorOf(cause as ErrorCopy));
+}
+
+function withCauses(argv: readonly unknown[], change: (cause: unknown) => unknown): unknown[] {
+  return argv.map((value) => {
+    const cause = thrownCause(value);
+    return cause === undefined ? value : Object.assign({}, value, { cause: change(cause) });
+  });
+}
