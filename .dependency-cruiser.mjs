@@ -77,7 +77,7 @@ export default {
     },
     {
       name: "core-messages-stand-alone",
-      comment: "Topics and requests ask for the members they need by messages/membership.ts.",
+      comment: "Topics and requests ask for the members they need by messages/member-lookup.ts.",
       severity: "error",
       from: { path: "^packages/gossip/src/core/messages/", pathNot: tests },
       to: {

@@ -7,8 +7,8 @@ import { NativeBase } from "../../packages/gossip/src/core/membership/shared-mem
 import { realEnvironment } from "../../packages/gossip/src/peer/environment.js";
 import { resolveOptions } from "../../packages/gossip/src/peer/options/options.js";
 import { Peer } from "../../packages/gossip/src/peer/peer.js";
+import { LegacyRecordCache } from "../../packages/gossip/src/wire/legacy-record-cache.js";
 import { NativeCodec } from "../../packages/gossip/src/wire/native-dialect.js";
-import { RecordCodec } from "../../packages/gossip/src/wire/record-codec.js";
 import { Crowd } from "./crowd.js";
 import type { AgentMessage, AgentOrder } from "./messages.js";
 
@@ -24,7 +24,7 @@ const { peer } = Peer.startIn({
   options,
   environment: realEnvironment(crowd),
   port: 7_946,
-  codec: new RecordCodec(options.limits),
+  codec: new LegacyRecordCache(options.limits),
   nativeCodec,
   nativeBase: new NativeBase(crowd.records),
 });

@@ -4,13 +4,13 @@
 import { DEFAULT_LIMITS } from "../../packages/gossip/src/core/base/limits.js";
 import type { PeerRecord } from "../../packages/gossip/src/core/base/record.js";
 import { RejectionCounter } from "../../packages/gossip/src/core/base/rejection.js";
-import { DEFAULT_TIMING } from "../../packages/gossip/src/core/base/timing.js";
+import { DEFAULT_TIMING } from "../../packages/gossip/src/core/base/shared-timing.js";
 import { Core } from "../../packages/gossip/src/core/legacy/legacy-core.js";
 import type { MemberRecord } from "../../packages/gossip/src/core/membership/member-record.js";
 import { firstRecord, wholeRecord } from "../../packages/gossip/src/core/membership/own-member.js";
 import { Node } from "../../packages/gossip/src/core/node.js";
+import { LegacyRecordCache } from "../../packages/gossip/src/wire/legacy-record-cache.js";
 import { NativeCodec } from "../../packages/gossip/src/wire/native-dialect.js";
-import { RecordCodec } from "../../packages/gossip/src/wire/record-codec.js";
 import { olderHello } from "../../test/support/older-hello.js";
 import type { Figures, Rule } from "./messages.js";
 
@@ -28,7 +28,7 @@ const LIMITS = {
   maxDialsPerSecond: ENOUGH,
 };
 const codec = new NativeCodec(LIMITS);
-const seedCodec = new RecordCodec(LIMITS);
+const seedCodec = new LegacyRecordCache(LIMITS);
 const rejections = new RejectionCounter();
 
 /** A cluster member by what one peer holds of it. */

@@ -11,9 +11,9 @@ import { resolveOptions } from "../../packages/gossip/src/peer/options/options.j
 import { Peer } from "../../packages/gossip/src/peer/peer.js";
 import { GrpcTransport } from "../../packages/gossip/src/transport/grpc.js";
 import type { CallHandler, ListenOptions } from "../../packages/gossip/src/transport/transport.js";
+import { PING_METHOD, SHARE_DATA_METHOD } from "../../packages/gossip/src/wire/legacy-dialect.js";
+import { LegacyRecordCache } from "../../packages/gossip/src/wire/legacy-record-cache.js";
 import { NativeCodec } from "../../packages/gossip/src/wire/native-dialect.js";
-import { RecordCodec } from "../../packages/gossip/src/wire/record-codec.js";
-import { PING_METHOD, SHARE_DATA_METHOD } from "../../packages/gossip/src/wire/seed-dialect.js";
 import { LinkSide } from "./link-side.js";
 import type { Load, WorkerAnswer, WorkerRequest } from "./messages.js";
 
@@ -21,7 +21,7 @@ const TIMEOUT_MS = 10_000;
 /** As the versions of peers that run today: five bytes on the wire. */
 const VERSION = 90_000_000;
 
-const codec = new RecordCodec(DEFAULT_LIMITS);
+const codec = new LegacyRecordCache(DEFAULT_LIMITS);
 const rejections = new RejectionCounter();
 const transports = new Map<number, GrpcTransport>();
 let load: Load = { sent: 0, answered: 0, nameBytes: 0 };

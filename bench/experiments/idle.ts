@@ -3,7 +3,7 @@
 
 import { DEFAULT_LIMITS } from "../../packages/gossip/src/core/base/limits.js";
 import { startGeneration } from "../../packages/gossip/src/core/base/own-record.js";
-import { DEFAULT_TIMING } from "../../packages/gossip/src/core/base/timing.js";
+import { DEFAULT_TIMING } from "../../packages/gossip/src/core/base/shared-timing.js";
 import type { SentRecord } from "../../packages/gossip/src/core/membership/member-record.js";
 import { firstRecord, wholeRecord } from "../../packages/gossip/src/core/membership/own-member.js";
 import { NativeBase } from "../../packages/gossip/src/core/membership/shared-members.js";

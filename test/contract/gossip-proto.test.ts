@@ -11,7 +11,7 @@ import {
   encodeRecord,
   PING_METHOD,
   SHARE_DATA_METHOD,
-} from "../../packages/gossip/src/wire/seed-dialect.js";
+} from "../../packages/gossip/src/wire/legacy-dialect.js";
 import {
   file_gossip,
   GossipService,

@@ -7,9 +7,9 @@ import { MemberViews } from "../../packages/gossip/src/core/membership/member-vi
 import { TableChanges } from "../../packages/gossip/src/core/membership/table-changes.js";
 import { RumorQueue } from "../../packages/gossip/src/core/replication/rumor-queue.js";
 import { EventQueue } from "../../packages/gossip/src/peer/members/event-queue.js";
-import { FrameWriter } from "../../packages/gossip/src/transport/frame-writer.js";
 import { MessageReader } from "../../packages/gossip/src/transport/grpc-message.js";
 import { InboundStream } from "../../packages/gossip/src/transport/inbound-stream.js";
+import { WriteBatches } from "../../packages/gossip/src/transport/write-batches.js";
 import { ByteReader } from "../../packages/gossip/src/wire/byte-reader.js";
 import { ByteWriter } from "../../packages/gossip/src/wire/byte-writer.js";
 import { eventually } from "../support/eventually.js";
@@ -30,7 +30,7 @@ function newRecorder(): WalkRecorder {
   recorder.traceAt(RumorQueue.prototype, "add", "core/replication/rumor-queue.ts");
   recorder.traceAt(LinkControl.prototype, "send", "core/links/link-control.ts");
   recorder.traceAt(ByteWriter.prototype, "text", "wire/byte-writer.ts");
-  recorder.traceAt(FrameWriter.prototype, "send", "transport/frame-writer.ts");
+  recorder.traceAt(WriteBatches.prototype, "send", "transport/write-batches.ts");
   recorder.traceAt(InboundStream.prototype, "send", "transport/inbound-stream.ts");
   return recorder;
 }

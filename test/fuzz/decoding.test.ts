@@ -5,8 +5,8 @@ import fc from "fast-check";
 import { expect, test } from "vitest";
 import { DEFAULT_LIMITS } from "../../packages/gossip/src/core/base/limits.js";
 import { RejectionCounter } from "../../packages/gossip/src/core/base/rejection.js";
+import { LegacyRecordCache } from "../../packages/gossip/src/wire/legacy-record-cache.js";
 import { NativeCodec } from "../../packages/gossip/src/wire/native-dialect.js";
-import { RecordCodec } from "../../packages/gossip/src/wire/record-codec.js";
 import { LoneNode } from "../support/lone-node.js";
 import { ADDRESSES, damaged, drawnDamage, drawnFrame } from "./drawn-frames.js";
 import { FUZZ_BOUND_MS, tryOften } from "./fuzz-run.js";
@@ -58,7 +58,7 @@ test(
 test(
   "any bytes are a record of the seed dialect, or none for a reason",
   () => {
-    const codec = new RecordCodec(DEFAULT_LIMITS);
+    const codec = new LegacyRecordCache(DEFAULT_LIMITS);
     tryOften(5_000, fc.array(fc.uint8Array({ maxLength: 60 }), { maxLength: 5 }), (messages) => {
       const rejections = new RejectionCounter();
       const records = codec.decode(messages, rejections);

@@ -41,10 +41,10 @@ import * as platformTimers from "../../packages/gossip/src/transport/platform-ti
 import { ReadingTurns } from "../../packages/gossip/src/transport/reading-turns.js";
 import { ByteWriter } from "../../packages/gossip/src/wire/byte-writer.js";
 import { HEALTH_WATCH_METHOD } from "../../packages/gossip/src/wire/health-check.js";
+import { LegacyRecordCache } from "../../packages/gossip/src/wire/legacy-record-cache.js";
 import { deflated } from "../../packages/gossip/src/wire/native-deflate.js";
 import { NativeCodec } from "../../packages/gossip/src/wire/native-dialect.js";
 import { writeWhole } from "../../packages/gossip/src/wire/native-record-codec.js";
-import { RecordCodec } from "../../packages/gossip/src/wire/record-codec.js";
 import { TestAuthority } from "../support/certificates.js";
 import { eventually } from "../support/eventually.js";
 import { testFolder } from "../support/folder.js";
@@ -210,7 +210,7 @@ async function dialsOriginals(count: number): Promise<boolean> {
   const options = resolveOptions({ address: ADDRESS });
   const environment = realEnvironment(new MemoryTransport(new MemoryNetwork()));
   const nativeCodec = new NativeCodec(options.limits);
-  const codec = new RecordCodec(options.limits);
+  const codec = new LegacyRecordCache(options.limits);
   const { peer, links } = Peer.startIn({ options, environment, port: 7_946, codec, nativeCodec });
   const link = { unsentBytes: 0, send: NOTHING, close: NOTHING, refuse: NOTHING };
   const originals = Array.from({ length: count }, (_, index) => addressOf(index + 100));
@@ -275,7 +275,7 @@ function remembersReporters(count: number): boolean {
 
 /** Whether the codec remembers a record of so many bytes, and gives the same one again. */
 function remembersRecord(bytes: number): boolean {
-  const codec = new RecordCodec(DEFAULT_LIMITS);
+  const codec = new LegacyRecordCache(DEFAULT_LIMITS);
   const encode = (name: string) => codec.encode([record(ADDRESS, 1, name)])[0] ?? expect.fail();
   // A name that long has a tag and two bytes for its length.
   const message = encode("x".repeat(bytes - encode("").length - 3));
@@ -662,20 +662,20 @@ const BOUNDS: Readonly<Record<string, readonly Row[]>> = {
   "Messages and records that the codec remembers, so as not to decode them again": [
     fixed(256, remembersRecord),
     elsewhere(
-      "packages/gossip/src/wire/byte-memory.test.ts",
+      "packages/gossip/src/wire/decode-cache.test.ts",
       "no more is held than there are slots at most",
     ),
   ],
   "The same of the native protocol": [
     fixed(4_096, remembersNativeRecord),
     elsewhere(
-      "packages/gossip/src/wire/byte-memory.test.ts",
+      "packages/gossip/src/wire/decode-cache.test.ts",
       "no more is held than all together may be, and it goes on taking in what is new",
     ),
   ],
   "Questions after which both forget what was not asked for meanwhile": [
     elsewhere(
-      "packages/gossip/src/wire/byte-memory.test.ts",
+      "packages/gossip/src/wire/decode-cache.test.ts",
       "what is asked for now and then stays, and what is not is forgotten in time",
     ),
   ],
@@ -1039,7 +1039,10 @@ describe.each(["Fixed durations", "Other fixed bounds"])("%s", (heading) => {
 });
 
 test("Back-offs are as the code has them", () => {
-  const source = readFileSync(new URL("packages/gossip/src/core/base/timing.ts", ROOT), "utf8");
+  const source = readFileSync(
+    new URL("packages/gossip/src/core/base/shared-timing.ts", ROOT),
+    "utf8",
+  );
   const rows = tableRows(sectionOf(MARKDOWN, "Back-offs"), "what waits");
   const documented = rows.map(([what = "", base = "", longest = ""]) => {
     return [/\((\w+)\)/.exec(what)?.[1], ...amountsIn(base), ...amountsIn(longest)];

@@ -5,7 +5,7 @@ import { DEFAULT_LIMITS, type Limits, type PeerOptions } from "gossip";
 import { type AdminLimits, DEFAULT_ADMIN_LIMITS } from "gossip-agent";
 import { describe, expect, test } from "vitest";
 import { resolveAdminOptions } from "../../packages/agent/src/admin/options.js";
-import { checkAskTimeout } from "../../packages/gossip/src/peer/members/link-requests.js";
+import { checkAskTimeout } from "../../packages/gossip/src/peer/members/link-inquiry-waiters.js";
 import { resolveOptions } from "../../packages/gossip/src/peer/options/options.js";
 import { sectionOf, tableRows } from "../support/markdown.js";
 

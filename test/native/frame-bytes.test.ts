@@ -1,8 +1,8 @@
 // A frame is cut by how many bytes its records take: that count is never below what is sent.
 
 import { expect, test } from "vitest";
-import { MEMBER_KIND } from "../../packages/gossip/src/core/membership/member-kind.js";
 import type { SentRecord } from "../../packages/gossip/src/core/membership/member-record.js";
+import { MEMBER_KIND } from "../../packages/gossip/src/core/membership/member-replication.js";
 import { mostBytesOf } from "../../packages/gossip/src/core/membership/record-size.js";
 import {
   FRAME_BYTES,

@@ -3,9 +3,9 @@
 
 import { afterEach, describe, expect, test, vi } from "vitest";
 import type * as CountersModule from "../../packages/gossip/src/core/base/counters.js";
-import type * as TimingModule from "../../packages/gossip/src/core/base/detection-timing.js";
+import type * as TimingModule from "../../packages/gossip/src/core/base/native-timing.js";
 import type { PeerInfo } from "../../packages/gossip/src/core/base/record.js";
-import type { Timing } from "../../packages/gossip/src/core/base/timing.js";
+import type { Timing } from "../../packages/gossip/src/core/base/shared-timing.js";
 import type * as DetectorModule from "../../packages/gossip/src/core/detection/detector.js";
 import type * as ChecksModule from "../../packages/gossip/src/core/detection/reachability-checks.js";
 import type * as SuspicionTimeModule from "../../packages/gossip/src/core/detection/suspicion-timeout.js";
@@ -232,7 +232,7 @@ const BROKEN: readonly Broken[] = [
   {
     invariant: "rest",
     how: "exchanges eight times as often as it was told",
-    module: "core/base/detection-timing",
+    module: "core/base/native-timing",
     replace: timed(({ pingPeriodMs }) => ({ pingPeriodMs: pingPeriodMs / 8 })),
     scenario: resting,
   },

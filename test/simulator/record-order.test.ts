@@ -6,27 +6,27 @@ import { afterEach, describe, expect, test, vi } from "vitest";
 import { DEFAULT_LIMITS } from "../../packages/gossip/src/core/base/limits.js";
 import type { PeerRecord } from "../../packages/gossip/src/core/base/record.js";
 import { RejectionCounter } from "../../packages/gossip/src/core/base/rejection.js";
-import { RecordCodec } from "../../packages/gossip/src/wire/record-codec.js";
-import { encodeRecord } from "../../packages/gossip/src/wire/seed-dialect.js";
+import { encodeRecord } from "../../packages/gossip/src/wire/legacy-dialect.js";
+import { LegacyRecordCache } from "../../packages/gossip/src/wire/legacy-record-cache.js";
 
 function record(index: number, version = 1_000): PeerRecord {
   return { address: `10.0.0.${index}:7946`, version, deleted: false, name: "me" };
 }
 
 /** A codec whose memory has grown to hold these. */
-function grownCodec(messages: readonly Uint8Array[]): RecordCodec {
-  const codec = new RecordCodec(DEFAULT_LIMITS);
+function grownCodec(messages: readonly Uint8Array[]): LegacyRecordCache {
+  const codec = new LegacyRecordCache(DEFAULT_LIMITS);
   for (let count = 0; count < 3; count += 1) decode(codec, messages);
   return codec;
 }
 
-function decode(codec: RecordCodec, messages: readonly Uint8Array[]): PeerRecord[] {
+function decode(codec: LegacyRecordCache, messages: readonly Uint8Array[]): PeerRecord[] {
   return codec.decode(messages, new RejectionCounter());
 }
 
 /** How many bytes are hashed to decode copies of these messages, and what they are decoded to. */
 function hashedBytes(
-  codec: RecordCodec,
+  codec: LegacyRecordCache,
   messages: readonly Uint8Array[],
 ): { readonly records: PeerRecord[]; readonly bytes: number } {
   const copies = messages.map((message) => Uint8Array.from(message));

@@ -113,8 +113,8 @@ const TOO_MUCH: readonly ExplainedLines[] = [
     "no topic has 65,536 publishers (topic-positions.test.ts), and no subscriber reads 256 messages",
     { "src/core/messages/topic-positions.ts": ["moveTo"] },
   ),
-  ...inFunctions("no run has 8 MiB of short records that all differ; byte-memory.test.ts", {
-    "src/wire/byte-memory.ts": ["#makeRoom"],
+  ...inFunctions("no run has 8 MiB of short records that all differ; decode-cache.test.ts", {
+    "src/wire/decode-cache.ts": ["#makeRoom"],
   }),
   ...inFunctions("applications ask for links too seldom to be held back; link-inquiries.test.ts", {
     "src/core/links/link-inquiries.ts": ["#mayAsk"],
@@ -143,7 +143,7 @@ const UNSAID: readonly ExplainedLines[] = [
     "src/wire/metadata-entry.ts": ["readKey"],
     "src/wire/native-deflate.ts": ["isTooLarge"],
     "src/wire/native-dialect.ts": ["decode"],
-    "src/wire/native-record-memory.ts": ["#readOne"],
+    "src/wire/native-record-cache.ts": ["#readOne"],
   }),
   ...inFunctions(
     "no fault of the random world compresses what is too much, or no compression; native-dialect.test.ts",
@@ -155,7 +155,7 @@ const UNSAID: readonly ExplainedLines[] = [
       "src/wire/message-codec.ts": ["#readRequest", "#readAnswers"],
       "src/wire/native-frame-reader.ts": ["#readSilentLegacyPeer", "#readAddresses"],
       "src/wire/native-links.ts": ["readLinks"],
-      "src/wire/native-record-memory.ts": ["read"],
+      "src/wire/native-record-cache.ts": ["read"],
       "src/wire/topic-codec.ts": ["#logs"],
     },
   ),
@@ -173,8 +173,8 @@ const UNSAID: readonly ExplainedLines[] = [
     "src/core/messages/topic-spread.ts": ["onFrame", "#logOf"],
     "src/core/messages/topics.ts": ["#ownLog"],
   }),
-  ...inFunctions("no liar of the random world speaks the seed dialect; seed-dialect.test.ts", {
-    "src/wire/seed-dialect.ts": ["decodeRecord"],
+  ...inFunctions("no liar of the random world speaks the seed dialect; legacy-dialect.test.ts", {
+    "src/wire/legacy-dialect.ts": ["decodeRecord"],
   }),
   {
     type: "line",
@@ -201,7 +201,7 @@ const ALL_ALIKE: readonly ExplainedLines[] = [
       ],
       "src/wire/native-record-codec.ts": ["readField"],
       "src/wire/native-records-reader.ts": ["readRumors", "#readField", "#readInflated"],
-      "src/wire/seed-dialect.ts": ["readPeerData", "skipField"],
+      "src/wire/legacy-dialect.ts": ["readPeerData", "skipField"],
       "src/wire/topic-codec.ts": ["Fields", "readMessage"],
     },
   ),

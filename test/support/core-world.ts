@@ -5,9 +5,9 @@ import { DEFAULT_LIMITS, type Limits } from "../../packages/gossip/src/core/base
 import { startVersion } from "../../packages/gossip/src/core/base/own-record.js";
 import type { Random } from "../../packages/gossip/src/core/base/random.js";
 import type { PeerRecord } from "../../packages/gossip/src/core/base/record.js";
-import { DEFAULT_TIMING, type Timing } from "../../packages/gossip/src/core/base/timing.js";
+import { DEFAULT_TIMING, type Timing } from "../../packages/gossip/src/core/base/shared-timing.js";
 import { Core } from "../../packages/gossip/src/core/legacy/legacy-core.js";
-import type { Effect, Input } from "../../packages/gossip/src/core/legacy/legacy-messages.js";
+import type { Effect, Input } from "../../packages/gossip/src/core/legacy/legacy-io.js";
 import { seededRandom } from "./seeded-random.js";
 
 /** The time of day at which every world begins. */

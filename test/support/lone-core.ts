@@ -4,9 +4,9 @@
 import { DEFAULT_LIMITS, type Limits } from "../../packages/gossip/src/core/base/limits.js";
 import type { PeerRecord } from "../../packages/gossip/src/core/base/record.js";
 import type { Rejection, RejectionReason } from "../../packages/gossip/src/core/base/rejection.js";
-import { DEFAULT_TIMING, type Timing } from "../../packages/gossip/src/core/base/timing.js";
+import { DEFAULT_TIMING, type Timing } from "../../packages/gossip/src/core/base/shared-timing.js";
 import { Core } from "../../packages/gossip/src/core/legacy/legacy-core.js";
-import type { Effect, Input } from "../../packages/gossip/src/core/legacy/legacy-messages.js";
+import type { Effect, Input } from "../../packages/gossip/src/core/legacy/legacy-io.js";
 import type { MemberEvent } from "../../packages/gossip/src/core/membership/member.js";
 import { seededRandom } from "./seeded-random.js";
 

@@ -1,7 +1,7 @@
 // A messages core by itself, told of a few members, with what it says to them.
 
 import { DEFAULT_LIMITS, type Limits } from "../../packages/gossip/src/core/base/limits.js";
-import type { PeerStatus } from "../../packages/gossip/src/core/messages/membership.js";
+import type { PeerStatus } from "../../packages/gossip/src/core/messages/member-lookup.js";
 import {
   type Message,
   NO_PAYLOAD,

@@ -3,7 +3,7 @@
 
 import { DEFAULT_LIMITS, type Limits } from "../../packages/gossip/src/core/base/limits.js";
 import type { Rejection, RejectionReason } from "../../packages/gossip/src/core/base/rejection.js";
-import { DEFAULT_TIMING, type Timing } from "../../packages/gossip/src/core/base/timing.js";
+import { DEFAULT_TIMING, type Timing } from "../../packages/gossip/src/core/base/shared-timing.js";
 import type { Frame } from "../../packages/gossip/src/core/links/frames.js";
 import type { MemberEvent } from "../../packages/gossip/src/core/membership/member.js";
 import type { MemberRecord } from "../../packages/gossip/src/core/membership/member-record.js";
@@ -14,7 +14,7 @@ import type {
   LinkInquiryEnded,
   NodeEffect,
   NodeInput,
-} from "../../packages/gossip/src/core/node-messages.js";
+} from "../../packages/gossip/src/core/node-io.js";
 import { olderHello } from "./older-hello.js";
 import { seededRandom } from "./seeded-random.js";
 

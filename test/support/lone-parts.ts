@@ -2,7 +2,7 @@
 // by hand, calls one part, and sees what the others make of it.
 
 import { DEFAULT_LIMITS, type Limits } from "../../packages/gossip/src/core/base/limits.js";
-import { DEFAULT_TIMING } from "../../packages/gossip/src/core/base/timing.js";
+import { DEFAULT_TIMING } from "../../packages/gossip/src/core/base/shared-timing.js";
 import type { Frame } from "../../packages/gossip/src/core/links/frames.js";
 import type { LinkState } from "../../packages/gossip/src/core/links/link-table.js";
 import { NodeServices } from "../../packages/gossip/src/core/node-services.js";

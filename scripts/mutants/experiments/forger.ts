@@ -9,7 +9,7 @@ import type {
 } from "../../../packages/gossip/src/core/membership/member-record.js";
 import { wholeRecord } from "../../../packages/gossip/src/core/membership/own-member.js";
 import type { Node } from "../../../packages/gossip/src/core/node.js";
-import type { NodeEffect, NodeInput } from "../../../packages/gossip/src/core/node-messages.js";
+import type { NodeEffect, NodeInput } from "../../../packages/gossip/src/core/node-io.js";
 import { EPOCH_MS, type SimPeer } from "../../../packages/gossip/src/simulator/sim-peer.js";
 import { olderHello } from "../../../test/support/older-hello.js";
 

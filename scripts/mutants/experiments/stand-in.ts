@@ -6,14 +6,14 @@ import type { PeerRecord } from "../../../packages/gossip/src/core/base/record.j
 import { RejectionCounter } from "../../../packages/gossip/src/core/base/rejection.js";
 import type { SimPeer } from "../../../packages/gossip/src/simulator/sim-peer.js";
 import type { IncomingCall, Respond } from "../../../packages/gossip/src/transport/transport.js";
-import { RecordCodec } from "../../../packages/gossip/src/wire/record-codec.js";
 import {
   EMPTY_MESSAGE,
   PING_METHOD,
   SHARE_DATA_METHOD,
-} from "../../../packages/gossip/src/wire/seed-dialect.js";
+} from "../../../packages/gossip/src/wire/legacy-dialect.js";
+import { LegacyRecordCache } from "../../../packages/gossip/src/wire/legacy-record-cache.js";
 
-const CODEC = new RecordCodec(DEFAULT_LIMITS);
+const CODEC = new LegacyRecordCache(DEFAULT_LIMITS);
 /** A version as peers of our kind have them; those of originals are far below. */
 export const OUR_VERSION = 63_000_000;
 

@@ -7,7 +7,7 @@ const DETECTOR = "packages/gossip/src/core/detection/detector.ts";
 const UPDATES = "packages/gossip/src/core/updates/updates.ts";
 const SUSPICION = "packages/gossip/src/core/detection/suspicion.ts";
 const SUSPICION_TIME = "packages/gossip/src/core/detection/suspicion-timeout.ts";
-const TIMING = "packages/gossip/src/core/base/detection-timing.ts";
+const TIMING = "packages/gossip/src/core/base/native-timing.ts";
 const LINK_QUALITY = "packages/gossip/src/core/detection/link-quality.ts";
 
 export const DETECTION = rulesOf("ALGORITHM", [
@@ -156,7 +156,7 @@ export const DETECTION = rulesOf("ALGORITHM", [
   {
     name: "a failure report does not wait for its subject",
     rule: "It takes effect two probe timeouts later, unless the suspect refutes it first.",
-    file: "packages/gossip/src/core/base/detection-timing.ts",
+    file: "packages/gossip/src/core/base/native-timing.ts",
     from: "graceMs: 2 * probeTimeoutMs,",
     to: "graceMs: 0,",
   },

@@ -52,7 +52,7 @@ export const HEALING = rulesOf("ALGORITHM", [
   {
     name: "all dial each failed member",
     rule: "It picks the odds so that about eight peers in all dial each failed member.",
-    file: "packages/gossip/src/core/base/detection-timing.ts",
+    file: "packages/gossip/src/core/base/native-timing.ts",
     from: "export const RECONNECTING = 8;",
     to: "export const RECONNECTING = 8_000_000;",
   },

@@ -8,7 +8,7 @@ const INQUIRIES = "packages/gossip/src/core/links/link-inquiries.ts";
 const OVERLAY = "packages/gossip/src/core/links/neighbour-links.ts";
 const RINGS = "packages/gossip/src/core/membership/rings.ts";
 const MEMBERS = "packages/gossip/src/core/membership/membership-table.ts";
-const TIMING = "packages/gossip/src/core/base/detection-timing.ts";
+const TIMING = "packages/gossip/src/core/base/native-timing.ts";
 
 export const LINKS = rulesOf("ALGORITHM", [
   {

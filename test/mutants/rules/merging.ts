@@ -249,7 +249,7 @@ export const MERGING = rulesOf("ALGORITHM", [
   {
     name: "two behind gateways outdo each other at once, for ever",
     rule: "each overtakes the other at most twice a second",
-    file: "packages/gossip/src/core/base/detection-timing.ts",
+    file: "packages/gossip/src/core/base/native-timing.ts",
     from: "const RISE_PERIOD_MS = 500;",
     to: "const RISE_PERIOD_MS = 0;",
   },

@@ -60,7 +60,7 @@ export const RUMORS = rulesOf("ALGORITHM", [
   {
     name: "under load a change waits for long",
     rule: "Under load, changes wait up to two milliseconds to share a frame.",
-    file: "packages/gossip/src/core/base/detection-timing.ts",
+    file: "packages/gossip/src/core/base/native-timing.ts",
     from: "export const RUMOR_FLUSH_MS = 2;",
     to: "export const RUMOR_FLUSH_MS = 2_000;",
   },
@@ -172,7 +172,7 @@ export const RUMORS = rulesOf("ALGORITHM", [
   {
     name: "who leaves tells of itself alone",
     rule: "It reports itself and those that left in the last five seconds.",
-    file: "packages/gossip/src/core/base/detection-timing.ts",
+    file: "packages/gossip/src/core/base/native-timing.ts",
     from: "const LEFT_LATELY_MS = 5_000;",
     to: "const LEFT_LATELY_MS = 0;",
   },

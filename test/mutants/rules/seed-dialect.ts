@@ -263,7 +263,7 @@ export const SEED_DIALECT = rulesOf("SEED-DIALECT", [
   {
     name: "unknown fields are dropped",
     rule: "Fields of a record that a peer does not know are passed on with it",
-    file: "packages/gossip/src/wire/seed-dialect.ts",
+    file: "packages/gossip/src/wire/legacy-dialect.ts",
     from: "  if (record.unknownFields !== undefined) WRITER.fields(record.unknownFields);\n",
     to: "",
   },

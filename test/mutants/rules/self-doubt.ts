@@ -8,7 +8,7 @@ const ISOLATION = "packages/gossip/src/core/detection/isolation.ts";
 const REJOIN_BACKOFF = "packages/gossip/src/core/self/rejoin-backoff.ts";
 const SUSPICION = "packages/gossip/src/core/detection/suspicion.ts";
 const STANDING = "packages/gossip/src/core/self/refutation.ts";
-const TIMING = "packages/gossip/src/core/base/detection-timing.ts";
+const TIMING = "packages/gossip/src/core/base/native-timing.ts";
 
 export const SELF_DOUBT = rulesOf("ALGORITHM", [
   {

@@ -81,8 +81,8 @@ import type { ResolvedAdminOptions } from "./options.js";
 import { packageVersion } from "./package-version.js";
 import { processFigures } from "./process-figures.js";
 import type { RemoteHandlers } from "./remote-handlers.js";
-import { TopicActions } from "./topic-actions.js";
 import { topicOfAny } from "./topic-messages.js";
+import { TopicReads } from "./topic-reads.js";
 import { isAskedBy, replyMessage, sentValue, timeoutMsOf } from "./values.js";
 import type { WatcherSlots } from "./watcher-slots.js";
 
@@ -105,7 +105,7 @@ export interface AdminServiceParts {
 
 /** The methods of `gossip.admin.v1.AdminService`. */
 export class AdminActions {
-  readonly topics: TopicActions;
+  readonly topics: TopicReads;
   readonly #peer: Peer;
   readonly #parts: AdminServiceParts;
   readonly #slots: WatcherSlots;
@@ -117,7 +117,7 @@ export class AdminActions {
     this.#peer = parts.peer;
     this.#parts = parts;
     this.#slots = parts.slots;
-    this.topics = new TopicActions(parts.peer, parts.slots, parts.options.limits);
+    this.topics = new TopicReads(parts.peer, parts.slots, parts.options.limits);
   }
 
   /** As many as fit into `maxBytes`. */

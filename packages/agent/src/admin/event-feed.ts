@@ -11,15 +11,15 @@ import {
   type WatchEventsResponse,
   WatchEventsResponseSchema,
 } from "../gen/gossip/admin/v1/admin_pb.js";
-import type { ChangeLog } from "./change-log.js";
 import type { LoggedEvent } from "./event-log.js";
 import { memberMessage, timestampOf } from "./messages.js";
+import type { WatchBuffer } from "./watch-buffer.js";
 
 /** The events of one peer. */
 export class EventFeed {
-  readonly #log: ChangeLog<LoggedEvent>;
+  readonly #log: WatchBuffer<LoggedEvent>;
 
-  constructor(log: ChangeLog<LoggedEvent>) {
+  constructor(log: WatchBuffer<LoggedEvent>) {
     this.#log = log;
   }
 

@@ -8,7 +8,7 @@ import {
   type PeerEvent,
   thrownText,
 } from "gossip/internal/peer.js";
-import { ChangeLog } from "./change-log.js";
+import { WatchBuffer } from "./watch-buffer.js";
 
 /** An event, with its member as that was then. */
 export interface LoggedEvent {
@@ -21,14 +21,14 @@ export interface LoggedEvent {
 export class EventLog {
   /** Tells the cursors of this service from those of an earlier one. */
   readonly epoch = randomBytes(6).toString("hex");
-  readonly changes: ChangeLog<LoggedEvent>;
+  readonly changes: WatchBuffer<LoggedEvent>;
   /** Resolves after the last event. */
   readonly ended: Promise<void>;
   onEvent: (event: PeerEvent) => void = () => {};
   readonly #source: ReturnType<Peer["events"]>;
 
   constructor(peer: Peer, maxEvents: number, logger: Logger) {
-    this.changes = new ChangeLog(this.epoch, maxEvents);
+    this.changes = new WatchBuffer(this.epoch, maxEvents);
     this.#source = peer.events();
     this.ended = this.#follow(peer, logger);
   }

@@ -3,7 +3,7 @@
 
 import { randomBytes } from "node:crypto";
 import { clearTimeout, setTimeout } from "gossip/internal/peer.js";
-import { ChangeLog } from "./change-log.js";
+import { WatchBuffer } from "./watch-buffer.js";
 
 /** How often the figures are read while somebody looks. */
 const SAMPLE_PERIOD_MS = 1_000;
@@ -34,8 +34,8 @@ export interface ToldSamples {
 /** Keeps the figures of the last hour. */
 export class FigureHistory {
   readonly #read: ReadFigures;
-  readonly #latest: ChangeLog<FigureSample>;
-  readonly #coarse: ChangeLog<FigureSample>;
+  readonly #latest: WatchBuffer<FigureSample>;
+  readonly #coarse: WatchBuffer<FigureSample>;
   /**
    * By how much the time of day was set back, in all. Samples are kept without that, so that what was a
    * minute ago is told as a minute ago by the new time too.
@@ -50,8 +50,8 @@ export class FigureHistory {
   constructor(read: ReadFigures) {
     const epoch = randomBytes(6).toString("hex");
     this.#read = read;
-    this.#latest = new ChangeLog(epoch, MAX_SAMPLES);
-    this.#coarse = new ChangeLog(epoch, MAX_COARSE_SAMPLES);
+    this.#latest = new WatchBuffer(epoch, MAX_SAMPLES);
+    this.#coarse = new WatchBuffer(epoch, MAX_COARSE_SAMPLES);
   }
 
   /** Takes a sample now, and from now on. */

@@ -6,11 +6,11 @@ import {
   type WatchMembersResponse,
   WatchMembersResponseSchema,
 } from "../gen/gossip/admin/v1/admin_pb.js";
-import { ChangeLog } from "./change-log.js";
 import type { AdminLimits } from "./limits.js";
 import { isSameMember } from "./member-messages.js";
 import { inParts } from "./member-parts.js";
 import { memberMessage } from "./messages.js";
+import { WatchBuffer } from "./watch-buffer.js";
 
 /** How large one answer becomes at most, however much metadata the members have. */
 const MAX_PART_BYTES = 262_144;
@@ -23,7 +23,7 @@ export class MemberFeed {
   readonly #peer: Listing;
   readonly #refreshPeriodMs: number;
   /** The addresses of the members that changed. */
-  readonly #log: ChangeLog<string>;
+  readonly #log: WatchBuffer<string>;
   /** What watchers were told last. */
   #known = new Map<string, MemberDetail>();
   #watchers = 0;
@@ -36,7 +36,7 @@ export class MemberFeed {
   ) {
     this.#peer = peer;
     this.#refreshPeriodMs = limits.refreshPeriodMs;
-    this.#log = new ChangeLog(epoch, limits.maxLoggedChanges);
+    this.#log = new WatchBuffer(epoch, limits.maxLoggedChanges);
   }
 
   /** Something happened to that member. */

@@ -3,7 +3,7 @@
 import type { Limits } from "./base/limits.js";
 import type { Random } from "./base/random.js";
 import type { PeerInfo } from "./base/record.js";
-import type { Timing } from "./base/timing.js";
+import type { Timing } from "./base/shared-timing.js";
 import type { KeptMember } from "./discovery/snapshot.js";
 import type { HistoryStep } from "./membership/history.js";
 import type { TableChange } from "./membership/membership-table.js";

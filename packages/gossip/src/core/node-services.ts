@@ -2,9 +2,9 @@
 
 import { parseAddress } from "./base/address.js";
 import { NodeCounters } from "./base/counters.js";
-import { type NativeTiming, nativeTiming } from "./base/detection-timing.js";
 import type { Limits } from "./base/limits.js";
 import { RequestRates } from "./base/link-request-rates.js";
+import { type NativeTiming, nativeTiming } from "./base/native-timing.js";
 import type { Random } from "./base/random.js";
 import { RejectionCounter } from "./base/rejection.js";
 import { Detector } from "./detection/detector.js";
@@ -30,14 +30,14 @@ import { NeighbourLinks } from "./links/neighbour-links.js";
 import { History } from "./membership/history.js";
 import type { MemberEvent } from "./membership/member.js";
 import { MemberEvents } from "./membership/member-events.js";
-import { MEMBER_KIND } from "./membership/member-kind.js";
 import type { MemberRecord, SentRecord } from "./membership/member-record.js";
+import { MEMBER_KIND } from "./membership/member-replication.js";
 import { MemberViews } from "./membership/member-views.js";
 import { MembershipTable } from "./membership/membership-table.js";
 import { firstRecord } from "./membership/own-member.js";
 import { PeerStatistics } from "./membership/peer-statistics.js";
 import { TableChanges } from "./membership/table-changes.js";
-import type { NodeEffect } from "./node-messages.js";
+import type { NodeEffect } from "./node-io.js";
 import type { NativeObserver, NodeOptions } from "./node-options.js";
 import { NodeView } from "./node-view.js";
 import { Exchanges } from "./replication/exchanges.js";

@@ -6,7 +6,7 @@ import type { Frame, Hello } from "./links/frames.js";
 import type { LinkState } from "./links/link-table.js";
 import { deadRecord } from "./membership/member-record.js";
 import { wholeRecord, writeInfo } from "./membership/own-member.js";
-import type { NodeEffect, NodeInput } from "./node-messages.js";
+import type { NodeEffect, NodeInput } from "./node-io.js";
 import type { NodeOptions } from "./node-options.js";
 import { NodeServices } from "./node-services.js";
 import { NodeView } from "./node-view.js";

@@ -7,7 +7,7 @@ import { Callbacks, kept } from "./callbacks.js";
 import type { EngineApi } from "./engine/engine.js";
 import type { EngineListener } from "./engine/engine-setup.js";
 import { EventReaders } from "./members/event-queue.js";
-import { LinkRequests } from "./members/link-requests.js";
+import { LinkInquiryWaiters } from "./members/link-inquiry-waiters.js";
 import { ListWatchers } from "./members/list-watchers.js";
 import { MemberList } from "./members/member-list.js";
 import { UpdateAcks } from "./members/update-acks.js";
@@ -32,7 +32,7 @@ export class PeerRuntime {
   readonly engine: EngineApi;
   readonly events: EventReaders;
   readonly callReports: CallReports;
-  readonly linkRequests: LinkRequests;
+  readonly linkRequests: LinkInquiryWaiters;
   readonly members: MemberList;
   readonly ownership: Ownership;
   readonly readiness: Readiness;
@@ -69,7 +69,7 @@ export class PeerRuntime {
     this.topics = new Topics(limits, this.engine.messages);
     this.seeds = new Seeds(this.engine, limits.maxSeeds, environment);
     this.members = new MemberList(this.engine, this.callReports, () => this.checkWake());
-    this.linkRequests = new LinkRequests(this.engine, this.members);
+    this.linkRequests = new LinkInquiryWaiters(this.engine, this.members);
     const members = () => this.members.live();
     this.ownership = new Ownership({
       members,

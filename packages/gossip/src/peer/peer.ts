@@ -11,7 +11,7 @@ import type { Member } from "../core/membership/member.js";
 import type { AsyncItems } from "./async-items.js";
 import { kept } from "./callbacks.js";
 import type { Environment } from "./environment.js";
-import type { AskLinksOptions } from "./members/link-requests.js";
+import type { AskLinksOptions } from "./members/link-inquiry-waiters.js";
 import { withWhere } from "./members/member-filter.js";
 import type { SeenOptions } from "./members/update-acks.js";
 import { Question } from "./messages/question.js";

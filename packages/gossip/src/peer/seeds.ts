@@ -1,7 +1,7 @@
 // Tracks a peer's seeds: the outcome of the latest attempt at each, and the callers that wait for an answer.
 
 import { GossipError } from "../core/base/errors.js";
-import { SEED_BACKOFF } from "../core/base/timing.js";
+import { SEED_BACKOFF } from "../core/base/shared-timing.js";
 import type { SeedOutcome } from "../core/discovery/seed-schedule.js";
 import type { EngineApi } from "./engine/engine.js";
 import type { Environment } from "./environment.js";

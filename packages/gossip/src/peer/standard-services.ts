@@ -8,8 +8,8 @@ import {
   readHealthRequest,
   writeHealthResponse,
 } from "../wire/health-check.js";
+import { SEED_SERVICE } from "../wire/legacy-dialect.js";
 import { NATIVE_SERVICE } from "../wire/native-dialect.js";
-import { SEED_SERVICE } from "../wire/seed-dialect.js";
 import { REFLECTION_METHODS, ServerReflection } from "../wire/server-reflection.js";
 import { HealthChecks } from "./monitoring/grpc-health.js";
 import type { PeerHealth } from "./monitoring/peer-health.js";

@@ -5,7 +5,7 @@ import { GossipError, type GossipErrorCode } from "../core/base/errors.js";
 import { monotonicMs } from "../transport/platform-timers.js";
 import { Callbacks, kept } from "./callbacks.js";
 import type { Environment } from "./environment.js";
-import { LocalNetwork } from "./local-network.js";
+import { InThreadNetwork } from "./in-thread-network.js";
 import type { PeerHealth } from "./monitoring/peer-health.js";
 import { collapsed } from "./monitoring/repeated-log-lines.js";
 import { advertisedAddress } from "./options/advertised-address.js";
@@ -62,7 +62,7 @@ async function begin<Started extends StartablePeer>(
   const { logger, signal, dataDir } = options;
   const network = await (options.detector === "worker"
     ? WorkerNetwork.open(options)
-    : LocalNetwork.open(options));
+    : InThreadNetwork.open(options));
   const { environment } = network;
   const keeper = keeperOf(options, environment);
   const cordonFile = dataDir === undefined ? undefined : new CordonFile(dataDir, logger);

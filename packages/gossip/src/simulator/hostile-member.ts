@@ -6,7 +6,7 @@ import { PROTOCOL_VERSION } from "../core/links/hello-validation.js";
 import type { MemberRecord } from "../core/membership/member-record.js";
 import { wholeRecord } from "../core/membership/own-member.js";
 import type { Node } from "../core/node.js";
-import type { NodeEffect, NodeInput } from "../core/node-messages.js";
+import type { NodeEffect, NodeInput } from "../core/node-io.js";
 import type { SimPeer } from "./sim-peer.js";
 
 /** The time that a hostile member goes by. */

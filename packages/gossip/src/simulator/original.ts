@@ -5,8 +5,8 @@
 import type { PeerRecord } from "../core/base/record.js";
 import { RejectionCounter } from "../core/base/rejection.js";
 import type { CallHandler, CallOutcome } from "../transport/transport.js";
-import type { RecordCodec } from "../wire/record-codec.js";
-import { EMPTY_MESSAGE, PING_METHOD, SHARE_DATA_METHOD } from "../wire/seed-dialect.js";
+import { EMPTY_MESSAGE, PING_METHOD, SHARE_DATA_METHOD } from "../wire/legacy-dialect.js";
+import type { LegacyRecordCache } from "../wire/legacy-record-cache.js";
 import type { Host } from "./host.js";
 import { SimTransport, type SimWorld } from "./sim-transport.js";
 
@@ -19,7 +19,7 @@ const UNBOUNDED = Number.MAX_SAFE_INTEGER;
 /** What the originals of a simulation share. */
 export interface OriginalContext {
   readonly world: SimWorld;
-  readonly codec: RecordCodec;
+  readonly codec: LegacyRecordCache;
   readonly pingPeriodMs: number;
 }
 

@@ -1,6 +1,6 @@
 // The processes of a simulation: peers and originals, each on a host of its own, and who is at which address.
 
-import { DEFAULT_TIMING } from "../core/base/timing.js";
+import { DEFAULT_TIMING } from "../core/base/shared-timing.js";
 import { addressOf, type Cpu, Host } from "./host.js";
 import { SimOriginal } from "./original.js";
 import type { Schedule } from "./schedule.js";

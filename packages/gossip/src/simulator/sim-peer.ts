@@ -23,8 +23,8 @@ import { type PeerOptions, resolveOptions } from "../peer/options/options.js";
 import { Peer } from "../peer/peer.js";
 import type { PeerParts } from "../peer/peer-setup.js";
 import type { CallHandler, LinkService } from "../transport/transport.js";
+import type { LegacyRecordCache } from "../wire/legacy-record-cache.js";
 import type { NativeCodec } from "../wire/native-dialect.js";
-import type { RecordCodec } from "../wire/record-codec.js";
 import type { Host, HostCounters } from "./host.js";
 import { SimTransport, type SimWorld } from "./sim-transport.js";
 
@@ -45,7 +45,7 @@ interface SimPeerObserver {
 /** What the peers of a simulation share. */
 export interface SimPeerContext {
   readonly world: SimWorld;
-  readonly codec: RecordCodec;
+  readonly codec: LegacyRecordCache;
   readonly nativeCodec: NativeCodec;
   /** The options of every peer, without what each has of its own. */
   readonly options: Partial<PeerOptions>;

@@ -4,8 +4,8 @@
 import { DEFAULT_LIMITS, type Limits } from "../core/base/limits.js";
 import { linkMessageBytes } from "../core/membership/record-size.js";
 import type { FailureDetection } from "../peer/options/options.js";
+import { LegacyRecordCache } from "../wire/legacy-record-cache.js";
 import { NativeCodec } from "../wire/native-dialect.js";
-import { RecordCodec } from "../wire/record-codec.js";
 import { firstDifference, listEachOther } from "./agreement.js";
 import { startConverged } from "./converged-start.js";
 import { MEASURED_COSTS } from "./costs.js";
@@ -353,7 +353,7 @@ export class Simulator {
     };
     return {
       world,
-      codec: new RecordCodec(limits),
+      codec: new LegacyRecordCache(limits),
       nativeCodec: new NativeCodec({ ...limits, maxMessageBytes: linkMessageBytes(limits) }),
       options: options.options ?? {},
       forkRandom: (purpose) => forkRandom(options.seed, purpose),

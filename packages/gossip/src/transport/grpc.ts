@@ -4,12 +4,12 @@ import { CallerAccounts, type SharedLimits } from "../core/base/caller-accounts.
 import { GossipError } from "../core/base/errors.js";
 import type { Limits } from "../core/base/limits.js";
 import { DialBudget } from "./dial-budget.js";
-import { GrpcCall } from "./grpc-call.js";
-import { GrpcLink } from "./grpc-link.js";
 import { GrpcPool } from "./grpc-pool.js";
 import { GrpcServer } from "./grpc-server.js";
 import { handlesClosed } from "./handles-closed.js";
 import { NameResolver } from "./name-resolver.js";
+import { OutboundCall } from "./outbound-call.js";
+import { OutboundLink } from "./outbound-link.js";
 import { monotonicMs } from "./platform-timers.js";
 import { PortProbe } from "./port-probe.js";
 import {
@@ -47,8 +47,8 @@ export class GrpcTransport implements Transport {
   readonly #names: NameResolver;
   readonly #budget: DialBudget;
   readonly #pool: GrpcPool;
-  readonly #calls = new Set<GrpcCall>();
-  readonly #links = new Set<GrpcLink>();
+  readonly #calls = new Set<OutboundCall>();
+  readonly #links = new Set<OutboundLink>();
   readonly #portProbes = new Set<PortProbe>();
   #server: GrpcServer | undefined;
   #closing: Promise<void> | undefined;
@@ -110,7 +110,7 @@ export class GrpcTransport implements Transport {
   }
 
   call(request: CallRequest, onEnd: (outcome: CallOutcome) => void): void {
-    const call = new GrpcCall(request, this.#pool, (outcome) => {
+    const call = new OutboundCall(request, this.#pool, (outcome) => {
       this.#calls.delete(call);
       onEnd(outcome);
     });
@@ -120,7 +120,7 @@ export class GrpcTransport implements Transport {
   }
 
   openLink(request: LinkRequest, listener: LinkListener): Link {
-    const link = new GrpcLink(request, listener, this.#maxLinkMessageBytes, () =>
+    const link = new OutboundLink(request, listener, this.#maxLinkMessageBytes, () =>
       this.#links.delete(link),
     );
     this.#links.add(link);

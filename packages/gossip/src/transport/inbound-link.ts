@@ -1,13 +1,13 @@
 // A link that another opens to us: one stream of frames, for as long as both sides want it.
 
 import { GossipError } from "../core/base/errors.js";
-import { FrameWriter, LINGER_MS } from "./frame-writer.js";
 import { STATUS } from "./grpc-status.js";
 import type { InboundConnection } from "./inbound-connection.js";
 import type { InboundStream, InboundStreamListener } from "./inbound-stream.js";
 import { clearTimeout, nextTurn, setTimeout } from "./platform-timers.js";
 import type { TlsIdentity } from "./tls-identity.js";
 import type { Link, LinkEnd, LinkListener, LinkService } from "./transport.js";
+import { LINGER_MS, WriteBatches } from "./write-batches.js";
 
 /** What was on its way when we closed a link is passed over; who goes on after that is cut off. */
 const MAX_LATE_FRAMES = 1_000;
@@ -25,7 +25,7 @@ type LinkConnection = Pick<
 export class InboundLink implements Link, InboundStreamListener {
   readonly #stream: LinkStream;
   readonly #connection: LinkConnection;
-  readonly #frames: FrameWriter;
+  readonly #frames: WriteBatches;
   readonly #onGone: () => void;
   #listener: LinkListener | undefined;
   #state: "open" | "closing" | "ended" = "open";
@@ -39,7 +39,7 @@ export class InboundLink implements Link, InboundStreamListener {
   constructor(stream: LinkStream, connection: LinkConnection, onGone: () => void) {
     this.#stream = stream;
     this.#connection = connection;
-    this.#frames = new FrameWriter(
+    this.#frames = new WriteBatches(
       (batch, onSent) => stream.send(batch, onSent),
       () => {
         if (this.#state === "open") this.#listener?.onDrained();

@@ -2,7 +2,6 @@
 // turn of its own.
 
 import { GossipError } from "../core/base/errors.js";
-import { LINGER_MS } from "./frame-writer.js";
 import { clearTimeout, setImmediate, setTimeout } from "./platform-timers.js";
 import type {
   Link,
@@ -12,6 +11,7 @@ import type {
   LinkService,
   ListenOptions,
 } from "./transport.js";
+import { LINGER_MS } from "./write-batches.js";
 
 /** An address that is listened on. */
 interface Host {

@@ -24,6 +24,7 @@ import {
 import { MAX_REQUEST_TIMEOUT_MS } from "../core/messages/message-timing.js";
 import { ByteReader } from "./byte-reader.js";
 import { ByteWriter } from "./byte-writer.js";
+import { addressRejection, type RecordLimits } from "./legacy-dialect.js";
 import {
   ANSWER,
   ANSWERS,
@@ -37,7 +38,6 @@ import {
 } from "./message-tags.js";
 import { NativeFields } from "./native-fields.js";
 import { writeIds } from "./native-packed.js";
-import { addressRejection, type RecordLimits } from "./seed-dialect.js";
 import { TopicFrameReader, writeTopicFrame } from "./topic-codec.js";
 import { TOPIC_KIND } from "./topic-tags.js";
 

@@ -9,7 +9,7 @@ import type { Frame } from "../core/links/frames.js";
 import { NativeFrameReader } from "./native-frame-reader.js";
 import { NativeFrameWriter } from "./native-frame-writer.js";
 import type { NativeLimits } from "./native-limits.js";
-import { NativeRecordMemory } from "./native-record-memory.js";
+import { NativeRecordCache } from "./native-record-cache.js";
 import { NativeRecordsReader } from "./native-records-reader.js";
 
 /** The service of the native protocol. */
@@ -23,7 +23,7 @@ export class NativeCodec {
   readonly #reader: NativeFrameReader;
 
   constructor(limits: NativeLimits) {
-    const records = new NativeRecordMemory(limits);
+    const records = new NativeRecordCache(limits);
     this.#writer = new NativeFrameWriter(records);
     this.#reader = new NativeFrameReader(limits, new NativeRecordsReader(limits, records));
   }

@@ -20,6 +20,7 @@ import type {
   SymbolsRequest,
 } from "../core/replication/exchange-frames.js";
 import { ByteReader } from "./byte-reader.js";
+import { addressRejection } from "./legacy-dialect.js";
 import { NativeFields } from "./native-fields.js";
 import type { NativeLimits } from "./native-limits.js";
 import { readLinks } from "./native-links.js";
@@ -43,7 +44,6 @@ import {
   SYMBOLS,
   SYMBOLS_REQUEST,
 } from "./native-tags.js";
-import { addressRejection } from "./seed-dialect.js";
 
 const NOTHING = new Uint8Array(0);
 const KIND_TAGS: ReadonlySet<number> = new Set(Object.values(FRAME));

@@ -8,7 +8,7 @@ import { deflated } from "./native-deflate.js";
 import { writeDurations } from "./native-durations.js";
 import { writeLinks } from "./native-links.js";
 import { writeHashes, writeIds, writeLanes, writeSymbols } from "./native-packed.js";
-import type { NativeRecordMemory } from "./native-record-memory.js";
+import type { NativeRecordCache } from "./native-record-cache.js";
 import {
   COMPARISONS,
   FINGERPRINT,
@@ -32,10 +32,10 @@ import {
 
 /** Writes one frame at a time. */
 export class NativeFrameWriter {
-  readonly #records: NativeRecordMemory;
+  readonly #records: NativeRecordCache;
   readonly #writer = new ByteWriter();
 
-  constructor(records: NativeRecordMemory) {
+  constructor(records: NativeRecordCache) {
     this.#records = records;
   }
 

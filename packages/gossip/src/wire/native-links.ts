@@ -5,11 +5,11 @@ import type { Links } from "../core/links/frames.js";
 import type { LinkDetail } from "../core/links/link-details.js";
 import type { ByteReader } from "./byte-reader.js";
 import type { ByteWriter } from "./byte-writer.js";
+import { addressRejection } from "./legacy-dialect.js";
 import { microsecondsOf, millisecondsOf } from "./native-durations.js";
 import { NativeFields } from "./native-fields.js";
 import type { NativeLimits } from "./native-limits.js";
 import { LINK_REPORT, LINKS } from "./native-tags.js";
-import { addressRejection } from "./seed-dialect.js";
 
 const MAX_UINT32 = 2 ** 32 - 1;
 /** How the latest probe went, by its number; what a later version adds is as if there was none. */

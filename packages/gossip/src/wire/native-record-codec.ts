@@ -11,10 +11,10 @@ import {
 import { sharedExpiry } from "../core/self/wall-clock.js";
 import type { ByteReader } from "./byte-reader.js";
 import type { ByteWriter } from "./byte-writer.js";
+import { addressRejection } from "./legacy-dialect.js";
 import { writeDeleted, writeEntry } from "./metadata-entry.js";
 import type { NativeLimits } from "./native-limits.js";
 import { MetadataReader } from "./native-metadata.js";
-import { addressRejection } from "./seed-dialect.js";
 import { utf8Length } from "./utf8.js";
 
 // The tags of MemberRecord: the field's number times 8, and its wire type.

@@ -9,7 +9,7 @@ import { ByteReader } from "./byte-reader.js";
 import { inflated } from "./native-deflate.js";
 import { readDurations } from "./native-durations.js";
 import type { NativeLimits } from "./native-limits.js";
-import { type NativeRecordMemory, noRecords, type ReadRecords } from "./native-record-memory.js";
+import { type NativeRecordCache, noRecords, type ReadRecords } from "./native-record-cache.js";
 import { RECORDS, RUMORS, SEQ } from "./native-tags.js";
 
 /** What a Records frame says, before its compressed part is read. */
@@ -24,9 +24,9 @@ interface RecordsFields {
 /** Reads records by one set of limits. */
 export class NativeRecordsReader {
   readonly #limits: NativeLimits;
-  readonly #codec: NativeRecordMemory;
+  readonly #codec: NativeRecordCache;
 
-  constructor(limits: NativeLimits, codec: NativeRecordMemory) {
+  constructor(limits: NativeLimits, codec: NativeRecordCache) {
     this.#limits = limits;
     this.#codec = codec;
   }

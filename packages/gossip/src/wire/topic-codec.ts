@@ -13,8 +13,8 @@ import type {
 } from "../core/messages/topic-frames.js";
 import type { ByteReader } from "./byte-reader.js";
 import type { ByteWriter } from "./byte-writer.js";
+import { type AddressLimits, addressRejection } from "./legacy-dialect.js";
 import { ENCODINGS } from "./message-tags.js";
-import { type AddressLimits, addressRejection } from "./seed-dialect.js";
 import {
   LOG_ID,
   TOPIC_HEAD,

@@ -1,6 +1,6 @@
 // The injected source of randomness, and the two things that the core does with it.
 
-import type { BackoffRange } from "./timing.js";
+import type { BackoffRange } from "./shared-timing.js";
 
 /** A source of random numbers: each call gives one from 0 (included) to 1 (excluded). */
 export type Random = () => number;

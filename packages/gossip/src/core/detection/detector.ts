@@ -3,19 +3,15 @@
 // indirect probe and suspicion, with Lifeguard's decay and local health.
 
 import type { NodeCounters } from "../base/counters.js";
-import {
-  COORDINATOR_PATIENCE_MS,
-  COORDINATOR_STEP_MS,
-  RELAPSE_MS,
-} from "../base/detection-timing.js";
 import { hashText } from "../base/fingerprint.js";
+import { COORDINATOR_PATIENCE_MS, COORDINATOR_STEP_MS, RELAPSE_MS } from "../base/native-timing.js";
 import { randomIndex } from "../base/random.js";
 import type { Frame, IndirectProbe, IndirectResult, ProbeResult } from "../links/frames.js";
 import type { LinkState } from "../links/link-table.js";
 import type { History } from "../membership/history.js";
 import type { MemberEvents } from "../membership/member-events.js";
 import type { TableEntry } from "../membership/table-entry.js";
-import type { NodeEffect } from "../node-messages.js";
+import type { NodeEffect } from "../node-io.js";
 import type { Refutation } from "../self/refutation.js";
 import type { Newcomers } from "../updates/newcomers.js";
 import { Isolation, type IsolationContext } from "./isolation.js";

@@ -1,7 +1,7 @@
 // Picks the partner of the next exchange by the seed's rule (longest without contact first): among the
 // neighbours, and now and then among all other members.
 
-import { OWN_PERIODS, OWN_ROUNDS, ROUND_PERIODS_EACH } from "../base/detection-timing.js";
+import { OWN_PERIODS, OWN_ROUNDS, ROUND_PERIODS_EACH } from "../base/native-timing.js";
 import { type Random, randomIndex } from "../base/random.js";
 import type { MassJoin } from "../discovery/mass-join.js";
 import type { MembershipTable } from "../membership/membership-table.js";

@@ -4,7 +4,7 @@ import {
   FAR_EXCHANGE_PERIODS,
   FIRST_CATCH_UP_PERIODS,
   type NativeTiming,
-} from "../base/detection-timing.js";
+} from "../base/native-timing.js";
 import { type Random, randomIndex } from "../base/random.js";
 import type { MassJoin } from "../discovery/mass-join.js";
 import type { ExchangePartner } from "./exchange-partner.js";

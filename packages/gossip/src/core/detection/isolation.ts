@@ -1,8 +1,8 @@
 // Decides whether this peer is cut off, rather than the others dead. Only a peer that gets acks may declare
 // failures; a peer without acks probes some members, and waits far longer.
 
-import type { NativeTiming } from "../base/detection-timing.js";
-import { ISOLATION_PAUSE_MS } from "../base/detection-timing.js";
+import type { NativeTiming } from "../base/native-timing.js";
+import { ISOLATION_PAUSE_MS } from "../base/native-timing.js";
 import { type Random, randomIndex } from "../base/random.js";
 import type { LinkTable } from "../links/link-table.js";
 import type { MembershipTable } from "../membership/membership-table.js";

@@ -9,7 +9,7 @@ import {
   QUALITY_CHECK_REST_MS,
   QUALITY_CHECK_STEP_MS,
   RELAPSE_MS,
-} from "../base/detection-timing.js";
+} from "../base/native-timing.js";
 import type { ProbeResult } from "../links/frames.js";
 import type { MembershipTable } from "../membership/membership-table.js";
 import { type Asker, MAX_ASKERS } from "./reachability-checks.js";

@@ -1,7 +1,7 @@
 // Detects that this peer was asleep or cut off for longer than tombstones last. It then cannot know which of
 // its members died and were forgotten meanwhile, so it shares its list with nobody.
 
-import type { NativeTiming } from "../base/detection-timing.js";
+import type { NativeTiming } from "../base/native-timing.js";
 import type { LinkState, LinkTable } from "../links/link-table.js";
 import type { MembershipTable } from "../membership/membership-table.js";
 import type { Probes } from "./pending-probes.js";

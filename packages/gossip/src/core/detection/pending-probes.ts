@@ -1,7 +1,7 @@
 // Tracks the probes under way. The other end of a link acks a probe at once. A probe without a timely ack
 // counts as missed; a late ack still counts as an answer.
 
-import { DIFFERENCE_TIMEOUT_MS } from "../base/detection-timing.js";
+import { DIFFERENCE_TIMEOUT_MS } from "../base/native-timing.js";
 import type { LinkState } from "../links/link-table.js";
 
 /** How an exchange ended: with the result of the comparison, with a timeout, or with the loss of its link. */

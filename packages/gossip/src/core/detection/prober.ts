@@ -6,7 +6,7 @@ import {
   type NativeTiming,
   NEWCOMER_MS,
   TAUGHT_PERIODS,
-} from "../base/detection-timing.js";
+} from "../base/native-timing.js";
 import type { Frame } from "../links/frames.js";
 import { isHung, type LinkState, type LinkTable } from "../links/link-table.js";
 import type { NeighbourLinks } from "../links/neighbour-links.js";

@@ -1,7 +1,7 @@
 // Checks whether one member is reachable: a probe over a link and, if the link breaks, a port probe. The result
 // goes to this peer and to those that asked by an indirect probe.
 
-import { MAX_CHECK_MS, SECOND_PORT_PROBE_MS } from "../base/detection-timing.js";
+import { MAX_CHECK_MS, SECOND_PORT_PROBE_MS } from "../base/native-timing.js";
 import type { ProbeResult } from "../links/frames.js";
 
 /** So many may wait for one result: more than any member has watchers. */

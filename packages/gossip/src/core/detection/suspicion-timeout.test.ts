@@ -2,8 +2,8 @@
 // most watchers do, and never beyond either.
 
 import { expect, test } from "vitest";
-import { nativeTiming } from "../base/detection-timing.js";
-import { DEFAULT_TIMING } from "../base/timing.js";
+import { nativeTiming } from "../base/native-timing.js";
+import { DEFAULT_TIMING } from "../base/shared-timing.js";
 import { confirmationsNeeded, suspicionMs } from "./suspicion-timeout.js";
 
 const TIMING = nativeTiming({ ...DEFAULT_TIMING, pingPeriodMs: 1_000 }, 500);

@@ -1,6 +1,6 @@
 // How long a member is suspected, and how many of its watchers have to confirm that.
 
-import type { NativeTiming } from "../base/detection-timing.js";
+import type { NativeTiming } from "../base/native-timing.js";
 
 /**
  * How many confirmations settle a suspicion: most of the other watchers. One is enough of one or two.

@@ -8,7 +8,7 @@ import {
   FIRST_ASKED,
   JUST_DEAD_PERIODS,
   REFUSED_ALONE_MS,
-} from "../base/detection-timing.js";
+} from "../base/native-timing.js";
 import type { IndirectResult, ProbeResult } from "../links/frames.js";
 import type { History } from "../membership/history.js";
 import type { MemberRecord } from "../membership/member-record.js";

@@ -6,7 +6,7 @@ import type { Limits } from "../base/limits.js";
 import { backoffMs, type Random } from "../base/random.js";
 import { RandomSet } from "../base/random-set.js";
 import { RateLimit } from "../base/rate-limit.js";
-import type { BackoffRange } from "../base/timing.js";
+import type { BackoffRange } from "../base/shared-timing.js";
 
 /** How often an address was dialled in a row, and until when it is left alone. */
 interface Rest {

@@ -3,7 +3,7 @@
 import { expect, test } from "vitest";
 import { forged, GENERATION } from "../../../../../test/support/lone-node.js";
 import { ALICE, BOB, loneParts, readyLink } from "../../../../../test/support/lone-parts.js";
-import { MASS_JOIN_MS, NEWCOMER_MS, RUMOR_FLUSH_MS } from "../base/detection-timing.js";
+import { MASS_JOIN_MS, NEWCOMER_MS, RUMOR_FLUSH_MS } from "../base/native-timing.js";
 import { mostBytesOf } from "../membership/record-size.js";
 import { MASS_JOIN_BYTES_PER_SECOND } from "./mass-join.js";
 

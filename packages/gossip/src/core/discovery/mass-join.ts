@@ -1,6 +1,7 @@
 // A mass join: most members are starting right now. Ring neighbours change with each of them, so links to neighbours would be
 // opened only to be closed. Until the list stops growing, new members travel in batches over the links to the seeds.
 
+import { hashText } from "../base/fingerprint.js";
 import {
   BATCH_PAUSE_PER_MEMBER_MS,
   MASS_JOIN_MS,
@@ -9,8 +10,7 @@ import {
   NEWCOMER_MS,
   QUIET_PAUSES,
   RUMOR_FLUSH_MS,
-} from "../base/detection-timing.js";
-import { hashText } from "../base/fingerprint.js";
+} from "../base/native-timing.js";
 import { RateLimit } from "../base/rate-limit.js";
 import type { LinkTable } from "../links/link-table.js";
 import type { MemberRecord } from "../membership/member-record.js";

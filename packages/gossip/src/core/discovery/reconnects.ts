@@ -1,6 +1,6 @@
 // Heals partitions: a peer dials failed members now and then, and the members that its previous boot knew.
 
-import { type NativeTiming, RECONNECTING } from "../base/detection-timing.js";
+import { type NativeTiming, RECONNECTING } from "../base/native-timing.js";
 import { type Random, randomIndex } from "../base/random.js";
 import type { Prober } from "../detection/prober.js";
 import type { LinkControl } from "../links/link-control.js";

@@ -5,7 +5,7 @@ import { describe, expect, test } from "vitest";
 import { seededRandom } from "../../../../../test/support/seeded-random.js";
 import { DEFAULT_LIMITS, type Limits } from "../base/limits.js";
 import type { Random } from "../base/random.js";
-import { DEFAULT_TIMING, SEED_BACKOFF } from "../base/timing.js";
+import { DEFAULT_TIMING, SEED_BACKOFF } from "../base/shared-timing.js";
 import { SeedSchedule } from "./seed-schedule.js";
 
 const NOW = 1_000;

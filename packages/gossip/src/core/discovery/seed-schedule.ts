@@ -3,7 +3,7 @@
 
 import type { Limits } from "../base/limits.js";
 import { backoffMs, type Random } from "../base/random.js";
-import { SEED_BACKOFF, type Timing } from "../base/timing.js";
+import { SEED_BACKOFF, type Timing } from "../base/shared-timing.js";
 
 /** A seed, and how far its current attempt has come. */
 interface SeedEntry {

@@ -2,9 +2,9 @@
 
 import { expect, test } from "vitest";
 import { DEFAULT_LIMITS } from "../base/limits.js";
-import { DEFAULT_TIMING } from "../base/timing.js";
+import { DEFAULT_TIMING } from "../base/shared-timing.js";
 import { Calls } from "./calls.js";
-import type { CallPurpose } from "./legacy-messages.js";
+import type { CallPurpose } from "./legacy-io.js";
 import { LegacyState } from "./legacy-state.js";
 
 /** Calls, and what gives the id of one that is begun. */

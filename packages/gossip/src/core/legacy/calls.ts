@@ -1,7 +1,7 @@
 // Tracks this peer's outgoing calls: what each sends, what the peer held when it began, and which are pending.
 
 import type { PeerRecord } from "../base/record.js";
-import type { CallPurpose } from "./legacy-messages.js";
+import type { CallPurpose } from "./legacy-io.js";
 import type { LegacyState } from "./legacy-state.js";
 import { recordsFor } from "./outgoing-records.js";
 

@@ -5,7 +5,7 @@ import { describe, expect, test } from "vitest";
 import { LoneCore, record } from "../../../../../test/support/lone-core.js";
 import { DEFAULT_LIMITS } from "../base/limits.js";
 import { MAX_VERSION_ON_WIRE, type PeerRecord } from "../base/record.js";
-import { DEFAULT_TIMING } from "../base/timing.js";
+import { DEFAULT_TIMING } from "../base/shared-timing.js";
 import { DeadCorrections } from "./dead-corrections.js";
 import { MemberTable } from "./legacy-table.js";
 

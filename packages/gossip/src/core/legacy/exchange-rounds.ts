@@ -4,7 +4,7 @@
 import { mayBeLegacy } from "../base/legacy-versions.js";
 import type { PeerRecord } from "../base/record.js";
 import type { Calls, PendingCall } from "./calls.js";
-import type { ExchangeAnswer } from "./legacy-messages.js";
+import type { ExchangeAnswer } from "./legacy-io.js";
 import type { LegacyState } from "./legacy-state.js";
 
 /** So many peers of our kind tell each legacy peer of one of them that is dead. */

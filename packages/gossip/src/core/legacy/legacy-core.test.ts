@@ -5,7 +5,7 @@ import { describe, expect, test } from "vitest";
 import { LoneCore, record } from "../../../../../test/support/lone-core.js";
 import { DEFAULT_LIMITS } from "../base/limits.js";
 import type { PeerRecord } from "../base/record.js";
-import { DEFAULT_TIMING } from "../base/timing.js";
+import { DEFAULT_TIMING } from "../base/shared-timing.js";
 import { AVAILABLE } from "../membership/availability.js";
 
 const ALICE = "10.0.0.2:7946";

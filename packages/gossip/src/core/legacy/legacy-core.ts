@@ -4,13 +4,13 @@
 import { ECHO } from "../base/errors.js";
 import { mayBeLegacy } from "../base/legacy-versions.js";
 import type { PeerInfo, PeerRecord } from "../base/record.js";
-import { CANDIDATE_BACKOFF, CHECK_BACKOFF, DEAD_BACKOFF } from "../base/timing.js";
+import { CANDIDATE_BACKOFF, CHECK_BACKOFF, DEAD_BACKOFF } from "../base/shared-timing.js";
 import { type DialFailure, SeedDials } from "../discovery/seed-dials.js";
 import { Calls, type PendingCall } from "./calls.js";
 import { ExchangeRounds } from "./exchange-rounds.js";
 import { FirstHandRecords } from "./first-hand-records.js";
 import { FarewellCalls } from "./leave-calls.js";
-import type { Effect, ExchangeAnswer, Input } from "./legacy-messages.js";
+import type { Effect, ExchangeAnswer, Input } from "./legacy-io.js";
 import { type CoreOptions, LegacyState } from "./legacy-state.js";
 import { LegacyView } from "./legacy-view.js";
 import { answerTo } from "./outgoing-records.js";

@@ -5,7 +5,7 @@ import { type Fingerprint, RecordSum } from "../base/fingerprint.js";
 import type { Limits } from "../base/limits.js";
 import { type Random, randomIndex } from "../base/random.js";
 import type { PeerRecord } from "../base/record.js";
-import { AWAY_MS } from "../base/timing.js";
+import { AWAY_MS } from "../base/shared-timing.js";
 import type { Member, MemberEvent } from "../membership/member.js";
 import { legacyMemberOf, type MemberEntry, newEntry } from "./legacy-entry.js";
 import { type Claim, comparePrecedence } from "./precedence.js";

@@ -4,7 +4,7 @@ import { expect, test } from "vitest";
 import { GENERATION } from "../../../../../test/support/lone-node.js";
 import { ALICE, framesOn, loneParts, readyLink } from "../../../../../test/support/lone-parts.js";
 import { olderHello } from "../../../../../test/support/older-hello.js";
-import { WARNING_SETTLES_MS } from "../base/detection-timing.js";
+import { WARNING_SETTLES_MS } from "../base/native-timing.js";
 
 test("a peer that dials itself as a seed answers, so that its dialling end finds out", () => {
   const parts = loneParts();

@@ -7,7 +7,7 @@ import type { Probes } from "../detection/pending-probes.js";
 import type { ClusterIds } from "../discovery/cluster-ids.js";
 import type { MemberRecord } from "../membership/member-record.js";
 import type { MembershipTable } from "../membership/membership-table.js";
-import type { NodeEffect } from "../node-messages.js";
+import type { NodeEffect } from "../node-io.js";
 import type { NodeView } from "../node-view.js";
 import type { Exchanges } from "../replication/exchanges.js";
 import type { AddressConflict } from "../self/address-conflict.js";

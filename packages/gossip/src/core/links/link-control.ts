@@ -2,9 +2,9 @@
 
 import { parseAddress } from "../base/address.js";
 import type { NodeCounters } from "../base/counters.js";
-import type { NativeTiming } from "../base/detection-timing.js";
 import type { Limits } from "../base/limits.js";
 import type { RequestRates } from "../base/link-request-rates.js";
+import type { NativeTiming } from "../base/native-timing.js";
 import type { Detector } from "../detection/detector.js";
 import type { ExchangePartner } from "../detection/exchange-partner.js";
 import type { Probes } from "../detection/pending-probes.js";
@@ -14,7 +14,7 @@ import type { FormerMembers } from "../discovery/former-members.js";
 import type { SeedDials } from "../discovery/seed-dials.js";
 import type { MemberRecord } from "../membership/member-record.js";
 import type { MembershipTable } from "../membership/membership-table.js";
-import type { LinkEndType, NodeEffect } from "../node-messages.js";
+import type { LinkEndType, NodeEffect } from "../node-io.js";
 import type { NodeView } from "../node-view.js";
 import type { Exchanges } from "../replication/exchanges.js";
 import type { AddressConflict } from "../self/address-conflict.js";

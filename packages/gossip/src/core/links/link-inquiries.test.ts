@@ -4,7 +4,7 @@
 import { describe, expect, test } from "vitest";
 import { type ForgedPeer, forged, LoneNode } from "../../../../../test/support/lone-node.js";
 import { addressOf } from "../../../../../test/support/native-records.js";
-import { LINKS_TOLD_PERIOD_MS } from "../base/detection-timing.js";
+import { LINKS_TOLD_PERIOD_MS } from "../base/native-timing.js";
 import { INQUIRY_LINKS_PER_SECOND, MAX_LINK_INQUIRIES, MAX_LINKS_TOLD } from "./link-inquiries.js";
 
 const TIMEOUT_MS = 5_000;

@@ -1,12 +1,12 @@
 // Asks other peers for their links, and reports ours. Inquiries run only on demand, a few at a time; a link
 // that was opened only for an inquiry is closed afterwards.
 
-import { LINKS_ASKED_PERIOD_MS, LINKS_TOLD_PERIOD_MS } from "../base/detection-timing.js";
+import { LINKS_ASKED_PERIOD_MS, LINKS_TOLD_PERIOD_MS } from "../base/native-timing.js";
 import { RateLimit } from "../base/rate-limit.js";
 import type { RejectionCounter } from "../base/rejection.js";
 import type { MembershipTable } from "../membership/membership-table.js";
 import type { PeerStatistics } from "../membership/peer-statistics.js";
-import type { LinkInquiryEnded } from "../node-messages.js";
+import type { LinkInquiryEnded } from "../node-io.js";
 import type { Frame, Links, LinksRequest } from "./frames.js";
 import { linkDetails } from "./link-details.js";
 import type { LinkState, LinkTable } from "./link-table.js";

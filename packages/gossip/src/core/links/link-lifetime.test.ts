@@ -2,7 +2,7 @@
 
 import { describe, expect, test } from "vitest";
 import { addressOf } from "../../../../../test/support/native-records.js";
-import { IDLE_LINK_MS, LINK_PATIENCE_MS, STALE_LINK_MS } from "../base/detection-timing.js";
+import { IDLE_LINK_MS, LINK_PATIENCE_MS, STALE_LINK_MS } from "../base/native-timing.js";
 import { careFor } from "./link-lifetime.js";
 import { type LinkState, LinkTable } from "./link-table.js";
 

@@ -6,7 +6,7 @@ import {
   LINK_PATIENCE_MS,
   STALE_LINK_MS,
   STALE_LINK_PERIODS,
-} from "../base/detection-timing.js";
+} from "../base/native-timing.js";
 import { isHung, type LinkState, type LinkTable } from "./link-table.js";
 
 /** What becomes of a link. */

@@ -1,10 +1,10 @@
 // Tracks why a link was opened, apart from the overlay, and notifies each waiter of the outcome once.
 
-import { CANDIDATE_BACKOFF, DEAD_BACKOFF } from "../base/timing.js";
+import { CANDIDATE_BACKOFF, DEAD_BACKOFF } from "../base/shared-timing.js";
 import type { DialQueue } from "../discovery/dial-queue.js";
 import type { FormerMembers } from "../discovery/former-members.js";
 import type { SeedDials } from "../discovery/seed-dials.js";
-import type { NodeEffect } from "../node-messages.js";
+import type { NodeEffect } from "../node-io.js";
 import type { AddressConflict } from "../self/address-conflict.js";
 import type { LinkState } from "./link-table.js";
 

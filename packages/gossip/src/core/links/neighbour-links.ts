@@ -1,13 +1,13 @@
 // Tracks which links to neighbours are missing, and when to open each. Links change lazily, a few at a time,
 // since a link costs far more to set up than to hold.
 
+import { setLatest } from "../base/latest-entries.js";
 import {
   LINK_BACKOFF,
   LINK_PATIENCE_MS,
   NEWCOMER_MS,
   OVERLAY_LINKS_PER_SECOND,
-} from "../base/detection-timing.js";
-import { setLatest } from "../base/latest-entries.js";
+} from "../base/native-timing.js";
 import { backoffMs, type Random } from "../base/random.js";
 import { RateLimit } from "../base/rate-limit.js";
 import type { MassJoin } from "../discovery/mass-join.js";

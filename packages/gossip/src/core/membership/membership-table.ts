@@ -3,8 +3,8 @@
 
 import type { Limits } from "../base/limits.js";
 import { ReplicatedTable } from "../replication/replicated-table.js";
-import { MEMBER_KIND } from "./member-kind.js";
 import type { MemberRecord } from "./member-record.js";
+import { MEMBER_KIND } from "./member-replication.js";
 import { sameMemberRecord } from "./merge.js";
 import { hashOf } from "./record-hash.js";
 import { FULL_MESH_MEMBERS, NeighbourSearch, overlayOf } from "./rings.js";

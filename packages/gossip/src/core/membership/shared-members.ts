@@ -2,8 +2,8 @@
 // that starts joined fit into memory.
 
 import { TableDigest } from "../replication/digest.js";
-import { MEMBER_KIND } from "./member-kind.js";
 import type { MemberRecord } from "./member-record.js";
+import { MEMBER_KIND } from "./member-replication.js";
 import { type NeighbourSearch, RING_COUNT } from "./rings.js";
 import { newEntry, type TableEntry } from "./table-entry.js";
 

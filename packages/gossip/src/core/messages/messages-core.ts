@@ -6,7 +6,7 @@ import { MAX_CLOCK_ERROR_MS } from "../base/own-record.js";
 import type { Random } from "../base/random.js";
 import type { Rejection } from "../base/rejection.js";
 import { type HandlerBounds, IncomingRequests, type ServedRequest } from "./incoming-requests.js";
-import type { Membership } from "./membership.js";
+import type { Membership } from "./member-lookup.js";
 import { isAboutTopics, type Message, type Outcome, type RequestMessage } from "./message.js";
 import { ANSWER_KEPT_MS } from "./message-timing.js";
 import { OutgoingRequests, type Question, type Reply } from "./outgoing-requests.js";

@@ -5,7 +5,7 @@ import { bracketsHint } from "../base/address.js";
 import type { FailureReason } from "../base/errors.js";
 import type { Limits } from "../base/limits.js";
 import type { Random } from "../base/random.js";
-import type { Membership } from "./membership.js";
+import type { Membership } from "./member-lookup.js";
 import {
   type Answer,
   type Hop,

@@ -3,9 +3,9 @@
 
 import { parseAddress } from "../base/address.js";
 import type { NodeCounters } from "../base/counters.js";
-import { DIFFERENCE_TIMEOUT_MS } from "../base/detection-timing.js";
 import { type Fingerprint, sameFingerprint } from "../base/fingerprint.js";
 import type { Limits } from "../base/limits.js";
+import { DIFFERENCE_TIMEOUT_MS } from "../base/native-timing.js";
 import { type Random, randomIndex } from "../base/random.js";
 import { RateLimit } from "../base/rate-limit.js";
 import type { LinkState } from "../links/link-table.js";

@@ -3,8 +3,8 @@
 import fc from "fast-check";
 import { expect, test } from "vitest";
 import { nativeRecord } from "../../../../../test/support/native-records.js";
-import { MEMBER_KIND } from "../membership/member-kind.js";
 import type { MemberRecord } from "../membership/member-record.js";
+import { MEMBER_KIND } from "../membership/member-replication.js";
 import { mostBytesOf } from "../membership/record-size.js";
 import { FRAME_BYTES, frameBatches } from "./frame-batches.js";
 

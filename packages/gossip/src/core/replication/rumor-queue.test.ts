@@ -3,8 +3,8 @@
 
 import { describe, expect, test } from "vitest";
 import { addressOf, nativeRecord } from "../../../../../test/support/native-records.js";
-import { MEMBER_KIND } from "../membership/member-kind.js";
 import type { SentRecord } from "../membership/member-record.js";
+import { MEMBER_KIND } from "../membership/member-replication.js";
 import { wholeRecord } from "../membership/own-member.js";
 import { RumorQueue } from "./rumor-queue.js";
 

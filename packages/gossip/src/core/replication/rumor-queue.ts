@@ -2,8 +2,8 @@
 // the next turn when idle, and within two milliseconds under load. That lets several share a frame, and skips a
 // link that brings the same rumor meanwhile.
 
-import { RUMOR_FLUSH_MS } from "../base/detection-timing.js";
 import { setLatest } from "../base/latest-entries.js";
+import { RUMOR_FLUSH_MS } from "../base/native-timing.js";
 import type { EntryKind } from "./entry-kind.js";
 
 /** What kind of rumors share a frame. */

@@ -9,7 +9,7 @@ import {
   FIRST_ADDRESS_CHECK_MS,
   LONGEST_ADDRESS_CHECK_MS,
   RISE_PERIOD_MS,
-} from "../base/detection-timing.js";
+} from "../base/native-timing.js";
 import { GENERATION_EPOCH_MS } from "../base/own-record.js";
 import type { MemberRecord } from "../membership/member-record.js";
 

@@ -3,7 +3,7 @@
 // so it counts only if the machine's clock agrees; otherwise it makes us ask others.
 
 import { isOwnHost } from "../base/address.js";
-import { CLOCK_COMPARISON_MS, COMPARED_PERIODS } from "../base/detection-timing.js";
+import { CLOCK_COMPARISON_MS, COMPARED_PERIODS } from "../base/native-timing.js";
 import type { LinkState, LinkTable } from "../links/link-table.js";
 import { FEWEST_CLOCKS, medianOf, type WallClock } from "./wall-clock.js";
 

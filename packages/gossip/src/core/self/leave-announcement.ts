@@ -1,6 +1,6 @@
 // How a peer tells the others that it leaves. `leaving.ts` tracks who has heard of it.
 
-import type { NativeTiming } from "../base/detection-timing.js";
+import type { NativeTiming } from "../base/native-timing.js";
 import type { Probes } from "../detection/pending-probes.js";
 import type { Prober } from "../detection/prober.js";
 import type { LinkControl } from "../links/link-control.js";

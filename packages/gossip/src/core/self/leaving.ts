@@ -1,6 +1,6 @@
 // Our own leaving: who has to be told, and when it ends, told or not.
 
-import { LEFT_LATELY_MS } from "../base/detection-timing.js";
+import { LEFT_LATELY_MS } from "../base/native-timing.js";
 import type { MemberRecord } from "../membership/member-record.js";
 
 /** How a departure ended: so many neighbours have answered since they were told, so many not. */

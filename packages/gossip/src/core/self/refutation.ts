@@ -2,7 +2,7 @@
 // of its watchers have acked for as long as the rejoin back-off requires.
 
 import type { NodeCounters } from "../base/counters.js";
-import { TROUBLE_MEMORY_MS } from "../base/detection-timing.js";
+import { TROUBLE_MEMORY_MS } from "../base/native-timing.js";
 import type { History } from "../membership/history.js";
 import type { MemberEvents } from "../membership/member-events.js";
 import type { MemberRecord } from "../membership/member-record.js";

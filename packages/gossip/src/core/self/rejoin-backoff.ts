@@ -8,7 +8,7 @@ import {
   MAX_REJOIN_BACKOFF_MS,
   REJOIN_BACKOFF_BASE_MS,
   REJOIN_BACKOFF_MEMORY_MS,
-} from "../base/detection-timing.js";
+} from "../base/native-timing.js";
 
 /** A round that was not sound takes away the time of so many that were. */
 const UNSOUND_COST = 2;

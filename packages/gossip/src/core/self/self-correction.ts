@@ -1,8 +1,8 @@
 // What a peer does about itself when its clock, its address or an earlier boot of it turn out wrong.
 
-import type { NativeTiming } from "../base/detection-timing.js";
-import { FUTURE_WARNING_MS } from "../base/detection-timing.js";
 import type { Limits } from "../base/limits.js";
+import type { NativeTiming } from "../base/native-timing.js";
+import { FUTURE_WARNING_MS } from "../base/native-timing.js";
 import type { RejectionReason } from "../base/rejection.js";
 import type { FormerMembers } from "../discovery/former-members.js";
 import type { SeedDials } from "../discovery/seed-dials.js";

@@ -2,7 +2,7 @@
 // count.
 
 import type { NodeCounters } from "../base/counters.js";
-import { STALL_MS } from "../base/detection-timing.js";
+import { STALL_MS } from "../base/native-timing.js";
 import type { Detector } from "../detection/detector.js";
 import type { LocalHealth } from "../detection/local-health.js";
 import type { Probes } from "../detection/pending-probes.js";

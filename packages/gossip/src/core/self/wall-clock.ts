@@ -3,7 +3,7 @@
 // if ours is behind, all their records seem to come from the far future, and if it is ahead, ours seem so to
 // them.
 
-import { SAME_CLOCK_MS, UNPROVEN_RETENTION_MS } from "../base/detection-timing.js";
+import { SAME_CLOCK_MS, UNPROVEN_RETENTION_MS } from "../base/native-timing.js";
 import { MAX_CLOCK_ERROR_MS, MAX_GENERATION_LEAD_MS } from "../base/own-record.js";
 import type { RejectionReason } from "../base/rejection.js";
 import type { MemberRecord } from "../membership/member-record.js";

@@ -1,7 +1,7 @@
 // What is wrong around a peer: told once, and standing for as long as it lasts.
 
 import { expect, test } from "vitest";
-import { WARNING_LASTS_MS, WARNING_SETTLES_MS } from "../base/detection-timing.js";
+import { WARNING_LASTS_MS, WARNING_SETTLES_MS } from "../base/native-timing.js";
 import type { PeerWarning } from "../membership/member.js";
 import { MAX_WARNINGS, Warnings } from "./warnings.js";
 

@@ -1,8 +1,8 @@
 // Problems in this peer's surroundings that need an operator. The peer reports each once, and shows it in its
 // health while it lasts.
 
-import { WARNING_LASTS_MS, WARNING_SETTLES_MS } from "../base/detection-timing.js";
 import { setLatest } from "../base/latest-entries.js";
+import { WARNING_LASTS_MS, WARNING_SETTLES_MS } from "../base/native-timing.js";
 import type { PeerWarning } from "../membership/member.js";
 
 /** Told of so many addresses; the oldest are forgotten first. */

@@ -1,8 +1,8 @@
 // Detects disputes over a member's name and metadata: another peer keeps claiming other values, and the member
 // keeps refuting them. Records are unsigned, so this pattern is how a lie shows.
 
-import { DISPUTE_MS, TAKEN_BACK_MS } from "../base/detection-timing.js";
 import { setLatest } from "../base/latest-entries.js";
+import { DISPUTE_MS, TAKEN_BACK_MS } from "../base/native-timing.js";
 import { RecentCounts } from "../base/recent-counts.js";
 import { compareContent } from "../membership/info-order.js";
 import type { MemberRecord } from "../membership/member-record.js";

@@ -3,8 +3,8 @@
 // beyond it is a candidate, which we dial and list once it answers. A listed member that has not answered us
 // displaces no neighbour (see `MembershipTable.neighbours`).
 
-import { CANDIDATE_REDIAL_MS, type NativeTiming, NEWCOMER_MS } from "../base/detection-timing.js";
 import type { Limits } from "../base/limits.js";
+import { CANDIDATE_REDIAL_MS, type NativeTiming, NEWCOMER_MS } from "../base/native-timing.js";
 import type { RejectionCounter } from "../base/rejection.js";
 import type { DialQueue } from "../discovery/dial-queue.js";
 import type { LinkState, LinkTable } from "../links/link-table.js";

@@ -1,6 +1,6 @@
 // Whether a record may be merged at all: its times have to be plausible, and the table needs room for it.
 
-import { OWN_WORD_SLACK_MS } from "../base/detection-timing.js";
+import { OWN_WORD_SLACK_MS } from "../base/native-timing.js";
 import type { RejectionCounter, RejectionReason } from "../base/rejection.js";
 import type { MemberRecord } from "../membership/member-record.js";
 import type { MembershipTable } from "../membership/membership-table.js";

@@ -2,8 +2,8 @@
 // declaration looks like one that most watchers confirmed. But a live member refutes it, so we judge each
 // reporter by how often its declarations were refuted.
 
-import { REPORTER_TRUST_MEMORY_MS } from "../base/detection-timing.js";
 import { setLatest } from "../base/latest-entries.js";
+import { REPORTER_TRUST_MEMORY_MS } from "../base/native-timing.js";
 import { RecentCounts } from "../base/recent-counts.js";
 import type { MemberRecord } from "../membership/member-record.js";
 

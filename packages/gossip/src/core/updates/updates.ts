@@ -1,9 +1,9 @@
 // Handles incoming member records: merges those that are newer than ours, and passes them on.
 
 import type { NodeCounters } from "../base/counters.js";
-import type { NativeTiming } from "../base/detection-timing.js";
 import { Histogram } from "../base/histogram.js";
 import type { Limits } from "../base/limits.js";
+import type { NativeTiming } from "../base/native-timing.js";
 import type { RejectionCounter } from "../base/rejection.js";
 import type { Detector } from "../detection/detector.js";
 import type { Prober } from "../detection/prober.js";
@@ -12,8 +12,8 @@ import type { Frame, Rumors } from "../links/frames.js";
 import { isHung, type LinkState, type LinkTable } from "../links/link-table.js";
 import type { History } from "../membership/history.js";
 import { compareContent } from "../membership/info-order.js";
-import { MEMBER_KIND } from "../membership/member-kind.js";
 import type { MemberRecord, SentRecord } from "../membership/member-record.js";
+import { MEMBER_KIND } from "../membership/member-replication.js";
 import type { MembershipTable } from "../membership/membership-table.js";
 import { compareLife, mergeRecords, sameMemberRecord } from "../membership/merge.js";
 import { completedRecord, wholeRecord } from "../membership/own-member.js";

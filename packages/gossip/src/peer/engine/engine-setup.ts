@@ -6,9 +6,9 @@ import type { Beginning } from "../../core/discovery/snapshot.js";
 import type { MemberBase } from "../../core/legacy/shared-peers.js";
 import type { MemberEvent } from "../../core/membership/member.js";
 import type { NativeBase } from "../../core/membership/shared-members.js";
-import type { LinkInquiryEnded } from "../../core/node-messages.js";
+import type { LinkInquiryEnded } from "../../core/node-io.js";
+import type { LegacyRecordCache } from "../../wire/legacy-record-cache.js";
 import type { NativeCodec } from "../../wire/native-dialect.js";
-import type { RecordCodec } from "../../wire/record-codec.js";
 import type { Environment } from "../environment.js";
 import type { ResolvedOptions } from "../options/options.js";
 import type { PeerObserver } from "../peer-observer.js";
@@ -30,7 +30,7 @@ export interface EngineSetup {
   readonly address: string;
   readonly options: ResolvedOptions;
   readonly environment: Environment;
-  readonly codec: RecordCodec;
+  readonly codec: LegacyRecordCache;
   readonly nativeCodec: NativeCodec;
   /** Whether a member may be at that address. */
   readonly isAllowed?: ((address: string) => boolean) | undefined;

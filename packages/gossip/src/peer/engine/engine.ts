@@ -17,7 +17,7 @@ import {
   type MemberDetail,
   type MemberEvent,
 } from "../../core/membership/member.js";
-import type { Membership } from "../../core/messages/membership.js";
+import type { Membership } from "../../core/messages/member-lookup.js";
 import { Node } from "../../core/node.js";
 import type { CallHandler, LinkService } from "../../transport/transport.js";
 import type { ExplainedStep } from "../members/explained-step.js";

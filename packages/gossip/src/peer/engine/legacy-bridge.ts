@@ -8,12 +8,12 @@ import type { Natives } from "../../core/legacy/natives.js";
 import type { Member, MemberDetail, MemberEvent } from "../../core/membership/member.js";
 import type { MemberRecord } from "../../core/membership/member-record.js";
 import type { Node } from "../../core/node.js";
-import type { Dialect } from "../../core/node-messages.js";
+import type { Dialect } from "../../core/node-io.js";
 import type { Environment } from "../environment.js";
-import { DialectTransport } from "./dialect-transport.js";
 import type { EngineListener, EngineSetup } from "./engine-setup.js";
 import { LegacyDriver } from "./legacy-driver.js";
 import { LegacyHistory } from "./legacy-history.js";
+import { LegacyTransport } from "./legacy-transport.js";
 
 /** Legacy peers that a hello tells of. */
 const NAMED_LEGACY_PEERS = 64;
@@ -26,7 +26,7 @@ export class LegacyBridge {
   readonly #native: Node;
   readonly #drainNative: () => void;
   readonly #environment: Environment;
-  readonly #dialects: DialectTransport;
+  readonly #dialects: LegacyTransport;
   readonly #isSeedDialectOff: boolean;
 
   /** `drainNative` is called after each thing that the native core was told. */
@@ -44,7 +44,7 @@ export class LegacyBridge {
       { address, info, version, limits, timing, random, natives },
       environment.now(),
     );
-    this.#dialects = new DialectTransport(transport, (to) => this.#findDialect(to), native);
+    this.#dialects = new LegacyTransport(transport, (to) => this.#findDialect(to), native);
     this.driver = new LegacyDriver(this.core, {
       ...setup,
       environment: { ...environment, transport: this.#dialects },

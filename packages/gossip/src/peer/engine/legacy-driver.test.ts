@@ -8,9 +8,9 @@ import { RecordingLogger } from "../../../../../test/support/recording-logger.js
 import { GossipError } from "../../core/base/errors.js";
 import { MemoryNetwork, MemoryTransport } from "../../transport/memory.js";
 import type { CallHandler } from "../../transport/transport.js";
+import { PING_METHOD, SHARE_DATA_METHOD } from "../../wire/legacy-dialect.js";
+import { LegacyRecordCache } from "../../wire/legacy-record-cache.js";
 import { NativeCodec } from "../../wire/native-dialect.js";
-import { RecordCodec } from "../../wire/record-codec.js";
-import { PING_METHOD, SHARE_DATA_METHOD } from "../../wire/seed-dialect.js";
 import { type Environment, realEnvironment } from "../environment.js";
 import { type PeerOptions, resolveOptions } from "../options/options.js";
 import { Peer } from "../peer.js";
@@ -39,7 +39,7 @@ async function startOn(
     sendTimeoutMs: 1_000,
   });
   const environment = { ...realEnvironment(transport), ...outside };
-  const codec = new RecordCodec(options.limits);
+  const codec = new LegacyRecordCache(options.limits);
   const nativeCodec = new NativeCodec(options.limits);
   const parts = Peer.startIn({ options, environment, port, codec, nativeCodec });
   handler = parts.handler;

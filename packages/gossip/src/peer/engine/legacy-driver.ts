@@ -3,17 +3,17 @@
 import type { Limits } from "../../core/base/limits.js";
 import { RejectionCounter } from "../../core/base/rejection.js";
 import type { Core } from "../../core/legacy/legacy-core.js";
-import type { Effect, Input } from "../../core/legacy/legacy-messages.js";
+import type { Effect, Input } from "../../core/legacy/legacy-io.js";
 import type { CallOutcome, CallRequest, IncomingCall, Respond } from "../../transport/transport.js";
-import type { RecordCodec } from "../../wire/record-codec.js";
-import { EMPTY_MESSAGE, PING_METHOD, SHARE_DATA_METHOD } from "../../wire/seed-dialect.js";
+import { EMPTY_MESSAGE, PING_METHOD, SHARE_DATA_METHOD } from "../../wire/legacy-dialect.js";
+import type { LegacyRecordCache } from "../../wire/legacy-record-cache.js";
 import { Driver } from "./driver.js";
 import type { EngineSetup } from "./engine-setup.js";
 
 /** Runs one core. */
 export class LegacyDriver extends Driver<Input, Effect> {
   readonly #core: Core;
-  readonly #codec: RecordCodec;
+  readonly #codec: LegacyRecordCache;
   readonly #limits: Limits;
   readonly #responds = new Map<number, Respond>();
   #lastRequestId = 0;

@@ -6,7 +6,7 @@ import { RateLimit } from "../../core/base/rate-limit.js";
 import { RejectionCounter } from "../../core/base/rejection.js";
 import type { Frame } from "../../core/links/frames.js";
 import type { Node } from "../../core/node.js";
-import type { NodeEffect, NodeInput } from "../../core/node-messages.js";
+import type { NodeEffect, NodeInput } from "../../core/node-io.js";
 import type { Link, LinkEnd, LinkListener, LinkService } from "../../transport/transport.js";
 import { LINK_METHOD, type NativeCodec } from "../../wire/native-dialect.js";
 import type { MessageLinks, MessagesSide } from "../messages/messages-driver.js";

@@ -7,7 +7,7 @@ import { type Rejection, RejectionCounter } from "../../core/base/rejection.js";
 import { thrownText } from "../../core/base/thrown.js";
 import { CAPABILITIES } from "../../core/links/hello-validation.js";
 import type { ServedRequest } from "../../core/messages/incoming-requests.js";
-import type { Membership } from "../../core/messages/membership.js";
+import type { Membership } from "../../core/messages/member-lookup.js";
 import { MessagesCore, type MessagesEffect } from "../../core/messages/messages-core.js";
 import type { Reply } from "../../core/messages/outgoing-requests.js";
 import type { ReadyLink } from "../../core/messages/ready-links.js";

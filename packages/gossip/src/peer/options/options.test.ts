@@ -3,7 +3,7 @@
 
 import { describe, expect, test } from "vitest";
 import { DEFAULT_LIMITS } from "../../core/base/limits.js";
-import { DEFAULT_TIMING } from "../../core/base/timing.js";
+import { DEFAULT_TIMING } from "../../core/base/shared-timing.js";
 import { SILENT_LOGGER } from "../monitoring/logger.js";
 import { advertisedAddress } from "./advertised-address.js";
 import { checkDialAddress, type PeerOptions, resolveOptions } from "./options.js";

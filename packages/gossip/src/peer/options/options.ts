@@ -7,7 +7,7 @@ import { addressHint, parseAddress, parseListenAddress } from "../../core/base/a
 import { GossipError } from "../../core/base/errors.js";
 import { DEFAULT_LIMITS, type Limits } from "../../core/base/limits.js";
 import type { PeerInfo } from "../../core/base/record.js";
-import { DEFAULT_TIMING, type Timing } from "../../core/base/timing.js";
+import { DEFAULT_TIMING, type Timing } from "../../core/base/shared-timing.js";
 import { type KindLogger, type Logger, SILENT_LOGGER } from "../monitoring/logger.js";
 import type { HealthCheckOptions } from "../routing/application-check.js";
 import type { ReadyMode } from "../routing/readiness.js";
@@ -16,20 +16,11 @@ import type { TlsOptions } from "../security/tls-files.js";
 import type { Lookup } from "./custom-lookup.js";
 import { checkInfo } from "./info-validation.js";
 import { OPTIONS_SCHEMA } from "./options-schema.js";
+import { PROFILES, type Profile } from "./profiles.js";
 import { checkedOptions } from "./read-once.js";
 
 /** How a member that does not answer is judged; see {@link PeerOptions.failureDetection}. */
 export type FailureDetection = "immediate" | "suspicion";
-
-/** What a peer's network is like; see {@link PeerOptions.profile}. */
-export type Profile = "lan" | "wan" | "local";
-
-/** The durations of each profile. */
-const PROFILES: Readonly<Record<Profile, { pingPeriodMs: number; probeTimeoutMs: number }>> = {
-  lan: { pingPeriodMs: 1_000, probeTimeoutMs: 500 },
-  wan: { pingPeriodMs: 5_000, probeTimeoutMs: 3_000 },
-  local: { pingPeriodMs: 1_000, probeTimeoutMs: 200 },
-};
 
 /** What {@link Peer.start} takes. */
 export interface PeerOptions {

@@ -2,7 +2,7 @@
 
 import { setLatest } from "../../core/base/latest-entries.js";
 import type { PeerInfo } from "../../core/base/record.js";
-import type { Membership } from "../../core/messages/membership.js";
+import type { Membership } from "../../core/messages/member-lookup.js";
 import type { EngineApi } from "../engine/engine.js";
 import type { EngineOrder } from "../engine/engine-setup.js";
 import type { MessageLinks, MessagesBase, MessagesDriver } from "../messages/messages-driver.js";

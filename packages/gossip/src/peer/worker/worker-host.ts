@@ -3,11 +3,11 @@
 import type { PeerInfo } from "../../core/base/record.js";
 import type { Beginning } from "../../core/discovery/snapshot.js";
 import { availabilityEntries } from "../../core/membership/availability.js";
-import type { Membership } from "../../core/messages/membership.js";
+import type { Membership } from "../../core/messages/member-lookup.js";
 import { monotonicMs, queueMicrotask, setInterval } from "../../transport/platform-timers.js";
 import type { Engine } from "../engine/engine.js";
 import type { EngineListener } from "../engine/engine-setup.js";
-import { LocalNetwork } from "../local-network.js";
+import { InThreadNetwork } from "../in-thread-network.js";
 import type { MessageLinks, MessagesBase, MessagesSide } from "../messages/messages-driver.js";
 import { type Logger, SILENT_LOGGER } from "../monitoring/logger.js";
 import type { ResolvedOptions } from "../options/options.js";
@@ -29,7 +29,7 @@ export class WorkerHost {
   /** By link: bytes of messages that the application's thread counts as unsent. */
   readonly #unsent = new Map<number, number>();
   // The application's thread calls `open`, and then `newEngine`, before all that needs these.
-  #network!: LocalNetwork;
+  #network!: InThreadNetwork;
   #engine!: Engine<MessagesSide>;
   #base!: MessagesBase;
   #info!: PeerInfo;
@@ -56,7 +56,7 @@ export class WorkerHost {
   // The network.
 
   async open(): Promise<void> {
-    this.#network = await LocalNetwork.open(this.#options);
+    this.#network = await InThreadNetwork.open(this.#options);
   }
 
   listen(): Promise<number> {

@@ -9,7 +9,7 @@ import { thrownText } from "../../core/base/thrown.js";
 import { clearInterval, queueMicrotask, setInterval } from "../../transport/platform-timers.js";
 import type { EngineOrder } from "../engine/engine-setup.js";
 import type { Environment } from "../environment.js";
-import { LocalNetwork } from "../local-network.js";
+import { InThreadNetwork } from "../in-thread-network.js";
 import type { MessagesBase, MessagesDriver } from "../messages/messages-driver.js";
 import { SILENT_LOGGER } from "../monitoring/logger.js";
 import type { PeerHealth } from "../monitoring/peer-health.js";
@@ -31,7 +31,7 @@ export class WorkerNetwork implements PeerNetwork {
   readonly environment: Environment;
   readonly tls: PeerNetwork["tls"];
   /** It never listens. It gives this thread its timers and its look-ups of names. */
-  readonly #local: LocalNetwork;
+  readonly #local: InThreadNetwork;
   readonly #notices: Partial<WorkerNotices>;
   readonly #channel: ApplicationEnd<WorkerHost>;
   readonly #worker: Worker;
@@ -43,7 +43,7 @@ export class WorkerNetwork implements PeerNetwork {
 
   private constructor(resolved: ResolvedOptions) {
     const { logger, health: _health, signal: _signal, ...options } = resolved;
-    this.#local = new LocalNetwork(resolved);
+    this.#local = new InThreadNetwork(resolved);
     this.environment = this.#local.environment;
     this.#notices = { log: (level, fields, message, kind) => logger[level](fields, message, kind) };
     this.#channel = new ApplicationEnd(this.#notices);

@@ -3,7 +3,7 @@
 
 import { RecordSum, sameFingerprint } from "../../core/base/fingerprint.js";
 import { type PeerRecord, sameRecord } from "../../core/base/record.js";
-import { DEFAULT_TIMING } from "../../core/base/timing.js";
+import { DEFAULT_TIMING } from "../../core/base/shared-timing.js";
 import type { RecordChange } from "../../core/legacy/legacy-table.js";
 import { mergeClaims } from "../../core/legacy/precedence.js";
 import type { Member } from "../../core/membership/member.js";

@@ -2,8 +2,8 @@
 // list, and equal fingerprints mean equal lists.
 
 import { sameFingerprint } from "../../core/base/fingerprint.js";
-import { MEMBER_KIND } from "../../core/membership/member-kind.js";
 import type { MemberRecord } from "../../core/membership/member-record.js";
+import { MEMBER_KIND } from "../../core/membership/member-replication.js";
 import { hashOf } from "../../core/membership/record-hash.js";
 import type { Node } from "../../core/node.js";
 import { KEPT_SYMBOLS, TableDigest } from "../../core/replication/digest.js";

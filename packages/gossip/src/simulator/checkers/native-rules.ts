@@ -7,7 +7,7 @@ import {
   QUALITY_CHECK_PROBES,
   QUALITY_CHECK_STEP_MS,
   REJOIN_BACKOFF_BASE_MS,
-} from "../../core/base/detection-timing.js";
+} from "../../core/base/native-timing.js";
 import { MAX_GENERATION_LEAD_MS } from "../../core/base/own-record.js";
 import { QUALITY_CHECK_REASON } from "../../core/detection/detector.js";
 import type { MemberRecord } from "../../core/membership/member-record.js";

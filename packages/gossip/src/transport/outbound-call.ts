@@ -2,13 +2,13 @@
 
 import { GossipError } from "../core/base/errors.js";
 import { Inbox } from "./call-inbox.js";
-import { ClientStream } from "./client-stream.js";
-import { FrameWriter } from "./frame-writer.js";
 import { callError } from "./grpc-errors.js";
 import type { GrpcPool, PooledConnection } from "./grpc-pool.js";
 import { type GrpcStatus, STATUS } from "./grpc-status.js";
+import { OutboundStream } from "./outbound-stream.js";
 import { clearTimeout, queueMicrotask, setImmediate, setTimeout } from "./platform-timers.js";
 import type { CallOutcome, CallRequest } from "./transport.js";
+import { WriteBatches } from "./write-batches.js";
 
 /** The server's deadline is so much later than ours. Servers end a late call in different ways, so our timer decides. */
 const SERVER_SLACK_MS = 100;
@@ -19,11 +19,11 @@ type ConnectionState = "sound" | "broken";
 /** A connection with the stream of our call on it. */
 interface Attempt {
   readonly pooled: PooledConnection;
-  readonly stream: ClientStream;
+  readonly stream: OutboundStream;
 }
 
 /** Makes one call and tells `onEnd` its outcome, once. */
-export class GrpcCall {
+export class OutboundCall {
   readonly #request: CallRequest;
   readonly #pool: GrpcPool;
   readonly #onEnd: (outcome: CallOutcome) => void;
@@ -60,7 +60,7 @@ export class GrpcCall {
     const { method, messages, maxMessages, timeoutMs } = this.#request;
     const inbox = new Inbox(maxMessages);
     const { maxMessageBytes } = this.#pool;
-    const stream = new ClientStream(
+    const stream = new OutboundStream(
       pooled.connection,
       { method, maxMessageBytes, timeoutMs: timeoutMs + SERVER_SLACK_MS },
       {
@@ -69,7 +69,7 @@ export class GrpcCall {
       },
     );
     this.#attempt = { pooled, stream };
-    const writer = new FrameWriter((batch, onSent) => stream.write(batch, onSent));
+    const writer = new WriteBatches((batch, onSent) => stream.write(batch, onSent));
     for (const message of messages) writer.send(message);
     writer.end(() => stream.end());
   }

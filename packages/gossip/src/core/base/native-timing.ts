@@ -1,7 +1,7 @@
 // The durations of the native protocol. All derive from the ping period and the probe timeout, which
 // are the two that a user sets.
 
-import type { BackoffRange, Timing } from "./timing.js";
+import type { BackoffRange, Timing } from "./shared-timing.js";
 
 /** The durations that the native core works with, in milliseconds. */
 export interface NativeTiming {

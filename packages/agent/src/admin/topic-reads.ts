@@ -25,7 +25,7 @@ import { topicMessage, topicOfAny } from "./topic-messages.js";
 import type { WatcherSlots } from "./watcher-slots.js";
 
 /** Reads the topics of one peer. */
-export class TopicActions {
+export class TopicReads {
   readonly #peer: Peer;
   readonly #slots: WatcherSlots;
   readonly #limits: AdminLimits;

@@ -5,9 +5,9 @@
 import type { RejectionCounter } from "../core/base/rejection.js";
 import { thrownText } from "../core/base/thrown.js";
 import type { MemberRecord, SentRecord } from "../core/membership/member-record.js";
-import { ByteMemory, type Remembered } from "./byte-memory.js";
 import type { ByteReader } from "./byte-reader.js";
 import { ByteWriter } from "./byte-writer.js";
+import { DecodeCache, type Remembered } from "./decode-cache.js";
 import type { NativeLimits } from "./native-limits.js";
 import { readRecord, writeSent, writeWhole } from "./native-record-codec.js";
 
@@ -29,9 +29,9 @@ export function noRecords(): ReadRecords {
 }
 
 /** A codec for one set of limits. */
-export class NativeRecordMemory {
+export class NativeRecordCache {
   readonly #limits: NativeLimits;
-  readonly #decoded = new ByteMemory<SentRecord>(MEMORY_BOUNDS);
+  readonly #decoded = new DecodeCache<SentRecord>(MEMORY_BOUNDS);
   readonly #encoded = new WeakMap<MemberRecord, Uint8Array>();
   readonly #writer = new ByteWriter();
 

@@ -3,16 +3,16 @@
 
 import type { PeerRecord } from "../core/base/record.js";
 import type { RejectionCounter } from "../core/base/rejection.js";
-import { ByteMemory, type Remembered } from "./byte-memory.js";
-import { decodeRecord, encodeRecord, type RecordLimits } from "./seed-dialect.js";
+import { DecodeCache, type Remembered } from "./decode-cache.js";
+import { decodeRecord, encodeRecord, type RecordLimits } from "./legacy-dialect.js";
 
 /** Room for all slots of the memory. */
 const MEMORY_BOUNDS = { maxBytesEach: 256, maxBytes: 2 ** 23 };
 
 /** A codec for one set of limits. Several peers of one process can share it. */
-export class RecordCodec {
+export class LegacyRecordCache {
   readonly #limits: RecordLimits;
-  readonly #decoded = new ByteMemory<PeerRecord>(MEMORY_BOUNDS);
+  readonly #decoded = new DecodeCache<PeerRecord>(MEMORY_BOUNDS);
   readonly #encoded = new WeakMap<PeerRecord, Uint8Array>();
 
   constructor(limits: RecordLimits) {

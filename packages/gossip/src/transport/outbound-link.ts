@@ -4,16 +4,16 @@ import { parseAddress } from "../core/base/address.js";
 import { type CallerAccounts, callerAt } from "../core/base/caller-accounts.js";
 import type { CallerShares, Holder } from "../core/base/caller-shares.js";
 import { GossipError } from "../core/base/errors.js";
-import { ClientStream } from "./client-stream.js";
-import { FrameWriter, LINGER_MS } from "./frame-writer.js";
 import { expiredError, linkEnd } from "./grpc-errors.js";
 import { MAX_HELLO_BYTES } from "./grpc-message.js";
 import { type GrpcStatus, STATUS } from "./grpc-status.js";
 import { type ConnectionSetup, Http2Connection } from "./http2-connection.js";
+import { OutboundStream } from "./outbound-stream.js";
 import { clearTimeout, monotonicMs, setImmediate, setTimeout } from "./platform-timers.js";
 import type { TlsIdentity } from "./tls-identity.js";
 import type { Link, LinkEnd, LinkListener, LinkRequest } from "./transport.js";
 import type { TransportTls } from "./transport-tls.js";
+import { LINGER_MS, WriteBatches } from "./write-batches.js";
 
 /**
  * A timer that comes so late tells that this process stood still, or is far behind: it has read too
@@ -29,16 +29,16 @@ export interface LinkSetup extends ConnectionSetup {
 }
 
 /** A link to another. */
-export class GrpcLink implements Link, Holder {
+export class OutboundLink implements Link, Holder {
   readonly caller: string;
   readonly #request: LinkRequest;
   readonly #listener: LinkListener;
   readonly #onGone: () => void;
   readonly #maxMessageBytes: number;
-  readonly #frames: FrameWriter;
+  readonly #frames: WriteBatches;
   #unfinished: CallerShares | undefined;
   #connection: Http2Connection | undefined;
-  #stream: ClientStream | undefined;
+  #stream: OutboundStream | undefined;
   #state: "open" | "closing" | "ended" = "open";
   #hasHeard = false;
   #stalls = 0;
@@ -60,7 +60,7 @@ export class GrpcLink implements Link, Holder {
     this.#listener = listener;
     this.#maxMessageBytes = maxMessageBytes;
     this.#onGone = onGone;
-    this.#frames = new FrameWriter(
+    this.#frames = new WriteBatches(
       (batch, onSent) => this.#stream?.write(batch, onSent),
       () => {
         if (this.#state === "open") this.#listener.onDrained();
@@ -87,7 +87,7 @@ export class GrpcLink implements Link, Holder {
     const { method } = this.#request;
     this.#connection = connection;
     this.#waitForFirst();
-    this.#stream = new ClientStream(
+    this.#stream = new OutboundStream(
       connection,
       { method, maxMessageBytes: this.#maxMessageBytes, maxFirstBytes: MAX_HELLO_BYTES },
       {

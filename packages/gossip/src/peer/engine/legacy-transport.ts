@@ -3,7 +3,7 @@
 
 import { GossipError } from "../../core/base/errors.js";
 import type { Node } from "../../core/node.js";
-import type { Dialect } from "../../core/node-messages.js";
+import type { Dialect } from "../../core/node-io.js";
 import {
   type CallOutcome,
   type CallRequest,
@@ -22,7 +22,7 @@ interface Held {
 }
 
 /** Calls of the seed dialect, to those who speak nothing else. */
-export class DialectTransport implements Transport {
+export class LegacyTransport implements Transport {
   readonly #inner: Transport;
   readonly #findDialect: (address: string) => void;
   readonly #native: Pick<Node, "hasYielded" | "isLeaving">;

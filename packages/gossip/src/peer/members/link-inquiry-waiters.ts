@@ -3,7 +3,7 @@
 import { GossipError } from "../../core/base/errors.js";
 import type { LinkDetail } from "../../core/links/link-details.js";
 import type { MemberDetail } from "../../core/membership/member.js";
-import type { LinkInquiryEnded } from "../../core/node-messages.js";
+import type { LinkInquiryEnded } from "../../core/node-io.js";
 import type { EngineApi } from "../engine/engine.js";
 import type { MemberList } from "./member-list.js";
 
@@ -25,7 +25,7 @@ interface LinkAsker {
 }
 
 /** Who waits, by the number of the question. */
-export class LinkRequests {
+export class LinkInquiryWaiters {
   readonly #engine: Pick<EngineApi, "askLinks" | "linkDetails">;
   readonly #members: MemberList;
   readonly #askers = new Map<number, LinkAsker>();

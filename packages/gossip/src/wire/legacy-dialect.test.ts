@@ -15,7 +15,7 @@ import {
   encodeRecord,
   PING_METHOD,
   SHARE_DATA_METHOD,
-} from "./seed-dialect.js";
+} from "./legacy-dialect.js";
 import { utf8Length } from "./utf8.js";
 
 const ADDRESS = "10.0.0.1:7946";

@@ -2,7 +2,7 @@
 // but its position in it, so one that is slow, or gone, costs no more than that.
 
 /** Entries in the order in which they came, each at a position of its own; the oldest go first. */
-export class ChangeLog<T> {
+export class WatchBuffer<T> {
   readonly #epoch: string;
   readonly #maxEntries: number;
   /** Up to twice as many as may be read: see `append`. */

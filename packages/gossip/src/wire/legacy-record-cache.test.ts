@@ -6,15 +6,15 @@ import { describe, expect, test } from "vitest";
 import { DEFAULT_LIMITS } from "../core/base/limits.js";
 import type { PeerRecord } from "../core/base/record.js";
 import { RejectionCounter } from "../core/base/rejection.js";
-import { RecordCodec } from "./record-codec.js";
-import { decodeRecord, encodeRecord } from "./seed-dialect.js";
+import { decodeRecord, encodeRecord } from "./legacy-dialect.js";
+import { LegacyRecordCache } from "./legacy-record-cache.js";
 
 function record(index: number): PeerRecord {
   const port = 10_000 + (index % 50_000);
   return { address: `10.0.0.1:${port}`, version: 1_000 + index, deleted: false, name: "me" };
 }
 
-function decode(codec: RecordCodec, messages: readonly Uint8Array[]) {
+function decode(codec: LegacyRecordCache, messages: readonly Uint8Array[]) {
   const rejections = new RejectionCounter();
   const records = codec.decode(messages, rejections);
   return { records, rejections: rejections.take() };
@@ -29,7 +29,7 @@ const records = fc.record({
 });
 
 test("every list comes back as it was sent, however often", () => {
-  const codec = new RecordCodec(DEFAULT_LIMITS);
+  const codec = new LegacyRecordCache(DEFAULT_LIMITS);
   fc.assert(
     fc.property(fc.array(records), (list) => {
       const messages = codec.encode(list);
@@ -42,7 +42,7 @@ test("every list comes back as it was sent, however often", () => {
 });
 
 test("any messages give what they give without a memory", () => {
-  const codec = new RecordCodec(DEFAULT_LIMITS);
+  const codec = new LegacyRecordCache(DEFAULT_LIMITS);
   const good = records.map(encodeRecord);
   fc.assert(
     fc.property(fc.array(fc.oneof(fc.uint8Array({ maxLength: 10 }), good)), (messages) => {
@@ -57,7 +57,7 @@ test("any messages give what they give without a memory", () => {
 
 describe("the memory", () => {
   test("gives the same record for the same bytes", () => {
-    const codec = new RecordCodec(DEFAULT_LIMITS);
+    const codec = new LegacyRecordCache(DEFAULT_LIMITS);
     const bytes = encodeRecord(record(1));
     const [first] = decode(codec, [bytes]).records;
     const [second] = decode(codec, [Uint8Array.from(bytes)]).records;
@@ -66,7 +66,7 @@ describe("the memory", () => {
   });
 
   test("mistakes no record for another, however many there are", () => {
-    const codec = new RecordCodec(DEFAULT_LIMITS);
+    const codec = new LegacyRecordCache(DEFAULT_LIMITS);
     const many = Array.from({ length: 50_000 }, (_, index) => record(index));
     const messages = many.map(encodeRecord);
     for (let time = 0; time < 2; time += 1) {
@@ -78,7 +78,7 @@ describe("the memory", () => {
   });
 
   test("keeps no hold of the buffer that a message came in", () => {
-    const codec = new RecordCodec(DEFAULT_LIMITS);
+    const codec = new LegacyRecordCache(DEFAULT_LIMITS);
     const buffer = Buffer.alloc(1_024);
     // All come in the same place; were that place remembered, it would change under the memory.
     for (let index = 0; index < 5_000; index += 1) {
@@ -90,7 +90,7 @@ describe("the memory", () => {
   });
 
   test("holds nothing that is bad: it is dropped, and counted, each time", () => {
-    const codec = new RecordCodec(DEFAULT_LIMITS);
+    const codec = new LegacyRecordCache(DEFAULT_LIMITS);
     const bad = encodeRecord({ ...record(1), address: "no address" });
     const good = encodeRecord(record(2));
     for (let time = 0; time < 3; time += 1) {

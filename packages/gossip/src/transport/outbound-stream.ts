@@ -38,12 +38,12 @@ export interface StreamListener {
   onMessage(message: Buffer): void;
   /** So many bytes are held now of a message that is not complete. */
   onUnfinished?(bytes: number): void;
-  /** Called once, unless {@link ClientStream.cancel} came first. */
+  /** Called once, unless {@link OutboundStream.cancel} came first. */
   onEnd(status: GrpcStatus): void;
 }
 
 /** One stream. */
-export class ClientStream {
+export class OutboundStream {
   readonly #connection: Http2Connection;
   readonly #listener: StreamListener;
   readonly #reader: MessageReader;

@@ -34,7 +34,7 @@ export interface Remembered<Value> {
 }
 
 /** A memory with bounds; what is in the way of something new is forgotten. */
-export class ByteMemory<Value> {
+export class DecodeCache<Value> {
   readonly #bounds: MemoryBounds;
   #slots: (Remembered<Value> | undefined)[] = newSlots(FIRST_SLOTS);
   #heldCount = 0;

@@ -1,7 +1,7 @@
 // The memory's bounds; that it mistakes nothing for another is tested with the codecs.
 
 import { expect, test } from "vitest";
-import { ByteMemory } from "./byte-memory.js";
+import { DecodeCache } from "./decode-cache.js";
 
 function bytesOf(index: number, length: number): Uint8Array {
   const bytes = new Uint8Array(length);
@@ -9,16 +9,16 @@ function bytesOf(index: number, length: number): Uint8Array {
   return bytes;
 }
 
-function isHeld(memory: ByteMemory<number>, bytes: Uint8Array): boolean {
+function isHeld(memory: DecodeCache<number>, bytes: Uint8Array): boolean {
   return memory.recall(bytes, 0, bytes.length, undefined) !== undefined;
 }
 
-function remember(memory: ByteMemory<number>, bytes: Uint8Array, value: number): void {
+function remember(memory: DecodeCache<number>, bytes: Uint8Array, value: number): void {
   memory.remember(bytes, 0, bytes.length, value, undefined);
 }
 
 test("what is too long is not held", () => {
-  const memory = new ByteMemory<number>({ maxBytesEach: 10, maxBytes: 1_000 });
+  const memory = new DecodeCache<number>({ maxBytesEach: 10, maxBytes: 1_000 });
   remember(memory, bytesOf(1, 10), 1);
   remember(memory, bytesOf(2, 11), 2);
   expect(isHeld(memory, bytesOf(1, 10))).toBe(true);
@@ -26,7 +26,7 @@ test("what is too long is not held", () => {
 });
 
 test("no more is held than all together may be, and it goes on taking in what is new", () => {
-  const memory = new ByteMemory<number>({ maxBytesEach: 100, maxBytes: 1_000 });
+  const memory = new DecodeCache<number>({ maxBytesEach: 100, maxBytes: 1_000 });
   let latest = 0;
   for (let index = 0; index < 10_000; index += 1) {
     const bytes = bytesOf(index, 100);
@@ -39,7 +39,7 @@ test("no more is held than all together may be, and it goes on taking in what is
 });
 
 test("it grows with what is put in", () => {
-  const memory = new ByteMemory<number>({ maxBytesEach: 100, maxBytes: 100_000 });
+  const memory = new DecodeCache<number>({ maxBytesEach: 100, maxBytes: 100_000 });
   for (let index = 0; index < 5_000; index += 1) remember(memory, bytesOf(index, 4), index);
   const held = Array.from({ length: 5_000 }, (_, index) => isHeld(memory, bytesOf(index, 4)));
   // What hashes to a slot that is taken makes the one there give way.
@@ -48,7 +48,7 @@ test("it grows with what is put in", () => {
 
 test("no more is held than there are slots at most", () => {
   const [most, put] = [2 ** 15, 200_000];
-  const memory = new ByteMemory<number>({ maxBytesEach: 100, maxBytes: 10_000_000 });
+  const memory = new DecodeCache<number>({ maxBytesEach: 100, maxBytes: 10_000_000 });
   for (let index = 0; index < put; index += 1) remember(memory, bytesOf(index, 4), index);
   // Of a sample, since each question forgets a little.
   const sample = Array.from({ length: 1_000 }, (_, index) => (index * put) / 1_000);
@@ -58,7 +58,7 @@ test("no more is held than there are slots at most", () => {
 });
 
 test("bytes are found as a part of others", () => {
-  const memory = new ByteMemory<number>({ maxBytesEach: 100, maxBytes: 1_000 });
+  const memory = new DecodeCache<number>({ maxBytesEach: 100, maxBytes: 1_000 });
   remember(memory, Uint8Array.of(2, 3), 23);
   const found = memory.recall(Uint8Array.of(1, 2, 3, 4), 1, 3, undefined);
   expect(found?.value).toBe(23);
@@ -66,7 +66,7 @@ test("bytes are found as a part of others", () => {
 });
 
 test("what is asked for now and then stays, and what is not is forgotten in time", () => {
-  const memory = new ByteMemory<number>({ maxBytesEach: 100, maxBytes: 1_000_000 });
+  const memory = new DecodeCache<number>({ maxBytesEach: 100, maxBytes: 1_000_000 });
   const [kept, passing] = [Uint8Array.of(1), Uint8Array.of(2)];
   remember(memory, kept, 1);
   remember(memory, passing, 2);

@@ -7,9 +7,9 @@ import { GrpcTransport } from "../transport/grpc.js";
 import { NameResolver } from "../transport/name-resolver.js";
 import { monotonicMs } from "../transport/platform-timers.js";
 import type { ListenOptions } from "../transport/transport.js";
+import { PING_METHOD, SHARE_DATA_METHOD } from "../wire/legacy-dialect.js";
+import { LegacyRecordCache } from "../wire/legacy-record-cache.js";
 import { LINK_METHOD, NativeCodec } from "../wire/native-dialect.js";
-import { RecordCodec } from "../wire/record-codec.js";
-import { PING_METHOD, SHARE_DATA_METHOD } from "../wire/seed-dialect.js";
 import { Engine } from "./engine/engine.js";
 import type { EngineOrder } from "./engine/engine-setup.js";
 import { type Environment, realEnvironment } from "./environment.js";
@@ -37,7 +37,7 @@ const SEED_DIALECT_OFF =
 const STARTING: PeerHealth = { isJoined: false, score: 0, reason: "it is still starting" };
 
 /** Listens before there is an engine, and hands it all that comes once it is there. */
-export class LocalNetwork implements PeerNetwork {
+export class InThreadNetwork implements PeerNetwork {
   readonly environment: Environment;
   readonly tls: PeerTls | undefined;
   readonly #options: ResolvedOptions;
@@ -68,9 +68,9 @@ export class LocalNetwork implements PeerNetwork {
   }
 
   /** Reads the certificates; rejects with INVALID_TLS. */
-  static async open(options: ResolvedOptions): Promise<LocalNetwork> {
+  static async open(options: ResolvedOptions): Promise<InThreadNetwork> {
     const { tls, logger } = options;
-    return new LocalNetwork(options, tls && (await PeerTls.open(tls, logger)));
+    return new InThreadNetwork(options, tls && (await PeerTls.open(tls, logger)));
   }
 
   /** Resolves with the port. */
@@ -97,7 +97,7 @@ export class LocalNetwork implements PeerNetwork {
   ): Engine<Messages> {
     const { limits } = this.#options;
     const isAllowed = this.allowedBeside(order.address);
-    const codec = new RecordCodec({ ...limits, isAllowed });
+    const codec = new LegacyRecordCache({ ...limits, isAllowed });
     const nativeCodec = new NativeCodec({
       ...limits,
       maxMessageBytes: linkMessageBytes(limits),

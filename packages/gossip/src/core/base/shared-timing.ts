@@ -1,4 +1,4 @@
-// Every duration of the protocol with its default. Those that users may set are peer options too.
+// The durations that both protocols use, with their defaults. Those that users may set are peer options too.
 
 /** The durations that the core works with, in milliseconds. */
 export interface Timing {

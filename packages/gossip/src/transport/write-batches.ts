@@ -11,7 +11,7 @@ const BATCH_BYTES = 16_384;
 export type WriteFrames = (frames: readonly Uint8Array[], onSent: () => void) => void;
 
 /** Writes frames to a stream, in their order. */
-export class FrameWriter {
+export class WriteBatches {
   readonly #write: WriteFrames;
   readonly #onDrained: () => void;
   #waiting: Uint8Array[] = [];

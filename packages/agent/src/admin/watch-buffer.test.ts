@@ -1,17 +1,17 @@
 import { expect, test } from "vitest";
-import { ChangeLog } from "./change-log.js";
+import { WatchBuffer } from "./watch-buffer.js";
 
 const NEVER = new AbortController().signal;
 
 test("entries are read from a position on", () => {
-  const log = new ChangeLog<string>("e", 10);
+  const log = new WatchBuffer<string>("e", 10);
   for (const entry of ["a", "b", "c"]) log.append(entry);
   expect(log.since(1)).toEqual(["b", "c"]);
   expect(log.since(log.end)).toEqual([]);
 });
 
 test("as many entries are kept as asked for, the latest", () => {
-  const log = new ChangeLog<number>("e", 10);
+  const log = new WatchBuffer<number>("e", 10);
   for (let entry = 0; entry < 1_000; entry += 1) {
     log.append(entry);
     const kept = log.since(0);
@@ -22,7 +22,7 @@ test("as many entries are kept as asked for, the latest", () => {
 });
 
 test("a cursor is a position in its own log only", () => {
-  const log = new ChangeLog<string>("e", 10);
+  const log = new WatchBuffer<string>("e", 10);
   log.append("a");
   expect(log.positionOf(log.cursorOf(1))).toBe(1);
   for (const cursor of [
@@ -41,7 +41,7 @@ test("a cursor is a position in its own log only", () => {
 });
 
 test("who waits is woken by an entry, by the close, and by an abort", async () => {
-  const log = new ChangeLog<string>("e", 10);
+  const log = new WatchBuffer<string>("e", 10);
   const woken = log.reaches(0, NEVER);
   log.append("a");
   await woken;
