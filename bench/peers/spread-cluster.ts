@@ -9,7 +9,8 @@ import { cpuMsOf, residentMbOf } from "./process-figures.js";
 
 const FIRST_PORT = 20_000;
 const TIMEOUT_MS = 60_000;
-const SETTLE_MS = 20_000;
+/** V8 shrinks the heap of each thread once or twice in its first minute. That is no cost of rest. */
+const SETTLE_MS = 60_000;
 const REST_MS = 15_000;
 
 interface Process {

@@ -45,7 +45,7 @@ async function serve(method: (call: Call) => void, options: ServerOptions = {}) 
 }
 
 function echo(call: Call): void {
-  call.pipe(call);
+  call.on("data", (bytes) => call.write(bytes)).on("end", () => call.end());
 }
 
 test.each([
