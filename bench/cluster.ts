@@ -25,23 +25,15 @@ async function main(): Promise<void> {
       runs: { type: "string", default: "1" },
       rest: { type: "boolean", default: false },
       account: { type: "boolean", default: false },
-      peers: { type: "string", default: String(PEERS) },
+      peers: { type: "string" },
       profile: { type: "boolean", default: false },
     },
   });
   const runs = Number(values.runs);
   console.log(describeMachine());
-  const peers = Number(values.peers);
+  const peers = Number(values.peers ?? PEERS);
   if (values.profile) return console.table(await measure({ type: "profile", peers }));
-  if (values.account) {
-    if (!canMakeNamespaces())
-      throw new Error("--account needs root: it counts the packets of a network namespace");
-    const place = new Namespace();
-    const figures = await measure({ type: "account", peers }, place);
-    place.remove();
-    const table = columns({ [`a peer of ${peers}, a second`]: figures });
-    return report("account", "npm run bench -- --rest --account", table);
-  }
+  if (values.account) return account(values.peers?.split(",").map(Number) ?? [10, PEERS]);
   if (values.rest) return console.table(await measure({ type: "rest", rule: "suspicion", peers }));
   const echo = await quietest({ type: "echo", streams: PEERS }, runs);
   const ours = await measureRule("suspicion", runs);
@@ -55,6 +47,27 @@ async function main(): Promise<void> {
   if (!values.write) return console.log("Not written; --write puts it into docs/BENCHMARKS.md.");
   await writeSection("cluster", markdown(rows, runs));
   console.log(`written to ${BENCHMARKS_FILE}`);
+}
+
+/** The sizes run at once, each in its own process and network namespace: at rest they leave the cores idle. */
+async function account(sizes: readonly number[]): Promise<void> {
+  if (!canMakeNamespaces())
+    throw new Error("--account needs root: it counts the packets of a network namespace");
+  const tableOf = async (type: "account" | "memory-account", title: (peers: number) => string) => {
+    const sets = sizes.map(async (peers) => {
+      const place = new Namespace();
+      return [
+        title(peers),
+        await measure({ type, peers }, place).finally(() => place.remove()),
+      ] as const;
+    });
+    return columns(Object.fromEntries(await Promise.all(sets)));
+  };
+  await report("account", "npm run bench -- --rest --account", [
+    ...(await tableOf("account", (peers) => `a peer of ${peers}, a second`)),
+    "",
+    ...(await tableOf("memory-account", (peers) => `a process with ${peers}, MiB`)),
+  ]);
 }
 
 async function measureRule(rule: Rule, runs: number): Promise<Measured> {

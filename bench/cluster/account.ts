@@ -3,7 +3,7 @@
 import { createHook } from "node:async_hooks";
 import { readFileSync } from "node:fs";
 import { setTimeout } from "node:timers/promises";
-import { GCProfiler, getHeapStatistics } from "node:v8";
+import { GCProfiler, getHeapSpaceStatistics, getHeapStatistics } from "node:v8";
 import type { Peer } from "gossip";
 import { loopbackBytes } from "../peers/namespace.js";
 import type { Figures } from "./messages.js";
@@ -36,6 +36,27 @@ export async function measureAccount(count: number): Promise<Figures> {
     ([name, value]) => [name, (value - (Reflect.get(before, name) ?? 0)) / count / MEASURED_S],
   );
   return { ...Object.fromEntries(grown), ...(await timerRates(count)) };
+}
+
+/** Where the resident memory of a process with so many peers at rest is, in MiB. */
+export async function measureMemoryAccount(count: number): Promise<Figures> {
+  const before = process.memoryUsage();
+  const peers = await startPeers(count, "suspicion");
+  if (!(await allList(peers, count, JOIN_TIMEOUT_MS))) return {};
+  await setTimeout(SETTLE_MS);
+  const { rss } = process.memoryUsage();
+  const spaces = getHeapSpaceStatistics();
+  const heap = sum(spaces.map((space) => space.physical_space_size));
+  const young = spaces.find((space) => space.space_name === "new_space")?.physical_space_size ?? 0;
+  const outside = before.rss - before.heapTotal;
+  const bytes = {
+    "Node outside its heap, before the first peer": outside,
+    "V8's young generation": young,
+    "the rest of the heap": heap - young,
+    "outside the heap since then: sessions of nghttp2, sockets, the compiler": rss - heap - outside,
+    "resident in all": rss,
+  };
+  return Object.fromEntries(Object.entries(bytes).map(([name, value]) => [name, value / 2 ** 20]));
 }
 
 function peerCounts(peers: readonly Peer[]) {

@@ -15,8 +15,8 @@ export type Job =
   | { readonly type: "news"; readonly rule: Rule; readonly peers: number }
   /** Where the CPU time of so many peers goes. */
   | { readonly type: "profile"; readonly peers: number }
-  /** What a peer at rest does; and how often it gets each record in a join. */
-  | { readonly type: "account" | "copies"; readonly peers: number }
+  /** What a peer at rest does, where its memory is, and how often it gets each record in a join. */
+  | { readonly type: "account" | "memory-account" | "copies"; readonly peers: number }
   /** What one more member takes in a peer's memory. */
   | { readonly type: "member-memory"; readonly rule: Rule };
 

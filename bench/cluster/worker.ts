@@ -1,6 +1,6 @@
 // Makes one measurement of the cluster benchmark, in a process that does nothing else.
 
-import { measureAccount, measureCopies } from "./account.js";
+import { measureAccount, measureCopies, measureMemoryAccount } from "./account.js";
 import { measureEcho } from "./echo.js";
 import { measureMemberMemory } from "./member-memory.js";
 import type { Figures, Job } from "./messages.js";
@@ -23,6 +23,8 @@ function measure(job: Job): Promise<Figures> {
       return measureProfile(job.peers);
     case "account":
       return measureAccount(job.peers);
+    case "memory-account":
+      return measureMemoryAccount(job.peers);
     case "copies":
       return measureCopies(job.peers);
     case "member-memory":
