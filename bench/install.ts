@@ -1,9 +1,9 @@
 // `npm run bench:install`: what the library costs whoever installs it, beside the packages on npm that people would
 // take in its place. Fetches them from the registry.
 
-import Table from "cli-table3";
 import { measureLibrary } from "./install/library.js";
 import { type Installed, type InstallFigures, measureInstall } from "./install/measure.js";
+import { markdownTable, report } from "./section.js";
 
 const OTHERS: readonly Installed[] = [
   { spec: "@grpc/grpc-js@1.14.7", module: "@grpc/grpc-js" },
@@ -12,18 +12,13 @@ const OTHERS: readonly Installed[] = [
   { spec: "ioredis@6.2.0", module: "ioredis" },
 ];
 
-const table = new Table({
-  head: ["", "packages", "MB", "import ms", "of CPU", "import MB"],
-  style: { head: [], border: [] },
-  colAligns: ["left", "right", "right", "right", "right", "right"],
-});
-
-function add(name: string, figures: InstallFigures): void {
+function rowOf(name: string, figures: InstallFigures): string[] {
   const { packages, megabytes, importMs, importCpuMs, importMegabytes } = figures;
   const rest = [megabytes, importMs, importCpuMs, importMegabytes].map((value) => value.toFixed(1));
-  table.push([name, packages, ...rest]);
+  return [name, `${packages}`, ...rest];
 }
 
-add("gossip", await measureLibrary());
-for (const other of OTHERS) add(other.spec, await measureInstall(other));
-console.log(table.toString());
+const rows = [rowOf("gossip", await measureLibrary())];
+for (const other of OTHERS) rows.push(rowOf(other.spec, await measureInstall(other)));
+const head = ["", "packages", "MB", "import, ms", "its CPU, ms", "import, MB"];
+await report("install", "npm run bench:install", markdownTable(head, rows));
