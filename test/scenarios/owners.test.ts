@@ -236,7 +236,7 @@ test("who stops, waits in vain or gives odd times is told so", async () => {
   expect(await errorCodeOf(peer.request(peer.address, "x", 1, { key: "k", epoch: "" }))).toBe(
     "INVALID_OPTION",
   );
-  expect(() => peer.watch({ where: "rtt < 5ms" })).toThrow("peer.members() alone");
+  expect(() => peer.watch({ where: "rtt < 5ms" })).toThrow("peer.members() and peer.ask() alone");
   await peer.stop();
   for (const promise of [...waiting, peer.ready({ timeoutMs: 1 })]) {
     expect(await errorCodeOf(promise)).toBe("STOPPED");
