@@ -131,7 +131,7 @@ export const SURVIVORS: readonly Survivor[] = [
     why: "Every type has its case, so the default is never reached.",
   },
   {
-    file: "packages/gossip/src/wire/topic-codec.ts",
+    file: "packages/gossip/src/core/messages/payload-shelf.ts",
     from: "    if (this.#used + size > this.#shared.length) {\n",
     to: "    if (true) {\n",
     type: "cost",
