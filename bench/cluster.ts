@@ -10,6 +10,7 @@ import { BENCHMARKS_FILE, columns, describeMachine, report, writeSection } from 
 
 const SIZES = [50, 100, 200] as const;
 const PEERS = 100;
+const JOINING = 200;
 
 /** What one rule's peers need. */
 interface Measured {
@@ -38,11 +39,7 @@ async function main(): Promise<void> {
   const echo = await quietest({ type: "echo", streams: PEERS }, runs);
   const ours = await measureRule("suspicion", runs);
   const seed = await measureRule("immediate", runs);
-  const { copies } = await measure({ type: "copies", peers: 200 });
-  const rows = [
-    ...rowsOf(ours, seed, echo),
-    row("copies of a record that a peer gets in a join of 200", [copies, NOT_ASKED], 2),
-  ];
+  const rows = rowsOf(ours, seed, echo);
   console.table(rows);
   if (!values.write) return console.log("Not written; --write puts it into docs/BENCHMARKS.md.");
   await writeSection("cluster", markdown(rows, runs));
@@ -67,6 +64,8 @@ async function account(sizes: readonly number[]): Promise<void> {
     ...(await tableOf("account", (peers) => `a peer of ${peers}, a second`)),
     "",
     ...(await tableOf("memory-account", (peers) => `a process with ${peers}, MiB`)),
+    "",
+    ...columns({ [`a join of ${JOINING}`]: await measure({ type: "copies", peers: JOINING }) }),
   ]);
 }
 

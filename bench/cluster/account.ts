@@ -120,7 +120,7 @@ export async function measureCopies(count: number): Promise<Figures> {
   const peers = await startPeers(count, "suspicion", { debug, info() {}, warn() {}, error() {} });
   if (!(await allList(peers, count, JOIN_TIMEOUT_MS))) return {};
   await setTimeout(5_000);
-  return { copies: received / (count * (count - 1)) };
+  return { "copies of a record that a peer gets": received / (count * (count - 1)) };
 }
 
 function sum(values: readonly number[]): number {

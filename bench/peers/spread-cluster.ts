@@ -8,7 +8,7 @@ import { loopbackBytes, Namespace } from "./namespace.js";
 import { cpuMsOf, residentMbOf } from "./process-figures.js";
 
 const FIRST_PORT = 20_000;
-const TIMEOUT_MS = 60_000;
+const TIMEOUT_MS = 120_000;
 /** V8 shrinks the heap of each thread once or twice in its first minute. That is no cost of rest. */
 const SETTLE_MS = 60_000;
 const REST_MS = 15_000;
@@ -18,7 +18,7 @@ interface Process {
   readonly count: number;
 }
 
-/** Times are in seconds, and undefined for what did not happen in a minute. */
+/** Times are in seconds, and undefined for what did not happen in two minutes. */
 export class SpreadCluster implements Disposable {
   readonly #place = new Namespace();
   readonly #processes: Process[] = [];

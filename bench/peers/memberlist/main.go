@@ -19,6 +19,10 @@ import (
 const updateTimeout = 10 * time.Second
 const leaveTimeout = 10 * time.Second
 
+// Longer than the benchmark waits, so that it reports a slow join and not a host that ended.
+const joinTimeout = 2 * time.Minute
+const joinPause = 100 * time.Millisecond
+
 // request is one line of input.
 type request struct {
 	ID     int    `json:"id"`
@@ -142,7 +146,7 @@ func (h *host) start(r request) error {
 // join tries again, as an application would: a seed that is asked by all at once may refuse some.
 func join(list *memberlist.Memberlist, seed string) error {
 	var err error
-	for try := 0; try < 5; try++ {
+	for end := time.Now().Add(joinTimeout); time.Now().Before(end); time.Sleep(joinPause) {
 		if _, err = list.Join([]string{seed}); err == nil {
 			return nil
 		}
