@@ -123,7 +123,9 @@ async function start(
         resolve({ address: String(said["address"]), admin: String(said["admin"]) });
       }
       if (said["type"] === "member-failed" || said["type"] === "member-left") {
-        removals.push((said["member"] as { address: string }).address);
+        // Some earlier revisions log the address alone.
+        const member = said["member"] as string | { address: string };
+        removals.push(typeof member === "string" ? member : member.address);
       }
     });
   });
