@@ -18,7 +18,7 @@ const mayImport = {
 
 const folders = Object.keys(mayImport);
 const tests = "[.]test[.]tsx?$";
-const sources = "^packages/[^/]+/src/";
+const sources = "^src/(?:agent/|(?!agent/))";
 const published = { path: sources, pathNot: tests };
 const sockets = "^(node:)?(dgram|dns|http|http2|https|net|timers|tls)(/|$)";
 const packageTypes = ["npm", "npm-dev", "npm-optional", "npm-peer", "npm-no-pkg", "npm-unknown"];
@@ -51,63 +51,63 @@ export default {
       comment:
         "The agent imports the library as `gossip` or `gossip/internal/…`, as it finds it when installed.",
       severity: "error",
-      from: { path: "^packages/agent/" },
-      to: { path: "^packages/gossip/", dependencyTypesNot: ["aliased"] },
+      from: { path: "^src/agent/" },
+      to: { path: "^src/(?!agent/)", dependencyTypesNot: ["aliased"] },
     },
     {
       name: "index-is-the-door",
       comment: "index.ts is for users of the package: inside it, import the file itself.",
       severity: "error",
-      from: { path: "^packages/gossip/src/", pathNot: "^packages/gossip/src/index[.]test[.]ts$" },
-      to: { path: "^packages/gossip/src/index[.]ts$" },
+      from: { path: "^src/", pathNot: "^src/index[.]test[.]ts$" },
+      to: { path: "^src/index[.]ts$" },
     },
     {
       name: "core-imports-nothing",
       comment: "The core is pure: no package and no Node module.",
       severity: "error",
-      from: { path: "^packages/gossip/src/core/", pathNot: tests },
+      from: { path: "^src/core/", pathNot: tests },
       to: { dependencyTypes: ["core", ...packageTypes] },
     },
     {
       name: "core-base-is-the-ground",
       comment: "src/core/base is what all of the core stands on, and stands on nothing.",
       severity: "error",
-      from: { path: "^packages/gossip/src/core/base/", pathNot: tests },
-      to: { path: "^packages/gossip/src/core/", pathNot: "^packages/gossip/src/core/base/" },
+      from: { path: "^src/core/base/", pathNot: tests },
+      to: { path: "^src/core/", pathNot: "^src/core/base/" },
     },
     {
       name: "core-messages-stand-alone",
       comment: "Topics and requests ask for the members they need by messages/member-lookup.ts.",
       severity: "error",
-      from: { path: "^packages/gossip/src/core/messages/", pathNot: tests },
+      from: { path: "^src/core/messages/", pathNot: tests },
       to: {
-        path: "^packages/gossip/src/core/",
-        pathNot: "^packages/gossip/src/core/(base|messages)/",
+        path: "^src/core/",
+        pathNot: "^src/core/(base|messages)/",
       },
     },
     {
       name: "core-replication-knows-no-kind",
       comment: "Replication works for any kind of entry: see replication/entry-kind.ts.",
       severity: "error",
-      from: { path: "^packages/gossip/src/core/replication/", pathNot: tests },
+      from: { path: "^src/core/replication/", pathNot: tests },
       to: {
-        path: "^packages/gossip/src/core/",
-        pathNot: "^packages/gossip/src/core/(base/|replication/|links/link-table)",
+        path: "^src/core/",
+        pathNot: "^src/core/(base/|replication/|links/link-table)",
       },
     },
     {
       name: "core-legacy-is-nobodys-ground",
       comment: "The seed dialect may go one day: what the two protocols share is not in legacy/.",
       severity: "error",
-      from: { path: "^packages/gossip/src/core/", pathNot: "^packages/gossip/src/core/legacy/" },
-      to: { path: "^packages/gossip/src/core/legacy/" },
+      from: { path: "^src/core/", pathNot: "^src/core/legacy/" },
+      to: { path: "^src/core/legacy/" },
     },
     {
       name: "core-node-is-the-top",
       comment: "node.ts puts the parts together: no part knows it.",
       severity: "error",
-      from: { path: "^packages/gossip/src/core/.+/", pathNot: tests },
-      to: { path: "^packages/gossip/src/core/node[.]ts$" },
+      from: { path: "^src/core/.+/", pathNot: tests },
+      to: { path: "^src/core/node[.]ts$" },
     },
     {
       name: "gen-imports-protobuf-only",
@@ -136,7 +136,7 @@ export default {
         "Published code may import only what package.json lists as (peer) dependencies. What the " +
         "dashboard imports is bundled with it.",
       severity: "error",
-      from: { ...published, pathNot: [tests, "^packages/agent/src/dashboard/"] },
+      from: { ...published, pathNot: [tests, "^src/agent/dashboard/"] },
       to: {
         dependencyTypes: ["npm-dev", "npm-no-pkg", "npm-unknown"],
         // An optional peer dependency is a development dependency too, to be there for the tests.

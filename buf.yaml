@@ -1,11 +1,10 @@
 version: v2
 modules:
-  - path: packages/gossip/proto
-  - path: packages/agent/proto
+  - path: proto
 lint:
   ignore:
     # The contracts of gRPC itself, which are fixed.
-    - packages/gossip/proto/grpc
+    - proto/grpc
   use:
     - STANDARD
   except:

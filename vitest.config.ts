@@ -7,7 +7,7 @@ import { defineConfig } from "vitest/config";
 
 /** What takes more than ten seconds a file; `npm run test:all` runs it too. */
 const LONG = [
-  "packages/gossip/src/simulator/fault-plan.test.ts",
+  "src/simulator/fault-plan.test.ts",
   "test/bad-input/calls.test.ts",
   "test/bad-input/floods.test.ts",
   "test/bad-input/versions.test.ts",
@@ -57,27 +57,27 @@ const WITH_WORKER = [
 /** Files that replace modules or globals, or count what their process holds, need a process of their own. */
 const NEEDS_A_PROCESS =
   /\bvi\.(?!fn|waitFor)|prototype\b|getActiveResourcesInfo|memoryUsage|process\.(on|env)|node:(inspector|v8|async_hooks)/;
-const ISOLATED = ["packages/gossip/src", "packages/agent/src", "test"]
+const ISOLATED = ["src", "test"]
   .flatMap((folder) => readdirSync(folder, { recursive: true }).map((file) => `${folder}/${file}`))
   .filter((file) => file.endsWith(".test.ts") && NEEDS_A_PROCESS.test(readFileSync(file, "utf8")));
 const NOT_QUICK = ["test/truth/**", ...APART, ...LONG];
 
 function sourceOf(path: string): string {
-  return `${fileURLToPath(new URL("packages/", import.meta.url))}${path}`;
+  return `${fileURLToPath(new URL("src/", import.meta.url))}${path}`;
 }
 
 export default defineConfig({
   resolve: {
     alias: [
       // Tests and examples import the packages by their names, as users do, and get the source.
-      { find: /^gossip$/, replacement: sourceOf("gossip/src/index.ts") },
-      { find: /^gossip\/(simulator|metrics)$/, replacement: sourceOf("gossip/src/$1/index.ts") },
+      { find: /^gossip$/, replacement: sourceOf("index.ts") },
+      { find: /^gossip\/(simulator|metrics)$/, replacement: sourceOf("$1/index.ts") },
       {
         find: /^gossip\/(cron|events|grpc|http|socket\.io|undici)$/,
-        replacement: sourceOf("gossip/src/adapters/$1.ts"),
+        replacement: sourceOf("adapters/$1.ts"),
       },
-      { find: /^gossip\/internal\/(.+)\.js$/, replacement: sourceOf("gossip/src/internal/$1.ts") },
-      { find: /^gossip-agent$/, replacement: sourceOf("agent/src/admin/index.ts") },
+      { find: /^gossip\/internal\/(.+)\.js$/, replacement: sourceOf("internal/$1.ts") },
+      { find: /^gossip\/admin$/, replacement: sourceOf("agent/admin/index.ts") },
     ],
   },
   test: {
@@ -93,7 +93,7 @@ export default defineConfig({
         extends: true,
         test: {
           name: "tests",
-          include: ["packages/*/src/**/*.test.ts", "test/**/*.test.ts"],
+          include: ["src/**/*.test.ts", "test/**/*.test.ts"],
           exclude: [...NOT_QUICK, ...ISOLATED],
           // To load the library anew for each file would take as long as the tests.
           isolate: false,

@@ -9,7 +9,7 @@ import { fileURLToPath } from "node:url";
 import { createClient } from "@connectrpc/connect";
 import { createConnectTransport, createGrpcTransport } from "@connectrpc/connect-node";
 import Table from "cli-table3";
-import { AdminService } from "../packages/agent/src/gen/gossip/admin/v1/admin_pb.js";
+import { AdminService } from "../src/agent/gen/gossip/admin/v1/admin_pb.js";
 import type { AgentFigures, AgentMessage } from "./admin/messages.js";
 
 const WATCHERS = 10;

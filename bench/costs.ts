@@ -5,16 +5,14 @@ import { readFile, writeFile } from "node:fs/promises";
 import { cpus } from "node:os";
 import { fileURLToPath } from "node:url";
 import { parseArgs } from "node:util";
-import type { Costs } from "../packages/gossip/src/simulator/costs.js";
+import type { Costs } from "../src/simulator/costs.js";
 import { leastSquares, predict, type Row } from "./costs/fit.js";
 import { measureFrames, measurePortProbes } from "./costs/link-costs.js";
 import type { Load } from "./costs/messages.js";
 import { type Cpu, medianCpu, Pair } from "./costs/pair.js";
 import { CountingRelay } from "./costs/relay.js";
 
-const COSTS_FILE = fileURLToPath(
-  new URL("../packages/gossip/src/simulator/costs.ts", import.meta.url),
-);
+const COSTS_FILE = fileURLToPath(new URL("../src/simulator/costs.ts", import.meta.url));
 const BEGIN = "// --- written by `npm run bench:costs -- --write` ---";
 const END = "// --- end of what is written ---";
 const REPETITIONS = 5;
@@ -66,10 +64,7 @@ async function main(): Promise<void> {
     console.log("\nmeasured:", costs);
     await check(pair, costs);
     if (values.write) await writeTable(costs);
-    else
-      console.log(
-        "\nNot written; --write puts the table into packages/gossip/src/simulator/costs.ts.",
-      );
+    else console.log("\nNot written; --write puts the table into src/simulator/costs.ts.");
   } finally {
     pair.stop();
   }

@@ -1,11 +1,11 @@
 // `npm run experiment -- NAME`: runs one experiment in the simulator, within a budget of CPU time.
 
 import { Argument, Command, Option } from "commander";
-import { parseDuration } from "../packages/agent/src/cli/arguments.js";
-import { startProgress } from "../packages/agent/src/cli/output/progress.js";
-import { drawSvg } from "../packages/agent/src/cli/simulate/chart.js";
-import { checkPlot, writePlot } from "../packages/agent/src/cli/simulate/plot-file.js";
-import { DEFAULT_SEED, parseSeed } from "../packages/agent/src/cli/simulate/simulate-flags.js";
+import { parseDuration } from "../src/agent/cli/arguments.js";
+import { startProgress } from "../src/agent/cli/output/progress.js";
+import { drawSvg } from "../src/agent/cli/simulate/chart.js";
+import { checkPlot, writePlot } from "../src/agent/cli/simulate/plot-file.js";
+import { DEFAULT_SEED, parseSeed } from "../src/agent/cli/simulate/simulate-flags.js";
 import { Budget } from "./experiments/budget.js";
 import type { Experiment } from "./experiments/experiment.js";
 import { budgetMs, EXPERIMENTS, findExperiment } from "./experiments/registry.js";

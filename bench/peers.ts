@@ -4,8 +4,8 @@
 import { mkdir, writeFile } from "node:fs/promises";
 import { parseArgs } from "node:util";
 import Table from "cli-table3";
-import { type Progress, startProgress } from "../packages/agent/src/cli/output/progress.js";
-import { drawSvg } from "../packages/agent/src/cli/simulate/chart.js";
+import { type Progress, startProgress } from "../src/agent/cli/output/progress.js";
+import { drawSvg } from "../src/agent/cli/simulate/chart.js";
 import { buildHosts, CONTENDERS, type Contender, versions } from "./peers/contenders.js";
 import {
   costCharts,

@@ -4,10 +4,10 @@
 
 import { generateKeyPairSync, randomBytes, sign, verify } from "node:crypto";
 import { parseArgs } from "node:util";
-import { DEFAULT_LIMITS } from "../packages/gossip/src/core/base/limits.js";
-import { firstRecord, wholeRecord } from "../packages/gossip/src/core/membership/own-member.js";
-import { Simulator } from "../packages/gossip/src/simulator/index.js";
-import { NativeCodec } from "../packages/gossip/src/wire/native-dialect.js";
+import { DEFAULT_LIMITS } from "../src/core/base/limits.js";
+import { firstRecord, wholeRecord } from "../src/core/membership/own-member.js";
+import { Simulator } from "../src/simulator/index.js";
+import { NativeCodec } from "../src/wire/native-dialect.js";
 import { describeMachine, markdownTable } from "./section.js";
 
 /** A signature and the key that it is checked by. */

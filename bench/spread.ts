@@ -10,7 +10,7 @@ import { markdownTable, writeSection } from "./section.js";
 import { type Cost, LOADS, type Spread, STEADY } from "./spread/loads.js";
 
 const ALGORITHM_FILE = fileURLToPath(new URL("../docs/ALGORITHM.md", import.meta.url));
-const TIMING_FILE = "packages/gossip/src/core/messages/topic-timing.ts";
+const TIMING_FILE = "src/core/messages/topic-timing.ts";
 /** Each threshold, and by what it is multiplied. */
 const FACTORS = [
   ["SMALL_BYTES", [1 / 8, 8]],

@@ -1,11 +1,11 @@
 // The JSON schemas of what the commands print with `--json`, by the file that each is in.
 
 import { type DescEnum, type DescField, type DescMessage, ScalarType } from "@bufbuild/protobuf";
-import { ANSWER_SHAPES } from "../packages/agent/src/cli/output/answer-shapes.js";
+import { ANSWER_SHAPES } from "../src/agent/cli/output/answer-shapes.js";
 import {
   GetHealthResponseSchema,
   ListMembersResponseSchema,
-} from "../packages/agent/src/gen/gossip/admin/v1/admin_pb.js";
+} from "../src/agent/gen/gossip/admin/v1/admin_pb.js";
 import { type JsonSchema, OWN_SCHEMAS } from "./own-schemas.js";
 
 const ANY: JsonSchema = {};

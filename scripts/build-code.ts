@@ -1,5 +1,5 @@
-// A part of `npm run build`: the code of both packages, beside the types that tsc writes.
+// A part of `npm run build`: the code of the package, beside the types that tsc writes.
 
-import { bundle, PACKAGES } from "./bundle.js";
+import { bundle } from "./bundle.js";
 
-await Promise.all(PACKAGES.map((folder) => bundle(folder, `${folder}/dist`)));
+await bundle("dist");

@@ -1,18 +1,14 @@
-// `npm run build:dashboard`, and a part of `npm run build`: bundles the page into packages/agent/dist/dashboard, but
+// `npm run build:dashboard`, and a part of `npm run build`: bundles the page into dist/dashboard, but
 // only when something that it is made of has changed. `--force` bundles anyway, `--clean` removes it.
 
 import { createHash } from "node:crypto";
 import { mkdirSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 
-const CONFIG = "packages/agent/src/dashboard/vite.config.ts";
-const OUT = "packages/agent/dist/dashboard";
+const CONFIG = "src/agent/dashboard/vite.config.ts";
+const OUT = "dist/dashboard";
 const STAMP = ".cache/dashboard-inputs";
-const INPUTS = [
-  "packages/agent/src/dashboard",
-  "packages/agent/src/gen/gossip/admin",
-  "package-lock.json",
-];
+const INPUTS = ["src/agent/dashboard", "src/agent/gen/gossip/admin", "package-lock.json"];
 
 /** A hash of all that the page is made of. */
 function hashInputs(): string {

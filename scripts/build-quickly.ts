@@ -1,28 +1,20 @@
 // What `npm run demo` builds with, into a folder of its own: code and dashboard by esbuild alone. It
 // checks no types and takes some seconds, where `npm run build` takes half a minute.
 
-import {
-  copyFileSync,
-  cpSync,
-  mkdirSync,
-  readFileSync,
-  rmSync,
-  symlinkSync,
-  writeFileSync,
-} from "node:fs";
+import { copyFileSync, cpSync, mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { readFile } from "node:fs/promises";
-import { basename, join, resolve } from "node:path";
+import { basename, join } from "node:path";
 import { build, type Plugin } from "esbuild";
 import {
   INJECTING_MODULES,
   withoutInjectedStyles,
-} from "../packages/agent/src/dashboard/injected-styles.js";
-import { bundle, PACKAGES } from "./bundle.js";
+} from "../src/agent/dashboard/injected-styles.js";
+import { bundle } from "./bundle.js";
 
 /** Laid out as the packages are: the code looks for the library, its version and the page from where it is. */
 const PLACE = ".cache/demo";
-const PAGE = join(PLACE, "packages/agent/dist/dashboard");
-const PAGE_SOURCE = "packages/agent/src/dashboard";
+const PAGE = join(PLACE, "dist/dashboard");
+const PAGE_SOURCE = "src/agent/dashboard";
 const TARGET = "es2022";
 
 const withoutInjected: Plugin = {
@@ -72,14 +64,6 @@ async function buildPage(): Promise<void> {
 }
 
 rmSync(PLACE, { recursive: true, force: true });
-for (const folder of PACKAGES) {
-  mkdirSync(join(PLACE, folder), { recursive: true });
-  copyFileSync(join(folder, "package.json"), join(PLACE, folder, "package.json"));
-}
-mkdirSync(join(PLACE, "node_modules"));
-// A junction, which Windows makes for anyone.
-symlinkSync(resolve(PLACE, "packages/gossip"), join(PLACE, "node_modules/gossip"), "junction");
-await Promise.all([
-  ...PACKAGES.map((folder) => bundle(folder, join(PLACE, folder, "dist"))),
-  buildPage(),
-]);
+mkdirSync(PLACE, { recursive: true });
+copyFileSync("package.json", join(PLACE, "package.json"));
+await Promise.all([bundle(join(PLACE, "dist")), buildPage()]);

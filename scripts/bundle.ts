@@ -5,24 +5,19 @@ import { readdirSync, readFileSync, rmSync } from "node:fs";
 import { basename, join, resolve } from "node:path";
 import { build, type Plugin, transform } from "esbuild";
 
-/** The folders of the packages. */
-export const PACKAGES = ["packages/gossip", "packages/agent"] as const;
-
-/** What is started or loaded by its path, and so is in no `exports`. */
-const PROGRAMS = {
-  "packages/gossip": [],
-  "packages/agent": [
-    "src/cli/main.ts",
-    "src/cli/simulate/run-worker.ts",
-    "src/admin/admin-servers.ts",
-  ],
-};
+/** The entry points of the agent. All but the first are started or loaded by their path. */
+const AGENT_ENTRIES = [
+  "src/agent/admin/index.ts",
+  "src/agent/cli/main.ts",
+  "src/agent/cli/simulate/run-worker.ts",
+  "src/agent/admin/admin-servers.ts",
+];
 
 /** The thread of `detector: "worker"`. */
 const WORKER = "peer/worker/worker-main";
 
-const LIBRARY = resolve("packages/gossip/src/index.ts");
-const LIBRARY_ENTRIES = new Set(entriesOf("packages/gossip").map((file) => resolve(file)));
+const LIBRARY = resolve("src/index.ts");
+const LIBRARY_ENTRIES = new Set(libraryEntries().map((file) => resolve(file)));
 
 /**
  * Drops the comments, since V8 keeps the text of all code in memory; the types and the source maps keep them. And each entry
@@ -44,17 +39,36 @@ const prepare: Plugin = {
   },
 };
 
-/** Writes the code of a package into `outdir`, and removes that of earlier builds. */
-export async function bundle(folder: (typeof PACKAGES)[number], outdir: string): Promise<void> {
+/** Writes the code of the package into `outdir`, and removes that of earlier builds. */
+export async function bundle(outdir: string): Promise<void> {
+  const outputs = await Promise.all([
+    bundleEntries(libraryEntries(), "src", outdir),
+    bundleEntries(AGENT_ENTRIES, "src/agent", outdir),
+    bundleWorker(outdir).then(() => []),
+  ]);
+  const written = new Set(outputs.flat().map((file) => join(file)));
+  for (const file of readdirSync(outdir, { recursive: true, encoding: "utf8" })) {
+    const isCode = /\.js(\.map)?$/.test(file) && !file.startsWith("dashboard");
+    if (isCode && !written.has(join(outdir, file))) rmSync(join(outdir, file));
+  }
+}
+
+async function bundleEntries(
+  entryPoints: string[],
+  outbase: string,
+  outdir: string,
+): Promise<string[]> {
   const { metafile } = await build({
-    entryPoints: entriesOf(folder),
-    outbase: join(folder, "src"),
+    entryPoints,
+    outbase,
     outdir,
     // As deep as `admin/` and `cli/`: their code finds files from where it is.
     chunkNames: "chunks/[name]-[hash]",
     bundle: true,
     splitting: true,
     packages: "external",
+    // Without the `paths` of tsconfig.json, the agent imports the library by name.
+    tsconfig: "tsconfig.base.json",
     format: "esm",
     platform: "node",
     target: "node20",
@@ -63,21 +77,16 @@ export async function bundle(folder: (typeof PACKAGES)[number], outdir: string):
     plugins: [prepare],
     logLevel: "warning",
   });
-  if (folder === "packages/gossip") await bundleWorker(folder, outdir);
-  const written = new Set(Object.keys(metafile.outputs).map((file) => join(file)));
-  for (const file of readdirSync(outdir, { recursive: true, encoding: "utf8" })) {
-    const isCode = /\.js(\.map)?$/.test(file) && !file.startsWith("dashboard");
-    if (isCode && !written.has(join(outdir, file))) rmSync(join(outdir, file));
-  }
+  return Object.keys(metafile.outputs);
 }
 
 /**
  * A thread shares no code with another, so it gets a file of its own with only what it runs. As CommonJS, which spares it
  * Node's loader of modules. Minified, since V8 keeps the text; the stack of a fault still names the methods.
  */
-async function bundleWorker(folder: string, outdir: string): Promise<void> {
+async function bundleWorker(outdir: string): Promise<void> {
   await build({
-    entryPoints: [join(folder, "src", `${WORKER}.ts`)],
+    entryPoints: [join("src", `${WORKER}.ts`)],
     outfile: join(outdir, `${WORKER}.cjs`),
     bundle: true,
     packages: "external",
@@ -92,13 +101,9 @@ async function bundleWorker(folder: string, outdir: string): Promise<void> {
   });
 }
 
-function entriesOf(folder: (typeof PACKAGES)[number]): string[] {
-  return [...exportedSources(folder), ...PROGRAMS[folder]].map((file) => join(folder, file));
-}
-
-function exportedSources(folder: string): string[] {
-  const manifest = JSON.parse(readFileSync(join(folder, "package.json"), "utf8"));
-  return Object.values<{ default?: string }>(manifest.exports).flatMap(
-    (target) => target.default?.replace(/dist(.*)js$/, "src$1ts") ?? [],
-  );
+function libraryEntries(): string[] {
+  const { exports } = JSON.parse(readFileSync("package.json", "utf8"));
+  return Object.values<{ default?: string }>(exports)
+    .flatMap((target) => target.default?.replace(/dist(.*)js$/, "src$1ts") ?? [])
+    .filter((file) => !file.includes("/admin/"));
 }

@@ -6,16 +6,16 @@ import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { createFileRegistry, fromBinary } from "@bufbuild/protobuf";
 import { FileDescriptorSetSchema } from "@bufbuild/protobuf/wkt";
-import { reflectedFile } from "../packages/agent/src/admin/reflected-file.js";
+import { reflectedFile } from "../src/agent/admin/reflected-file.js";
 
-const TEMPLATES = ["packages/agent/buf.gen.yaml", "test/buf.gen.yaml"];
+const TEMPLATES = ["buf.gen.yaml", "test/buf.gen.yaml"];
 /** What programs find in the output of the commands. */
-const SCHEMAS = "packages/agent/schemas";
-const FOLDERS = ["packages/agent/src/gen", "packages/gossip/src/gen", "test/gen", SCHEMAS];
+const SCHEMAS = "schemas";
+const FOLDERS = ["src/agent/gen", "src/gen", "test/gen", SCHEMAS];
 /** What peers serve: their own protocols, and the tools of gRPC. */
-const CONTRACTS = "packages/gossip/proto";
-const CONTRACTS_FILE = "packages/gossip/src/gen/contracts.ts";
-const VERSION_FILE = "packages/agent/src/gen/version.ts";
+const CONTRACTS = "proto";
+const CONTRACTS_FILE = "src/gen/contracts.ts";
+const VERSION_FILE = "src/agent/gen/version.ts";
 
 function buf(...argv: readonly string[]): Uint8Array {
   const run = spawnSync(join("node_modules", ".bin", "buf"), argv, {
@@ -29,7 +29,10 @@ function buf(...argv: readonly string[]): Uint8Array {
 /** The library tells of its contracts without the packages that could read them. */
 function contractsCode(): string {
   const options = ["--as-file-descriptor-set", "--exclude-source-info", "--output", "-#format=bin"];
-  const set = fromBinary(FileDescriptorSetSchema, buf("build", CONTRACTS, ...options));
+  const set = fromBinary(
+    FileDescriptorSetSchema,
+    buf("build", CONTRACTS, "--exclude-path", "proto/gossip/admin", ...options),
+  );
   const files = Array.from(createFileRegistry(set).files, reflectedFile);
   files.sort((a, b) => (a.name < b.name ? -1 : 1));
   return `// Made by \`npm run generate\` from ${CONTRACTS}; never edited by hand.
@@ -41,7 +44,7 @@ export const CONTRACTS = ${JSON.stringify(files, undefined, 2)};
 
 /** A bundle has no package.json to read the version from. */
 async function versionCode(): Promise<string> {
-  const { version } = JSON.parse(await readFile("packages/agent/package.json", "utf8"));
+  const { version } = JSON.parse(await readFile("package.json", "utf8"));
   return `// Made by \`npm run generate\` from package.json; never edited by hand.
 
 export const VERSION = "${version}";

@@ -6,10 +6,10 @@ import { cruise, type ICruiseResult } from "dependency-cruiser";
 import ts from "typescript";
 import { measureLibrary } from "../bench/install/library.js";
 import { importFigures } from "../bench/install/measure.js";
-import { plainTable } from "../packages/agent/src/cli/output/output.js";
+import { plainTable } from "../src/agent/cli/output/output.js";
 
 const ROOT = fileURLToPath(new URL("..", import.meta.url));
-const TREES = ["packages/gossip/src", "packages/agent/src"];
+const TREES = ["src", "src/agent"];
 const MOST_FILE_LINES = 450;
 const MOST_FUNCTION_LINES = 60;
 

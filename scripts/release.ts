@@ -8,7 +8,7 @@ const FOLDER = "release";
 
 await rm(FOLDER, { recursive: true, force: true });
 await mkdir(FOLDER);
-for (const place of ["packages/gossip", "packages/agent"]) {
+for (const place of [".", "packages/agent"]) {
   const { name, version } = JSON.parse(await readFile(`${place}/package.json`, "utf8")) as {
     readonly name: string;
     readonly version: string;

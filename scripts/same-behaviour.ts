@@ -15,7 +15,7 @@ const { values } = parseArgs({
 });
 
 const other = await buildRevision(values.with);
-const now = tracesOf(join(ROOT, "packages/agent/dist/cli/main.js"));
+const now = tracesOf(join(ROOT, "dist/cli/main.js"));
 const before = tracesOf(other.main);
 const what = `${values.runs} runs from seed ${values.seed}`;
 if (now === before) console.log(`the same: ${what} left the traces ${now}`);

@@ -31,7 +31,7 @@ function whyNoHistory(): string {
 
 async function testUpgrade(from: string): Promise<number> {
   const earlier = await buildRevision(from);
-  const present: Build = { name: "this", main: join(ROOT, "packages/agent/dist/cli/main.js") };
+  const present: Build = { name: "this", main: join(ROOT, "dist/cli/main.js") };
   const replacements = await upgrade([earlier, present, earlier]);
   for (const { agent, from: old, to, seconds, faults } of replacements) {
     const outcome = faults.length === 0 ? "nobody lost" : faults.join("; ");

@@ -3,7 +3,7 @@
 // printed. It fails where an unreached line has no explanation, and where an explanation no longer holds.
 
 import { readFileSync } from "node:fs";
-import type { FileCoverage } from "../packages/agent/src/cli/simulate/line-coverage.js";
+import type { FileCoverage } from "../src/agent/cli/simulate/line-coverage.js";
 import { type ExplainedLines, unexplained } from "../test/simulator/unreached-lines.js";
 
 const [file] = process.argv.slice(2);

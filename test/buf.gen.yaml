@@ -8,5 +8,5 @@ plugins:
       - target=ts
       - import_extension=js
 inputs:
-  - directory: packages/gossip/proto
-    exclude_paths: [packages/gossip/proto/grpc]
+  - directory: proto
+    exclude_paths: [proto/gossip/admin, proto/grpc]

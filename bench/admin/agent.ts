@@ -2,13 +2,13 @@
 // a crowd.
 
 import { monitorEventLoopDelay } from "node:perf_hooks";
-import { startAdmin } from "../../packages/agent/src/admin/start-admin.js";
-import { NativeBase } from "../../packages/gossip/src/core/membership/shared-members.js";
-import { realEnvironment } from "../../packages/gossip/src/peer/environment.js";
-import { resolveOptions } from "../../packages/gossip/src/peer/options/options.js";
-import { Peer } from "../../packages/gossip/src/peer/peer.js";
-import { LegacyRecordCache } from "../../packages/gossip/src/wire/legacy-record-cache.js";
-import { NativeCodec } from "../../packages/gossip/src/wire/native-dialect.js";
+import { startAdmin } from "../../src/agent/admin/start-admin.js";
+import { NativeBase } from "../../src/core/membership/shared-members.js";
+import { realEnvironment } from "../../src/peer/environment.js";
+import { resolveOptions } from "../../src/peer/options/options.js";
+import { Peer } from "../../src/peer/peer.js";
+import { LegacyRecordCache } from "../../src/wire/legacy-record-cache.js";
+import { NativeCodec } from "../../src/wire/native-dialect.js";
 import { Crowd } from "./crowd.js";
 import type { AgentMessage, AgentOrder } from "./messages.js";
 

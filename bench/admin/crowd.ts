@@ -2,22 +2,18 @@
 // changes all the time. It is no network: the peer's own work, and its admin service's, is what is
 // measured.
 
-import { RejectionCounter } from "../../packages/gossip/src/core/base/rejection.js";
-import type { Frame } from "../../packages/gossip/src/core/links/frames.js";
-import type { MemberRecord } from "../../packages/gossip/src/core/membership/member-record.js";
-import {
-  firstRecord,
-  wholeRecord,
-  writeInfo,
-} from "../../packages/gossip/src/core/membership/own-member.js";
+import { RejectionCounter } from "../../src/core/base/rejection.js";
+import type { Frame } from "../../src/core/links/frames.js";
+import type { MemberRecord } from "../../src/core/membership/member-record.js";
+import { firstRecord, wholeRecord, writeInfo } from "../../src/core/membership/own-member.js";
 import type {
   Link,
   LinkListener,
   LinkRequest,
   ListenOptions,
   Transport,
-} from "../../packages/gossip/src/transport/transport.js";
-import type { NativeCodec } from "../../packages/gossip/src/wire/native-dialect.js";
+} from "../../src/transport/transport.js";
+import type { NativeCodec } from "../../src/wire/native-dialect.js";
 import { olderHello } from "../../test/support/older-hello.js";
 
 const GENERATION = 1_000_000;

@@ -1,16 +1,16 @@
 // What one more member takes in a peer's memory: the heap of peers that list many, less that of peers
 // that list few, per member. Without a network, so that nothing else is in it.
 
-import { DEFAULT_LIMITS } from "../../packages/gossip/src/core/base/limits.js";
-import type { PeerRecord } from "../../packages/gossip/src/core/base/record.js";
-import { RejectionCounter } from "../../packages/gossip/src/core/base/rejection.js";
-import { DEFAULT_TIMING } from "../../packages/gossip/src/core/base/shared-timing.js";
-import { Core } from "../../packages/gossip/src/core/legacy/legacy-core.js";
-import type { MemberRecord } from "../../packages/gossip/src/core/membership/member-record.js";
-import { firstRecord, wholeRecord } from "../../packages/gossip/src/core/membership/own-member.js";
-import { Node } from "../../packages/gossip/src/core/node.js";
-import { LegacyRecordCache } from "../../packages/gossip/src/wire/legacy-record-cache.js";
-import { NativeCodec } from "../../packages/gossip/src/wire/native-dialect.js";
+import { DEFAULT_LIMITS } from "../../src/core/base/limits.js";
+import type { PeerRecord } from "../../src/core/base/record.js";
+import { RejectionCounter } from "../../src/core/base/rejection.js";
+import { DEFAULT_TIMING } from "../../src/core/base/shared-timing.js";
+import { Core } from "../../src/core/legacy/legacy-core.js";
+import type { MemberRecord } from "../../src/core/membership/member-record.js";
+import { firstRecord, wholeRecord } from "../../src/core/membership/own-member.js";
+import { Node } from "../../src/core/node.js";
+import { LegacyRecordCache } from "../../src/wire/legacy-record-cache.js";
+import { NativeCodec } from "../../src/wire/native-dialect.js";
 import { olderHello } from "../../test/support/older-hello.js";
 import type { Figures, Rule } from "./messages.js";
 

@@ -2,16 +2,11 @@
 // opened to it, sends lone frames on them, and takes in those that come.
 
 import { setTimeout } from "node:timers/promises";
-import { DEFAULT_LIMITS } from "../../packages/gossip/src/core/base/limits.js";
-import type { RejectionCounter } from "../../packages/gossip/src/core/base/rejection.js";
-import type { Frame } from "../../packages/gossip/src/core/links/frames.js";
-import type {
-  Link,
-  LinkListener,
-  LinkService,
-  Transport,
-} from "../../packages/gossip/src/transport/transport.js";
-import { LINK_METHOD, NativeCodec } from "../../packages/gossip/src/wire/native-dialect.js";
+import { DEFAULT_LIMITS } from "../../src/core/base/limits.js";
+import type { RejectionCounter } from "../../src/core/base/rejection.js";
+import type { Frame } from "../../src/core/links/frames.js";
+import type { Link, LinkListener, LinkService, Transport } from "../../src/transport/transport.js";
+import { LINK_METHOD, NativeCodec } from "../../src/wire/native-dialect.js";
 
 const TIMEOUT_MS = 10_000;
 /** The most frequent frame of peers: some 40 bytes with its gRPC header. */

@@ -2,18 +2,18 @@
 // or is called, over the gRPC transport that peers use.
 
 import { setTimeout } from "node:timers/promises";
-import { DEFAULT_LIMITS } from "../../packages/gossip/src/core/base/limits.js";
-import type { PeerRecord } from "../../packages/gossip/src/core/base/record.js";
-import { RejectionCounter } from "../../packages/gossip/src/core/base/rejection.js";
-import { MemberBase } from "../../packages/gossip/src/core/legacy/shared-peers.js";
-import { type Environment, realEnvironment } from "../../packages/gossip/src/peer/environment.js";
-import { resolveOptions } from "../../packages/gossip/src/peer/options/options.js";
-import { Peer } from "../../packages/gossip/src/peer/peer.js";
-import { GrpcTransport } from "../../packages/gossip/src/transport/grpc.js";
-import type { CallHandler, ListenOptions } from "../../packages/gossip/src/transport/transport.js";
-import { PING_METHOD, SHARE_DATA_METHOD } from "../../packages/gossip/src/wire/legacy-dialect.js";
-import { LegacyRecordCache } from "../../packages/gossip/src/wire/legacy-record-cache.js";
-import { NativeCodec } from "../../packages/gossip/src/wire/native-dialect.js";
+import { DEFAULT_LIMITS } from "../../src/core/base/limits.js";
+import type { PeerRecord } from "../../src/core/base/record.js";
+import { RejectionCounter } from "../../src/core/base/rejection.js";
+import { MemberBase } from "../../src/core/legacy/shared-peers.js";
+import { type Environment, realEnvironment } from "../../src/peer/environment.js";
+import { resolveOptions } from "../../src/peer/options/options.js";
+import { Peer } from "../../src/peer/peer.js";
+import { GrpcTransport } from "../../src/transport/grpc.js";
+import type { CallHandler, ListenOptions } from "../../src/transport/transport.js";
+import { PING_METHOD, SHARE_DATA_METHOD } from "../../src/wire/legacy-dialect.js";
+import { LegacyRecordCache } from "../../src/wire/legacy-record-cache.js";
+import { NativeCodec } from "../../src/wire/native-dialect.js";
 import { LinkSide } from "./link-side.js";
 import type { Load, WorkerAnswer, WorkerRequest } from "./messages.js";
 

@@ -1,11 +1,11 @@
 // The list of what one has: for each member a hash of who it is and one of its record, 16 bytes. The
 // other side answers with what is newer there, and asks for what is newer here.
 
-import { hashText } from "../../packages/gossip/src/core/base/fingerprint.js";
-import type { MemberRecord } from "../../packages/gossip/src/core/membership/member-record.js";
-import type { MembershipTable } from "../../packages/gossip/src/core/membership/membership-table.js";
-import { mergeRecords } from "../../packages/gossip/src/core/membership/merge.js";
-import { hashOf } from "../../packages/gossip/src/core/membership/record-hash.js";
+import { hashText } from "../../src/core/base/fingerprint.js";
+import type { MemberRecord } from "../../src/core/membership/member-record.js";
+import type { MembershipTable } from "../../src/core/membership/membership-table.js";
+import { mergeRecords } from "../../src/core/membership/merge.js";
+import { hashOf } from "../../src/core/membership/record-hash.js";
 import type { Way } from "./lists.js";
 
 const WORDS = 4;

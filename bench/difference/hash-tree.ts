@@ -1,11 +1,11 @@
 // A tree of hashes, 16 children to a node, over the hash of who a member is. Each level where nodes
 // differ is asked for in turn; at the leaves the hashes of their records are.
 
-import { hashText } from "../../packages/gossip/src/core/base/fingerprint.js";
-import type { MemberRecord } from "../../packages/gossip/src/core/membership/member-record.js";
-import type { MembershipTable } from "../../packages/gossip/src/core/membership/membership-table.js";
-import { mergeRecords } from "../../packages/gossip/src/core/membership/merge.js";
-import { hashOf } from "../../packages/gossip/src/core/membership/record-hash.js";
+import { hashText } from "../../src/core/base/fingerprint.js";
+import type { MemberRecord } from "../../src/core/membership/member-record.js";
+import type { MembershipTable } from "../../src/core/membership/membership-table.js";
+import { mergeRecords } from "../../src/core/membership/merge.js";
+import { hashOf } from "../../src/core/membership/record-hash.js";
 import type { Way } from "./lists.js";
 
 const CHILDREN = 16;

@@ -1,11 +1,11 @@
 // Two lists that differ in so many records, and the wire between those that hold them.
 
-import { DEFAULT_LIMITS } from "../../packages/gossip/src/core/base/limits.js";
-import { RejectionCounter } from "../../packages/gossip/src/core/base/rejection.js";
-import type { Frame } from "../../packages/gossip/src/core/links/frames.js";
-import type { MemberRecord } from "../../packages/gossip/src/core/membership/member-record.js";
-import { NativeBase } from "../../packages/gossip/src/core/membership/shared-members.js";
-import { NativeCodec } from "../../packages/gossip/src/wire/native-dialect.js";
+import { DEFAULT_LIMITS } from "../../src/core/base/limits.js";
+import { RejectionCounter } from "../../src/core/base/rejection.js";
+import type { Frame } from "../../src/core/links/frames.js";
+import type { MemberRecord } from "../../src/core/membership/member-record.js";
+import { NativeBase } from "../../src/core/membership/shared-members.js";
+import { NativeCodec } from "../../src/wire/native-dialect.js";
 import { ExchangeSide } from "../../test/support/exchange-pair.js";
 import { addressOf, nativeRecord } from "../../test/support/native-records.js";
 import { seededRandom } from "../../test/support/seeded-random.js";

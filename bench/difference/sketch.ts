@@ -1,4 +1,4 @@
-// The rateless sketch, as in packages/gossip/src/core/replication/exchanges.ts.
+// The rateless sketch, as in src/core/replication/exchanges.ts.
 
 import { ExchangePair } from "../../test/support/exchange-pair.js";
 import type { Way } from "./lists.js";

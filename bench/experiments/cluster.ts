@@ -1,11 +1,11 @@
 // A simulated cluster under an experiment: it is run within a budget, and its numbers are taken.
 
-import { randomIndex } from "../../packages/gossip/src/core/base/random.js";
-import type { RecordChange } from "../../packages/gossip/src/core/legacy/legacy-table.js";
-import { forkRandom } from "../../packages/gossip/src/simulator/random.js";
-import type { SimPeer } from "../../packages/gossip/src/simulator/sim-peer.js";
-import { Simulator } from "../../packages/gossip/src/simulator/simulator.js";
-import type { SimulatorOptions } from "../../packages/gossip/src/simulator/simulator-options.js";
+import { randomIndex } from "../../src/core/base/random.js";
+import type { RecordChange } from "../../src/core/legacy/legacy-table.js";
+import { forkRandom } from "../../src/simulator/random.js";
+import type { SimPeer } from "../../src/simulator/sim-peer.js";
+import { Simulator } from "../../src/simulator/simulator.js";
+import type { SimulatorOptions } from "../../src/simulator/simulator-options.js";
 import type { Budget } from "./budget.js";
 import type { RunNumbers } from "./experiment.js";
 

@@ -1,7 +1,7 @@
 // What an experiment is: a named scenario with its parameters, the published figures it stands
 // beside, the goals, a budget, and the rows and charts that come of it.
 
-import type { Chart } from "../../packages/agent/src/cli/simulate/chart.js";
+import type { Chart } from "../../src/agent/cli/simulate/chart.js";
 import type { Budget } from "./budget.js";
 
 /** How much of an experiment is run: a stated random part, a tenth, or all of it. */

@@ -1,15 +1,15 @@
 // A cluster at rest: what a peer sends in a period, and what it costs two peers to find out that ten
 // records changed.
 
-import { DEFAULT_LIMITS } from "../../packages/gossip/src/core/base/limits.js";
-import { startGeneration } from "../../packages/gossip/src/core/base/own-record.js";
-import { DEFAULT_TIMING } from "../../packages/gossip/src/core/base/shared-timing.js";
-import type { SentRecord } from "../../packages/gossip/src/core/membership/member-record.js";
-import { firstRecord, wholeRecord } from "../../packages/gossip/src/core/membership/own-member.js";
-import { NativeBase } from "../../packages/gossip/src/core/membership/shared-members.js";
-import { EPOCH_MS } from "../../packages/gossip/src/simulator/sim-peer.js";
-import { Simulator } from "../../packages/gossip/src/simulator/simulator.js";
-import { NativeCodec } from "../../packages/gossip/src/wire/native-dialect.js";
+import { DEFAULT_LIMITS } from "../../src/core/base/limits.js";
+import { startGeneration } from "../../src/core/base/own-record.js";
+import { DEFAULT_TIMING } from "../../src/core/base/shared-timing.js";
+import type { SentRecord } from "../../src/core/membership/member-record.js";
+import { firstRecord, wholeRecord } from "../../src/core/membership/own-member.js";
+import { NativeBase } from "../../src/core/membership/shared-members.js";
+import { EPOCH_MS } from "../../src/simulator/sim-peer.js";
+import { Simulator } from "../../src/simulator/simulator.js";
+import { NativeCodec } from "../../src/wire/native-dialect.js";
 import type { Budget } from "./budget.js";
 import { Cluster } from "./cluster.js";
 import type {

@@ -1,6 +1,6 @@
 // Lifeguard's threshold grid: members that are in trouble once, and how soon it is noticed.
 
-import type { Chart } from "../../packages/agent/src/cli/simulate/chart.js";
+import type { Chart } from "../../src/agent/cli/simulate/chart.js";
 import type { Budget } from "./budget.js";
 import { Removals } from "./cluster.js";
 import type {

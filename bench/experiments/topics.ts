@@ -1,6 +1,6 @@
 // Messages to everyone: how soon they arrive, how many copies that takes, and what loss, a split or a crash does.
 
-import type { Chart } from "../../packages/agent/src/cli/simulate/chart.js";
+import type { Chart } from "../../src/agent/cli/simulate/chart.js";
 import { Audience, ONE_WAY_MS, restingCluster } from "./audience.js";
 import type { Budget } from "./budget.js";
 import type {

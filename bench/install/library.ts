@@ -11,7 +11,7 @@ export async function measureLibrary(): Promise<InstallFigures> {
   const folder = await mkdtemp(join(tmpdir(), "gossip-packed-"));
   try {
     const argv = ["pack", "--json", "--pack-destination", folder];
-    const { status, stdout, stderr } = await npm(argv, { cwd: "packages/gossip" });
+    const { status, stdout, stderr } = await npm(argv, { cwd: "." });
     if (status !== 0) throw new Error(`npm pack failed: ${stderr}`);
     const [{ filename }] = JSON.parse(stdout);
     return await measureInstall({ spec: join(folder, filename), module: "gossip" });

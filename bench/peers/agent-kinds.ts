@@ -4,7 +4,7 @@
 import { fileURLToPath } from "node:url";
 import type { AgentKind, Told } from "./agents.js";
 
-const GOSSIP = fileURLToPath(new URL("../../packages/agent/dist/cli/main.js", import.meta.url));
+const GOSSIP = fileURLToPath(new URL("../../dist/cli/main.js", import.meta.url));
 /** From an agent's port to that of its admin service. */
 export const ADMIN_OFFSET = 1_000;
 const UPDATED_KEY = "updated";

@@ -11,11 +11,11 @@ import {
 } from "node:http2";
 import type { AddressInfo } from "node:net";
 import { setTimeout } from "node:timers/promises";
-import { DEFAULT_LIMITS } from "../../packages/gossip/src/core/base/limits.js";
-import { RejectionCounter } from "../../packages/gossip/src/core/base/rejection.js";
-import type { Frame } from "../../packages/gossip/src/core/links/frames.js";
-import { GrpcTransport } from "../../packages/gossip/src/transport/grpc.js";
-import { LINK_METHOD, NativeCodec } from "../../packages/gossip/src/wire/native-dialect.js";
+import { DEFAULT_LIMITS } from "../../src/core/base/limits.js";
+import { RejectionCounter } from "../../src/core/base/rejection.js";
+import type { Frame } from "../../src/core/links/frames.js";
+import { GrpcTransport } from "../../src/transport/grpc.js";
+import { LINK_METHOD, NativeCodec } from "../../src/wire/native-dialect.js";
 import type { Carrier, FloorAnswer, FloorRequest } from "./floor-messages.js";
 
 const TIMEOUT_MS = 10_000;

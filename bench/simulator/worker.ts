@@ -1,6 +1,6 @@
 // Simulates one cluster in a process of its own, so that its peak of memory is its own.
 
-import { Simulator } from "../../packages/gossip/src/simulator/simulator.js";
+import { Simulator } from "../../src/simulator/simulator.js";
 import type { SimulatorCost, SimulatorLoad } from "./messages.js";
 
 const SEED = 1;

@@ -1,8 +1,8 @@
 // Bundled by `bench/spread.ts` with the variants of the thresholds: puts loads on simulated clusters, and prints
 // what they cost as JSON. Argument: how many variants there are.
 
-import type { SimPeer } from "../../packages/gossip/src/simulator/sim-peer.js";
 import { USE_MUTANT, type UseMutant } from "../../scripts/mutants/bundle.js";
+import type { SimPeer } from "../../src/simulator/sim-peer.js";
 import { Audience } from "../experiments/audience.js";
 import { Budget } from "../experiments/budget.js";
 import { quantile } from "../experiments/statistics.js";

@@ -1,14 +1,10 @@
 // The tables of docs/CLI.md, from the command tree: flags, settings and exit codes.
 
 import type { Command, Option } from "commander";
-import { clientCommand } from "../../packages/agent/src/cli/admin-client.js";
-import {
-  SETTING_KEYS,
-  settingOf,
-  variableOf,
-} from "../../packages/agent/src/cli/agent/agent-settings.js";
-import { EXIT_MEANINGS } from "../../packages/agent/src/cli/exit-codes.js";
-import { program } from "../../packages/agent/src/cli/program.js";
+import { clientCommand } from "../../src/agent/cli/admin-client.js";
+import { SETTING_KEYS, settingOf, variableOf } from "../../src/agent/cli/agent/agent-settings.js";
+import { EXIT_MEANINGS } from "../../src/agent/cli/exit-codes.js";
+import { program } from "../../src/agent/cli/program.js";
 import { code, type Sections, table } from "./sections.js";
 
 const CLIENT = clientCommand("client");

@@ -4,7 +4,7 @@ import {
   EVENT_LOOP_DELAY,
   HISTOGRAM_DEFINITIONS,
   METRIC_DEFINITIONS,
-} from "../../packages/gossip/src/metrics/definitions.js";
+} from "../../src/metrics/definitions.js";
 import { code, type Sections, table } from "./sections.js";
 
 export function metricSections(): Sections {

@@ -1,28 +1,28 @@
 // The tables of options and limits, from their doc comments and their defaults.
 
 import { DEFAULT_LIMITS } from "gossip";
-import { DEFAULT_ADMIN_LIMITS } from "../../packages/agent/src/admin/limits.js";
-import { resolveOptions } from "../../packages/gossip/src/peer/options/options.js";
+import { DEFAULT_ADMIN_LIMITS } from "../../src/agent/admin/limits.js";
+import { resolveOptions } from "../../src/peer/options/options.js";
 import { docComments } from "./doc-comments.js";
 import { code, type Sections, table } from "./sections.js";
 
 type Comments = Iterable<readonly [name: string, comment: string]>;
 type Defaults = Readonly<Record<string, number>>;
 
-const PEER_OPTIONS = docComments("packages/gossip/src/peer/options/options.ts", "PeerOptions");
+const PEER_OPTIONS = docComments("src/peer/options/options.ts", "PeerOptions");
 const DEFAULT = / Default (2\^)?(\d+(?:,\d{3})*)( MiB)?(\.)?/;
 const RANGE = / From ([\d,]+ to [\d,]+)\./;
 
 export function optionSections(): Sections {
   return {
     PeerOptions: optionTable(PEER_OPTIONS),
-    AdminOptions: optionTable(docComments("packages/agent/src/admin/options.ts", "AdminOptions")),
+    AdminOptions: optionTable(docComments("src/agent/admin/options.ts", "AdminOptions")),
   };
 }
 
 export function limitSections(): Sections {
-  const limits = docComments("packages/gossip/src/core/base/limits.ts", "Limits");
-  const admin = docComments("packages/agent/src/admin/limits.ts", "AdminLimits");
+  const limits = docComments("src/core/base/limits.ts", "Limits");
+  const admin = docComments("src/agent/admin/limits.ts", "AdminLimits");
   return {
     Limits: table(["limit", "default", "meaning"], rowsOf(limits, { ...DEFAULT_LIMITS })),
     AdminLimits: table(

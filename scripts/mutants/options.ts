@@ -1,7 +1,7 @@
 // The command line of `npm run mutants`.
 
 import { parseArgs } from "node:util";
-import { parseSeed } from "../../packages/agent/src/cli/simulate/simulate-flags.js";
+import { parseSeed } from "../../src/agent/cli/simulate/simulate-flags.js";
 import type { Judge } from "./measure.js";
 
 export const USAGE = `npm run mutants -- [--only NAME]... [--area NAME]... [--touched REVISION]

@@ -9,7 +9,7 @@ import type { Logger } from "@stryker-mutator/api/logging";
 import { Instrumenter } from "@stryker-mutator/instrumenter";
 import type { Patch } from "./patch.js";
 
-const FOLDERS = ["packages/gossip/src/core", "packages/gossip/src/wire"];
+const FOLDERS = ["src/core", "src/wire"];
 
 /** A mutant of StrykerJS. */
 export interface SampledMutant extends Patch {

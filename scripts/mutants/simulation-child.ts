@@ -3,7 +3,7 @@
 
 import { createInterface } from "node:readline";
 import { isMainThread, parentPort, Worker } from "node:worker_threads";
-import { runRandom } from "../../packages/gossip/src/simulator/random-run.js";
+import { runRandom } from "../../src/simulator/random-run.js";
 import { USE_MUTANT, type UseMutant } from "./bundle.js";
 import { EXPERIMENTS } from "./experiments/all.js";
 import { Reach } from "./reach.js";

@@ -58,7 +58,7 @@ function configOf(sample: readonly SampledMutant[], plugin: string): unknown {
     timeoutMS: TIMEOUT_MS,
     reporters: ["json", "progress-append-only"],
     jsonReporter: { fileName: REPORT },
-    ignorePatterns: ["packages/*/dist", ".cache", "docs/images"],
+    ignorePatterns: ["dist", ".cache", "docs/images"],
     tempDirName: ".stryker-tmp",
     allowConsoleColors: false,
   };

@@ -12,11 +12,11 @@ import { registerGossipResolver } from "gossip/grpc";
 import { healthHandler } from "gossip/http";
 import { firstValueFrom, type Observable } from "rxjs";
 import { expect, onTestFinished, test } from "vitest";
-import { Health } from "../../packages/agent/src/gen/grpc/health/v1/health_pb.js";
+import { Health } from "../../src/agent/gen/grpc/health/v1/health_pb.js";
 import { eventually } from "../support/eventually.js";
 import { startCluster, startPeer } from "../support/peers.js";
 
-const PROTO = new URL("../../packages/gossip/proto/grpc/health/v1/health.proto", import.meta.url);
+const PROTO = new URL("../../proto/grpc/health/v1/health.proto", import.meta.url);
 
 async function portOf(server: Server): Promise<number> {
   onTestFinished(() => void server.close());

@@ -10,7 +10,7 @@ import { healthHandler, readinessOf } from "gossip/http";
 import { expect, onTestFinished, test } from "vitest";
 import { startCluster, startPeer } from "../support/peers.js";
 
-const PACKAGE = fileURLToPath(new URL("../../packages/gossip", import.meta.url));
+const PACKAGE = fileURLToPath(new URL("../..", import.meta.url));
 
 async function serve(handler: ReturnType<typeof healthHandler>): Promise<string> {
   const server = createServer((request, response) => handler(request, response)).listen(0);

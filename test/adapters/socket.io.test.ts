@@ -8,7 +8,7 @@ import { createAdapter } from "gossip/socket.io";
 import { Server, type Socket } from "socket.io";
 import { type Socket as ClientSocket, io as connect } from "socket.io-client";
 import { beforeEach, expect, onTestFinished, test } from "vitest";
-import { piecesOf } from "../../packages/gossip/src/adapters/pieces.js";
+import { piecesOf } from "../../src/adapters/pieces.js";
 import { eventually } from "../support/eventually.js";
 import { startCluster, startPeer } from "../support/peers.js";
 

@@ -8,9 +8,9 @@ import {
   Http2SessionManager,
 } from "@connectrpc/connect-node";
 import type { Peer } from "gossip";
-import { type Admin, type AdminOptions, startAdmin } from "gossip-agent";
+import { type Admin, type AdminOptions, startAdmin } from "gossip/admin";
 import { onTestFinished } from "vitest";
-import { AdminService } from "../../packages/agent/src/gen/gossip/admin/v1/admin_pb.js";
+import { AdminService } from "../../src/agent/gen/gossip/admin/v1/admin_pb.js";
 import { startPeer, type TestPeerOptions } from "../support/peers.js";
 
 /** A peer with its admin service; both end with the test. */

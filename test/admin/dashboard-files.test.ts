@@ -5,7 +5,7 @@ import { createServer, type IncomingMessage, request } from "node:http";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
-import { DashboardFiles } from "../../packages/agent/src/admin/dashboard-files.js";
+import { DashboardFiles } from "../../src/agent/admin/dashboard-files.js";
 import { startAgent } from "./clients.js";
 
 test("the page is served with its type, to be asked for anew, and with a strict policy", async () => {

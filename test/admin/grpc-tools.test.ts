@@ -26,7 +26,7 @@ import {
   ServerReflectionRequestSchema,
   type ServerReflectionResponse,
   ServerReflectionResponseSchema,
-} from "../../packages/agent/src/gen/grpc/reflection/v1/reflection_pb.js";
+} from "../../src/agent/gen/grpc/reflection/v1/reflection_pb.js";
 import { eventually } from "../support/eventually.js";
 import { startPeer, type TestPeerOptions } from "../support/peers.js";
 import { serve } from "./clients.js";

@@ -2,7 +2,7 @@
 
 import { request } from "node:http";
 import { connect as connectHttp2 } from "node:http2";
-import type { Admin } from "gossip-agent";
+import type { Admin } from "gossip/admin";
 import { expect, onTestFinished, test } from "vitest";
 import { startAgent } from "./clients.js";
 

@@ -4,13 +4,13 @@ import { PassThrough } from "node:stream";
 import type { MessageInitShape } from "@bufbuild/protobuf";
 import { Code } from "@connectrpc/connect";
 import type { Peer } from "gossip";
-import type { Admin } from "gossip-agent";
+import type { Admin } from "gossip/admin";
 import { describe, expect, onTestFinished, test } from "vitest";
-import { sentValue, valueMessage } from "../../packages/agent/src/admin/values.js";
+import { sentValue, valueMessage } from "../../src/agent/admin/values.js";
 import type {
   HandleRequestSchema,
   HandleResponse,
-} from "../../packages/agent/src/gen/gossip/admin/v1/admin_pb.js";
+} from "../../src/agent/gen/gossip/admin/v1/admin_pb.js";
 import { eventually } from "../support/eventually.js";
 import { startCluster } from "../support/peers.js";
 import { clientOf, serve, startAgent } from "./clients.js";

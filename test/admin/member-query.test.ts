@@ -3,9 +3,9 @@
 import { create } from "@bufbuild/protobuf";
 import fc from "fast-check";
 import { expect, test } from "vitest";
-import { inParts } from "../../packages/agent/src/admin/member-parts.js";
-import { pickedBy } from "../../packages/agent/src/admin/member-query.js";
-import { ListMembersRequestSchema } from "../../packages/agent/src/gen/gossip/admin/v1/admin_pb.js";
+import { inParts } from "../../src/agent/admin/member-parts.js";
+import { pickedBy } from "../../src/agent/admin/member-query.js";
+import { ListMembersRequestSchema } from "../../src/agent/gen/gossip/admin/v1/admin_pb.js";
 import { memberDetail } from "../support/member-detail.js";
 
 const SELF = "10.0.0.50:7946";

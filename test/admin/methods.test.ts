@@ -7,7 +7,7 @@ import {
   EventType,
   MemberStatus,
   type SubscribeResponse,
-} from "../../packages/agent/src/gen/gossip/admin/v1/admin_pb.js";
+} from "../../src/agent/gen/gossip/admin/v1/admin_pb.js";
 import { eventually } from "../support/eventually.js";
 import { startCluster } from "../support/peers.js";
 import { clientOf, firstOf, PROTOCOLS, serve, startAgent } from "./clients.js";

@@ -1,6 +1,6 @@
 // What can be read with curl: JSON by GET and by POST, streams as lines of JSON and as events.
 
-import type { Admin } from "gossip-agent";
+import type { Admin } from "gossip/admin";
 import { describe, expect, onTestFinished, test } from "vitest";
 import { eventually } from "../support/eventually.js";
 import { startCluster } from "../support/peers.js";

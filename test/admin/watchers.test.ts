@@ -6,12 +6,12 @@ import { get, type IncomingMessage } from "node:http";
 import { setImmediate as nextTurn } from "node:timers/promises";
 import { Code, ConnectError } from "@connectrpc/connect";
 import type { Peer } from "gossip";
-import type { Admin } from "gossip-agent";
+import type { Admin } from "gossip/admin";
 import { expect, onTestFinished, test } from "vitest";
 import {
   EventType,
   type WatchMembersResponse,
-} from "../../packages/agent/src/gen/gossip/admin/v1/admin_pb.js";
+} from "../../src/agent/gen/gossip/admin/v1/admin_pb.js";
 import { eventually } from "../support/eventually.js";
 import { clientOf, firstOf, rename, startAgent } from "./clients.js";
 

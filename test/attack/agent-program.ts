@@ -9,7 +9,7 @@ import { build } from "esbuild";
 /** Builds `agent.ts` within a checkout, where it finds the packages of that checkout, and gives its path. */
 export async function buildAgent(checkout: string): Promise<string> {
   const outfile = join(checkout, ".cache", "attack", "agent.mjs");
-  const isOnePackage = !existsSync(join(checkout, "packages"));
+  const hasTwoPackages = existsSync(join(checkout, "packages/gossip"));
   await build({
     entryPoints: [fileURLToPath(new URL("agent.ts", import.meta.url))],
     outfile,
@@ -17,7 +17,7 @@ export async function buildAgent(checkout: string): Promise<string> {
     format: "esm",
     platform: "node",
     external: ["gossip", "gossip-agent"],
-    alias: isOnePackage ? { "gossip-agent": "gossip/admin" } : {},
+    alias: hasTwoPackages ? { "gossip/admin": "gossip-agent" } : {},
   });
   return outfile;
 }

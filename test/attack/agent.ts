@@ -3,7 +3,7 @@
 
 import { monitorEventLoopDelay } from "node:perf_hooks";
 import { Peer } from "gossip";
-import { startAdmin } from "gossip-agent";
+import { startAdmin } from "gossip/admin";
 import type { AgentReport, AgentRequest } from "./messages.js";
 
 const [count = "1", seed] = process.argv.slice(2);

@@ -1,12 +1,12 @@
 // A link as any member opens one, by a process that is none: it answers probes, and says what it likes.
 
 import { type ClientHttp2Session, type ClientHttp2Stream, connect } from "node:http2";
-import { DEFAULT_LIMITS } from "../../packages/gossip/src/core/base/limits.js";
-import { RejectionCounter } from "../../packages/gossip/src/core/base/rejection.js";
-import type { Frame, Hello } from "../../packages/gossip/src/core/links/frames.js";
-import type { MemberRecord } from "../../packages/gossip/src/core/membership/member-record.js";
-import { wholeRecord } from "../../packages/gossip/src/core/membership/own-member.js";
-import { LINK_METHOD, NativeCodec } from "../../packages/gossip/src/wire/native-dialect.js";
+import { DEFAULT_LIMITS } from "../../src/core/base/limits.js";
+import { RejectionCounter } from "../../src/core/base/rejection.js";
+import type { Frame, Hello } from "../../src/core/links/frames.js";
+import type { MemberRecord } from "../../src/core/membership/member-record.js";
+import { wholeRecord } from "../../src/core/membership/own-member.js";
+import { LINK_METHOD, NativeCodec } from "../../src/wire/native-dialect.js";
 import { framed } from "../transport/http2-caller.js";
 
 const YEAR_2024_MS = Date.UTC(2024, 0, 1);

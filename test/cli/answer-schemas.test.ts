@@ -10,12 +10,9 @@ import {
 import { Ajv2020 } from "ajv/dist/2020.js";
 import fc from "fast-check";
 import { expect, test } from "vitest";
-import {
-  ANSWER_SHAPES,
-  type AnswerShape,
-} from "../../packages/agent/src/cli/output/answer-shapes.js";
-import { plainJson } from "../../packages/agent/src/cli/output/plain-json.js";
 import { answerSchemas } from "../../scripts/answer-schemas.js";
+import { ANSWER_SHAPES, type AnswerShape } from "../../src/agent/cli/output/answer-shapes.js";
+import { plainJson } from "../../src/agent/cli/output/plain-json.js";
 import { gossip } from "../support/command.js";
 import { printedJson } from "../support/printed-json.js";
 

@@ -19,7 +19,7 @@ import {
   type SetInfoRequest,
   type WatchEventsRequest,
   type WatchMembersRequest,
-} from "../../packages/agent/src/gen/gossip/admin/v1/admin_pb.js";
+} from "../../src/agent/gen/gossip/admin/v1/admin_pb.js";
 import { gossip, startGossip } from "../support/command.js";
 import { testFolder } from "../support/folder.js";
 import { type ScriptedAdmin, serveAdmin } from "../support/scripted-admin.js";

@@ -8,7 +8,7 @@ import { fileURLToPath } from "node:url";
 import { describe, expect, test } from "vitest";
 import { gossip } from "../support/command.js";
 
-const MAIN = fileURLToPath(new URL("../../packages/agent/dist/cli/main.js", import.meta.url));
+const MAIN = fileURLToPath(new URL("../../dist/cli/main.js", import.meta.url));
 
 /** What is offered after these words. */
 async function offered(...words: string[]): Promise<string[]> {

@@ -5,7 +5,7 @@ import { fork } from "node:child_process";
 import cluster from "node:cluster";
 import { fileURLToPath } from "node:url";
 import { isMainThread, parentPort, Worker } from "node:worker_threads";
-import { Peer } from "../../packages/gossip/dist/index.js";
+import { Peer } from "../../dist/index.js";
 
 const COUNT = 4;
 const FILE = fileURLToPath(import.meta.url);

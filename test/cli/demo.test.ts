@@ -11,7 +11,7 @@ import { gossip } from "../support/command.js";
 import { eventually } from "../support/eventually.js";
 import { printedJson } from "../support/printed-json.js";
 
-const MAIN = fileURLToPath(new URL("../../packages/agent/dist/cli/main.js", import.meta.url));
+const MAIN = fileURLToPath(new URL("../../dist/cli/main.js", import.meta.url));
 const BOUND_MS = 60_000;
 const STEPS = ["join", "update", "message", "question", "crash", "return", "leave"];
 

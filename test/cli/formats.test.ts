@@ -1,7 +1,7 @@
 // The formats in which commands print what an agent answered.
 
 import { afterAll, beforeAll, expect, test } from "vitest";
-import { MemberStatus } from "../../packages/agent/src/gen/gossip/admin/v1/admin_pb.js";
+import { MemberStatus } from "../../src/agent/gen/gossip/admin/v1/admin_pb.js";
 import { gossip } from "../support/command.js";
 import { type ScriptedAdmin, serveAdmin } from "../support/scripted-admin.js";
 

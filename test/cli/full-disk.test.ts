@@ -5,7 +5,7 @@ import { closeSync, openSync } from "node:fs";
 import { fileURLToPath } from "node:url";
 import { expect, test } from "vitest";
 
-const MAIN = fileURLToPath(new URL("../../packages/agent/dist/cli/main.js", import.meta.url));
+const MAIN = fileURLToPath(new URL("../../dist/cli/main.js", import.meta.url));
 
 test("a failure whose words do not fit on the disk has its exit code all the same", () => {
   const full = openSync("/dev/full", "w");

@@ -6,9 +6,9 @@ import { promisify } from "node:util";
 import { Server, ServerCredentials } from "@grpc/grpc-js";
 import { HealthImplementation } from "grpc-health-check";
 import { expect, onTestFinished, test } from "vitest";
-import { AgentCheck } from "../../packages/agent/src/cli/agent/agent-check.js";
-import { checkByGrpc } from "../../packages/agent/src/cli/agent/grpc-check.js";
-import { SILENT_LOGGER } from "../../packages/gossip/src/peer/monitoring/logger.js";
+import { AgentCheck } from "../../src/agent/cli/agent/agent-check.js";
+import { checkByGrpc } from "../../src/agent/cli/agent/grpc-check.js";
+import { SILENT_LOGGER } from "../../src/peer/monitoring/logger.js";
 import { eventually } from "../support/eventually.js";
 import { startPeer } from "../support/peers.js";
 

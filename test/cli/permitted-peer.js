@@ -1,7 +1,7 @@
 // Run as a process of its own under Node's permission model: starts a peer with a data directory, stops
 // it, and prints what it logged and whether the snapshot was written.
 
-import { Peer } from "../../packages/gossip/dist/index.js";
+import { Peer } from "../../dist/index.js";
 
 const [, , dataDir = ""] = process.argv;
 const said = [];

@@ -9,10 +9,10 @@ import { join } from "node:path";
 import { text } from "node:stream/consumers";
 import { fileURLToPath } from "node:url";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
-import type { FileCoverage } from "../../packages/agent/src/cli/simulate/line-coverage.js";
+import type { FileCoverage } from "../../src/agent/cli/simulate/line-coverage.js";
 import { printedJson } from "../support/printed-json.js";
 
-const MAIN = fileURLToPath(new URL("../../packages/agent/dist/cli/main.js", import.meta.url));
+const MAIN = fileURLToPath(new URL("../../dist/cli/main.js", import.meta.url));
 
 interface Ended {
   readonly code: number | null;
@@ -64,7 +64,7 @@ function simulateWith(source: string, ...flags: string[]): Promise<Ended> {
 
 /** A built file, as a literal to import it by. */
 function built(file: string): string {
-  return JSON.stringify(new URL(`../../packages/gossip/dist/${file}`, import.meta.url).href);
+  return JSON.stringify(new URL(`../../dist/${file}`, import.meta.url).href);
 }
 
 async function runNode(argv: readonly string[]): Promise<Ended> {
@@ -231,10 +231,7 @@ describe("the coverage of random runs", () => {
     const unreached = files.flatMap((file) => file.unreached.map((line) => ({ ...line, ...file })));
     expect(lines - reached).toBe(unreached.length);
     for (const { file, line, text } of unreached) {
-      const source = readFileSync(
-        new URL(`../../packages/gossip/${file}`, import.meta.url),
-        "utf8",
-      );
+      const source = readFileSync(new URL(`../../${file}`, import.meta.url), "utf8");
       expect(source.split("\n")[line - 1]?.trim()).toBe(text);
       expect(text).not.toMatch(/^(import |\/[/*]|\*[ /]|[^\w"'`]*$)|satisfies never/);
     }

@@ -1,8 +1,8 @@
 // Run as a process of its own, to be killed: writes snapshots one after the other, each of a later
 // generation, and says when it has written the first.
 
-import { DataDir } from "../../packages/gossip/src/peer/storage/data-dir.ts";
-import { writeSnapshot } from "../../packages/gossip/src/peer/storage/snapshot-format.ts";
+import { DataDir } from "../../src/peer/storage/data-dir.ts";
+import { writeSnapshot } from "../../src/peer/storage/snapshot-format.ts";
 
 const MAX_BYTES = 1_048_576;
 const [, , folder = "", last = "0"] = process.argv;

@@ -11,7 +11,7 @@ import { eventually } from "../support/eventually.js";
 import { testFolder } from "../support/folder.js";
 import { freePorts } from "../support/hosts.js";
 
-const MAIN = fileURLToPath(new URL("../../packages/agent/dist/cli/main.js", import.meta.url));
+const MAIN = fileURLToPath(new URL("../../dist/cli/main.js", import.meta.url));
 /** Ctrl-S, which holds a terminal's output, and Ctrl-Q, which lets it go on. */
 const [HOLD, GO_ON] = ["\u0013", "\u0011"];
 

@@ -6,11 +6,11 @@ import { once } from "node:events";
 import { fileURLToPath } from "node:url";
 import { stripVTControlCharacters } from "node:util";
 import { describe, expect, test } from "vitest";
-import { EventType, MemberStatus } from "../../packages/agent/src/gen/gossip/admin/v1/admin_pb.js";
+import { EventType, MemberStatus } from "../../src/agent/gen/gossip/admin/v1/admin_pb.js";
 import { eventually } from "../support/eventually.js";
 import { type ScriptedAdmin, serveAdmin } from "../support/scripted-admin.js";
 
-const MAIN = fileURLToPath(new URL("../../packages/agent/dist/cli/main.js", import.meta.url));
+const MAIN = fileURLToPath(new URL("../../dist/cli/main.js", import.meta.url));
 const SHOWN_CURSOR = "\u001b[?25h";
 const HIDDEN_CURSOR = "\u001b[?25l";
 

@@ -1,4 +1,4 @@
-// The wire contract of packages/gossip/proto/gossip.proto, byte by byte. Programs that this package does not control
+// The wire contract of proto/gossip.proto, byte by byte. Programs that this package does not control
 // speak it too: where this test fails, the change is wrong, not the test.
 
 import { spawnSync } from "node:child_process";
@@ -11,7 +11,7 @@ import {
   encodeRecord,
   PING_METHOD,
   SHARE_DATA_METHOD,
-} from "../../packages/gossip/src/wire/legacy-dialect.js";
+} from "../../src/wire/legacy-dialect.js";
 import {
   file_gossip,
   GossipService,
@@ -57,21 +57,14 @@ const DESCRIPTOR = bytesOf(
 /** A `FileDescriptorSet` of this one file, 248 bytes long. */
 const DESCRIPTOR_SET = bytesOf("0af801", DESCRIPTOR);
 
-/** Compiles packages/gossip/proto/gossip.proto by itself, with no use of the network. */
+/** Compiles proto/gossip.proto by itself, with no use of the network. */
 function compile(): string {
   const root = fileURLToPath(new URL("../../", import.meta.url));
   const buf = fileURLToPath(new URL("../../node_modules/@bufbuild/buf/bin/buf", import.meta.url));
   const options = ["--as-file-descriptor-set", "--exclude-source-info", "--output", "-#format=bin"];
   const run = spawnSync(
     process.execPath,
-    [
-      buf,
-      "build",
-      "packages/gossip/proto",
-      "--path",
-      "packages/gossip/proto/gossip.proto",
-      ...options,
-    ],
+    [buf, "build", "proto", "--path", "proto/gossip.proto", ...options],
     { cwd: root },
   );
   if (run.status !== 0) throw new Error(`buf build failed: ${run.stderr}`, { cause: run.error });

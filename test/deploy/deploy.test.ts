@@ -1,4 +1,4 @@
-// The files of packages/agent/deploy/ against the code: paths, ports, flags, settings, and times.
+// The files of deploy/ against the code: paths, ports, flags, settings, and times.
 
 import { execFileSync, spawnSync } from "node:child_process";
 import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
@@ -7,9 +7,9 @@ import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { parseAllDocuments } from "yaml";
-import { STOP_GRACE_MS } from "../../packages/agent/src/cli/agent/agent-run.js";
-import { EXIT_USAGE } from "../../packages/agent/src/cli/exit-codes.js";
-import { resolveOptions } from "../../packages/gossip/src/peer/options/options.js";
+import { STOP_GRACE_MS } from "../../src/agent/cli/agent/agent-run.js";
+import { EXIT_USAGE } from "../../src/agent/cli/exit-codes.js";
+import { resolveOptions } from "../../src/peer/options/options.js";
 import { type CommandSetup, gossip } from "../support/command.js";
 
 const ROOT = fileURLToPath(new URL("../../", import.meta.url));
@@ -27,7 +27,7 @@ function read(path: string): string {
   return readFileSync(join(ROOT, path), "utf8");
 }
 
-const packageJson = JSON.parse(read("packages/agent/package.json")) as {
+const packageJson = JSON.parse(read("package.json")) as {
   version: string;
   bin: { gossip: string };
   engines: { node: string };
@@ -43,8 +43,8 @@ async function settingsOf(
   return JSON.parse(stdout) as Record<string, { value: unknown }>;
 }
 
-describe("packages/agent/deploy/gossip-agent.service", () => {
-  const unit = read("packages/agent/deploy/gossip-agent.service");
+describe("deploy/gossip-agent.service", () => {
+  const unit = read("deploy/gossip-agent.service");
   const settingIn = (key: string): string => {
     return new RegExp(`^${key}=(.*)$`, "m").exec(unit)?.[1] ?? "";
   };
@@ -87,8 +87,8 @@ describe("packages/agent/deploy/gossip-agent.service", () => {
   });
 });
 
-describe("packages/agent/deploy/Containerfile", () => {
-  const lines = read("packages/agent/deploy/Containerfile").split("\n");
+describe("deploy/Containerfile", () => {
+  const lines = read("deploy/Containerfile").split("\n");
   const argumentsOf = (instruction: string): string[] => {
     const found = lines.filter((line) => line.startsWith(`${instruction} `));
     return found.map((line) => line.slice(instruction.length + 1));
@@ -102,7 +102,7 @@ describe("packages/agent/deploy/Containerfile", () => {
   });
 
   test("runs the program of the package, which takes the signals itself", () => {
-    const entry = ["node", `/app/packages/agent/${packageJson.bin.gossip}`];
+    const entry = ["node", `/app/${packageJson.bin.gossip}`];
     expect(argumentsOf("ENTRYPOINT")).toEqual([JSON.stringify(entry).replace(",", ", ")]);
     expect(argumentsOf("CMD")).toEqual(['["agent"]']);
     expect(argumentsOf("RUN")).toContain("npm run build && npm prune --omit=dev");
@@ -129,8 +129,8 @@ describe("packages/agent/deploy/Containerfile", () => {
       "docs/GUIDE.md",
       ...copied,
       "tsconfig.base.json",
-      "packages/gossip/tsconfig.json",
-      "packages/agent/src/cli/main.ts",
+      "src/tsconfig.json",
+      "src/agent/cli/main.ts",
     ];
     expect(needed.filter((path) => !sent.has(path))).toEqual([]);
     const scripts = read("package.json").matchAll(/"build[^"]*": "tsx (\S+)"/g);
@@ -145,8 +145,8 @@ interface Manifest {
   readonly spec?: Readonly<Record<string, unknown>>;
 }
 
-describe("packages/agent/deploy/kubernetes.yaml", () => {
-  const documents = parseAllDocuments(read("packages/agent/deploy/kubernetes.yaml"));
+describe("deploy/kubernetes.yaml", () => {
+  const documents = parseAllDocuments(read("deploy/kubernetes.yaml"));
   const manifests = documents.map((document) => document.toJS() as Manifest);
   const find = (kind: string): Manifest => {
     const found = manifests.find((manifest) => manifest.kind === kind);

@@ -2,16 +2,16 @@
 
 import { existsSync, readFileSync } from "node:fs";
 import { expect, test } from "vitest";
-import { LinkControl } from "../../packages/gossip/src/core/links/link-control.js";
-import { MemberViews } from "../../packages/gossip/src/core/membership/member-views.js";
-import { TableChanges } from "../../packages/gossip/src/core/membership/table-changes.js";
-import { RumorQueue } from "../../packages/gossip/src/core/replication/rumor-queue.js";
-import { EventQueue } from "../../packages/gossip/src/peer/members/event-queue.js";
-import { MessageReader } from "../../packages/gossip/src/transport/grpc-message.js";
-import { InboundStream } from "../../packages/gossip/src/transport/inbound-stream.js";
-import { WriteBatches } from "../../packages/gossip/src/transport/write-batches.js";
-import { ByteReader } from "../../packages/gossip/src/wire/byte-reader.js";
-import { ByteWriter } from "../../packages/gossip/src/wire/byte-writer.js";
+import { LinkControl } from "../../src/core/links/link-control.js";
+import { MemberViews } from "../../src/core/membership/member-views.js";
+import { TableChanges } from "../../src/core/membership/table-changes.js";
+import { RumorQueue } from "../../src/core/replication/rumor-queue.js";
+import { EventQueue } from "../../src/peer/members/event-queue.js";
+import { MessageReader } from "../../src/transport/grpc-message.js";
+import { InboundStream } from "../../src/transport/inbound-stream.js";
+import { WriteBatches } from "../../src/transport/write-batches.js";
+import { ByteReader } from "../../src/wire/byte-reader.js";
+import { ByteWriter } from "../../src/wire/byte-writer.js";
 import { eventually } from "../support/eventually.js";
 import { sectionOf, tableRows } from "../support/markdown.js";
 import { startCluster } from "../support/peers.js";
@@ -73,7 +73,7 @@ test("a record goes out and comes in through the documented files", async () => 
 });
 
 test("every file and folder that it names by a path exists", () => {
-  const bases = ["", "packages/gossip/src/", "packages/agent/src/"];
+  const bases = ["", "src/", "src/agent/"];
   const paths = Array.from(MARKDOWN.matchAll(/`(\w[\w.-]*\/[\w./-]*)`/g), ([, path]) => path);
   expect(paths.length).toBeGreaterThan(50);
   const lost = paths.filter(

@@ -5,8 +5,8 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import type { Command } from "commander";
 import { describe, expect, test } from "vitest";
-import { program } from "../../packages/agent/src/cli/program.js";
 import { commandsOf } from "../../scripts/documents/cli-tables.js";
+import { program } from "../../src/agent/cli/program.js";
 import { gossip } from "../support/command.js";
 
 const MARKDOWN = readFileSync(new URL("../../docs/CLI.md", import.meta.url), "utf8");

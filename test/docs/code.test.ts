@@ -4,7 +4,7 @@ import { fileURLToPath } from "node:url";
 import type { Command } from "commander";
 import ts from "typescript";
 import { describe, expect, test } from "vitest";
-import { program } from "../../packages/agent/src/cli/program.js";
+import { program } from "../../src/agent/cli/program.js";
 import { blocksOf } from "../support/markdown.js";
 
 const ROOT = fileURLToPath(new URL("../../", import.meta.url));

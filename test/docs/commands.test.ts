@@ -7,7 +7,7 @@ import { join } from "node:path";
 import type { Readable } from "node:stream";
 import { promisify } from "node:util";
 import { transformSync } from "esbuild";
-import { startAdmin } from "gossip-agent";
+import { startAdmin } from "gossip/admin";
 import { describe, expect, onTestFinished, test } from "vitest";
 import { gossip, startGossip } from "../support/command.js";
 import { eventually } from "../support/eventually.js";

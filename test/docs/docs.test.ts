@@ -3,7 +3,7 @@
 import { readdirSync, readFileSync } from "node:fs";
 import { GOSSIP_ERROR_CODES, REJECTION_REASONS } from "gossip";
 import { describe, expect, test } from "vitest";
-import { AdminService } from "../../packages/agent/src/gen/gossip/admin/v1/admin_pb.js";
+import { AdminService } from "../../src/agent/gen/gossip/admin/v1/admin_pb.js";
 import { tableRows } from "../support/markdown.js";
 
 const ROOT = new URL("../../", import.meta.url);
@@ -67,7 +67,7 @@ describe("docs/ADMIN.md", () => {
 
   test("lists exactly the paths that can be read, and their methods", () => {
     const documented = tableRows(markdown, "path").map(([path, method]) => [path, method]);
-    const code = read("packages/agent/src/admin/plain-routes.ts");
+    const code = read("src/agent/admin/plain-routes.ts");
     const routes = Array.from(
       code.matchAll(/Route\(\s*"([^"]+)",\s*method\.(\w)(\w+)/g),
       ([, path, first = "", rest = ""]) => [path, first.toUpperCase() + rest],

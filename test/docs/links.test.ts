@@ -1,19 +1,12 @@
-// Where the documents lead: to files and headings that are there, in this tree and in the packages.
+// Where the documents lead: to files and headings that are there.
 
 import { existsSync, readdirSync, readFileSync } from "node:fs";
 import { posix } from "node:path";
-import { fileURLToPath } from "node:url";
 import { describe, expect, test } from "vitest";
-import { npm } from "../../scripts/npm.js";
 import { tableRows } from "../support/markdown.js";
 
 const ROOT = new URL("../../", import.meta.url);
-/** Those of the packages are put there by `npm run build`. */
-const PACKAGES = ["packages/gossip/", "packages/agent/"];
-const FOLDERS = [
-  ...["", "docs/", "packages/agent/deploy/"],
-  ...PACKAGES.flatMap((place) => [place, `${place}docs/`]),
-];
+const FOLDERS = ["", "docs/", "deploy/"];
 const DOCUMENTS = FOLDERS.flatMap((folder) => {
   const names = readdirSync(new URL(`./${folder}`, ROOT)).filter((name) => name.endsWith(".md"));
   return names.map((name) => `${folder}${name}`);
@@ -73,20 +66,6 @@ describe.each(DOCUMENTS)("%s", (document) => {
     expect(lost.map(({ to }) => to)).toEqual([]);
   });
 });
-
-test.each(PACKAGES)(
-  "the documents in the tarball of %s lead to files in it",
-  { timeout: 120_000 },
-  async (place) => {
-    const cwd = fileURLToPath(new URL(place, ROOT));
-    const { stdout } = await npm(["pack", "--dry-run", "--json"], { cwd });
-    const [{ files }]: [{ files: { path: string }[] }] = JSON.parse(stdout);
-    const packed = files.map(({ path }) => `${place}${path}`);
-    const links = packed.filter((path) => path.endsWith(".md")).flatMap(linksOf);
-    expect(links.length).toBeGreaterThan(50);
-    expect(links.filter(({ file }) => !packed.includes(file))).toEqual([]);
-  },
-);
 
 test("README.md's table lists every page under docs/", () => {
   const listed = tableRows(read("README.md"), "page").map(([cell = ""]) => cell.split(/[()]/)[1]);

@@ -2,9 +2,9 @@
 
 import { type Profiler, Session } from "node:inspector";
 import { onTestFinished } from "vitest";
-import { Node } from "../../packages/gossip/src/core/node.js";
+import { Node } from "../../src/core/node.js";
 
-const SOURCE = /packages\/gossip\/src\/([\w/.-]+\.ts)/;
+const SOURCE = /\/src\/(?!.*\/src\/)(?<!node_modules.*)([\w/.-]+\.ts)/;
 
 /** One way. Paths start at the library's `src/`. */
 export interface Walk {

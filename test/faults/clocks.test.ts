@@ -5,7 +5,7 @@ import { writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { timestampMs } from "@bufbuild/protobuf/wkt";
 import { expect } from "vitest";
-import { EventType, type Member } from "../../packages/agent/src/gen/gossip/admin/v1/admin_pb.js";
+import { EventType, type Member } from "../../src/agent/gen/gossip/admin/v1/admin_pb.js";
 import type { FaultCluster } from "./support/fault-cluster.js";
 import { faultTest } from "./support/fault-test.js";
 import type { Host } from "./support/network.js";

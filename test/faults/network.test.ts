@@ -1,7 +1,7 @@
 // Cables, firewalls and splits: who cannot be reached goes, nobody else does, and all come back.
 
 import { expect } from "vitest";
-import { EventType } from "../../packages/agent/src/gen/gossip/admin/v1/admin_pb.js";
+import { EventType } from "../../src/agent/gen/gossip/admin/v1/admin_pb.js";
 import type { FaultCluster } from "./support/fault-cluster.js";
 import { faultTest } from "./support/fault-test.js";
 import type { Host } from "./support/network.js";

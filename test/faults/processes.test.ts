@@ -1,6 +1,6 @@
 // An agent that the system ends, or stops for a while: it goes when it has to, and comes back.
 
-import { EventType } from "../../packages/agent/src/gen/gossip/admin/v1/admin_pb.js";
+import { EventType } from "../../src/agent/gen/gossip/admin/v1/admin_pb.js";
 import type { FaultCluster } from "./support/fault-cluster.js";
 import { faultTest } from "./support/fault-test.js";
 

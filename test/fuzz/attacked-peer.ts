@@ -1,6 +1,6 @@
 // Run as a process of its own: a peer to be attacked, which tells what it holds when it is asked.
 
-import { Peer } from "../../packages/gossip/src/peer/peer.js";
+import { Peer } from "../../src/peer/peer.js";
 
 /** What it has at one moment, once all that could be collected is. */
 export interface Holdings {

@@ -1,5 +1,5 @@
 // A peer of the program whose wire contract this package speaks, faults included, for the tests of
-// mixed clusters. It shares no code with packages/gossip/src/: its own codec, its own server, its own rules.
+// mixed clusters. It shares no code with src/: its own codec, its own server, its own rules.
 import { once } from "node:events";
 import http2 from "node:http2";
 import type { AddressInfo } from "node:net";

@@ -4,9 +4,9 @@
 import { once } from "node:events";
 import { type ClientHttp2Session, connect as connectHttp2 } from "node:http2";
 import { Code, ConnectError } from "@connectrpc/connect";
-import { type Admin, type AdminLimits, DEFAULT_ADMIN_LIMITS } from "gossip-agent";
+import { type Admin, type AdminLimits, DEFAULT_ADMIN_LIMITS } from "gossip/admin";
 import { expect, onTestFinished, test } from "vitest";
-import { EventType } from "../../packages/agent/src/gen/gossip/admin/v1/admin_pb.js";
+import { EventType } from "../../src/agent/gen/gossip/admin/v1/admin_pb.js";
 import { clientOf, firstOf, rename, startAgent } from "../admin/clients.js";
 import { eventually } from "../support/eventually.js";
 import { startPeer } from "../support/peers.js";
@@ -131,11 +131,11 @@ const LIMITS = {
     return isDone(clientOf(admin).join({ addresses }), Code.InvalidArgument);
   }),
   maxReachMembers: elsewhere(
-    "packages/agent/src/admin/reach-feed.test.ts",
+    "src/agent/admin/reach-feed.test.ts",
     "as many members are told of as maxReachMembers, and the rest is left out",
   ),
   maxReachAsksPerSecond: elsewhere(
-    "packages/agent/src/admin/reach-feed.test.ts",
+    "src/agent/admin/reach-feed.test.ts",
     "as many members are asked within a second as maxReachAsksPerSecond, for all watchers",
   ),
   maxHandlers: few(async (amount, maxHandlers) => {
@@ -170,7 +170,7 @@ const LIMITS = {
     "an HTTP/2 client that makes no call is let go, one that watches is not",
   ),
   refreshPeriodMs: elsewhere(
-    "packages/agent/src/admin/member-feed.test.ts",
+    "src/agent/admin/member-feed.test.ts",
     "a watched list is looked at once in refreshPeriodMs, and not when nobody watches",
   ),
 } satisfies Readonly<Record<keyof AdminLimits, Row>>;

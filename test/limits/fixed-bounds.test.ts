@@ -8,43 +8,39 @@ import { join } from "node:path";
 import { status } from "@grpc/grpc-js";
 import { DEFAULT_LIMITS } from "gossip";
 import { afterEach, describe, expect, test, vi } from "vitest";
-import { ActionGuard } from "../../packages/agent/src/admin/action-guard.js";
-import { resolveAdminOptions } from "../../packages/agent/src/admin/options.js";
-import { readToken } from "../../packages/agent/src/cli/admin-token.js";
-import { commandCheck } from "../../packages/agent/src/cli/agent/command-check.js";
-import { readConfigFile } from "../../packages/agent/src/cli/agent/config-file.js";
-import { parseAddress } from "../../packages/gossip/src/core/base/address.js";
-import { CallerShares } from "../../packages/gossip/src/core/base/caller-shares.js";
-import { mayBeLegacy } from "../../packages/gossip/src/core/base/legacy-versions.js";
-import { RejectionCounter } from "../../packages/gossip/src/core/base/rejection.js";
-import type { MemberRecord } from "../../packages/gossip/src/core/membership/member-record.js";
-import { wholeRecord } from "../../packages/gossip/src/core/membership/own-member.js";
-import { WallClock } from "../../packages/gossip/src/core/self/wall-clock.js";
-import { ReporterTrust } from "../../packages/gossip/src/core/updates/reporter-trust.js";
-import { realEnvironment } from "../../packages/gossip/src/peer/environment.js";
-import { type HandlerOptions, Requests } from "../../packages/gossip/src/peer/messages/requests.js";
-import { EngineLog } from "../../packages/gossip/src/peer/monitoring/engine-log.js";
-import { resolveOptions } from "../../packages/gossip/src/peer/options/options.js";
-import { Peer } from "../../packages/gossip/src/peer/peer.js";
-import { PeerTls } from "../../packages/gossip/src/peer/security/tls-reload.js";
-import { Inbox } from "../../packages/gossip/src/transport/call-inbox.js";
-import { callError } from "../../packages/gossip/src/transport/grpc-errors.js";
-import {
-  framed,
-  MAX_HELLO_BYTES,
-  MessageReader,
-} from "../../packages/gossip/src/transport/grpc-message.js";
-import { InboundLink } from "../../packages/gossip/src/transport/inbound-link.js";
-import { InboundStream } from "../../packages/gossip/src/transport/inbound-stream.js";
-import { MemoryNetwork, MemoryTransport } from "../../packages/gossip/src/transport/memory.js";
-import * as platformTimers from "../../packages/gossip/src/transport/platform-timers.js";
-import { ReadingTurns } from "../../packages/gossip/src/transport/reading-turns.js";
-import { ByteWriter } from "../../packages/gossip/src/wire/byte-writer.js";
-import { HEALTH_WATCH_METHOD } from "../../packages/gossip/src/wire/health-check.js";
-import { LegacyRecordCache } from "../../packages/gossip/src/wire/legacy-record-cache.js";
-import { deflated } from "../../packages/gossip/src/wire/native-deflate.js";
-import { NativeCodec } from "../../packages/gossip/src/wire/native-dialect.js";
-import { writeWhole } from "../../packages/gossip/src/wire/native-record-codec.js";
+import { ActionGuard } from "../../src/agent/admin/action-guard.js";
+import { resolveAdminOptions } from "../../src/agent/admin/options.js";
+import { readToken } from "../../src/agent/cli/admin-token.js";
+import { commandCheck } from "../../src/agent/cli/agent/command-check.js";
+import { readConfigFile } from "../../src/agent/cli/agent/config-file.js";
+import { parseAddress } from "../../src/core/base/address.js";
+import { CallerShares } from "../../src/core/base/caller-shares.js";
+import { mayBeLegacy } from "../../src/core/base/legacy-versions.js";
+import { RejectionCounter } from "../../src/core/base/rejection.js";
+import type { MemberRecord } from "../../src/core/membership/member-record.js";
+import { wholeRecord } from "../../src/core/membership/own-member.js";
+import { WallClock } from "../../src/core/self/wall-clock.js";
+import { ReporterTrust } from "../../src/core/updates/reporter-trust.js";
+import { realEnvironment } from "../../src/peer/environment.js";
+import { type HandlerOptions, Requests } from "../../src/peer/messages/requests.js";
+import { EngineLog } from "../../src/peer/monitoring/engine-log.js";
+import { resolveOptions } from "../../src/peer/options/options.js";
+import { Peer } from "../../src/peer/peer.js";
+import { PeerTls } from "../../src/peer/security/tls-reload.js";
+import { Inbox } from "../../src/transport/call-inbox.js";
+import { callError } from "../../src/transport/grpc-errors.js";
+import { framed, MAX_HELLO_BYTES, MessageReader } from "../../src/transport/grpc-message.js";
+import { InboundLink } from "../../src/transport/inbound-link.js";
+import { InboundStream } from "../../src/transport/inbound-stream.js";
+import { MemoryNetwork, MemoryTransport } from "../../src/transport/memory.js";
+import * as platformTimers from "../../src/transport/platform-timers.js";
+import { ReadingTurns } from "../../src/transport/reading-turns.js";
+import { ByteWriter } from "../../src/wire/byte-writer.js";
+import { HEALTH_WATCH_METHOD } from "../../src/wire/health-check.js";
+import { LegacyRecordCache } from "../../src/wire/legacy-record-cache.js";
+import { deflated } from "../../src/wire/native-deflate.js";
+import { NativeCodec } from "../../src/wire/native-dialect.js";
+import { writeWhole } from "../../src/wire/native-record-codec.js";
 import { TestAuthority } from "../support/certificates.js";
 import { eventually } from "../support/eventually.js";
 import { testFolder } from "../support/folder.js";
@@ -67,11 +63,11 @@ const REFLECTION = "/grpc.reflection.v1.ServerReflection/ServerReflectionInfo";
 /** What the system does, at our word, and no test can wait for. */
 const BY_THE_SYSTEM = "by the system";
 const NOTHING = (): void => {};
-const LINK_INQUIRIES_TEST = "packages/gossip/src/core/links/link-inquiries.test.ts";
-const NAMES_TEST = "packages/gossip/src/transport/name-resolver.test.ts";
-const FIGURES_TEST = "packages/agent/src/admin/figure-history.test.ts";
-const DEPARTURE_TEST = "packages/gossip/src/core/self/leaving.test.ts";
-const DIAL_TEST = "packages/gossip/src/transport/dial.test.ts";
+const LINK_INQUIRIES_TEST = "src/core/links/link-inquiries.test.ts";
+const NAMES_TEST = "src/transport/name-resolver.test.ts";
+const FIGURES_TEST = "src/agent/admin/figure-history.test.ts";
+const DEPARTURE_TEST = "src/core/self/leaving.test.ts";
+const DIAL_TEST = "src/transport/dial.test.ts";
 const PLATFORM_TEST = "test/transport/platform-defaults.test.ts";
 const SERVER_TEST = "test/transport/grpc-server.test.ts";
 
@@ -342,17 +338,14 @@ const BOUNDS: Readonly<Record<string, readonly Row[]>> = {
   ],
   "Ids of clusters that became part of ours, which are remembered, the smallest": [
     elsewhere(
-      "packages/gossip/src/core/discovery/cluster-ids.test.ts",
+      "src/core/discovery/cluster-ids.test.ts",
       "the former ones are as many as there may be, and the present one is among them never",
     ),
   ],
   "Warnings that stand in the health": [
+    elsewhere("src/core/self/warnings.test.ts", "the oldest are forgotten when there are too many"),
     elsewhere(
-      "packages/gossip/src/core/self/warnings.test.ts",
-      "the oldest are forgotten when there are too many",
-    ),
-    elsewhere(
-      "packages/gossip/src/core/self/warnings.test.ts",
+      "src/core/self/warnings.test.ts",
       "one that is not seen again passes, and one that stays does not",
     ),
   ],
@@ -395,39 +388,39 @@ const BOUNDS: Readonly<Record<string, readonly Row[]>> = {
   ],
   "Bytes of a file of certificates, or of a key": [
     elsewhere(
-      "packages/gossip/src/peer/security/tls-files.test.ts",
+      "src/peer/security/tls-files.test.ts",
       "is read when it has as many bytes as it may, and refused when it has one more",
     ),
   ],
   "Bytes of a snapshot, 4,096 and 320 for each of maxFormerMembers, but at least": [
     elsewhere(
-      "packages/gossip/src/peer/storage/snapshot-format.test.ts",
+      "src/peer/storage/snapshot-format.test.ts",
       "is as large as its members may be, within bounds",
     ),
     elsewhere(
-      "packages/gossip/src/peer/storage/data-dir.test.ts",
+      "src/peer/storage/data-dir.test.ts",
       "is read up to a size, and not at all beyond it",
     ),
   ],
   "Bytes of a snapshot at most": [
     elsewhere(
-      "packages/gossip/src/peer/storage/snapshot-format.test.ts",
+      "src/peer/storage/snapshot-format.test.ts",
       "is as large as its members may be, within bounds",
     ),
     elsewhere(
-      "packages/gossip/src/peer/storage/snapshot-format.test.ts",
+      "src/peer/storage/snapshot-format.test.ts",
       "has the first of the members where not all fit",
     ),
   ],
   "Files kept aside in dataDir": [
     elsewhere(
-      "packages/gossip/src/peer/storage/data-dir.test.ts",
+      "src/peer/storage/data-dir.test.ts",
       "is as much as is allowed, and then the oldest makes room",
     ),
   ],
   "Former members looked for at once while nobody is there": [
     elsewhere(
-      "packages/gossip/src/core/discovery/former-members.test.ts",
+      "src/core/discovery/former-members.test.ts",
       "while nobody is there, 16 are looked for at once, and one after another then",
     ),
   ],
@@ -452,15 +445,15 @@ const BOUNDS: Readonly<Record<string, readonly Row[]>> = {
     elsewhere(DIAL_TEST, "tries as many addresses of a name as it may, and no more"),
   ],
   "Connections in a second on which nobody answers": [
-    elsewhere("packages/gossip/src/transport/dial-budget.test.ts", "are bounded in all"),
+    elsewhere("src/transport/dial-budget.test.ts", "are bounded in all"),
     elsewhere(
-      "packages/gossip/src/transport/dial-budget.test.ts",
+      "src/transport/dial-budget.test.ts",
       "to one IP address are half of all, whatever the port",
     ),
   ],
   "Bytes of an agent's log that wait for its reader": [
     elsewhere(
-      "packages/agent/src/cli/agent/log-output.test.ts",
+      "src/agent/cli/agent/log-output.test.ts",
       "as many bytes wait for a reader as may, and what comes then is lost, and told of once there is room",
     ),
   ],
@@ -479,7 +472,7 @@ const BOUNDS: Readonly<Record<string, readonly Row[]>> = {
   ],
   "Callers whose use in a second is remembered": [
     elsewhere(
-      "packages/gossip/src/core/base/caller-rates.test.ts",
+      "src/core/base/caller-rates.test.ts",
       "so many callers are remembered, and the first is forgotten for one more",
     ),
   ],
@@ -499,10 +492,7 @@ const BOUNDS: Readonly<Record<string, readonly Row[]>> = {
     ),
   ],
   "Streams that wait at once for the next turn of the event loop": [
-    elsewhere(
-      "packages/gossip/src/transport/reading-turns.test.ts",
-      "few links wait at once, and others go on",
-    ),
+    elsewhere("src/transport/reading-turns.test.ts", "few links wait at once, and others go on"),
   ],
   "Calls of gRPC's tools": [fixed(64, keepsTools)],
   "Requests of one such call that wait for their answers": [fixed(64, answersTogether)],
@@ -513,13 +503,13 @@ const BOUNDS: Readonly<Record<string, readonly Row[]>> = {
   ],
   "Rumors a second to others than neighbours, in a mass join": [
     elsewhere(
-      "packages/gossip/src/core/discovery/mass-join.test.ts",
+      "src/core/discovery/mass-join.test.ts",
       "rumors go to others than neighbours as far as the budget allows",
     ),
   ],
   "What a worker keeps for a blocked application, before it stands still too": [
     elsewhere(
-      "packages/gossip/src/peer/worker/thread-channel.test.ts",
+      "src/peer/worker/thread-channel.test.ts",
       "the worker waits for an application that is too far behind, and loses nothing",
     ),
   ],
@@ -531,47 +521,41 @@ const BOUNDS: Readonly<Record<string, readonly Row[]>> = {
   "Originals that a hello tells of": [fixed(64, dialsOriginals)],
   "Members listed by the word of one reporter in 30 s": [
     elsewhere(
-      "packages/gossip/src/core/updates/newcomers.test.ts",
+      "src/core/updates/newcomers.test.ts",
       "has few of them listed, and a part of the candidates",
     ),
   ],
   "Rumors that wait to be sent": [
     elsewhere(
-      "packages/gossip/src/core/replication/rumor-queue.test.ts",
+      "src/core/replication/rumor-queue.test.ts",
       "when too many wait, the oldest is left to the exchanges",
     ),
   ],
   "Records of whole lists sent in a second": [
     elsewhere(
-      "packages/gossip/src/core/replication/exchanges.test.ts",
+      "src/core/replication/exchanges.test.ts",
       "names a few live others in place of one list too many, until it has time again",
     ),
   ],
   "Peers that wait for one result about a member": [
     elsewhere(
-      "packages/gossip/src/core/detection/reachability-checks.test.ts",
+      "src/core/detection/reachability-checks.test.ts",
       "so many may ask, and not more, of %i",
     ),
-    elsewhere(
-      "packages/gossip/src/core/detection/link-quality.test.ts",
-      "not more may ask than have to",
-    ),
+    elsewhere("src/core/detection/link-quality.test.ts", "not more may ask than have to"),
   ],
   "Own probes by which a peer tells that it is itself in trouble": [
     elsewhere(
-      "packages/gossip/src/core/self/refutation.test.ts",
+      "src/core/self/refutation.test.ts",
       "only the latest 32 probes say whether a peer is in trouble",
     ),
   ],
   "Steps kept of one member": [
-    elsewhere(
-      "packages/gossip/src/core/membership/history.test.ts",
-      "of one member the latest are kept",
-    ),
+    elsewhere("src/core/membership/history.test.ts", "of one member the latest are kept"),
   ],
   "Members that steps are kept of": [
     elsewhere(
-      "packages/gossip/src/core/membership/history.test.ts",
+      "src/core/membership/history.test.ts",
       "of too many members the one with the oldest change is forgotten",
     ),
   ],
@@ -588,21 +572,16 @@ const BOUNDS: Readonly<Record<string, readonly Row[]>> = {
     fixed(1_024, remembersReporters),
   ],
   "Members whose last change of name or metadata is remembered, and those that took such words back":
-    [
-      elsewhere(
-        "packages/gossip/src/core/updates/disputed-info.test.ts",
-        "only so many members are remembered",
-      ),
-    ],
+    [elsewhere("src/core/updates/disputed-info.test.ts", "only so many members are remembered")],
   "Bytes of metadata that one member changes within a second": [
     elsewhere(
-      "packages/gossip/src/core/updates/change-rates.test.ts",
+      "src/core/updates/change-rates.test.ts",
       "a quarter of a mebibyte a second of one member, whatever others change",
     ),
   ],
   "Members whose changes are counted for that": [
     elsewhere(
-      "packages/gossip/src/core/updates/change-rates.test.ts",
+      "src/core/updates/change-rates.test.ts",
       "of too many members the one that changed longest ago begins anew",
     ),
   ],
@@ -618,13 +597,13 @@ const BOUNDS: Readonly<Record<string, readonly Row[]>> = {
   ],
   "Lines of one kind in the log within 60 s": [
     elsewhere(
-      "packages/gossip/src/peer/monitoring/repeated-log-lines.test.ts",
+      "src/peer/monitoring/repeated-log-lines.test.ts",
       "the first lines of one kind are written, and of the others it is told once, with the last of them",
     ),
   ],
   "Kinds of lines that are counted at once": [
     elsewhere(
-      "packages/gossip/src/peer/monitoring/repeated-log-lines.test.ts",
+      "src/peer/monitoring/repeated-log-lines.test.ts",
       "however many kinds there are, their lines are bounded, and rare types are seen among them",
     ),
   ],
@@ -661,21 +640,18 @@ const BOUNDS: Readonly<Record<string, readonly Row[]>> = {
   ],
   "Messages and records that the codec remembers, so as not to decode them again": [
     fixed(256, remembersRecord),
-    elsewhere(
-      "packages/gossip/src/wire/decode-cache.test.ts",
-      "no more is held than there are slots at most",
-    ),
+    elsewhere("src/wire/decode-cache.test.ts", "no more is held than there are slots at most"),
   ],
   "The same of the native protocol": [
     fixed(4_096, remembersNativeRecord),
     elsewhere(
-      "packages/gossip/src/wire/decode-cache.test.ts",
+      "src/wire/decode-cache.test.ts",
       "no more is held than all together may be, and it goes on taking in what is new",
     ),
   ],
   "Questions after which both forget what was not asked for meanwhile": [
     elsewhere(
-      "packages/gossip/src/wire/decode-cache.test.ts",
+      "src/wire/decode-cache.test.ts",
       "what is asked for now and then stays, and what is not is forgotten in time",
     ),
   ],
@@ -697,19 +673,19 @@ const BOUNDS: Readonly<Record<string, readonly Row[]>> = {
   ],
   "Characters of the reason for which a check of a service fails": [
     elsewhere(
-      "packages/agent/src/cli/agent/service-health.test.ts",
+      "src/agent/cli/agent/service-health.test.ts",
       "has a reason of one line and of bounded length",
     ),
   ],
   "Programs of one --handle that run at once": [
     elsewhere(
-      "packages/agent/src/cli/agent/program-handler.test.ts",
+      "src/agent/cli/agent/program-handler.test.ts",
       "runs as many at once as it may, and the others in their turn",
     ),
   ],
   "Bytes that such a program may write as its answer": [
     elsewhere(
-      "packages/agent/src/cli/agent/program-handler.test.ts",
+      "src/agent/cli/agent/program-handler.test.ts",
       "may write so many bytes, and not one more",
     ),
   ],
@@ -718,13 +694,13 @@ const BOUNDS: Readonly<Record<string, readonly Row[]>> = {
   ],
   "Members that a watcher of who reaches whom waits for at once": [
     elsewhere(
-      "packages/agent/src/admin/reach-feed.test.ts",
+      "src/agent/admin/reach-feed.test.ts",
       "a watcher waits for eight members at once, each for 2 s, and for the next as one answers",
     ),
   ],
   "Time for which a round trip waits for its turn to be measured": [
     elsewhere(
-      "packages/agent/src/admin/reach-feed.test.ts",
+      "src/agent/admin/reach-feed.test.ts",
       "a round trip is not measured for whom two seconds of others would come first",
     ),
   ],
@@ -736,43 +712,43 @@ const BOUNDS: Readonly<Record<string, readonly Row[]>> = {
   ],
   "Bytes of one part of a list or of changes that a watcher is told, about": [
     elsewhere(
-      "packages/agent/src/admin/member-feed.test.ts",
+      "src/agent/admin/member-feed.test.ts",
       "members that take %i bytes more than a part may are told in one part: %s",
     ),
   ],
   "Bytes of all answers that are kept for askers whose link broke": [
     elsewhere(
-      "packages/gossip/src/core/messages/incoming-requests.test.ts",
+      "src/core/messages/incoming-requests.test.ts",
       "the oldest answers are given up where all that are kept are too large, and their requests do not run again",
     ),
   ],
   "Links opened at once for requests": [
     elsewhere(
-      "packages/gossip/src/core/messages/ready-links.test.ts",
+      "src/core/messages/ready-links.test.ts",
       "so many links are opened at once, and the next as they come to be",
     ),
   ],
   "Members without a link that a question goes to over links of their own": [
     elsewhere(
-      "packages/gossip/src/core/messages/outgoing-requests.test.ts",
+      "src/core/messages/outgoing-requests.test.ts",
       "goes over links of their own to a few, and over others to one more",
     ),
   ],
   "Bytes of answers that wait at a peer between for more": [
     elsewhere(
-      "packages/gossip/src/core/messages/relayed-questions.test.ts",
+      "src/core/messages/relayed-questions.test.ts",
       "has large answers go back in frames of their own",
     ),
   ],
   "Publishers of a topic that a subscriber remembers": [
     elsewhere(
-      "packages/gossip/src/core/messages/topic-positions.test.ts",
+      "src/core/messages/topic-positions.test.ts",
       "remembers no more publishers than it may, and those that were heard last",
     ),
   ],
   "Bytes of one message between applications, with what is said about it": [
     elsewhere(
-      "packages/gossip/src/wire/message-stream.test.ts",
+      "src/wire/message-stream.test.ts",
       "are refused where one is longer than any may be, before it has come",
     ),
   ],
@@ -792,54 +768,51 @@ const BOUNDS: Readonly<Record<string, readonly Row[]>> = {
 const DURATIONS: Readonly<Record<string, readonly Row[] | typeof BY_THE_SYSTEM>> = {
   "Between two looks whether one dead member, drawn at random, is back": [
     elsewhere(
-      "packages/gossip/src/core/legacy/legacy-core.test.ts",
+      "src/core/legacy/legacy-core.test.ts",
       "is dialled with no word of it too, one of all every 2 s at most",
     ),
   ],
   "Between two dials of a seed that answers": [
     elsewhere(
-      "packages/gossip/src/core/discovery/seed-schedule.test.ts",
+      "src/core/discovery/seed-schedule.test.ts",
       "it is dialled again after about a seed period, at the %s",
     ),
   ],
   "Until every seed that waits is dialled after a member went": [
     elsewhere(
-      "packages/gossip/src/core/discovery/seed-schedule.test.ts",
+      "src/core/discovery/seed-schedule.test.ts",
       "each seed is due within the longest back-off",
     ),
   ],
   "From a change of the list until it is written to dataDir": [
     elsewhere(
-      "packages/gossip/src/peer/storage/snapshot-saving.test.ts",
+      "src/peer/storage/snapshot-saving.test.ts",
       "what changed is written a second later, and what did not once a minute",
     ),
   ],
   "Between two writes to dataDir when nothing changes": [
     elsewhere(
-      "packages/gossip/src/peer/storage/snapshot-saving.test.ts",
+      "src/peer/storage/snapshot-saving.test.ts",
       "what changed is written a second later, and what did not once a minute",
     ),
   ],
   "How far the clock may be behind the time in dataDir without a warning": [
-    elsewhere(
-      "packages/gossip/src/peer/storage/snapshot-saving.test.ts",
-      "a clock that is %s worth a warning",
-    ),
+    elsewhere("src/peer/storage/snapshot-saving.test.ts", "a clock that is %s worth a warning"),
   ],
   "Until a lock in dataDir that nobody answers is taken for one that a crash left": [
     elsewhere(
-      "packages/gossip/src/peer/storage/data-dir.test.ts",
+      "src/peer/storage/data-dir.test.ts",
       "takes over a socket that nobody listens on for 75 ms, and not one sooner",
     ),
   ],
   "From the time of a wake-up until it is taken for lost, and set anew at the next thing that happens":
     [
       elsewhere(
-        "packages/gossip/src/peer/engine/wake-up-timer.test.ts",
+        "src/peer/engine/wake-up-timer.test.ts",
         "that is late by less than is taken for lost is waited for",
       ),
       elsewhere(
-        "packages/gossip/src/peer/engine/wake-up-timer.test.ts",
+        "src/peer/engine/wake-up-timer.test.ts",
         "that is later is set a second time, beside the first, whichever of both comes",
       ),
     ],
@@ -863,7 +836,7 @@ const DURATIONS: Readonly<Record<string, readonly Row[] | typeof BY_THE_SYSTEM>>
     BY_THE_SYSTEM,
   "Between two looks at the clock whether the certificate of a link is over": [
     elsewhere(
-      "packages/gossip/src/transport/alarm.test.ts",
+      "src/transport/alarm.test.ts",
       "a clock that is set is noticed at the next look, a minute after the one before",
     ),
   ],
@@ -875,10 +848,7 @@ const DURATIONS: Readonly<Record<string, readonly Row[] | typeof BY_THE_SYSTEM>>
   ],
   "How far ahead of our clock the generation of another may lie": [
     fixed(24 * 3_600_000, (leadMs) => isBelieved({ generation: OWN.generation + leadMs })),
-    elsewhere(
-      "packages/gossip/src/core/self/wall-clock.test.ts",
-      "a generation is believed up to a day ahead",
-    ),
+    elsewhere("src/core/self/wall-clock.test.ts", "a generation is believed up to a day ahead"),
   ],
   "How far ahead another may say that we started before people are told": [
     fixed(3_600_000, (leadMs) => !isToldOfStart(leadMs)),
@@ -888,13 +858,13 @@ const DURATIONS: Readonly<Record<string, readonly Row[] | typeof BY_THE_SYSTEM>>
   ],
   "Between two times that a peer outdoes what is said of its address": [
     elsewhere(
-      "packages/gossip/src/core/self/address-conflict.test.ts",
+      "src/core/self/address-conflict.test.ts",
       "two that both reach themselves outdo each other twice a second at most, and are told",
     ),
   ],
   "Until a peer that has yielded its address looks again who is there": [
     elsewhere(
-      "packages/gossip/src/core/self/address-conflict.test.ts",
+      "src/core/self/address-conflict.test.ts",
       "looks again after 30 s, and then ever more rarely, up to 5 min",
     ),
   ],
@@ -902,12 +872,9 @@ const DURATIONS: Readonly<Record<string, readonly Row[] | typeof BY_THE_SYSTEM>>
     fixed(60 * 24 * 60, (expiresAt) => isBelieved({ status: "failed", expiresAt })),
   ],
   "For a hello on a link of another, and for a link of ours that nobody needs": [
+    elsewhere("src/core/links/link-lifetime.test.ts", "without a hello is refused after its time"),
     elsewhere(
-      "packages/gossip/src/core/links/link-lifetime.test.ts",
-      "without a hello is refused after its time",
-    ),
-    elsewhere(
-      "packages/gossip/src/core/links/link-lifetime.test.ts",
+      "src/core/links/link-lifetime.test.ts",
       "that we opened to no neighbour is closed once it was unused for long",
     ),
   ],
@@ -915,13 +882,13 @@ const DURATIONS: Readonly<Record<string, readonly Row[] | typeof BY_THE_SYSTEM>>
     [elsewhere(DEPARTURE_TEST, "those who left just now are told of too, the latest of them")],
   "Until a peer tells of one that is in no cluster and meets it again": [
     elsewhere(
-      "packages/gossip/src/core/self/warnings.test.ts",
+      "src/core/self/warnings.test.ts",
       "one that may settle is told once it has not for ten seconds, and anew once it had passed",
     ),
   ],
   "For a link on which nothing comes": [
     elsewhere(
-      "packages/gossip/src/core/links/link-lifetime.test.ts",
+      "src/core/links/link-lifetime.test.ts",
       "on which nothing comes for long is closed by either side",
     ),
   ],
@@ -945,7 +912,7 @@ const DURATIONS: Readonly<Record<string, readonly Row[] | typeof BY_THE_SYSTEM>>
   ],
   "For the last lines of an agent's log to be read as it ends": [
     elsewhere(
-      "packages/agent/src/cli/agent/log-output.test.ts",
+      "src/agent/cli/agent/log-output.test.ts",
       "the end waits for the reader, and no longer than it may",
     ),
   ],
@@ -957,25 +924,25 @@ const DURATIONS: Readonly<Record<string, readonly Row[] | typeof BY_THE_SYSTEM>>
   ],
   "Between two tries to have a link that a request needs": [
     elsewhere(
-      "packages/gossip/src/core/messages/ready-links.test.ts",
+      "src/core/messages/ready-links.test.ts",
       "a link that is needed is asked for until it is there, and then kept",
     ),
   ],
   "Between two looks that a link on which an answer is awaited stays": [
     elsewhere(
-      "packages/gossip/src/core/messages/ready-links.test.ts",
+      "src/core/messages/ready-links.test.ts",
       "a link that is needed is asked for until it is there, and then kept",
     ),
   ],
   "For an asker to fetch an answer whose link broke": [
     elsewhere(
-      "packages/gossip/src/core/messages/incoming-requests.test.ts",
+      "src/core/messages/incoming-requests.test.ts",
       "is held until the asker tells that it has the answer, or for a minute",
     ),
   ],
   "For more answers to a question, before those that are there go back over others": [
     elsewhere(
-      "packages/gossip/src/core/messages/relayed-questions.test.ts",
+      "src/core/messages/relayed-questions.test.ts",
       "does not keep the asker waiting for those who are slow",
     ),
   ],
@@ -1039,10 +1006,7 @@ describe.each(["Fixed durations", "Other fixed bounds"])("%s", (heading) => {
 });
 
 test("Back-offs are as the code has them", () => {
-  const source = readFileSync(
-    new URL("packages/gossip/src/core/base/shared-timing.ts", ROOT),
-    "utf8",
-  );
+  const source = readFileSync(new URL("src/core/base/shared-timing.ts", ROOT), "utf8");
   const rows = tableRows(sectionOf(MARKDOWN, "Back-offs"), "what waits");
   const documented = rows.map(([what = "", base = "", longest = ""]) => {
     return [/\((\w+)\)/.exec(what)?.[1], ...amountsIn(base), ...amountsIn(longest)];

@@ -3,26 +3,20 @@
 
 import { DEFAULT_LIMITS, type Limits } from "gossip";
 import { expect, test } from "vitest";
-import { CallerAccounts } from "../../packages/gossip/src/core/base/caller-accounts.js";
-import { OwnRecord } from "../../packages/gossip/src/core/base/own-record.js";
-import { RejectionCounter } from "../../packages/gossip/src/core/base/rejection.js";
-import { DialQueue } from "../../packages/gossip/src/core/discovery/dial-queue.js";
-import { FormerMembers } from "../../packages/gossip/src/core/discovery/former-members.js";
-import type {
-  MemberRecord,
-  MetadataEntry,
-} from "../../packages/gossip/src/core/membership/member-record.js";
-import { wholeRecord } from "../../packages/gossip/src/core/membership/own-member.js";
-import { KEY_COST_BYTES } from "../../packages/gossip/src/core/membership/record-hash.js";
-import type { Request } from "../../packages/gossip/src/core/messages/message.js";
-import type { TopicRun } from "../../packages/gossip/src/core/messages/topic-frames.js";
-import {
-  DEFAULT_RETENTION,
-  heldBytesOf,
-} from "../../packages/gossip/src/core/messages/topic-log.js";
-import { EventQueue } from "../../packages/gossip/src/peer/members/event-queue.js";
-import { Inbox } from "../../packages/gossip/src/transport/call-inbox.js";
-import { NativeCodec } from "../../packages/gossip/src/wire/native-dialect.js";
+import { CallerAccounts } from "../../src/core/base/caller-accounts.js";
+import { OwnRecord } from "../../src/core/base/own-record.js";
+import { RejectionCounter } from "../../src/core/base/rejection.js";
+import { DialQueue } from "../../src/core/discovery/dial-queue.js";
+import { FormerMembers } from "../../src/core/discovery/former-members.js";
+import type { MemberRecord, MetadataEntry } from "../../src/core/membership/member-record.js";
+import { wholeRecord } from "../../src/core/membership/own-member.js";
+import { KEY_COST_BYTES } from "../../src/core/membership/record-hash.js";
+import type { Request } from "../../src/core/messages/message.js";
+import type { TopicRun } from "../../src/core/messages/topic-frames.js";
+import { DEFAULT_RETENTION, heldBytesOf } from "../../src/core/messages/topic-log.js";
+import { EventQueue } from "../../src/peer/members/event-queue.js";
+import { Inbox } from "../../src/transport/call-inbox.js";
+import { NativeCodec } from "../../src/wire/native-dialect.js";
 import { LoneCore, record } from "../support/lone-core.js";
 import { LoneMessagesCore, requestOf, runOf } from "../support/lone-messages-core.js";
 import { forged, LoneNode } from "../support/lone-node.js";
@@ -186,7 +180,7 @@ const LIMITS = {
     return lone.refusals.length === 0;
   }, 32),
   maxUnsentBytes: elsewhere(
-    "packages/gossip/src/peer/engine/native-driver.test.ts",
+    "src/peer/engine/native-driver.test.ts",
     "as many bytes as maxUnsentBytes may wait on a link, and one more closes it",
   ),
   maxUnsentBytesOfAll: few((bytes, maxUnsentBytesOfAll) => {
@@ -285,7 +279,7 @@ const LIMITS = {
     "as many calls at once as maxCallsPerSecond are answered, and one more cuts them off",
   ),
   maxFramesPerSecond: elsewhere(
-    "packages/gossip/src/peer/engine/native-driver.test.ts",
+    "src/peer/engine/native-driver.test.ts",
     "as many frames at once as maxFramesPerSecond are taken, and one more closes the link",
   ),
   maxQueuedEvents: few((count, maxQueuedEvents) => {

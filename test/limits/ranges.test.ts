@@ -2,11 +2,11 @@
 
 import { readFileSync } from "node:fs";
 import { DEFAULT_LIMITS, type Limits, type PeerOptions } from "gossip";
-import { type AdminLimits, DEFAULT_ADMIN_LIMITS } from "gossip-agent";
+import { type AdminLimits, DEFAULT_ADMIN_LIMITS } from "gossip/admin";
 import { describe, expect, test } from "vitest";
-import { resolveAdminOptions } from "../../packages/agent/src/admin/options.js";
-import { checkAskTimeout } from "../../packages/gossip/src/peer/members/link-inquiry-waiters.js";
-import { resolveOptions } from "../../packages/gossip/src/peer/options/options.js";
+import { resolveAdminOptions } from "../../src/agent/admin/options.js";
+import { checkAskTimeout } from "../../src/peer/members/link-inquiry-waiters.js";
+import { resolveOptions } from "../../src/peer/options/options.js";
 import { sectionOf, tableRows } from "../support/markdown.js";
 
 const MARKDOWN = readFileSync(new URL("../../docs/LIMITS.md", import.meta.url), "utf8");

@@ -1,12 +1,12 @@
 // The metrics: what a scrape finds, and that the dashboard and
-// the alert rules in packages/agent/deploy/ name no others.
+// the alert rules in deploy/ name no others.
 
 import { readFileSync } from "node:fs";
 import { peerMetrics } from "gossip/metrics";
 import type { Registry } from "prom-client";
 import { describe, expect, test } from "vitest";
 import { parse } from "yaml";
-import { processMetrics } from "../../packages/gossip/src/metrics/process-metrics.js";
+import { processMetrics } from "../../src/metrics/process-metrics.js";
 import { startAgent } from "../admin/clients.js";
 import { eventually } from "../support/eventually.js";
 import { startCluster, startPeer } from "../support/peers.js";
@@ -141,9 +141,9 @@ describe("a scrape", () => {
   });
 });
 
-describe("packages/agent/deploy/", () => {
+describe("deploy/", () => {
   test("the Grafana dashboard names only metrics that there are", async () => {
-    const dashboard = JSON.parse(read("packages/agent/deploy/grafana-dashboard.json")) as {
+    const dashboard = JSON.parse(read("deploy/grafana-dashboard.json")) as {
       panels: { title: string; targets: { expr: string }[] }[];
       templating: { list: { query: unknown }[] };
     };
@@ -156,7 +156,7 @@ describe("packages/agent/deploy/", () => {
   });
 
   test("the alert rules name only metrics that there are, and say what to do", async () => {
-    const { groups } = parse(read("packages/agent/deploy/alerts.yaml")) as {
+    const { groups } = parse(read("deploy/alerts.yaml")) as {
       groups: {
         rules: { alert: string; expr: string; annotations: Record<string, string> }[];
       }[];

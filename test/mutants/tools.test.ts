@@ -54,7 +54,7 @@ describe("a sample", async () => {
   });
 });
 
-const MERGE = "packages/gossip/src/core/membership/merge.ts";
+const MERGE = "src/core/membership/merge.ts";
 const MUTANTS = [
   { file: MERGE, from: "live: 0,\n  failed: 1,", to: "failed: 1,\n  live: 0," },
   { file: MERGE, from: "const info = compareInfo(a, b);", to: "const info = 1;" },
@@ -84,7 +84,7 @@ test("a simulation reaches also what many before it have made hot", {
 }, async () => {
   const from = "return Math.max(1, Math.ceil(watchers / 2));";
   const simulations = await Simulations.of([
-    { file: "packages/gossip/src/core/detection/suspicion-timeout.ts", from, to: "return 1;" },
+    { file: "src/core/detection/suspicion-timeout.ts", from, to: "return 1;" },
   ]);
   const experiment = "one of seven watchers finds a member silent";
   for (let seed = 1; seed < 100; seed += 1) await simulations.without({ experiment, seed });

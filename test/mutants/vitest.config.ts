@@ -8,7 +8,7 @@ import base from "../../vitest.config.js";
 
 /** Only those beside the source; StrykerJS runs them time and again. */
 const isBeside = process.env["GOSSIP_MUTANT_TESTS"] === "beside";
-const BESIDE = ["packages/gossip/src/core/**/*.test.ts", "packages/gossip/src/wire/**/*.test.ts"];
+const BESIDE = ["src/core/**/*.test.ts", "src/wire/**/*.test.ts"];
 const ACROSS = [
   "test/native/*.test.ts",
   "test/limits/{limits,fixed-bounds}.test.ts",

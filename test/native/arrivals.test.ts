@@ -1,7 +1,7 @@
 // How long updates take is measured without trusting anyone's clock: the simulation knows the truth.
 
 import { expect, test } from "vitest";
-import { type SimPeer, Simulator } from "../../packages/gossip/src/simulator/index.js";
+import { type SimPeer, Simulator } from "../../src/simulator/index.js";
 
 const ONE_WAY_MS = 10;
 

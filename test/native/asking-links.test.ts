@@ -2,8 +2,8 @@
 // opened for it and closed again.
 
 import { expect, test } from "vitest";
-import { MAX_LINK_INQUIRIES } from "../../packages/gossip/src/core/links/link-inquiries.js";
-import { type SimPeer, Simulator } from "../../packages/gossip/src/simulator/index.js";
+import { MAX_LINK_INQUIRIES } from "../../src/core/links/link-inquiries.js";
+import { type SimPeer, Simulator } from "../../src/simulator/index.js";
 import { errorCodeOf } from "../support/peers.js";
 
 function newCluster(peers: number): Simulator {

@@ -2,7 +2,7 @@
 // reason knows what to change.
 
 import { expect, test } from "vitest";
-import { Simulator } from "../../packages/gossip/src/simulator/index.js";
+import { Simulator } from "../../src/simulator/index.js";
 import { forged, LoneNode } from "../support/lone-node.js";
 import { namesListedBy } from "../support/removals.js";
 

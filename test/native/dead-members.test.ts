@@ -2,7 +2,7 @@
 // tombstone that only some have forgotten does no harm.
 
 import { describe, expect, test } from "vitest";
-import { Simulator } from "../../packages/gossip/src/simulator/index.js";
+import { Simulator } from "../../src/simulator/index.js";
 import { DAY_MINUTES, forged, GENERATION_MINUTES, LoneNode } from "../support/lone-node.js";
 import { isListedByNone, ListWatch } from "../support/removals.js";
 

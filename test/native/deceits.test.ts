@@ -2,14 +2,14 @@
 // hear each other's updates, and notice each other's crashes.
 
 import { describe, expect, test } from "vitest";
-import type { Frame } from "../../packages/gossip/src/core/links/frames.js";
-import type { MemberRecord } from "../../packages/gossip/src/core/membership/member-record.js";
-import { wholeRecord } from "../../packages/gossip/src/core/membership/own-member.js";
-import { FEW_NEWCOMERS } from "../../packages/gossip/src/core/updates/newcomers.js";
-import { DECEIT_NAMES, deceive } from "../../packages/gossip/src/simulator/deceits.js";
-import type { HostileMember } from "../../packages/gossip/src/simulator/hostile-member.js";
-import { type SimPeer, Simulator } from "../../packages/gossip/src/simulator/index.js";
-import { seededRandom } from "../../packages/gossip/src/simulator/random.js";
+import type { Frame } from "../../src/core/links/frames.js";
+import type { MemberRecord } from "../../src/core/membership/member-record.js";
+import { wholeRecord } from "../../src/core/membership/own-member.js";
+import { FEW_NEWCOMERS } from "../../src/core/updates/newcomers.js";
+import { DECEIT_NAMES, deceive } from "../../src/simulator/deceits.js";
+import type { HostileMember } from "../../src/simulator/hostile-member.js";
+import { type SimPeer, Simulator } from "../../src/simulator/index.js";
+import { seededRandom } from "../../src/simulator/random.js";
 import { expectUnharmedBy, PEERS } from "../support/honest-cluster.js";
 
 const LIES_EVERY_MS = 200;

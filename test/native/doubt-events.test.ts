@@ -2,7 +2,7 @@
 // above a declaration on itself says so.
 
 import { expect, test } from "vitest";
-import { Simulator } from "../../packages/gossip/src/simulator/index.js";
+import { Simulator } from "../../src/simulator/index.js";
 import { isListedByNone } from "../support/removals.js";
 import { eventsOf } from "../support/sim-events.js";
 

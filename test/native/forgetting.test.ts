@@ -2,8 +2,8 @@
 // nobody learns the member again from those who have not heard it, and one that lives comes back.
 
 import { describe, expect, test } from "vitest";
-import { NativeRules } from "../../packages/gossip/src/simulator/checkers/native-rules.js";
-import { type SimPeer, Simulator } from "../../packages/gossip/src/simulator/index.js";
+import { NativeRules } from "../../src/simulator/checkers/native-rules.js";
+import { type SimPeer, Simulator } from "../../src/simulator/index.js";
 import { forged, LoneNode } from "../support/lone-node.js";
 import { isListedByAll, isListedByNone } from "../support/removals.js";
 

@@ -2,7 +2,7 @@
 // becomes of the new one is seen as soon as of any other.
 
 import { expect, test } from "vitest";
-import { Simulator } from "../../packages/gossip/src/simulator/index.js";
+import { Simulator } from "../../src/simulator/index.js";
 
 test.each([1, 2, 3, 4])(
   "a crash after a machine was replaced is seen at once (seed %i)",

@@ -1,15 +1,12 @@
 // A frame is cut by how many bytes its records take: that count is never below what is sent.
 
 import { expect, test } from "vitest";
-import type { SentRecord } from "../../packages/gossip/src/core/membership/member-record.js";
-import { MEMBER_KIND } from "../../packages/gossip/src/core/membership/member-replication.js";
-import { mostBytesOf } from "../../packages/gossip/src/core/membership/record-size.js";
-import {
-  FRAME_BYTES,
-  frameBatches,
-} from "../../packages/gossip/src/core/replication/frame-batches.js";
-import { ByteWriter } from "../../packages/gossip/src/wire/byte-writer.js";
-import { writeSent } from "../../packages/gossip/src/wire/native-record-codec.js";
+import type { SentRecord } from "../../src/core/membership/member-record.js";
+import { MEMBER_KIND } from "../../src/core/membership/member-replication.js";
+import { mostBytesOf } from "../../src/core/membership/record-size.js";
+import { FRAME_BYTES, frameBatches } from "../../src/core/replication/frame-batches.js";
+import { ByteWriter } from "../../src/wire/byte-writer.js";
+import { writeSent } from "../../src/wire/native-record-codec.js";
 import { addressOf, nativeRecord } from "../support/native-records.js";
 
 /** What one tells that has taken so many long keys out of its metadata. */

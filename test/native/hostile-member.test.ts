@@ -2,12 +2,12 @@
 // for a moment a few times, and no more. docs/SECURITY.md tells of it.
 
 import { describe, expect, test } from "vitest";
-import { DEFAULT_LIMITS } from "../../packages/gossip/src/core/base/limits.js";
-import type { RecordStatus } from "../../packages/gossip/src/core/membership/member-record.js";
-import { FULL_MESH_MEMBERS } from "../../packages/gossip/src/core/membership/rings.js";
-import { HostileMember } from "../../packages/gossip/src/simulator/hostile-member.js";
-import { type SimPeer, Simulator } from "../../packages/gossip/src/simulator/index.js";
-import { EPOCH_MS } from "../../packages/gossip/src/simulator/sim-peer.js";
+import { DEFAULT_LIMITS } from "../../src/core/base/limits.js";
+import type { RecordStatus } from "../../src/core/membership/member-record.js";
+import { FULL_MESH_MEMBERS } from "../../src/core/membership/rings.js";
+import { HostileMember } from "../../src/simulator/hostile-member.js";
+import { type SimPeer, Simulator } from "../../src/simulator/index.js";
+import { EPOCH_MS } from "../../src/simulator/sim-peer.js";
 import { DAY_MINUTES, forged, GENERATION, LoneNode } from "../support/lone-node.js";
 import { isListedByAll, isListedByNone, ListWatch } from "../support/removals.js";
 

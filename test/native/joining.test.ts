@@ -1,7 +1,7 @@
 // Many that start at the same moment: each learns of the others without waiting for its period.
 
 import { expect, test } from "vitest";
-import { Simulator } from "../../packages/gossip/src/simulator/index.js";
+import { Simulator } from "../../src/simulator/index.js";
 
 test.each([3, 10, 50])(
   "%i peers that start together list each other within a third of a ping period",

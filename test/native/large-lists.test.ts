@@ -1,7 +1,7 @@
 // A list of records as large as they may be: it goes in pieces that anyone takes, as the link takes them.
 
 import { expect, test } from "vitest";
-import { Simulator } from "../../packages/gossip/src/simulator/index.js";
+import { Simulator } from "../../src/simulator/index.js";
 
 const METADATA_BYTES = 8_000;
 const LIMITS = { maxMetadataBytes: 8_192, maxMessageBytes: 20_000, maxUnsentBytes: 65_536 };

@@ -2,8 +2,8 @@
 // the others, and nobody takes it for a crash.
 
 import { describe, expect, test } from "vitest";
-import { Simulator } from "../../packages/gossip/src/simulator/index.js";
-import { runRandom } from "../../packages/gossip/src/simulator/random-run.js";
+import { Simulator } from "../../src/simulator/index.js";
+import { runRandom } from "../../src/simulator/random-run.js";
 import { forged, LoneNode } from "../support/lone-node.js";
 import { eventsOf } from "../support/sim-events.js";
 

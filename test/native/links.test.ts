@@ -2,7 +2,7 @@
 // peer at their end lives: a broken link is a reason to look, and never a declaration.
 
 import { describe, expect, test } from "vitest";
-import { Simulator } from "../../packages/gossip/src/simulator/index.js";
+import { Simulator } from "../../src/simulator/index.js";
 import { ListWatch } from "../support/removals.js";
 
 const linksOf = (sim: Simulator): number =>

@@ -2,11 +2,7 @@
 // however it was away: asleep, alone or with others, or stopped with its list on disk.
 
 import { describe, expect, test } from "vitest";
-import {
-  type SimPeer,
-  Simulator,
-  type SimulatorOptions,
-} from "../../packages/gossip/src/simulator/index.js";
+import { type SimPeer, Simulator, type SimulatorOptions } from "../../src/simulator/index.js";
 import { ListWatch } from "../support/removals.js";
 
 const MINUTE_MS = 60_000;

@@ -1,7 +1,7 @@
 // Much goes wrong at once: packets lost on every path, and most of a cluster dead in one moment.
 
 import { expect, test } from "vitest";
-import { Simulator } from "../../packages/gossip/src/simulator/index.js";
+import { Simulator } from "../../src/simulator/index.js";
 import { isListedByNone, ListWatch, namesListedBy } from "../support/removals.js";
 
 /** Of nine seconds where nothing else runs. */

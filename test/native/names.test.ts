@@ -2,7 +2,7 @@
 // cannot both be right, and must not bring the others down with their quarrel.
 
 import { expect, test } from "vitest";
-import { Simulator } from "../../packages/gossip/src/simulator/index.js";
+import { Simulator } from "../../src/simulator/index.js";
 import { ListWatch, namesListedBy } from "../support/removals.js";
 
 test("two peers of one name are two members, and one goes without the other", () => {

@@ -2,9 +2,9 @@
 // than before: no word of another makes a peer's own unheard, and no absurd number is taken in.
 
 import { describe, expect, test } from "vitest";
-import { MAX_COUNTER } from "../../packages/gossip/src/core/membership/own-member.js";
-import { Simulator } from "../../packages/gossip/src/simulator/index.js";
-import { runRandom } from "../../packages/gossip/src/simulator/random-run.js";
+import { MAX_COUNTER } from "../../src/core/membership/own-member.js";
+import { Simulator } from "../../src/simulator/index.js";
+import { runRandom } from "../../src/simulator/random-run.js";
 import {
   DAY_MINUTES,
   forged,

@@ -2,7 +2,7 @@
 // everyone. It is the one that goes, and it takes nobody with it.
 
 import { describe, expect, test } from "vitest";
-import { type SimPeer, Simulator } from "../../packages/gossip/src/simulator/index.js";
+import { type SimPeer, Simulator } from "../../src/simulator/index.js";
 import { isListedByAll, isListedByNone, ListWatch } from "../support/removals.js";
 
 describe.each([

@@ -2,7 +2,7 @@
 // at once, whatever is held of the old one.
 
 import { describe, expect, test } from "vitest";
-import { type SimPeer, Simulator } from "../../packages/gossip/src/simulator/index.js";
+import { type SimPeer, Simulator } from "../../src/simulator/index.js";
 import { ListWatch, namesListedBy } from "../support/removals.js";
 
 function cluster(peers: number): Simulator {

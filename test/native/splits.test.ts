@@ -2,7 +2,7 @@
 // halves find each other without anyone doing anything.
 
 import { describe, expect, test } from "vitest";
-import { Simulator } from "../../packages/gossip/src/simulator/index.js";
+import { Simulator } from "../../src/simulator/index.js";
 import { type ListChange, ListWatch } from "../support/removals.js";
 
 const PEERS = 14;

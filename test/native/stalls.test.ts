@@ -2,7 +2,7 @@
 // what it did not hear meanwhile costs nobody else their place.
 
 import { expect, test } from "vitest";
-import { type SimPeer, Simulator } from "../../packages/gossip/src/simulator/index.js";
+import { type SimPeer, Simulator } from "../../src/simulator/index.js";
 import { isListedByNone, type ListChange, ListWatch } from "../support/removals.js";
 
 /** Eight ping periods; see nativeTiming. */

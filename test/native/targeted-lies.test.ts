@@ -1,13 +1,10 @@
 // One member lies with a single other in view: that one stays listed, under its own name, with the links that it had.
 
 import { expect, test } from "vitest";
-import {
-  deadRecord,
-  type MemberRecord,
-} from "../../packages/gossip/src/core/membership/member-record.js";
-import { wholeRecord } from "../../packages/gossip/src/core/membership/own-member.js";
-import { HostileMember } from "../../packages/gossip/src/simulator/hostile-member.js";
-import { type SimPeer, Simulator } from "../../packages/gossip/src/simulator/index.js";
+import { deadRecord, type MemberRecord } from "../../src/core/membership/member-record.js";
+import { wholeRecord } from "../../src/core/membership/own-member.js";
+import { HostileMember } from "../../src/simulator/hostile-member.js";
+import { type SimPeer, Simulator } from "../../src/simulator/index.js";
 
 const TIMEOUT = { timeout: 60_000 };
 const LOOK_MS = 50;

@@ -1,7 +1,7 @@
 // Topics where a clock was wrong for a while, or the lines are narrow.
 
 import { expect, test } from "vitest";
-import { Simulator } from "../../packages/gossip/src/simulator/index.js";
+import { Simulator } from "../../src/simulator/index.js";
 
 const HOUR_MS = 3_600_000;
 

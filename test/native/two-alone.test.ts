@@ -2,7 +2,7 @@
 // to find each other again.
 
 import { describe, expect, test } from "vitest";
-import { Simulator } from "../../packages/gossip/src/simulator/index.js";
+import { Simulator } from "../../src/simulator/index.js";
 import { ListWatch, namesListedBy } from "../support/removals.js";
 
 function pair(): Simulator {

@@ -1,7 +1,7 @@
 // A peer that the others have struck off, or that has yielded its address, says so, and does nobody's work.
 
 import { expect, test } from "vitest";
-import { Simulator } from "../../packages/gossip/src/simulator/index.js";
+import { Simulator } from "../../src/simulator/index.js";
 
 const KEYS = Array.from({ length: 50 }, (_, index) => `key ${index}`);
 

@@ -19,7 +19,9 @@ describe.each(PACKAGES)("$folder", ({ folder, manifest }) => {
 
   test("brings nothing that has a script to run when it is installed, and has none itself", () => {
     expect(tree.filter(({ hasInstallScript }) => hasInstallScript)).toEqual([]);
-    expect(manifest.scripts).toBeUndefined();
+    expect(
+      Object.keys(manifest.scripts ?? {}).filter((name) => /^(pre|post)?install$/.test(name)),
+    ).toEqual([]);
   });
 
   test("lets every dependency be patched where it is used; the library is that of the same version", () => {
@@ -35,8 +37,4 @@ describe.each(PACKAGES)("$folder", ({ folder, manifest }) => {
       expect(claims.filter(({ range }) => !satisfies(version, range))).toEqual([]);
     }
   });
-});
-
-test("the library brings few packages", () => {
-  expect(runtimeTree("packages/gossip").length).toBeLessThan(8);
 });

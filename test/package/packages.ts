@@ -22,9 +22,7 @@ export interface PublishedPackage {
   readonly manifest: Manifest;
 }
 
-export const PACKAGES: readonly PublishedPackage[] = ["packages/gossip", "packages/agent"].map(
-  (folder) => {
-    const path = fileURLToPath(new URL(`../../${folder}/`, import.meta.url));
-    return { folder, path, manifest: JSON.parse(readFileSync(`${path}package.json`, "utf8")) };
-  },
-);
+export const PACKAGES: readonly PublishedPackage[] = ["."].map((folder) => {
+  const path = fileURLToPath(new URL(`../../${folder}/`, import.meta.url));
+  return { folder, path, manifest: JSON.parse(readFileSync(`${path}package.json`, "utf8")) };
+});

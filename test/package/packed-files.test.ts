@@ -30,7 +30,7 @@ function filesIn(root: string, folder: string): string[] {
     .map((entry) => `${entry.parentPath}/${entry.name}`.slice(root.length));
 }
 
-describe.each(PACKAGES)("$folder, packed,", ({ folder, path: root, manifest }) => {
+describe.each(PACKAGES)("$folder, packed,", ({ path: root, manifest }) => {
   let packed: readonly string[] = [];
   beforeAll(async () => {
     const { status, stdout, stderr } = await npm(["pack", "--dry-run", "--json"], { cwd: root });
@@ -40,7 +40,7 @@ describe.each(PACKAGES)("$folder, packed,", ({ folder, path: root, manifest }) =
 
   /** The modules that have types of their own. */
   const modules = filesIn(root, "src")
-    .filter((path) => path.endsWith(".ts") && !path.startsWith("src/dashboard/"))
+    .filter((path) => path.endsWith(".ts") && !path.startsWith("src/agent/dashboard/"))
     .filter((path) => !path.endsWith(".test.ts"))
     .map((path) => path.replace(/^src/, "dist").replace(/\.ts$/, ""));
 
@@ -69,9 +69,9 @@ describe.each(PACKAGES)("$folder, packed,", ({ folder, path: root, manifest }) =
 
   test("has the contracts, the documents and the license", () => {
     const wanted = [
-      ...(folder === "packages/agent" ? ["dist/dashboard/index.html"] : []),
+      "dist/dashboard/index.html",
       ...filesIn(root, "proto"),
-      ...["docs/GUIDE.md", "README.md", "LICENSE", "CHANGELOG.md", "package.json"],
+      ...["README.md", "LICENSE", "CHANGELOG.md", "package.json"],
     ];
     expect(wanted.filter((path) => !packed.includes(path))).toEqual([]);
   });
@@ -83,7 +83,7 @@ describe.each(PACKAGES)("$folder, packed,", ({ folder, path: root, manifest }) =
     const isMeant = (path: string): boolean =>
       compiled.has(path) ||
       /^dist\/peer\/worker\/worker-main\.cjs(\.map)?$/.test(path) ||
-      /^dist\/(chunks|dashboard)\//.test(path) ||
+      /^dist\/(chunks|dashboard|admin|cli)\//.test(path) ||
       /^docs\/[\w-]+\.md$/.test(path) ||
       // What the documents lead to.
       /^(deploy|examples|examples\/routing)\/[\w.-]+$/.test(path) ||

@@ -39,12 +39,13 @@ export function runtimeTree(folder: string): RuntimePackage[] {
   const broughtBy = new Map<string, Set<string>>();
   const scripted = new Set<string>();
   const engines = new Map<string, string[]>();
+  const root = folder === "." ? "" : folder;
   const seen = new Set<string>();
   const walk = (path: string): void => {
     if (seen.has(path)) return;
     seen.add(path);
     const held = packages[path];
-    const name = path === folder ? "" : nameOf(path);
+    const name = path === root ? "" : nameOf(path);
     if (held?.hasInstallScript === true) scripted.add(name);
     const node = held?.engines?.node;
     if (node !== undefined) engines.set(name, [...(engines.get(name) ?? []), node]);
@@ -55,7 +56,7 @@ export function runtimeTree(folder: string): RuntimePackage[] {
       walk(packages[at]?.link === true ? (packages[at].resolved ?? at) : at);
     }
   };
-  walk(folder);
+  walk(root);
   return Array.from(broughtBy, ([name, by]) => ({
     name,
     broughtBy: [...by].sort(),

@@ -8,14 +8,14 @@ import { fileURLToPath } from "node:url";
 import { deflateRawSync, gzipSync } from "node:zlib";
 import { DEFAULT_LIMITS, GossipError, type Peer } from "gossip";
 import { beforeAll, describe, expect, onTestFinished, test } from "vitest";
-import type * as admin from "../../packages/agent/src/admin/index.js";
-import type * as rejection from "../../packages/gossip/src/core/base/rejection.js";
-import type * as info from "../../packages/gossip/src/peer/options/info-validation.js";
-import type * as tlsFiles from "../../packages/gossip/src/peer/security/tls-files.js";
-import type * as messages from "../../packages/gossip/src/transport/grpc-message.js";
-import type * as resolvers from "../../packages/gossip/src/transport/name-resolver.js";
-import type * as portProbes from "../../packages/gossip/src/transport/port-probe.js";
-import type * as deflate from "../../packages/gossip/src/wire/native-deflate.js";
+import type * as admin from "../../src/agent/admin/index.js";
+import type * as rejection from "../../src/core/base/rejection.js";
+import type * as info from "../../src/peer/options/info-validation.js";
+import type * as tlsFiles from "../../src/peer/security/tls-files.js";
+import type * as messages from "../../src/transport/grpc-message.js";
+import type * as resolvers from "../../src/transport/name-resolver.js";
+import type * as portProbes from "../../src/transport/port-probe.js";
+import type * as deflate from "../../src/wire/native-deflate.js";
 import { TestAuthority } from "../support/certificates.js";
 import { eventually } from "../support/eventually.js";
 import { testFolder } from "../support/folder.js";
@@ -34,15 +34,15 @@ type Inside = typeof admin &
   typeof tlsFiles;
 
 const SOURCE = `
-export * from "./packages/gossip/src/index.ts";
-export { startAdmin } from "./packages/agent/src/admin/index.ts";
-export { RejectionCounter } from "./packages/gossip/src/core/base/rejection.ts";
-export { checkInfo } from "./packages/gossip/src/peer/options/info-validation.ts";
-export { readTls } from "./packages/gossip/src/peer/security/tls-files.ts";
-export { MessageReader } from "./packages/gossip/src/transport/grpc-message.ts";
-export { PortProbe } from "./packages/gossip/src/transport/port-probe.ts";
-export { NameResolver } from "./packages/gossip/src/transport/name-resolver.ts";
-export { inflated } from "./packages/gossip/src/wire/native-deflate.ts";
+export * from "./src/index.ts";
+export { startAdmin } from "./src/agent/admin/index.ts";
+export { RejectionCounter } from "./src/core/base/rejection.ts";
+export { checkInfo } from "./src/peer/options/info-validation.ts";
+export { readTls } from "./src/peer/security/tls-files.ts";
+export { MessageReader } from "./src/transport/grpc-message.ts";
+export { PortProbe } from "./src/transport/port-probe.ts";
+export { NameResolver } from "./src/transport/name-resolver.ts";
+export { inflated } from "./src/wire/native-deflate.ts";
 `;
 
 let realm: Realm<Library & Inside>;
@@ -207,9 +207,9 @@ const TOLD_BY_BRAND: readonly string[] = [
 ];
 
 test("no file of the package asks for a class that each realm has for itself", () => {
-  const root = fileURLToPath(new URL("../../packages", import.meta.url));
+  const root = fileURLToPath(new URL("../../src", import.meta.url));
   const files = readdirSync(root, { recursive: true, encoding: "utf8" }).filter((name) => {
-    return /^[^/]+.src.(?!dashboard)(?!gen).*[.]ts$/.test(name) && !/[.]test[.]ts$/.test(name);
+    return /^(?!agent.dashboard|agent.gen|gen).*[.]ts$/.test(name) && !/[.]test[.]ts$/.test(name);
   });
   const found = files.flatMap((name) => {
     const text = readFileSync(join(root, name), "utf8");

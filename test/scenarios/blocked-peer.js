@@ -1,7 +1,7 @@
 // Run as a process of its own: a peer with a worker, whose own thread is blocked until a byte comes on standard input.
 
 import { readSync } from "node:fs";
-import { Peer } from "../../packages/gossip/dist/index.js";
+import { Peer } from "../../dist/index.js";
 
 const seeds = process.argv.slice(2);
 const peer = await Peer.start({

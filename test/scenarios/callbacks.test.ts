@@ -3,10 +3,10 @@
 
 import type { LinkCandidate, Logger, PeerInfo, PeerOptions, TlsOptions } from "gossip";
 import { Peer } from "gossip";
-import { startAdmin } from "gossip-agent";
+import { startAdmin } from "gossip/admin";
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
-import { Callbacks } from "../../packages/gossip/src/peer/callbacks.js";
-import { readTls } from "../../packages/gossip/src/peer/security/tls-files.js";
+import { Callbacks } from "../../src/peer/callbacks.js";
+import { readTls } from "../../src/peer/security/tls-files.js";
 import { eventually } from "../support/eventually.js";
 import { unusedAddress } from "../support/hosts.js";
 import { addressesSeenBy, errorCodeOf, errorOf, startPeer } from "../support/peers.js";

@@ -14,7 +14,7 @@ import {
 import { join } from "node:path";
 import type { Peer } from "gossip";
 import { describe, expect, test } from "vitest";
-import { writeSnapshot } from "../../packages/gossip/src/peer/storage/snapshot-format.js";
+import { writeSnapshot } from "../../src/peer/storage/snapshot-format.js";
 import { eventually } from "../support/eventually.js";
 import { makePipe, testFolder } from "../support/folder.js";
 import { unusedAddress } from "../support/hosts.js";

@@ -12,7 +12,7 @@ import { eventually } from "../support/eventually.js";
 import { startPeer } from "../support/peers.js";
 
 const BLOCKED_PEER = fileURLToPath(new URL("blocked-peer.js", import.meta.url));
-const BUILT = new URL("../../packages/gossip/dist/index.js", import.meta.url);
+const BUILT = new URL("../../dist/index.js", import.meta.url);
 const detector = "worker";
 
 /** Does not give way to the event loop. */

@@ -8,11 +8,11 @@ import {
   createGrpcTransport,
   Http2SessionManager,
 } from "@connectrpc/connect-node";
-import type { Admin, AdminOptions } from "gossip-agent";
-import { startAdmin } from "gossip-agent";
+import type { Admin, AdminOptions } from "gossip/admin";
+import { startAdmin } from "gossip/admin";
 import { describe, expect, onTestFinished, test, vi } from "vitest";
-import { AdminService } from "../../packages/agent/src/gen/gossip/admin/v1/admin_pb.js";
-import type { TlsMaterial } from "../../packages/gossip/src/transport/transport-tls.js";
+import { AdminService } from "../../src/agent/gen/gossip/admin/v1/admin_pb.js";
+import type { TlsMaterial } from "../../src/transport/transport-tls.js";
 import { serve, startAgent } from "../admin/clients.js";
 import { TestAuthority } from "../support/certificates.js";
 import { errorOf, startPeer } from "../support/peers.js";

@@ -9,14 +9,11 @@ import { type AddressInfo, createServer, type Server } from "node:net";
 import { join } from "node:path";
 import tls, { createServer as createTlsServer } from "node:tls";
 import { beforeAll, describe, expect, onTestFinished, test, vi } from "vitest";
-import { httpCheck } from "../../packages/agent/src/cli/agent/http-check.js";
-import { DEFAULT_LIMITS } from "../../packages/gossip/src/core/base/limits.js";
-import { GrpcTransport } from "../../packages/gossip/src/transport/grpc.js";
-import type { TlsFailure } from "../../packages/gossip/src/transport/tls-refusal.js";
-import {
-  type TlsMaterial,
-  TransportTls,
-} from "../../packages/gossip/src/transport/transport-tls.js";
+import { httpCheck } from "../../src/agent/cli/agent/http-check.js";
+import { DEFAULT_LIMITS } from "../../src/core/base/limits.js";
+import { GrpcTransport } from "../../src/transport/grpc.js";
+import type { TlsFailure } from "../../src/transport/tls-refusal.js";
+import { type TlsMaterial, TransportTls } from "../../src/transport/transport-tls.js";
 import { startAgent } from "../support/agent.js";
 import { TestAuthority } from "../support/certificates.js";
 import { gossip } from "../support/command.js";

@@ -3,16 +3,13 @@
 
 import type { Peer } from "gossip";
 import { describe, expect, onTestFinished, test } from "vitest";
-import { DEFAULT_LIMITS } from "../../packages/gossip/src/core/base/limits.js";
-import { RejectionCounter } from "../../packages/gossip/src/core/base/rejection.js";
-import type { Frame } from "../../packages/gossip/src/core/links/frames.js";
-import { GrpcTransport } from "../../packages/gossip/src/transport/grpc.js";
-import type { LinkEnd } from "../../packages/gossip/src/transport/transport.js";
-import {
-  type TlsMaterial,
-  TransportTls,
-} from "../../packages/gossip/src/transport/transport-tls.js";
-import { LINK_METHOD, NativeCodec } from "../../packages/gossip/src/wire/native-dialect.js";
+import { DEFAULT_LIMITS } from "../../src/core/base/limits.js";
+import { RejectionCounter } from "../../src/core/base/rejection.js";
+import type { Frame } from "../../src/core/links/frames.js";
+import { GrpcTransport } from "../../src/transport/grpc.js";
+import type { LinkEnd } from "../../src/transport/transport.js";
+import { type TlsMaterial, TransportTls } from "../../src/transport/transport-tls.js";
+import { LINK_METHOD, NativeCodec } from "../../src/wire/native-dialect.js";
 import { TestAuthority } from "../support/certificates.js";
 import { eventually } from "../support/eventually.js";
 import { unusedAddress } from "../support/hosts.js";

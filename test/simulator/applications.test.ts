@@ -1,15 +1,15 @@
 // The applications of random runs notice what is lost, and what runs twice: with cores that are broken so.
 
 import { afterEach, describe, expect, test, vi } from "vitest";
-import type * as IncomingModule from "../../packages/gossip/src/core/messages/incoming-requests.js";
-import type * as ReaderModule from "../../packages/gossip/src/core/messages/subscriber-queue.js";
-import type * as OwnerSetModule from "../../packages/gossip/src/core/ownership/owner-set.js";
-import { MESSAGE_PROMISES } from "../../packages/gossip/src/simulator/checkers/violation.js";
-import { drawShape } from "../../packages/gossip/src/simulator/run-shape.js";
+import type * as IncomingModule from "../../src/core/messages/incoming-requests.js";
+import type * as ReaderModule from "../../src/core/messages/subscriber-queue.js";
+import type * as OwnerSetModule from "../../src/core/ownership/owner-set.js";
+import { MESSAGE_PROMISES } from "../../src/simulator/checkers/violation.js";
+import { drawShape } from "../../src/simulator/run-shape.js";
 
-const READER = "../../packages/gossip/src/core/messages/subscriber-queue.js";
-const INCOMING = "../../packages/gossip/src/core/messages/incoming-requests.js";
-const OWNER_SET = "../../packages/gossip/src/core/ownership/owner-set.js";
+const READER = "../../src/core/messages/subscriber-queue.js";
+const INCOMING = "../../src/core/messages/incoming-requests.js";
+const OWNER_SET = "../../src/core/ownership/owner-set.js";
 /** One of these runs at least shows what is broken. */
 const SEEDS = Array.from({ length: 100 }, (_, seed) => seed)
   .filter((seed) => drawShape({ seed }).hasApplications)
@@ -17,7 +17,7 @@ const SEEDS = Array.from({ length: 100 }, (_, seed) => seed)
 
 /** The invariants that are broken in some runs without any fault, by violations that say so. */
 async function brokenInvariants(saying = ""): Promise<string[]> {
-  const { runRandom } = await import("../../packages/gossip/src/simulator/random-run.js");
+  const { runRandom } = await import("../../src/simulator/random-run.js");
   const broken = new Set<string>();
   for (const seed of SEEDS) {
     const { violations } = await runRandom({ seed, faults: [] });
@@ -57,7 +57,7 @@ describe("applications of a random run", { timeout: 120_000 }, () => {
   });
 
   test("notice a log that does not spread, also on a topic that few subscribe to", async () => {
-    const { Topics } = await import("../../packages/gossip/src/core/messages/topics.js");
+    const { Topics } = await import("../../src/core/messages/topics.js");
     const { onFrame } = Topics.prototype;
     vi.spyOn(Topics.prototype, "onFrame").mockImplementation(function (
       this: unknown,
@@ -73,9 +73,7 @@ describe("applications of a random run", { timeout: 120_000 }, () => {
   });
 
   test("notice messages that differ from peer to peer", async () => {
-    const { PayloadShelf } = await import(
-      "../../packages/gossip/src/core/messages/payload-shelf.js"
-    );
+    const { PayloadShelf } = await import("../../src/core/messages/payload-shelf.js");
     vi.spyOn(PayloadShelf.prototype, "copy").mockImplementation((payload) =>
       payload.map((byte) => byte + 1),
     );
@@ -104,7 +102,7 @@ describe("applications of a random run", { timeout: 120_000 }, () => {
   });
 
   test("notice a request that runs at another than the owner of its epoch", async () => {
-    const { Ownership } = await import("../../packages/gossip/src/peer/routing/ownership.js");
+    const { Ownership } = await import("../../src/peer/routing/ownership.js");
     vi.spyOn(Ownership.prototype, "refusalOf").mockReturnValue(undefined);
     expect(await brokenInvariants()).toEqual([MESSAGE_PROMISES[2]]);
   });

@@ -1,17 +1,13 @@
 // The parts of a simulation without any peers: hosts, a network and virtual time, for tests of the
 // parts themselves.
 
-import type { Costs } from "../../packages/gossip/src/simulator/costs.js";
-import { Host } from "../../packages/gossip/src/simulator/host.js";
-import { Network, type NetworkOptions } from "../../packages/gossip/src/simulator/network.js";
-import { seededRandom } from "../../packages/gossip/src/simulator/random.js";
-import { Schedule } from "../../packages/gossip/src/simulator/schedule.js";
-import {
-  SimTransport,
-  type SimWorld,
-  type StepKind,
-} from "../../packages/gossip/src/simulator/sim-transport.js";
-import type { CallHandler, LinkService } from "../../packages/gossip/src/transport/transport.js";
+import type { Costs } from "../../src/simulator/costs.js";
+import { Host } from "../../src/simulator/host.js";
+import { Network, type NetworkOptions } from "../../src/simulator/network.js";
+import { seededRandom } from "../../src/simulator/random.js";
+import { Schedule } from "../../src/simulator/schedule.js";
+import { SimTransport, type SimWorld, type StepKind } from "../../src/simulator/sim-transport.js";
+import type { CallHandler, LinkService } from "../../src/transport/transport.js";
 
 /** Nothing costs anything, so that times are those of the network alone. */
 const NO_COSTS: Costs = {

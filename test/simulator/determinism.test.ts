@@ -2,11 +2,11 @@
 // machine. The hashes below are of all that happened in a run, in order and with its time.
 
 import { describe, expect, test } from "vitest";
-import type { FailureDetection } from "../../packages/gossip/src/peer/options/options.js";
-import type { Costs } from "../../packages/gossip/src/simulator/costs.js";
-import { runRandom } from "../../packages/gossip/src/simulator/random-run.js";
-import { Simulator } from "../../packages/gossip/src/simulator/simulator.js";
-import type { SimulatorOptions } from "../../packages/gossip/src/simulator/simulator-options.js";
+import type { FailureDetection } from "../../src/peer/options/options.js";
+import type { Costs } from "../../src/simulator/costs.js";
+import { runRandom } from "../../src/simulator/random-run.js";
+import { Simulator } from "../../src/simulator/simulator.js";
+import type { SimulatorOptions } from "../../src/simulator/simulator-options.js";
 
 /** Fixed, so that measuring the real costs anew changes no hash. */
 const COSTS: Costs = {

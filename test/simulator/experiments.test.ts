@@ -13,8 +13,8 @@ import { quantile, scaleCount } from "../../bench/experiments/statistics.js";
 import { formatRow } from "../../bench/scoreboard/format.js";
 import { scoreboardSection } from "../../bench/scoreboard/markdown.js";
 import { makeReport } from "../../bench/scoreboard/report.js";
-import { drawSvg } from "../../packages/agent/src/cli/simulate/chart.js";
-import type { SimulatorOptions } from "../../packages/gossip/src/simulator/simulator-options.js";
+import { drawSvg } from "../../src/agent/cli/simulate/chart.js";
+import type { SimulatorOptions } from "../../src/simulator/simulator-options.js";
 
 type PeerOptions = NonNullable<SimulatorOptions["options"]>;
 

@@ -2,26 +2,23 @@
 // caught under exactly its name, and the sound core passes the same scenarios.
 
 import { afterEach, describe, expect, test, vi } from "vitest";
-import type * as FingerprintModule from "../../packages/gossip/src/core/base/fingerprint.js";
-import { DEFAULT_LIMITS } from "../../packages/gossip/src/core/base/limits.js";
-import type * as OwnRecordModule from "../../packages/gossip/src/core/base/own-record.js";
-import type { PeerRecord } from "../../packages/gossip/src/core/base/record.js";
-import type * as DialQueueModule from "../../packages/gossip/src/core/discovery/dial-queue.js";
-import type * as CallsModule from "../../packages/gossip/src/core/legacy/calls.js";
-import type { MemberEntry } from "../../packages/gossip/src/core/legacy/legacy-entry.js";
-import type { LegacyState } from "../../packages/gossip/src/core/legacy/legacy-state.js";
-import type * as MemberTableModule from "../../packages/gossip/src/core/legacy/legacy-table.js";
-import type * as SendingModule from "../../packages/gossip/src/core/legacy/outgoing-records.js";
-import type * as PrecedenceModule from "../../packages/gossip/src/core/legacy/precedence.js";
-import type { Claim } from "../../packages/gossip/src/core/legacy/precedence.js";
-import type * as ThirdPartyRecordsModule from "../../packages/gossip/src/core/legacy/third-party-records.js";
-import type { LegacyRules } from "../../packages/gossip/src/simulator/checkers/legacy-rules.js";
-import {
-  type Invariant,
-  STATE_INVARIANTS,
-} from "../../packages/gossip/src/simulator/checkers/violation.js";
-import type { Simulator } from "../../packages/gossip/src/simulator/simulator.js";
-import type { SimulatorOptions } from "../../packages/gossip/src/simulator/simulator-options.js";
+import type * as FingerprintModule from "../../src/core/base/fingerprint.js";
+import { DEFAULT_LIMITS } from "../../src/core/base/limits.js";
+import type * as OwnRecordModule from "../../src/core/base/own-record.js";
+import type { PeerRecord } from "../../src/core/base/record.js";
+import type * as DialQueueModule from "../../src/core/discovery/dial-queue.js";
+import type * as CallsModule from "../../src/core/legacy/calls.js";
+import type { MemberEntry } from "../../src/core/legacy/legacy-entry.js";
+import type { LegacyState } from "../../src/core/legacy/legacy-state.js";
+import type * as MemberTableModule from "../../src/core/legacy/legacy-table.js";
+import type * as SendingModule from "../../src/core/legacy/outgoing-records.js";
+import type * as PrecedenceModule from "../../src/core/legacy/precedence.js";
+import type { Claim } from "../../src/core/legacy/precedence.js";
+import type * as ThirdPartyRecordsModule from "../../src/core/legacy/third-party-records.js";
+import type { LegacyRules } from "../../src/simulator/checkers/legacy-rules.js";
+import { type Invariant, STATE_INVARIANTS } from "../../src/simulator/checkers/violation.js";
+import type { Simulator } from "../../src/simulator/simulator.js";
+import type { SimulatorOptions } from "../../src/simulator/simulator-options.js";
 
 /** What a scenario has: a cluster of eight, and what makes it run. */
 interface Stage {
@@ -32,7 +29,7 @@ interface Stage {
 interface Broken {
   readonly invariant: Invariant;
   readonly how: string;
-  /** The module of packages/gossip/src/core/ that is replaced. */
+  /** The module of src/core/ that is replaced. */
   readonly module: string;
   /** Gives what of the module is replaced. */
   readonly replace: (sound: never) => object;
@@ -374,10 +371,8 @@ const BROKEN: readonly Broken[] = [
 
 /** The scenario with whatever core is loaded now; the violations by name. */
 async function violationsOf({ options, scenario }: Broken): Promise<string[]> {
-  const { Simulator } = await import("../../packages/gossip/src/simulator/simulator.js");
-  const { LegacyRules } = await import(
-    "../../packages/gossip/src/simulator/checkers/legacy-rules.js"
-  );
+  const { Simulator } = await import("../../src/simulator/simulator.js");
+  const { LegacyRules } = await import("../../src/simulator/checkers/legacy-rules.js");
   const sim = new Simulator({
     seed: 1,
     peers: 8,
@@ -401,7 +396,7 @@ function namesOf(violations: readonly string[]): Set<string> {
 }
 
 afterEach(() => {
-  for (const { module } of BROKEN) vi.doUnmock(`../../packages/gossip/src/core/${module}.js`);
+  for (const { module } of BROKEN) vi.doUnmock(`../../src/core/${module}.js`);
   vi.resetModules();
 });
 
@@ -413,7 +408,7 @@ describe.each(STATE_INVARIANTS)("the checker of %s", (invariant) => {
   });
 
   test.each(broken)("catches a core that $how", async (one) => {
-    const path = `../../packages/gossip/src/core/${one.module}.js`;
+    const path = `../../src/core/${one.module}.js`;
     vi.resetModules();
     const sound = await vi.importActual<object>(path);
     vi.doMock(path, () => ({ ...sound, ...one.replace(sound as never) }));

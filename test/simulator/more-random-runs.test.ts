@@ -1,7 +1,7 @@
 // Enough random runs that every kind of fault happens in some.
 
 import { describe, expect, test } from "vitest";
-import { PLANNED_KINDS } from "../../packages/gossip/src/simulator/fault-plan.js";
+import { PLANNED_KINDS } from "../../src/simulator/fault-plan.js";
 import { randomRuns } from "../support/random-runs.js";
 
 describe("random runs", () => {

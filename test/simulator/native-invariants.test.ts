@@ -2,28 +2,25 @@
 // that only it forbids are caught under exactly its name, and the sound core passes the same scenarios.
 
 import { afterEach, describe, expect, test, vi } from "vitest";
-import { DEFAULT_LIMITS } from "../../packages/gossip/src/core/base/limits.js";
-import type { PeerInfo } from "../../packages/gossip/src/core/base/record.js";
-import type * as DetectorModule from "../../packages/gossip/src/core/detection/detector.js";
-import type * as SendingModule from "../../packages/gossip/src/core/legacy/outgoing-records.js";
-import type { IndirectProbe } from "../../packages/gossip/src/core/links/frames.js";
-import type * as LinkTableModule from "../../packages/gossip/src/core/links/link-table.js";
-import type { LinkState } from "../../packages/gossip/src/core/links/link-table.js";
-import type { MemberRecord } from "../../packages/gossip/src/core/membership/member-record.js";
-import type * as TableModule from "../../packages/gossip/src/core/membership/membership-table.js";
-import type * as MergeModule from "../../packages/gossip/src/core/membership/merge.js";
-import type * as OwnMemberModule from "../../packages/gossip/src/core/membership/own-member.js";
-import type * as RecordHashModule from "../../packages/gossip/src/core/membership/record-hash.js";
-import type * as NativeCoreModule from "../../packages/gossip/src/core/node.js";
-import type * as DigestModule from "../../packages/gossip/src/core/replication/digest.js";
-import type * as SketchModule from "../../packages/gossip/src/core/replication/sketch.js";
-import type { NativeRules } from "../../packages/gossip/src/simulator/checkers/native-rules.js";
-import {
-  type Invariant,
-  STATE_INVARIANTS,
-} from "../../packages/gossip/src/simulator/checkers/violation.js";
-import type { Simulator } from "../../packages/gossip/src/simulator/simulator.js";
-import type { SimulatorOptions } from "../../packages/gossip/src/simulator/simulator-options.js";
+import { DEFAULT_LIMITS } from "../../src/core/base/limits.js";
+import type { PeerInfo } from "../../src/core/base/record.js";
+import type * as DetectorModule from "../../src/core/detection/detector.js";
+import type * as SendingModule from "../../src/core/legacy/outgoing-records.js";
+import type { IndirectProbe } from "../../src/core/links/frames.js";
+import type * as LinkTableModule from "../../src/core/links/link-table.js";
+import type { LinkState } from "../../src/core/links/link-table.js";
+import type { MemberRecord } from "../../src/core/membership/member-record.js";
+import type * as TableModule from "../../src/core/membership/membership-table.js";
+import type * as MergeModule from "../../src/core/membership/merge.js";
+import type * as OwnMemberModule from "../../src/core/membership/own-member.js";
+import type * as RecordHashModule from "../../src/core/membership/record-hash.js";
+import type * as NativeCoreModule from "../../src/core/node.js";
+import type * as DigestModule from "../../src/core/replication/digest.js";
+import type * as SketchModule from "../../src/core/replication/sketch.js";
+import type { NativeRules } from "../../src/simulator/checkers/native-rules.js";
+import { type Invariant, STATE_INVARIANTS } from "../../src/simulator/checkers/violation.js";
+import type { Simulator } from "../../src/simulator/simulator.js";
+import type { SimulatorOptions } from "../../src/simulator/simulator-options.js";
 
 /** What a scenario has: a cluster of eight, and what makes it run. */
 interface Stage {
@@ -34,7 +31,7 @@ interface Stage {
 interface Broken {
   readonly invariant: Invariant;
   readonly how: string;
-  /** The module of packages/gossip/src/core/ that is replaced. */
+  /** The module of src/core/ that is replaced. */
   readonly module: string;
   /** Gives what of the module is replaced. */
   readonly replace: (sound: never) => object;
@@ -444,10 +441,8 @@ const BROKEN: readonly Broken[] = [
 
 /** The scenario with whatever core is loaded now; the violations by name. */
 async function violationsOf({ options, scenario }: Broken): Promise<string[]> {
-  const { Simulator } = await import("../../packages/gossip/src/simulator/simulator.js");
-  const { NativeRules } = await import(
-    "../../packages/gossip/src/simulator/checkers/native-rules.js"
-  );
+  const { Simulator } = await import("../../src/simulator/simulator.js");
+  const { NativeRules } = await import("../../src/simulator/checkers/native-rules.js");
   const limits = { ...LIMITS, ...options?.options?.limits };
   const sim = new Simulator({
     seed: 1,
@@ -467,7 +462,7 @@ function namesOf(violations: readonly string[]): Set<string> {
 }
 
 afterEach(() => {
-  for (const { module } of BROKEN) vi.doUnmock(`../../packages/gossip/src/core/${module}.js`);
+  for (const { module } of BROKEN) vi.doUnmock(`../../src/core/${module}.js`);
   vi.resetModules();
 });
 
@@ -479,7 +474,7 @@ describe.each(STATE_INVARIANTS)("the native checker of %s", (invariant) => {
   });
 
   test.each(broken)("catches a core that $how", async (one) => {
-    const path = `../../packages/gossip/src/core/${one.module}.js`;
+    const path = `../../src/core/${one.module}.js`;
     vi.resetModules();
     const sound = await vi.importActual<object>(path);
     vi.doMock(path, () => ({ ...sound, ...one.replace(sound as never) }));

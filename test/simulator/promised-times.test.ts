@@ -1,7 +1,7 @@
 // The checker of promised times asks for what can be: whom a peer lists, it lists by the advertised address.
 
 import { expect, test } from "vitest";
-import { CheckerSet, Simulator } from "../../packages/gossip/src/simulator/index.js";
+import { CheckerSet, Simulator } from "../../src/simulator/index.js";
 
 test("a join counts as seen where the others go by addresses that are not their own", () => {
   const sim = new Simulator({

@@ -2,33 +2,30 @@
 // it forbids are caught under exactly its name, and the sound core passes the same scenarios.
 
 import { afterEach, describe, expect, test, vi } from "vitest";
-import type * as CountersModule from "../../packages/gossip/src/core/base/counters.js";
-import type * as TimingModule from "../../packages/gossip/src/core/base/native-timing.js";
-import type { PeerInfo } from "../../packages/gossip/src/core/base/record.js";
-import type { Timing } from "../../packages/gossip/src/core/base/shared-timing.js";
-import type * as DetectorModule from "../../packages/gossip/src/core/detection/detector.js";
-import type * as ChecksModule from "../../packages/gossip/src/core/detection/reachability-checks.js";
-import type * as SuspicionTimeModule from "../../packages/gossip/src/core/detection/suspicion-timeout.js";
-import type * as CorrectionsModule from "../../packages/gossip/src/core/legacy/dead-corrections.js";
-import type * as HelloModule from "../../packages/gossip/src/core/links/hello-validation.js";
-import type * as OverlayModule from "../../packages/gossip/src/core/links/neighbour-links.js";
-import type * as HistoryModule from "../../packages/gossip/src/core/membership/history.js";
-import type { MemberEvent } from "../../packages/gossip/src/core/membership/member.js";
-import type * as AnnouncerModule from "../../packages/gossip/src/core/membership/member-events.js";
-import type { MemberRecord } from "../../packages/gossip/src/core/membership/member-record.js";
-import type * as TableModule from "../../packages/gossip/src/core/membership/membership-table.js";
-import type * as OwnMemberModule from "../../packages/gossip/src/core/membership/own-member.js";
-import type * as RumorQueueModule from "../../packages/gossip/src/core/replication/rumor-queue.js";
-import type * as RefutationModule from "../../packages/gossip/src/core/self/refutation.js";
-import type * as WallClockModule from "../../packages/gossip/src/core/self/wall-clock.js";
-import type * as EngineModule from "../../packages/gossip/src/peer/engine/engine.js";
-import type * as PeerModule from "../../packages/gossip/src/peer/peer.js";
-import {
-  type Invariant,
-  PROMISES,
-} from "../../packages/gossip/src/simulator/checkers/violation.js";
-import type { SimPeer } from "../../packages/gossip/src/simulator/sim-peer.js";
-import type { SimulatorOptions } from "../../packages/gossip/src/simulator/simulator-options.js";
+import type * as CountersModule from "../../src/core/base/counters.js";
+import type * as TimingModule from "../../src/core/base/native-timing.js";
+import type { PeerInfo } from "../../src/core/base/record.js";
+import type { Timing } from "../../src/core/base/shared-timing.js";
+import type * as DetectorModule from "../../src/core/detection/detector.js";
+import type * as ChecksModule from "../../src/core/detection/reachability-checks.js";
+import type * as SuspicionTimeModule from "../../src/core/detection/suspicion-timeout.js";
+import type * as CorrectionsModule from "../../src/core/legacy/dead-corrections.js";
+import type * as HelloModule from "../../src/core/links/hello-validation.js";
+import type * as OverlayModule from "../../src/core/links/neighbour-links.js";
+import type * as HistoryModule from "../../src/core/membership/history.js";
+import type { MemberEvent } from "../../src/core/membership/member.js";
+import type * as AnnouncerModule from "../../src/core/membership/member-events.js";
+import type { MemberRecord } from "../../src/core/membership/member-record.js";
+import type * as TableModule from "../../src/core/membership/membership-table.js";
+import type * as OwnMemberModule from "../../src/core/membership/own-member.js";
+import type * as RumorQueueModule from "../../src/core/replication/rumor-queue.js";
+import type * as RefutationModule from "../../src/core/self/refutation.js";
+import type * as WallClockModule from "../../src/core/self/wall-clock.js";
+import type * as EngineModule from "../../src/peer/engine/engine.js";
+import type * as PeerModule from "../../src/peer/peer.js";
+import { type Invariant, PROMISES } from "../../src/simulator/checkers/violation.js";
+import type { SimPeer } from "../../src/simulator/sim-peer.js";
+import type { SimulatorOptions } from "../../src/simulator/simulator-options.js";
 import {
   crashing,
   FEW_NEAR,
@@ -51,7 +48,7 @@ import {
 interface Broken {
   readonly invariant: Invariant;
   readonly how: string;
-  /** The module of packages/gossip/src/ that is replaced. */
+  /** The module of src/ that is replaced. */
   readonly module: string;
   /** Gives what of the module is replaced. */
   readonly replace: (sound: never) => object;
@@ -393,10 +390,8 @@ const BROKEN: readonly Broken[] = [
 
 /** The scenario with whatever core is loaded now; the violations by name. */
 async function violationsOf({ options, clusterOf, scenario }: Broken): Promise<string[]> {
-  const { Simulator } = await import("../../packages/gossip/src/simulator/simulator.js");
-  const { CheckerSet } = await import(
-    "../../packages/gossip/src/simulator/checkers/checker-set.js"
-  );
+  const { Simulator } = await import("../../src/simulator/simulator.js");
+  const { CheckerSet } = await import("../../src/simulator/checkers/checker-set.js");
   const sim = new Simulator({
     seed: 1,
     peers: 8,
@@ -419,7 +414,7 @@ function namesOf(violations: readonly string[]): Set<string> {
 }
 
 afterEach(() => {
-  for (const { module } of BROKEN) vi.doUnmock(`../../packages/gossip/src/${module}.js`);
+  for (const { module } of BROKEN) vi.doUnmock(`../../src/${module}.js`);
   vi.resetModules();
 });
 
@@ -431,7 +426,7 @@ describe.each(TRIED)("the checker of %s", (invariant) => {
   });
 
   test.each(broken)("catches a core that $how", async (one) => {
-    const path = `../../packages/gossip/src/${one.module}.js`;
+    const path = `../../src/${one.module}.js`;
     vi.resetModules();
     const sound = await vi.importActual<object>(path);
     vi.doMock(path, () => ({ ...sound, ...one.replace(sound as never) }));

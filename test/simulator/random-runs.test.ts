@@ -2,9 +2,9 @@
 // named by one command that repeats it.
 
 import { describe, expect, test } from "vitest";
-import { KNOWN_FAILURES } from "../../packages/gossip/src/simulator/known-failures.js";
-import { runRandom } from "../../packages/gossip/src/simulator/random-run.js";
-import { replayCommand } from "../../packages/gossip/src/simulator/shrink.js";
+import { KNOWN_FAILURES } from "../../src/simulator/known-failures.js";
+import { runRandom } from "../../src/simulator/random-run.js";
+import { replayCommand } from "../../src/simulator/shrink.js";
 import { randomRuns } from "../support/random-runs.js";
 
 describe("random runs", () => {

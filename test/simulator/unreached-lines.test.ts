@@ -6,7 +6,7 @@ import { existsSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { describe, expect, test } from "vitest";
-import type { FileCoverage } from "../../packages/agent/src/cli/simulate/line-coverage.js";
+import type { FileCoverage } from "../../src/agent/cli/simulate/line-coverage.js";
 import { testFolder } from "../support/folder.js";
 import { type ExplainedLines, UNREACHED_LINES, unexplained } from "./unreached-lines.js";
 
@@ -76,9 +76,7 @@ test("an entry whose lines are reached, or are no more, is stale", () => {
 
 test("the list names files that are there, with a reason for each", () => {
   for (const { file, reason } of UNREACHED_LINES) {
-    expect(
-      existsSync(fileURLToPath(new URL(`../../packages/gossip/${file}`, import.meta.url))),
-    ).toBe(true);
+    expect(existsSync(fileURLToPath(new URL(`../../${file}`, import.meta.url)))).toBe(true);
     expect(reason).toMatch(/^[^\n]{10,}$/);
   }
 });

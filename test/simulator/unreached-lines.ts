@@ -1,7 +1,7 @@
 // Lines of the core and the wire that random runs do not reach, each with the reason why. `npm run unreached` holds
 // the list against what the runs of docs/SIMULATOR.md reached; a person starts it, since no test has the time.
 
-import type { FileCoverage } from "../../packages/agent/src/cli/simulate/line-coverage.js";
+import type { FileCoverage } from "../../src/agent/cli/simulate/line-coverage.js";
 
 /** Why some lines of a file are not reached. Lines have no numbers here, since these move. */
 export type ExplainedLines = {

@@ -2,7 +2,7 @@
 // what they see of the others, and says what it holds.
 
 import { readdirSync } from "node:fs";
-import { type Member, Peer, type PeerEvent } from "../../packages/gossip/src/index.js";
+import { type Member, Peer, type PeerEvent } from "../../src/index.js";
 import type { Departure, PeerList, Sample, WorkerReport, WorkerRequest } from "./messages.js";
 
 /** A peer, and what it last heard of each other. */

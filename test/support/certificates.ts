@@ -7,8 +7,8 @@ import {
   issueCertificate,
   makeAuthority,
   makeSelfSigned,
-} from "../../packages/agent/src/cli/certs/certificates.js";
-import type { TlsMaterial } from "../../packages/gossip/src/transport/transport-tls.js";
+} from "../../src/agent/cli/certs/certificates.js";
+import type { TlsMaterial } from "../../src/transport/transport-tls.js";
 
 const HOUR_MS = 3_600_000;
 

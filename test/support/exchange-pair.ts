@@ -1,16 +1,16 @@
 // Two table that hold exchanges with each other, without the rest of their peers: each frame goes
 // through `carry` and is then taken in by the other side.
 
-import { NodeCounters } from "../../packages/gossip/src/core/base/counters.js";
-import { DEFAULT_LIMITS } from "../../packages/gossip/src/core/base/limits.js";
-import type { Frame } from "../../packages/gossip/src/core/links/frames.js";
-import { type LinkState, LinkTable } from "../../packages/gossip/src/core/links/link-table.js";
-import type { MemberRecord } from "../../packages/gossip/src/core/membership/member-record.js";
-import { MemberViews } from "../../packages/gossip/src/core/membership/member-views.js";
-import { MembershipTable } from "../../packages/gossip/src/core/membership/membership-table.js";
-import { PeerStatistics } from "../../packages/gossip/src/core/membership/peer-statistics.js";
-import type { NativeBase } from "../../packages/gossip/src/core/membership/shared-members.js";
-import { Exchanges } from "../../packages/gossip/src/core/replication/exchanges.js";
+import { NodeCounters } from "../../src/core/base/counters.js";
+import { DEFAULT_LIMITS } from "../../src/core/base/limits.js";
+import type { Frame } from "../../src/core/links/frames.js";
+import { type LinkState, LinkTable } from "../../src/core/links/link-table.js";
+import type { MemberRecord } from "../../src/core/membership/member-record.js";
+import { MemberViews } from "../../src/core/membership/member-views.js";
+import { MembershipTable } from "../../src/core/membership/membership-table.js";
+import { PeerStatistics } from "../../src/core/membership/peer-statistics.js";
+import type { NativeBase } from "../../src/core/membership/shared-members.js";
+import { Exchanges } from "../../src/core/replication/exchanges.js";
 import { seededRandom } from "./seeded-random.js";
 
 /** One side of a pair. */

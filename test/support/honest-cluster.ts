@@ -2,9 +2,9 @@
 // other's updates, and notice each other's crashes.
 
 import { expect } from "vitest";
-import { HonestWatch } from "../../packages/gossip/src/simulator/honest-watch.js";
-import { HostileMember } from "../../packages/gossip/src/simulator/hostile-member.js";
-import { type SimPeer, Simulator } from "../../packages/gossip/src/simulator/index.js";
+import { HonestWatch } from "../../src/simulator/honest-watch.js";
+import { HostileMember } from "../../src/simulator/hostile-member.js";
+import { type SimPeer, Simulator } from "../../src/simulator/index.js";
 
 /** Members of the cluster: more than a full mesh. */
 export const PEERS = 12;

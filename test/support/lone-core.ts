@@ -1,13 +1,13 @@
 // One core with made-up time and seeded chance, and a script in place of all the others: what they
 // ask, and how the calls to them end.
 
-import { DEFAULT_LIMITS, type Limits } from "../../packages/gossip/src/core/base/limits.js";
-import type { PeerRecord } from "../../packages/gossip/src/core/base/record.js";
-import type { Rejection, RejectionReason } from "../../packages/gossip/src/core/base/rejection.js";
-import { DEFAULT_TIMING, type Timing } from "../../packages/gossip/src/core/base/shared-timing.js";
-import { Core } from "../../packages/gossip/src/core/legacy/legacy-core.js";
-import type { Effect, Input } from "../../packages/gossip/src/core/legacy/legacy-io.js";
-import type { MemberEvent } from "../../packages/gossip/src/core/membership/member.js";
+import { DEFAULT_LIMITS, type Limits } from "../../src/core/base/limits.js";
+import type { PeerRecord } from "../../src/core/base/record.js";
+import type { Rejection, RejectionReason } from "../../src/core/base/rejection.js";
+import { DEFAULT_TIMING, type Timing } from "../../src/core/base/shared-timing.js";
+import { Core } from "../../src/core/legacy/legacy-core.js";
+import type { Effect, Input } from "../../src/core/legacy/legacy-io.js";
+import type { MemberEvent } from "../../src/core/membership/member.js";
 import { seededRandom } from "./seeded-random.js";
 
 /** Any time will do; this one shows whoever takes time to begin at 0. */

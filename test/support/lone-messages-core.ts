@@ -1,20 +1,16 @@
 // A messages core by itself, told of a few members, with what it says to them.
 
-import { DEFAULT_LIMITS, type Limits } from "../../packages/gossip/src/core/base/limits.js";
-import type { PeerStatus } from "../../packages/gossip/src/core/messages/member-lookup.js";
-import {
-  type Message,
-  NO_PAYLOAD,
-  type Request,
-} from "../../packages/gossip/src/core/messages/message.js";
+import { DEFAULT_LIMITS, type Limits } from "../../src/core/base/limits.js";
+import type { PeerStatus } from "../../src/core/messages/member-lookup.js";
+import { type Message, NO_PAYLOAD, type Request } from "../../src/core/messages/message.js";
 import {
   MessagesCore,
   type MessagesEffect,
   type MessagesInput,
-} from "../../packages/gossip/src/core/messages/messages-core.js";
-import type { Question } from "../../packages/gossip/src/core/messages/outgoing-requests.js";
-import type { TopicRun } from "../../packages/gossip/src/core/messages/topic-frames.js";
-import { DEFAULT_RETENTION } from "../../packages/gossip/src/core/messages/topic-log.js";
+} from "../../src/core/messages/messages-core.js";
+import type { Question } from "../../src/core/messages/outgoing-requests.js";
+import type { TopicRun } from "../../src/core/messages/topic-frames.js";
+import { DEFAULT_RETENTION } from "../../src/core/messages/topic-log.js";
 import { seededRandom } from "./seeded-random.js";
 
 /** When all of them began. */

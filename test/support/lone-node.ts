@@ -1,20 +1,16 @@
 // One core of the native protocol with made-up time and seeded chance, and forged peers at the other
 // ends of its links: frames are handed in, and what the core does is taken out.
 
-import { DEFAULT_LIMITS, type Limits } from "../../packages/gossip/src/core/base/limits.js";
-import type { Rejection, RejectionReason } from "../../packages/gossip/src/core/base/rejection.js";
-import { DEFAULT_TIMING, type Timing } from "../../packages/gossip/src/core/base/shared-timing.js";
-import type { Frame } from "../../packages/gossip/src/core/links/frames.js";
-import type { MemberEvent } from "../../packages/gossip/src/core/membership/member.js";
-import type { MemberRecord } from "../../packages/gossip/src/core/membership/member-record.js";
-import type { TableChange } from "../../packages/gossip/src/core/membership/membership-table.js";
-import { wholeRecord } from "../../packages/gossip/src/core/membership/own-member.js";
-import { Node } from "../../packages/gossip/src/core/node.js";
-import type {
-  LinkInquiryEnded,
-  NodeEffect,
-  NodeInput,
-} from "../../packages/gossip/src/core/node-io.js";
+import { DEFAULT_LIMITS, type Limits } from "../../src/core/base/limits.js";
+import type { Rejection, RejectionReason } from "../../src/core/base/rejection.js";
+import { DEFAULT_TIMING, type Timing } from "../../src/core/base/shared-timing.js";
+import type { Frame } from "../../src/core/links/frames.js";
+import type { MemberEvent } from "../../src/core/membership/member.js";
+import type { MemberRecord } from "../../src/core/membership/member-record.js";
+import type { TableChange } from "../../src/core/membership/membership-table.js";
+import { wholeRecord } from "../../src/core/membership/own-member.js";
+import { Node } from "../../src/core/node.js";
+import type { LinkInquiryEnded, NodeEffect, NodeInput } from "../../src/core/node-io.js";
 import { olderHello } from "./older-hello.js";
 import { seededRandom } from "./seeded-random.js";
 

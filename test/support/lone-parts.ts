@@ -1,11 +1,11 @@
 // The parts of one core, wired as in a node but without its timers: a test sets up links and members
 // by hand, calls one part, and sees what the others make of it.
 
-import { DEFAULT_LIMITS, type Limits } from "../../packages/gossip/src/core/base/limits.js";
-import { DEFAULT_TIMING } from "../../packages/gossip/src/core/base/shared-timing.js";
-import type { Frame } from "../../packages/gossip/src/core/links/frames.js";
-import type { LinkState } from "../../packages/gossip/src/core/links/link-table.js";
-import { NodeServices } from "../../packages/gossip/src/core/node-services.js";
+import { DEFAULT_LIMITS, type Limits } from "../../src/core/base/limits.js";
+import { DEFAULT_TIMING } from "../../src/core/base/shared-timing.js";
+import type { Frame } from "../../src/core/links/frames.js";
+import type { LinkState } from "../../src/core/links/link-table.js";
+import { NodeServices } from "../../src/core/node-services.js";
 import { forged, GENERATION } from "./lone-node.js";
 import { seededRandom } from "./seeded-random.js";
 

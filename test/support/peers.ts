@@ -29,7 +29,7 @@ const IN_WORKER = process.env["TEST_DETECTOR"] === "worker";
 
 /** A worker runs built code, and only the built library finds that. */
 async function startInWorker(options: PeerOptions): Promise<Peer> {
-  const built = new URL("../../packages/gossip/dist/index.js", import.meta.url);
+  const built = new URL("../../dist/index.js", import.meta.url);
   return await (await import(built.href)).Peer.start({ ...options, detector: "worker" });
 }
 

@@ -14,7 +14,7 @@ export interface Realm<T> {
   run(script: string): unknown;
 }
 
-/** Loads `source`, which exports from the files of the package by paths like "./packages/gossip/src/index.ts". */
+/** Loads `source`, which exports from the files of the package by paths like "./src/index.ts". */
 export async function loadInRealm<T>(source: string): Promise<Realm<T>> {
   const { outputFiles } = await build({
     stdin: { contents: source, resolveDir: ROOT },
@@ -24,7 +24,7 @@ export async function loadInRealm<T>(source: string): Promise<Realm<T>> {
     platform: "node",
     packages: "external",
     define: {
-      "import.meta.url": JSON.stringify(pathToFileURL(`${ROOT}packages/agent/src/admin/x.js`).href),
+      "import.meta.url": JSON.stringify(pathToFileURL(`${ROOT}src/agent/admin/x.js`).href),
     },
   });
   const [code] = outputFiles;

@@ -1,6 +1,6 @@
 // What the peers of a simulation strike from their lists, and what they list anew.
 
-import type { SimPeer, Simulator } from "../../packages/gossip/src/simulator/index.js";
+import type { SimPeer, Simulator } from "../../src/simulator/index.js";
 
 /** One peer no longer lists another, or lists it again. */
 export interface ListChange {

@@ -5,7 +5,7 @@ import { createServer } from "node:http";
 import type { AddressInfo } from "node:net";
 import type { ServiceImpl } from "@connectrpc/connect";
 import { connectNodeAdapter } from "@connectrpc/connect-node";
-import { AdminService } from "../../packages/agent/src/gen/gossip/admin/v1/admin_pb.js";
+import { AdminService } from "../../src/agent/gen/gossip/admin/v1/admin_pb.js";
 
 /** Where it listens, and how it ends. */
 export interface ScriptedAdmin extends AsyncDisposable {

@@ -1,8 +1,8 @@
 // What a simulated peer tells its application.
 
 import { expect } from "vitest";
-import type { PeerEvent } from "../../packages/gossip/src/index.js";
-import type { SimPeer } from "../../packages/gossip/src/simulator/index.js";
+import type { PeerEvent } from "../../src/index.js";
+import type { SimPeer } from "../../src/simulator/index.js";
 
 /** The events of a simulated peer from now on, with the name of the member. */
 export function eventsOf({ peer }: SimPeer): () => Promise<readonly string[]> {

@@ -1,18 +1,12 @@
 // Cores of topics that talk to each other in virtual time, without anything around them.
 
-import { DEFAULT_LIMITS, type Limits } from "../../packages/gossip/src/core/base/limits.js";
-import type { RejectionReason } from "../../packages/gossip/src/core/base/rejection.js";
-import type {
-  ReaderItem,
-  SubscriberQueue,
-} from "../../packages/gossip/src/core/messages/subscriber-queue.js";
-import type {
-  Retention,
-  TopicFrame,
-} from "../../packages/gossip/src/core/messages/topic-frames.js";
-import { DEFAULT_RETENTION } from "../../packages/gossip/src/core/messages/topic-log.js";
-import { type ReadFrom, Topics } from "../../packages/gossip/src/core/messages/topics.js";
-import { Schedule, type Scheduled } from "../../packages/gossip/src/simulator/schedule.js";
+import { DEFAULT_LIMITS, type Limits } from "../../src/core/base/limits.js";
+import type { RejectionReason } from "../../src/core/base/rejection.js";
+import type { ReaderItem, SubscriberQueue } from "../../src/core/messages/subscriber-queue.js";
+import type { Retention, TopicFrame } from "../../src/core/messages/topic-frames.js";
+import { DEFAULT_RETENTION } from "../../src/core/messages/topic-log.js";
+import { type ReadFrom, Topics } from "../../src/core/messages/topics.js";
+import { Schedule, type Scheduled } from "../../src/simulator/schedule.js";
 import { seededRandom } from "./seeded-random.js";
 
 interface Pipe {

@@ -1,12 +1,9 @@
 // Who a caller is, for its shares of what this peer spends: the holder of a certificate, wherever it calls from.
 
 import { expect, test } from "vitest";
-import { DEFAULT_LIMITS } from "../../packages/gossip/src/core/base/limits.js";
-import { GrpcTransport } from "../../packages/gossip/src/transport/grpc.js";
-import {
-  type TlsMaterial,
-  TransportTls,
-} from "../../packages/gossip/src/transport/transport-tls.js";
+import { DEFAULT_LIMITS } from "../../src/core/base/limits.js";
+import { GrpcTransport } from "../../src/transport/grpc.js";
+import { type TlsMaterial, TransportTls } from "../../src/transport/transport-tls.js";
 import { TestAuthority } from "../support/certificates.js";
 import { eventually } from "../support/eventually.js";
 import { closedAtEnd } from "./calling.js";

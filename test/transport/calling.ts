@@ -1,14 +1,14 @@
 // What the tests of transports share: a transport that listens, a call as a promise, and messages.
 
 import { expect, onTestFinished } from "vitest";
-import type { GossipError } from "../../packages/gossip/src/core/base/errors.js";
+import type { GossipError } from "../../src/core/base/errors.js";
 import type {
   CallHandler,
   CallOutcome,
   CallRequest,
   ListenOptions,
   Transport,
-} from "../../packages/gossip/src/transport/transport.js";
+} from "../../src/transport/transport.js";
 
 /** The methods that the tests' listeners serve. */
 export const UNARY = "/test.Echo/Unary";

@@ -3,13 +3,13 @@
 
 import { setTimeout as sleep } from "node:timers/promises";
 import { describe, expect, test } from "vitest";
-import type { GossipErrorCode } from "../../packages/gossip/src/core/base/errors.js";
+import type { GossipErrorCode } from "../../src/core/base/errors.js";
 import type {
   CallOutcome,
   IncomingCall,
   Respond,
   Transport,
-} from "../../packages/gossip/src/transport/transport.js";
+} from "../../src/transport/transport.js";
 import { eventually } from "../support/eventually.js";
 import {
   callBy,

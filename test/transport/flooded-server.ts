@@ -1,8 +1,8 @@
 // Run as a process of its own, with little memory: a server that says how many messages of a call
 // it kept, and how many it dropped.
 
-import { DEFAULT_LIMITS } from "../../packages/gossip/src/core/base/limits.js";
-import { GrpcTransport } from "../../packages/gossip/src/transport/grpc.js";
+import { DEFAULT_LIMITS } from "../../src/core/base/limits.js";
+import { GrpcTransport } from "../../src/transport/grpc.js";
 
 const transport = new GrpcTransport(DEFAULT_LIMITS);
 const port = await transport.listen({

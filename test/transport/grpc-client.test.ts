@@ -5,8 +5,8 @@ import type { ServerHttp2Stream } from "node:http2";
 import { connect } from "node:net";
 import { Server, ServerCredentials } from "@grpc/grpc-js";
 import { describe, expect, onTestFinished, test, vi } from "vitest";
-import { DEFAULT_LIMITS } from "../../packages/gossip/src/core/base/limits.js";
-import { GrpcTransport, type TransportLimits } from "../../packages/gossip/src/transport/grpc.js";
+import { DEFAULT_LIMITS } from "../../src/core/base/limits.js";
+import { GrpcTransport, type TransportLimits } from "../../src/transport/grpc.js";
 import { eventually } from "../support/eventually.js";
 import { portOf, unusedAddress } from "../support/hosts.js";
 import {

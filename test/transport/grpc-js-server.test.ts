@@ -10,8 +10,8 @@ import {
   status,
 } from "@grpc/grpc-js";
 import { expect, onTestFinished, test } from "vitest";
-import { DEFAULT_LIMITS } from "../../packages/gossip/src/core/base/limits.js";
-import { GrpcTransport } from "../../packages/gossip/src/transport/grpc.js";
+import { DEFAULT_LIMITS } from "../../src/core/base/limits.js";
+import { GrpcTransport } from "../../src/transport/grpc.js";
 import { eventually } from "../support/eventually.js";
 import { callBy, closedAtEnd, errorOf, message, STREAM, textsOf } from "./calling.js";
 

@@ -3,8 +3,8 @@
 
 import { networkInterfaces } from "node:os";
 import { beforeEach, expect, test } from "vitest";
-import { DEFAULT_LIMITS } from "../../packages/gossip/src/core/base/limits.js";
-import { GrpcTransport } from "../../packages/gossip/src/transport/grpc.js";
+import { DEFAULT_LIMITS } from "../../src/core/base/limits.js";
+import { GrpcTransport } from "../../src/transport/grpc.js";
 import { eventually } from "../support/eventually.js";
 import { hasIpv6Loopback, portOf } from "../support/hosts.js";
 import { TestNames } from "../support/test-names.js";

@@ -2,9 +2,9 @@
 
 import type { ServerHttp2Stream } from "node:http2";
 import { expect, test } from "vitest";
-import { DEFAULT_LIMITS } from "../../packages/gossip/src/core/base/limits.js";
-import { GrpcTransport } from "../../packages/gossip/src/transport/grpc.js";
-import type { CallOutcome } from "../../packages/gossip/src/transport/transport.js";
+import { DEFAULT_LIMITS } from "../../src/core/base/limits.js";
+import { GrpcTransport } from "../../src/transport/grpc.js";
+import type { CallOutcome } from "../../src/transport/transport.js";
 import { eventually } from "../support/eventually.js";
 import { callBy, closedAtEnd, errorOf, message, textsOf } from "./calling.js";
 import { answering, answerNow, TestHttp2Server } from "./http2-server.js";

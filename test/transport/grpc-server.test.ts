@@ -5,14 +5,10 @@ import { connect } from "node:net";
 import { gzipSync } from "node:zlib";
 import { Client, credentials } from "@grpc/grpc-js";
 import { describe, expect, onTestFinished, test, vi } from "vitest";
-import { DEFAULT_LIMITS } from "../../packages/gossip/src/core/base/limits.js";
-import { GrpcTransport, type TransportLimits } from "../../packages/gossip/src/transport/grpc.js";
-import * as platformTimers from "../../packages/gossip/src/transport/platform-timers.js";
-import type {
-  CallHandler,
-  IncomingCall,
-  ListenOptions,
-} from "../../packages/gossip/src/transport/transport.js";
+import { DEFAULT_LIMITS } from "../../src/core/base/limits.js";
+import { GrpcTransport, type TransportLimits } from "../../src/transport/grpc.js";
+import * as platformTimers from "../../src/transport/platform-timers.js";
+import type { CallHandler, IncomingCall, ListenOptions } from "../../src/transport/transport.js";
 import { eventually } from "../support/eventually.js";
 import { portOf } from "../support/hosts.js";
 import {

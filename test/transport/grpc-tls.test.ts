@@ -1,8 +1,8 @@
 // The transport on gRPC over TLS conforms as it does without.
 
-import { DEFAULT_LIMITS } from "../../packages/gossip/src/core/base/limits.js";
-import { GrpcTransport } from "../../packages/gossip/src/transport/grpc.js";
-import { TransportTls } from "../../packages/gossip/src/transport/transport-tls.js";
+import { DEFAULT_LIMITS } from "../../src/core/base/limits.js";
+import { GrpcTransport } from "../../src/transport/grpc.js";
+import { TransportTls } from "../../src/transport/transport-tls.js";
 import { TestAuthority } from "../support/certificates.js";
 import {
   hasIpv6Loopback,

@@ -1,7 +1,7 @@
 // How much of one call is kept.
 
 import { expect, test } from "vitest";
-import { Inbox } from "../../packages/gossip/src/transport/call-inbox.js";
+import { Inbox } from "../../src/transport/call-inbox.js";
 
 /** What two messages take beside their bytes. */
 const COSTS = 2 * 256;

@@ -3,18 +3,11 @@
 
 import { once } from "node:events";
 import { setImmediate as nextTurn } from "node:timers/promises";
-import { DEFAULT_LIMITS } from "../../packages/gossip/src/core/base/limits.js";
-import { GrpcTransport } from "../../packages/gossip/src/transport/grpc.js";
-import { MemoryNetwork, MemoryTransport } from "../../packages/gossip/src/transport/memory.js";
-import type {
-  CallHandler,
-  Link,
-  Transport,
-} from "../../packages/gossip/src/transport/transport.js";
-import {
-  type TlsMaterial,
-  TransportTls,
-} from "../../packages/gossip/src/transport/transport-tls.js";
+import { DEFAULT_LIMITS } from "../../src/core/base/limits.js";
+import { GrpcTransport } from "../../src/transport/grpc.js";
+import { MemoryNetwork, MemoryTransport } from "../../src/transport/memory.js";
+import type { CallHandler, Link, Transport } from "../../src/transport/transport.js";
+import { type TlsMaterial, TransportTls } from "../../src/transport/transport-tls.js";
 
 /** What the parent tells this process. */
 export interface Task {

@@ -2,7 +2,7 @@
 
 import { setImmediate as nextTurn } from "node:timers/promises";
 import { expect, test } from "vitest";
-import type { LinkEnd, Transport } from "../../packages/gossip/src/transport/transport.js";
+import type { LinkEnd, Transport } from "../../src/transport/transport.js";
 import { eventually } from "../support/eventually.js";
 import { callBy, closedAtEnd, echo, listenWith, message, messagesOf, textsOf } from "./calling.js";
 import { hostLinks, LINK, type LinkHost, TestLink } from "./linking.js";

@@ -9,7 +9,7 @@ import type {
   LinkService,
   ListenOptions,
   Transport,
-} from "../../packages/gossip/src/transport/transport.js";
+} from "../../src/transport/transport.js";
 import { eventually } from "../support/eventually.js";
 import { echo, listenWith, toTexts } from "./calling.js";
 

@@ -1,7 +1,7 @@
 // What port probes have to do on every transport: the part of the conformance suite that is about them.
 
 import { expect, test } from "vitest";
-import type { PortProbeOutcome, Transport } from "../../packages/gossip/src/transport/transport.js";
+import type { PortProbeOutcome, Transport } from "../../src/transport/transport.js";
 import { callBy, closedAtEnd, echo, listenWith, message, textsOf } from "./calling.js";
 import type { TransportKind } from "./transport-kind.js";
 

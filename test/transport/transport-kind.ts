@@ -1,6 +1,6 @@
 // What the conformance suite needs of a kind of transport.
 
-import type { Transport } from "../../packages/gossip/src/transport/transport.js";
+import type { Transport } from "../../src/transport/transport.js";
 
 /** A network on which the transports of one test meet. */
 interface TestNetwork {

@@ -1,6 +1,6 @@
 // A process with some peers of the real cluster; it tells its parent when what they list changes.
 
-import { Peer } from "../../packages/gossip/src/index.js";
+import { Peer } from "../../src/index.js";
 import { PEER_OPTIONS } from "./cluster.js";
 import type { WorkerReport, WorkerRequest } from "./messages.js";
 

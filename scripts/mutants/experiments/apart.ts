@@ -1,6 +1,6 @@
 // One peer that leaves, whose clock is wrong, or that heard nobody for long: all others are made by hand.
 
-import type { SimPeer } from "../../../packages/gossip/src/simulator/sim-peer.js";
+import type { SimPeer } from "../../../src/simulator/sim-peer.js";
 import { Forger, forged, GENERATION, nowhere } from "./forger.js";
 import { alone, effectsOf, lists, nth } from "./scene.js";
 import { type Experiment, experiment } from "./stage.js";

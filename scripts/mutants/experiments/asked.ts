@@ -1,6 +1,6 @@
 // One peer, and what others may ask of it, open to it, and have it remember: all others are made by hand.
 
-import { Sketch } from "../../../packages/gossip/src/core/replication/sketch.js";
+import { Sketch } from "../../../src/core/replication/sketch.js";
 import { type ForgedLink, forged, GENERATION, nowhere } from "./forger.js";
 import { alone, nth } from "./scene.js";
 import { type Experiment, experiment } from "./stage.js";

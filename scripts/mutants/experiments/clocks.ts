@@ -1,6 +1,6 @@
 // Clocks that are wrong, boots that begin with them, two processes at one address, and clusters that meet.
 
-import type { SimPeer } from "../../../packages/gossip/src/simulator/sim-peer.js";
+import type { SimPeer } from "../../../src/simulator/sim-peer.js";
 import { CALM_MS, type Experiment, experiment } from "./stage.js";
 
 const HOUR_MS = 3_600_000;

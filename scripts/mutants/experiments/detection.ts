@@ -1,7 +1,7 @@
 // Small clusters in which members go, or seem to.
 
-import { NodeCounters } from "../../../packages/gossip/src/core/base/counters.js";
-import type { Simulator } from "../../../packages/gossip/src/simulator/simulator.js";
+import { NodeCounters } from "../../../src/core/base/counters.js";
+import type { Simulator } from "../../../src/simulator/simulator.js";
 import { CALM_MS, type Experiment, experiment } from "./stage.js";
 import { removalsIn } from "./tally.js";
 

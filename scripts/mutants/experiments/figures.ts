@@ -1,12 +1,12 @@
-// Experiments that take figures of a cluster, built of what `packages/gossip/src/simulator/experiments` is built of: each has
+// Experiments that take figures of a cluster, built of what `src/simulator/experiments` is built of: each has
 // a bound that the core as it is keeps with room to spare.
 
 import { Budget } from "../../../bench/experiments/budget.js";
 import { Cluster, Removals } from "../../../bench/experiments/cluster.js";
 import { mean } from "../../../bench/experiments/statistics.js";
-import type { PeerInfo } from "../../../packages/gossip/src/core/base/record.js";
-import type { SimPeer } from "../../../packages/gossip/src/simulator/sim-peer.js";
-import type { SimulatorOptions } from "../../../packages/gossip/src/simulator/simulator-options.js";
+import type { PeerInfo } from "../../../src/core/base/record.js";
+import type { SimPeer } from "../../../src/simulator/sim-peer.js";
+import type { SimulatorOptions } from "../../../src/simulator/simulator-options.js";
 import type { Experiment } from "./stage.js";
 
 /** Figures by what they are. */

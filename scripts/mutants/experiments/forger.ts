@@ -1,16 +1,13 @@
 // Peers made by hand: a process of a simulation that speaks the native protocol frame by frame, under any
 // number of addresses, so that a single peer can be told what no honest cluster would say.
 
-import { startGeneration } from "../../../packages/gossip/src/core/base/own-record.js";
-import type { Frame, Hello, ProbeResult } from "../../../packages/gossip/src/core/links/frames.js";
-import type {
-  MemberRecord,
-  SentRecord,
-} from "../../../packages/gossip/src/core/membership/member-record.js";
-import { wholeRecord } from "../../../packages/gossip/src/core/membership/own-member.js";
-import type { Node } from "../../../packages/gossip/src/core/node.js";
-import type { NodeEffect, NodeInput } from "../../../packages/gossip/src/core/node-io.js";
-import { EPOCH_MS, type SimPeer } from "../../../packages/gossip/src/simulator/sim-peer.js";
+import { startGeneration } from "../../../src/core/base/own-record.js";
+import type { Frame, Hello, ProbeResult } from "../../../src/core/links/frames.js";
+import type { MemberRecord, SentRecord } from "../../../src/core/membership/member-record.js";
+import { wholeRecord } from "../../../src/core/membership/own-member.js";
+import type { Node } from "../../../src/core/node.js";
+import type { NodeEffect, NodeInput } from "../../../src/core/node-io.js";
+import { EPOCH_MS, type SimPeer } from "../../../src/simulator/sim-peer.js";
 import { olderHello } from "../../../test/support/older-hello.js";
 
 /** When the forged boots begin, in milliseconds since 2024: with virtual time. */

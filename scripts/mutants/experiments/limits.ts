@@ -1,9 +1,9 @@
 // Limits that are low, and members that lie.
 
-import type { RecordStatus } from "../../../packages/gossip/src/core/membership/member-record.js";
-import { HostileMember } from "../../../packages/gossip/src/simulator/hostile-member.js";
-import type { SimPeer } from "../../../packages/gossip/src/simulator/sim-peer.js";
-import { EPOCH_MS } from "../../../packages/gossip/src/simulator/sim-peer.js";
+import type { RecordStatus } from "../../../src/core/membership/member-record.js";
+import { HostileMember } from "../../../src/simulator/hostile-member.js";
+import type { SimPeer } from "../../../src/simulator/sim-peer.js";
+import { EPOCH_MS } from "../../../src/simulator/sim-peer.js";
 import { type Experiment, experiment, type Stage } from "./stage.js";
 
 const YEAR_2024_MS = Date.UTC(2024, 0, 1);

@@ -1,6 +1,6 @@
 // Links, what goes over them, and what rest costs.
 
-import type { SimPeer } from "../../../packages/gossip/src/simulator/sim-peer.js";
+import type { SimPeer } from "../../../src/simulator/sim-peer.js";
 import { CALM_MS, type Experiment, experiment, type Stage } from "./stage.js";
 
 const MINUTE_MS = 60_000;

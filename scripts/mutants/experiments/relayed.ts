@@ -1,8 +1,8 @@
 // One peer that speaks the seed dialect, and what it makes of answers and of a third-party record: all others are made
 // by hand.
 
-import type { Limits } from "../../../packages/gossip/src/core/base/limits.js";
-import type { SimPeer } from "../../../packages/gossip/src/simulator/sim-peer.js";
+import type { Limits } from "../../../src/core/base/limits.js";
+import type { SimPeer } from "../../../src/simulator/sim-peer.js";
 import { nowhere } from "./forger.js";
 import { effectsOf, lists, nth } from "./scene.js";
 import { type Experiment, experiment, type Stage } from "./stage.js";

@@ -1,11 +1,8 @@
 // Requests and questions between applications: each runs once, says why it failed, and is bounded.
 
-import type { Limits } from "../../../packages/gossip/src/core/base/limits.js";
-import type {
-  AskOptions,
-  HandlerOptions,
-} from "../../../packages/gossip/src/peer/messages/requests.js";
-import type { SimPeer } from "../../../packages/gossip/src/simulator/sim-peer.js";
+import type { Limits } from "../../../src/core/base/limits.js";
+import type { AskOptions, HandlerOptions } from "../../../src/peer/messages/requests.js";
+import type { SimPeer } from "../../../src/simulator/sim-peer.js";
 import { type Experiment, experiment, type Stage } from "./stage.js";
 
 const NAME = "work";

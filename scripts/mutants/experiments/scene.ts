@@ -1,9 +1,9 @@
 // One peer among others that are made by hand: what an experiment with a single honest peer is built of.
 
-import type { Limits } from "../../../packages/gossip/src/core/base/limits.js";
-import type { NodeEffect } from "../../../packages/gossip/src/core/node-io.js";
-import type { PeerOptions } from "../../../packages/gossip/src/peer/options/options.js";
-import type { SimPeer } from "../../../packages/gossip/src/simulator/sim-peer.js";
+import type { Limits } from "../../../src/core/base/limits.js";
+import type { NodeEffect } from "../../../src/core/node-io.js";
+import type { PeerOptions } from "../../../src/peer/options/options.js";
+import type { SimPeer } from "../../../src/simulator/sim-peer.js";
 import { Forger } from "./forger.js";
 import { type Experiment, experiment, type Stage } from "./stage.js";
 

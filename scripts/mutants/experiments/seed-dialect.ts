@@ -1,7 +1,7 @@
 // Clusters that speak the seed dialect, alone or with originals, and what strangers tell them.
 
-import type { PeerRecord } from "../../../packages/gossip/src/core/base/record.js";
-import type { SimPeer } from "../../../packages/gossip/src/simulator/sim-peer.js";
+import type { PeerRecord } from "../../../src/core/base/record.js";
+import type { SimPeer } from "../../../src/simulator/sim-peer.js";
 import { type Experiment, experiment, type Stage } from "./stage.js";
 import { call } from "./stand-in.js";
 import { removalsIn } from "./tally.js";

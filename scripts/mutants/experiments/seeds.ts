@@ -1,6 +1,6 @@
 // What takes wrong seeds, cut-off peers, and limits of what is dialled.
 
-import { Simulator } from "../../../packages/gossip/src/simulator/simulator.js";
+import { Simulator } from "../../../src/simulator/simulator.js";
 import {
   islet,
   PING_PERIOD_MS,

@@ -2,9 +2,9 @@
 // documents promise. The first that does not hold is what is wrong.
 
 import { isDeepStrictEqual } from "node:util";
-import { CheckerSet } from "../../../packages/gossip/src/simulator/checkers/checker-set.js";
-import { Simulator } from "../../../packages/gossip/src/simulator/simulator.js";
-import type { SimulatorOptions } from "../../../packages/gossip/src/simulator/simulator-options.js";
+import { CheckerSet } from "../../../src/simulator/checkers/checker-set.js";
+import { Simulator } from "../../../src/simulator/simulator.js";
+import type { SimulatorOptions } from "../../../src/simulator/simulator-options.js";
 
 /** A small experiment. */
 export interface Experiment {

@@ -1,17 +1,13 @@
 // Peers of the seed dialect that are made by hand: what they answer is written down, and what they are
 // sent can be read.
 
-import { DEFAULT_LIMITS } from "../../../packages/gossip/src/core/base/limits.js";
-import type { PeerRecord } from "../../../packages/gossip/src/core/base/record.js";
-import { RejectionCounter } from "../../../packages/gossip/src/core/base/rejection.js";
-import type { SimPeer } from "../../../packages/gossip/src/simulator/sim-peer.js";
-import type { IncomingCall, Respond } from "../../../packages/gossip/src/transport/transport.js";
-import {
-  EMPTY_MESSAGE,
-  PING_METHOD,
-  SHARE_DATA_METHOD,
-} from "../../../packages/gossip/src/wire/legacy-dialect.js";
-import { LegacyRecordCache } from "../../../packages/gossip/src/wire/legacy-record-cache.js";
+import { DEFAULT_LIMITS } from "../../../src/core/base/limits.js";
+import type { PeerRecord } from "../../../src/core/base/record.js";
+import { RejectionCounter } from "../../../src/core/base/rejection.js";
+import type { SimPeer } from "../../../src/simulator/sim-peer.js";
+import type { IncomingCall, Respond } from "../../../src/transport/transport.js";
+import { EMPTY_MESSAGE, PING_METHOD, SHARE_DATA_METHOD } from "../../../src/wire/legacy-dialect.js";
+import { LegacyRecordCache } from "../../../src/wire/legacy-record-cache.js";
 
 const CODEC = new LegacyRecordCache(DEFAULT_LIMITS);
 /** A version as peers of our kind have them; those of originals are far below. */

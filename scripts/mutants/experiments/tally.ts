@@ -1,8 +1,8 @@
 // Counts who no longer lists whom.
 
-import type { TableChange } from "../../../packages/gossip/src/core/membership/membership-table.js";
-import type { SimPeer } from "../../../packages/gossip/src/simulator/sim-peer.js";
-import type { Simulator } from "../../../packages/gossip/src/simulator/simulator.js";
+import type { TableChange } from "../../../src/core/membership/membership-table.js";
+import type { SimPeer } from "../../../src/simulator/sim-peer.js";
+import type { Simulator } from "../../../src/simulator/simulator.js";
 
 /** The removals from the lists of running peers, from one moment on. */
 export interface Removals {

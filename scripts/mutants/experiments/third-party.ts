@@ -1,6 +1,6 @@
 // One peer, and what others tell it of third members: their info, their tombstones and their ids.
 
-import type { MemberRecord } from "../../../packages/gossip/src/core/membership/member-record.js";
+import type { MemberRecord } from "../../../src/core/membership/member-record.js";
 import { DAY_MINUTES, type ForgedLink, forged, GENERATION, nowhere } from "./forger.js";
 import { alone, effectsOf, lists, nth, type Scene } from "./scene.js";
 import type { Experiment } from "./stage.js";

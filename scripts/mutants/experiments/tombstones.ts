@@ -1,7 +1,7 @@
 // Who failed or left, and for how long that is known: clusters with slow periods, in which hours pass.
 
-import type { SimPeer } from "../../../packages/gossip/src/simulator/sim-peer.js";
-import type { Simulator } from "../../../packages/gossip/src/simulator/simulator.js";
+import type { SimPeer } from "../../../src/simulator/sim-peer.js";
+import type { Simulator } from "../../../src/simulator/simulator.js";
 import { CALM_MS, type Experiment, experiment } from "./stage.js";
 import { changesIn } from "./tally.js";
 

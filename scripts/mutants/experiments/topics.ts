@@ -1,8 +1,8 @@
 // Topics: what a subscriber gets after a restart, a split or a flood, what that costs, and the limits.
 
-import type { Limits } from "../../../packages/gossip/src/core/base/limits.js";
-import type { TopicOptions } from "../../../packages/gossip/src/peer/messages/topic.js";
-import type { SimPeer } from "../../../packages/gossip/src/simulator/sim-peer.js";
+import type { Limits } from "../../../src/core/base/limits.js";
+import type { TopicOptions } from "../../../src/peer/messages/topic.js";
+import type { SimPeer } from "../../../src/simulator/sim-peer.js";
 import { type Experiment, experiment, type Stage } from "./stage.js";
 
 const TOPIC = "news";

@@ -1,6 +1,6 @@
 // One peer that watches others, and is watched by them: what its watchers find is said by hand.
 
-import { MEASURED_COSTS } from "../../../packages/gossip/src/simulator/costs.js";
+import { MEASURED_COSTS } from "../../../src/simulator/costs.js";
 import { type ForgedLink, Forger, forged, GENERATION } from "./forger.js";
 import { alone, lists, nth, type Scene } from "./scene.js";
 import { type Experiment, experiment } from "./stage.js";

@@ -6,11 +6,11 @@ import { createServer, type IncomingMessage, type Server, type ServerResponse } 
 import type { AddressInfo } from "node:net";
 import { extname, join } from "node:path";
 import { connectNodeAdapter } from "@connectrpc/connect-node";
-import { AdminService } from "../../../packages/agent/src/gen/gossip/admin/v1/admin_pb.js";
+import { AdminService } from "../../../src/agent/gen/gossip/admin/v1/admin_pb.js";
 import { MockCluster } from "./mock-cluster.js";
 import { type MockOptions, mockService } from "./mock-service.js";
 
-const PAGE = "packages/agent/dist/dashboard";
+const PAGE = "dist/dashboard";
 /** What an agent sends too: nothing from elsewhere, nothing inline. */
 const POLICY =
   "default-src 'self'; base-uri 'none'; form-action 'none'; frame-ancestors 'none'; object-src 'none'";

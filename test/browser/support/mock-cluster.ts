@@ -13,7 +13,7 @@ import {
   MemberSchema,
   MemberStatus,
   MetadataValueSchema,
-} from "../../../packages/agent/src/gen/gossip/admin/v1/admin_pb.js";
+} from "../../../src/agent/gen/gossip/admin/v1/admin_pb.js";
 import { seededRandom } from "../../support/seeded-random.js";
 
 const RINGS = 4;

@@ -2,7 +2,7 @@
 
 import type { MessageInitShape } from "@bufbuild/protobuf";
 import { timestampFromMs } from "@bufbuild/protobuf/wkt";
-import type { GetStatsHistoryResponseSchema } from "../../../packages/agent/src/gen/gossip/admin/v1/admin_pb.js";
+import type { GetStatsHistoryResponseSchema } from "../../../src/agent/gen/gossip/admin/v1/admin_pb.js";
 
 const EACH_SECOND_FOR_S = 600;
 const THEN_EACH_S = 10;

@@ -11,7 +11,7 @@ import {
   MemberStatus,
   type SeedAttemptSchema,
   type StepSchema,
-} from "../../../packages/agent/src/gen/gossip/admin/v1/admin_pb.js";
+} from "../../../src/agent/gen/gossip/admin/v1/admin_pb.js";
 import { type Change, type MockCluster, millisOf } from "./mock-cluster.js";
 import { mockHistory } from "./mock-figures.js";
 

@@ -13,11 +13,11 @@ import {
   AdminService,
   type Event,
   type Member,
-} from "../../../packages/agent/src/gen/gossip/admin/v1/admin_pb.js";
+} from "../../../src/agent/gen/gossip/admin/v1/admin_pb.js";
 import type { Host } from "./network.js";
 import { TopicTraffic } from "./topic-traffic.js";
 
-const MAIN = fileURLToPath(new URL("../../../packages/agent/dist/cli/main.js", import.meta.url));
+const MAIN = fileURLToPath(new URL("../../../dist/cli/main.js", import.meta.url));
 const ADMIN = "127.0.0.1:7980";
 /** How many of an agent's events are read that came before its reader. */
 const EVENTS_BEFORE = 1_000;

@@ -10,7 +10,7 @@ import {
   type EventType,
   type Member,
   MemberStatus,
-} from "../../../packages/agent/src/gen/gossip/admin/v1/admin_pb.js";
+} from "../../../src/agent/gen/gossip/admin/v1/admin_pb.js";
 import { FaultAgent } from "./fault-agent.js";
 import { type Host, Network } from "./network.js";
 import { NETWORK_PREFIX } from "./prerequisites.js";

@@ -1,7 +1,7 @@
 // What agents saw of each other and when, put into words: for each thing that a test did, which events
 // followed, about whom, at how many others, and how soon.
 
-import { type Event, EventType } from "../../../packages/agent/src/gen/gossip/admin/v1/admin_pb.js";
+import { type Event, EventType } from "../../../src/agent/gen/gossip/admin/v1/admin_pb.js";
 
 const WORDS: Readonly<Record<EventType, string>> = {
   [EventType.UNSPECIFIED]: "unknown",

@@ -3,7 +3,7 @@
 import { randomUUID } from "node:crypto";
 import { setTimeout as pause } from "node:timers/promises";
 import type { Client } from "@connectrpc/connect";
-import type { AdminService } from "../../../packages/agent/src/gen/gossip/admin/v1/admin_pb.js";
+import type { AdminService } from "../../../src/agent/gen/gossip/admin/v1/admin_pb.js";
 
 const TOPIC = "traffic";
 const PERIOD_MS = 500;

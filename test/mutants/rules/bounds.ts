@@ -2,11 +2,11 @@
 
 import { rulesOf } from "../rule-mutant.js";
 
-const DIALS = "packages/gossip/src/core/discovery/dial-queue.ts";
-const INQUIRIES = "packages/gossip/src/core/links/link-inquiries.ts";
-const OWN_RECORD = "packages/gossip/src/core/base/own-record.ts";
-const HISTORY = "packages/gossip/src/core/membership/history.ts";
-const MESSAGES = "packages/gossip/src/core/messages";
+const DIALS = "src/core/discovery/dial-queue.ts";
+const INQUIRIES = "src/core/links/link-inquiries.ts";
+const OWN_RECORD = "src/core/base/own-record.ts";
+const HISTORY = "src/core/membership/history.ts";
+const MESSAGES = "src/core/messages";
 const INCOMING = `${MESSAGES}/incoming-requests.ts`;
 const RELAYED = `${MESSAGES}/relayed-questions.ts`;
 const LOGS = `${MESSAGES}/log-table.ts`;
@@ -15,35 +15,35 @@ export const BOUNDS = rulesOf("LIMITS", [
   {
     name: "any number of members is listed",
     rule: "`maxMembers`",
-    file: "packages/gossip/src/core/membership/membership-table.ts",
+    file: "src/core/membership/membership-table.ts",
     from: "    return this.#liveCount >= this.#limits.maxMembers;\n",
     to: "    return this.#liveCount > 2 * this.#limits.maxMembers;\n",
   },
   {
     name: "in the seed dialect any number of members is listed",
     rule: "`maxMembers`",
-    file: "packages/gossip/src/core/legacy/legacy-table.ts",
+    file: "src/core/legacy/legacy-table.ts",
     from: "    return this.liveCount + 1 >= this.#limits.maxMembers;\n",
     to: "    return this.liveCount > 2 * this.#limits.maxMembers;\n",
   },
   {
     name: "any number of dead members is remembered",
     rule: "`maxDeadMembers`",
-    file: "packages/gossip/src/core/membership/membership-table.ts",
+    file: "src/core/membership/membership-table.ts",
     from: "while (this.#dead.size > this.#limits.maxDeadMembers) {",
     to: "while (this.#dead.size > 2 * this.#limits.maxDeadMembers + 1) {",
   },
   {
     name: "in the seed dialect any number of dead members is remembered",
     rule: "`maxDeadMembers`",
-    file: "packages/gossip/src/core/legacy/legacy-table.ts",
+    file: "src/core/legacy/legacy-table.ts",
     from: "count > this.#limits.maxDeadMembers",
     to: "count > 2 * this.#limits.maxDeadMembers + 1",
   },
   {
     name: "any number of former members is looked for",
     rule: "`maxFormerMembers`",
-    file: "packages/gossip/src/core/discovery/former-members.ts",
+    file: "src/core/discovery/former-members.ts",
     from: "if (this.#untilMs.size < this.#limit)",
     to: "if (this.#untilMs.size < 2 * this.#limit)",
   },
@@ -71,14 +71,14 @@ export const BOUNDS = rulesOf("LIMITS", [
   {
     name: "any version that is relayed is believed",
     rule: "`maxVersion`",
-    file: "packages/gossip/src/core/legacy/acceptance-rule.ts",
+    file: "src/core/legacy/acceptance-rule.ts",
     from: '  if (record.version > limits.maxVersion) return "check";\n',
     to: "",
   },
   {
     name: "a version far above the held one is believed",
     rule: "`maxVersionJump`",
-    file: "packages/gossip/src/core/legacy/acceptance-rule.ts",
+    file: "src/core/legacy/acceptance-rule.ts",
     from: '  if (record.version > held.version + limits.maxVersionJump) return "check";\n',
     to: "",
   },
@@ -92,7 +92,7 @@ export const BOUNDS = rulesOf("LIMITS", [
   {
     name: "any number of exchanges is under way",
     rule: "`maxExchanges`",
-    file: "packages/gossip/src/core/legacy/exchange-rounds.ts",
+    file: "src/core/legacy/exchange-rounds.ts",
     from: "    if (this.#calls.rotationCount >= limits.maxExchanges) return;\n",
     to: "    if (this.#calls.rotationCount >= 100 * limits.maxExchanges) return;\n",
   },
@@ -106,14 +106,14 @@ export const BOUNDS = rulesOf("LIMITS", [
   {
     name: "any number of members is told at once by who leaves",
     rule: "how many members a leaving peer notifies at once",
-    file: "packages/gossip/src/core/legacy/leave-calls.ts",
+    file: "src/core/legacy/leave-calls.ts",
     from: "while (this.#underWay < this.#context.maxUnderWay)",
     to: "while (this.#underWay < 100 * this.#context.maxUnderWay)",
   },
   {
     name: "any number of seeds is dialled at once",
     rule: "Seeds have a separate budget of the same size",
-    file: "packages/gossip/src/core/discovery/seed-schedule.ts",
+    file: "src/core/discovery/seed-schedule.ts",
     from: "    if (this.#dialsUnderWay >= this.#limits.maxDials) return undefined;\n",
     to: "    if (this.#dialsUnderWay >= 100 * this.#limits.maxDials) return undefined;\n",
   },
@@ -127,77 +127,77 @@ export const BOUNDS = rulesOf("LIMITS", [
   {
     name: "there is any number of seeds",
     rule: "`maxSeeds`",
-    file: "packages/gossip/src/core/discovery/seed-schedule.ts",
+    file: "src/core/discovery/seed-schedule.ts",
     from: "    if (this.#seeds.size >= this.#limits.maxSeeds) return false;\n",
     to: "    if (this.#seeds.size >= 2 * this.#limits.maxSeeds) return false;\n",
   },
   {
     name: "any number of addresses of one seed is dialled",
     rule: "`maxAddressesPerSeed`",
-    file: "packages/gossip/src/core/discovery/seed-dials.ts",
+    file: "src/core/discovery/seed-dials.ts",
     from: "const addresses = input.addresses.slice(0, this.#context.limits.maxAddressesPerSeed);",
     to: "const addresses = input.addresses.slice(0, 2 * this.#context.limits.maxAddressesPerSeed);",
   },
   {
     name: "others may open any number of links",
     rule: "`maxLinks`",
-    file: "packages/gossip/src/core/links/link-table.ts",
+    file: "src/core/links/link-table.ts",
     from: "    return this.#links.size >= this.#limit;\n",
     to: "    return this.#links.size >= 2 * this.#limit;\n",
   },
   {
     name: "a peer opens any number of links",
     rule: "it opens its own only to seeds and neighbours",
-    file: "packages/gossip/src/core/links/link-control.ts",
+    file: "src/core/links/link-control.ts",
     from: "    if (this.#parts.links.size >= this.#parts.limits.maxLinks) return undefined;\n",
     to: "    if (this.#parts.links.size >= 2 * this.#parts.limits.maxLinks) return undefined;\n",
   },
   {
     name: "a pass over all records is as cheap as a look at one",
     rule: "a pass over all records counts once per hundred records",
-    file: "packages/gossip/src/core/base/link-request-rates.ts",
+    file: "src/core/base/link-request-rates.ts",
     from: "return rate.take(now, Math.max(1, records / RECORDS_EACH));",
     to: "return rate.take(now, Math.max(1, 0 * records));",
   },
   {
     name: "a reporter may be wrong as often as it likes",
     rule: "`maxRefutedReports`",
-    file: "packages/gossip/src/core/updates/reporter-trust.ts",
+    file: "src/core/updates/reporter-trust.ts",
     from: "often: limit,",
     to: "often: 100 * limit,",
   },
   {
     name: "twice as many failure reports of one reporter wait",
     rule: "`maxFailureReports`",
-    file: "packages/gossip/src/core/updates/failure-reports.ts",
+    file: "src/core/updates/failure-reports.ts",
     from: "(this.#counts.get(from) ?? 0) >= this.#limit)",
     to: "(this.#counts.get(from) ?? 0) >= 2 * this.#limit)",
   },
   {
     name: "metadata of others takes any amount of memory",
     rule: "`maxMetadataOfAllBytes`",
-    file: "packages/gossip/src/core/membership/membership-table.ts",
+    file: "src/core/membership/membership-table.ts",
     from: "return growth <= 0 || this.payloadBytes + growth <= shared;",
     to: "return growth <= 0 || this.payloadBytes + growth <= 100 * shared;",
   },
   {
     name: "frames with more records than others take in are sent",
     rule: "`maxRecordsPerFrame`",
-    file: "packages/gossip/src/core/updates/updates.ts",
+    file: "src/core/updates/updates.ts",
     from: "frameBatches(\n      MEMBER_KIND,\n      batch.records,\n      limits.maxRecordsPerFrame,\n    )",
     to: "frameBatches(MEMBER_KIND, batch.records, 2 * limits.maxRecordsPerFrame)",
   },
   {
     name: "any number of rumors waits",
     rule: "Rumors that wait to be sent; the oldest is left to the exchanges",
-    file: "packages/gossip/src/core/replication/rumor-queue.ts",
+    file: "src/core/replication/rumor-queue.ts",
     from: "rumor, this.#limit)",
     to: "rumor, 2 * this.#limit)",
   },
   {
     name: "any number of peers waits for one result",
     rule: "Peers that wait for one result about a member (`MAX_ASKERS`)",
-    file: "packages/gossip/src/core/detection/reachability-checks.ts",
+    file: "src/core/detection/reachability-checks.ts",
     from: "export const MAX_ASKERS = 32;",
     to: "export const MAX_ASKERS = 32_000;",
   },
@@ -218,28 +218,28 @@ export const BOUNDS = rulesOf("LIMITS", [
   {
     name: "any number of reporters and declarations is remembered",
     rule: "Declarations remembered until contradicted, and reporters that were wrong (`MAX_REMEMBERED`)",
-    file: "packages/gossip/src/core/updates/reporter-trust.ts",
+    file: "src/core/updates/reporter-trust.ts",
     from: "{ from, generation, incarnation }, MAX_REMEMBERED)",
     to: "{ from, generation, incarnation }, 100 * MAX_REMEMBERED)",
   },
   {
     name: "any number of changes is remembered",
     rule: "Members whose last change of name or metadata is remembered",
-    file: "packages/gossip/src/core/updates/disputed-info.ts",
+    file: "src/core/updates/disputed-info.ts",
     from: "{ before, atMs: now }, MAX_REMEMBERED)",
     to: "{ before, atMs: now }, 100 * MAX_REMEMBERED)",
   },
   {
     name: "a hundred times as much metadata changes in a second",
     rule: "Bytes of metadata that one member changes within a second",
-    file: "packages/gossip/src/core/updates/change-rates.ts",
+    file: "src/core/updates/change-rates.ts",
     from: "new RateLimit(CHANGED_BYTES_PER_SECOND, now)",
     to: "new RateLimit(100 * CHANGED_BYTES_PER_SECOND, now)",
   },
   {
     name: "the changes of any number of members are counted",
     rule: "Members whose changes are counted for that (`MAX_COUNTED`)",
-    file: "packages/gossip/src/core/updates/change-rates.ts",
+    file: "src/core/updates/change-rates.ts",
     from: "rate, MAX_COUNTED)",
     to: "rate, 100 * MAX_COUNTED)",
   },
@@ -260,21 +260,21 @@ export const BOUNDS = rulesOf("LIMITS", [
   {
     name: "tombstones expire as late as others say",
     rule: "How far ahead of our clock a dead member's record may expire (`MAX_EXPIRY_LEAD_MINUTES`)",
-    file: "packages/gossip/src/core/self/wall-clock.ts",
+    file: "src/core/self/wall-clock.ts",
     from: "const isLasting = expiresAt > this.minutes(now) + MAX_EXPIRY_LEAD_MINUTES;",
     to: "const isLasting = expiresAt > this.minutes(now) + 1_000 * MAX_EXPIRY_LEAD_MINUTES;",
   },
   {
     name: "a silent link is never closed",
     rule: "For a link on which nothing comes (`STALE_LINK_MS`); then it is closed",
-    file: "packages/gossip/src/core/links/link-lifetime.ts",
+    file: "src/core/links/link-lifetime.ts",
     from: "if (isReplaced || silentMs > staleMs) {",
     to: "if (isReplaced || silentMs > 1_000 * staleMs) {",
   },
   {
     name: "a link without a hello stays",
     rule: "For a hello on a link of another",
-    file: "packages/gossip/src/core/links/link-lifetime.ts",
+    file: "src/core/links/link-lifetime.ts",
     from: "now - link.openedAtMs > IDLE_LINK_MS) {",
     to: "now - link.openedAtMs > 1_000 * IDLE_LINK_MS) {",
   },

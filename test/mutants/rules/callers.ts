@@ -2,7 +2,7 @@
 
 import { rulesOf } from "../rule-mutant.js";
 
-const DEGRADED = "packages/gossip/src/core/routing/degraded-members.ts";
+const DEGRADED = "src/core/routing/degraded-members.ts";
 
 export const CALLERS = rulesOf("ALGORITHM", [
   {
@@ -22,7 +22,7 @@ export const CALLERS = rulesOf("ALGORITHM", [
   {
     name: "a caller remembers failed calls for ever",
     rule: "It forgets them 10 s after the last one.",
-    file: "packages/gossip/src/core/routing/call-outcomes.ts",
+    file: "src/core/routing/call-outcomes.ts",
     from: " && now - calls.atMs < OUTCOME_KEPT_MS",
     to: "",
   },

@@ -2,19 +2,19 @@
 
 import { rulesOf } from "../rule-mutant.js";
 
-const CHECKS = "packages/gossip/src/core/detection/reachability-checks.ts";
-const DETECTOR = "packages/gossip/src/core/detection/detector.ts";
-const UPDATES = "packages/gossip/src/core/updates/updates.ts";
-const SUSPICION = "packages/gossip/src/core/detection/suspicion.ts";
-const SUSPICION_TIME = "packages/gossip/src/core/detection/suspicion-timeout.ts";
-const TIMING = "packages/gossip/src/core/base/native-timing.ts";
-const LINK_QUALITY = "packages/gossip/src/core/detection/link-quality.ts";
+const CHECKS = "src/core/detection/reachability-checks.ts";
+const DETECTOR = "src/core/detection/detector.ts";
+const UPDATES = "src/core/updates/updates.ts";
+const SUSPICION = "src/core/detection/suspicion.ts";
+const SUSPICION_TIME = "src/core/detection/suspicion-timeout.ts";
+const TIMING = "src/core/base/native-timing.ts";
+const LINK_QUALITY = "src/core/detection/link-quality.ts";
 
 export const DETECTION = rulesOf("ALGORITHM", [
   {
     name: "a probe that waits for its link has no more time than others",
     rule: "Every exchange is a probe. Its ack is due within `probeTimeoutMs`, or later if local health is bad or the link is still connecting.",
-    file: "packages/gossip/src/core/detection/prober.ts",
+    file: "src/core/detection/prober.ts",
     from: "return isReady ? timeoutMs : Math.max(timeoutMs, DIAL_PATIENCE_MS);",
     to: "return isReady ? timeoutMs : Math.min(timeoutMs, DIAL_PATIENCE_MS);",
   },
@@ -106,7 +106,7 @@ export const DETECTION = rulesOf("ALGORITHM", [
   {
     name: "a declaration is not told to others",
     rule: "At the timeout it declares the member failed and sends that as a rumor.",
-    file: "packages/gossip/src/core/membership/table-changes.ts",
+    file: "src/core/membership/table-changes.ts",
     from: "    this.#parts.updates.tell(record, now, reason);\n    this.#parts.table.forgetExcess();\n",
     to: "    this.#parts.table.merge(record);\n    this.#parts.table.forgetExcess();\n",
   },
@@ -127,21 +127,21 @@ export const DETECTION = rulesOf("ALGORITHM", [
   {
     name: "a declaration that most agreed on waits as a failure report does",
     rule: "A failure that most watchers confirmed takes effect at once, everywhere.",
-    file: "packages/gossip/src/core/membership/table-changes.ts",
+    file: "src/core/membership/table-changes.ts",
     from: "    if (!isAgreed) return this.#parts.updates.reportFailure(record, reason, now);\n",
     to: '    if (reason !== "") return this.#parts.updates.reportFailure(record, reason, now);\n',
   },
   {
     name: "a failure report takes effect at once",
     rule: "Any other is a **failure report**.",
-    file: "packages/gossip/src/core/membership/table-changes.ts",
+    file: "src/core/membership/table-changes.ts",
     from: "    if (!isAgreed) return this.#parts.updates.reportFailure(record, reason, now);\n",
     to: "",
   },
   {
     name: "no failure report",
     rule: "At the timeout it declares the member failed and sends that as a rumor.",
-    file: "packages/gossip/src/core/membership/table-changes.ts",
+    file: "src/core/membership/table-changes.ts",
     from: "    this.#parts.updates.tell(record, now, reason);\n    this.#parts.table.forgetExcess();\n",
     to: "    this.#parts.table.forgetExcess();\n",
     isInTable: true,
@@ -149,14 +149,14 @@ export const DETECTION = rulesOf("ALGORITHM", [
   {
     name: "a failure report is not told",
     rule: "A report also spreads as a rumor, and reaches the suspect through its neighbours.",
-    file: "packages/gossip/src/core/membership/table-changes.ts",
+    file: "src/core/membership/table-changes.ts",
     from: "    if (!isAgreed) return this.#parts.updates.reportFailure(record, reason, now);\n",
     to: "    if (!isAgreed) return;\n",
   },
   {
     name: "a failure report does not wait for its subject",
     rule: "It takes effect two probe timeouts later, unless the suspect refutes it first.",
-    file: "packages/gossip/src/core/base/native-timing.ts",
+    file: "src/core/base/native-timing.ts",
     from: "graceMs: 2 * probeTimeoutMs,",
     to: "graceMs: 0,",
   },
@@ -275,7 +275,7 @@ export const DETECTION = rulesOf("ALGORITHM", [
   {
     name: "another program at a member's port is looked at as a broken link",
     rule: "Another program answers at the port.",
-    file: "packages/gossip/src/core/links/link-control.ts",
+    file: "src/core/links/link-control.ts",
     from: "if (isUnserved) this.#parts.detector.onReplaced(address, reason, now);",
     to: "if (isUnserved) this.#parts.detector.onLinkBroken(address, reason, now);",
   },
@@ -290,7 +290,7 @@ export const DETECTION = rulesOf("ALGORITHM", [
     name: "watchers that did not answer are never asked again",
     rule: "it asks the linked watchers that did not answer once more.",
     test: "test/native/found-faults.test.ts",
-    file: "packages/gossip/src/core/detection/suspicion.ts",
+    file: "src/core/detection/suspicion.ts",
     from: "      this.#giveSecondChance();\n",
     to: "",
   },
@@ -298,7 +298,7 @@ export const DETECTION = rulesOf("ALGORITHM", [
     name: "the last few of a cluster never give up the rest",
     rule: "it also probes one answering member in each period",
     test: "test/native/found-faults.test.ts",
-    file: "packages/gossip/src/core/node.ts",
+    file: "src/core/node.ts",
     from: "    this.#parts.detector.onPeriod(now);\n",
     to: "",
   },

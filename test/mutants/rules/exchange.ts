@@ -2,8 +2,8 @@
 
 import { rulesOf } from "../rule-mutant.js";
 
-const CONTACTS = "packages/gossip/src/core/detection/exchange-partner.ts";
-const EXCHANGES = "packages/gossip/src/core/replication/exchanges.ts";
+const CONTACTS = "src/core/detection/exchange-partner.ts";
+const EXCHANGES = "src/core/replication/exchanges.ts";
 
 export const EXCHANGE = rulesOf("ALGORITHM", [
   {
@@ -16,14 +16,14 @@ export const EXCHANGE = rulesOf("ALGORITHM", [
   {
     name: "no exchange is ever with others than neighbours",
     rule: "Every 240th period it opens a link to the least recently contacted of all other members, so every pair meets in time.",
-    file: "packages/gossip/src/core/detection/exchange-schedule.ts",
+    file: "src/core/detection/exchange-schedule.ts",
     from: "this.#periods % FAR_EXCHANGE_PERIODS === 0;",
     to: "this.#periods % FAR_EXCHANGE_PERIODS === -1;",
   },
   {
     name: "exchanges begin together",
     rule: "A peer starts an exchange once a ping period, at a random phase",
-    file: "packages/gossip/src/core/node-services.ts",
+    file: "src/core/node-services.ts",
     from: "    this.pingAtMs = now + random() * this.timing.pingPeriodMs;\n",
     to: "    this.pingAtMs = now + (1 + 0 * random()) * this.timing.pingPeriodMs;\n",
   },
@@ -51,28 +51,28 @@ export const EXCHANGE = rulesOf("ALGORITHM", [
   {
     name: "a newcomer has no exchanges beside its periods",
     rule: "A newcomer makes four extra exchanges, after a sixteenth, an eighth, a quarter and a half of its first period.",
-    file: "packages/gossip/src/core/detection/exchange-schedule.ts",
+    file: "src/core/detection/exchange-schedule.ts",
     from: "    this.#catchUp = { atMs: now + (1 + random()) * waitMs, waitMs };\n",
     to: "    this.#catchUp = { atMs: Number.POSITIVE_INFINITY * (1 + random()), waitMs };\n",
   },
   {
     name: "the fingerprint leaves out what became of a member",
     rule: "A probe carries the **fingerprint** of the whole membership table.",
-    file: "packages/gossip/src/core/membership/record-hash.ts",
+    file: "src/core/membership/record-hash.ts",
     from: "const { address, generation, incarnation, version, status } = record;",
     to: 'const { address, generation, incarnation, version } = record;\n    const status = "live";',
   },
   {
     name: "the fingerprint leaves out the version",
     rule: "A probe carries the **fingerprint** of the whole membership table.",
-    file: "packages/gossip/src/core/membership/record-hash.ts",
+    file: "src/core/membership/record-hash.ts",
     from: "const { address, generation, incarnation, version, status } = record;",
     to: "const { address, generation, incarnation, status } = record;\n    const version = 0;",
   },
   {
     name: "the fingerprint keeps what was replaced",
     rule: "That is the sum and the count of the records' 128-bit hashes, and each change updates it in constant time.",
-    file: "packages/gossip/src/core/membership/membership-table.ts",
+    file: "src/core/membership/membership-table.ts",
     from: "    if (before !== undefined) this.digest.subtract(before);\n",
     to: "",
   },
@@ -135,7 +135,7 @@ export const EXCHANGE = rulesOf("ALGORITHM", [
   {
     name: "frames hold any number of bytes",
     rule: "A peer splits batches of records by bytes and by count",
-    file: "packages/gossip/src/core/replication/frame-batches.ts",
+    file: "src/core/replication/frame-batches.ts",
     from: "const isFull = index - begin >= mostRecords || bytes + recordBytes > FRAME_BYTES;",
     to: "const isFull = index - begin >= mostRecords;",
   },
@@ -143,7 +143,7 @@ export const EXCHANGE = rulesOf("ALGORITHM", [
     name: "keys that were deleted take no room in a frame",
     test: "test/native/frame-bytes.test.ts",
     rule: "A peer splits batches of records by bytes and by count",
-    file: "packages/gossip/src/core/membership/record-size.ts",
+    file: "src/core/membership/record-size.ts",
     from: "  for (const key of deletedKeys) bytes += KEY_BYTES + MOST_UNIT_BYTES * key.length;\n",
     to: "",
   },

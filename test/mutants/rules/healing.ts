@@ -2,22 +2,22 @@
 
 import { rulesOf } from "../rule-mutant.js";
 
-const FORMER = "packages/gossip/src/core/discovery/former-members.ts";
-const SEEDS = "packages/gossip/src/core/discovery/seed-schedule.ts";
-const SNAPSHOT = "packages/gossip/src/core/discovery/snapshot.ts";
+const FORMER = "src/core/discovery/former-members.ts";
+const SEEDS = "src/core/discovery/seed-schedule.ts";
+const SNAPSHOT = "src/core/discovery/snapshot.ts";
 
 export const HEALING = rulesOf("ALGORITHM", [
   {
     name: "a server that sends back what it is sent is a seed that answered",
     rule: "A server that echoes its input is no peer.",
-    file: "packages/gossip/src/core/links/handshake.ts",
+    file: "src/core/links/handshake.ts",
     from: "    if (isOurs && link.isOutbound && hello.isMerging) return this.#parts.control.refuse(link, ECHO);\n",
     to: "",
   },
   {
     name: "any server of gRPC is a seed that answered",
     rule: "A seed has answered only when a peer of either dialect has",
-    file: "packages/gossip/src/core/links/link-purposes.ts",
+    file: "src/core/links/link-purposes.ts",
     from: 'seeds.onOtherDialect(purpose.seed, address ?? "");',
     to: "seeds.onDialEnded(purpose.seed, undefined, now);",
   },
@@ -38,28 +38,28 @@ export const HEALING = rulesOf("ALGORITHM", [
   {
     name: "failed members are not dialled",
     rule: "Every 2 s a peer may dial one failed member, drawn at random",
-    file: "packages/gossip/src/core/discovery/reconnects.ts",
+    file: "src/core/discovery/reconnects.ts",
     from: "    if (address !== undefined && random() < share) dials.suggest(address, now);\n",
     to: "",
   },
   {
     name: "members that left are dialled",
     rule: "Every 2 s a peer may dial one failed member, drawn at random",
-    file: "packages/gossip/src/core/membership/membership-table.ts",
+    file: "src/core/membership/membership-table.ts",
     from: 'if (this.get(address)?.record.status === "failed") failed.push(address);',
     to: 'if (this.get(address)?.record.status !== "forgotten") failed.push(address);',
   },
   {
     name: "all dial each failed member",
     rule: "It picks the odds so that about eight peers in all dial each failed member.",
-    file: "packages/gossip/src/core/base/native-timing.ts",
+    file: "src/core/base/native-timing.ts",
     from: "export const RECONNECTING = 8;",
     to: "export const RECONNECTING = 8_000_000;",
   },
   {
     name: "a dial in vain is made again at once",
     rule: "with a back-off to 5 s",
-    file: "packages/gossip/src/core/discovery/dial-queue.ts",
+    file: "src/core/discovery/dial-queue.ts",
     from: "    if (rest !== undefined && now < rest.untilMs) return undefined;\n",
     to: "",
   },
@@ -115,7 +115,7 @@ export const HEALING = rulesOf("ALGORITHM", [
   {
     name: "former members that are known again are looked for",
     rule: "It goes on until each is known again or has expired.",
-    file: "packages/gossip/src/core/membership/table-changes.ts",
+    file: "src/core/membership/table-changes.ts",
     from: "    if (after !== undefined) this.#parts.former.delete(address);\n",
     to: "",
   },

@@ -2,10 +2,10 @@
 
 import { rulesOf } from "../rule-mutant.js";
 
-const DOUBTS = "packages/gossip/src/core/updates/doubted-claims.ts";
-const TRUST = "packages/gossip/src/core/updates/reporter-trust.ts";
-const NEWCOMERS = "packages/gossip/src/core/updates/newcomers.ts";
-const UPDATES = "packages/gossip/src/core/updates/updates.ts";
+const DOUBTS = "src/core/updates/doubted-claims.ts";
+const TRUST = "src/core/updates/reporter-trust.ts";
+const NEWCOMERS = "src/core/updates/newcomers.ts";
+const UPDATES = "src/core/updates/updates.ts";
 
 export const LIARS = rulesOf("ALGORITHM", [
   {
@@ -18,7 +18,7 @@ export const LIARS = rulesOf("ALGORITHM", [
   {
     name: "a member that is suspected is defended all the same",
     rule: "the peer neither suspects it nor found that it acks too rarely",
-    file: "packages/gossip/src/core/updates/updates.ts",
+    file: "src/core/updates/updates.ts",
     from: "if (link === undefined || isHung(link) || !detector.isTrusted(address)) return false;",
     to: "if (link === undefined || isHung(link)) return false;",
   },
@@ -67,7 +67,7 @@ export const LIARS = rulesOf("ALGORITHM", [
   {
     name: "any number of failure reports of one reporter waits",
     rule: "It bounds the pending failure reports of each reporter.",
-    file: "packages/gossip/src/core/updates/failure-reports.ts",
+    file: "src/core/updates/failure-reports.ts",
     from: '    if (from !== undefined && (this.#counts.get(from) ?? 0) >= this.#limit) return "too-many";\n',
     to: "",
   },
@@ -114,14 +114,14 @@ export const LIARS = rulesOf("ALGORITHM", [
   {
     name: "whoever says that it is us keeps us still",
     rule: "That process keeps the address",
-    file: "packages/gossip/src/core/links/handshake.ts",
+    file: "src/core/links/handshake.ts",
     from: "    const isAtOurs = link.isOutbound && link.address === address;\n",
     to: "    const isAtOurs = link.isOutbound;\n",
   },
   {
     name: "one link may ask anything",
     rule: "It also bounds the requests on each link (`maxRequestsPerSecond`).",
-    file: "packages/gossip/src/core/node.ts",
+    file: "src/core/node.ts",
     from: "    if (this.#parts.requestRates.take(id, records, now)) return false;\n",
     to: "    if (this.#parts.requestRates.take(id, records, now) || now >= 0) return false;\n",
   },
@@ -193,7 +193,7 @@ export const LIARS = rulesOf("ALGORITHM", [
   {
     name: "a peer that joins suspects whoever lets it join as soon as any other",
     rule: "joining peers give it five periods to answer",
-    file: "packages/gossip/src/core/detection/prober.ts",
+    file: "src/core/detection/prober.ts",
     from: "if (newcomers.teacher(now) === address) {",
     to: 'if (newcomers.teacher(now) === "") {',
   },
@@ -207,7 +207,7 @@ export const LIARS = rulesOf("ALGORITHM", [
   {
     name: "whoever is told of takes the place of a neighbour",
     rule: "Until the peer has a link to it, the previous neighbours stay.",
-    file: "packages/gossip/src/core/membership/membership-table.ts",
+    file: "src/core/membership/membership-table.ts",
     from: "    for (const address of this.#provenNeighbours(own)) neighbours.add(address);\n",
     to: "",
   },

@@ -2,19 +2,19 @@
 
 import { rulesOf } from "../rule-mutant.js";
 
-const CARE = "packages/gossip/src/core/links/link-lifetime.ts";
-const TABLE = "packages/gossip/src/core/links/link-table.ts";
-const INQUIRIES = "packages/gossip/src/core/links/link-inquiries.ts";
-const OVERLAY = "packages/gossip/src/core/links/neighbour-links.ts";
-const RINGS = "packages/gossip/src/core/membership/rings.ts";
-const MEMBERS = "packages/gossip/src/core/membership/membership-table.ts";
-const TIMING = "packages/gossip/src/core/base/native-timing.ts";
+const CARE = "src/core/links/link-lifetime.ts";
+const TABLE = "src/core/links/link-table.ts";
+const INQUIRIES = "src/core/links/link-inquiries.ts";
+const OVERLAY = "src/core/links/neighbour-links.ts";
+const RINGS = "src/core/membership/rings.ts";
+const MEMBERS = "src/core/membership/membership-table.ts";
+const TIMING = "src/core/base/native-timing.ts";
 
 export const LINKS = rulesOf("ALGORITHM", [
   {
     name: "a peer of another cluster is let in",
     rule: "A peer refuses a peer of another cluster, and gives the reason.",
-    file: "packages/gossip/src/core/links/hello-validation.ts",
+    file: "src/core/links/hello-validation.ts",
     from: "  if (cluster !== ownCluster) {\n",
     to: '  if (cluster !== ownCluster && cluster === "") {\n',
   },
@@ -154,7 +154,7 @@ export const LINKS = rulesOf("ALGORITHM", [
   {
     name: "links to a process of before stay",
     rule: "The peer closes its link to the earlier process",
-    file: "packages/gossip/src/core/links/link-table.ts",
+    file: "src/core/links/link-table.ts",
     from: "return links.filter((link) => link.isReady && link.generation < generation);",
     to: "return links.filter((link) => link.isReady && link.generation > generation);",
   },

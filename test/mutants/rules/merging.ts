@@ -2,12 +2,12 @@
 
 import { rulesOf } from "../rule-mutant.js";
 
-const MERGE = "packages/gossip/src/core/membership/merge.ts";
-const OWN_MEMBER = "packages/gossip/src/core/membership/own-member.ts";
-const CLOCK_CARE = "packages/gossip/src/core/self/clock-comparison.ts";
-const CLUSTER_IDS = "packages/gossip/src/core/discovery/cluster-ids.ts";
-const OWN_ADDRESS = "packages/gossip/src/core/self/address-conflict.ts";
-const CALENDAR = "packages/gossip/src/core/self/wall-clock.ts";
+const MERGE = "src/core/membership/merge.ts";
+const OWN_MEMBER = "src/core/membership/own-member.ts";
+const CLOCK_CARE = "src/core/self/clock-comparison.ts";
+const CLUSTER_IDS = "src/core/discovery/cluster-ids.ts";
+const OWN_ADDRESS = "src/core/self/address-conflict.ts";
+const CALENDAR = "src/core/self/wall-clock.ts";
 
 export const MERGING = rulesOf("ALGORITHM", [
   {
@@ -21,7 +21,7 @@ export const MERGING = rulesOf("ALGORITHM", [
   {
     name: "who gives a member up raises its incarnation",
     rule: "A record (`member-record.ts`) has two parts, and only its owner raises their counters",
-    file: "packages/gossip/src/core/membership/table-changes.ts",
+    file: "src/core/membership/table-changes.ts",
     from: 'const record = deadRecord(entry.record, "failed", expiresAt);',
     to: 'const incarnation = entry.record.incarnation + 1;\n    const record = deadRecord({ ...entry.record, incarnation }, "failed", expiresAt);',
   },
@@ -80,7 +80,7 @@ export const MERGING = rulesOf("ALGORITHM", [
   {
     name: "tombstones keep their metadata",
     rule: "A tombstone has no metadata, on the wire or in memory",
-    file: "packages/gossip/src/core/membership/member-record.ts",
+    file: "src/core/membership/member-record.ts",
     from: "  return { ...record, status, expiresAt, metadata: NO_METADATA };",
     to: "  return { ...record, status, expiresAt };",
   },
@@ -94,7 +94,7 @@ export const MERGING = rulesOf("ALGORITHM", [
   {
     name: "a restart within a day has the same generation",
     rule: "A restart has a later generation, so it replaces the previous boot without a file.",
-    file: "packages/gossip/src/core/base/own-record.ts",
+    file: "src/core/base/own-record.ts",
     from: "return Math.max(1, Math.floor(wallClockMs - GENERATION_EPOCH_MS));",
     to: "return Math.max(1, Math.floor((wallClockMs - GENERATION_EPOCH_MS) / 86_400_000) * 86_400_000);",
   },
@@ -136,7 +136,7 @@ export const MERGING = rulesOf("ALGORITHM", [
   {
     name: "a peer without a cluster is told of before its seeds could bring it into ours",
     rule: "they warn only if they meet again ten seconds later",
-    file: "packages/gossip/src/core/self/warnings.ts",
+    file: "src/core/self/warnings.ts",
     from: 'course !== "may-settle" || now - sinceMs >= WARNING_SETTLES_MS;',
     to: "now >= 0;",
   },
@@ -207,7 +207,7 @@ export const MERGING = rulesOf("ALGORITHM", [
   {
     name: "a generation that nobody believes stays",
     rule: "starts a new generation in the present",
-    file: "packages/gossip/src/core/self/self-correction.ts",
+    file: "src/core/self/self-correction.ts",
     from: "    if (!this.#parts.wallClock.isAhead(own.generation, now)) return;\n",
     to: "    if (now >= 0) return;\n",
   },
@@ -249,21 +249,21 @@ export const MERGING = rulesOf("ALGORITHM", [
   {
     name: "two behind gateways outdo each other at once, for ever",
     rule: "each overtakes the other at most twice a second",
-    file: "packages/gossip/src/core/base/native-timing.ts",
+    file: "src/core/base/native-timing.ts",
     from: "const RISE_PERIOD_MS = 500;",
     to: "const RISE_PERIOD_MS = 0;",
   },
   {
     name: "memory merges clusters",
     rule: "The peers refuse the link to another cluster.",
-    file: "packages/gossip/src/core/links/handshake.ts",
+    file: "src/core/links/handshake.ts",
     from: "      if (!isMerging && !link.isMerging) {\n",
     to: "      if (!isMerging && !link.isMerging && now < 0) {\n",
   },
   {
     name: "seeds do not merge clusters",
     rule: "It was opened for a seed",
-    file: "packages/gossip/src/core/links/link-control.ts",
+    file: "src/core/links/link-control.ts",
     from: "    link.isMerging = this.#mergesBy(purpose) || this.#parts.seeds.leadsTo(address);\n",
     to: '    link.isMerging = purpose.type === "dialect";\n',
   },
@@ -291,7 +291,7 @@ export const MERGING = rulesOf("ALGORITHM", [
   {
     name: "nobody is told that the clusters are one",
     rule: "It sends the ids over its links before it sends any member of the other side.",
-    file: "packages/gossip/src/core/links/handshake.ts",
+    file: "src/core/links/handshake.ts",
     from: "    this.#parts.control.tellHello();\n    return true;\n",
     to: "    return true;\n",
   },

@@ -2,9 +2,9 @@
 
 import { rulesOf } from "../rule-mutant.js";
 
-const INCOMING = "packages/gossip/src/core/messages/incoming-requests.ts";
-const OUTGOING = "packages/gossip/src/core/messages/outgoing-requests.ts";
-const RELAYED = "packages/gossip/src/core/messages/relayed-questions.ts";
+const INCOMING = "src/core/messages/incoming-requests.ts";
+const OUTGOING = "src/core/messages/outgoing-requests.ts";
+const RELAYED = "src/core/messages/relayed-questions.ts";
 
 export const REQUESTS = rulesOf("ALGORITHM", [
   {

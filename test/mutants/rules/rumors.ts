@@ -2,10 +2,10 @@
 
 import { rulesOf } from "../rule-mutant.js";
 
-const UPDATES = "packages/gossip/src/core/updates/updates.ts";
-const MASS_JOIN = "packages/gossip/src/core/discovery/mass-join.ts";
-const QUEUE = "packages/gossip/src/core/replication/rumor-queue.ts";
-const OWN_MEMBER = "packages/gossip/src/core/membership/own-member.ts";
+const UPDATES = "src/core/updates/updates.ts";
+const MASS_JOIN = "src/core/discovery/mass-join.ts";
+const QUEUE = "src/core/replication/rumor-queue.ts";
+const OWN_MEMBER = "src/core/membership/own-member.ts";
 
 export const RUMORS = rulesOf("ALGORITHM", [
   {
@@ -60,7 +60,7 @@ export const RUMORS = rulesOf("ALGORITHM", [
   {
     name: "under load a change waits for long",
     rule: "Under load, changes wait up to two milliseconds to share a frame.",
-    file: "packages/gossip/src/core/base/native-timing.ts",
+    file: "src/core/base/native-timing.ts",
     from: "export const RUMOR_FLUSH_MS = 2;",
     to: "export const RUMOR_FLUSH_MS = 2_000;",
   },
@@ -144,49 +144,49 @@ export const RUMORS = rulesOf("ALGORITHM", [
   {
     name: "a farewell goes to neighbours alone",
     rule: "A leaving peer announces its leave on every link, also outside the overlay.",
-    file: "packages/gossip/src/core/self/leave-announcement.ts",
+    file: "src/core/self/leave-announcement.ts",
     from: "  updates.flushTo(links.readyAddresses(), now);\n",
     to: "  updates.flush(now);\n",
   },
   {
     name: "who leaves ends without passing on",
     rule: "It forwards what it hears until it stops",
-    file: "packages/gossip/src/core/node-services.ts",
+    file: "src/core/node-services.ts",
     from: '      this.updates.flush(this.now);\n      this.effects.push({ type: "leave-ended"',
     to: '      this.effects.push({ type: "leave-ended"',
   },
   {
     name: "who leaves waits for those that leave too",
     rule: "It does not wait for peers that are leaving too.",
-    file: "packages/gossip/src/core/membership/table-changes.ts",
+    file: "src/core/membership/table-changes.ts",
     from: '    if (after?.status !== "live") this.#parts.leaving.onDead(address);\n',
     to: "",
   },
   {
     name: "who leaves tells nobody else where all leave that it told",
     rule: "If all its linked peers are leaving, it dials other members until one that stays has heard.",
-    file: "packages/gossip/src/core/self/leaving.ts",
+    file: "src/core/self/leaving.ts",
     from: "    const others = this.#heard.size === 0 ? this.#others() : [];\n",
     to: "    const others: readonly string[] = [];\n",
   },
   {
     name: "who leaves tells of itself alone",
     rule: "It reports itself and those that left in the last five seconds.",
-    file: "packages/gossip/src/core/base/native-timing.ts",
+    file: "src/core/base/native-timing.ts",
     from: "const LEFT_LATELY_MS = 5_000;",
     to: "const LEFT_LATELY_MS = 0;",
   },
   {
     name: "a peer that left is not believed on others",
     rule: "Peers believe a member that left when it reports another leave.",
-    file: "packages/gossip/src/core/updates/updates.ts",
+    file: "src/core/updates/updates.ts",
     from: '    return status === "left" && table.get(from)?.record.status === "left";\n',
     to: "    return false;\n",
   },
   {
     name: "a watcher keeps for itself that one left",
     rule: "A watcher answers an indirect probe of a member that left with that leave.",
-    file: "packages/gossip/src/core/detection/detector.ts",
+    file: "src/core/detection/detector.ts",
     from: '    if (entry.record.status === "left") this.#context.tellEntry(link, entry);\n',
     to: "",
   },

@@ -2,23 +2,23 @@
 
 import { rulesOf } from "../rule-mutant.js";
 
-const CALLS = "packages/gossip/src/core/legacy/calls.ts";
-const CORE = "packages/gossip/src/core/legacy/legacy-core.ts";
-const CORRECTIONS = "packages/gossip/src/core/legacy/dead-corrections.ts";
-const ROUNDS = "packages/gossip/src/core/legacy/exchange-rounds.ts";
-const DIALS = "packages/gossip/src/core/discovery/dial-queue.ts";
-const HEARSAY = "packages/gossip/src/core/legacy/third-party-records.ts";
-const JUDGEMENT = "packages/gossip/src/core/legacy/acceptance-rule.ts";
-const OWN_RECORD = "packages/gossip/src/core/base/own-record.ts";
-const PRECEDENCE = "packages/gossip/src/core/legacy/precedence.ts";
-const SENDING = "packages/gossip/src/core/legacy/outgoing-records.ts";
-const TABLE = "packages/gossip/src/core/legacy/legacy-table.ts";
+const CALLS = "src/core/legacy/calls.ts";
+const CORE = "src/core/legacy/legacy-core.ts";
+const CORRECTIONS = "src/core/legacy/dead-corrections.ts";
+const ROUNDS = "src/core/legacy/exchange-rounds.ts";
+const DIALS = "src/core/discovery/dial-queue.ts";
+const HEARSAY = "src/core/legacy/third-party-records.ts";
+const JUDGEMENT = "src/core/legacy/acceptance-rule.ts";
+const OWN_RECORD = "src/core/base/own-record.ts";
+const PRECEDENCE = "src/core/legacy/precedence.ts";
+const SENDING = "src/core/legacy/outgoing-records.ts";
+const TABLE = "src/core/legacy/legacy-table.ts";
 
 export const SEED_DIALECT = rulesOf("SEED-DIALECT", [
   {
     name: "in the seed dialect the same member has its turn time and again",
     rule: "it makes an **exchange** with the member that there was no contact with for longest, those never contacted first",
-    file: "packages/gossip/src/core/legacy/rotation.ts",
+    file: "src/core/legacy/rotation.ts",
     from: "    this.#contacts.delete(address);\n    this.#contacts.set(address, now);\n",
     to: "    this.#contacts.set(address, now);\n",
   },
@@ -137,7 +137,7 @@ export const SEED_DIALECT = rulesOf("SEED-DIALECT", [
   {
     name: "rests are not spread",
     rule: "Each rest is spread over the upper half of its length.",
-    file: "packages/gossip/src/core/base/random.ts",
+    file: "src/core/base/random.ts",
     from: "  return fullMs / 2 + (random() * fullMs) / 2;\n",
     to: "  return fullMs + 0 * random();\n",
   },
@@ -179,14 +179,14 @@ export const SEED_DIALECT = rulesOf("SEED-DIALECT", [
   {
     name: "seeds are not asked sooner when a member is lost",
     rule: "and within 5 s whenever a member is lost",
-    file: "packages/gossip/src/core/discovery/seed-schedule.ts",
+    file: "src/core/discovery/seed-schedule.ts",
     from: "      entry.dueMs = Math.min(entry.dueMs, soonMs);\n",
     to: "      entry.dueMs = Math.min(entry.dueMs, soonMs + 1_000_000);\n",
   },
   {
     name: "a peer dials itself as a seed",
     rule: "Our own address among them is passed over.",
-    file: "packages/gossip/src/core/discovery/seed-dials.ts",
+    file: "src/core/discovery/seed-dials.ts",
     from: "const others = addresses.filter((address) => address !== this.#context.address);",
     to: 'const others = addresses.filter((address) => address !== "");',
   },
@@ -235,35 +235,35 @@ export const SEED_DIALECT = rulesOf("SEED-DIALECT", [
   {
     name: "nobody is told of an earlier boot",
     rule: "Each native member that it links to tells it the last version that it holds of an earlier boot at that address",
-    file: "packages/gossip/src/core/links/handshake.ts",
+    file: "src/core/links/handshake.ts",
     from: "      this.#parts.updates.tellFormer(link, held);\n",
     to: "",
   },
   {
     name: "nobody rises above an earlier boot",
     rule: "the peer rises to three above that at once, whatever its clock says",
-    file: "packages/gossip/src/core/membership/own-member.ts",
+    file: "src/core/membership/own-member.ts",
     from: "  return version > own.version ? version : undefined;\n",
     to: "  return version > own.version + 1e9 ? version : undefined;\n",
   },
   {
     name: "who finds an original dead keeps it to itself",
     rule: "each of them pings that original at once",
-    file: "packages/gossip/src/peer/engine/legacy-bridge.ts",
+    file: "src/peer/engine/legacy-bridge.ts",
     from: "    this.#native.tellSilentLegacyPeer(event.member.address);\n",
     to: "",
   },
   {
     name: "two ways to write an address are two members",
     rule: "only that one is a member of which somebody has written a record",
-    file: "packages/gossip/src/core/legacy/first-hand-records.ts",
+    file: "src/core/legacy/first-hand-records.ts",
     from: "      if (isUnwritten(record)) return true;\n",
     to: "",
   },
   {
     name: "unknown fields are dropped",
     rule: "Fields of a record that a peer does not know are passed on with it",
-    file: "packages/gossip/src/wire/legacy-dialect.ts",
+    file: "src/wire/legacy-dialect.ts",
     from: "  if (record.unknownFields !== undefined) WRITER.fields(record.unknownFields);\n",
     to: "",
   },
@@ -298,7 +298,7 @@ export const SEED_DIALECT = rulesOf("SEED-DIALECT", [
   {
     name: "nobody is taken for an original",
     rule: "Who counts from below 2^24 is taken for an original",
-    file: "packages/gossip/src/core/base/legacy-versions.ts",
+    file: "src/core/base/legacy-versions.ts",
     from: "const LEGACY_VERSION_END = 2 ** 24;",
     to: "const LEGACY_VERSION_END = 0;",
   },
@@ -319,7 +319,7 @@ export const SEED_DIALECT = rulesOf("SEED-DIALECT", [
   {
     name: "an answer from before a member left takes back that it did",
     rule: "An answer takes back that the member said so only if the call began after we heard it",
-    file: "packages/gossip/src/core/legacy/first-hand-records.ts",
+    file: "src/core/legacy/first-hand-records.ts",
     from: "    if (call.saidToLeave) this.#state.members.setSaidToLeave(entry, false);\n",
     to: "    if (call.begunAtMs >= 0) this.#state.members.setSaidToLeave(entry, false);\n",
   },

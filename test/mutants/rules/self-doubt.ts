@@ -2,13 +2,13 @@
 
 import { rulesOf } from "../rule-mutant.js";
 
-const DETECTOR = "packages/gossip/src/core/detection/detector.ts";
-const HEALTH = "packages/gossip/src/core/detection/local-health.ts";
-const ISOLATION = "packages/gossip/src/core/detection/isolation.ts";
-const REJOIN_BACKOFF = "packages/gossip/src/core/self/rejoin-backoff.ts";
-const SUSPICION = "packages/gossip/src/core/detection/suspicion.ts";
-const STANDING = "packages/gossip/src/core/self/refutation.ts";
-const TIMING = "packages/gossip/src/core/base/native-timing.ts";
+const DETECTOR = "src/core/detection/detector.ts";
+const HEALTH = "src/core/detection/local-health.ts";
+const ISOLATION = "src/core/detection/isolation.ts";
+const REJOIN_BACKOFF = "src/core/self/rejoin-backoff.ts";
+const SUSPICION = "src/core/detection/suspicion.ts";
+const STANDING = "src/core/self/refutation.ts";
+const TIMING = "src/core/base/native-timing.ts";
 
 export const SELF_DOUBT = rulesOf("ALGORITHM", [
   {
@@ -84,7 +84,7 @@ export const SELF_DOUBT = rulesOf("ALGORITHM", [
   {
     name: "a stall of one's own process is not noticed",
     rule: "The time of the stall does not count.",
-    file: "packages/gossip/src/core/self/stalls.ts",
+    file: "src/core/self/stalls.ts",
     from: "    if (lateMs < STALL_MS) return;\n",
     to: "    if (lateMs < Number.POSITIVE_INFINITY) return;\n",
     isInTable: true,
@@ -120,14 +120,14 @@ export const SELF_DOUBT = rulesOf("ALGORITHM", [
   {
     name: "who is held as failed reports others",
     rule: "It reports no failures itself.",
-    file: "packages/gossip/src/core/detection/detector.ts",
+    file: "src/core/detection/detector.ts",
     from: "isDeclaredFailed: () => context.refutation.isDeclaredFailed,",
     to: "isDeclaredFailed: () => false,",
   },
   {
     name: "no refutation",
     rule: "It raises its incarnation once most of its watchers ack in time.",
-    file: "packages/gossip/src/core/node-services.ts",
+    file: "src/core/node-services.ts",
     from: "new Refutation(this)",
     to: "new Refutation(Object.create(this, { updates: { value: { tell() {} } } }))",
     isInTable: true,
@@ -135,14 +135,14 @@ export const SELF_DOUBT = rulesOf("ALGORITHM", [
   {
     name: "a member that was declared failed is not told when it links",
     rule: "A member learns of its own failure from the coordinator, from the first peer that it links to, or in an exchange.",
-    file: "packages/gossip/src/core/links/handshake.ts",
+    file: "src/core/links/handshake.ts",
     from: 'else if (held !== undefined && held.record.status !== "live") {',
     to: 'else if (held !== undefined && held.record.status === "forgotten") {',
   },
   {
     name: "a member is not told by the peer that declared it failed",
     rule: "A member learns of its own failure from the coordinator, from the first peer that it links to, or in an exchange.",
-    file: "packages/gossip/src/core/membership/table-changes.ts",
+    file: "src/core/membership/table-changes.ts",
     from: "    if (entry !== undefined) this.#parts.updates.tellEntry(link, entry);\n    if (link.isOutbound)",
     to: "    if (link.isOutbound)",
   },
@@ -166,7 +166,7 @@ export const SELF_DOUBT = rulesOf("ALGORITHM", [
     file: TIMING,
     from: "export const BAD_LINE_REJOIN_MS = 3_000;",
     to: "export const BAD_LINE_REJOIN_MS = 0;",
-    test: "packages/gossip/src/core/self/rejoin-backoff.test.ts",
+    test: "src/core/self/rejoin-backoff.test.ts",
   },
   {
     name: "answers of those who were not asked bring a failed member back",

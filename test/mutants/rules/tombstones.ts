@@ -2,10 +2,10 @@
 
 import { rulesOf } from "../rule-mutant.js";
 
-const CALENDAR = "packages/gossip/src/core/self/wall-clock.ts";
-const TABLE = "packages/gossip/src/core/membership/membership-table.ts";
-const ABSENCE = "packages/gossip/src/core/detection/long-absence.ts";
-const CORE = "packages/gossip/src/core/node.ts";
+const CALENDAR = "src/core/self/wall-clock.ts";
+const TABLE = "src/core/membership/membership-table.ts";
+const ABSENCE = "src/core/detection/long-absence.ts";
+const CORE = "src/core/node.ts";
 
 export const TOMBSTONES = rulesOf("ALGORITHM", [
   {
@@ -19,21 +19,21 @@ export const TOMBSTONES = rulesOf("ALGORITHM", [
   {
     name: "of two expiries the one that came first stays",
     rule: "The later expiry wins, so peers forget together.",
-    file: "packages/gossip/src/core/membership/merge.ts",
+    file: "src/core/membership/merge.ts",
     from: "  return a.expiresAt - b.expiresAt;\n",
     to: "  return 0;\n",
   },
   {
     name: "an expired tombstone is learnt again",
     rule: "A peer rejects an expired tombstone.",
-    file: "packages/gossip/src/core/updates/record-admission.ts",
+    file: "src/core/updates/record-admission.ts",
     from: '    if (record.status !== "live" && record.expiresAt <= wallClock.minutes(now)) return false;\n',
     to: "",
   },
   {
     name: "tombstones are kept for ever",
     rule: "A peer keeps failed and left members as **tombstones** for `deadRetentionMs`.",
-    file: "packages/gossip/src/core/discovery/reconnects.ts",
+    file: "src/core/discovery/reconnects.ts",
     from: "    table.forgetExpired(wallClock.minutes(now));\n",
     to: "",
   },
@@ -54,7 +54,7 @@ export const TOMBSTONES = rulesOf("ALGORITHM", [
   {
     name: "who gave up its list looks for nobody who was on it",
     rule: "It dials the members of its old list.",
-    file: "packages/gossip/src/core/self/self-correction.ts",
+    file: "src/core/self/self-correction.ts",
     from: "    for (const address of addresses) this.#parts.former.add({ address, remainingMs }, now);\n",
     to: "",
   },
@@ -75,7 +75,7 @@ export const TOMBSTONES = rulesOf("ALGORITHM", [
   {
     name: "who may have slept tells others of its list",
     rule: "Until it knows which happened, the peer shares its list with nobody.",
-    file: "packages/gossip/src/core/replication/exchanges.ts",
+    file: "src/core/replication/exchanges.ts",
     from: '    if (view.isOutOfDate(now)) return { type: "busy", addresses: [] };\n',
     to: "",
   },
@@ -89,7 +89,7 @@ export const TOMBSTONES = rulesOf("ALGORITHM", [
   {
     name: "a forgotten member is on the list of the failed",
     rule: "No peer lists or dials a forgotten member.",
-    file: "packages/gossip/src/core/membership/member-views.ts",
+    file: "src/core/membership/member-views.ts",
     from: '  if (record.status === "forgotten") return undefined;\n',
     to: '  if (record.status === "forgotten") return "failed";\n',
   },
@@ -103,7 +103,7 @@ export const TOMBSTONES = rulesOf("ALGORITHM", [
   {
     name: "who leaves says that it failed",
     rule: "The _status_ is live, failed, left or forgotten",
-    file: "packages/gossip/src/core/self/leave-announcement.ts",
+    file: "src/core/self/leave-announcement.ts",
     from: '{ ...table.own, status: "left",',
     to: '{ ...table.own, status: "failed",',
   },
@@ -117,28 +117,28 @@ export const TOMBSTONES = rulesOf("ALGORITHM", [
   {
     name: "what is still on its way brings a member back whose tombstone is forgotten",
     rule: "Records still in flight do not revive a member.",
-    file: "packages/gossip/src/core/updates/newcomers.ts",
+    file: "src/core/updates/newcomers.ts",
     from: "isSilent || this.#dead.isBeforeEnd(record)",
     to: "isSilent",
   },
   {
     name: "who asks about one that left, and is forgotten, is told nothing",
     rule: "For those 30 s, a peer tells anyone who asks that the member left.",
-    file: "packages/gossip/src/core/detection/detector.ts",
+    file: "src/core/detection/detector.ts",
     from: "      if (left !== undefined) this.#context.tellEntry(link, { record: left, isDoubted: false });\n",
     to: "",
   },
   {
     name: "who failed is looked for no more once too many are dead",
     rule: "It keeps looking for evicted members that had answered it before they failed.",
-    file: "packages/gossip/src/core/membership/table-changes.ts",
+    file: "src/core/membership/table-changes.ts",
     from: "    if (after === undefined && before !== undefined) this.#onForgotten(before);\n",
     to: "",
   },
   {
     name: "a peer that missed a leave is not told of it",
     rule: "answers with the record of the leave.",
-    file: "packages/gossip/src/core/updates/newcomers.ts",
+    file: "src/core/updates/newcomers.ts",
     from: "    this.#tellOfLeave(record, from);\n",
     to: "",
   },

@@ -2,7 +2,7 @@
 
 import { rulesOf } from "../rule-mutant.js";
 
-const MESSAGES = "packages/gossip/src/core/messages";
+const MESSAGES = "src/core/messages";
 const CORE = `${MESSAGES}/messages-core.ts`;
 const REPAIR = `${MESSAGES}/topic-repair.ts`;
 const SPREAD = `${MESSAGES}/topic-spread.ts`;
@@ -50,19 +50,19 @@ export const TOPICS = rulesOf("ALGORITHM", [
     file: CORE,
     from: "        if (this.#knowsTopics(input.capabilities)) ",
     to: "        ",
-    test: "packages/gossip/src/core/messages/topic-overlay.test.ts",
+    test: "src/core/messages/topic-overlay.test.ts",
   },
   {
     name: "a message that comes late is dropped before it is passed on",
     rule: "A peer keeps each message for 5 s from its arrival",
-    file: "packages/gossip/src/core/messages/topic-log.ts",
+    file: "src/core/messages/topic-log.ts",
     from: "this.get(this.#first)?.arrivedAtMs",
     to: "this.get(this.#first)?.publishedAtMs",
   },
   {
     name: "a burst is dropped while a neighbour catches up",
     rule: "It keeps them longer while such a neighbour is catching up.",
-    file: "packages/gossip/src/core/messages/topic-spread.ts",
+    file: "src/core/messages/topic-spread.ts",
     from: "    log.onSent(first, now);\n",
     to: "",
     test: "test/native/topics.test.ts",
@@ -70,17 +70,17 @@ export const TOPICS = rulesOf("ALGORITHM", [
   {
     name: "a second neighbour is asked in the middle of a burst",
     rule: "The peer gives it the same time for the rest, and asks nobody else.",
-    file: "packages/gossip/src/core/messages/topic-spread.ts",
+    file: "src/core/messages/topic-spread.ts",
     from: "RUN_BYTES / 2) held.burstAtMs = now;",
     to: "RUN_BYTES * 2) held.burstAtMs = now;",
-    test: "packages/gossip/src/core/messages/topic-spread.test.ts",
+    test: "src/core/messages/topic-spread.test.ts",
   },
   {
     name: "a busy peer blames its neighbour",
     rule: "It waits 2 s instead of 500 ms, because the answer may wait unread.",
-    file: "packages/gossip/src/core/messages/topic-repair.ts",
+    file: "src/core/messages/topic-repair.ts",
     from: "now < this.#busyUntilMs ?",
     to: "now < this.#busyUntilMs && false ?",
-    test: "packages/gossip/src/core/messages/topic-spread.test.ts",
+    test: "src/core/messages/topic-spread.test.ts",
   },
 ]);

@@ -1,0 +1,115 @@
+# Three agents that find each other through a headless service. See deploy/README.md.
+apiVersion: v1
+kind: Service
+metadata:
+  name: gossip
+  labels:
+    app.kubernetes.io/name: gossip
+spec:
+  # Headless: the name stands for the addresses of all pods, which is what a seed needs.
+  clusterIP: None
+  # Peers have to find each other before they are ready, since that is what makes them ready.
+  publishNotReadyAddresses: true
+  selector:
+    app.kubernetes.io/name: gossip
+  ports:
+    - name: peer
+      port: 7946
+      targetPort: peer
+---
+apiVersion: v1
+kind: ConfigMap
+metadata:
+  name: gossip
+data:
+  gossip.yaml: |
+    listen: 0.0.0.0:7946
+    cluster: production
+    seeds:
+      - gossip:7946
+    # Read by Prometheus and by people; whoever reaches a pod could act otherwise.
+    admin: 0.0.0.0:7980
+    readOnly: true
+    logFormat: json
+    logLevel: info
+---
+apiVersion: apps/v1
+kind: Deployment
+metadata:
+  name: gossip
+  labels:
+    app.kubernetes.io/name: gossip
+spec:
+  # Two or more: one alone waits for another behind the service, and is never ready.
+  replicas: 3
+  selector:
+    matchLabels:
+      app.kubernetes.io/name: gossip
+  template:
+    metadata:
+      labels:
+        app.kubernetes.io/name: gossip
+      annotations:
+        prometheus.io/scrape: "true"
+        prometheus.io/port: "7980"
+        prometheus.io/path: /metrics
+    spec:
+      # Longer than an agent takes to tell the others that it leaves, and to end.
+      terminationGracePeriodSeconds: 20
+      securityContext:
+        runAsNonRoot: true
+        runAsUser: 1000
+        seccompProfile:
+          type: RuntimeDefault
+      containers:
+        - name: agent
+          image: gossip:0.1.0
+          args: ["agent", "--config", "/etc/gossip/gossip.yaml"]
+          env:
+            - name: POD_IP
+              valueFrom:
+                fieldRef:
+                  fieldPath: status.podIP
+            - name: POD_NAME
+              valueFrom:
+                fieldRef:
+                  fieldPath: metadata.name
+            # Where the addresses of pods are of IPv6: "[$(POD_IP)]:7946".
+            - name: GOSSIP_ADVERTISE
+              value: $(POD_IP):7946
+            - name: GOSSIP_NAME
+              value: $(POD_NAME)
+          ports:
+            - name: peer
+              containerPort: 7946
+            - name: admin
+              containerPort: 7980
+          # Ready once it is part of the cluster, by gRPC's health check on the port of the peer.
+          readinessProbe:
+            grpc:
+              port: 7946
+            periodSeconds: 2
+          # Alive as long as it listens: one that is alone need not be restarted.
+          livenessProbe:
+            tcpSocket:
+              port: peer
+            periodSeconds: 10
+          resources:
+            requests:
+              cpu: 50m
+              memory: 96Mi
+            limits:
+              memory: 256Mi
+          securityContext:
+            allowPrivilegeEscalation: false
+            readOnlyRootFilesystem: true
+            capabilities:
+              drop: ["ALL"]
+          volumeMounts:
+            - name: config
+              mountPath: /etc/gossip
+              readOnly: true
+      volumes:
+        - name: config
+          configMap:
+            name: gossip

@@ -1,0 +1,48 @@
+// What the detector tells those who ask, and what it writes into a member's history.
+
+import { expect, test } from "vitest";
+import { forged, GENERATION } from "../../../test/support/lone-node.js";
+import { ALICE, BOB, framesOn, linkedMember, loneParts } from "../../../test/support/lone-parts.js";
+
+test("probes that go down with their link count as late in a quality check", () => {
+  const parts = loneParts();
+  const asker = linkedMember(parts, ALICE);
+  linkedMember(parts, BOB);
+  parts.detector.onIndirectProbe(
+    asker,
+    { type: "indirect-probe", seq: 1, address: BOB, generation: GENERATION, qualityCheck: 10 },
+    0,
+  );
+  for (let now = 0; now < 10_000; now += 1_000) {
+    parts.detector.onTimeout(now);
+    parts.detector.onLost(BOB, false, now);
+  }
+  expect(framesOn(parts, asker)).toMatchObject([{ type: "indirect-result", late: 10 }]);
+});
+
+test("the history says that a suspect was cleared by its answer", () => {
+  const parts = loneParts();
+  linkedMember(parts, ALICE);
+  parts.detector.onMissed(ALICE, 0);
+  parts.detector.onTimely(ALICE, 1, 2);
+  expect(parts.history.of(ALICE).at(-1)).toMatchObject({ type: "cleared", reason: "it answered" });
+});
+
+test("who asks about a member that just left is told so, though its tombstone is dropped", () => {
+  const parts = loneParts();
+  const asker = linkedMember(parts, ALICE);
+  const left = forged(BOB, { status: "left" });
+  parts.table.merge(forged(BOB));
+  parts.table.merge(left);
+  parts.table.forgetExpired(left.expiresAt + 1);
+  expect(parts.table.get(BOB)).toBeUndefined();
+  parts.detector.onIndirectProbe(
+    asker,
+    { type: "indirect-probe", seq: 1, address: BOB, generation: GENERATION, qualityCheck: 0 },
+    0,
+  );
+  expect(framesOn(parts, asker)).toMatchObject([
+    { records: [{ address: BOB, status: "left" }] },
+    { type: "indirect-result" },
+  ]);
+});

@@ -1,0 +1,41 @@
+// What a missed probe says of the link that it was sent on.
+
+import { expect, test, vi } from "vitest";
+import {
+  ALICE,
+  BOB,
+  linkedMember,
+  loneParts,
+  readyLink,
+} from "../../../test/support/lone-parts.js";
+
+test("a missed probe counts against a link only if nothing else came on it", () => {
+  const parts = loneParts();
+  const silent = linkedMember(parts, ALICE);
+  const busy = linkedMember(parts, BOB);
+  for (const address of [ALICE, BOB]) parts.prober.probe(address, false, 0);
+  busy.heardAtMs = 1;
+  parts.prober.onTimeout(1_000);
+  expect([silent.missed, busy.missed]).toEqual([1, 0]);
+});
+
+test("the member by which a peer joins has five periods to answer", () => {
+  const parts = loneParts();
+  const link = readyLink(parts, ALICE);
+  parts.newcomers.onLinked(link, ALICE, 0);
+  parts.prober.probeOver(link, ALICE, false, 0);
+  parts.prober.onTimeout(4_999);
+  expect(link.missed).toBe(0);
+  parts.prober.onTimeout(5_000);
+  expect(link.missed).toBe(1);
+});
+
+test("a probe is missed also where its link was refused meanwhile", () => {
+  const parts = loneParts();
+  const link = parts.links.addInbound(-1, 0);
+  const onMissed = vi.spyOn(parts.prober, "onMissed");
+  parts.prober.probeOver(link, ALICE, false, 0);
+  parts.control.refuse(link, "another cluster");
+  parts.prober.onTimeout(10_000);
+  expect(onMissed).toHaveBeenCalledWith(ALICE, 10_000);
+});

@@ -1,0 +1,46 @@
+// What a hello is answered with, and who is refused.
+
+import { expect, test } from "vitest";
+import { GENERATION } from "../../../test/support/lone-node.js";
+import { ALICE, framesOn, loneParts, readyLink } from "../../../test/support/lone-parts.js";
+import { olderHello } from "../../../test/support/older-hello.js";
+import { WARNING_SETTLES_MS } from "../base/native-timing.js";
+
+test("a peer that dials itself as a seed answers, so that its dialling end finds out", () => {
+  const parts = loneParts();
+  const link = parts.links.addInbound(-1, 0);
+  parts.handshake.onHello(link, { ...parts.control.hello(link), isMerging: true }, 0);
+  expect(framesOn(parts, link)).toMatchObject([{ type: "hello" }, { type: "goodbye" }]);
+});
+
+test("a peer of no cluster or of another is refused, with a warning that says how to join it", () => {
+  for (const clusterIds of [[], [8]]) {
+    const parts = loneParts();
+    parts.clusterIds.merge([7]);
+    const hello = { ...olderHello(ALICE, GENERATION), process: 2, clusterIds };
+    parts.handshake.onHello(parts.links.addInbound(-1, 0), hello, 0);
+    parts.handshake.onHello(
+      parts.links.addInbound(-2, WARNING_SETTLES_MS),
+      hello,
+      WARNING_SETTLES_MS,
+    );
+    expect(parts.effects).toContainEqual(
+      expect.objectContaining({ type: "refuse-link", linkId: -1 }),
+    );
+    expect(parts.warnings.messages(WARNING_SETTLES_MS).join()).toContain(`gossip join ${ALICE}`);
+  }
+});
+
+test("a peer that was given no originals names none in its hello", () => {
+  const parts = loneParts();
+  expect(parts.control.hello(readyLink(parts, ALICE)).originals).toEqual([]);
+});
+
+test("a peer yields its address only to a process that answers at that address", () => {
+  const parts = loneParts();
+  const hello = { ...olderHello(parts.address, GENERATION + 1), process: 2 };
+  parts.handshake.onHello(parts.links.addOutbound(ALICE, 0), hello, 0);
+  expect(parts.addressConflict.hasYielded).toBe(false);
+  parts.handshake.onHello(parts.links.addOutbound(parts.address, 0), hello, 0);
+  expect(parts.addressConflict.hasYielded).toBe(true);
+});

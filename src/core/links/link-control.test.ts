@@ -1,0 +1,43 @@
+// When a second link is opened, and what follows from the end of one.
+
+import { expect, test } from "vitest";
+import { GENERATION } from "../../../test/support/lone-node.js";
+import {
+  ALICE,
+  BOB,
+  linkedMember,
+  loneParts,
+  readyLink,
+} from "../../../test/support/lone-parts.js";
+
+test("a second link is opened only beside one that missed an answer", () => {
+  const parts = loneParts();
+  const link = linkedMember(parts, ALICE);
+  expect(parts.control.openBeside(ALICE, 0)).toBeUndefined();
+  link.missed = 1;
+  expect(parts.control.openBeside(ALICE, 0)).toBeDefined();
+});
+
+test("closing a link on which nothing was asked repeats no probe", () => {
+  const parts = loneParts();
+  linkedMember(parts, BOB);
+  parts.detector.onIndirectProbe(
+    linkedMember(parts, ALICE),
+    { type: "indirect-probe", seq: 1, address: BOB, generation: GENERATION, qualityCheck: 0 },
+    0,
+  );
+  parts.control.close(readyLink(parts, BOB), "no longer needed");
+  expect(parts.counters.probesSent).toBe(1);
+});
+
+test("a leaving peer dials a member again only when the last link to it is lost", () => {
+  const parts = loneParts();
+  const links = [linkedMember(parts, ALICE), readyLink(parts, ALICE)];
+  parts.leaving.begin([ALICE], 1, 1_000);
+  const hasDialled = links.map((link) => {
+    parts.control.forget(link, "broken");
+    parts.leaving.endIfTold();
+    return parts.effects.some(({ type }) => type === "open-link");
+  });
+  expect(hasDialled).toEqual([false, true]);
+});

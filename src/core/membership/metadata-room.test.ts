@@ -1,0 +1,62 @@
+// The metadata of all members has a bound: who comes first may use half of it, and the rest is shared out.
+
+import { expect, test } from "vitest";
+import { forged, LoneNode } from "../../../test/support/lone-node.js";
+import { addressOf } from "../../../test/support/native-records.js";
+import type { MetadataEntry } from "./member-record.js";
+import { KEY_COST_BYTES } from "./record-hash.js";
+
+const SHARE_BYTES = 1_000;
+const limits = { maxMembers: 10, maxMetadataOfAllBytes: 20 * SHARE_BYTES };
+
+/** Metadata that counts for so much. */
+function metadataOf(bytes: number): ReadonlyMap<string, MetadataEntry> {
+  return new Map([["k", { value: "v".repeat(bytes - KEY_COST_BYTES - 1), version: 1 }]]);
+}
+
+/** A core that was told of members with all the metadata that whoever comes first may have. */
+function full(): { lone: LoneNode; liar: ReturnType<LoneNode["meets"]> } {
+  const lone = new LoneNode({ limits });
+  const liar = lone.meets("10.9.9.9:7946");
+  liar.tells(
+    forged(addressOf(11), { metadata: metadataOf(6 * SHARE_BYTES) }),
+    forged(addressOf(12), { metadata: metadataOf(4 * SHARE_BYTES) }),
+  );
+  return { lone, liar };
+}
+
+test("beyond it, a member with no more than its share is listed, and one with more is not", () => {
+  const { lone, liar } = full();
+  liar.tells(forged(addressOf(13), { metadata: metadataOf(SHARE_BYTES + 1) }));
+  expect(lone.core.lists(addressOf(13))).toBe(false);
+  expect(lone.rejected("metadata-full")).toBe(1);
+  liar.tells(forged(addressOf(14), { metadata: metadataOf(SHARE_BYTES) }), forged(addressOf(15)));
+  expect(lone.core.lists(addressOf(14))).toBe(true);
+  expect(lone.core.lists(addressOf(15))).toBe(true);
+});
+
+test("it is told once, as an event and in the health", () => {
+  const { lone, liar } = full();
+  for (const index of [13, 14]) {
+    liar.tells(forged(addressOf(index), { metadata: metadataOf(2 * SHARE_BYTES) }));
+  }
+  const warnings = lone.events.filter((event) => event.type === "peer-warned");
+  expect(warnings).toEqual([expect.objectContaining({ warning: "metadata-full" })]);
+  expect(lone.core.warnings(lone.now)).toEqual([expect.stringContaining("maxMetadataOfAllBytes")]);
+});
+
+test("a member that takes no more than before can still change, and come back", () => {
+  const { lone, liar } = full();
+  const metadata = metadataOf(6 * SHARE_BYTES);
+  liar.tells(forged(addressOf(11), { metadata, version: 2, name: "changed", incarnation: 1 }));
+  expect(lone.record(addressOf(11))).toMatchObject({ name: "changed", incarnation: 1 });
+  liar.tells(forged(addressOf(11), { metadata: metadataOf(7 * SHARE_BYTES), version: 3 }));
+  expect(lone.record(addressOf(11))?.version).toBe(2);
+});
+
+test("room that a member gives up is there for others", () => {
+  const { lone, liar } = full();
+  liar.tells(forged(addressOf(11), { version: 2 }));
+  liar.tells(forged(addressOf(13), { metadata: metadataOf(6 * SHARE_BYTES) }));
+  expect(lone.core.lists(addressOf(13))).toBe(true);
+});

@@ -1,0 +1,114 @@
+// Which links carry the messages of a log, and which only hear of them.
+
+import { expect, test } from "vitest";
+import { LoneMessagesCore, OTHER, runOf } from "../../../test/support/lone-messages-core.js";
+import { BOB } from "../../../test/support/lone-parts.js";
+import type { MessagesEffect } from "./messages-core.js";
+import type { TopicFrame } from "./topic-frames.js";
+import { DEFAULT_RETENTION } from "./topic-log.js";
+import {
+  ANSWER_TIMEOUT_MS,
+  BUSY_ANSWER_TIMEOUT_MS,
+  LATE_TIMER_MS,
+  SMALL_BYTES,
+} from "./topic-timing.js";
+
+const LARGE = { encoding: "bytes", payload: new Uint8Array(SMALL_BYTES + 1) } as const;
+const SMALL = { encoding: "bytes", payload: Uint8Array.of(1) } as const;
+
+/** A core with the links 1 and 2 to two neighbours. */
+function linked(): LoneMessagesCore {
+  const lone = new LoneMessagesCore();
+  lone.statuses.set(BOB, "live");
+  lone.neighbours = new Set([OTHER, BOB]);
+  lone.link(1, OTHER);
+  lone.link(2, BOB);
+  return lone;
+}
+
+function linksWith(type: TopicFrame["type"], effects: readonly MessagesEffect[]): number[] {
+  return effects.flatMap((effect) =>
+    effect.type === "send" && effect.message.type === type ? [effect.linkId] : [],
+  );
+}
+
+test("another neighbour is asked when the link that brought a busy log ends", () => {
+  const lone = linked();
+  lone.hear({
+    type: "topic-messages",
+    runs: [runOf({ messages: [{ clock: 1, ageMs: 0, ...LARGE }] })],
+  });
+  expect(linksWith("topic-request", lone.handle({ type: "link-over", linkId: 1 }))).toEqual([2]);
+});
+
+test("a leaving publisher sends what it had only announced", () => {
+  const lone = linked();
+  lone.core.publish("t", LARGE, DEFAULT_RETENTION, lone.now);
+  expect(linksWith("topic-messages", lone.wait(10))).toEqual([]);
+  lone.core.topics.onLeave(lone.now);
+  expect(linksWith("topic-messages", lone.core.takeEffects())).toEqual([1, 2]);
+});
+
+test("the age of a log is taken from a head only where its first message is lost", () => {
+  const births = [1, 2].map((base) => {
+    const lone = linked();
+    lone.hear({
+      type: "topic-heads",
+      heads: [{ ...runOf({ base, bornAgeMs: 400 }), head: 3 }],
+      isUrgent: false,
+      isAsking: false,
+    });
+    return lone.core.topics.table.find(runOf())?.log.bornAtMs;
+  });
+  expect(births).toEqual([undefined, linked().now - 400]);
+});
+
+test("a duplicate prunes its link, unless that link brings the log first", () => {
+  const lone = linked();
+  const frame = { type: "topic-messages", runs: [runOf()] } as const;
+  lone.hear(frame, 1);
+  expect(linksWith("topic-prune", lone.hear(frame, 1))).toEqual([]);
+  expect(linksWith("topic-prune", lone.hear(frame, 2))).toEqual([2]);
+});
+
+test("a large message is not pushed before neighbours had time to prune", () => {
+  const lone = linked();
+  // Uses up the spare copies, which go over all links anyway.
+  for (let count = 0; count < 1_000; count += 1)
+    lone.core.publish("other", SMALL, DEFAULT_RETENTION, lone.now);
+  lone.core.publish("t", SMALL, DEFAULT_RETENTION, lone.now);
+  for (let count = 0; count < 10; count += 1) lone.wait(10);
+  lone.core.publish("t", LARGE, DEFAULT_RETENTION, lone.now);
+  expect(linksWith("topic-messages", lone.wait(20))).toEqual([]);
+});
+
+function headAt(head: number): TopicFrame {
+  return { type: "topic-heads", heads: [{ ...runOf(), head }], isUrgent: true, isAsking: false };
+}
+
+test("nobody else is asked while a neighbour delivers a burst, until that neighbour falls silent", () => {
+  const lone = linked();
+  const messages = Array.from({ length: 5 }, () => ({ clock: 1, ageMs: 0, ...LARGE }));
+  lone.hear({ type: "topic-messages", runs: [runOf({ messages })] }, 1);
+  expect(linksWith("topic-request", lone.hear(headAt(100), 2))).toEqual([]);
+  expect(linksWith("topic-request", lone.wait(ANSWER_TIMEOUT_MS))).toEqual([2]);
+});
+
+test.each([
+  ["at once if its timer is on time", 0, [2]],
+  ["later if its timer is late, since the answer may wait unread", LATE_TIMER_MS + 1, []],
+])("a peer without an answer asks another neighbour %s", (_, lateMs, asked) => {
+  const lone = linked();
+  expect(linksWith("topic-request", lone.hear(headAt(3), 1))).toEqual([1]);
+  lone.hear(headAt(3), 2);
+  expect(linksWith("topic-request", lone.wait(ANSWER_TIMEOUT_MS + lateMs))).toEqual(asked);
+  expect(linksWith("topic-request", lone.wait(BUSY_ANSWER_TIMEOUT_MS))).toHaveLength(1);
+});
+
+test("a log does not keep the frame alive in which a message came", () => {
+  const lone = linked();
+  const payload = new Uint8Array(60_000).subarray(10, 20);
+  const messages = [{ clock: 1, ageMs: 0, encoding: "bytes", payload } as const];
+  lone.hear({ type: "topic-messages", runs: [runOf({ messages })] });
+  expect(lone.core.topics.table.find(runOf())?.log.get(1)?.payload.buffer.byteLength).toBe(10);
+});

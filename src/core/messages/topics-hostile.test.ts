@@ -1,0 +1,282 @@
+// What a member may say about topics that means harm, and what comes of it.
+
+import { expect, it } from "vitest";
+import { LoneMessagesCore, OTHER, OWN, runOf } from "../../../test/support/lone-messages-core.js";
+import { heardBy, TopicNet } from "../../../test/support/topic-net.js";
+import { DEFAULT_LIMITS } from "../base/limits.js";
+import type { MessagesEffect } from "./messages-core.js";
+import type { TopicFrame, TopicRun } from "./topic-frames.js";
+import { DEFAULT_RETENTION } from "./topic-log.js";
+import { ANSWER_TIMEOUT_MS, FORGET_LOG_MS } from "./topic-timing.js";
+
+const THIRD = "10.0.0.3:7946";
+const ENDLESS = { messages: 2 ** 50, bytes: 2 ** 50, forMs: 2 ** 50 };
+
+function messages(...runs: readonly TopicRun[]): TopicFrame {
+  return { type: "topic-messages", runs };
+}
+
+function rejectionsIn(effects: readonly MessagesEffect[]): string[] {
+  return effects.flatMap((effect) => {
+    return effect.type === "rejected" ? [effect.rejection.reason] : [];
+  });
+}
+
+it("holds no more topics than it may when a member names a hundred thousand, and keeps those in use", () => {
+  const lone = new LoneMessagesCore();
+  lone.link();
+  lone.core.topics.open("prices");
+  lone.hear(messages(runOf({ topic: "prices" })));
+  const reader = lone.core.topics.subscribe("prices", "retained", () => {}, lone.now);
+  for (let first = 0; first < 100_000; first += 1_000) {
+    const runs = Array.from({ length: 1_000 }, (_, index) => runOf({ topic: `t${first + index}` }));
+    const reasons = rejectionsIn(lone.hear(messages(...runs)));
+    if (first > 2_000) expect(reasons).toHaveLength(1_000);
+  }
+  expect(lone.core.topics.table.topicCount).toBe(DEFAULT_LIMITS.maxTopics);
+  lone.hear(messages(runOf({ topic: "prices", first: 2 })));
+  expect([reader.take(), reader.take()]).toMatchObject([{ type: "message" }, { type: "message" }]);
+});
+
+it("hears a member though another took all places of publishers, and gives it one of those", () => {
+  const lone = new LoneMessagesCore({ maxPublishers: 100 });
+  lone.statuses.set(THIRD, "live");
+  lone.link();
+  lone.link(2, THIRD);
+  for (let topic = 0; topic < 200; topic += 1) lone.hear(messages(runOf({ topic: `t${topic}` })));
+  const reader = lone.core.topics.subscribe("prices", "retained", () => {}, lone.now);
+  const run = runOf({ topic: "prices", origin: THIRD });
+  expect(rejectionsIn(lone.hear(messages(run), 2))).toEqual(["too-many-publishers"]);
+  expect(reader.take()).toMatchObject({ type: "message" });
+  expect(lone.core.topics.table.size).toBe(100);
+});
+
+it("gives those no place who are not listed, where members publish", () => {
+  const lone = new LoneMessagesCore({ maxPublishers: 2 });
+  lone.link();
+  for (const topic of ["a", "b"]) lone.hear(messages(runOf({ topic })));
+  const run = runOf({ topic: "a", origin: "10.9.9.9:7946" });
+  expect(rejectionsIn(lone.hear(messages(run)))).toEqual(["too-many-publishers"]);
+  expect([...lone.core.topics.table.all()].map(({ id }) => id.origin)).toEqual([OTHER, OTHER]);
+});
+
+it("does not believe a member that a publisher is far ahead, unless it is that one", () => {
+  const lone = new LoneMessagesCore();
+  lone.link();
+  const origin = "10.0.0.3:7946";
+  lone.hear(messages(runOf({ origin }), runOf()));
+  const first = 2 ** 50;
+  expect(rejectionsIn(lone.hear(messages(runOf({ origin, first }))))).toEqual([
+    "sequence-out-of-range",
+  ]);
+  expect(rejectionsIn(lone.hear(messages(runOf({ origin: OTHER, first }))))).toEqual([]);
+});
+
+it("takes a publisher in at once that is new here and has published for long", () => {
+  const lone = new LoneMessagesCore();
+  lone.link();
+  const reader = lone.core.topics.subscribe("t", "retained", () => {}, lone.now);
+  const first = 2 ** 50;
+  lone.hear(messages(runOf({ first, base: first })));
+  expect(reader.take()).toMatchObject({ type: "gap", missed: first - 1 });
+  expect(reader.take()).toMatchObject({ type: "message", message: { sequence: first } });
+});
+
+/** So many messages of as many bytes each. */
+function sentMessages(count: number, bytes: number): TopicRun["messages"] {
+  const message = {
+    clock: 1,
+    ageMs: 0,
+    encoding: "bytes",
+    payload: new Uint8Array(bytes),
+  } as const;
+  return Array.from({ length: count }, () => message);
+}
+
+it("holds no more than maxRetainedBytes of messages that have no bytes, or come before those that they follow", () => {
+  const lone = new LoneMessagesCore({ maxRetainedBytes: 1_048_576 });
+  lone.link();
+  const { table } = lone.core.topics;
+  for (let first = 1; first < 20_000; first += 1_000) {
+    lone.hear(messages(runOf({ first, messages: sentMessages(1_000, 0), retention: ENDLESS })));
+  }
+  const [held] = table.all();
+  expect((held?.log.head ?? 0) - (held?.log.first ?? 0)).toBeLessThan(1_048_576 / 200);
+  for (let port = 1; port < 20; port += 1) {
+    const id = { origin: `10.0.0.3:${port}`, retention: ENDLESS };
+    const early = runOf({ ...id, first: 3, messages: sentMessages(10, 65_536) });
+    lone.hear(messages(runOf(id), early));
+  }
+  let bytes = 0;
+  for (const { log } of table.all()) bytes += log.byteLength;
+  expect(bytes).toBeLessThanOrEqual(1_048_576);
+});
+
+it("asks another for what is missing when who was asked only says what is known", () => {
+  const lone = new LoneMessagesCore();
+  lone.neighbours = new Set([OTHER, THIRD]);
+  lone.link();
+  lone.link(2, THIRD);
+  lone.hear(messages(runOf()));
+  const { topic, origin, generation, base, lostAgeMs, bornAgeMs } = runOf();
+  const head = { topic, origin, generation, base, lostAgeMs, bornAgeMs, head: 9 };
+  const heads = { type: "topic-heads", heads: [head], isUrgent: true, isAsking: false } as const;
+  const asked = new Set<number>();
+  const note = (effects: readonly MessagesEffect[]): void => {
+    for (const effect of effects) {
+      if (effect.type === "send" && effect.message.type === "topic-request")
+        asked.add(effect.linkId);
+    }
+  };
+  note(lone.hear(heads));
+  note(lone.hear(heads, 2));
+  expect([...asked]).toEqual([1]);
+  for (let passedMs = 0; passedMs < 2 * ANSWER_TIMEOUT_MS; passedMs += 100) {
+    note(lone.hear(messages(runOf())));
+    note(lone.wait(100));
+  }
+  expect([...asked]).toEqual([1, 2]);
+});
+
+it("tells a neighbour only so often how far it has all logs", () => {
+  const lone = new LoneMessagesCore();
+  lone.link();
+  lone.hear(messages(runOf()));
+  let told = 0;
+  for (let hash = 1; hash <= 1_000; hash += 1) {
+    told += lone.hear({ type: "topics-hash", hash }).filter(({ type }) => type === "send").length;
+  }
+  expect(told).toBeGreaterThan(0);
+  expect(told).toBeLessThan(50);
+});
+
+it("hears a member that takes it for a neighbour each time that it links, not only the first", () => {
+  const lone = new LoneMessagesCore();
+  lone.statuses.set(THIRD, "live");
+  const hearsOf = (topic: string): boolean => {
+    lone.link(2, THIRD);
+    lone.hear(messages(runOf({ topic })), 2);
+    lone.handle({ type: "link-over", linkId: 2 });
+    lone.wait(60_000);
+    return [...lone.core.topics.table.topics()].includes(topic);
+  };
+  expect([hearsOf("a"), hearsOf("b")]).toEqual([true, true]);
+});
+
+it("does not believe that a publisher started in the far future", () => {
+  const lone = new LoneMessagesCore();
+  lone.link();
+  const effects = lone.hear(messages(runOf({ generation: 2 ** 52 })));
+  expect(rejectionsIn(effects)).toEqual(["generation-out-of-range"]);
+});
+
+it("hears a listed publisher though its clock is more than a day ahead of ours", () => {
+  const lone = new LoneMessagesCore();
+  lone.link();
+  const generation = 2 ** 40;
+  lone.generations.set(OTHER, generation);
+  expect(rejectionsIn(lone.hear(messages(runOf({ generation }))))).toEqual([]);
+  expect(lone.core.topics.table.size).toBe(1);
+});
+
+it("goes on in a new life when another publishes in its name", () => {
+  const lone = new LoneMessagesCore();
+  lone.link();
+  const retention = DEFAULT_RETENTION;
+  const value = { encoding: "bytes", payload: Uint8Array.of(7) } as const;
+  const before = lone.core.publish("t", value, retention, lone.now);
+  lone.hear(messages(runOf({ origin: OWN, generation: before.log.generation, first: 2 })));
+  const after = lone.core.publish("t", value, retention, lone.now);
+  expect(after.log.generation).toBeGreaterThan(before.log.generation);
+  expect(after.message.sequence).toBe(1);
+});
+
+it("publishes after what another said in its name before it published anything", () => {
+  const lone = new LoneMessagesCore();
+  lone.link();
+  const later = 50_000;
+  lone.hear(messages(runOf({ origin: OWN, generation: later })));
+  const value = { encoding: "bytes", payload: Uint8Array.of(7) } as const;
+  const { log } = lone.core.publish("t", value, DEFAULT_RETENTION, lone.now);
+  expect(log.generation).toBeGreaterThan(later);
+});
+
+it("holds no more lives of its own than it needs, however many another makes up", () => {
+  const lone = new LoneMessagesCore();
+  lone.link();
+  const value = { encoding: "bytes", payload: Uint8Array.of(7) } as const;
+  const retention = { messages: 1, bytes: 1, forMs: 1 };
+  for (let count = 0; count < 50; count += 1) {
+    const { log } = lone.core.publish("t", value, retention, lone.now);
+    lone.hear(messages(runOf({ origin: OWN, generation: log.generation, first: 2 })));
+  }
+  expect(lone.core.topics.table.size).toBeLessThan(6);
+  for (let passedMs = 0; passedMs <= 2 * FORGET_LOG_MS; passedMs += 5_000) lone.wait(5_000);
+  expect(lone.core.topics.table.size).toBeLessThan(2);
+});
+
+it("keeps what a publisher wants kept, whatever another says of that", () => {
+  const lone = new LoneMessagesCore();
+  lone.link();
+  lone.link(2, THIRD);
+  lone.neighbours = new Set([OTHER, THIRD]);
+  const least = { messages: 0, bytes: 0, forMs: 0 };
+  const kept = (): number => {
+    lone.wait(10_000);
+    const [held] = lone.core.topics.table.all();
+    return (held?.log.head ?? 0) - (held?.log.retainedFirst ?? 0) + 1;
+  };
+  lone.hear(messages(runOf({ messages: sentMessages(5, 1) })));
+  lone.hear(messages(runOf({ first: 6, messages: [], retention: least })), 2);
+  expect(kept()).toBe(5);
+  lone.hear(messages(runOf({ first: 6, messages: [], retention: least })));
+  expect(kept()).toBe(0);
+});
+
+it("has a publisher heard again soon after a member forged messages far ahead in its name", () => {
+  const net = new TopicNet({ seed: 7, nodes: 8 });
+  const readers = net.nodes.map((_, index) => net.subscribe(index));
+  net.publish(0, "a1");
+  net.run(100);
+  const [own] = net.node(0).topics.table.all();
+  const forged = runOf({ ...own?.id, first: 1_000 });
+  net.say(5, messages(forged));
+  net.run(2_000);
+  net.publish(0, "a2");
+  net.run(1_000);
+  for (const reader of readers) {
+    const heard = heardBy(reader);
+    expect(heard[0]).toBe("a1");
+    expect(heard.at(-1)).toBe("a2");
+  }
+});
+
+it("hears a publisher though another has made up later lives of it", () => {
+  const net = new TopicNet({ seed: 3, nodes: 6 });
+  const readers = [1, 2, 3].map((index) => net.subscribe(index));
+  const { name, generation } = net.node(0);
+  for (let ahead = 1; ahead <= 6; ahead += 1) {
+    net.say(5, messages(runOf({ origin: name, generation: generation + ahead * 3_600_000 })));
+  }
+  net.run(FORGET_LOG_MS + 60_000);
+  for (let count = 0; count < 5; count += 1) {
+    net.publish(0, "m");
+    net.run(60_000);
+  }
+  for (const reader of readers)
+    expect(heardBy(reader).filter((text) => text === "m")).toHaveLength(5);
+});
+
+it("gives places that another took in our own name to members that publish", () => {
+  const lone = new LoneMessagesCore({ maxPublishers: 100 });
+  lone.statuses.set(THIRD, "live");
+  lone.link();
+  for (let topic = 0; topic < 200; topic += 1) {
+    lone.hear(messages(runOf({ topic: `t${topic % 90}`, origin: OWN, generation: topic })));
+  }
+  for (let topic = 0; topic < 20; topic += 1) {
+    lone.hear(messages(runOf({ topic: `t${topic}`, origin: THIRD })));
+  }
+  const heard = [...lone.core.topics.table.all()].filter(({ id }) => id.origin === THIRD);
+  expect(heard).toHaveLength(20);
+});

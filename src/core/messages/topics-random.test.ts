@@ -1,0 +1,83 @@
+// Whatever happens to links and peers, a subscriber that stays gets every message once and in order, or a gap
+// that tells exactly how many are missing.
+
+import { expect, it } from "vitest";
+import { seededRandom } from "../../../test/support/seeded-random.js";
+import { heardBy, TopicNet } from "../../../test/support/topic-net.js";
+
+const RUNS = Number(process.env["TOPIC_RUNS"] ?? 25);
+const FIRST = Number(process.env["TOPIC_FIRST"] ?? 1);
+const NODES = 8;
+
+/** What was heard of one publisher, added up: how far one is after messages and gaps. */
+function countOf(heard: readonly string[], publisher: string, problems: string[]): number {
+  let count = 0;
+  for (const text of heard) {
+    const [name, missed] = text.split("!");
+    if (missed !== undefined) {
+      if (name === publisher) count += Number(missed);
+      continue;
+    }
+    const [from, sequence] = text.split("#");
+    if (from !== publisher) continue;
+    count += 1;
+    if (Number(sequence) !== count) {
+      problems.push(`${text} came as number ${count}`);
+      count = Number(sequence);
+    }
+  }
+  return count;
+}
+
+function run(seed: number): string[] {
+  const random = seededRandom(seed);
+  const pick = (end: number): number => Math.floor(random() * end);
+  const net = new TopicNet({ seed, nodes: NODES, chords: 1, loss: random() < 0.5 ? 0.25 : 0 });
+  const messages = 2 + pick(60);
+  const retention = { messages, bytes: 1_000_000, forMs: 5_000 + pick(100_000) };
+  const published = new Array<number>(NODES).fill(0);
+  // The last one crashes now and then, and neither publishes nor subscribes.
+  const lasting = NODES - 1;
+  const readers = Array.from({ length: lasting }, (_, index) => net.subscribe(index));
+  // Who has only just joined cannot tell what it lost from what was before.
+  net.run(1_000);
+  for (let step = 0; step < 60; step += 1) {
+    const kind = random();
+    const index = pick(lasting);
+    if (kind < 0.5) {
+      for (let left = 1 + pick(20); left > 0; left -= 1) {
+        published[index] = (published[index] ?? 0) + 1;
+        net.publish(index, `n${index}#${published[index]}`, "t", retention);
+        if (random() < 0.3) net.run(random() * 3);
+      }
+    } else if (kind < 0.65) {
+      const node = net.node(index);
+      const [linkId] = [...node.pipes.keys()].slice(pick(node.pipes.size));
+      if (linkId !== undefined) net.unlink(node, linkId);
+    } else if (kind < 0.85) net.link(index, pick(NODES));
+    else if (kind < 0.9) net.split((at) => at < index);
+    else if (!net.node(lasting).isUp) net.restart(lasting);
+    else if (kind < 0.93) net.crash(lasting);
+    net.run(random() < 0.1 ? random() * 20_000 : random() * 50);
+  }
+  for (let index = 1; index < lasting; index += 1) net.link(index, index - 1);
+  net.run(5_000);
+  const problems: string[] = [];
+  for (const [index, reader] of readers.entries()) {
+    const heard = heardBy(reader);
+    for (const [from, count] of published.entries()) {
+      const before = problems.length;
+      const total = countOf(heard, `n${from}`, problems);
+      if (total !== count) problems.push(`${total} of ${count} of n${from}`);
+      if (problems.length > before) problems.push(`(heard by n${index} of n${from})`);
+    }
+  }
+  return problems;
+}
+
+it("loses nothing without a gap that tells its count", () => {
+  for (let seed = FIRST; seed < FIRST + RUNS; seed += 1) {
+    const problems = run(seed);
+    expect(problems.slice(0, 6), `seed ${seed}`).toEqual([]);
+  }
+});

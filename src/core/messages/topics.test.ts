@@ -1,0 +1,161 @@
+import { describe, expect, it } from "vitest";
+import { heardBy, TopicNet } from "../../../test/support/topic-net.js";
+
+function texts(name: string, count: number, from = 1): string[] {
+  return Array.from({ length: count }, (_, index) => `${name}${index + from}`);
+}
+
+describe("Topics", () => {
+  it("brings each message to all subscribers once, in the order of its publisher", () => {
+    const net = new TopicNet({ seed: 1, nodes: 20 });
+    const readers = net.nodes.map((_, index) => net.subscribe(index));
+    for (const text of texts("a", 50)) {
+      net.publish(3, text);
+      net.run(1);
+    }
+    net.run(1_000);
+    for (const reader of readers) expect(heardBy(reader)).toEqual(texts("a", 50));
+  });
+
+  it("gives a late subscriber what is retained, in order", () => {
+    const net = new TopicNet({ seed: 2, nodes: 5 });
+    const retention = { messages: 5, bytes: 1_000, forMs: 60_000 };
+    for (const text of texts("a", 20)) net.publish(0, text, "t", retention);
+    net.run(1_000);
+    const late = net.add();
+    const reader = net.subscribe(late, "retained");
+    const now = net.subscribe(late, "now");
+    net.link(late, 2);
+    net.run(1_000);
+    expect(heardBy(reader)).toEqual(texts("a", 5, 16));
+    expect(heardBy(now)).toEqual([]);
+    expect(heardBy(net.subscribe(4, "retained"))).toEqual(texts("a", 5, 16));
+  });
+
+  it("brings a first burst of more than is retained to those who were there", () => {
+    const net = new TopicNet({ seed: 2, nodes: 5 });
+    const readers = net.nodes.map((_, index) => net.subscribe(index));
+    net.run(1_000);
+    const retention = { messages: 5, bytes: 1_000_000, forMs: 60_000 };
+    const large = "x".repeat(20_000);
+    for (const text of texts(large, 40)) net.publish(0, text, "t", retention);
+    net.run(2_000);
+    for (const reader of readers) expect(heardBy(reader)).toEqual(texts(large, 40));
+  });
+
+  it("brings what both sides of a split published to the other side", () => {
+    const net = new TopicNet({ seed: 3, nodes: 10 });
+    const readers = net.nodes.map((_, index) => net.subscribe(index));
+    const retention = { messages: 256, bytes: 100_000, forMs: 3_600_000 };
+    net.publish(0, "a1", "t", retention);
+    net.run(100);
+    net.split((index) => index < 5);
+    for (const text of texts("a", 50, 2)) net.publish(0, text, "t", retention);
+    for (const text of texts("b", 50)) net.publish(9, text, "t", retention);
+    net.run(600_000);
+    net.link(2, 7);
+    net.link(1, 8);
+    net.run(1_000);
+    for (const reader of readers) {
+      const heard = heardBy(reader);
+      expect(heard.filter((text) => text.startsWith("a"))).toEqual(texts("a", 51));
+      expect(heard.filter((text) => text.startsWith("b"))).toEqual(texts("b", 50));
+    }
+  });
+
+  it("tells those who were away too long how many messages they missed", () => {
+    const net = new TopicNet({ seed: 4, nodes: 4, chords: 0 });
+    const reader = net.subscribe(3);
+    const retention = { messages: 10, bytes: 100_000, forMs: 60_000 };
+    net.publish(0, "a1", "t", retention);
+    net.run(100);
+    net.split((index) => index === 3);
+    for (const text of texts("a", 49, 2)) net.publish(0, text, "t", retention);
+    net.run(10_000);
+    net.link(3, 1);
+    net.run(1_000);
+    expect(heardBy(reader)).toEqual(["a1", "n0!39", ...texts("a", 10, 41)]);
+  });
+
+  it("has all survivors end with the same messages when the publisher crashes in a burst", () => {
+    const net = new TopicNet({ seed: 5, nodes: 30, loss: 0.25 });
+    const readers = net.nodes.map((_, index) => net.subscribe(index));
+    for (const text of texts("a", 200)) {
+      net.publish(0, text);
+      net.run(0.2);
+    }
+    net.crash(0);
+    net.run(10_000);
+    const heard = readers.slice(1).map((reader) => heardBy(reader));
+    expect(new Set(heard.map((some) => some.join())).size).toBe(1);
+    expect(heard[0]).toEqual(texts("a", heard[0]?.length ?? 0));
+    expect(heard[0]?.length).toBeGreaterThan(100);
+  });
+
+  it("says no more than one number on a new link to one who has the same", () => {
+    const net = new TopicNet({ seed: 7, nodes: 3, chords: 0 });
+    for (const text of texts("a", 20)) net.publish(0, text);
+    net.run(1_000);
+    const [one, other] = [net.node(1), net.node(2)];
+    const [linkId] = Array.from(one.pipes).find(([, { to }]) => to === other) ?? [];
+    net.unlink(one, linkId ?? 0);
+    const before = [one.frames, other.frames];
+    net.link(1, 2);
+    net.run(1_000);
+    expect([one.frames, other.frames]).toEqual(before.map((frames) => frames + 1));
+  });
+
+  it("gives a newcomer all that is retained of a publisher that has restarted, in order", () => {
+    const net = new TopicNet({ seed: 2, nodes: 3 });
+    const retention = { messages: 500, bytes: 1_000_000, forMs: 60_000 };
+    const long = "x".repeat(1_000);
+    for (const text of texts(`${long}a`, 100)) net.publish(0, text, "t", retention);
+    net.run(1_000);
+    net.crash(0);
+    net.restart(0);
+    net.link(0, 1);
+    net.run(1_000);
+    for (const text of texts("b", 10)) net.publish(0, text, "t", retention);
+    net.run(1_000);
+    const late = net.add();
+    const reader = net.subscribe(late, "retained");
+    net.link(late, 2);
+    net.run(2_000);
+    expect(heardBy(reader)).toEqual([...texts(`${long}a`, 100), "n0!0", ...texts("b", 10)]);
+  });
+
+  it("tells subscribers of a publisher that restarted", () => {
+    const net = new TopicNet({ seed: 6, nodes: 4 });
+    const reader = net.subscribe(3);
+    net.publish(0, "a1");
+    net.run(100);
+    net.crash(0);
+    net.run(1_000);
+    net.restart(0);
+    net.link(0, 1);
+    net.publish(0, "b1");
+    net.run(1_000);
+    expect(heardBy(reader)).toEqual(["a1", "n0!0", "b1"]);
+  });
+
+  it("publishes as another life once the clock of its machine was corrected", () => {
+    const net = new TopicNet({ seed: 8, nodes: 3 });
+    const reader = net.subscribe(2);
+    net.publish(0, "a1");
+    net.run(100);
+    net.node(0).generation += 1_000;
+    net.publish(0, "b1");
+    net.run(100);
+    expect(heardBy(reader)).toEqual(["a1", "n0!0", "b1"]);
+  });
+});
+
+it("gives the retained messages of several publishers in the order of their clocks", () => {
+  const net = new TopicNet({ seed: 1, nodes: 2 });
+  const values = ["a", "b", "c", "d"];
+  for (const [index, value] of values.entries()) {
+    net.publish(index % 2, value);
+    net.run(100);
+  }
+  expect(heardBy(net.subscribe(0, "retained"))).toEqual(values);
+});

@@ -1,0 +1,157 @@
+// Whose word on the time of day counts.
+
+import { beforeEach, expect, test } from "vitest";
+import { addressOf } from "../../../test/support/native-records.js";
+import { LinkTable } from "../links/link-table.js";
+import { ClockComparison } from "./clock-comparison.js";
+import { WallClock } from "./wall-clock.js";
+
+const DAY_MS = 24 * 3_600_000;
+const START = 1_000 * DAY_MS;
+const PERIOD_MS = 1_000;
+
+let wallClock: WallClock;
+let links: LinkTable;
+let care: ClockComparison;
+let isAlone: boolean;
+let dialled: number;
+let doubtsMs: (number | undefined)[];
+
+beforeEach(() => {
+  wallClock = new WallClock(START, START, DAY_MS, 0);
+  links = new LinkTable("10.0.0.1:7946");
+  isAlone = false;
+  dialled = 0;
+  doubtsMs = [];
+  care = newComparison();
+});
+
+function newComparison(): ClockComparison {
+  return new ClockComparison({
+    ownHost: "10.0.0.1",
+    wallClock,
+    links,
+    timing: { pingPeriodMs: PERIOD_MS },
+    isAlone: () => isAlone,
+    selfCorrection: {
+      onClockChanged: () => {},
+      dialForClocks: (count) => {
+        dialled += count;
+      },
+      onClocksCompared: (leadMs) => void doubtsMs.push(leadMs),
+    },
+  });
+}
+
+/** A peer tells the time on a link that we dialled, or on one that it did. */
+function tells(
+  index: number,
+  leadMs: number,
+  isOutbound: boolean,
+  now: number,
+  linkId = -index,
+): void {
+  tellsFrom(`10.0.0.${index}:7946`, leadMs, isOutbound, now, linkId);
+}
+
+function tellsFrom(address: string, leadMs: number, isOutbound = true, now = 0, linkId = -1): void {
+  const link = isOutbound ? links.addOutbound(address, now) : links.addInbound(linkId, now);
+  links.setReady(link, address, 1);
+  care.onTold(link, START + leadMs + now, now);
+}
+
+test("three that we dialled are believed", () => {
+  for (const index of [2, 3, 4]) tells(index, 3 * DAY_MS, true, 0);
+  expect(wallClock.wallMs(0)).toBe(START + 3 * DAY_MS);
+});
+
+test("who dials us has no voice, however many it says that it is", () => {
+  for (let index = 2; index < 40; index += 1) tells(index, 3 * DAY_MS, false, 0);
+  isAlone = true;
+  tells(50, 3 * DAY_MS, false, 0);
+  expect(wallClock.wallMs(0)).toBe(START);
+});
+
+test("who dials us is heard where this machine says the same", () => {
+  wallClock = new WallClock(START + 3 * DAY_MS, START, DAY_MS, 0);
+  care = newComparison();
+  tells(2, 0, false, 0);
+  expect(wallClock.wallMs(0)).toBe(START);
+});
+
+test("where those that dialled us go by another time, others are dialled, and people told", () => {
+  tells(2, 0, false, 0);
+  care.onPeriod(0);
+  expect([dialled, doubtsMs]).toEqual([0, [undefined]]);
+  tells(3, 3 * DAY_MS, false, 0);
+  tells(4, 3 * DAY_MS, false, 0);
+  care.onPeriod(0);
+  expect([dialled, doubtsMs.at(-1)]).toEqual([3, 3 * DAY_MS]);
+  tells(5, 3 * DAY_MS, true, 0);
+  care.onPeriod(0);
+  expect(dialled).toBe(3 + 2);
+});
+
+test("one address has one voice, however many links lead to it", () => {
+  for (let count = 0; count < 30; count += 1) tells(2, 3 * DAY_MS, true, 0);
+  tells(3, 0, true, 0);
+  tells(4, 0, true, 0);
+  expect(wallClock.wallMs(0)).toBe(START);
+});
+
+test("one host has one voice, however many members it says are there", () => {
+  for (let port = 1; port <= 30; port += 1) tellsFrom(`10.0.0.66:${port}`, 3 * DAY_MS);
+  expect(wallClock.wallMs(0)).toBe(START);
+  tells(2, 0, true, 0);
+  tells(3, 0, true, 0);
+  tellsFrom("10.0.0.66:31", -3 * DAY_MS);
+  expect(wallClock.wallMs(0)).toBe(START);
+});
+
+test("names that lead to one IP address have one voice", () => {
+  for (let index = 1; index <= 30; index += 1) {
+    const link = links.addOutbound(`m${index}.example:7946`, 0);
+    links.setRemoteIp(link.id, "::ffff:10.0.0.66");
+    links.setReady(link, `m${index}.example:7946`, 1);
+    care.onTold(link, START + 3 * DAY_MS, 0);
+  }
+  expect(wallClock.wallMs(0)).toBe(START);
+});
+
+test("most of several hosts are believed, against those of our own, which has our clock", () => {
+  for (let port = 1; port <= 9; port += 1) tellsFrom(`10.0.0.1:${port}`, 0);
+  for (const index of [2, 3]) {
+    for (const port of [1, 2]) tellsFrom(`10.0.0.${index}:${port}`, 3 * DAY_MS);
+  }
+  expect(wallClock.wallMs(0)).toBe(START + 3 * DAY_MS);
+});
+
+test("where all are on one host, each address has its voice", () => {
+  for (const port of [1, 2, 3]) tellsFrom(`127.0.0.1:${port}`, 3 * DAY_MS);
+  expect(wallClock.wallMs(0)).toBe(START + 3 * DAY_MS);
+});
+
+test("who tells nothing is not heard", () => {
+  isAlone = true;
+  const link = links.addOutbound("10.0.0.2:7946", 0);
+  links.setReady(link, "10.0.0.2:7946", 1);
+  care.onTold(link, 0, 0);
+  expect(wallClock.wallMs(0)).toBe(START);
+});
+
+test("after a sleep, what links told before counts only once they carry something again", () => {
+  for (const index of [2, 3, 4]) tells(index, 0, true, 0);
+  care.onStep(2 * DAY_MS, 10_000);
+  care.onPeriod(12_000);
+  expect(wallClock.wallMs(0)).toBe(START + 2 * DAY_MS);
+  // The clock was set, and nobody slept: the links are alive.
+  for (const link of links.values()) link.heardAtMs = 12_500;
+  care.onPeriod(13_000);
+  expect(wallClock.wallMs(0)).toBe(START);
+});
+
+test("links on which no time was told have no voice", () => {
+  for (const index of [5, 6, 7, 8]) links.addOutbound(addressOf(index), 0);
+  for (const index of [2, 3, 4]) tells(index, 3 * DAY_MS, true, 0);
+  expect(wallClock.wallMs(0)).toBe(START + 3 * DAY_MS);
+});

@@ -1,0 +1,214 @@
+// When a declaration on ourselves is contradicted at once, and when it costs time.
+
+import { expect, test } from "vitest";
+import { addressOf, nativeRecord } from "../../../test/support/native-records.js";
+import { NodeCounters } from "../base/counters.js";
+import { DEFAULT_LIMITS } from "../base/limits.js";
+import { History } from "../membership/history.js";
+import { MemberEvents } from "../membership/member-events.js";
+import { MembershipTable } from "../membership/membership-table.js";
+import { type ClaimKind, Refutation } from "./refutation.js";
+
+const ME = "10.0.0.1:7946";
+const WATCHERS = ["10.0.0.2:7946", "10.0.0.3:7946", "10.0.0.4:7946", "10.0.0.5:7946"] as const;
+const [FIRST, SECOND] = WATCHERS;
+const STRANGER = "10.0.9.9:7946";
+const PERIOD_MS = 1_000;
+
+/** A peer with four watchers, that answer it unless said otherwise. */
+class Subject {
+  readonly table = new MembershipTable({
+    own: nativeRecord(ME),
+    limits: DEFAULT_LIMITS,
+    onChange: () => {},
+  });
+  readonly refutation = new Refutation({
+    table: this.table,
+    history: new History(() => {}),
+    counters: new NodeCounters(),
+    hasAnswered: (address) => WATCHERS.some((watcher) => watcher === address),
+    memberEvents: new MemberEvents(() => {}),
+    prober: { probe: () => {} },
+    updates: { tell: (record) => void this.table.merge(record) },
+  });
+  #now = 123_456;
+
+  constructor() {
+    for (const watcher of WATCHERS) this.table.merge(nativeRecord(watcher));
+    this.#pass();
+  }
+
+  get isOut(): boolean {
+    return this.table.own.status !== "live";
+  }
+
+  /** So many probes of each of these go unanswered. */
+  misses(count: number, ...of: readonly string[]): void {
+    for (let index = 0; index < count; index += 1) {
+      for (const address of of) this.refutation.onMissed(address, this.#now);
+    }
+  }
+
+  /** So many probes of each of these are answered in time. */
+  isAnswered(count: number, ...by: readonly string[]): void {
+    for (let index = 0; index < count; index += 1) {
+      for (const address of by) this.refutation.onTimely(address, this.#now);
+    }
+  }
+
+  /** Those say that we failed, as we are now. */
+  hears(claimKind: ClaimKind, ...from: readonly string[]): void {
+    const claim = { ...this.table.own, status: "failed" as const, expiresAt: 1_000_000 };
+    for (const address of from) this.refutation.onClaim(claim, claimKind, address, this.#now);
+  }
+
+  /** How many periods it takes to be back, with answers in time from now on. */
+  periodsOut(): number {
+    let periods = 0;
+    for (; this.isOut && periods < 1_000; periods += 1) this.#pass();
+    return periods;
+  }
+
+  #pass(): void {
+    this.#now += PERIOD_MS;
+    for (const watcher of WATCHERS) this.refutation.onTimely(watcher, this.#now);
+    this.refutation.onPeriod(this.#now);
+  }
+}
+
+test("what nobody agreed on is contradicted at once", () => {
+  const subject = new Subject();
+  subject.hears("reported", FIRST, SECOND);
+  expect(subject.isOut).toBe(false);
+  expect(subject.table.own.incarnation).toBe(1);
+});
+
+test.each(["passed", "exchanged"] as const)(
+  "a declaration that two watchers hold (%s) makes the next cost ten seconds, and the one after twenty",
+  (claimKind) => {
+    const subject = new Subject();
+    subject.hears(claimKind, FIRST, SECOND);
+    expect(subject.periodsOut()).toBeLessThanOrEqual(1);
+    subject.hears("passed", FIRST, SECOND);
+    expect(subject.periodsOut()).toBe(11);
+    subject.hears("passed", FIRST, SECOND);
+    expect(subject.periodsOut()).toBe(21);
+  },
+);
+
+test.each([
+  ["one watcher", [FIRST, FIRST]],
+  ["one watcher and a stranger", [FIRST, STRANGER]],
+] as const)("what %s says costs no time, however often", (_, from) => {
+  const subject = new Subject();
+  for (let count = 0; count < 5; count += 1) {
+    subject.hears("passed", ...from);
+    expect(subject.isOut).toBe(true);
+    expect(subject.periodsOut()).toBeLessThanOrEqual(1);
+  }
+});
+
+test("who saw itself that most members are silent needs no second watcher", () => {
+  const subject = new Subject();
+  subject.misses(2, ...WATCHERS);
+  subject.hears("reported", FIRST);
+  // It is back at once; but it has failed, and the next time shows it.
+  expect(subject.isOut).toBe(false);
+  subject.hears("passed", FIRST, SECOND);
+  expect(subject.periodsOut()).toBe(11);
+});
+
+test.each([
+  ["three of four are silent", 3, 3, 11],
+  ["two of four are silent", 2, 3, 1],
+  ["one of four is silent, however often it is asked", 1, 32, 1],
+] as const)(
+  "trouble of one's own is that most members are silent: %s",
+  (_, silent, times, periods) => {
+    const subject = new Subject();
+    subject.misses(times, ...WATCHERS.slice(0, silent));
+    subject.hears("reported", FIRST);
+    subject.hears("passed", FIRST, SECOND);
+    expect(subject.periodsOut()).toBe(periods);
+  },
+);
+
+test("a member is silent that leaves most of its probes unanswered", () => {
+  for (const [missed, periods] of [
+    [4, 11],
+    [3, 1],
+  ] as const) {
+    const subject = new Subject();
+    subject.isAnswered(2, ...WATCHERS);
+    subject.misses(missed, ...WATCHERS);
+    subject.hears("reported", FIRST);
+    subject.hears("passed", FIRST, SECOND);
+    expect(subject.periodsOut()).toBe(periods);
+  }
+});
+
+test("only the latest 32 probes say whether a peer is in trouble", () => {
+  for (const [answered, periods] of [
+    [5, 1],
+    [3, 11],
+  ] as const) {
+    const subject = new Subject();
+    subject.misses(8, ...WATCHERS);
+    subject.isAnswered(answered, ...WATCHERS);
+    subject.hears("reported", FIRST);
+    subject.hears("passed", FIRST, SECOND);
+    expect(subject.periodsOut()).toBe(periods);
+  }
+});
+
+test.each([
+  ["whose answers come and go is back after three sound seconds", 3, 4],
+  ["who missed all and then none is back at once", 1, 1],
+])("%s", (_, turns, periods) => {
+  const subject = new Subject();
+  for (let turn = 0; turn < turns; turn += 1) {
+    subject.misses(6 / turns, ...WATCHERS);
+    subject.isAnswered(1, FIRST);
+  }
+  subject.hears("passed", FIRST, SECOND);
+  expect(subject.periodsOut()).toBe(periods);
+});
+
+test("only answers of those who were asked bring it back", () => {
+  const subject = new Subject();
+  subject.hears("passed", FIRST, SECOND);
+  subject.isAnswered(10, FIRST);
+  for (let index = 10; index < 20; index += 1) subject.isAnswered(1, addressOf(index));
+  expect(subject.isOut).toBe(true);
+  subject.isAnswered(1, SECOND);
+  subject.isAnswered(1, WATCHERS[2]);
+  expect(subject.isOut).toBe(false);
+});
+
+test("members that never answered keep nobody out, however many are listed", () => {
+  const subject = new Subject();
+  for (let index = 0; index < 60; index += 1) subject.table.merge(nativeRecord(addressOf(index)));
+  subject.hears("passed", FIRST, SECOND);
+  expect(subject.isOut).toBe(true);
+  expect(subject.periodsOut()).toBeLessThanOrEqual(1);
+});
+
+test.each([
+  ["a few", 2, [FIRST]],
+  ["many of some that are not listed", 10, [STRANGER, "10.0.9.8:7946", "10.0.9.7:7946"]],
+] as const)("%s unanswered probes are no failure of our own", (_, count, of) => {
+  const subject = new Subject();
+  subject.misses(count, ...of);
+  subject.hears("reported", FIRST);
+  subject.hears("passed", FIRST, SECOND);
+  expect(subject.periodsOut()).toBeLessThanOrEqual(1);
+});
+
+test("watchers that hold us as live do not confirm a report of our failure", () => {
+  const subject = new Subject();
+  const { own } = subject.table;
+  subject.hears("reported", FIRST);
+  for (const watcher of WATCHERS) subject.refutation.onClaim(own, "exchanged", watcher, 124_456);
+  subject.hears("passed", FIRST, SECOND);
+  expect(subject.periodsOut()).toBeLessThanOrEqual(1);
+});

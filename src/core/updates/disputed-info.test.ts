@@ -1,0 +1,75 @@
+// When another name or other metadata of a member is in dispute.
+
+import { expect, test } from "vitest";
+import { nativeRecord } from "../../../test/support/native-records.js";
+import { DISPUTE_MS } from "../base/native-timing.js";
+import { DisputedInfo } from "./disputed-info.js";
+
+const MEMBER = "10.0.0.2:7946";
+const NOW = 123_456;
+const TRUE = { ...nativeRecord(MEMBER), name: "true" };
+const FALSE = { ...nativeRecord(MEMBER), name: "false" };
+
+/** Another name, taken back after so long, so often; one after the other from `NOW` on. */
+function takenBack(times: number, afterMs: number): DisputedInfo {
+  const disputed = new DisputedInfo();
+  for (let turn = 0; turn < times; turn += 1) {
+    const atMs = NOW + turn * 3_000;
+    disputed.onChanged(TRUE, FALSE, atMs);
+    disputed.onChanged(FALSE, TRUE, atMs + afterMs);
+  }
+  return disputed;
+}
+
+test.each([
+  ["taken back three times within two seconds each", 3, 1_999, true],
+  ["taken back twice", 2, 10, false],
+  ["that the member itself may have changed later", 3, 2_000, false],
+])("a name %s", (_, times, afterMs, isDisputed) => {
+  const end = NOW + 3_000 * times;
+  expect(takenBack(times, afterMs).has(MEMBER, end)).toBe(isDisputed);
+});
+
+test("a name that is never what it was before is in no dispute", () => {
+  const disputed = new DisputedInfo();
+  let before = TRUE;
+  for (let turn = 0; turn < 10; turn += 1) {
+    const after = { ...TRUE, name: `name ${turn}` };
+    disputed.onChanged(before, after, NOW + turn);
+    before = after;
+  }
+  expect(disputed.has(MEMBER, NOW + 10)).toBe(false);
+});
+
+test("a dispute is over after a while", () => {
+  const disputed = takenBack(3, 10);
+  expect(disputed.has(MEMBER, NOW + 10 + DISPUTE_MS - 1)).toBe(true);
+  expect(disputed.has(MEMBER, NOW + 10 + DISPUTE_MS)).toBe(false);
+});
+
+test("only so many members are remembered", () => {
+  const disputed = takenBack(3, 10);
+  for (let index = 0; index < 300; index += 1) {
+    const other = { ...TRUE, address: `10.1.0.${index}:7946` };
+    for (let turn = 0; turn < 3; turn += 1) {
+      disputed.onChanged(other, { ...other, name: "false" }, NOW);
+      disputed.onChanged({ ...other, name: "false" }, other, NOW);
+    }
+  }
+  expect(disputed.has(MEMBER, NOW + 9_000)).toBe(false);
+});
+
+test.each([
+  [255, true],
+  [256, false],
+])("a change, and those of %i others: it is remembered: %s", (others, isRemembered) => {
+  const disputed = takenBack(2, 10);
+  const atMs = NOW + 6_000;
+  disputed.onChanged(TRUE, FALSE, atMs);
+  for (let index = 0; index < others; index += 1) {
+    const address = `10.1.0.${index}:7946`;
+    disputed.onChanged({ ...TRUE, address }, { ...FALSE, address }, atMs);
+  }
+  disputed.onChanged(FALSE, TRUE, atMs);
+  expect(disputed.has(MEMBER, atMs)).toBe(isRemembered);
+});

@@ -1,0 +1,50 @@
+// How much a peer's log grows with what others do: by a few lines a minute for each member, whatever is said of it.
+
+import { expect, test } from "vitest";
+import { RecordingLogger } from "../../../test/support/recording-logger.js";
+import type { MemberEvent } from "../../core/membership/member.js";
+import { EngineLog } from "./engine-log.js";
+import { CollapsedLog, REPEATS_WRITTEN } from "./repeated-log-lines.js";
+
+const member = {
+  address: "10.0.0.2:7946",
+  info: { name: "b" },
+  status: "live",
+  phase: "ready",
+  health: "serving",
+  version: 1,
+} as const;
+
+test.each<[string, (each: number) => MemberEvent]>([
+  ["suspected", (each) => ({ type: "member-suspected", member, reason: `${each} ms` })],
+  [
+    "cleared",
+    (each) => ({ type: "suspicion-cleared", member, reason: `10.0.0.${each}:1 reaches it` }),
+  ],
+  ["dead", (each) => ({ type: "member-failed", member, reason: `10.0.0.${each}:1 says so` })],
+  [
+    "of another cluster",
+    (each) => ({
+      type: "peer-warned",
+      member,
+      warning: "other-cluster",
+      message: `at 10.0.0.${each}:1`,
+    }),
+  ],
+])("a hundred times %s, each for another reason, are a few lines", (_, eventOf) => {
+  const logger = new RecordingLogger();
+  const log = new EngineLog(new CollapsedLog(logger, () => 0), "10.0.0.1:7946", 0);
+  for (let each = 0; each < 100; each += 1) log.event(eventOf(each));
+  expect(logger.messages).toHaveLength(REPEATS_WRITTEN);
+});
+
+test("a seed that comes and goes is a few lines too", () => {
+  const logger = new RecordingLogger();
+  const log = new EngineLog(new CollapsedLog(logger, () => 0), "10.0.0.1:7946", 0);
+  const seed = "10.0.0.2:7946";
+  for (let each = 0; each < 100; each += 1) {
+    log.seedOutcome({ type: "seed-failed", seed, reason: `after ${each} ms` });
+    log.seedOutcome({ type: "seed-answered", seed });
+  }
+  expect(logger.messages).toHaveLength(2 * REPEATS_WRITTEN);
+});
