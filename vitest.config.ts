@@ -29,7 +29,6 @@ const LONG = [
   "test/interop/going.test.ts",
   "test/interop/harmless.test.ts",
   "test/interop/returning.test.ts",
-  "test/mutants/tools.test.ts",
   "test/native/deceits.test.ts",
   "test/native/found-faults.test.ts",
   "test/native/hostile-member.test.ts",
