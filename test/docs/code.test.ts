@@ -14,6 +14,7 @@ const DOCUMENTS = [
     "ADMIN",
     "CLI",
     "GUIDE",
+    "MESSAGES",
     "METRICS",
     "OWNERSHIP",
     "PACKAGING",
