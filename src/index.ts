@@ -62,6 +62,8 @@ export type { MemberChange, MovesOptions, WatchOptions } from "./peer/members/li
 export type { AskedMember, MemberFilter } from "./peer/members/member-filter.js";
 export type { MemberMap } from "./peer/members/member-list.js";
 export type { SeenOptions } from "./peer/members/update-acks.js";
+export type { MessageHeaders } from "./peer/messages/headers.js";
+export type { Codec } from "./peer/messages/payload-encoding.js";
 export type {
   AnswerOf,
   AskOptions,

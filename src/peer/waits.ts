@@ -2,6 +2,7 @@
 
 import { GossipError } from "../core/base/errors.js";
 import { MAX_TIMER_MS } from "../transport/platform-timers.js";
+import { onAbort } from "./abort-listeners.js";
 import type { Environment } from "./environment.js";
 import { knownOptions } from "./options/call-options.js";
 
@@ -48,13 +49,12 @@ export class Waits {
     }
     return new Promise((resolve, reject) => {
       signal?.throwIfAborted();
-      const onAbort = (): void => wait.end(signal?.reason ?? new Error("it was given up"));
       const wait: Wait = {
         isReached,
         end: (fault) => {
           cancelTimer();
           this.#waits.delete(wait);
-          signal?.removeEventListener("abort", onAbort);
+          stopListening();
           if (fault === undefined) resolve();
           else reject(fault);
         },
@@ -63,7 +63,9 @@ export class Waits {
         const message = `not within ${timeoutMs} ms: ${whyNot()}`;
         wait.end(new GossipError("NOT_READY", message));
       });
-      signal?.addEventListener("abort", onAbort, { once: true });
+      const stopListening = onAbort(signal, () =>
+        wait.end(signal?.reason ?? new Error("it was given up")),
+      );
       this.#waits.add(wait);
       if (this.#isOver) wait.end(stopped());
       else look(wait);

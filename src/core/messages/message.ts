@@ -110,6 +110,9 @@ export const MAX_REQUEST_NAME_LENGTH = 256;
 export const MAX_REASON_LENGTH = 1_024;
 export const MAX_CODE_LENGTH = 64;
 
+/** The maximum size of the encoded headers of one message or request. */
+export const MAX_HEADER_BYTES = 8_192;
+
 /** No value. */
 export const NO_PAYLOAD: Payload = { encoding: "none", data: new Uint8Array(0) };
 

@@ -1,6 +1,7 @@
 // The bounded queues of the readers of `peer.events()`. A queue reports how many events it dropped.
 
 import type { MemberEvent } from "../../core/membership/member.js";
+import { onAbort } from "../abort-listeners.js";
 import type { AsyncItems } from "../async-items.js";
 
 /** Some events were dropped, since their reader was too far behind. */
@@ -114,13 +115,12 @@ export class EventReaders {
   /** Another reader, from now on until it breaks off or the signal is aborted. */
   add(signal: AbortSignal | undefined): EventQueue {
     signal?.throwIfAborted();
-    const onAbort = (): void => queue.close();
     const queue = new EventQueue(this.#maxQueued, () => {
       this.#queues.delete(queue);
-      signal?.removeEventListener("abort", onAbort);
+      stopListening();
     });
     this.#queues.add(queue);
-    signal?.addEventListener("abort", onAbort, { once: true });
+    const stopListening = onAbort(signal, () => queue.close());
     return queue;
   }
 

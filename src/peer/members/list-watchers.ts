@@ -1,6 +1,7 @@
 // Notifies those that wait on the member list: readers of members, readers of key owners, and conditions.
 
 import type { Member } from "../../core/membership/member.js";
+import { onAbort } from "../abort-listeners.js";
 import type { AsyncItems } from "../async-items.js";
 import type { Environment } from "../environment.js";
 import type { KeyMove, Ownership } from "../routing/ownership.js";
@@ -124,9 +125,8 @@ export class ListWatchers {
     signal?.throwIfAborted();
     const changes = new Changes(itemOf, isSame, () => {
       this.#watchers.delete(watcher);
-      signal?.removeEventListener("abort", onAbort);
+      stopListening();
     });
-    const onAbort = (): void => changes.end();
     const watcher: Watcher = {
       look: () => {
         try {
@@ -138,7 +138,7 @@ export class ListWatchers {
       },
       end: () => changes.end(),
     };
-    signal?.addEventListener("abort", onAbort, { once: true });
+    const stopListening = onAbort(signal, () => changes.end());
     this.#add(watcher);
     return changes;
   }

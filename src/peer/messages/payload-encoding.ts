@@ -1,51 +1,86 @@
-// Values of applications to bytes and back: bytes as they are, and all else as JSON.
+// Converts application values to payloads and back: with the application's codec if it has one, otherwise
+// bytes as they are and everything else as JSON.
 
 import { isUint8Array } from "node:util/types";
 import { GossipError } from "../../core/base/errors.js";
 import { thrownText } from "../../core/base/thrown.js";
 import { NO_PAYLOAD, type Payload } from "../../core/messages/message.js";
+import { losslessJson } from "./lossless-json.js";
 import { issuesText, type StandardSchema } from "./standard-schema.js";
+
+/** Replaces JSON on a topic or a request. Both ends need the same codec. */
+export interface Codec<Value = unknown> {
+  /** Converts a value to bytes. It is not called for `undefined`, which is sent as "no value". */
+  encode(value: Value): Uint8Array;
+  /** Converts bytes to a value. A schema, if there is one, validates the result. */
+  decode(bytes: Uint8Array): Value;
+}
 
 const TO_UTF8 = new TextEncoder();
 const FROM_UTF8 = new TextDecoder("utf-8", { fatal: true, ignoreBOM: true });
 
+/** @throws GossipError INVALID_OPTION unless the option is a codec or undefined. */
+export function checkCodec(codec: Codec | undefined, option = "codec"): void {
+  if (codec === undefined) return;
+  if (typeof codec?.encode === "function" && typeof codec.decode === "function") return;
+  const message = `${option} must be an object with the functions encode and decode`;
+  throw new GossipError("INVALID_OPTION", message);
+}
+
 /**
- * A value as it is sent.
+ * Encodes a value. The payload never shares memory with the value.
  *
- * @throws GossipError INVALID_VALUE for one that JSON has no place for, or that is too long.
+ * @throws GossipError INVALID_VALUE if the value cannot be encoded, or is too long.
  */
-export function payloadOf(value: unknown, maxPayloadBytes: number): Payload {
+export function payloadOf(value: unknown, maxPayloadBytes: number, codec?: Codec): Payload {
   if (value === undefined) return NO_PAYLOAD;
-  const isBytes = isUint8Array(value);
-  const data = isBytes ? new Uint8Array(value) : TO_UTF8.encode(jsonOf(value));
-  if (data.length <= maxPayloadBytes) return { encoding: isBytes ? "bytes" : "json", data };
-  const message = `the value has ${data.length} bytes, and ${maxPayloadBytes} can be sent: send less, or raise limits.maxPayloadBytes of all peers`;
+  const bytes = codec === undefined ? value : encoded(value, codec);
+  const payload: Payload = isUint8Array(bytes)
+    ? { encoding: "bytes", data: new Uint8Array(bytes) }
+    : { encoding: "json", data: TO_UTF8.encode(losslessJson(value)) };
+  if (payload.data.length <= maxPayloadBytes) return payload;
+  const message = `the value has ${payload.data.length} bytes, and ${maxPayloadBytes} can be sent: send less, or raise limits.maxPayloadBytes of all peers`;
   throw new GossipError("INVALID_VALUE", message);
 }
 
-/** The value that was sent. */
-export function sentValue({ encoding, data }: Payload): unknown {
+/** Decodes a payload. Throws if it is malformed. */
+export function sentValue({ encoding, data }: Payload, codec?: Codec): unknown {
   if (encoding === "none") return undefined;
+  if (codec !== undefined) return decoded(data, codec);
   return encoding === "bytes" ? data : JSON.parse(FROM_UTF8.decode(data));
 }
 
-/** The value that was sent, as a schema makes it. Rejects with what is wrong with it. */
-export async function checkedValue(payload: Payload, schema: StandardSchema): Promise<unknown> {
-  const result = await schema["~standard"].validate(sentValue(payload));
+/** Decodes a payload and returns the schema's output. Rejects with the schema's issues. */
+export async function checkedValue(
+  payload: Payload,
+  schema: StandardSchema,
+  codec?: Codec,
+): Promise<unknown> {
+  const result = await schema["~standard"].validate(sentValue(payload, codec));
   if (result.issues === undefined) return result.value;
   throw new GossipError("INVALID_VALUE", issuesText(result.issues));
 }
 
-function jsonOf(value: unknown): string {
-  let json: string | undefined;
-  let cause: unknown;
+function encoded(value: unknown, codec: Codec): Uint8Array {
+  let bytes: unknown;
   try {
-    json = JSON.stringify(value);
+    bytes = codec.encode(value);
   } catch (error) {
-    cause = error;
+    throw codecFailure("encode", error);
   }
-  if (json !== undefined) return json;
-  const why = cause === undefined ? `JSON has no ${typeof value}` : thrownText(cause);
-  const message = `the value cannot be sent (${why}): send bytes, or what JSON.stringify takes`;
-  throw new GossipError("INVALID_VALUE", message, { cause });
+  if (isUint8Array(bytes)) return bytes;
+  throw new GossipError("INVALID_VALUE", "the codec's encode must return a Uint8Array");
+}
+
+function decoded(data: Uint8Array, codec: Codec): unknown {
+  try {
+    return codec.decode(data);
+  } catch (error) {
+    throw codecFailure("decode", error);
+  }
+}
+
+function codecFailure(step: keyof Codec, cause: unknown): GossipError {
+  const message = `the codec cannot ${step} the value: ${thrownText(cause)}`;
+  return new GossipError("INVALID_VALUE", message, { cause });
 }

@@ -1,0 +1,85 @@
+import { deserialize, serialize } from "node:v8";
+import { runInNewContext } from "node:vm";
+import { describe, expect, it } from "vitest";
+import { decodeHeaders, encodeHeaders } from "./headers.js";
+import { checkCodec, payloadOf, sentValue } from "./payload-encoding.js";
+
+const LIMIT = 1_000;
+const invalid = (code: string, text: string) =>
+  expect.objectContaining({ code, message: expect.stringContaining(text) });
+
+describe("JSON", () => {
+  it.each([
+    ["Map", new Map([["a", 1]])],
+    ["Map", runInNewContext("new Map()")],
+    ["Set", new Set([1])],
+    ["ArrayBuffer", new ArrayBuffer(2)],
+    ["DataView", new DataView(new ArrayBuffer(2))],
+    ["Float32Array", new Float32Array(2)],
+    ["RegExp", /a/],
+    ["Error", Object.assign(new Error("lost"), { code: "KEPT" })],
+    ["Promise", Promise.resolve(1)],
+    ["URLSearchParams", new URLSearchParams("a=1")],
+    ["Blob", new Blob(["a"])],
+    ["number NaN", Number.NaN],
+    ["number Infinity", 1 / 0],
+    ["invalid Date", new Date("never")],
+  ])("refuses a %s and says where it is", (kind, value) => {
+    expect(() => payloadOf(value, LIMIT)).toThrow(invalid("INVALID_VALUE", `lose the ${kind})`));
+    expect(() => payloadOf({ rows: [0, value] }, LIMIT)).toThrow(`${kind} at rows.1`);
+  });
+
+  it("sends plain data, class instances and values with toJSON", () => {
+    const value = {
+      empty: [{}, new (class Ack {})(), Object.create(null), runInNewContext("({})")],
+      at: new Date(0),
+      map: Object.assign(new Map(), { toJSON: () => [] }),
+      absent: undefined,
+      none: null,
+    };
+    expect(sentValue(payloadOf(value, LIMIT))).toEqual(JSON.parse(JSON.stringify(value)));
+  });
+
+  it("refuses cycles, bigints and functions", () => {
+    const cycle: unknown[] = [];
+    cycle.push(cycle);
+    for (const value of [cycle, 1n, () => {}]) {
+      expect(() => payloadOf(value, LIMIT)).toThrow(invalid("INVALID_VALUE", "pass a codec"));
+    }
+  });
+});
+
+describe("a codec", () => {
+  const codec = { encode: serialize, decode: deserialize };
+
+  it("carries what JSON cannot", () => {
+    const value = new Map([[1n, new Date(0)]]);
+    expect(sentValue(payloadOf(value, LIMIT, codec), codec)).toEqual(value);
+  });
+
+  it("is reported when it throws, returns no bytes or is incomplete", () => {
+    expect(() => payloadOf(() => {}, LIMIT, codec)).toThrow(invalid("INVALID_VALUE", "encode"));
+    expect(() => sentValue(payloadOf(1, LIMIT), codec)).toThrow(invalid("INVALID_VALUE", "decode"));
+    expect(() => payloadOf(1, LIMIT, { ...codec, encode: String as never })).toThrow("Uint8Array");
+    expect(() => checkCodec(JSON as never)).toThrow(invalid("INVALID_OPTION", "encode and decode"));
+  });
+});
+
+describe("headers", () => {
+  it("arrive as they were sent", () => {
+    const headers = JSON.parse('{"Trace-Id":"é\\r\\n","__proto__":"text","empty":""}');
+    expect(Object.entries(decodeHeaders(encodeHeaders(headers)))).toEqual(Object.entries(headers));
+    expect(encodeHeaders({})).toBeUndefined();
+  });
+
+  it.each([[new Map()], [null], [["a"]], [{ a: 1 }], [{ "": "a" }], [{ a: "a".repeat(8_192) }]])(
+    "are refused unless they are a small object of strings (%#)",
+    (headers) => {
+      expect(() => encodeHeaders(headers as never)).toThrow(invalid("INVALID_OPTION", "header"));
+    },
+  );
+
+  it.each(["{", "[]", "null", '{"a":1}'])("are refused when a member sends %s", (text) => {
+    expect(() => decodeHeaders(Buffer.from(text))).toThrow(invalid("INVALID_VALUE", "headers"));
+  });
+});
