@@ -8,19 +8,19 @@ import { fileURLToPath } from "node:url";
 import { parseArgs, promisify } from "node:util";
 import { startProgress } from "../src/agent/cli/output/progress.js";
 import { checkPlots, drawSvg } from "../src/agent/cli/simulate/chart.js";
+import { rowTable } from "../src/agent/cli/simulate/row-table.js";
 import { parseSeed } from "../src/agent/cli/simulate/simulate-flags.js";
-import type { Scale } from "./experiments/experiment.js";
-import { EXPERIMENTS, findExperiment } from "./experiments/registry.js";
+import type { Scale } from "../src/simulator/experiments/experiment.js";
+import { EXPERIMENTS, findExperiment } from "../src/simulator/experiments/registry.js";
+import type { Report } from "../src/simulator/experiments/report.js";
 import { scoreboardSection } from "./scoreboard/markdown.js";
-import type { Report } from "./scoreboard/report.js";
-import { rowTable } from "./scoreboard/row-table.js";
 import { describeMachine, writeSection } from "./section.js";
 
 const DOCS = new URL("../docs/", import.meta.url);
 const PLOTS = new URL("plots/", DOCS);
 const SCOREBOARD_FILE = fileURLToPath(new URL("SCOREBOARD.md", DOCS));
 /** Bundled: under tsx, each closure costs a call that names it. */
-const EXPERIMENT = fileURLToPath(new URL("../.cache/experiment.js", import.meta.url));
+const COMMAND = fileURLToPath(new URL("../dist/cli/main.js", import.meta.url));
 const MAX_OUTPUT_BYTES = 2 ** 28;
 const USAGE = `npm run scoreboard -- [--only name]... [--seed 1] [--part | --full]
 
@@ -82,7 +82,7 @@ async function runOne(name: string, seed: number, scale: Scale): Promise<Report>
   const scaleFlags = scale === "part" ? [] : [`--${scale}`];
   const { stdout } = await promisify(execFile)(
     process.execPath,
-    [EXPERIMENT, name, "--seed", `${seed}`, "--json", ...scaleFlags],
+    [COMMAND, "simulate", "--experiment", name, "--seed", `${seed}`, "--json", ...scaleFlags],
     { maxBuffer: MAX_OUTPUT_BYTES },
   );
   return JSON.parse(stdout) as Report;

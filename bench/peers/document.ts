@@ -1,6 +1,6 @@
 // The comparison as tables and charts, for the terminal and for docs/BENCHMARKS.md.
 
-import type { Chart } from "../../src/agent/cli/simulate/chart.js";
+import type { Chart } from "../../src/simulator/experiments/chart.js";
 import { markdownTable } from "../section.js";
 import type { Contender } from "./contenders.js";
 import {

@@ -1,8 +1,8 @@
 // A part of the scoreboard as Markdown: every figure comes from the report, none is typed by hand.
 
-import type { RunNumbers } from "../experiments/experiment.js";
-import { formatFigure, formatRow } from "./format.js";
-import type { Report } from "./report.js";
+import type { RunNumbers } from "../../src/simulator/experiments/experiment.js";
+import { formatFigure, formatRow } from "../../src/simulator/experiments/format.js";
+import type { Report } from "../../src/simulator/experiments/report.js";
 
 /** More runs than that are left to the JSON. */
 const MAX_RUNS_SHOWN = 30;

@@ -25,7 +25,7 @@ function simulate(...flags: string[]): Promise<Ended> {
 }
 
 function experiment(...flags: string[]): Promise<Ended> {
-  return runNode(["--import", "tsx", "bench/experiment.ts", ...flags]);
+  return simulate("--experiment", ...flags);
 }
 
 /** The same with a checker that takes every crash for a broken invariant. */
@@ -301,7 +301,7 @@ describe("runs that fail", () => {
 
 describe("experiments", () => {
   test("are listed with what they do", async () => {
-    const { code, stdout } = await experiment();
+    const { code, stdout } = await simulate("--list");
     expect(code).toBe(0);
     const names = stdout
       .trimEnd()
@@ -337,7 +337,7 @@ describe("experiments", () => {
       seed: 5,
       scale: "part",
       budgetMs: 1_000,
-      command: "npm run experiment -- churn --seed 5 --budget 1000ms",
+      command: "gossip simulate --experiment churn --seed 5 --budget 1000ms",
     });
     expect(report.rows[0]?.what).toContain("5,000 peers");
     expect(report.rows[0]?.note).toContain("not finished");
@@ -369,7 +369,13 @@ describe("bad input", () => {
     ["--faults 1,,4", "--faults must be numbers"],
     ["--seed 7 --faults 99", "there is no fault 99: the plan of seed 7 has 0 to"],
     ["--runs 5 --faults 1", "--faults names the faults of one run"],
-    ["--plot run.svg", "--plot needs --runs"],
+    ["--plot run.svg", "--plot needs --experiment or --runs"],
+    ["--experiment nothing", 'there is no experiment "nothing": there are lifeguard-interval,'],
+    ["--experiment join --tenth --full", "--tenth and --full cannot both be given"],
+    ["--experiment join --faults-for 1s", "--faults-for cannot be given with --experiment"],
+    ["--experiment join --budget soon", "--budget must be a duration"],
+    ["--budget 1s", "--budget needs --experiment"],
+    ["--list --json", "--list cannot be given with --json"],
     ["--runs 1 --plot run.png", "must end in .svg"],
     ["--runs 1 --plot no-such-folder/run.svg", "cannot be written"],
   ];

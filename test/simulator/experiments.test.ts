@@ -2,18 +2,18 @@
 // that each of them runs.
 
 import { describe, expect, test } from "vitest";
-import { Budget } from "../../bench/experiments/budget.js";
-import { Cluster, Removals } from "../../bench/experiments/cluster.js";
-import type { Row } from "../../bench/experiments/experiment.js";
-import { drawPart } from "../../bench/experiments/grid.js";
-import { runLadder } from "../../bench/experiments/ladder.js";
-import { budgetMs, EXPERIMENTS } from "../../bench/experiments/registry.js";
-import { Spread } from "../../bench/experiments/spread.js";
-import { quantile, scaleCount } from "../../bench/experiments/statistics.js";
-import { formatRow } from "../../bench/scoreboard/format.js";
 import { scoreboardSection } from "../../bench/scoreboard/markdown.js";
-import { makeReport } from "../../bench/scoreboard/report.js";
 import { drawSvg } from "../../src/agent/cli/simulate/chart.js";
+import { Budget } from "../../src/simulator/experiments/budget.js";
+import { Cluster, Removals } from "../../src/simulator/experiments/cluster.js";
+import type { Row } from "../../src/simulator/experiments/experiment.js";
+import { formatRow } from "../../src/simulator/experiments/format.js";
+import { drawPart } from "../../src/simulator/experiments/grid.js";
+import { runLadder } from "../../src/simulator/experiments/ladder.js";
+import { budgetMs, EXPERIMENTS } from "../../src/simulator/experiments/registry.js";
+import { makeReport } from "../../src/simulator/experiments/report.js";
+import { Spread } from "../../src/simulator/experiments/spread.js";
+import { quantile, scaleCount } from "../../src/simulator/experiments/statistics.js";
 import type { SimulatorOptions } from "../../src/simulator/simulator-options.js";
 
 type PeerOptions = NonNullable<SimulatorOptions["options"]>;
@@ -240,7 +240,7 @@ describe("each experiment", { timeout: 120_000 }, () => {
       }
       const run = { seed: 3, scale: "part", budgetMs: 1, tookMs: 1 } as const;
       const report = makeReport(experiment, run, result);
-      const command = `npm run experiment -- ${experiment.name} --seed 3`;
+      const command = `gossip simulate --experiment ${experiment.name} --seed 3`;
       expect(report.command).toBe(`${command} --budget 1ms`);
       const defaults = { ...run, budgetMs: budgetMs(experiment, "part") };
       expect(makeReport(experiment, defaults, result).command).toBe(command);

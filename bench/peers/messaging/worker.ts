@@ -4,7 +4,7 @@
 
 import { once } from "node:events";
 import { setTimeout as sleep } from "node:timers/promises";
-import { quantile } from "../../experiments/statistics.js";
+import { quantile } from "../../../src/simulator/experiments/statistics.js";
 import { type StartBus, until } from "./bus.js";
 import type { MessagingFigures } from "./compare.js";
 import { startGossip } from "./gossip-bus.js";

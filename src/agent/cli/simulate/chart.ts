@@ -1,26 +1,8 @@
 // Charts as SVG, drawn by Apache ECharts without a browser. It is large, so the package does not
 // carry it: it is loaded when a chart is wanted, and who has not got it is told how to.
 
+import type { Axis, Chart } from "gossip/internal/experiments.js";
 import { GossipError } from "gossip/internal/peer.js";
-
-/** An axis of a chart. */
-interface Axis {
-  readonly label: string;
-  readonly isLogarithmic?: boolean | undefined;
-  /** Names instead of numbers: a point's number is then that of its name, and bars are drawn. */
-  readonly categories?: readonly string[] | undefined;
-}
-
-/** A chart of what was measured. */
-export interface Chart {
-  readonly title: string;
-  readonly x: Axis;
-  readonly y: Axis;
-  readonly series: readonly {
-    readonly name: string;
-    readonly points: readonly (readonly [number, number])[];
-  }[];
-}
 
 const WIDTH = 960;
 const CHART_HEIGHT = 420;
@@ -107,7 +89,7 @@ function stableIds(svg: string): string {
 function loadEcharts(): Promise<typeof import("echarts")> {
   return import("echarts").catch((cause: unknown) => {
     const message =
-      "plots need the package echarts: install it beside gossip-agent (npm install echarts)";
+      "plots need the package echarts: install it beside gossip (npm install echarts)";
     throw new GossipError("INVALID_OPTION", message, { cause });
   });
 }

@@ -3,6 +3,7 @@
 
 import { createHash } from "node:crypto";
 import { availableParallelism } from "node:os";
+import type { Chart } from "gossip/internal/experiments.js";
 import { thrownStack } from "gossip/internal/peer.js";
 import {
   PLANNED_KINDS,
@@ -16,7 +17,6 @@ import {
 import { CommandFailed } from "../command-failed.js";
 import { startProgress } from "../output/progress.js";
 import { usage } from "../usage.js";
-import type { Chart } from "./chart.js";
 import { drawSvg } from "./chart.js";
 import { type CoverageReport, coverageReport, coverageText } from "./coverage-report.js";
 import { LineCoverage } from "./line-coverage.js";
@@ -24,12 +24,7 @@ import { checkPlot, writePlot } from "./plot-file.js";
 import type { ScriptCoverage } from "./run-coverage.js";
 import type { RunOutcome } from "./run-messages.js";
 import { runInWorkers } from "./run-pool.js";
-import {
-  checkFlags,
-  DEFAULT_SEED,
-  type FaultChoice,
-  type SimulateFlags,
-} from "./simulate-flags.js";
+import { DEFAULT_SEED, type FaultChoice, type SimulateFlags } from "./simulate-flags.js";
 
 /** A run that failed, after it was shrunk. */
 interface Failure {
@@ -74,9 +69,8 @@ interface ManyRunsOptions extends RunsOptions {
   readonly plot: string | undefined;
 }
 
-/** Does what the flags say. */
-export async function simulate(flags: SimulateFlags): Promise<void> {
-  checkFlags(flags);
+/** Makes the run, or the runs, that the flags ask for. */
+export async function simulateRandom(flags: SimulateFlags): Promise<void> {
   const { seed = DEFAULT_SEED, runs, plot, faults = { numbers: undefined } } = flags;
   const options = { seed, peers: flags.peers, json: flags.json === true };
   if (runs === undefined) return simulateOne(options, faults, flags.faultsFor);

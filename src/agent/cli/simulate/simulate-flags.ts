@@ -12,6 +12,11 @@ export interface SimulateFlags {
   readonly runs?: number;
   readonly workers?: number;
   readonly coverage?: true;
+  readonly experiment?: string;
+  readonly list?: true;
+  readonly tenth?: true;
+  readonly full?: true;
+  readonly budget?: number;
   readonly json?: true;
   readonly plot?: string;
 }
@@ -53,11 +58,12 @@ export function parseWorkers(text: string): number {
 
 /** The value of `--faults-for`, in milliseconds. */
 export function parseFaultsFor(text: string): number {
-  try {
-    return parseDuration(text);
-  } catch (cause) {
-    throw usage(`--faults-for must be a duration like 12s (it is ${text})`, cause);
-  }
+  return parseSpan("--faults-for", text, "12s");
+}
+
+/** The value of `--budget`, in milliseconds. */
+export function parseBudget(text: string): number {
+  return parseSpan("--budget", text, "30s or 5m");
 }
 
 /** The value of `--faults`: numbers with commas in between, `none` or `all`. */
@@ -73,11 +79,32 @@ export function parseFaults(text: string): FaultChoice {
 
 /** Throws when flags do not go together. */
 export function checkFlags(flags: SimulateFlags): void {
+  const other = Object.keys(flags).find((name) => name !== "list");
+  if (flags.list && other !== undefined) {
+    throw usage(`--list cannot be given with ${flagOf(other)}`);
+  }
+  if (flags.tenth && flags.full) throw usage("--tenth and --full cannot both be given");
+  if (flags.experiment === undefined) checkRunFlags(flags);
+  else checkExperimentFlags(flags);
+}
+
+function checkExperimentFlags(flags: SimulateFlags): void {
+  if (flags.runs !== undefined) throw usage("--runs and --experiment cannot both be given");
+  for (const name of ["peers", "faults", "faultsFor", "workers", "coverage"] as const) {
+    if (flags[name] === undefined) continue;
+    throw usage(`${flagOf(name)} cannot be given with --experiment, which has its own runs`);
+  }
+}
+
+function checkRunFlags(flags: SimulateFlags): void {
+  for (const name of ["tenth", "full", "budget"] as const) {
+    if (flags[name] !== undefined) throw usage(`--${name} needs --experiment`);
+  }
   const { plot, runs, workers, coverage, faults, seed = 0 } = flags;
   if (runs === undefined) {
     if (workers !== undefined) throw usage("--workers needs --runs");
     if (coverage === true) throw usage("--coverage needs --runs");
-    if (plot !== undefined) throw usage("--plot needs --runs");
+    if (plot !== undefined) throw usage("--plot needs --experiment or --runs");
     return;
   }
   if (faults !== undefined) {
@@ -88,6 +115,18 @@ export function checkFlags(flags: SimulateFlags): void {
   }
   if (seed + runs - 1 > MAX_SEED) {
     throw usage(`--seed and --runs go beyond the highest seed, ${MAX_SEED}`);
+  }
+}
+
+function flagOf(name: string): string {
+  return `--${name.replace(/[A-Z]/g, (letter) => `-${letter.toLowerCase()}`)}`;
+}
+
+function parseSpan(flag: string, text: string, example: string): number {
+  try {
+    return parseDuration(text);
+  } catch (cause) {
+    throw usage(`${flag} must be a duration like ${example} (it is ${text})`, cause);
   }
 }
 

@@ -1,9 +1,9 @@
 // A cluster in which every peer subscribes to one topic, and what each of them got, when, and over how many hops.
 
-import type { Retention } from "../../src/core/messages/topic-frames.js";
-import { SubscriberAccount } from "../../src/simulator/checkers/subscribers.js";
-import type { SimProcess } from "../../src/simulator/processes.js";
-import type { SimPeer } from "../../src/simulator/sim-peer.js";
+import type { Retention } from "../../core/messages/topic-frames.js";
+import { SubscriberAccount } from "../checkers/subscribers.js";
+import type { SimProcess } from "../processes.js";
+import type { SimPeer } from "../sim-peer.js";
 import type { Budget } from "./budget.js";
 import { Cluster } from "./cluster.js";
 

@@ -1,7 +1,7 @@
 // Peers go and come all the time: one in a hundred each minute. Is anybody removed who is there, and
 // do the queues stay short?
 
-import type { SimPeer } from "../../src/simulator/sim-peer.js";
+import type { SimPeer } from "../sim-peer.js";
 import type { Budget } from "./budget.js";
 import { Cluster, type Waited } from "./cluster.js";
 import type {

@@ -1,8 +1,8 @@
 // A part of a grid of runs, drawn at random, with the same number of runs for each number of members
 // in trouble: the counts differ a hundredfold with that, so a part drawn over all would scatter.
 
-import { randomIndex } from "../../src/core/base/random.js";
-import { forkRandom } from "../../src/simulator/random.js";
+import { randomIndex } from "../../core/base/random.js";
+import { forkRandom } from "../random.js";
 import type { Scale } from "./experiment.js";
 
 /** Draws `perStratum` of the items of each stratum, in an order in which any beginning is fair. */

@@ -1,8 +1,8 @@
 // Messages to everyone: how soon they arrive, how many copies that takes, and what loss, a split or a crash does.
 
-import type { Chart } from "../../src/agent/cli/simulate/chart.js";
 import { Audience, ONE_WAY_MS, restingCluster } from "./audience.js";
 import type { Budget } from "./budget.js";
+import type { Chart } from "./chart.js";
 import type {
   Experiment,
   ExperimentContext,

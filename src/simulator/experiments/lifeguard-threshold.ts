@@ -1,7 +1,7 @@
 // Lifeguard's threshold grid: members that are in trouble once, and how soon it is noticed.
 
-import type { Chart } from "../../src/agent/cli/simulate/chart.js";
 import type { Budget } from "./budget.js";
+import type { Chart } from "./chart.js";
 import { Removals } from "./cluster.js";
 import type {
   Experiment,

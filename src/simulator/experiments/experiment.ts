@@ -1,8 +1,8 @@
 // What an experiment is: a named scenario with its parameters, the published figures it stands
 // beside, the goals, a budget, and the rows and charts that come of it.
 
-import type { Chart } from "../../src/agent/cli/simulate/chart.js";
 import type { Budget } from "./budget.js";
+import type { Chart } from "./chart.js";
 
 /** How much of an experiment is run: a stated random part, a tenth, or all of it. */
 export type Scale = "part" | "tenth" | "full";

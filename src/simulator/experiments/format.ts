@@ -1,6 +1,6 @@
 // Figures and rows as people read them.
 
-import type { Goal, Row, Unit } from "../experiments/experiment.js";
+import type { Goal, Row, Unit } from "./experiment.js";
 
 /** A figure with its unit. */
 export function formatFigure(value: number, unit: Unit): string {

@@ -1,15 +1,15 @@
 // A cluster at rest: what a peer sends in a period, and what it costs two peers to find out that ten
 // records changed.
 
-import { DEFAULT_LIMITS } from "../../src/core/base/limits.js";
-import { startGeneration } from "../../src/core/base/own-record.js";
-import { DEFAULT_TIMING } from "../../src/core/base/shared-timing.js";
-import type { SentRecord } from "../../src/core/membership/member-record.js";
-import { firstRecord, wholeRecord } from "../../src/core/membership/own-member.js";
-import { NativeBase } from "../../src/core/membership/shared-members.js";
-import { EPOCH_MS } from "../../src/simulator/sim-peer.js";
-import { Simulator } from "../../src/simulator/simulator.js";
-import { NativeCodec } from "../../src/wire/native-dialect.js";
+import { DEFAULT_LIMITS } from "../../core/base/limits.js";
+import { startGeneration } from "../../core/base/own-record.js";
+import { DEFAULT_TIMING } from "../../core/base/shared-timing.js";
+import type { SentRecord } from "../../core/membership/member-record.js";
+import { firstRecord, wholeRecord } from "../../core/membership/own-member.js";
+import { NativeBase } from "../../core/membership/shared-members.js";
+import { NativeCodec } from "../../wire/native-dialect.js";
+import { EPOCH_MS } from "../sim-peer.js";
+import { Simulator } from "../simulator.js";
 import type { Budget } from "./budget.js";
 import { Cluster } from "./cluster.js";
 import type {

@@ -1,7 +1,7 @@
 // Who owns which key while the list changes: for how long, and in how many keys, members name different owners.
 
-import { keyHashOf, OwnerSet } from "../../src/core/ownership/owner-set.js";
-import type { SimPeer } from "../../src/simulator/sim-peer.js";
+import { keyHashOf, OwnerSet } from "../../core/ownership/owner-set.js";
+import type { SimPeer } from "../sim-peer.js";
 import type { Budget } from "./budget.js";
 import { Cluster } from "./cluster.js";
 import type { Experiment, ExperimentContext, ExperimentResult, Row } from "./experiment.js";

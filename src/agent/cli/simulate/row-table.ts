@@ -1,8 +1,7 @@
 // The rows of an experiment as a table on the terminal.
 
 import Table from "cli-table3";
-import type { Row } from "../experiments/experiment.js";
-import { formatRow } from "./format.js";
+import { formatRow, type Row } from "gossip/internal/experiments.js";
 
 const HEAD = ["measured", "anchor", "ours", "ratio", "goal", "met", "note"];
 /** Null: as wide as its widest cell. */

@@ -1,11 +1,11 @@
 // A simulated cluster under an experiment: it is run within a budget, and its numbers are taken.
 
-import { randomIndex } from "../../src/core/base/random.js";
-import type { RecordChange } from "../../src/core/legacy/legacy-table.js";
-import { forkRandom } from "../../src/simulator/random.js";
-import type { SimPeer } from "../../src/simulator/sim-peer.js";
-import { Simulator } from "../../src/simulator/simulator.js";
-import type { SimulatorOptions } from "../../src/simulator/simulator-options.js";
+import { randomIndex } from "../../core/base/random.js";
+import type { RecordChange } from "../../core/legacy/legacy-table.js";
+import { forkRandom } from "../random.js";
+import type { SimPeer } from "../sim-peer.js";
+import { Simulator } from "../simulator.js";
+import type { SimulatorOptions } from "../simulator-options.js";
 import type { Budget } from "./budget.js";
 import type { RunNumbers } from "./experiment.js";
 

@@ -1,9 +1,9 @@
 // The address of a peer that has ended is given to a peer of another cluster, as containers' are. Nobody
 // named it as a seed, so the two clusters stay two, and each peer that meets the other cluster tells of it once.
 
-import { randomIndex } from "../../src/core/base/random.js";
-import { forkRandom } from "../../src/simulator/random.js";
-import type { SimPeer } from "../../src/simulator/sim-peer.js";
+import { randomIndex } from "../../core/base/random.js";
+import { forkRandom } from "../random.js";
+import type { SimPeer } from "../sim-peer.js";
 import type { Budget } from "./budget.js";
 import { Cluster } from "./cluster.js";
 import type { Experiment, ExperimentContext, ExperimentResult, Row, Scale } from "./experiment.js";

@@ -1,11 +1,11 @@
 // One member lies in every way that the wire allows, one way after the other: for how much of the time
 // honest members are missing from each other's lists, and whether they still hear and see each other.
 
-import { DECEIT_NAMES, type DeceitName, deceive } from "../../src/simulator/deceits.js";
-import { HonestWatch } from "../../src/simulator/honest-watch.js";
-import { HostileMember } from "../../src/simulator/hostile-member.js";
-import { forkRandom } from "../../src/simulator/random.js";
-import type { SimPeer } from "../../src/simulator/sim-peer.js";
+import { DECEIT_NAMES, type DeceitName, deceive } from "../deceits.js";
+import { HonestWatch } from "../honest-watch.js";
+import { HostileMember } from "../hostile-member.js";
+import { forkRandom } from "../random.js";
+import type { SimPeer } from "../sim-peer.js";
 import type { Budget } from "./budget.js";
 import { Cluster, type Waited } from "./cluster.js";
 import type {

@@ -1,7 +1,7 @@
 // What came of an experiment with all that is needed to read it: as an object for JSON.
 
-import type { Experiment, ExperimentResult, Scale } from "../experiments/experiment.js";
-import { budgetMs } from "../experiments/registry.js";
+import type { Experiment, ExperimentResult, Scale } from "./experiment.js";
+import { budgetMs } from "./registry.js";
 
 /** An experiment that was run. */
 export interface Report extends ExperimentResult {
@@ -35,5 +35,5 @@ function commandOf(
 ): string {
   const flag = scale === "part" ? "" : ` --${scale}`;
   const budget = givenMs === budgetMs(experiment, scale) ? "" : ` --budget ${givenMs}ms`;
-  return `npm run experiment -- ${experiment.name} --seed ${seed}${flag}${budget}`;
+  return `gossip simulate --experiment ${experiment.name} --seed ${seed}${flag}${budget}`;
 }

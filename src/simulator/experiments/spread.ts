@@ -1,6 +1,6 @@
 // An update on its way: who has it, and when each got it.
 
-import type { SimPeer } from "../../src/simulator/sim-peer.js";
+import type { SimPeer } from "../sim-peer.js";
 import type { Cluster } from "./cluster.js";
 
 /** One update of one peer's info. */

@@ -1,8 +1,8 @@
 // Cold starts: peers that are started in any order, each with a few of the others as seeds, while the network
 // may be split. Whoever finds whom first, they have to become one cluster.
 
-import { type Random, randomIndex } from "../../src/core/base/random.js";
-import { forkRandom } from "../../src/simulator/random.js";
+import { type Random, randomIndex } from "../../core/base/random.js";
+import { forkRandom } from "../random.js";
 import type { Budget } from "./budget.js";
 import { Cluster } from "./cluster.js";
 import type { Experiment, ExperimentContext, ExperimentResult, Row, Scale } from "./experiment.js";
