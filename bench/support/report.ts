@@ -1,0 +1,29 @@
+// How benchmarks print their results: as Markdown tables, which can be pasted into a document.
+
+import { cpus, release, totalmem, type } from "node:os";
+
+export type Figures = Readonly<Record<string, number | undefined>>;
+
+export function describeMachine(): string {
+  const cores = cpus();
+  const model = cores[0]?.model.trim() ?? "unknown CPU";
+  const memory = `${(totalmem() / 2 ** 30).toFixed(0)} GiB`;
+  return `${cores.length} x ${model}, ${memory}, ${type()} ${release()}, Node ${process.version}`;
+}
+
+export function printTable(head: readonly string[], rows: readonly (readonly string[])[]): void {
+  const lines = [head, head.map(() => "---"), ...rows].map((cells) => `| ${cells.join(" | ")} |`);
+  console.log(`${lines.join("\n")}\n`);
+}
+
+/** Prints one column for each set of figures, and one row for each figure's name. */
+export function printColumns(sets: Readonly<Record<string, Figures>>): void {
+  const all = Object.values(sets);
+  const names = new Set(all.flatMap((figures) => Object.keys(figures)));
+  const text = (value: number | undefined) =>
+    value?.toLocaleString("en", { maximumSignificantDigits: 3 }) ?? "–";
+  printTable(
+    ["", ...Object.keys(sets)],
+    Array.from(names, (name) => [name, ...all.map((figures) => text(figures[name]))]),
+  );
+}

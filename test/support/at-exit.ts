@@ -1,0 +1,31 @@
+// Cleanup that runs however this process ends, including on Ctrl-C.
+
+const SIGNALS = ["SIGINT", "SIGTERM", "SIGHUP"] as const;
+const pending = new Set<() => void>();
+
+/** Registers `cleanup`, and returns a function that runs it early. It runs once at most. */
+export function atExit(cleanup: () => void): () => void {
+  const run = (): void => {
+    if (!pending.delete(run)) return;
+    if (pending.size === 0) listen("off");
+    cleanup();
+  };
+  if (pending.size === 0) listen("on");
+  pending.add(run);
+  return run;
+}
+
+function listen(method: "on" | "off"): void {
+  process[method]("exit", runAll);
+  for (const signal of SIGNALS) process[method](signal, onSignal);
+}
+
+/** In reverse order, so that a namespace is deleted after the processes in it. */
+function runAll(): void {
+  for (const run of [...pending].reverse()) run();
+}
+
+function onSignal(signal: NodeJS.Signals): void {
+  runAll();
+  if (process.listenerCount(signal) === 0) process.kill(process.pid, signal);
+}

@@ -1,0 +1,34 @@
+import { writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { expect, test } from "vitest";
+import { fork, start, startNode } from "./child.js";
+import { testFolder } from "./folder.js";
+
+test("calls wait for a child that is still starting, and carry values and errors", async () => {
+  const file = join(testFolder(), "child.mts");
+  writeFileSync(
+    file,
+    `import { serve } from ${JSON.stringify(new URL("child.ts", import.meta.url))};
+    await new Promise((resolve) => setTimeout(resolve, 50));
+    serve({
+      add: async (a, b) => a + b,
+      fail() { throw Object.assign(new Error("refused"), { code: "NO" }); },
+      exit: () => process.exit(3),
+    });`,
+  );
+  await using child = fork(file, [], { execArgv: ["--import", "tsx"] });
+  expect(await Promise.all([child.call("add", 1, 2), child.call("add", 3, 4)])).toEqual([3, 7]);
+  await expect(child.call("fail")).rejects.toMatchObject({ message: "refused", code: "NO" });
+  await expect(child.call("exit")).rejects.toThrow("ended with 3");
+});
+
+test("a wait for a line that never comes fails with the child's stderr", async () => {
+  const child = startNode(["--eval", 'console.log("a\\nb"); console.error("broken")']);
+  expect(await child.lines.next((line) => line === "b")).toBe("b");
+  expect(await child.lines.next()).toBe("a");
+  await expect(child.lines.next()).rejects.toThrow("ended with 0\nbroken");
+});
+
+test("a program that does not exist ends with the reason", async () => {
+  expect((await start("no-such-program").ended).stderr).toContain("ENOENT");
+});

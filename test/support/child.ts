@@ -1,0 +1,241 @@
+// Child processes for tests and benchmarks. A child never outlives its parent, and a wait for its
+// output fails when it ends. This file does not import Vitest, because benchmarks use it too.
+
+import { type ChildProcess, type SpawnOptions, spawn } from "node:child_process";
+import { fileURLToPath } from "node:url";
+import { atExit } from "./at-exit.js";
+
+type Stdio = "pipe" | "ignore" | "inherit" | number;
+
+export interface ChildOptions extends Pick<SpawnOptions, "cwd" | "detached"> {
+  /** Added to this process's environment. `undefined` removes a variable. */
+  readonly env?: NodeJS.ProcessEnv;
+  /** The network namespace to run in. */
+  readonly namespace?: string | undefined;
+  /** Pipes by default. The child's `stdout` and `stderr` collect piped output. */
+  readonly stdio?: readonly [Stdio, Stdio, Stdio, "ipc"?];
+}
+
+export interface Ended {
+  readonly code: number | null;
+  readonly signal: NodeJS.Signals | null;
+  readonly stdout: string;
+  readonly stderr: string;
+}
+
+/** Starts a program. */
+export function start(program: string, args: readonly string[] = [], options: ChildOptions = {}) {
+  return new Child([program, ...args], options);
+}
+
+/** Starts Node.js with these arguments. */
+export function startNode(args: readonly string[], options: ChildOptions = {}) {
+  return start(process.execPath, args, options);
+}
+
+/** Starts a JavaScript or TypeScript file with a message channel. It shares this process's stderr. */
+export function fork<Message = unknown>(
+  file: URL | string,
+  args: readonly string[] = [],
+  { execArgv = [], ...options }: ChildOptions & { readonly execArgv?: readonly string[] } = {},
+) {
+  const path = file instanceof URL ? fileURLToPath(file) : file;
+  const loader = path.endsWith(".ts") ? ["--import", "tsx"] : [];
+  return new Child<Message>([process.execPath, ...execArgv, ...loader, path, ...args], {
+    stdio: ["pipe", "pipe", "inherit", "ipc"],
+    ...options,
+  });
+}
+
+/** A running process. `await using` kills it at the end of the scope. */
+export class Child<Message = unknown> implements AsyncDisposable {
+  readonly process: ChildProcess;
+  /** Resolves when the process has ended and its output has been read. */
+  readonly ended: Promise<Ended>;
+  /** The lines of stdout. */
+  readonly lines = new Inbox<string>();
+  /** What a forked child passes to `process.send`. */
+  readonly messages = new Inbox<Message>();
+  stdout = "";
+  stderr = "";
+  readonly #replies = new Inbox<Reply>();
+  #calls = 0;
+
+  constructor(command: readonly string[], { namespace, env, stdio, ...options }: ChildOptions) {
+    const prefix = namespace === undefined ? [] : ["ip", "netns", "exec", namespace];
+    const [program = "", ...args] = [...prefix, ...command];
+    const child = spawn(program, args, {
+      ...options,
+      env: { ...process.env, ...env },
+      stdio: stdio === undefined ? "pipe" : [...stdio],
+      serialization: "advanced",
+    });
+    this.process = child;
+    child.once(
+      "close",
+      atExit(() => this.kill()),
+    );
+    // A write to a dead child fails with EPIPE. `ended` reports the death.
+    child.stdin?.on("error", () => {});
+    child.on("error", (error) => {
+      this.stderr += `${error.message}\n`;
+    });
+    child.on("message", (message) => {
+      if (isReply(message)) this.#replies.put(message);
+      else this.messages.put(message as Message);
+    });
+    this.#collectOutput();
+    this.ended = new Promise((resolve) => {
+      child.once("close", (code, signal) => {
+        const error = new Error(
+          `${command.join(" ")} ended with ${signal ?? code}\n${this.stderr}`,
+        );
+        for (const inbox of [this.lines, this.messages, this.#replies]) inbox.close(error);
+        resolve({ code, signal, stdout: this.stdout, stderr: this.stderr });
+      });
+    });
+  }
+
+  get pid(): number {
+    const { pid } = this.process;
+    if (pid === undefined) throw new Error(`${this.process.spawnfile} did not start`);
+    return pid;
+  }
+
+  get hasEnded(): boolean {
+    return this.process.exitCode !== null || this.process.signalCode !== null;
+  }
+
+  /** Writes to the child's stdin. */
+  write(text: string): void {
+    this.process.stdin?.write(text);
+  }
+
+  /** Sends a message to a forked child. */
+  send(message: NonNullable<unknown>): void {
+    this.process.send(message, () => {});
+  }
+
+  /** Sends a message, and waits for the next message that matches. */
+  ask(message: NonNullable<unknown>, matches?: (reply: Message) => boolean): Promise<Message> {
+    this.send(message);
+    return this.messages.next(matches);
+  }
+
+  /** Calls one of the functions that the child passed to `serve`. Calls may overlap. */
+  async call<Result = unknown>(name: string, ...args: unknown[]): Promise<Result> {
+    this.#calls += 1;
+    const callId = this.#calls;
+    this.send({ callId, name, args });
+    const { value, error } = await this.#replies.next((reply) => reply.replyTo === callId);
+    if (error !== undefined) throw Object.assign(new Error(), error);
+    return value as Result;
+  }
+
+  kill(signal: NodeJS.Signals = "SIGKILL"): void {
+    this.process.kill(signal);
+  }
+
+  /** Kills the process, and waits until it has ended. */
+  async stop(): Promise<void> {
+    this.kill();
+    // A grandchild may hold the pipes open.
+    this.process.stdout?.destroy();
+    this.process.stderr?.destroy();
+    await this.ended;
+  }
+
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.stop();
+  }
+
+  #collectOutput(): void {
+    let partialLine = "";
+    this.process.stdout?.setEncoding("utf8").on("data", (text: string) => {
+      this.stdout += text;
+      const lines = (partialLine + text).split("\n");
+      partialLine = lines.pop() ?? "";
+      for (const line of lines) this.lines.put(line);
+    });
+    this.process.stderr?.setEncoding("utf8").on("data", (text: string) => {
+      this.stderr += text;
+    });
+  }
+}
+
+/**
+ * In a forked child: answers the parent's `call`s, and exits when the parent ends. Calls that arrive
+ * earlier wait, so the child can start its peers first.
+ */
+export function serve(functions: Readonly<Record<string, (...args: never[]) => unknown>>): void {
+  process.on("disconnect", () => process.exit());
+  process.on("message", ({ callId, name, args }: Call) => {
+    if (callId === undefined) return;
+    const run = async () => {
+      const called = functions[name];
+      if (called === undefined) throw new Error(`the child serves no function ${name}`);
+      process.send?.({ replyTo: callId, value: await called(...args) });
+    };
+    run().catch(({ message, stack, code }) => {
+      process.send?.({ replyTo: callId, error: { message, stack, code } });
+    });
+  });
+}
+
+interface Call {
+  readonly callId?: number;
+  readonly name: string;
+  readonly args: never[];
+}
+
+interface Reply {
+  readonly replyTo: number;
+  readonly value?: unknown;
+  readonly error?: object;
+}
+
+function isReply(message: unknown): message is Reply {
+  return typeof message === "object" && message !== null && "replyTo" in message;
+}
+
+/** Lines or messages from a child. An item that no listener or waiter takes is kept for `next`. */
+class Inbox<Item> {
+  readonly #kept: Item[] = [];
+  readonly #listeners = new Set<(item: Item) => void>();
+  readonly #waiters = new Set<{
+    matches(item: Item): boolean;
+    resolve(item: Item): void;
+    reject(error: Error): void;
+  }>();
+  #closed: Error | undefined;
+
+  /** Takes the first item that matches. Rejects if the child ends without one. */
+  next(matches: (item: Item) => boolean = () => true): Promise<Item> {
+    const index = this.#kept.findIndex(matches);
+    if (index >= 0) return Promise.resolve(this.#kept.splice(index, 1)[0] as Item);
+    if (this.#closed !== undefined) return Promise.reject(this.#closed);
+    return new Promise((resolve, reject) => this.#waiters.add({ matches, resolve, reject }));
+  }
+
+  /** Calls the listener with every later item. Returns a function that removes it. */
+  each(listener: (item: Item) => void): () => void {
+    this.#listeners.add(listener);
+    return () => this.#listeners.delete(listener);
+  }
+
+  put(item: Item): void {
+    for (const listener of this.#listeners) listener(item);
+    for (const waiter of this.#waiters) {
+      if (!waiter.matches(item)) continue;
+      this.#waiters.delete(waiter);
+      return waiter.resolve(item);
+    }
+    if (this.#listeners.size === 0) this.#kept.push(item);
+  }
+
+  close(error: Error): void {
+    this.#closed = error;
+    for (const waiter of this.#waiters) waiter.reject(error);
+    this.#waiters.clear();
+  }
+}
