@@ -2,6 +2,7 @@
 
 import { once } from "node:events";
 import { connect as connectHttp2, type IncomingHttpHeaders } from "node:http2";
+import { MethodOptions_IdempotencyLevel } from "@bufbuild/protobuf/wkt";
 import { createClient, type Interceptor } from "@connectrpc/connect";
 import {
   createConnectTransport,
@@ -101,6 +102,19 @@ describe("a token", () => {
     expect((await fetch(`${admin.url}/v1/members`)).status).toBe(200);
     expect(await actionFaults(admin, { token: TOKEN })).toEqual(DONE);
     expect(peer.info.name).toBe("renamed");
+  });
+
+  test("is needed by exactly the methods that the proto does not mark NO_SIDE_EFFECTS", async () => {
+    const { admin } = await startAgent({}, { token: TOKEN });
+    for (const { name, idempotency } of AdminService.methods) {
+      // No protocol has this content type, so a call that passes the guard gets 415 and does nothing.
+      const response = await fetch(`${admin.url}/${AdminService.typeName}/${name}`, {
+        method: "POST",
+        headers: { "content-type": "application/unknown" },
+      });
+      const isRead = idempotency === MethodOptions_IdempotencyLevel.NO_SIDE_EFFECTS;
+      expect(response.status, name).toBe(isRead ? 415 : 401);
+    }
   });
 
   test.each(["short", "with a space in it, alas", "", `${"x".repeat(1_025)}`])(

@@ -1,5 +1,7 @@
 // The service by its three protocols (gRPC, gRPC-Web, Connect), which one handler serves.
 
+import type { DescMethod } from "@bufbuild/protobuf";
+import { MethodOptions_IdempotencyLevel } from "@bufbuild/protobuf/wkt";
 import { Code, ConnectError, createConnectRouter, type Interceptor } from "@connectrpc/connect";
 import type { UniversalHandler } from "@connectrpc/connect/protocol";
 import {
@@ -110,8 +112,8 @@ export class RpcHandler {
   }
 
   /** Why its caller may not act; told before anything of the request is read. */
-  #refusal({ service, method }: UniversalHandler, request: AdminRequest): ConnectError | undefined {
-    if (service.typeName !== AdminService.typeName || !ACTIONS.has(method.name)) return undefined;
+  #refusal({ method }: UniversalHandler, request: AdminRequest): ConnectError | undefined {
+    if (!isAction(method)) return undefined;
     const { authorization = null } = request.headers;
     try {
       this.#guard.check(method.name, authorization, this.#callers.isCertified(request));
@@ -124,7 +126,7 @@ export class RpcHandler {
   #bodiesOf({ method }: UniversalHandler): RequestBodies {
     const { subscribe, pollMessages } = AdminService.method;
     if (method === subscribe || method === pollMessages) return this.#subscribing;
-    return ACTIONS.has(method.name) ? this.#acting : this.#reading;
+    return isAction(method) ? this.#acting : this.#reading;
   }
 
   async #answer(
@@ -161,27 +163,13 @@ function contentTypeAdvice({ method }: UniversalHandler): string {
     : `${method.name} answers with a stream: call it by gRPC or Connect, or by the command gossip`;
 }
 
-/** What changes something; all else is read. */
-const ACTIONS: ReadonlySet<string> = new Set(
-  (
-    [
-      "setInfo",
-      "join",
-      "leave",
-      "forget",
-      "cordon",
-      "uncordon",
-      "setReady",
-      "request",
-      "ask",
-      "askAll",
-      "handle",
-      "pollRequests",
-      "answer",
-      "publish",
-    ] as const
-  ).map((name) => AdminService.method[name].name),
-);
+/**
+ * Whether a method needs the token. Every admin method does unless the proto marks it
+ * `NO_SIDE_EFFECTS`, so a new method is guarded by default. Health and reflection only read.
+ */
+function isAction({ parent, idempotency }: DescMethod): boolean {
+  return parent === AdminService && idempotency !== MethodOptions_IdempotencyLevel.NO_SIDE_EFFECTS;
+}
 
 /** Failures become those of the protocols; what nobody foresaw is logged. */
 function telling(logger: Logger): Interceptor {
