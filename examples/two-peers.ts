@@ -1,30 +1,38 @@
-// The original's example: two peers with names, one of which is given the other's address; then the
-// first stops, and the other is alone.
+// The example of the original Go program: two named peers find each other through a seed. Then one
+// stops, and the other deletes it. Each peer prints its log.
 
 import { setTimeout as sleep } from "node:timers/promises";
-import { Peer } from "gossip";
+import { inspect } from "node:util";
+import { type Logger, Peer } from "gossip";
 
 const pingPeriodMs = 100;
 
-const peer0 = await Peer.start({ address: "127.0.0.1:0", pingPeriodMs });
-const peer1 = await Peer.start({ address: "127.0.0.1:0", pingPeriodMs });
+const peer0 = await Peer.start({ address: "127.0.0.1:0", pingPeriodMs, logger: logAs("peer0") });
+const peer1 = await Peer.start({ address: "127.0.0.1:0", pingPeriodMs, logger: logAs("peer1") });
 
 peer0.updateInfo({ name: "peer0" });
 peer1.updateInfo({ name: "peer1" });
 
 await peer0.addSeed(peer1.address);
-await sleep(pingPeriodMs * 5); // a few exchanges
+for (const peer of [peer0, peer1]) await peer.waitFor((members) => members.size === 2);
+await sleep(pingPeriodMs * 5); // time for a few exchanges
 
-console.log("peer0 lists", namesOf(peer0));
-console.log("peer1 lists", namesOf(peer1));
+printMembers(peer0);
+printMembers(peer1);
 
 await peer0.stop();
-await sleep(pingPeriodMs * 5); // peer1 finds out
+await peer1.waitFor((members) => members.size === 1);
 
-console.log("peer1 lists", namesOf(peer1));
+printMembers(peer1);
 
 await peer1.stop();
 
-function namesOf(peer: Peer): string[] {
-  return Array.from(peer.members().values(), (member) => member.info.name);
+function logAs(name: string): Logger {
+  const log = (_fields: object, message: string) => console.log(`[${name}] ${message}`);
+  return { debug: log, info: log, warn: log, error: log };
+}
+
+function printMembers(peer: Peer): void {
+  const infos = Array.from(peer.members(), ([address, { info }]) => [address, info]);
+  console.log(`members of ${peer.info.name}: ${inspect(Object.fromEntries(infos))}`);
 }

@@ -32,3 +32,23 @@ test.each([
 ])("examples/routing/%s.ts prints %s", async (name, line) => {
   expect(await linesOf(() => import(`../../examples/routing/${name}.ts`))).toEqual([line]);
 });
+
+test("examples/two-peers.ts prints each peer's log and the members by address", async () => {
+  const lines = await linesOf(() => import("../../examples/two-peers.js"));
+  for (const pattern of [
+    /^\[peer0\] started$/,
+    /^\[peer1\] update info$/,
+    /^\[peer0\] added a new seed 127/,
+    /^\[peer0\] chose 127.* to send info$/,
+    /^\[peer0\] sent self data$/,
+    /^\[peer1\] received other data$/,
+    /^\[peer1\] deleted 127.* because .+/,
+    /^\[peer0\] stopped$/,
+  ]) {
+    expect(lines).toContainEqual(expect.stringMatching(pattern));
+  }
+  const members = lines.filter((line) => line.startsWith("members of"));
+  expect(members.map((text) => text.match(/'127[\d.:]+': \{ name: 'peer\d' \}/g)?.length)).toEqual([
+    2, 2, 1,
+  ]);
+});

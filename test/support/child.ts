@@ -128,7 +128,7 @@ export class Child<Message = unknown> implements AsyncDisposable {
     const callId = this.#calls;
     this.send({ callId, name, args });
     const { value, error } = await this.#replies.next((reply) => reply.replyTo === callId);
-    if (error !== undefined) throw Object.assign(new Error(), error);
+    if (error !== undefined) throw Object.assign(new Error(`${name} failed`), error);
     return value as Result;
   }
 
