@@ -1,4 +1,4 @@
-// `npm run lock:check`: fails when package-lock.json leaves out an optional package of some
+// Fails when package-lock.json leaves out an optional package of some
 // platform, has no hash for one, or names the registry that it was made with. Needs no network.
 import { findMissing, readLock } from "./lock-file.js";
 

@@ -1,5 +1,5 @@
-// `npm run screenshots`: makes the pictures of docs/images anew, of a made-up cluster in which
-// something happens. With `-- --all` it makes sheets to look through instead, in .cache/screenshots: each view at
+// `npx tsx scripts/screenshots.ts`, after a build: makes the pictures of docs/images anew, of a made-up cluster in which
+// something happens. With `--all` it makes sheets to look through instead, in .cache/screenshots: each view at
 // 1, 5, 60 and 1,000 members, light and dark, wide and narrow. Each of those has to pass axe.
 
 import { setTimeout as sleep } from "node:timers/promises";
