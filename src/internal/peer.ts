@@ -42,6 +42,13 @@ export { type PeerOptions, resolveOptions } from "../peer/options/options.js";
 export { checkedOptions } from "../peer/options/read-once.js";
 export { mostLike } from "../peer/options/typo-suggestions.js";
 export { Peer } from "../peer/peer.js";
+export {
+  readSecretFile,
+  shownPath,
+  shownUrl,
+  shownValue,
+  withoutPrivateKey,
+} from "../peer/security/secrets.js";
 export { isTlsOptions, type TlsOptions } from "../peer/security/tls-files.js";
 export { PeerTls } from "../peer/security/tls-reload.js";
 export type { SeedAttempt } from "../peer/seeds.js";

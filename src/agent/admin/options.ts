@@ -9,6 +9,7 @@ import {
   isTlsOptions,
   parseListenAddress,
   SILENT_LOGGER,
+  shownValue,
 } from "gossip/internal/peer.js";
 import * as v from "valibot";
 import { type AdminLimits, DEFAULT_ADMIN_LIMITS } from "./limits.js";
@@ -97,7 +98,6 @@ const SCHEMA = v.strictObject({
   token: v.optional(
     v.pipe(
       v.string("must be a string"),
-      // The value itself is in no message.
       v.check((token) => TOKEN.test(token), "must have 16 to 1,024 characters without spaces"),
     ),
   ),
@@ -145,11 +145,6 @@ function optionError(issue: v.BaseIssue<unknown>, advice: string): GossipError {
   const fault =
     issue.type === "strict_object"
       ? `is no option of the admin service: ${advice}`
-      : faultText(name, issue);
+      : `${issue.message} (it is ${shownValue(name, issue.received)})`;
   return new GossipError("INVALID_OPTION", `admin: ${name} ${fault}`);
-}
-
-/** A token is not repeated, not even a wrong one. */
-function faultText(name: string, { message, received }: v.BaseIssue<unknown>): string {
-  return name === "token" ? message : `${message} (it is ${received})`;
 }

@@ -131,18 +131,29 @@ async function tlsOf({
     throw usage("--tls-cert is for an agent that is asked by TLS: give --tls-ca as well");
   }
   if (tlsCa === undefined) return undefined;
-  const advice = "name a file as PEM";
   return {
-    ca: await readText(tlsCa, advice),
+    ca: await readPem(tlsCa, "--tls-ca"),
     // Both, whatever NODE_OPTIONS say.
     minVersion: "TLSv1.3",
     maxVersion: "TLSv1.3",
-    ...(tlsCert !== undefined && { cert: await readText(tlsCert, advice) }),
-    ...(tlsKey !== undefined && { key: await readText(tlsKey, advice) }),
+    ...(tlsCert !== undefined && { cert: await readPem(tlsCert, "--tls-cert") }),
+    ...(tlsKey !== undefined && { key: await readPem(tlsKey, "--tls-key") }),
   };
 }
 
+/** An agent takes PEM text in the same variables. */
+async function readPem(source: string, flag: string): Promise<string> {
+  if (source.includes("-----BEGIN ")) return source;
+  return await readText(source, `name a file as PEM with ${flag}`);
+}
+
 function bearing(token: string): Interceptor {
+  // The error of `Headers` would repeat the value.
+  if (!/^[\x20-\x7e]*$/.test(token)) {
+    throw usage(
+      "--admin-token-file names no token, which is one line of ASCII: name the right file",
+    );
+  }
   return (next) => (request) => {
     request.header.set("Authorization", `Bearer ${token}`);
     return next(request);

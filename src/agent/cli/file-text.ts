@@ -1,9 +1,9 @@
 // The files that a command is told to read, as text: never a pipe or a device, and never without a bound.
 
-import { readRegularFile, thrownText } from "gossip/internal/peer.js";
+import { readRegularFile, readSecretFile, thrownText } from "gossip/internal/peer.js";
 import { CommandFailed } from "./command-failed.js";
 
-/** A file of settings, a certificate, a key or a token is far smaller. */
+/** A file of settings is far smaller. */
 const MAX_TEXT_BYTES = 1_048_576;
 
 /** What is wrong with a file, in words that go on from its name; or its text. */
@@ -23,10 +23,9 @@ export async function fileText(path: string): Promise<FileText> {
   }
 }
 
-/** The text of a file; fails with its fault and that advice. */
+/** The text of a file with a key, a certificate or a token; fails with its fault and that advice. */
 export async function readText(path: string, advice: string): Promise<string> {
-  const reading = await fileText(path);
-  if (reading.type === "text") return reading.text;
-  const { fault, cause } = reading;
-  throw new CommandFailed(`${path} ${fault}: ${advice}`, { cause });
+  const reading = await readSecretFile(path);
+  if (reading.type === "read") return reading.bytes.toString("utf8");
+  throw new CommandFailed(`${reading.fault}: ${advice}`, { cause: reading.cause });
 }

@@ -1,6 +1,7 @@
 // `gossip` itself, and how all of its commands fail.
 
 import { Command } from "commander";
+import { withoutPrivateKey } from "gossip/internal/peer.js";
 import { packageVersion } from "../admin/package-version.js";
 
 /** The root, with these commands. */
@@ -24,7 +25,9 @@ function inheriting(command: Command, root: Command): Command {
 
 /** Commander's words in the form of every other failure: one line that says what to do. */
 function oneLine(text: string): string {
-  const words = text
+  const words = withoutPrivateKey(text)
+    // The value of a mistyped flag may be a secret.
+    .replace(/(?<=unknown option '[^=']*)=[\s\S]*'/, "'")
     .replace(/^error: /, "")
     .trim()
     .replaceAll(/\s*\n\s*/g, " ");

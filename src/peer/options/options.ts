@@ -12,6 +12,7 @@ import { type KindLogger, type Logger, SILENT_LOGGER } from "../monitoring/logge
 import type { HealthCheckOptions } from "../routing/application-check.js";
 import type { ReadyMode } from "../routing/readiness.js";
 import type { LinkCandidate } from "../security/link-admission.js";
+import { shownValue } from "../security/secrets.js";
 import type { TlsOptions } from "../security/tls-files.js";
 import type { Lookup } from "./custom-lookup.js";
 import { checkInfo } from "./info-validation.js";
@@ -333,7 +334,8 @@ function optionError(issue: v.BaseIssue<unknown>, advice: string): GossipError {
 }
 
 function optionFault(issue: v.BaseIssue<unknown>, advice: string): string {
-  if (issue.type !== "strict_object") return `${issue.message} (it is ${issue.received})`;
+  const given = shownValue(v.getDotPath(issue) ?? "options", issue.received);
+  if (issue.type !== "strict_object") return `${issue.message} (it is ${given})`;
   if (issue.expected === "never") {
     const [part] = v.getDotPath(issue)?.match(/^(name|metadata)$/) ?? [];
     const isPart = part !== undefined;
@@ -341,7 +343,7 @@ function optionFault(issue: v.BaseIssue<unknown>, advice: string): string {
   }
   // Of the kinds of the object itself: a key that it lacks, or that it is no object at all.
   if (issue.expected !== "Object") return "is required: it has no default";
-  return `must be an object (it is ${issue.received})`;
+  return `must be an object (it is ${given})`;
 }
 
 /** Without the keys whose value is undefined, so that a spread keeps the defaults. */

@@ -8,8 +8,8 @@ import { thrownText } from "../../core/base/thrown.js";
 import { isSignedBy } from "../../transport/tls-identity.js";
 import { certificatesOf, type TlsMaterial } from "../../transport/transport-tls.js";
 import { readGiven } from "../options/read-given.js";
-import { type FileReading, readRegularFile } from "../storage/regular-file.js";
 import { endedText } from "./certificate-expiry.js";
+import { readSecretFile } from "./secrets.js";
 
 /** PEM: the path of a file, its text (which holds `-----BEGIN`), or its bytes. */
 export type TlsSource = string | Uint8Array;
@@ -24,8 +24,6 @@ export interface TlsOptions {
   readonly key: TlsSource;
 }
 
-/** A file of certificates is some kilobytes; one that is larger is another file. */
-const MAX_PEM_BYTES = 1_048_576;
 /** What stands before the fault in a message, unless told otherwise. */
 const OPTION = "tls";
 const BEGIN = "-----BEGIN ";
@@ -86,15 +84,11 @@ async function readPem(source: TlsSource, option: string): Promise<string> {
 async function readText(source: TlsSource, option: string): Promise<string> {
   if (typeof source !== "string") return Buffer.from(source).toString("latin1");
   if (source.includes(BEGIN)) return source;
-  let reading: FileReading;
-  try {
-    reading = await readRegularFile(source, { maxBytes: MAX_PEM_BYTES, followsLinks: true });
-  } catch (cause) {
-    const problem = thrownText(cause);
-    throw invalid(`${named(source, option)} cannot be read (${problem}): check the path`, cause);
-  }
+  const reading = await readSecretFile(source);
   if (reading.type === "read") return reading.bytes.toString("latin1");
-  throw invalid(`${named(source, option)} ${reading.fault}: name the right file`);
+  if (reading.type === "unfit") throw invalid(`${option} ${reading.fault}: name the right file`);
+  const advice = "check the path, or give the PEM text itself, not its base64";
+  throw invalid(`${option} ${reading.fault}: ${advice}`, reading.cause);
 }
 
 function checkTogether(material: TlsMaterial, option: string): void {

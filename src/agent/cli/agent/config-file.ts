@@ -1,7 +1,7 @@
 // The config file of an agent: YAML, of which JSON is a part. Every fault is told with its line and
 // key.
 
-import { GossipError, thrownText } from "gossip/internal/peer.js";
+import { GossipError, shownValue, thrownText } from "gossip/internal/peer.js";
 import * as v from "valibot";
 import {
   type Document,
@@ -122,7 +122,7 @@ function faultText(issue: v.BaseIssue<unknown>, path: Path): string {
     const known = SETTING_KEYS.join(", ");
     return `${key} is no setting of an agent: there are ${known}`;
   }
-  return `${path.join(".")} ${issue.message} (it is ${issue.received})`;
+  return `${path.join(".")} ${issue.message} (it is ${shownValue(String(path[0]), issue.received)})`;
 }
 
 /** Where the key of that path begins; where it has none, its value. */

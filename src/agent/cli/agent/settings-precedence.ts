@@ -2,7 +2,7 @@
 // defaults, and which of them each came from.
 
 import { type Command, InvalidArgumentError, Option } from "commander";
-import { GossipError, mostLike, resolveOptions } from "gossip/internal/peer.js";
+import { GossipError, mostLike, resolveOptions, shownValue } from "gossip/internal/peer.js";
 import { collect } from "../arguments.js";
 import { usage } from "../usage.js";
 import {
@@ -124,8 +124,8 @@ function parse(key: SettingKey, texts: readonly string[], origin: string): unkno
   } catch (error) {
     if (!(error instanceof InvalidArgumentError)) throw error;
     const fault = error.message.replace(/^It /, "").replace(/\.$/, "");
-    const problem = usage(`${origin} ${fault} (it is ${JSON.stringify(texts.join(" "))})`, error);
-    throw problem;
+    const given = shownValue(key, JSON.stringify(texts.join(" ")));
+    throw usage(`${origin} ${fault} (it is ${given})`, error);
   }
 }
 

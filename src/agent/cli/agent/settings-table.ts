@@ -1,6 +1,6 @@
 // The settings of an agent as `gossip agent --check` shows them: each value, and where it came from.
 
-import { resolveOptions } from "gossip/internal/peer.js";
+import { resolveOptions, shownPath, shownUrl } from "gossip/internal/peer.js";
 import { plainTable } from "../output/output.js";
 import {
   type AgentSettings,
@@ -31,13 +31,19 @@ export function settingsJson({ settings, origins }: GivenSettings): string {
   return JSON.stringify(Object.fromEntries(entries), undefined, 2);
 }
 
-/** With the defaults that the peer has for what is not given. */
+/** With the defaults that the peer has for what is not given, and without secrets. */
 function effectiveSettings(settings: FullSettings): AgentSettings {
   const { timing, cluster, probeTimeoutMs, failureDetection } = resolveOptions(
     peerOptionsOf(settings),
   );
+  const { tlsCa, tlsCert, tlsKey, adminTokenFile, checkHttp } = settings;
   return {
     ...settings,
+    ...(tlsCa && { tlsCa: shownPath(tlsCa) }),
+    ...(tlsCert && { tlsCert: shownPath(tlsCert) }),
+    ...(tlsKey && { tlsKey: shownPath(tlsKey) }),
+    ...(adminTokenFile && { adminTokenFile: shownPath(adminTokenFile) }),
+    ...(checkHttp && { checkHttp: shownUrl(checkHttp) }),
     advertise: settings.advertise ?? settings.listen,
     cluster,
     profile: settings.profile ?? "lan",
