@@ -73,8 +73,11 @@ export function memberPredicateOf(filter: MemberFilter | undefined): (member: Me
  *
  * @throws GossipError INVALID_OPTION where the filter was passed in their place, and for an option that there is not.
  */
-export function withWhere<Options extends object>(options: Options): Options {
-  if (typeof options === "object") return knownOptions(options);
+export function withWhere<Options extends object>(
+  options: Options,
+  names?: readonly string[],
+): Options {
+  if (typeof options === "object") return knownOptions(options, names);
   throw new GossipError("INVALID_OPTION", 'a filter is passed as { where: "role=api" }');
 }
 

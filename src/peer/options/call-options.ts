@@ -5,7 +5,7 @@ import { GossipError } from "../../core/base/errors.js";
 import { mostLike } from "./typo-suggestions.js";
 
 /** Of all methods together: a call has few, and none is to take time for them. */
-const KNOWN: ReadonlySet<string> = new Set([
+const KNOWN: readonly string[] = [
   "where",
   "signal",
   "timeoutMs",
@@ -27,15 +27,20 @@ const KNOWN: ReadonlySet<string> = new Set([
   "maxWaiting",
   "seenBy",
   "untilRestart",
-]);
+];
 
 /**
- * The options, where each is one that there is.
+ * Returns the options if each is among the `names` that this call takes.
  *
  * @throws GossipError INVALID_OPTION
  */
-export function knownOptions<Options extends object>(options: Options): Options {
-  for (const name in options) if (!KNOWN.has(name)) throw unknownOption(name, [...KNOWN]);
+export function knownOptions<Options extends object>(
+  options: Options,
+  names: readonly string[] = KNOWN,
+): Options {
+  for (const name in options) {
+    if (!names.includes(name) && options[name] !== undefined) throw unknownOption(name, names);
+  }
   return options;
 }
 
