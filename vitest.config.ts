@@ -1,11 +1,10 @@
-// How the tests run: the quick ones in `npm test`, all in `npm run test:all`, and on other versions of Node in
-// `npm run test:node`.
+// `npm test` runs the quick tests, and `npm run test:long` runs the others.
 import { readdirSync, readFileSync } from "node:fs";
 import { availableParallelism } from "node:os";
 import { fileURLToPath } from "node:url";
 import { defineConfig } from "vitest/config";
 
-/** What takes more than ten seconds a file; `npm run test:all` runs it too. */
+/** Slow files. */
 const LONG = [
   "src/simulator/fault-plan.test.ts",
   "test/bad-input/calls.test.ts",
@@ -36,6 +35,7 @@ const LONG = [
   "test/native/long-absences.test.ts",
   "test/native/losses.test.ts",
   "test/native/splits.test.ts",
+  "test/protocol/*.test.ts",
   "test/scenarios/coming-back.test.ts",
   "test/scenarios/vanished-host.test.ts",
   "test/simulator/applications.test.ts",
@@ -81,8 +81,11 @@ export default defineConfig({
   },
   test: {
     pool: "forks",
-    // Most wait for sockets and timers rather than for a core.
-    maxWorkers: availableParallelism() + 1,
+    // Most tests wait for sockets and timers rather than for a core. Projects inherit this value, so
+    // it would override the flag.
+    ...(!process.argv.some((flag) => /^--max-?workers/i.test(flag)) && {
+      maxWorkers: availableParallelism() + 1,
+    }),
     testTimeout: 30_000,
     hookTimeout: 30_000,
     teardownTimeout: 10_000,

@@ -1,23 +1,25 @@
-// Experiments that take figures of a cluster, built of what `src/simulator/experiments` is built of: each has
-// a bound that the core as it is keeps with room to spare.
+// Upper bounds on the time, traffic and dials of everyday events, in virtual time.
 
-import { Budget } from "../../../bench/experiments/budget.js";
-import { Cluster, Removals } from "../../../bench/experiments/cluster.js";
-import { mean } from "../../../bench/experiments/statistics.js";
-import type { PeerInfo } from "../../../src/core/base/record.js";
-import type { SimPeer } from "../../../src/simulator/sim-peer.js";
-import type { SimulatorOptions } from "../../../src/simulator/simulator-options.js";
-import type { Experiment } from "./stage.js";
+import { expect, test } from "vitest";
+import type { PeerInfo } from "../../src/core/base/record.js";
+import { Budget } from "../../src/simulator/experiments/budget.js";
+import { Cluster, Removals } from "../../src/simulator/experiments/cluster.js";
+import { mean } from "../../src/simulator/experiments/statistics.js";
+import type { SimPeer } from "../../src/simulator/sim-peer.js";
+import type { SimulatorOptions } from "../../src/simulator/simulator-options.js";
+import { SEED } from "./support/stage.js";
 
 /** Figures by what they are. */
 type Figures = Readonly<Record<string, number>>;
 
-/** A small experiment. */
-interface Scenario {
-  readonly name: string;
-  /** What no figure may be above. */
-  readonly atMost: Figures;
-  run(seed: number): Figures;
+function bounded(name: string, atMost: Figures, run: (seed: number) => Figures): void {
+  test(name, () => {
+    const figures = run(SEED);
+    expect(Object.keys(figures).sort()).toEqual(Object.keys(atMost).sort());
+    for (const [what, most] of Object.entries(atMost)) {
+      expect(figures[what], what).toBeLessThanOrEqual(most);
+    }
+  });
 }
 
 /** The scenarios end by virtual time alone. */
@@ -77,35 +79,35 @@ function falseRemovals(cluster: Cluster): Figures {
   return { "live members removed": cluster.falsePositives };
 }
 
-const crash: Scenario = {
-  name: "one of 24 crashes",
-  atMost: { "ms until all know": 200, "live members removed": 0 },
-  run: (seed) => {
+bounded(
+  "all of 24 see a crash within 200 ms",
+  { "ms until all know": 200, "live members removed": 0 },
+  (seed) => {
     const cluster = converged(seed, 24);
     const tookMs = goes(cluster, (peer) => cluster.sim.crash(peer));
     return { "ms until all know": tookMs, ...falseRemovals(cluster) };
   },
-};
+);
 
-const vanish: Scenario = {
-  name: "the machine of one of 24 vanishes",
-  atMost: { "ms until all know": 7_000, "live members removed": 0 },
-  run: (seed) => {
+bounded(
+  "all of 24 see a vanished host within 7 s",
+  { "ms until all know": 7_000, "live members removed": 0 },
+  (seed) => {
     const cluster = converged(seed, 24);
     const tookMs = goes(cluster, (peer) => cluster.sim.killHost(peer));
     return { "ms until all know": tookMs, ...falseRemovals(cluster) };
   },
-};
+);
 
-const update: Scenario = {
-  name: "one of 48 changes a key of its large metadata",
-  atMost: {
+bounded(
+  "a change to one key of large metadata spreads quickly and cheaply",
+  {
     "ms until all know": 30,
     "copies a peer gets": 7.5,
     "bytes a peer sends": 1_000,
     "share by which the time told is wrong": 0.3,
   },
-  run: (seed) => {
+  (seed) => {
     const latency = { oneWayMs: 4, jitterMs: 0.5 };
     const cluster = new Cluster({ seed, peers: 48, start: "converged", network: { latency } });
     const owner = drawn(cluster);
@@ -131,7 +133,7 @@ const update: Scenario = {
       "share by which the time told is wrong": Math.abs(toldMs - trueMs) / trueMs,
     };
   },
-};
+);
 
 /** Copies of rumors that came, and how long they had been on their way as far as that was told. */
 function told({ sim }: Cluster): { copies: number; sumMs: number; count: number } {
@@ -145,10 +147,10 @@ function told({ sim }: Cluster): { copies: number; sumMs: number; count: number 
   return sum;
 }
 
-const mesh: Scenario = {
-  name: "of 8 one changes its info, and another starts anew and leaves at once",
-  atMost: { "copies a peer gets": 1.5, "times it was taken for dead": 0 },
-  run: (seed) => {
+bounded(
+  "a small cluster sends few copies, and does not take a quick leave for a failure",
+  { "copies a peer gets": 1.5, "times it was taken for dead": 0 },
+  (seed) => {
     const cluster = converged(seed, 8);
     const { sim } = cluster;
     const [owner, leaver] = cluster.draw(2, "mesh");
@@ -173,17 +175,17 @@ const mesh: Scenario = {
     cluster.pass(5_000, ENDLESS);
     return { "copies a peer gets": copies, "times it was taken for dead": takenForDead };
   },
-};
+);
 
-const join: Scenario = {
-  name: "32 join through one seed",
-  atMost: {
+bounded(
+  "32 peers join through one seed with few dials, links and bytes",
+  {
     "ms until all list all": 500,
     "dials of a peer in a minute": 9,
     "links of a peer after it": 4.6,
     "bytes that a peer sends": 14_000,
   },
-  run: (seed) => {
+  (seed) => {
     const cluster = new Cluster({ seed, peers: 32 });
     cluster.startCounting();
     const { sim } = cluster;
@@ -197,16 +199,16 @@ const join: Scenario = {
       "bytes that a peer sends": perPeer.bytes,
     };
   },
-};
+);
 
-const deadFor: Scenario = {
-  name: "12 of 48 vanish for a minute",
-  atMost: {
+bounded(
+  "12 vanished members of 48 cost few dials, and return within 2 s",
+  {
     "dials of a peer in that minute": 45,
     "ms until all are back": 2_000,
     "live members removed": 0,
   },
-  run: (seed) => {
+  (seed) => {
     const cluster = converged(seed, 48);
     const { sim, anomalous } = cluster;
     const dead = cluster.draw(12, "gone", sim.peers.slice(1));
@@ -224,44 +226,18 @@ const deadFor: Scenario = {
       ...falseRemovals(cluster),
     };
   },
-};
+);
 
-const stall: Scenario = {
-  name: "three of 24 stand still for 6 s, four times",
-  atMost: { "live members removed": 0 },
-  run: (seed) => {
-    const cluster = converged(seed, 24);
-    const { sim, anomalous } = cluster;
-    for (let round = 0; round < 4; round += 1) {
-      const still = cluster.draw(3, `still ${round}`);
-      for (const peer of still) anomalous.add(peer);
-      for (const peer of still) sim.pause(peer);
-      cluster.pass(6_000, ENDLESS);
-      for (const peer of still) sim.resume(peer);
-      cluster.pass(12_000, ENDLESS);
-    }
-    return falseRemovals(cluster);
-  },
-};
-
-/** All of them, those first that take least. */
-export const FIGURES: readonly Experiment[] = [
-  crash,
-  vanish,
-  stall,
-  mesh,
-  deadFor,
-  join,
-  update,
-].map(({ name, atMost, run }) => ({
-  name,
-  run: (seed) => {
-    const [beyond] = Object.entries(run(seed)).filter(
-      ([what, figure]) => figure > (atMost[what] ?? Number.NEGATIVE_INFINITY),
-    );
-    if (beyond === undefined) return { traceHash: "", fault: undefined };
-    const [what, figure] = beyond;
-    const shown = Number.isInteger(figure) ? figure : figure.toFixed(2);
-    return { traceHash: "", fault: `${what}: ${shown}, at most ${atMost[what]}` };
-  },
-}));
+bounded("stalls of 6 s remove no healthy member", { "live members removed": 0 }, (seed) => {
+  const cluster = converged(seed, 24);
+  const { sim, anomalous } = cluster;
+  for (let round = 0; round < 4; round += 1) {
+    const still = cluster.draw(3, `still ${round}`);
+    for (const peer of still) anomalous.add(peer);
+    for (const peer of still) sim.pause(peer);
+    cluster.pass(6_000, ENDLESS);
+    for (const peer of still) sim.resume(peer);
+    cluster.pass(12_000, ENDLESS);
+  }
+  return falseRemovals(cluster);
+});

@@ -8,14 +8,14 @@ import { wholeRecord } from "../../../src/core/membership/own-member.js";
 import type { Node } from "../../../src/core/node.js";
 import type { NodeEffect, NodeInput } from "../../../src/core/node-io.js";
 import { EPOCH_MS, type SimPeer } from "../../../src/simulator/sim-peer.js";
-import { olderHello } from "../../../test/support/older-hello.js";
+import { olderHello } from "../../support/older-hello.js";
 
 /** When the forged boots begin, in milliseconds since 2024: with virtual time. */
 export const GENERATION = startGeneration(EPOCH_MS);
 /** The same in minutes, and those of a day. */
 const GENERATION_MINUTES = GENERATION / 60_000;
 export const DAY_MINUTES = 1_440;
-/** Longer than any experiment waits for a word. */
+/** Longer than any scenario waits for a word. */
 const LINK_TIMEOUT_MS = 100_000;
 
 /** A record as a forger writes it: of a first boot, live, and without a word, unless said otherwise. */

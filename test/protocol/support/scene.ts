@@ -1,11 +1,11 @@
-// One peer among others that are made by hand: what an experiment with a single honest peer is built of.
+// One peer among others that are made by hand: what a scenario with a single honest peer is built of.
 
 import type { Limits } from "../../../src/core/base/limits.js";
 import type { NodeEffect } from "../../../src/core/node-io.js";
 import type { PeerOptions } from "../../../src/peer/options/options.js";
 import type { SimPeer } from "../../../src/simulator/sim-peer.js";
 import { Forger } from "./forger.js";
-import { type Experiment, experiment, type Stage } from "./stage.js";
+import { type Stage, scenario } from "./stage.js";
 
 /** One peer, and the forger that is all others. */
 export interface Scene {
@@ -14,13 +14,13 @@ export interface Scene {
   readonly forger: Forger;
 }
 
-/** An experiment with one peer, which knows nobody. */
+/** A scenario with one peer, which knows nobody. */
 export function alone(
   name: string,
   play: (scene: Scene) => void,
   limits: Partial<Limits> = {},
   more: Partial<PeerOptions> = {},
-): Experiment {
+): void {
   const options = {
     peers: 2,
     start: "seeded",
@@ -28,7 +28,7 @@ export function alone(
     isChecked: false,
     optionsOf: (index: number) => (index === 0 ? { ...more, limits } : undefined),
   } as const;
-  return experiment(name, options, (stage) => {
+  scenario(name, options, (stage) => {
     const forger = new Forger(stage.sim.peer(1));
     play({ stage, forger, subject: stage.sim.peer(0) });
   });
@@ -56,7 +56,7 @@ export function effectsOf<T extends NodeEffect["type"]>(
   return found;
 }
 
-/** One of those that an experiment needs. */
+/** One of those that a scenario needs. */
 export function nth<T>(items: readonly T[], index: number): T {
   const item = items[index];
   if (item === undefined) throw new Error(`there are only ${items.length}`);

@@ -1,10 +1,10 @@
-// Limits that are low, and members that lie.
+// Members that lie, and clusters that exceed their limits.
 
-import type { RecordStatus } from "../../../src/core/membership/member-record.js";
-import { HostileMember } from "../../../src/simulator/hostile-member.js";
-import type { SimPeer } from "../../../src/simulator/sim-peer.js";
-import { EPOCH_MS } from "../../../src/simulator/sim-peer.js";
-import { type Experiment, experiment, type Stage } from "./stage.js";
+import type { RecordStatus } from "../../src/core/membership/member-record.js";
+import { HostileMember } from "../../src/simulator/hostile-member.js";
+import type { SimPeer } from "../../src/simulator/sim-peer.js";
+import { EPOCH_MS } from "../../src/simulator/sim-peer.js";
+import { type Stage, scenario } from "./support/stage.js";
 
 const YEAR_2024_MS = Date.UTC(2024, 0, 1);
 const DAY_MINUTES = 1_440;
@@ -38,10 +38,10 @@ function absence(
   return missed / (others.length * (durationMs / 50));
 }
 
-function lying(status: RecordStatus, more = {}): Experiment {
+function lying(status: RecordStatus, more = {}): void {
   const what = Object.keys(more).length > 0 ? `of a later boot ${status}` : status;
-  return experiment(
-    `one of 16 says that a live member is ${what}`,
+  scenario(
+    `a live member refutes a false report: ${what}`,
     { peers: 16, isChecked: false },
     (stage) => {
       const { sim } = stage;
@@ -69,60 +69,69 @@ function lying(status: RecordStatus, more = {}): Experiment {
   );
 }
 
-export const LIMITS: readonly Experiment[] = [
-  lying("failed"),
-  lying("left"),
-  lying("forgotten"),
-  lying("failed", { generation: 63_158_500_000 }),
-  experiment(
-    "10 where 6 are listed",
-    { peers: 10, start: "seeded", options: { limits: { maxMembers: 6 } }, isChecked: false },
-    (stage) => {
-      for (let second = 0; second < 10; second += 1) {
-        stage.pass(1_000);
-        stage.atMost("members", Math.max(...stage.sim.peers.map(({ listSize }) => listSize)), 6);
-      }
-    },
-  ),
-  experiment(
-    "40 with 32 links each, of which one asks all others",
-    { peers: 40, options: { limits: { maxLinks: 32 } } },
-    (stage) => {
-      stage.pass(3_000);
-      const { sim } = stage;
-      const links = (): number => Math.max(...sim.peers.map(({ peer }) => peer.stats().links));
-      for (const { peer } of sim.peers.slice(1))
-        peer.askLinks(sim.peer(0).address, { timeoutMs: 5_000 }).catch(() => {});
-      for (const { address } of sim.peers.slice(1))
-        sim
-          .peer(1)
-          .peer.askLinks(address, { timeoutMs: 5_000 })
-          .catch(() => {});
-      for (let step = 0; step < 20; step += 1) {
-        stage.pass(50);
-        stage.atMost("links", links(), 32);
-      }
-    },
-  ),
-  experiment(
-    "one of 12 speaks for another, time and again",
-    { peers: 12, isChecked: false },
-    (stage) => {
-      const { sim } = stage;
-      const liar = new HostileMember(sim, sim.peer(2));
-      const subject = sim.peer(5);
-      stage.pass(5_000);
-      const version = (): number => subject.native?.own.version ?? 0;
-      const before = version();
-      liar.every(20, () => {
-        const own = subject.native?.own;
-        if (own !== undefined) liar.tells({ ...own, version: own.version + 1, name: "forged" });
-      });
-      stage.pass(5_000);
-      stage.atMost("times that it contradicts in 5 s", (version() - before) / 2, 12);
-    },
-  ),
-  experiment("one of 12 writes what no peer may say", { peers: 12, isChecked: false }, (stage) => {
+lying("failed");
+
+lying("left");
+
+lying("forgotten");
+
+lying("failed", { generation: 63_158_500_000 });
+
+scenario(
+  "lists at most maxMembers",
+  { peers: 10, start: "seeded", options: { limits: { maxMembers: 6 } }, isChecked: false },
+  (stage) => {
+    for (let second = 0; second < 10; second += 1) {
+      stage.pass(1_000);
+      stage.atMost("members", Math.max(...stage.sim.peers.map(({ listSize }) => listSize)), 6);
+    }
+  },
+);
+
+scenario(
+  "keeps at most maxLinks while one peer queries all others",
+  { peers: 40, options: { limits: { maxLinks: 32 } } },
+  (stage) => {
+    stage.pass(3_000);
+    const { sim } = stage;
+    const links = (): number => Math.max(...sim.peers.map(({ peer }) => peer.stats().links));
+    for (const { peer } of sim.peers.slice(1))
+      peer.askLinks(sim.peer(0).address, { timeoutMs: 5_000 }).catch(() => {});
+    for (const { address } of sim.peers.slice(1))
+      sim
+        .peer(1)
+        .peer.askLinks(address, { timeoutMs: 5_000 })
+        .catch(() => {});
+    for (let step = 0; step < 20; step += 1) {
+      stage.pass(50);
+      stage.atMost("links", links(), 32);
+    }
+  },
+);
+
+scenario(
+  "bounds the refutations of repeated false reports",
+  { peers: 12, isChecked: false },
+  (stage) => {
+    const { sim } = stage;
+    const liar = new HostileMember(sim, sim.peer(2));
+    const subject = sim.peer(5);
+    stage.pass(5_000);
+    const version = (): number => subject.native?.own.version ?? 0;
+    const before = version();
+    liar.every(20, () => {
+      const own = subject.native?.own;
+      if (own !== undefined) liar.tells({ ...own, version: own.version + 1, name: "forged" });
+    });
+    stage.pass(5_000);
+    stage.atMost("times that it contradicts in 5 s", (version() - before) / 2, 12);
+  },
+);
+
+scenario(
+  "rejects records with a generation, version or incarnation out of range",
+  { peers: 12, isChecked: false },
+  (stage) => {
     const { sim } = stage;
     const liar = new HostileMember(sim, sim.peer(2));
     stage.pass(5_000);
@@ -135,7 +144,7 @@ export const LIMITS: readonly Experiment[] = [
     ]) {
       liar.tells({ ...forged, name: "forged" });
       stage.pass(300);
-      stage.expect(
+      stage.check(
         "nobody believes it",
         sim.peers.every(
           (peer) =>
@@ -154,9 +163,9 @@ export const LIMITS: readonly Experiment[] = [
       stage.pass(1_000);
     }
     const hears = ({ peer }: SimPeer) => peer.members().get(subject.address)?.info.name === "own";
-    stage.expect(
+    stage.check(
       "all list its own words",
       sim.peers.filter((peer) => peer !== liar.peer).every(hears),
     );
-  }),
-];
+  },
+);

@@ -1,9 +1,9 @@
-// Requests and questions between applications: each runs once, says why it failed, and is bounded.
+// Requests and questions run once, report why they failed, and respect their limits.
 
-import type { Limits } from "../../../src/core/base/limits.js";
-import type { AskOptions, HandlerOptions } from "../../../src/peer/messages/requests.js";
-import type { SimPeer } from "../../../src/simulator/sim-peer.js";
-import { type Experiment, experiment, type Stage } from "./stage.js";
+import type { Limits } from "../../src/core/base/limits.js";
+import type { AskOptions, HandlerOptions } from "../../src/peer/messages/requests.js";
+import type { SimPeer } from "../../src/simulator/sim-peer.js";
+import { type Stage, scenario } from "./support/stage.js";
 
 const NAME = "work";
 
@@ -44,19 +44,15 @@ function trio(
   name: string,
   play: (stage: Stage, asker: SimPeer, server: SimPeer) => Promise<void>,
   [limited, limits]: readonly [number, Partial<Limits>] = [0, {}],
-): Experiment {
+): void {
   const optionsOf = (index: number) => (index === limited ? { limits } : undefined);
-  return experiment(name, { peers: 3, optionsOf, isChecked: false }, (stage) => {
+  scenario(name, { peers: 3, optionsOf, isChecked: false }, (stage) => {
     stage.pass(1_000);
     return play(stage, stage.sim.peer(0), stage.sim.peer(1));
   });
 }
 
-function bounded(
-  limited: number,
-  limits: Partial<Limits>,
-  wanted: Record<string, number>,
-): Experiment {
+function bounded(limited: number, limits: Partial<Limits>, wanted: Record<string, number>): void {
   const play = async (stage: Stage, asker: SimPeer, server: SimPeer): Promise<void> => {
     serve(stage, server, 50);
     for (const round of ["first", "second"]) {
@@ -65,10 +61,7 @@ function bounded(
       stage.equal(`replies of the ${round} round`, replies, wanted);
     }
   };
-  return trio(`six requests meet ${JSON.stringify(limits)} at peer ${limited}`, play, [
-    limited,
-    limits,
-  ]);
+  trio(`six requests meet ${JSON.stringify(limits)} at peer ${limited}`, play, [limited, limits]);
 }
 
 /** So many peers that questions go over others, all of which answer. */
@@ -76,9 +69,9 @@ function crowd(
   name: string,
   limits: Partial<Limits>,
   play: (stage: Stage, ran: AbortSignal[][]) => Promise<void>,
-): Experiment {
+): void {
   const optionsOf = (index: number) => (index === 0 ? undefined : { limits });
-  return experiment(name, { peers: 30, optionsOf, isChecked: false }, (stage) => {
+  scenario(name, { peers: 30, optionsOf, isChecked: false }, (stage) => {
     stage.pass(500);
     return play(
       stage,
@@ -87,8 +80,8 @@ function crowd(
   });
 }
 
-function relaying(limits: Partial<Limits>): Experiment {
-  return crowd(`questions to 30 meet ${JSON.stringify(limits)}`, limits, async (stage) => {
+function relaying(limits: Partial<Limits>): void {
+  crowd(`questions to 30 meet ${JSON.stringify(limits)}`, limits, async (stage) => {
     const { sim } = stage;
     ask(sim.peer(0), { timeoutMs: 20 }, 4);
     for (let ms = 0; ms < 8; ms += 1) {
@@ -99,16 +92,21 @@ function relaying(limits: Partial<Limits>): Experiment {
   });
 }
 
-export const REQUESTS: readonly Experiment[] = [
-  trio("the link of a request breaks while it runs", async (stage, asker, server) => {
+trio(
+  "a request runs once and is answered although its link breaks",
+  async (stage, asker, server) => {
     const ran = serve(stage, server, 2_000);
     const replies = ask(asker, TO_SERVER);
     await stage.sim.runForAsync(100);
     stage.sim.resetConnections(asker);
     await stage.sim.runForAsync(2_500);
     stage.equal("replies, and runs", [replies, ran.length], [{ answered: 1 }, 1]);
-  }),
-  trio("an answer is lost with its link", async (stage, asker, server) => {
+  },
+);
+
+trio(
+  "a reply that is lost with its link arrives without a second run",
+  async (stage, asker, server) => {
     const { sim } = stage;
     const ran = serve(stage, server, 50);
     const replies = ask(asker, TO_SERVER);
@@ -119,17 +117,22 @@ export const REQUESTS: readonly Experiment[] = [
     sim.heal();
     await sim.runForAsync(2_000);
     stage.equal("replies, and runs", [replies, ran.length], [{ answered: 1 }, 1]);
-  }),
-  trio("a member restarts while it runs a request", async (stage, asker, server) => {
-    serve(stage, server, 5_000);
-    const replies = ask(asker, TO_SERVER);
-    await stage.sim.runForAsync(100);
-    stage.sim.restart(server);
-    const ranAgain = serve(stage, server, 1);
-    await stage.sim.runForAsync(2_000);
-    stage.equal("replies, and runs", [replies, ranAgain.length], [{ "member-failed": 1 }, 0]);
-  }),
-  trio("an asker gives up, runs out of time, and crashes", async (stage, asker, server) => {
+  },
+);
+
+trio("a request fails as member-failed when its member restarts", async (stage, asker, server) => {
+  serve(stage, server, 5_000);
+  const replies = ask(asker, TO_SERVER);
+  await stage.sim.runForAsync(100);
+  stage.sim.restart(server);
+  const ranAgain = serve(stage, server, 1);
+  await stage.sim.runForAsync(2_000);
+  stage.equal("replies, and runs", [replies, ranAgain.length], [{ "member-failed": 1 }, 0]);
+});
+
+trio(
+  "a handler is aborted when its caller cancels, times out or crashes",
+  async (stage, asker, server) => {
     const ran = serve(stage, server, 9_000);
     const aborted = (): boolean[] => ran.map((signal) => signal.aborted);
     const giving = new AbortController();
@@ -145,8 +148,12 @@ export const REQUESTS: readonly Experiment[] = [
     stage.sim.crash(asker);
     await stage.sim.runForAsync(1_000);
     stage.equal("aborted after its crash", aborted(), [true, true, true]);
-  }),
-  trio("a handler has more than it takes, and its member leaves", async (stage, asker, server) => {
+  },
+);
+
+trio(
+  "a handler refuses requests beyond its limit, and the rest fail when its member leaves",
+  async (stage, asker, server) => {
     const ran = serve(stage, server, 100, { concurrency: 2, maxWaiting: 3 });
     const replies = ask(asker, {}, 6);
     await stage.sim.runForAsync(150);
@@ -159,50 +166,59 @@ export const REQUESTS: readonly Experiment[] = [
       answered: 2,
       "member-left": 3,
     });
-  }),
-  trio(
-    "callers find a member well, then failing, then call no more",
-    async (stage, caller, { address }) => {
-      const { peer } = caller;
-      const healthAfter = (durationMs: number): string | undefined => {
-        stage.pass(durationMs);
-        return peer.detail(address)?.health;
-      };
-      peer.report(address, "ok");
-      stage.pass(500);
-      stage.equal("reports while all is well", peer.detail(peer.address)?.reports, undefined);
-      for (let call = 0; call < 2; call += 1) peer.report(address, "failed");
-      stage.equal("health by one caller", healthAfter(500), "serving");
-      stage.sim.peer(2).peer.report(address, "failed");
-      stage.equal(
-        "health by two, and later",
-        [healthAfter(50), healthAfter(10_000)],
-        ["degraded", "serving"],
-      );
-    },
-  ),
-  bounded(0, { maxRequests: 4 }, { answered: 4, "not-sent": 2 }),
-  bounded(1, { maxRequests: 4 }, { answered: 4, refused: 2 }),
-  bounded(1, { maxRequestsPerMember: 4 }, { answered: 4, refused: 2 }),
-  bounded(1, { maxPayloadBytes: 1_024 }, { refused: 6 }),
-  relaying({ maxRequests: 2 }),
-  relaying({ maxRequestsPerMember: 2 }),
-  crowd("one asks all of 30", {}, async (stage) => {
-    const { sim } = stage;
-    const replies = ask(sim.peer(0), {});
-    await sim.runForAsync(50);
-    stage.equal("replies", replies, { answered: 30 });
-    const frames = sim.peers.reduce((sum, { peer }) => sum + peer.stats().framesOut.messages, 0);
-    stage.atMost("frames a peer", frames / 30, 2.2);
-  }),
-  crowd("links break on the way of a question to 30", {}, async (stage, ran) => {
-    const { sim } = stage;
-    const near = sim.peer(0).peer.watchersOf(sim.peer(0).address);
-    const far = sim.peers.slice(1).filter(({ address }) => !near.includes(address));
-    for (const peer of far.slice(0, 2)) sim.resetConnections(peer);
-    await sim.runForAsync(1);
-    const replies = ask(sim.peer(0), {});
-    await sim.runForAsync(700);
-    stage.equal("replies, and runs", [replies, ran.flat().length], [{ answered: 30 }, 30]);
-  }),
-];
+  },
+);
+
+trio(
+  "a member is degraded when two callers report failures, and recovers when they stop",
+  async (stage, caller, { address }) => {
+    const { peer } = caller;
+    const healthAfter = (durationMs: number): string | undefined => {
+      stage.pass(durationMs);
+      return peer.detail(address)?.health;
+    };
+    peer.report(address, "ok");
+    stage.pass(500);
+    stage.equal("reports while all is well", peer.detail(peer.address)?.reports, undefined);
+    for (let call = 0; call < 2; call += 1) peer.report(address, "failed");
+    stage.equal("health by one caller", healthAfter(500), "serving");
+    stage.sim.peer(2).peer.report(address, "failed");
+    stage.equal(
+      "health by two, and later",
+      [healthAfter(50), healthAfter(10_000)],
+      ["degraded", "serving"],
+    );
+  },
+);
+
+bounded(0, { maxRequests: 4 }, { answered: 4, "not-sent": 2 });
+
+bounded(1, { maxRequests: 4 }, { answered: 4, refused: 2 });
+
+bounded(1, { maxRequestsPerMember: 4 }, { answered: 4, refused: 2 });
+
+bounded(1, { maxPayloadBytes: 1_024 }, { refused: 6 });
+
+relaying({ maxRequests: 2 });
+
+relaying({ maxRequestsPerMember: 2 });
+
+crowd("a question reaches 30 members with about two frames each", {}, async (stage) => {
+  const { sim } = stage;
+  const replies = ask(sim.peer(0), {});
+  await sim.runForAsync(50);
+  stage.equal("replies", replies, { answered: 30 });
+  const frames = sim.peers.reduce((sum, { peer }) => sum + peer.stats().framesOut.messages, 0);
+  stage.atMost("frames a peer", frames / 30, 2.2);
+});
+
+crowd("a question runs once at each of 30 members although links break", {}, async (stage, ran) => {
+  const { sim } = stage;
+  const near = sim.peer(0).peer.watchersOf(sim.peer(0).address);
+  const far = sim.peers.slice(1).filter(({ address }) => !near.includes(address));
+  for (const peer of far.slice(0, 2)) sim.resetConnections(peer);
+  await sim.runForAsync(1);
+  const replies = ask(sim.peer(0), {});
+  await sim.runForAsync(700);
+  stage.equal("replies, and runs", [replies, ran.flat().length], [{ answered: 30 }, 30]);
+});

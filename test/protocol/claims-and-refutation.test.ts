@@ -1,0 +1,331 @@
+// Which reports about members a peer accepts. All other members are scripted.
+
+import {
+  DAY_MINUTES,
+  type ForgedLink,
+  Forger,
+  forged,
+  GENERATION,
+  nowhere,
+} from "./support/forger.js";
+import { alone, lists, nth, type Scene } from "./support/scene.js";
+import { scenario } from "./support/stage.js";
+
+/** Enough for a word to be heard, and far too little for anything that waits. */
+const HEARD_MS = 20;
+/** Enough for many links to be made. */
+const LINKED_MS = 200;
+/** An failure report takes effect after two probe timeouts. */
+const GRACE_MS = 1_000;
+const MANY = 24;
+/** After that a member is no newcomer, of whom another has to prove that it is back. */
+const PROVING_MS = 31_000;
+
+/** A listed member to whom the subject has no link, and whom it does not watch; the others keep theirs. */
+function unwatched({ stage, subject }: Scene, links: readonly ForgedLink[]): ForgedLink[] {
+  const watched = new Set(subject.peer.watchersOf(subject.address));
+  const others = links.filter(({ address }) => !watched.has(address));
+  for (const link of others) link.sends({ type: "goodbye", reason: "no longer needed" });
+  stage.pass(HEARD_MS);
+  stage.check("some are not watched", others.length > 5);
+  return others;
+}
+
+function watched({ subject }: Scene, links: readonly ForgedLink[]): ForgedLink[] {
+  const addresses = new Set(subject.peer.watchersOf(subject.address));
+  return links.filter(({ address }) => addresses.has(address));
+}
+
+alone(
+  "a record with a higher incarnation replaces the earlier one",
+  ({ stage, subject, forger }) => {
+    const link = forger.links(subject, nowhere(1));
+    link.tells([forged(link.address, { version: 9, name: "before" })]);
+    stage.pass(HEARD_MS);
+    link.tells([forged(link.address, { incarnation: 1, version: 7, name: "after" })]);
+    stage.pass(HEARD_MS);
+    const name = subject.peer.members().get(link.address)?.info.name;
+    stage.check("it is known by its words after it", name === "after");
+  },
+);
+
+alone("rejects generations and expiries from the far future", ({ stage, subject, forger }) => {
+  const links = forger.members(subject, 2);
+  const [link, other] = [nth(links, 0), nth(links, 1)];
+  stage.pass(HEARD_MS);
+  const { address } = link;
+  for (const what of [
+    { generation: GENERATION + 25 * 3_600_000 },
+    { incarnation: 2 ** 30 + 1 },
+    { version: 2 ** 30 + 1 },
+  ]) {
+    link.tells([forged(address, { ...what, name: "absurd" })]);
+    stage.pass(HEARD_MS);
+    const name = subject.peer.members().get(address)?.info.name;
+    stage.check("it is known as before", name === "forged");
+  }
+  const expiresAt = GENERATION / 60_000 + 61 * DAY_MINUTES;
+  other.tells([forged(nowhere(9), { status: "failed", expiresAt })]);
+  stage.pass(HEARD_MS);
+  stage.check("nobody is remembered for months", !subject.remembers(nowhere(9)));
+});
+
+scenario(
+  "rejects a version beyond the end of the range",
+  {
+    peers: 2,
+    start: "seeded",
+    seedsOf: () => [],
+    options: { limits: { maxVersion: 2 ** 31 - 2 } },
+    isChecked: false,
+  },
+  (stage) => {
+    const subject = stage.sim.peer(0);
+    const member = nth(new Forger(stage.sim.peer(1)).members(subject, 1), 0);
+    stage.pass(HEARD_MS);
+    member.tells([forged(member.address, { version: 2 ** 30 + 1, name: "beyond" })]);
+    stage.pass(HEARD_MS);
+    const name = subject.peer.members().get(member.address)?.info.name;
+    stage.check("it is not believed", name === "forged");
+  },
+);
+
+alone("a new version with the same info changes the fingerprint", ({ stage, subject, forger }) => {
+  const member = nth(forger.members(subject, 1), 0);
+  stage.pass(HEARD_MS);
+  const before = subject.fingerprint?.lanes.join();
+  member.tells([forged(member.address, { version: 6 })]);
+  stage.pass(HEARD_MS);
+  stage.check("the fingerprint is another", subject.fingerprint?.lanes.join() !== before);
+});
+
+alone(
+  "keeps only the latest failure declarations, and tells a newcomer of all members",
+  ({ stage, subject, forger }) => {
+    subject.peer.addSeed(forger.peer.address).catch(() => {});
+    stage.pass(HEARD_MS);
+    const reporter = nth(forger.accepted, 0);
+    const members = Array.from({ length: 1_100 }, (_, index) => forged(nowhere(index)));
+    reporter.tells([forged(reporter.address)], { first: true });
+    for (const from of [0, 550]) reporter.tells(members.slice(from, from + 550));
+    stage.pass(LINKED_MS);
+    stage.check("who joins learns all", subject.listSize === 1_102);
+    const failed = members.map(({ address }) => forged(address, { status: "failed" }));
+    for (const from of [0, 515]) reporter.tells(failed.slice(from, from + 515));
+    stage.pass(LINKED_MS);
+    stage.check("it is believed", subject.listSize === 72);
+    reporter.tells([forged(nowhere(0), { incarnation: 1 })]);
+    stage.pass(HEARD_MS);
+    reporter.tells(failed.slice(1_050, 1_051));
+    stage.pass(HEARD_MS);
+    stage.check("of the first nobody knows who said it", !lists(subject, nowhere(1_050)));
+  },
+  { maxRefutedReports: 1, maxDeadMembers: 2_000 },
+);
+
+alone(
+  "holds back reports about unwatched members unless a member or the leaver sends them",
+  (scene) => {
+    const { stage, subject, forger } = scene;
+    const links = forger.members(subject, MANY);
+    stage.pass(LINKED_MS);
+    const others = unwatched(scene, links).map(({ address }) => address);
+    const [one, two, three] = [nth(others, 0), nth(others, 1), nth(others, 2)];
+    const [four, five] = [nth(others, 3), nth(others, 4)];
+    const near = watched(scene, links);
+    const [reporter, leaver] = [nth(near, 0), nth(near, 1)];
+    reporter.tells([forged(one, { status: "forgotten" })]);
+    reporter.tells([forged(two, { status: "failed", generation: GENERATION + 1_000 })]);
+    forger.links(subject, nowhere(99)).tells([forged(three, { status: "failed" })]);
+    reporter.tells([forged(four, { status: "failed" })]);
+    stage.pass(HEARD_MS);
+    stage.check("that a live one is forgotten waits", lists(subject, one));
+    stage.check("that a boot failed of which nobody heard waits", lists(subject, two));
+    stage.check("the word of who is no member waits", lists(subject, three));
+    stage.check("that of a member does not", !lists(subject, four));
+    leaver.tells([forged(leaver.address, { status: "left" })], { first: true });
+    stage.pass(HEARD_MS);
+    leaver.tells([forged(five, { status: "left" })]);
+    stage.pass(HEARD_MS);
+    stage.check("who left is believed that another left too", !lists(subject, five));
+  },
+);
+
+alone(
+  "a report that a responsive member left or failed waits for its answer",
+  ({ stage, subject, forger }) => {
+    const links = forger.members(subject, 4);
+    const [reporter, member] = [nth(links, 0), nth(links, 1)];
+    const [failed, third] = [nth(links, 2), nth(links, 3)];
+    stage.pass(2_500);
+    reporter.tells([forged(member.address, { status: "left" })]);
+    stage.pass(HEARD_MS);
+    stage.check("that it left waits for its own word", lists(subject, member.address));
+    member.tells([forged(member.address, { incarnation: 1 })], { first: true });
+    stage.pass(2 * GRACE_MS);
+    stage.check("which it gave", lists(subject, member.address));
+    reporter.tells([forged(failed.address, { status: "failed" })], { unconfirmed: true });
+    stage.pass(HEARD_MS);
+    stage.check("a failure report waits", lists(subject, failed.address));
+    stage.pass(GRACE_MS);
+    stage.check("and takes effect where nobody contradicts", !lists(subject, failed.address));
+    failed.tells([forged(third.address, { status: "failed" })]);
+    stage.pass(2 * GRACE_MS);
+    stage.check("who is held as failed is not believed on others", lists(subject, third.address));
+  },
+);
+
+alone(
+  "removes a suspected member at once when it is reported failed",
+  ({ stage, subject, forger }) => {
+    const links = forger.members(subject, 6);
+    const [reporter, member] = [nth(links, 0), nth(links, 1)];
+    stage.pass(2_500);
+    member.answers = false;
+    const isSuspected = () => subject.peer.detail(member.address)?.isSuspected === true;
+    // It is heard, and does not answer.
+    for (let step = 0; step < 100 && !isSuspected(); step += 1) {
+      stage.pass(100);
+      member.tells([]);
+    }
+    stage.check("it is suspected", isSuspected());
+    reporter.tells([forged(member.address, { status: "failed" })]);
+    stage.pass(HEARD_MS);
+    stage.check("it is given up at once", !lists(subject, member.address));
+  },
+);
+
+alone("stops trusting a reporter that was wrong four times", (scene) => {
+  const { stage, subject, forger } = scene;
+  const links = forger.members(subject, MANY);
+  stage.pass(PROVING_MS);
+  const victims = unwatched(scene, links);
+  const near = watched(scene, links);
+  const [liar, honest] = [nth(near, 0), nth(near, 1)];
+  for (const [index, { address }] of victims.slice(0, 5).entries()) {
+    liar.tells([forged(address, { status: "failed" })]);
+    stage.pass(HEARD_MS);
+    stage.check(`it is believed ${index} times`, lists(subject, address) === index >= 4);
+    honest.tells([forged(address, { incarnation: 1 })]);
+    stage.pass(HEARD_MS);
+  }
+});
+
+alone(
+  "applies only as many failure reports as may wait",
+  ({ stage, subject, forger }) => {
+    const links = forger.members(subject, 8);
+    stage.pass(HEARD_MS);
+    const reported = links.slice(1, 6);
+    for (const { address } of reported) {
+      nth(links, 0).tells([forged(address, { status: "failed" })], { unconfirmed: true });
+    }
+    stage.pass(GRACE_MS + HEARD_MS);
+    const dead = reported.filter(({ address }) => !lists(subject, address));
+    stage.atMost("failure reports that took effect", dead.length, 3);
+    stage.check("three did", dead.length === 3);
+  },
+  { maxFailureReports: 3 },
+);
+
+alone(
+  "tells a member, and its next boot, that it is held as failed",
+  ({ stage, subject, forger }) => {
+    const links = forger.members(subject, 3);
+    const [reporter, member] = [nth(links, 0), nth(links, 1)];
+    stage.pass(HEARD_MS);
+    const { address } = member;
+    member.sends({ type: "goodbye", reason: "it sleeps" });
+    reporter.tells([forged(address, { status: "failed" })], { unconfirmed: true });
+    stage.pass(GRACE_MS + 2 * HEARD_MS);
+    stage.check("it is held as failed", !lists(subject, address));
+    const back = forger.links(subject, address);
+    stage.pass(HEARD_MS);
+    stage.check("it hears so", back.heardOf(address).at(-1)?.status === "failed");
+    const later = forger.links(subject, address, { generation: GENERATION + 5_000 });
+    stage.pass(HEARD_MS);
+    const [former] = later.heardOf(address);
+    stage.check("its next boot hears of the one before", former?.generation === GENERATION);
+  },
+);
+
+alone("raises its version above that of an earlier boot", ({ stage, subject, forger }) => {
+  const reporter = nth(forger.members(subject, 1), 0);
+  stage.pass(HEARD_MS);
+  const version = (subject.native?.own.version ?? 0) + 1_000;
+  reporter.tells([forged(subject.address, { generation: GENERATION - 60_000, version })]);
+  stage.pass(HEARD_MS);
+  stage.check("it rises to three above that", subject.native?.own.version === version + 3);
+});
+
+alone(
+  "dials the members beyond one reporter's allowance before it lists them",
+  ({ stage, subject, forger }) => {
+    const reporters = forger.members(subject, 3);
+    stage.pass(32_000);
+    const last = forger.peer.address;
+    const told = [...Array.from({ length: 39 }, (_, index) => nowhere(100 + index)), last];
+    nth(reporters, 0).tells(told.map((address) => forged(address)));
+    stage.pass(HEARD_MS);
+    stage.atMost("members", subject.listSize, 1 + 3 + 8);
+    stage.pass(3_000);
+    stage.check("who is told of beyond them is dialled", forger.accepted.length > 0);
+  },
+);
+
+alone("bounds the members that ten reporters can add", ({ stage, subject, forger }) => {
+  const reporters = forger.members(subject, 10);
+  stage.pass(32_000);
+  for (const [number, link] of reporters.entries()) {
+    const told = Array.from({ length: 50 }, (_, index) => nowhere(100 + 50 * number + index));
+    link.tells(told.map((address) => forged(address)));
+  }
+  stage.pass(LINKED_MS);
+  // Four to each that was there, and eight by each reporter.
+  stage.atMost("members", subject.listSize, 11 + 4 * 11 + 10 * 8);
+});
+
+alone("three newcomers share one allowance of reported members", ({ stage, subject, forger }) => {
+  const newcomers = forger.members(subject, 3);
+  stage.pass(HEARD_MS);
+  for (const [number, link] of newcomers.entries()) {
+    const told = Array.from({ length: 8 }, (_, index) => nowhere(100 + 10 * number + index));
+    link.tells(told.map((address) => forged(address)));
+  }
+  stage.pass(HEARD_MS);
+  stage.atMost("members", subject.listSize, 1 + 3 + 8);
+});
+
+alone(
+  "bounds reported members after most of them turned out not to exist",
+  ({ stage, subject, forger }) => {
+    const links = forger.members(subject, 40);
+    const [liar, other] = [nth(links, 0), nth(links, 1)];
+    stage.pass(32_000);
+    const invented = Array.from({ length: 16 }, (_, index) => nowhere(100 + index));
+    liar.tells(invented.map((address) => forged(address)));
+    stage.pass(HEARD_MS);
+    stage.check("they are listed at first", subject.listSize === 57);
+    other.tells(invented.map((address) => forged(address, { status: "failed" })));
+    stage.pass(GRACE_MS + HEARD_MS);
+    stage.check("they are given up", subject.listSize === 41);
+    const next = Array.from({ length: 16 }, (_, index) => nowhere(200 + index));
+    other.tells(next.map((address) => forged(address)));
+    stage.pass(HEARD_MS);
+    stage.atMost("members", subject.listSize, 41 + 8);
+  },
+);
+
+alone("invented members displace no neighbour", ({ stage, subject, forger }) => {
+  const links = forger.members(subject, 16);
+  stage.pass(32_000);
+  const before = subject.peer.watchersOf(subject.address);
+  nth(links, 0).tells(Array.from({ length: 8 }, (_, index) => forged(nowhere(100 + index))));
+  stage.pass(HEARD_MS);
+  stage.check("they are listed", subject.listSize === 25);
+  const now = new Set(subject.native?.neighbours.keys());
+  stage.check(
+    "all neighbours stay",
+    before.every((address) => now.has(address)),
+  );
+});

@@ -1,0 +1,296 @@
+// Clusters on the legacy protocol, with and without peers of the original program.
+
+import type { PeerRecord } from "../../src/core/base/record.js";
+import type { SimPeer } from "../../src/simulator/sim-peer.js";
+import { type Stage, scenario } from "./support/stage.js";
+import { call } from "./support/stand-in.js";
+import { removalsIn } from "./support/tally.js";
+
+const IMMEDIATE = { failureDetection: "immediate" } as const;
+
+/** Somebody calls that peer, and tells it of these. */
+function tell(peer: SimPeer, ...records: readonly Partial<PeerRecord>[]): void {
+  call(peer, ...records.map((record) => ({ ...NOBODY, ...record })));
+}
+
+const NOBODY: PeerRecord = { address: "", version: 1, deleted: false, name: "invented" };
+
+/** Addresses at which there is nobody. */
+function invented(count: number, from = 0): { address: string }[] {
+  return Array.from({ length: count }, (_, index) => ({ address: `10.9.9.${from + index}:7946` }));
+}
+
+function versionOf(peer: SimPeer): number {
+  return peer.core?.own.version ?? Number.NaN;
+}
+
+function isNamed(stage: Stage, subject: SimPeer, name: string): boolean {
+  return stage.sim.running.every(
+    ({ peer }) => peer.members().get(subject.address)?.info.name === name,
+  );
+}
+
+scenario(
+  "legacy peers agree through updates, crashes, restarts and leaves",
+  { peers: 8, start: "seeded", options: IMMEDIATE },
+  (stage) => {
+    const { sim } = stage;
+    stage.untilAgreed(3_000);
+    stage.pass(5_000);
+    sim.peer(2).peer.updateInfo({ name: "two" });
+    stage.until("all list the new name", () => isNamed(stage, sim.peer(2), "two"), 5_000);
+    sim.crash(sim.peer(5));
+    stage.untilAgreed(12_000);
+    stage.pass(5_000);
+    sim.restart(sim.peer(5), "back");
+    stage.until("it is back", () => sim.agrees && isNamed(stage, sim.peer(5), "back"), 6_000);
+    sim.leave(sim.peer(6));
+    stage.until("it is dead", () => sim.agrees && sim.running.length === 7, 5_000);
+    for (const { peer } of sim.running) {
+      stage.check("it left", peer.detail(sim.peer(6).address)?.status === "left");
+    }
+  },
+);
+
+scenario("a split legacy cluster heals", { peers: 8, options: IMMEDIATE }, (stage) => {
+  const { sim } = stage;
+  stage.pass(5_000);
+  sim.partition(sim.peers.slice(0, 4), sim.peers.slice(4));
+  stage.until("they are two", () => sim.peers.every(({ listSize }) => listSize === 4), 30_000);
+  sim.peer(1).peer.updateInfo({ name: "apart" });
+  stage.pass(10_000);
+  sim.heal();
+  stage.until("they are one", () => sim.agrees && sim.peer(0).listSize === 8, 12_000);
+});
+
+scenario(
+  "lists a legacy peer that restarts with its clock set back",
+  { peers: 6, options: IMMEDIATE },
+  (stage) => {
+    const { sim } = stage;
+    stage.pass(5_000);
+    const peer = sim.peer(4);
+    sim.crash(peer);
+    sim.jumpClock(peer, -1_000 * 86_400_000);
+    sim.restart(peer, "back");
+    stage.until("all list its new name", () => isNamed(stage, peer, "back"), 20_000);
+    peer.peer.updateInfo({ name: "again" });
+    stage.until("and the next one", () => isNamed(stage, peer, "again"), 20_000);
+  },
+);
+
+scenario(
+  "bounds the dials to reported addresses that do not exist",
+  {
+    peers: 4,
+    options: { ...IMMEDIATE, limits: { maxCandidates: 10, maxDials: 4, maxDialsPerSecond: 8 } },
+    isChecked: false,
+  },
+  (stage) => {
+    const { sim } = stage;
+    stage.pass(5_000);
+    const told = sim.peer(1);
+    const before = told.host.counters.dials;
+    let mostCalls = 0;
+    for (let round = 0; round < 20; round += 1) {
+      tell(told, ...invented(30, round % 5));
+      stage.pass(250);
+      const { queues, callsUnderWay } = told.peer.stats();
+      stage.atMost("candidates", queues.candidates.length, 10);
+      mostCalls = Math.max(mostCalls, callsUnderWay);
+    }
+    stage.atMost("calls under way", mostCalls, 4 + 2);
+    stage.atMost("dials in 5 s", told.host.counters.dials - before, 5 * 8 + 8 + 4);
+    stage.check(
+      "nobody is listed who does not answer",
+      sim.peers.every(({ listSize }) => listSize === 4),
+    );
+    sim.crash(sim.peer(3));
+    stage.pass(10_000);
+    sim.restart(sim.peer(3), { seeds: [] });
+    tell(told, ...invented(9), { address: sim.peer(3).address, version: 2 ** 28 });
+    stage.until(
+      "one that is there is found all the same",
+      () => sim.agrees && told.listSize === 4,
+      60_000,
+    );
+  },
+);
+
+scenario(
+  "a member's own record overrides what a stranger reports",
+  { peers: 4, options: IMMEDIATE, isChecked: false },
+  (stage) => {
+    const { sim } = stage;
+    stage.pass(5_000);
+    const [told, subject] = [sim.peer(1), sim.peer(2)];
+    const { address } = subject;
+    for (const version of [2 ** 30 + 1, versionOf(subject) + 2 ** 20 + 1, 2 ** 31 - 1]) {
+      tell(told, { address, version, name: "forged" });
+      const listed = told.peer.members().get(address)?.info.name;
+      stage.check("it is not believed", listed === subject.name);
+    }
+    tell(told, { address, version: versionOf(subject) + 3, name: "forged" });
+    stage.check(
+      "it is believed at first",
+      told.peer.members().get(address)?.info.name === "forged",
+    );
+    stage.until("until it says otherwise", () => isNamed(stage, subject, subject.name), 15_000);
+    tell(told, { address, version: versionOf(subject) + 3, deleted: true });
+    stage.check("it is listed all the same", told.peer.members().has(address));
+    stage.pass(5_000);
+    stage.check("it stays so", told.listSize === 4);
+    sim.crash(subject);
+    stage.until("it failed", () => told.listSize === 3, 10_000);
+    stage.check("and did not leave", told.peer.detail(address)?.status === "failed");
+  },
+);
+
+scenario(
+  "a peer outbids a stranger's record of itself, within a bound",
+  { peers: 4, options: IMMEDIATE, isChecked: false },
+  (stage) => {
+    const { sim } = stage;
+    stage.pass(5_000);
+    const told = sim.peer(1);
+    const { address } = told;
+    const said = versionOf(told) + 50;
+    tell(told, { address, version: said, name: "forged" });
+    stage.check("it rises above that", versionOf(told) === said + 1);
+    tell(told, { address, version: 2 ** 30 + 1, name: "forged" });
+    stage.check("but not above any", versionOf(told) === said + 1);
+    tell(told, { address, version: 5, name: "forged" });
+    stage.check("nor above what is old", versionOf(told) === said + 1);
+    told.peer.updateInfo({ name: "own" });
+    stage.until("all list its own words", () => isNamed(stage, told, "own"), 15_000);
+  },
+);
+
+scenario(
+  "a legacy peer lists at most maxMembers",
+  {
+    peers: 6,
+    start: "seeded",
+    options: { ...IMMEDIATE, limits: { maxMembers: 4 } },
+    isChecked: false,
+  },
+  (stage) => {
+    for (let second = 0; second < 10; second += 1) {
+      stage.pass(1_000);
+      stage.atMost("members", Math.max(...stage.sim.peers.map(({ listSize }) => listSize)), 4);
+    }
+  },
+);
+
+scenario(
+  "a legacy peer remembers a bounded number of dead members",
+  {
+    peers: 8,
+    options: { ...IMMEDIATE, limits: { maxDeadMembers: 1 } },
+  },
+  (stage) => {
+    const { sim } = stage;
+    stage.pass(5_000);
+    for (const peer of sim.peers.slice(4)) sim.crash(peer);
+    stage.pass(15_000);
+    for (const { peer } of sim.running) stage.atMost("dead members", peer.stats().deadMembers, 1);
+  },
+);
+
+scenario(
+  "a legacy peer forgets a dead member in time",
+  {
+    peers: 4,
+    options: { ...IMMEDIATE, deadRetentionMs: 60_000 },
+  },
+  (stage) => {
+    const { sim } = stage;
+    stage.pass(5_000);
+    sim.crash(sim.peer(2));
+    stage.pass(30_000);
+    stage.check("it is remembered", sim.peer(0).remembers(sim.peer(2).address));
+    stage.pass(50_000);
+    stage.check(
+      "it is forgotten",
+      !sim.running.some((peer) => peer.remembers(sim.peer(2).address)),
+    );
+  },
+);
+
+scenario("a slow legacy peer stays listed", { peers: 5, options: IMMEDIATE }, (stage) => {
+  const { sim } = stage;
+  stage.pass(5_000);
+  const removals = removalsIn(sim);
+  for (let round = 0; round < 6; round += 1) {
+    sim.pause(sim.peer(3));
+    stage.pass(2_300);
+    sim.resume(sim.peer(3));
+    stage.pass(3_000);
+  }
+  stage.atMost("times that it is taken for dead", removals.count, 0);
+});
+
+scenario(
+  "a leave reaches 40 legacy peers with bounded calls and bytes",
+  { peers: 40, options: IMMEDIATE },
+  (stage) => {
+    const { sim } = stage;
+    stage.pass(3_000);
+    const leaver = sim.peer(7);
+    const before = leaver.host.counters.bytesSent;
+    sim.leave(leaver);
+    let most = 0;
+    stage.until(
+      "it has left",
+      () => {
+        most = Math.max(most, leaver.isRunning ? leaver.peer.stats().callsUnderWay : 0);
+        return !leaver.isRunning;
+      },
+      5_000,
+    );
+    stage.atMost("calls of who leaves", most, 17);
+    stage.atMost("bytes that it sends", leaver.host.counters.bytesSent - before, 90_000);
+    stage.until(
+      "all hold it as left",
+      () => sim.running.every(({ peer }) => peer.detail(leaver.address)?.status === "left"),
+      10_000,
+    );
+  },
+);
+
+scenario(
+  "our peers and the original's agree through updates, restarts and leaves",
+  { peers: 5, originals: 2, start: "seeded" },
+  (stage) => {
+    const { sim } = stage;
+    stage.until("all agree", () => sim.agrees, 10_000);
+    const lists = (): boolean => sim.originals.every(({ members }) => members.size === 7);
+    stage.until("originals list all", lists, 20_000);
+    sim.peer(2).peer.updateInfo({ name: "two" });
+    const isTold = (): boolean =>
+      sim.originals.every(({ members }) => members.get(sim.peer(2).address) === "two");
+    stage.until("originals hear of an update", isTold, 10_000);
+    sim.originals[0]?.updateInfo("renamed");
+    const hears = (): boolean =>
+      sim.peers.every(({ peer }) =>
+        [...peer.members().values()].some(({ info }) => info.name === "renamed"),
+      );
+    stage.until("we hear of theirs", hears, 15_000);
+    sim.restart(sim.peer(3), "back");
+    stage.until(
+      "originals list who starts anew",
+      () => sim.originals.every(({ members }) => members.get(sim.peer(3).address) === "back"),
+      20_000,
+    );
+    const [original] = sim.originals;
+    if (original !== undefined) sim.restart(original);
+    stage.until("an original that starts anew is back", () => sim.agrees && lists(), 30_000);
+    stage.pass(10_000);
+    sim.leave(sim.peer(4));
+    stage.pass(10_000);
+    stage.check(
+      "originals do not list who left",
+      sim.originals.every(({ members }) => !members.has(sim.peer(4).address)),
+    );
+  },
+);

@@ -1,0 +1,442 @@
+// How a legacy peer treats answers and relayed records. Most other members are scripted.
+
+import type { Limits } from "../../src/core/base/limits.js";
+import type { SimPeer } from "../../src/simulator/sim-peer.js";
+import { nowhere } from "./support/forger.js";
+import { effectsOf, lists, nth } from "./support/scene.js";
+import { type Stage, scenario } from "./support/stage.js";
+import { call, OUR_VERSION, StandIn, said } from "./support/stand-in.js";
+
+const SOON_MS = 50;
+const SECOND_MS = 1_000;
+
+interface Play {
+  readonly stage: Stage;
+  readonly subject: SimPeer;
+  /** Members by now: each answers with its own record. */
+  readonly members: readonly StandIn[];
+  /** Not known yet. */
+  readonly others: readonly StandIn[];
+}
+
+/** A scenario with one peer that lists so many members, and as many others that it does not know. */
+function between(
+  name: string,
+  [known, unknown]: readonly [number, number],
+  play: (scene: Play) => void,
+  limits: Partial<Limits> = {},
+): void {
+  const options = {
+    peers: 1 + known + unknown,
+    start: "seeded",
+    seedsOf: () => [],
+    isChecked: false,
+    optionsOf: (index: number) => ({
+      failureDetection: "immediate" as const,
+      ...(index === 0 ? { limits } : {}),
+    }),
+  } as const;
+  scenario(name, options, (stage) => {
+    const { peers } = stage.sim;
+    const subject = stage.sim.peer(0);
+    const all = peers.slice(1).map((peer) => {
+      return new StandIn(peer, () => [said(peer.address, OUR_VERSION)]);
+    });
+    const members = all.slice(0, known);
+    call(subject, ...members.map(({ address }) => said(address, OUR_VERSION)));
+    stage.pass(SOON_MS);
+    stage.check("it lists those that answer", subject.listSize === 1 + known);
+    play({ stage, subject, members, others: all.slice(known) });
+  });
+}
+
+function nameOf({ peer }: SimPeer, { address }: StandIn): string | undefined {
+  return peer.members().get(address)?.info.name;
+}
+
+/** Lets time pass until that member is asked, and has not answered yet. */
+function asked(stage: Stage, member: StandIn): void {
+  member.answer = undefined;
+  const before = member.received.length;
+  stage.until("it is asked", () => member.received.length > before, 10 * SECOND_MS);
+}
+
+between("exchanges with every member in turn", [4, 0], ({ stage, members }) => {
+  const before = members.map(({ received }) => received.length);
+  stage.pass(12 * SECOND_MS);
+  const turns = members.map(({ received }, index) => received.length - nth(before, index));
+  stage.check("each had two at least", Math.min(...turns) >= 2);
+});
+
+between("prefers a member's own record to a relayed one", [2, 0], (scene) => {
+  const { stage, subject, members } = scene;
+  const member = nth(members, 0);
+  const { address } = member;
+  const tell = (version: number, name: string) => call(subject, said(address, version, { name }));
+  tell(OUR_VERSION, "zzz");
+  stage.check("its own word is worth more", nameOf(subject, member) === "said");
+  tell(OUR_VERSION + 1, "bbb");
+  tell(OUR_VERSION + 1, "aaa");
+  stage.check("of two names the last in order stays", nameOf(subject, member) === "bbb");
+  tell(OUR_VERSION + 100, "forged");
+  stage.check("what is newer is believed", nameOf(subject, member) === "forged");
+  stage.until(
+    "its own word is true, whatever was held",
+    () => nameOf(subject, member) === "said",
+    5 * SECOND_MS,
+  );
+  tell(OUR_VERSION + 50, "forged");
+  stage.check("what was outdone is not believed again", nameOf(subject, member) === "said");
+});
+
+between("a late answer does not undo a newer update", [1, 0], ({ stage, subject, members }) => {
+  const member = nth(members, 0);
+  asked(stage, member);
+  call(subject, said(member.address, OUR_VERSION + 1, { name: "newer" }));
+  member.release(said(member.address, OUR_VERSION));
+  stage.pass(SOON_MS);
+  stage.check("the update stays", nameOf(subject, member) === "newer");
+});
+
+between("a late answer does not revive a member that left", [1, 0], (scene) => {
+  const { stage, subject, members } = scene;
+  const member = nth(members, 0);
+  asked(stage, member);
+  call(subject, said(member.address, OUR_VERSION + 1, { deleted: true }));
+  member.release(said(member.address, OUR_VERSION));
+  member.fallSilent();
+  stage.until("it is dead", () => !lists(subject, member.address), 10 * SECOND_MS);
+  stage.check("it left", subject.peer.detail(member.address)?.status === "left");
+});
+
+between("a failed ping does not remove a member that has answered since", [1, 0], (scene) => {
+  const { stage, subject, members } = scene;
+  const member = nth(members, 0);
+  member.pongs = false;
+  asked(stage, member);
+  stage.until("it is pinged", () => member.pings > 0, 5 * SECOND_MS);
+  member.answer = () => [said(member.address, OUR_VERSION)];
+  stage.pass(SOON_MS);
+  call(subject, said(member.address, OUR_VERSION + 2 ** 20 + 5));
+  for (let step = 0; step < 20; step += 1) {
+    stage.pass(100);
+    stage.check("it stays on the list", lists(subject, member.address));
+  }
+});
+
+between(
+  "dials a dead member at once when it is reported alive",
+  [1, 0],
+  ({ stage, subject, members }) => {
+    const member = nth(members, 0);
+    member.fallSilent();
+    stage.until("it is dead", () => !lists(subject, member.address), 10 * SECOND_MS);
+    member.answer = () => [said(member.address, OUR_VERSION)];
+    call(subject, said(member.address, OUR_VERSION));
+    stage.pass(SOON_MS);
+    stage.check("it is dialled at once", lists(subject, member.address));
+  },
+);
+
+between(
+  "does not list an alias that answers under another address",
+  [1, 1],
+  ({ stage, subject, members, others }) => {
+    const [member, alias] = [nth(members, 0), nth(others, 0)];
+    alias.answer = () => [said(nowhere(1), OUR_VERSION)];
+    call(subject, said(alias.address, OUR_VERSION));
+    stage.pass(SOON_MS);
+    stage.check("it is dialled", alias.received.length === 1);
+    stage.check("it is not listed", !lists(subject, alias.address));
+    stage.check("it hears of nobody", alias.heardOf(member.address).length === 0);
+  },
+);
+
+between("asks the seeds after it loses a member", [1, 1], (scene) => {
+  const { stage, subject, members, others } = scene;
+  const [member, seed] = [nth(members, 0), nth(others, 0)];
+  seed.answer = () => [said(nowhere(1), OUR_VERSION)];
+  subject.peer.addSeed(seed.address).catch(() => {});
+  stage.pass(4 * SECOND_MS);
+  member.fallSilent();
+  stage.until("it is lost", () => !lists(subject, member.address), 10 * SECOND_MS);
+  const before = seed.received.length;
+  stage.until("the seed is asked", () => seed.received.length > before, 5_100);
+});
+
+between(
+  "raises its version until an original peer lists it",
+  [0, 1],
+  ({ stage, subject, others }) => {
+    const original = nth(others, 0);
+    const version = subject.core?.own.version ?? 0;
+    original.answer = () => [said(original.address, 3)];
+    call(subject, said(original.address, 3));
+    stage.pass(SOON_MS);
+    const versions = original.heardOf(subject.address).map((record) => record.version - version);
+    stage.check(
+      "we rise by two, and by twice as much each time, at once",
+      versions.slice(0, 4).join() === "0,2,6,14",
+    );
+    stage.check("it is never sent its own record", original.heardOf(original.address).length === 0);
+  },
+);
+
+between(
+  "bounds the rise of its version when an original peer never lists it",
+  [0, 1],
+  ({ stage, subject, others }) => {
+    const original = nth(others, 0);
+    const version = subject.core?.own.version ?? 0;
+    original.answer = () => [said(original.address, 3)];
+    call(subject, said(original.address, 3));
+    stage.pass(10 * SECOND_MS);
+    stage.atMost("how far we rise", (subject.core?.own.version ?? 0) - version, 1_011);
+  },
+  { maxVersionLead: 1_000 },
+);
+
+between(
+  "withholds the former record from an original peer that restarted",
+  [2, 1],
+  ({ stage, subject, members, others }) => {
+    const original = nth(others, 0);
+    original.answer = () => [said(original.address, 9), said(subject.address, 63_158_400)];
+    call(subject, said(original.address, 9));
+    stage.pass(SOON_MS);
+    stage.check("it is listed", lists(subject, original.address));
+    const anew = call(subject, said(original.address, 1));
+    stage.check(
+      "its former record is withheld",
+      !anew.some(({ address }) => address === original.address) && anew.length === 3,
+    );
+    const replaced = call(subject, said(nth(members, 0).address, 1));
+    stage.check("where one of ours was it hears of us alone", replaced.length === 1);
+  },
+);
+
+between(
+  "tells an original peer of a leave, and of a failure only after a second one",
+  [2, 1],
+  (scene) => {
+    const { stage, subject, members, others } = scene;
+    const [leaver, failed, original] = [nth(members, 0), nth(members, 1), nth(others, 0)];
+    original.answer = () => [
+      said(original.address, 9),
+      said(subject.address, 2 ** 30),
+      said(leaver.address, OUR_VERSION),
+      said(failed.address, OUR_VERSION),
+    ];
+    call(subject, said(leaver.address, OUR_VERSION + 1, { deleted: true }));
+    leaver.fallSilent();
+    stage.until("it is dead", () => !lists(subject, leaver.address), 10 * SECOND_MS);
+    call(subject, said(original.address, 9));
+    const isDeleted = ({ address }: StandIn) => {
+      return original.heardOf(address).some(({ deleted }) => deleted);
+    };
+    stage.until("it is told so", () => isDeleted(leaver), 200);
+    failed.fallSilent();
+    stage.until("the other fails", () => !lists(subject, failed.address), 10 * SECOND_MS);
+    const before = original.received.length;
+    stage.until("it is asked again", () => original.received.length > before, 2 * SECOND_MS);
+    stage.pass(SOON_MS);
+    stage.check("one failure is not told yet", !isDeleted(failed));
+    stage.until("a second one is", () => isDeleted(failed), 30 * SECOND_MS);
+  },
+);
+
+between(
+  "does not report an original peer dead that took over one of our addresses",
+  [1, 1],
+  (scene) => {
+    const { stage, subject, members, others } = scene;
+    const [replaced, original] = [nth(members, 0), nth(others, 0)];
+    const own = () => said(subject.address, 2 ** 30);
+    replaced.answer = () => [said(replaced.address, 2), own()];
+    stage.pass(3 * SECOND_MS);
+    original.answer = () => [said(original.address, 9), own(), said(replaced.address, 2)];
+    call(subject, said(original.address, 9));
+    stage.pass(3 * SECOND_MS);
+    const isDeleted = original.heardOf(replaced.address).some(({ deleted }) => deleted);
+    stage.check("no other is told that it is dead", !isDeleted);
+  },
+);
+
+between("rejects a version beyond the end of the range", [1, 0], ({ stage, subject, members }) => {
+  const member = nth(members, 0);
+  member.answer = () => [said(member.address, 2 ** 30 - 10)];
+  stage.pass(3 * SECOND_MS);
+  call(subject, said(member.address, 2 ** 30 + 5, { name: "beyond" }));
+  stage.check("what is beyond is not believed", nameOf(subject, member) === "said");
+});
+
+between("passes on the fields of a later version", [1, 0], ({ subject, members, stage }) => {
+  const { address } = nth(members, 0);
+  // Field 9, a number.
+  const unknownFields = new Uint8Array([0x48, 7]);
+  call(subject, said(address, OUR_VERSION + 1, { unknownFields }));
+  const record = call(subject).find((each) => each.address === address);
+  stage.check("they are passed on", record?.unknownFields?.length === 2);
+});
+
+between(
+  "bounds concurrent exchanges when no member answers",
+  [4, 0],
+  ({ stage, subject, members }) => {
+    for (const member of members) member.answer = undefined;
+    let most = 0;
+    for (let step = 0; step < 40; step += 1) {
+      stage.pass(100);
+      most = Math.max(most, subject.peer.stats().callsUnderWay);
+    }
+    stage.atMost("calls under way", most, 1);
+  },
+  { maxExchanges: 1 },
+);
+
+between(
+  "limits the rate of dials to reported addresses",
+  [0, 0],
+  ({ stage, subject }) => {
+    call(subject, ...Array.from({ length: 60 }, (_, index) => said(nowhere(index), 5)));
+    stage.pass(2 * SECOND_MS);
+    stage.atMost("dials in two seconds", subject.core?.counters.dialsStarted ?? 0, 16);
+  },
+  { maxConnections: 300, maxDials: 100, maxDialsPerSecond: 5 },
+);
+
+between(
+  "dials unreachable reported addresses again, after a delay",
+  [0, 0],
+  ({ stage, subject }) => {
+    const told = Array.from({ length: 30 }, (_, index) => said(nowhere(index), 5));
+    const startedAtMs: number[] = [];
+    for (let step = 0; step < 120; step += 1) {
+      call(subject, ...told);
+      stage.pass(50);
+      const dials = subject.core?.counters.dialsStarted ?? 0;
+      while (startedAtMs.length < dials) startedAtMs.push(stage.sim.nowMs);
+    }
+    const second = startedAtMs.slice(30, 60);
+    stage.check("all are dialled again", second.length === 30);
+    const spreadMs = nth(second, 29) - nth(second, 0);
+    stage.check("and not at once", spreadMs > 250);
+  },
+  { maxConnections: 300, maxDials: 100, maxDialsPerSecond: 1_000 },
+);
+
+between(
+  "dials an unreachable address at once after it has been forgotten",
+  [0, 0],
+  ({ stage, subject }) => {
+    const dials = () => subject.core?.counters.dialsStarted ?? 0;
+    const lone = said(nowhere(99), 5);
+    while (dials() < 5) {
+      call(subject, lone);
+      stage.pass(100);
+    }
+    // The last dial takes three seconds, and the rest after it eight at least.
+    stage.pass(3_100);
+    for (let index = 0; index < 25; index += 1) call(subject, said(nowhere(index), 5));
+    stage.pass(3_100);
+    const before = dials();
+    call(subject, lone);
+    stage.pass(SOON_MS);
+    stage.check("it is dialled at once", dials() === before + 1);
+  },
+  { maxCandidates: 10, maxConnections: 300, maxDials: 100 },
+);
+
+between(
+  "finds live candidates although the queue is full",
+  [0, 7],
+  ({ stage, subject, others }) => {
+    call(subject, ...Array.from({ length: 15 }, (_, index) => said(nowhere(index), 5)));
+    for (const { address } of others) call(subject, said(address, OUR_VERSION));
+    stage.pass(30 * SECOND_MS);
+    stage.check("some of them are found", subject.listSize >= 3);
+  },
+  { maxCandidates: 10, maxDials: 8, maxDialsPerSecond: 1 },
+);
+
+scenario(
+  "a clock three years behind does not give a version in the original's range",
+  { peers: 1, isChecked: false },
+  (stage) => {
+    const peer = stage.sim.peer(0);
+    stage.sim.jumpClock(peer, -3 * 365 * 86_400_000);
+    stage.sim.restart(peer);
+    stage.check("its version is no original's", (peer.native?.own.version ?? 0) >= 2 ** 24);
+  },
+);
+
+scenario(
+  "a stranger's report of native members causes no dial",
+  { peers: 3, isChecked: false },
+  (stage) => {
+    const { sim } = stage;
+    stage.pass(3 * SECOND_MS);
+    const { address } = sim.peer(1);
+    call(sim.peer(0), said(address, 2 ** 29, { name: "forged" }));
+    stage.pass(SOON_MS);
+    stage.atMost("dials", sim.peer(0).peer.stats().dialsStarted, 0);
+  },
+);
+
+scenario(
+  "tells all original peers soon when a native member dies",
+  { peers: 12, start: "seeded", seedsOf: (index) => (index < 6 ? [0] : []), isChecked: false },
+  (stage) => {
+    const { sim } = stage;
+    const natives = sim.peers.slice(0, 6);
+    const listed = () =>
+      natives.map(({ address, native }) => said(address, native?.own.version ?? 0));
+    const originals = sim.peers.slice(6).map((peer) => {
+      return new StandIn(peer, () => [said(peer.address, 9), ...listed()]);
+    });
+    stage.pass(3 * SECOND_MS);
+    const told = originals.map(({ address }) => said(address, 9));
+    for (const native of natives) call(native, ...told);
+    const isKnown = () => natives.every(({ listSize }) => listSize === 12);
+    stage.until("all are known to all", isKnown, 30 * SECOND_MS);
+    stage.pass(3 * SECOND_MS);
+    const dead = sim.peer(4);
+    sim.crash(dead);
+    stage.until("it is dead", () => !lists(sim.peer(0), dead.address), SECOND_MS);
+    const isTold = (original: StandIn) =>
+      original.heardOf(dead.address).some(({ deleted }) => deleted);
+    stage.until("all originals are told soon", () => originals.every(isTold), 300);
+  },
+);
+
+scenario(
+  "a seed that runs another service does not count as answered",
+  { peers: 2, start: "seeded", seedsOf: () => [], isChecked: false },
+  (stage) => {
+    const { sim } = stage;
+    const [subject, server] = [sim.peer(0), sim.peer(1)];
+    for (const service of ["links", "handler"]) {
+      Object.defineProperty(server, service, { get: () => undefined });
+    }
+    const answered = effectsOf(subject, "seed-answered");
+    const failed = effectsOf(subject, "seed-failed");
+    subject.peer.addSeed(server.address).catch(() => {});
+    stage.until("it is tried", () => answered.length + failed.length > 0, 10 * SECOND_MS);
+    stage.check("it is not said to have answered", answered.length === 0);
+  },
+);
+
+scenario(
+  "all peers notice soon when an original peer ends",
+  { peers: 6, originals: 6, start: "seeded", isChecked: false },
+  (stage) => {
+    const { sim } = stage;
+    stage.until("all agree", () => sim.agrees, 30 * SECOND_MS);
+    stage.pass(5 * SECOND_MS);
+    const original = nth(sim.originals, 2);
+    const holders = () => sim.peers.filter((peer) => lists(peer, original.address)).length;
+    sim.crash(original);
+    stage.until("somebody notices", () => holders() < 6, 20 * SECOND_MS);
+    stage.until("and soon all", () => holders() === 0, 500);
+  },
+);
