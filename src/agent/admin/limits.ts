@@ -1,77 +1,48 @@
 // Every limit of the admin service, with its default: what clients can cost the peer is bounded here.
 
-/** Bounds on what the clients of the admin service can cost; see {@link AdminOptions.limits}. */
+/** The bounds on what clients of the admin service can use; see {@link AdminOptions.limits}. */
 export interface AdminLimits {
-  /** Connections at once. Default 256. For one more, the oldest without a call is closed, or else that one. */
+  /** Connections. Default 256. At the limit the oldest idle one is closed, or else the new one. */
   readonly maxConnections: number;
-  /** Calls at once on one HTTP/2 connection. Default 100. Further ones wait at the client's side. */
+  /** Concurrent calls on one HTTP/2 connection. Default 100. */
   readonly maxCallsPerConnection: number;
   /**
-   * Calls at once, over all connections. Default 1,024. For one more, one whose answer is not read is ended; where there
-   * is none, it is answered with 503.
+   * Concurrent calls. Default 1,024. A new call replaces one whose answer is unread, or gets 503.
    */
   readonly maxCalls: number;
-  /** Streams (except `Handle`), `PollMessages` and `AskAll` at once, over all connections. Default 64. One more is RESOURCE_EXHAUSTED. */
+  /** Concurrent streams (except `Handle`), `PollMessages` and `AskAll` calls. Default 64. */
   readonly maxWatchers: number;
-  /** Bytes of one request. Default 1,048,576. A larger one is RESOURCE_EXHAUSTED. */
+  /** Bytes of one request. Default 1 MiB. */
   readonly maxRequestBytes: number;
-  /** Bytes of all requests that are on their way, together. Default 33,554,432. More is RESOURCE_EXHAUSTED. */
+  /** Bytes of all partly received requests. Default 32 MiB. */
   readonly maxBodyBytes: number;
-  /**
-   * Changes of members that are kept for watchers that are slow or come back. Default 4,096. Who is
-   * further behind is given the whole list anew.
-   */
+  /** Member changes kept for slow or resuming watchers. Default 4,096. */
   readonly maxLoggedChanges: number;
-  /**
-   * Events that are kept for watchers that are slow or come back. Default 1,024. Who is further
-   * behind is told how many are missing.
-   */
+  /** Events kept for slow or resuming watchers. Default 1,024. */
   readonly maxLoggedEvents: number;
-  /** Addresses in one request to join. Default 64. More are INVALID_ARGUMENT. */
+  /** Addresses in one `Join`. Default 64. */
   readonly maxJoinAddresses: number;
-  /** Members that one watcher of who reaches whom is told of. Default 1,024. The rest is left out. */
+  /** Members that `WatchReach` reports. Default 1,024. */
   readonly maxReachMembers: number;
-  /**
-   * Members that are asked for their links in a second, for all watchers together. Default 50. Asking
-   * may take a new connection, which costs both sides a few milliseconds of CPU. The others wait for
-   * their turn.
-   */
+  /** Members asked for their links a second. Default 50. The rest wait. */
   readonly maxReachAsksPerSecond: number;
-  /** Names that clients handle, by stream or by polls. Default 64. One more is RESOURCE_EXHAUSTED. */
+  /** Request names that clients handle. Default 64. */
   readonly maxHandlers: number;
-  /** How long a poll waits, in milliseconds. Default 25,000. Then it returns empty. */
+  /** The longest wait of a poll. Default 25,000. */
   readonly maxPollWaitMs: number;
-  /**
-   * How long a handler stays when its client neither polls nor owes an answer, in milliseconds. Default 30,000. Then the
-   * agent removes it.
-   */
+  /** How long a polled handler stays without a poll or an open request. Default 30,000. */
   readonly handlerLeaseMs: number;
-  /**
-   * How long a client may take to send its first bytes, in milliseconds. Default 10,000. Then the
-   * connection closes.
-   */
+  /** The time a client has to send its first bytes. Default 10,000. */
   readonly firstBytesTimeoutMs: number;
-  /**
-   * How long an HTTP/1.1 client may take to send the headers, in milliseconds. Default 10,000. A
-   * shorter `requestTimeoutMs` holds for them too. A late client gets 408, and the connection closes.
-   */
+  /** The time an HTTP/1.1 client has to send its headers. Default 10,000. */
   readonly headersTimeoutMs: number;
-  /**
-   * How long it may take to send the whole request, in milliseconds. Default 30,000. A late client
-   * gets 408, and the connection closes.
-   */
+  /** The time a client has to send a whole request. Default 30,000. */
   readonly requestTimeoutMs: number;
-  /**
-   * How long it may take to read an answer that is whole, in milliseconds. Default 30,000. Then the
-   * call ends.
-   */
+  /** The time a client has to read a complete answer. Default 30,000. */
   readonly answerTimeoutMs: number;
-  /** How long a connection without a call is kept, of either version. In milliseconds. Default 60,000. */
+  /** How long a connection without calls stays open. Default 60,000. */
   readonly idleTimeoutMs: number;
-  /**
-   * How often a watched list is compared with what watchers were told, in milliseconds. Default
-   * 2,000. Events are told at once; this finds what has none, such as round trips.
-   */
+  /** How often watchers get changes that have no event, such as round trips. Default 2,000. */
   readonly refreshPeriodMs: number;
 }
 

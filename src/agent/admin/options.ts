@@ -18,42 +18,38 @@ export const DEFAULT_ADMIN_PORT = 7980;
 /** Where the admin service listens by default. */
 export const DEFAULT_ADMIN_ADDRESS = `127.0.0.1:${DEFAULT_ADMIN_PORT}`;
 
-/** What {@link startAdmin} takes. */
+/** The options of {@link startAdmin}. */
 export interface AdminOptions {
   /**
-   * Where to listen, `host:port`; port 0 is any free one. Default `127.0.0.1:7980`: this machine
-   * only. Whoever reaches it can read all, and on loopback act. Elsewhere it needs
+   * The `host:port` to listen on. Default `127.0.0.1:7980`. Any address but loopback needs
    * {@link AdminOptions.token}, {@link AdminOptions.tls} or {@link AdminOptions.isReadOnly}.
    */
   readonly address?: string | undefined;
   /**
-   * Names and addresses by which it may be asked, without a port. Default none: loopback and the
-   * address that it is bound to always may. A web page of another name is refused, also when that
-   * name leads here.
+   * Further names that the `Host` header may carry, without a port. Loopback and the bound address
+   * are always allowed.
    */
   readonly allowedHosts?: readonly string[] | undefined;
   /**
-   * What whoever acts has to send, as `Authorization: Bearer`. Default none. 16 to 1,024 characters
-   * without spaces. Elsewhere than on loopback, actions need it or {@link AdminOptions.tls}; once it is
-   * given, they need it on loopback too. Without TLS it can be read on its way.
+   * The bearer token that actions need, also on loopback: 16 to 1,024 characters without spaces.
+   * Default none. Without TLS it travels in plain text.
    */
   readonly token?: string | undefined;
   /**
-   * Has the port speak TLS 1.3, as `PeerOptions.tls` does for links. Default none: plain text. A certificate of
-   * `ca` is not asked of those who read; whoever shows one may act, so it has to be of a CA that gives
-   * them to nobody else.
+   * Serves TLS 1.3. Default none. Reading needs no client certificate. Any client with a
+   * certificate from `ca` may act.
    */
   readonly tls?: TlsOptions | undefined;
-  /** Whether actions are refused. Default false. */
+  /** Whether to refuse all actions. Default false. */
   readonly isReadOnly?: boolean | undefined;
   /**
-   * The directory with the dashboard's files. Default: `dist/dashboard` of this package. A bundled
-   * application ships a copy of it and names that here. Every file in it is served to every reader.
+   * The directory of the dashboard's files, for bundled applications. Default: this package's.
+   * Every file in it is served to every reader.
    */
   readonly dashboardDir?: string | undefined;
-  /** Bounds on what clients can cost. Default {@link DEFAULT_ADMIN_LIMITS}. */
+  /** Overrides of {@link DEFAULT_ADMIN_LIMITS}. */
   readonly limits?: Partial<AdminLimits> | undefined;
-  /** Where to log: anything with pino's debug/info/warn/error. Silent by default. */
+  /** A logger with pino's `debug`, `info`, `warn` and `error`. Default: no logging. */
   readonly logger?: Logger | undefined;
 }
 

@@ -1,32 +1,54 @@
 // The one error class of the package. Every rejection that a user can meet is a GossipError with
-// a code from GOSSIP_ERROR_CODES; docs/ERRORS.md lists them, and a test compares the two.
+// a code from GOSSIP_ERROR_CODES. The comments on the codes are the table in docs/API.md.
 
-/**
- * Every code that a {@link GossipError} can carry. docs/ERRORS.md says for each what happened and
- * what to do.
- */
+/** Every code that a {@link GossipError} can carry. docs/API.md explains each. */
 export const GOSSIP_ERROR_CODES = [
+  /** An option is unknown, missing, of the wrong type or out of range. The message names it. */
   "INVALID_OPTION",
+  /** An address is not `host:port`, or cannot be dialled. Write `name:7946` or `[::1]:7946`. */
   "INVALID_ADDRESS",
+  /** The name or the metadata is malformed, or exceeds a limit. */
   "INVALID_INFO",
+  /**
+   * A certificate or key is unreadable, or does not match the other or the advertised address. A
+   * failed reload changes nothing.
+   */
   "INVALID_TLS",
+  /** Another socket listens at `address`. Choose another port, or set `listenRetryMs`. */
   "ADDRESS_IN_USE",
+  /** Another running peer uses this `dataDir`. Give each peer its own. */
   "DATA_DIR_IN_USE",
+  /** `address` is not an address of this machine, or the process may not use the port. */
   "LISTEN_FAILED",
+  /** A DNS name did not resolve. This is the `cause` of `SEED_UNREACHABLE`. */
   "LOOKUP_FAILED",
+  /** The seed did not answer `addSeed`. The peer keeps dialling it. */
   "SEED_UNREACHABLE",
+  /** The seeds exceed `limits.maxSeeds`. A few are enough. */
   "TOO_MANY_SEEDS",
+  /** The address is not a known member, live or dead. */
   "UNKNOWN_MEMBER",
+  /** `forget` was called for a live member. Stop that member first. */
   "MEMBER_LIVE",
+  /** The member did not answer `askLinks` in time. */
   "CALL_TIMEOUT",
+  /** The member is dead, or the connection to it failed. */
   "CALL_UNREACHABLE",
+  /** The program at that address lacks the method: it is a legacy peer, or not a peer. */
   "CALL_UNSUPPORTED",
+  /** The other side ended the call with another error. See its log. */
   "CALL_FAILED",
+  /** A request got no answer. `reason` says whether the handler may have run. */
   "REQUEST_FAILED",
+  /** The member does not own the key, or nobody does. Nothing ran. Use `requestOwner`. */
   "NOT_OWNER",
+  /** A wait such as `ready` or `waitFor` timed out. The message says what was missing. */
   "NOT_READY",
+  /** A value is too large, cannot be encoded, or does not match its schema. */
   "INVALID_VALUE",
+  /** Publishing outran its limit, and the message was not sent. Retry later. */
   "TOO_MANY_MESSAGES",
+  /** The peer has stopped or is leaving. Start a new one. */
   "STOPPED",
 ] as const;
 
@@ -55,7 +77,7 @@ export type FailureReason =
 /** What all copies of the class have, of whatever realm: symbols of this registry are shared. */
 const BRAND = Symbol.for("gossip.GossipError");
 
-/** What a {@link GossipError} may tell beside its code and message. */
+/** The optional fields of a {@link GossipError}. */
 export interface GossipErrorOptions {
   /** The error underneath. */
   readonly cause?: unknown;
