@@ -1,4 +1,4 @@
-// The import rules of the source trees of both packages. Imports run one way: a folder of `src` may import
+// The import rules of the source. Imports run one way: a folder of `src` may import
 // itself, the folders that its line in `mayImport` names, and nothing else of ours.
 
 const mayImport = {
@@ -131,13 +131,14 @@ export default {
       to: { path: [tests, "^(test|examples|scripts|bench)/"] },
     },
     {
-      name: "no-dev-dependencies-in-source",
+      name: "library-bundles-only-valibot",
       comment:
-        "Published code may import only what package.json lists as (peer) dependencies. What the " +
-        "dashboard imports is bundled with it.",
+        "The build bundles every development dependency that the source imports. The agent may have " +
+        "any; the library has to stay quick to import.",
       severity: "error",
-      from: { ...published, pathNot: [tests, "^src/agent/dashboard/"] },
+      from: { ...published, pathNot: [tests, "^src/agent/"] },
       to: {
+        pathNot: "(^|/)node_modules/valibot/",
         dependencyTypes: ["npm-dev", "npm-no-pkg", "npm-unknown"],
         // An optional peer dependency is a development dependency too, to be there for the tests.
         dependencyTypesNot: ["npm-peer"],

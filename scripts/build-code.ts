@@ -1,5 +1,21 @@
-// A part of `npm run build`: the code of the package, beside the types that tsc writes.
+// Builds all of the package but its types, in a few seconds: code, dashboard, and the licences of what they bundle.
 
-import { bundle } from "./bundle.js";
+import { cpSync, rmSync } from "node:fs";
+import { bundleCode } from "./build/code.js";
+import { bundleDashboard } from "./build/dashboard.js";
+import { writeDist } from "./build/dist.js";
+import { LICENSES_FILE, licensesText } from "./build/licenses.js";
 
-await bundle("dist");
+const AGENT = "packages/agent";
+
+const parts = await Promise.all([bundleCode(), bundleDashboard()]);
+const licenses = licensesText(parts.flatMap(({ inputs }) => inputs));
+const files = [...parts.flatMap(({ files }) => files), { path: LICENSES_FILE, contents: licenses }];
+writeDist(files, (path) => !path.endsWith(".d.ts"));
+
+// gossip-agent keeps the files of its releases at their paths, and npm packs no links.
+for (const path of ["LICENSE", "deploy", "proto", "schemas", "dist/dashboard", LICENSES_FILE]) {
+  rmSync(`${AGENT}/${path}`, { recursive: true, force: true });
+  cpSync(path, `${AGENT}/${path}`, { recursive: true });
+}
+cpSync(`${AGENT}/main.js`, `${AGENT}/dist/cli/main.js`);

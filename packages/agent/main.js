@@ -1,6 +1,3 @@
 #!/usr/bin/env node
-import { createRequire } from "node:module";
-import { pathToFileURL } from "node:url";
-
-const manifest = createRequire(import.meta.url).resolve("gossip/package.json");
-await import(new URL("dist/cli/main.js", pathToFileURL(manifest)).href);
+// The command of the package `gossip`. The build copies this file to dist/cli/main.js.
+await import(new URL("dist/cli/main.js", import.meta.resolve("gossip/package.json")).href);

@@ -105,7 +105,7 @@ describe("deploy/Containerfile", () => {
     const entry = ["node", `/app/${packageJson.bin.gossip}`];
     expect(argumentsOf("ENTRYPOINT")).toEqual([JSON.stringify(entry).replace(",", ", ")]);
     expect(argumentsOf("CMD")).toEqual(['["agent"]']);
-    expect(argumentsOf("RUN")).toContain("npm run build && npm prune --omit=dev");
+    expect(argumentsOf("RUN")).toContain("npm run build && npm prune --omit=dev --ignore-scripts");
   });
 
   test("exposes the default ports", async () => {
@@ -126,7 +126,7 @@ describe("deploy/Containerfile", () => {
     const tracked = execFileSync("git", ["ls-files"], { cwd: ROOT, encoding: "utf8" }).split("\n");
     const sent = new Set(tracked.filter((path) => !ignored.includes(path.split("/")[0] ?? "")));
     const needed = [
-      "docs/GUIDE.md",
+      "LICENSE",
       ...copied,
       "tsconfig.base.json",
       "src/tsconfig.json",

@@ -1,40 +1,45 @@
-// docs/DEPENDENCIES.md gives a reason for each package that the published ones name.
+// What is installed with the package, and what is bundled into it.
 
 import { minVersion, satisfies } from "semver";
-import { describe, expect, test } from "vitest";
-import { tableRows } from "../support/markdown.js";
-import { PACKAGES } from "./packages.js";
-import { readText, runtimeTree } from "./runtime-tree.js";
+import { expect, test } from "vitest";
+import { bundledPackages } from "../../scripts/build/licenses.js";
+import { makeSbom } from "../../scripts/sbom.js";
+import { AGENT, GOSSIP, readJson } from "./packages.js";
 
-const markdown = readText("docs/DEPENDENCIES.md");
+const locked = Object.entries(readJson("package-lock.json").packages).map(([path, entry]) => {
+  const name = entry.name ?? path.replace(/^.*node_modules\//, "");
+  return { ...entry, name, reference: `${name}@${entry.version}` };
+});
+const { components } = await makeSbom();
+const references = components.map((component) => component["bom-ref"]);
+const shipped = locked.filter(({ reference }) => references.includes(reference));
 
-describe.each(PACKAGES)("$folder", ({ folder, manifest }) => {
-  const tree = runtimeTree(folder);
-  const rows = tableRows(markdown, `${manifest.name} needs`);
+test("the SBOM has every installed and every bundled package with its hash, and no tool", () => {
+  expect(references).toEqual(expect.arrayContaining(bundledPackages()));
+  const names = components.map(({ name }) => name);
+  expect(names).toEqual(expect.arrayContaining(["prom-client", "bintrees", "pino", "preact"]));
+  expect(names.filter((name) => ["vitest", "undici", "echarts"].includes(name))).toEqual([]);
+  expect(components.filter(({ hashes = [] }) => hashes.length === 0)).toEqual([]);
+});
 
-  test("has each of its dependencies in docs/DEPENDENCIES.md, with a reason", () => {
-    expect(rows.map(([name]) => name)).toEqual(Object.keys(manifest.dependencies).sort());
-    for (const cells of rows) expect(cells.at(-1)?.length, cells[0]).toBeGreaterThan(10);
-  });
+test("only tools have install scripts, and each of those is denied", () => {
+  expect(shipped.filter(({ hasInstallScript }) => hasInstallScript)).toEqual([]);
+  const scripted = locked.filter(({ hasInstallScript }) => hasInstallScript);
+  expect(scripted.filter(({ name }) => GOSSIP.allowScripts[name] !== false)).toEqual([]);
+});
 
-  test("brings nothing that has a script to run when it is installed, and has none itself", () => {
-    expect(tree.filter(({ hasInstallScript }) => hasInstallScript)).toEqual([]);
-    expect(
-      Object.keys(manifest.scripts ?? {}).filter((name) => /^(pre|post)?install$/.test(name)),
-    ).toEqual([]);
-  });
+test("all that ships runs on the lowest versions of Node that the package allows", () => {
+  for (const range of GOSSIP.engines.node.split("||")) {
+    const lowest = minVersion(range);
+    expect(shipped.filter(({ engines }) => !satisfies(lowest, engines?.node ?? "*"))).toEqual([]);
+  }
+});
 
-  test("lets every dependency be patched where it is used; the library is that of the same version", () => {
-    for (const [name, range] of Object.entries(manifest.dependencies)) {
-      expect(range, name).toMatch(name === "gossip" ? /^\d+\.\d+\.\d+$/ : /^\^\d+\.\d+\.\d+$/);
-    }
-  });
+test("an application can patch each dependency", () => {
+  for (const range of Object.values(GOSSIP.dependencies)) expect(range).toMatch(/^\^/);
+});
 
-  test("runs on no Node that a dependency does not run on", () => {
-    const lowest = manifest.engines.node.split("||").map((range) => String(minVersion(range)));
-    const claims = tree.flatMap(({ name, engines }) => engines.map((range) => ({ name, range })));
-    for (const version of lowest) {
-      expect(claims.filter(({ range }) => !satisfies(version, range))).toEqual([]);
-    }
-  });
+test("gossip-agent asks for gossip of its own version", () => {
+  expect(AGENT).toMatchObject({ version: GOSSIP.version, engines: GOSSIP.engines });
+  expect(AGENT.peerDependencies).toEqual({ gossip: GOSSIP.version });
 });

@@ -1,29 +1,32 @@
-// Each entry point of the packages can be imported, and required by a program in CommonJS.
+// The built entry points load, and the library loads nothing that it does not need.
 
 import { execFileSync } from "node:child_process";
+import { readFileSync } from "node:fs";
+import { dirname, join } from "node:path";
 import { expect, test } from "vitest";
-import { PACKAGES } from "./packages.js";
+import { ENTRIES, ROOT } from "./packages.js";
 
-const INTERNAL = "/internal/";
-const ENTRIES = PACKAGES.flatMap(({ path, manifest }) => {
-  const paths = Object.keys(manifest.exports).filter((entry) => !entry.endsWith(".json"));
-  const names = paths.map((entry) => entry.replace(/^\./, manifest.name));
-  return names.filter((name) => !name.includes(INTERNAL)).map((name) => ({ name, path }));
-});
+// Node 20 can require an ES module from 20.19 on.
+test.each(["await import", ...("require_module" in process.features ? ["require"] : [])])(
+  "every entry point loads by %s",
+  (load) => {
+    const program = `for (const name of ${JSON.stringify(ENTRIES)}) if (Object.keys(${load}(name)).length > 0) console.log(name)`;
+    const argv = [`--input-type=${load === "require" ? "commonjs" : "module"}`, "--eval", program];
+    const printed = execFileSync(process.execPath, argv, { cwd: ROOT, encoding: "utf8" });
+    expect(printed.trim().split("\n")).toEqual(ENTRIES);
+  },
+);
 
-/** Runs a program that stands in the package, which then finds itself by its name. */
-function run(program: string, cwd: string, ...flags: readonly string[]): number {
-  const argv = ["--no-warnings", ...flags, "--eval", program];
-  return Number(execFileSync(process.execPath, argv, { cwd, encoding: "utf8" }));
-}
-
-test.each(ENTRIES)("$name is imported", ({ name, path }) => {
-  const program = `console.log(Object.keys(await import("${name}")).length)`;
-  expect(run(program, path, "--input-type=module")).toBeGreaterThan(0);
-});
-
-// Node 20 can do so from 20.19 on.
-test.runIf("require_module" in process.features).each(ENTRIES)("$name is required", (entry) => {
-  const program = `console.log(Object.keys(require("${entry.name}")).length)`;
-  expect(run(program, entry.path, "--input-type=commonjs")).toBeGreaterThan(0);
+test("importing gossip loads no package, and nothing of the agent or the simulator", () => {
+  const files = new Set([join(ROOT, "dist/index.js")]);
+  const sources: string[] = [];
+  for (const file of files) {
+    sources.push(...JSON.parse(readFileSync(`${file}.map`, "utf8")).sources);
+    for (const [, name] of readFileSync(file, "utf8").matchAll(/^(?:import|.*\bfrom) "(.+)";$/gm)) {
+      expect(name).toMatch(/^(node:|\.)/);
+      if (name.startsWith(".")) files.add(join(dirname(file), name));
+    }
+  }
+  expect(sources).toContain("../../src/peer/peer.ts");
+  expect(sources.filter((path) => /src\/(agent|simulator|metrics)\//.test(path))).toEqual([]);
 });

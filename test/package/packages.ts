@@ -1,28 +1,18 @@
-// The packages that are published from this repository.
+// The manifests of the two packages that this repository publishes.
 
 import { readFileSync } from "node:fs";
 import { fileURLToPath } from "node:url";
 
-/** A package.json, as far as tests look at it. */
-interface Manifest {
-  readonly name: string;
-  readonly version: string;
-  readonly exports: Readonly<Record<string, string | Readonly<Record<string, string>>>>;
-  readonly bin?: Readonly<Record<string, string>>;
-  readonly scripts?: Readonly<Record<string, string>>;
-  readonly dependencies: Readonly<Record<string, string>>;
-  readonly engines: { readonly node: string };
+export const ROOT = fileURLToPath(new URL("../../", import.meta.url));
+
+export function readJson(path: string) {
+  return JSON.parse(readFileSync(`${ROOT}${path}`, "utf8"));
 }
 
-/** One of them. */
-export interface PublishedPackage {
-  /** From the root of the repository. */
-  readonly folder: string;
-  readonly path: string;
-  readonly manifest: Manifest;
-}
+export const GOSSIP = readJson("package.json");
+export const AGENT = readJson("packages/agent/package.json");
 
-export const PACKAGES: readonly PublishedPackage[] = ["."].map((folder) => {
-  const path = fileURLToPath(new URL(`../../${folder}/`, import.meta.url));
-  return { folder, path, manifest: JSON.parse(readFileSync(`${path}package.json`, "utf8")) };
-});
+/** The public entry points of `gossip`, by name. */
+export const ENTRIES = Object.keys(GOSSIP.exports)
+  .filter((path) => !/\*|\.json$/.test(path))
+  .map((path) => path.replace(".", "gossip"));

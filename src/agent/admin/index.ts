@@ -1,4 +1,4 @@
-// The package `gossip-agent`: the admin service, for applications that run a peer themselves.
+// `gossip/admin`: the admin service, for applications that run a peer themselves.
 
 export { Admin } from "./admin.js";
 export { type AdminLimits, DEFAULT_ADMIN_LIMITS } from "./limits.js";

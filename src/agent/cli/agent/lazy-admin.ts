@@ -5,7 +5,7 @@ import { createRequire } from "node:module";
 import { fileURLToPath } from "node:url";
 import type { newServers } from "../../admin/admin-servers.js";
 
-/** From where the build puts this code; see scripts/bundle.ts. */
+/** From where the build puts this code; see scripts/build/code.ts. */
 const SERVERS = new URL("../admin/admin-servers.js", import.meta.url);
 
 /**

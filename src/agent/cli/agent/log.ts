@@ -1,8 +1,8 @@
 // The log of the command line: pino, as JSON lines for machines or one short line for people.
 
-import { createRequire } from "node:module";
 import { printable } from "gossip/internal/peer.js";
 import { type Logger as PinoLogger, pino, stdTimeFunctions } from "pino";
+import { prettyFactory } from "pino-pretty";
 import { hasColors } from "../output/output.js";
 import type { LogFormat, LogLevel } from "./log-choices.js";
 import type { LogOutput } from "./log-output.js";
@@ -19,10 +19,6 @@ export function createLogger(format: LogFormat, level: LogLevel, output: LogOutp
 }
 
 function pretty(): (line: string) => string {
-  // Loaded here: most agents log JSON.
-  const { prettyFactory }: typeof import("pino-pretty") = createRequire(import.meta.url)(
-    "pino-pretty",
-  );
   const asText = prettyFactory({
     colorize: hasColors(),
     translateTime: "SYS:HH:MM:ss.l",

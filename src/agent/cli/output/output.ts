@@ -1,8 +1,8 @@
 // What commands print for people: tables and times. Text of other peers goes through `printable`, so that it
 // cannot steer the terminal.
 
-import { createRequire } from "node:module";
 import type { Duration } from "@bufbuild/protobuf/wkt";
+import Table from "cli-table3";
 
 const UNITS: readonly (readonly [unit: string, ms: number])[] = [
   ["d", 86_400_000],
@@ -46,8 +46,6 @@ export function plainTable(
   rows: readonly (readonly string[])[],
   { header = true }: { readonly header?: boolean } = {},
 ): string {
-  // Loaded here: an agent prints no table.
-  const Table: typeof import("cli-table3") = createRequire(import.meta.url)("cli-table3");
   const none = Object.fromEntries(BORDERS.map((name) => [name, ""]));
   const table = new Table({
     head: header ? [...head] : [],

@@ -4,6 +4,7 @@ import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { pathToFileURL } from "node:url";
+import { brotliCompressSync } from "node:zlib";
 import { afterAll, expect, test, vi } from "vitest";
 import { LineCoverage } from "./line-coverage.js";
 import { LIBRARY } from "./run-coverage.js";
@@ -16,7 +17,8 @@ vi.mock("./run-coverage.js", () => {
   mkdirSync(join(folder, "dist/core"), { recursive: true });
   const map = { version: 3, sources: ["../../src/core/a.ts"], sourcesContent: [CODE], names: [] };
   writeFileSync(join(folder, "dist/core/a.js"), CODE);
-  writeFileSync(join(folder, "dist/core/a.js.map"), JSON.stringify({ ...map, mappings: "AAAA" }));
+  const maps = JSON.stringify({ "core/a.js": { ...map, mappings: "AAAA" } });
+  writeFileSync(join(folder, "dist/coverage.br"), brotliCompressSync(maps));
   return { LIBRARY: pathToFileURL(join(folder, "dist/")), COVERED_FOLDERS: ["core"] };
 });
 afterAll(() => rmSync(new URL("../", LIBRARY), { recursive: true }));

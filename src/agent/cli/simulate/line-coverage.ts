@@ -1,9 +1,10 @@
 // Which lines of the sources were reached, from what V8 counts in the built files: their source maps
 // tell of which line each piece of code is.
 
-import { readdirSync, readFileSync } from "node:fs";
-import { SourceMap, type SourceMapping } from "node:module";
+import { readFileSync } from "node:fs";
+import { SourceMap, type SourceMapPayload, type SourceMapping } from "node:module";
 import { fileURLToPath } from "node:url";
+import { brotliDecompressSync } from "node:zlib";
 import { COVERED_FOLDERS, LIBRARY, type ScriptCoverage } from "./run-coverage.js";
 
 /** A line that can be reached, and was not. */
@@ -52,7 +53,10 @@ export class LineCoverage {
 
   constructor() {
     // A file that nobody loads is not reached either.
-    for (const url of coveredUrls()) this.#scripts.set(url, new CoveredScript(url));
+    for (const [file, map] of Object.entries(readMaps())) {
+      const url = new URL(file, LIBRARY).href;
+      this.#scripts.set(url, new CoveredScript(url, map));
+    }
   }
 
   /** One process has run this. */
@@ -72,13 +76,15 @@ export class LineCoverage {
 /** One built file. */
 class CoveredScript {
   readonly #url: string;
+  readonly #map: SourceMapPayload;
   readonly #built: string;
   /** For each character whether it was reached, by any process. */
   readonly #reached: Uint8Array;
   /** The functions with a name, by where they are. */
   readonly #functions = new Map<string, { name: string; start: number; end: number }>();
 
-  constructor(url: string) {
+  constructor(url: string, map: SourceMapPayload) {
+    this.#map = map;
     this.#url = url;
     this.#built = readFileSync(fileURLToPath(url), "utf8");
     this.#reached = new Uint8Array(this.#built.length);
@@ -103,11 +109,15 @@ class CoveredScript {
 
   /** Of each source in it that is looked at. */
   coverage(): FileCoverage[] {
-    const map = JSON.parse(readFileSync(fileURLToPath(`${this.#url}.map`), "utf8"));
+    const map = this.#map;
     return [...this.#lineStates(new SourceMap(map))].flatMap(([source, states]) => {
       const file = new URL(source, this.#url).href.slice(ROOT.href.length);
       if (!COVERED_FOLDERS.some((folder) => file.startsWith(`src/${folder}/`))) return [];
-      return this.#fileCoverage(file, map.sourcesContent[map.sources.indexOf(source)], states);
+      return this.#fileCoverage(
+        file,
+        map.sourcesContent[map.sources.indexOf(source)] ?? "",
+        states,
+      );
     });
   }
 
@@ -193,8 +203,8 @@ function isCode(text: string, next: string | undefined): boolean {
   return text !== "default:" || next === undefined || !NEVER.test(next);
 }
 
-function coveredUrls(): string[] {
-  return readdirSync(LIBRARY, { recursive: true, encoding: "utf8" })
-    .filter((name) => name.endsWith(".js"))
-    .map((name) => new URL(name, LIBRARY).href);
+/** The source maps by built file, as scripts/build/code.ts packs them. */
+function readMaps(): Record<string, SourceMapPayload> {
+  const packed = readFileSync(new URL("coverage.br", LIBRARY));
+  return JSON.parse(brotliDecompressSync(packed).toString());
 }

@@ -1,0 +1,56 @@
+// Writes the declarations that the public entry points lead to, and no others. It checks no types: `check:static` does.
+
+import { dirname, relative, resolve } from "node:path";
+import ts from "typescript";
+import { type BuiltFile, INSTALLED, MANIFEST, writeDist } from "./build/dist.js";
+
+const entries = Object.values(MANIFEST.exports).flatMap(
+  ({ types }) => types?.replace(/dist(.*)d\.ts$/, "src$1ts") ?? [],
+);
+const { config } = ts.readConfigFile("tsconfig.json", ts.sys.readFile);
+const { options } = ts.parseJsonConfigFileContent(config, ts.sys, resolve());
+const program = ts.createProgram(entries, {
+  ...options,
+  noCheck: true,
+  noEmit: false,
+  noEmitOnError: false,
+  declaration: true,
+  emitDeclarationOnly: true,
+  rootDir: resolve("src"),
+  outDir: resolve("dist"),
+});
+
+const files: BuiltFile[] = [];
+// The set grows while it is iterated.
+const sources = new Set(entries.map((path) => resolve(path)));
+for (const source of sources) {
+  const file = declarationOf(source);
+  files.push(file);
+  for (const { fileName } of ts.preProcessFile(file.contents).importedFiles) {
+    if (fileName.startsWith(".")) {
+      sources.add(resolve(dirname(source), fileName.replace(/\.js$/, ".ts")));
+    } else if (!hasTypesWhereInstalled(fileName)) {
+      const where = relative(".", source);
+      throw new Error(
+        `The types of ${where} are public, and name ${fileName}, whose types are not.`,
+      );
+    }
+  }
+}
+writeDist(files, (path) => path.endsWith(".d.ts"));
+
+function declarationOf(source: string): { path: string; contents: string } {
+  const written: { path: string; contents: string }[] = [];
+  const file = program.getSourceFile(source);
+  if (file === undefined) throw new Error(`${source} is missing.`);
+  const { diagnostics } = program.emit(file, (path, contents) => written.push({ path, contents }));
+  if (written[0] !== undefined) return written[0];
+  throw new Error(ts.formatDiagnostics(diagnostics, ts.createCompilerHost(options)));
+}
+
+function hasTypesWhereInstalled(module: string): boolean {
+  if (module.startsWith("gossip/internal/")) return false;
+  return (
+    module.startsWith("node:") || INSTALLED.some((name) => `${module}/`.startsWith(`${name}/`))
+  );
+}

@@ -1,0 +1,118 @@
+// The code as it ships: a few files instead of hundreds, since Node takes half a millisecond to load each.
+// The entry points of the library share their chunks, so each class exists once. The agent imports the library by name.
+
+import { readFileSync } from "node:fs";
+import { basename, relative, resolve } from "node:path";
+import { brotliCompressSync, constants } from "node:zlib";
+import { type BuildOptions, type Plugin, transform } from "esbuild";
+import { type BuiltFile, type Bundle, bundle, INSTALLED, MANIFEST } from "./dist.js";
+
+const LIBRARY = resolve("src/index.ts");
+const LIBRARY_ENTRIES = Object.values(MANIFEST.exports)
+  .flatMap((target) => target.default?.replace(/dist(.*)js$/, "src$1ts") ?? [])
+  .filter((file) => !file.includes("/admin/"));
+
+/** All but the first are started or loaded by their path. */
+const AGENT_ENTRIES = [
+  "src/agent/admin/index.ts",
+  "src/agent/cli/main.ts",
+  "src/agent/cli/simulate/run-worker.ts",
+  "src/agent/admin/admin-servers.ts",
+];
+
+/** The thread of `detector: "worker"`. */
+const WORKER = "peer/worker/worker-main";
+
+/** Bundled CommonJS requires Node's modules. This is lazy, so that an application can bundle `gossip/admin` as CommonJS. */
+const REQUIRE = `import { createRequire as __createRequire } from "node:module";
+const require = (id) => __createRequire(import.meta.url)(id);`;
+
+const FOR_NODE: BuildOptions = {
+  platform: "node",
+  target: "node20",
+  external: INSTALLED,
+  mainFields: ["module", "main"],
+  // Without the `paths` of tsconfig.json.
+  tsconfig: "tsconfig.base.json",
+};
+
+const IN_CHUNKS: BuildOptions = {
+  ...FOR_NODE,
+  outdir: "dist",
+  format: "esm",
+  splitting: true,
+  // As deep as `admin/` and `cli/`, since code finds files from where it is.
+  chunkNames: "chunks/[name]-[hash]",
+};
+
+/** Drops the comments, since V8 keeps the text of all code in memory. Each entry imports `gossip`, which so stays one chunk. */
+const prepareLibrary: Plugin = {
+  name: "prepare-library",
+  setup: ({ onLoad }) => {
+    const entries = new Set(LIBRARY_ENTRIES.map((file) => resolve(file)));
+    onLoad({ filter: /\.ts$/ }, async ({ path }) => {
+      const { code } = await transform(readFileSync(path), {
+        loader: "ts",
+        minifyWhitespace: true,
+        sourcemap: "inline",
+        sourcefile: basename(path),
+      });
+      const whole = entries.has(path) ? `import ${JSON.stringify(LIBRARY)};\n` : "";
+      return { contents: code + whole, loader: "js" };
+    });
+  },
+};
+
+export async function bundleCode(): Promise<Bundle> {
+  const [library, ...others] = await Promise.all([
+    bundle({
+      ...IN_CHUNKS,
+      entryPoints: LIBRARY_ENTRIES,
+      outbase: "src",
+      // For profiles in a checkout. The maps are not packed, so the code does not name them.
+      sourcemap: "external",
+      plugins: [prepareLibrary],
+    }),
+    bundle({
+      ...IN_CHUNKS,
+      entryPoints: AGENT_ENTRIES,
+      outbase: "src/agent",
+      banner: { js: REQUIRE },
+      minifyWhitespace: true,
+      lineLimit: 200,
+    }),
+    // A thread shares no code, so it gets a file with only what it runs. CommonJS spares it Node's loader of modules.
+    bundle({
+      ...FOR_NODE,
+      entryPoints: [`src/${WORKER}.ts`],
+      outfile: `dist/${WORKER}.cjs`,
+      format: "cjs",
+      minify: true,
+      lineLimit: 200,
+    }),
+  ]);
+  const parts = [library, ...others];
+  return {
+    files: [...parts.flatMap(({ files }) => files), coveredLines(library.files)],
+    inputs: parts.flatMap(({ inputs }) => inputs),
+  };
+}
+
+/** What `gossip simulate --coverage` needs of the source maps: those of the core and the wire format, by built file. */
+function coveredLines(files: readonly BuiltFile[]): BuiltFile {
+  const isCovered = (source = ""): boolean => /\/src\/(core|wire)\//.test(source);
+  const maps: Record<string, unknown> = {};
+  for (const { path, contents } of files.filter((file) => file.path.endsWith(".map"))) {
+    const map = JSON.parse(Buffer.from(contents).toString());
+    if (!map.sources.some(isCovered)) continue;
+    const sourcesContent = map.sourcesContent.map((text: string, index: number) =>
+      isCovered(map.sources[index]) ? text : "",
+    );
+    maps[relative("dist", path).replace(/\.map$/, "")] = { ...map, sourcesContent };
+  }
+  const params = { [constants.BROTLI_PARAM_QUALITY]: 5 };
+  return {
+    path: "dist/coverage.br",
+    contents: brotliCompressSync(JSON.stringify(maps), { params }),
+  };
+}
