@@ -9,7 +9,6 @@ export {
   type GossipErrorOptions,
 } from "./core/base/errors.js";
 export type { HistogramFigures } from "./core/base/histogram.js";
-export { DEFAULT_LIMITS, type Limits } from "./core/base/limits.js";
 export type { MetadataValue, PeerInfo, PeerMetadata } from "./core/base/record.js";
 export { REJECTION_REASONS, type RejectionReason } from "./core/base/rejection.js";
 export type { ExchangeOutcome, ExchangeOutcomes } from "./core/detection/pending-probes.js";
@@ -24,16 +23,12 @@ export type {
 } from "./core/membership/availability.js";
 export type {
   DeclaredFailed,
-  HistoryStep,
-  IndirectProbeAnswered,
   LinkBroken,
   OutOfReach,
   ProbeMissed,
-  RecordChanged,
   Refuted,
   Suspected,
   SuspicionCleared,
-  TimedStep,
   UpdateRejected,
   WatcherAsked,
 } from "./core/membership/history.js";
@@ -55,8 +50,11 @@ export type {
 export type { GapReason } from "./core/messages/subscriber-queue.js";
 export type { Retention } from "./core/messages/topic-frames.js";
 export type { AsyncItems } from "./peer/async-items.js";
+// These types and defaults also have the deprecated names of earlier releases.
+export {
+  type Convicted, DEFAULT_LIMITS, type EvidenceHeard, type ExplainedStep, type Finding, type FrameCounts, type HistoryStep, type IndirectProbeAnswered, type Limits, type PeerStats, type RecordChanged, type TimedStep,
+} from "./peer/deprecated.js";
 export type { EventsDropped, PeerEvent, TimedEvent } from "./peer/members/event-queue.js";
-export type { ExplainedStep } from "./peer/members/explained-step.js";
 export type { AskLinksOptions } from "./peer/members/link-inquiry-waiters.js";
 export type { MemberChange, MovesOptions, WatchOptions } from "./peer/members/list-watchers.js";
 export type { AskedMember, MemberFilter } from "./peer/members/member-filter.js";
@@ -103,10 +101,10 @@ export type {
   TopicPublisher,
   TopicStats,
 } from "./peer/messages/topic-stats.js";
-export type { FrameCounts, FrameKind } from "./peer/monitoring/frame-counters.js";
+export type { FrameKind } from "./peer/monitoring/frame-counters.js";
 export type { Logger } from "./peer/monitoring/logger.js";
 export type { PeerHealth } from "./peer/monitoring/peer-health.js";
-export type { OwnershipFigures, PeerStats, QueueFill, QueueName } from "./peer/monitoring/stats.js";
+export type { OwnershipFigures, QueueFill, QueueName } from "./peer/monitoring/stats.js";
 export type { Lookup } from "./peer/options/custom-lookup.js";
 export type { InfoChange } from "./peer/options/info-validation.js";
 export type { FailureDetection, PeerOptions } from "./peer/options/options.js";

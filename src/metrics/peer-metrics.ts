@@ -12,6 +12,7 @@ import {
   type MeasuredPeer,
   type MetricDefinition,
 } from "./definitions.js";
+import { withDeprecatedMetrics } from "./deprecated.js";
 import { TopicLabels } from "./topic-labels.js";
 
 const MS_PER_SECOND = 1_000;
@@ -29,7 +30,9 @@ export interface MetricSources {
 export function peerMetrics(peer: Peer, sources: MetricSources = {}): Registry {
   const registry = new Registry();
   const measured = measuredOnce(peer);
-  for (const definition of METRIC_DEFINITIONS) register(registry, definition, measured);
+  for (const definition of withDeprecatedMetrics(METRIC_DEFINITIONS)) {
+ register(registry, definition, measured);
+}
   for (const { name, help, read } of HISTOGRAM_DEFINITIONS) {
     registry.registerMetric(new ReadHistogram(name, help, () => read(measured.stats())));
   }

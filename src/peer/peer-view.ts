@@ -6,14 +6,13 @@ import type { LinkDetail } from "../core/links/link-details.js";
 import type { Member, MemberDetail } from "../core/membership/member.js";
 import type { AsyncItems } from "./async-items.js";
 import { kept } from "./callbacks.js";
+import { type ExplainedStep, type PeerStats, withDeprecatedFields, withDeprecatedStats } from "./deprecated.js";
 import type { PeerEvent } from "./members/event-queue.js";
-import type { ExplainedStep } from "./members/explained-step.js";
 import type { MemberChange, MovesOptions, WatchOptions } from "./members/list-watchers.js";
 import { type MemberFilter, withWhere } from "./members/member-filter.js";
 import type { MemberMap } from "./members/member-list.js";
 import type { TopicStats } from "./messages/topic-stats.js";
 import { healthOf, type PeerHealth } from "./monitoring/peer-health.js";
-import type { PeerStats } from "./monitoring/stats.js";
 import { knownOptions } from "./options/call-options.js";
 import type { PeerRuntime } from "./peer-runtime.js";
 import type { KeyMove, OwnersOptions } from "./routing/ownership.js";
@@ -154,12 +153,12 @@ export class PeerView {
    * the latest change. Empty for a member without any steps.
    */
   explain(address: string): readonly ExplainedStep[] {
-    return this.#watched.engine.explain(address);
+    return this.#watched.engine.explain(address).map(withDeprecatedFields);
   }
 
   /** Figures of what this peer did and holds. */
   stats(): PeerStats {
-    return this.#watched.stats();
+    return withDeprecatedStats(this.#watched.stats());
   }
 
   /** Figures of each topic that this peer holds, has published on or has read from, sorted by name. */

@@ -1,9 +1,7 @@
 // `gossip/simulator`: clusters in virtual time, for tests of this package and of applications.
 
 export type { PeerRecord } from "../core/base/record.js";
-export type { RecordChange } from "../core/legacy/legacy-table.js";
 export type {
-  MemberRecord,
   MetadataEntry,
   RecordStatus,
 } from "../core/membership/member-record.js";
@@ -12,7 +10,7 @@ export { CheckerSet, type CheckerSetOptions } from "./checkers/checker-set.js";
 export type { RestWatch } from "./checkers/rest.js";
 export { SubscriberAccount } from "./checkers/subscribers.js";
 export { INVARIANTS, type Invariant, type Violation } from "./checkers/violation.js";
-export type { Costs } from "./costs.js";
+export type { Costs, MemberRecord, RecordChange, RosterChange, Verdict } from "./deprecated.js";
 export type { HostCounters } from "./host.js";
 export type { Latency, NetworkOptions } from "./network.js";
 export type { FaultKind, StepObserver } from "./observers.js";

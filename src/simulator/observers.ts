@@ -1,10 +1,10 @@
 // Who is told of what happens in a simulation, step by step; and the trace that it leaves.
 
 import type { PeerInfo } from "../core/base/record.js";
-import type { RecordChange } from "../core/legacy/legacy-table.js";
-import type { HistoryStep } from "../core/membership/history.js";
 import type { MemberEvent } from "../core/membership/member.js";
 import type { TableChange } from "../core/membership/membership-table.js";
+import type { HistoryStep } from "../peer/deprecated.js";
+import type { RecordChange, RosterChange } from "./deprecated.js";
 import { SimOriginal } from "./original.js";
 import type { SimProcess } from "./processes.js";
 import type { Schedule } from "./schedule.js";
@@ -23,6 +23,8 @@ export interface StepObserver {
   onRecordChange?(observer: SimPeer, change: RecordChange): void;
   /** What `observer` holds by the native protocol of any member, itself included, changed. */
   onTableChange?(observer: SimPeer, change: TableChange): void;
+  /** @deprecated Use `onTableChange`. */
+  onRosterChange?(observer: SimPeer, change: RosterChange): void;
   /** A process was started at that peer's address. */
   onStart?(peer: SimPeer): void;
   /** Its process has ended, in whatever way. */

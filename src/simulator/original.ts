@@ -111,7 +111,8 @@ export class SimOriginal {
   }
 
   /** Starts a process here; it knows nothing of the one before, and counts from 0. */
-  start({ name = this.#name }: { readonly name?: string | undefined } = {}): void {
+  start(beginning: string | { readonly name?: string | undefined } = {}): void {
+    const name = typeof beginning === "string" ? beginning : (beginning.name ?? this.#name);
     this.host.startProcess();
     this.#transport = new SimTransport(this.#context.world, this.host, UNBOUNDED);
     this.#records = new Map();

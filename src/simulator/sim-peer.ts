@@ -8,9 +8,7 @@ import type { Random } from "../core/base/random.js";
 import type { PeerInfo, PeerRecord } from "../core/base/record.js";
 import { beginningOf, type Snapshot } from "../core/discovery/snapshot.js";
 import type { Core } from "../core/legacy/legacy-core.js";
-import type { RecordChange } from "../core/legacy/legacy-table.js";
 import type { MemberBase } from "../core/legacy/shared-peers.js";
-import type { HistoryStep } from "../core/membership/history.js";
 import type { MemberEvent } from "../core/membership/member.js";
 import type { MemberRecord } from "../core/membership/member-record.js";
 import type { TableChange } from "../core/membership/membership-table.js";
@@ -18,6 +16,7 @@ import { linkMessageBytes } from "../core/membership/record-size.js";
 import type { NativeBase } from "../core/membership/shared-members.js";
 import type { HeldLog } from "../core/messages/log-table.js";
 import type { Node } from "../core/node.js";
+import { type HistoryStep, withDeprecatedFields } from "../peer/deprecated.js";
 import type { Environment } from "../peer/environment.js";
 import { type PeerOptions, resolveOptions } from "../peer/options/options.js";
 import { Peer } from "../peer/peer.js";
@@ -25,6 +24,7 @@ import type { PeerParts } from "../peer/peer-setup.js";
 import type { CallHandler, LinkService } from "../transport/transport.js";
 import type { LegacyRecordCache } from "../wire/legacy-record-cache.js";
 import type { NativeCodec } from "../wire/native-dialect.js";
+import { type RecordChange, type RosterChange, rosterChangeOf, withWasGone } from "./deprecated.js";
 import type { Host, HostCounters } from "./host.js";
 import { SimTransport, type SimWorld } from "./sim-transport.js";
 
@@ -37,6 +37,7 @@ interface SimPeerObserver {
   onEnd?(peer: SimPeer): void;
   onRecordChange?(peer: SimPeer, change: RecordChange): void;
   onTableChange?(peer: SimPeer, change: TableChange): void;
+  onRosterChange?(peer: SimPeer, change: RosterChange): void;
   onHistoryStep?(peer: SimPeer, address: string, step: HistoryStep): void;
   onMemberEvent?(peer: SimPeer, event: MemberEvent): void;
   onInfoWritten?(peer: SimPeer, info: PeerInfo): void;
@@ -282,10 +283,10 @@ export class SimPeer {
       nativeBase,
       beginning: beginningOf(this.#snapshot, environment.wallClockMs()),
       observer: {
-        onRecordChange: (change) => tellEach((each) => each.onRecordChange?.(this, change)),
+        onRecordChange: (change) => tellEach((each) => each.onRecordChange?.(this, withWasGone(change))),
         onTableChange: (change) => this.#onTableChange(change),
         onHistoryStep: (address, step) =>
-          tellEach((each) => each.onHistoryStep?.(this, address, step)),
+          tellEach((each) => each.onHistoryStep?.(this, address, withDeprecatedFields(step))),
         onMemberEvent: (event) => tellEach((each) => each.onMemberEvent?.(this, event)),
         onInfoWritten: (info) => tellEach((each) => each.onInfoWritten?.(this, info)),
       },
@@ -318,15 +319,18 @@ export class SimPeer {
   /** What is listed changes as in the seed dialect; the rest is for those who look closer. */
   #onTableChange(change: TableChange): void {
     const { tellEach } = this.#context;
-    tellEach((each) => each.onTableChange?.(this, change));
+    tellEach((each) => {
+      each.onTableChange?.(this, change);
+      each.onRosterChange?.(this, rosterChangeOf(change));
+    });
     const { address, before, after, wasListed, isListed } = change;
     if (address === this.address || (!wasListed && !isListed)) return;
-    const recordChange: RecordChange = {
+    const recordChange = withWasGone({
       address,
       before: wasListed ? listed(before) : undefined,
       after: isListed ? listed(after) : undefined,
       wasDead: !wasListed && before !== undefined,
-    };
+    });
     tellEach((each) => each.onRecordChange?.(this, recordChange));
   }
 

@@ -4,7 +4,7 @@ import * as v from "valibot";
 import { GossipError } from "../core/base/errors.js";
 import type { PeerOptions } from "../peer/options/options.js";
 import { checkedOptions } from "../peer/options/read-once.js";
-import type { Costs } from "./costs.js";
+import type { Costs } from "./deprecated.js";
 import type { NetworkOptions } from "./network.js";
 
 /** What a simulation is made from. */

@@ -1,14 +1,15 @@
 // A cluster in virtual time: the same peers, core and wire code as in a real process, on a simulated
 // network. The same seed gives the same run, to the last step.
 
-import { DEFAULT_LIMITS, type Limits } from "../core/base/limits.js";
 import { linkMessageBytes } from "../core/membership/record-size.js";
+import { type Limits, resolveLimits } from "../peer/deprecated.js";
 import type { FailureDetection } from "../peer/options/options.js";
 import { LegacyRecordCache } from "../wire/legacy-record-cache.js";
 import { NativeCodec } from "../wire/native-dialect.js";
 import { firstDifference, listEachOther } from "./agreement.js";
 import { startConverged } from "./converged-start.js";
 import { MEASURED_COSTS } from "./costs.js";
+import { resolveCosts } from "./deprecated.js";
 import { addressOf, type Host } from "./host.js";
 import { Network } from "./network.js";
 import { Observers, type StepObserver } from "./observers.js";
@@ -45,7 +46,7 @@ export class Simulator {
   constructor(options: SimulatorOptions) {
     checkSimulatorOptions(options);
     this.seed = options.seed;
-    this.limits = { ...DEFAULT_LIMITS, ...options.options?.limits };
+    this.limits = resolveLimits(options.options?.limits ?? {});
     this.failureDetection = options.options?.failureDetection ?? "suspicion";
     this.network = new Network(options.network ?? {}, forkRandom(options.seed, "network"));
     this.#dns = new Map(Object.entries(options.dns ?? {}));
@@ -341,7 +342,7 @@ export class Simulator {
     const world: SimWorld = {
       schedule: this.#schedule,
       network: this.network,
-      costs: options.costs ?? MEASURED_COSTS,
+      costs: resolveCosts(options.costs, MEASURED_COSTS),
       hostAt: (address) => this.processAt(address)?.host,
       linkServiceOf: (host) => this.peerAt(host.address)?.links,
       handlerOf: (host) => this.processAt(host.address)?.handler,

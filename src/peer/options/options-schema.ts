@@ -2,10 +2,11 @@
 
 import { resolve } from "node:path";
 import * as v from "valibot";
-import { DEFAULT_LIMITS, MAX_PAYLOAD_BYTES } from "../../core/base/limits.js";
+import { MAX_PAYLOAD_BYTES } from "../../core/base/limits.js";
 import type { PeerInfo } from "../../core/base/record.js";
 import { networkOf } from "../../transport/address-filter.js";
 import { MAX_TIMER_MS } from "../../transport/platform-timers.js";
+import { DEFAULT_LIMITS, RENAMED_LIMITS } from "../deprecated.js";
 import type { Logger } from "../monitoring/logger.js";
 import type { HealthCheckOptions } from "../routing/application-check.js";
 import type { LinkCandidate } from "../security/link-admission.js";
@@ -46,8 +47,9 @@ const MOST_LIMITS: Readonly<Record<string, number>> = {
 
 const limitEntries = Object.fromEntries(
   Object.keys(DEFAULT_LIMITS).map((name) => {
-    const least = LEAST_LIMITS[name] ?? 1;
-    const most = MOST_LIMITS[name] ?? Number.MAX_SAFE_INTEGER;
+    const current = RENAMED_LIMITS[name as keyof typeof RENAMED_LIMITS] ?? name;
+    const least = LEAST_LIMITS[current] ?? 1;
+    const most = MOST_LIMITS[current] ?? Number.MAX_SAFE_INTEGER;
     const message = `must be a whole number from ${least} to ${most}`;
     return [
       name,
@@ -70,6 +72,7 @@ const SOURCE = v.custom<TlsSource>(
   (value) => isSource(value) && value.length > 0,
   "must be the path of a PEM file, its text or its bytes",
 );
+const RETENTION = milliseconds(1_000, MAX_TIMER_MS);
 const MEMBERS_FAULT = "must be a whole number from 1 to 1000000";
 const NETWORK_FAULT = "must be IP addresses or networks like 10.0.0.0/8";
 
@@ -107,7 +110,8 @@ export const OPTIONS_SCHEMA = v.strictObject({
   detector: v.optional(v.picklist(["main", "worker"], 'must be "main" or "worker"')),
   exchangeTimeoutMs: milliseconds(10, 600_000),
   pingTimeoutMs: milliseconds(10, 600_000),
-  deadRetentionMs: milliseconds(1_000, MAX_TIMER_MS),
+  deadRetentionMs: RETENTION,
+  goneRetentionMs: RETENTION,
   leaveTimeoutMs: milliseconds(0, 600_000),
   dataDir: v.optional(
     v.pipe(

@@ -1,10 +1,9 @@
 // The checkers of a simulation together, but for those of what applications say to each other: those that watch each
 // step, and what is asked at the end.
 
-import { DEFAULT_LIMITS, type Limits } from "../../core/base/limits.js";
+import { type HistoryStep, type Limits, resolveLimits } from "../../peer/deprecated.js";
+import type { RecordChange } from "../deprecated.js";
 import type { PeerInfo } from "../../core/base/record.js";
-import type { RecordChange } from "../../core/legacy/legacy-table.js";
-import type { HistoryStep } from "../../core/membership/history.js";
 import type { MemberEvent } from "../../core/membership/member.js";
 import type { TableChange } from "../../core/membership/membership-table.js";
 import type { FaultKind, StepObserver } from "../observers.js";
@@ -70,7 +69,7 @@ export class CheckerSet implements StepObserver {
 
   constructor(sim: Simulator, options: CheckerSetOptions = {}) {
     const { pingPeriodMs = 1_000, probeTimeoutMs = 500, clusterOf = () => 0 } = options;
-    const limits = { ...DEFAULT_LIMITS, ...options.limits };
+    const limits = resolveLimits(options.limits ?? {});
     const { violate } = this;
     this.#sim = sim;
     this.#pingPeriodMs = pingPeriodMs;

@@ -1,0 +1,210 @@
+// The names that earlier releases of the library used. All other code uses the current names only.
+
+import { GossipError } from "../core/base/errors.js";
+import {
+  DEFAULT_LIMITS as CURRENT_DEFAULTS,
+  type Limits as CurrentLimits,
+} from "../core/base/limits.js";
+import type { ProbeResult } from "../core/links/frames.js";
+import type * as history from "../core/membership/history.js";
+import type { FrameCounts as CurrentFrameCounts } from "./monitoring/frame-counters.js";
+import type { PeerStats as CurrentStats, QueueFill } from "./monitoring/stats.js";
+
+// Options and limits.
+
+/** The current name of each renamed limit. */
+export const RENAMED_LIMITS = {
+  maxGoneMembers: "maxDeadMembers",
+  maxRefutedVerdicts: "maxRefutedReports",
+  maxAccusations: "maxFailureReports",
+} as const;
+
+/** The current name of each renamed option. */
+export const RENAMED_OPTIONS = { goneRetentionMs: "deadRetentionMs" } as const;
+
+/** The renamed options of a peer. */
+export interface DeprecatedOptions {
+  /** @deprecated Use `deadRetentionMs`. */
+  readonly goneRetentionMs?: number | undefined;
+}
+
+/** Bounds on what a peer takes in, keeps and does at once. */
+export interface Limits extends CurrentLimits {
+  /** @deprecated Use `maxDeadMembers`. */
+  readonly maxGoneMembers: number;
+  /** @deprecated Use `maxRefutedReports`. */
+  readonly maxRefutedVerdicts: number;
+  /** @deprecated Use `maxFailureReports`. */
+  readonly maxAccusations: number;
+}
+
+/** The defaults of {@link Limits}. */
+export const DEFAULT_LIMITS: Limits = withAliases(CURRENT_DEFAULTS, RENAMED_LIMITS);
+
+/** The given limits and the defaults of the others, each under all of its names. */
+export function resolveLimits(given: Partial<Limits>): Limits {
+  const limits = withCurrentNames(given, RENAMED_LIMITS, CURRENT_DEFAULTS, "limits.");
+  return withAliases({ ...CURRENT_DEFAULTS, ...limits }, RENAMED_LIMITS);
+}
+
+/**
+ * A copy without deprecated names and undefined values. `{ ...DEFAULT_LIMITS, name: 8 }` holds both
+ * names of a limit, so the one that differs from the default wins.
+ */
+export function withCurrentNames<T extends object>(
+  given: T,
+  renamed: Readonly<Record<string, string>>,
+  defaults: object = {},
+  prefix = "",
+): T {
+  const values = new Map(Object.entries(given).filter(([, value]) => value !== undefined));
+  for (const [old, current] of Object.entries(renamed)) {
+    const changed = new Set([values.get(old), values.get(current)]);
+    changed.delete(undefined);
+    changed.delete(Reflect.get(defaults, current));
+    if (changed.size > 1) {
+      const message = `${prefix}${old} is the deprecated name of ${current}, and their values differ: give only ${current}`;
+      throw new GossipError("INVALID_OPTION", message);
+    }
+    values.delete(old);
+    for (const value of changed) values.set(current, value);
+  }
+  return Object.fromEntries(values) as T;
+}
+
+// Statistics.
+
+const RENAMED_STATS = {
+  goneMembers: "deadMembers",
+  convictions: "failuresDeclared",
+  asksServed: "indirectProbesServed",
+} as const;
+const RENAMED_QUEUES = { goneMembers: "deadMembers" } as const;
+const RENAMED_FRAMES = { ask: "indirect-probe", evidence: "indirect-result" } as const;
+const RENAMED_REASONS = {
+  "teller-often-wrong": "reporter-often-wrong",
+  "verdict-unknown": "status-unknown",
+  "too-many-accusations": "too-many-failure-reports",
+} as const;
+
+/** A count for each kind of frame. */
+export interface FrameCounts extends CurrentFrameCounts {
+  /** @deprecated Use `indirect-probe`. */
+  ask: number;
+  /** @deprecated Use `indirect-result`. */
+  evidence: number;
+}
+
+/** What {@link Peer.stats} gives: counts since the start, and what is held at present. */
+export interface PeerStats extends CurrentStats {
+  /** @deprecated Use `deadMembers`. */
+  readonly goneMembers: number;
+  /** @deprecated Use `failuresDeclared`. */
+  readonly convictions: number;
+  /** @deprecated Use `indirectProbesServed`. */
+  readonly asksServed: number;
+  readonly framesIn: Readonly<FrameCounts>;
+  readonly framesOut: Readonly<FrameCounts>;
+  readonly bytesIn: Readonly<FrameCounts>;
+  readonly bytesOut: Readonly<FrameCounts>;
+  readonly queues: CurrentStats["queues"] & {
+    /** @deprecated Use `deadMembers`. */
+    readonly goneMembers: QueueFill;
+  };
+  readonly rejected: CurrentStats["rejected"] & {
+    /** @deprecated Use `reporter-often-wrong`. */
+    readonly "teller-often-wrong": number;
+    /** @deprecated Use `status-unknown`. */
+    readonly "verdict-unknown": number;
+    /** @deprecated Use `too-many-failure-reports`. */
+    readonly "too-many-accusations": number;
+  };
+}
+
+/** Adds the deprecated names. In tables by kind they are not enumerable, so that sums stay right. */
+export function withDeprecatedStats(stats: CurrentStats): PeerStats {
+  return {
+    ...withAliases(stats, RENAMED_STATS),
+    framesIn: withAliases(stats.framesIn, RENAMED_FRAMES, false),
+    framesOut: withAliases(stats.framesOut, RENAMED_FRAMES, false),
+    bytesIn: withAliases(stats.bytesIn, RENAMED_FRAMES, false),
+    bytesOut: withAliases(stats.bytesOut, RENAMED_FRAMES, false),
+    queues: withAliases(stats.queues, RENAMED_QUEUES, false),
+    rejected: withAliases(stats.rejected, RENAMED_REASONS, false),
+  };
+}
+
+// The steps of `explain`.
+
+/** @deprecated Use {@link DeclaredFailed}. */
+export type Convicted = history.DeclaredFailed;
+
+/** @deprecated Use {@link IndirectProbeAnswered}. */
+export type EvidenceHeard = IndirectProbeAnswered;
+
+/** @deprecated Use {@link ProbeResult}, in which `answered` is `reachable`. */
+export type Finding = "answered" | "silent" | "refused";
+
+/** A watcher sent us the result of an indirect probe. */
+export interface IndirectProbeAnswered extends history.IndirectProbeAnswered {
+  /** @deprecated Use `result`. */
+  readonly finding: Finding;
+}
+
+/** Our record of the member changed. */
+export interface RecordChanged extends history.RecordChanged {
+  /** @deprecated Use `status`. */
+  readonly verdict: string;
+}
+
+/** A step in what this peer knows of another. */
+export type HistoryStep =
+  | history.ProbeMissed
+  | history.LinkBroken
+  | history.Suspected
+  | history.WatcherAsked
+  | IndirectProbeAnswered
+  | history.SuspicionCleared
+  | history.DeclaredFailed
+  | history.OutOfReach
+  | RecordChanged
+  | history.UpdateRejected
+  | history.Refuted;
+
+/** A step with its time. */
+export type TimedStep = HistoryStep & {
+  /** When, in milliseconds on the peer's own clock, which has an arbitrary origin. */
+  readonly atMs: number;
+};
+
+/** What {@link Peer.explain} gives. */
+export type ExplainedStep = TimedStep & {
+  /** When, in milliseconds since 1970 by the peer's wall clock. */
+  readonly at: number;
+};
+
+const FINDINGS: Readonly<Record<ProbeResult, Finding>> = {
+  reachable: "answered",
+  silent: "silent",
+  refused: "refused",
+};
+
+/** Adds the deprecated fields of a step. */
+export function withDeprecatedFields<Times>(step: history.HistoryStep & Times): HistoryStep & Times {
+  if (step.type === "changed") return { ...step, verdict: step.status };
+  if (step.type === "indirect-result") return { ...step, finding: FINDINGS[step.result] };
+  return step;
+}
+
+function withAliases<T extends object, Renamed extends Readonly<Record<string, keyof T>>>(
+  values: T,
+  renamed: Renamed,
+  enumerable = true,
+): T & { [Old in keyof Renamed]: T[Renamed[Old]] } {
+  const copy = { ...values };
+  for (const [old, current] of Object.entries(renamed)) {
+    const value = values[current];
+    Object.defineProperty(copy, old, { value, enumerable, writable: true, configurable: true });
+  }
+  return copy as T & { [Old in keyof Renamed]: T[Renamed[Old]] };
+}
