@@ -52,7 +52,18 @@ export type { Retention } from "./core/messages/topic-frames.js";
 export type { AsyncItems } from "./peer/async-items.js";
 // These types and defaults also have the deprecated names of earlier releases.
 export {
-  type Convicted, DEFAULT_LIMITS, type EvidenceHeard, type ExplainedStep, type Finding, type FrameCounts, type HistoryStep, type IndirectProbeAnswered, type Limits, type PeerStats, type RecordChanged, type TimedStep,
+  type Convicted,
+  DEFAULT_LIMITS,
+  type EvidenceHeard,
+  type ExplainedStep,
+  type Finding,
+  type FrameCounts,
+  type HistoryStep,
+  type IndirectProbeAnswered,
+  type Limits,
+  type PeerStats,
+  type RecordChanged,
+  type TimedStep,
 } from "./peer/deprecated.js";
 export type { EventsDropped, PeerEvent, TimedEvent } from "./peer/members/event-queue.js";
 export type { AskLinksOptions } from "./peer/members/link-inquiry-waiters.js";

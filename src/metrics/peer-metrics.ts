@@ -31,8 +31,8 @@ export function peerMetrics(peer: Peer, sources: MetricSources = {}): Registry {
   const registry = new Registry();
   const measured = measuredOnce(peer);
   for (const definition of withDeprecatedMetrics(METRIC_DEFINITIONS)) {
- register(registry, definition, measured);
-}
+    register(registry, definition, measured);
+  }
   for (const { name, help, read } of HISTOGRAM_DEFINITIONS) {
     registry.registerMetric(new ReadHistogram(name, help, () => read(measured.stats())));
   }

@@ -39,12 +39,17 @@ export interface Limits extends CurrentLimits {
 }
 
 /** The defaults of {@link Limits}. */
-export const DEFAULT_LIMITS: Limits = withAliases(CURRENT_DEFAULTS, RENAMED_LIMITS);
+export const DEFAULT_LIMITS: Limits = withDeprecatedLimits(CURRENT_DEFAULTS);
 
-/** The given limits and the defaults of the others, each under all of its names. */
-export function resolveLimits(given: Partial<Limits>): Limits {
+/** Adds the deprecated names. */
+export function withDeprecatedLimits(limits: CurrentLimits): Limits {
+  return withAliases(limits, RENAMED_LIMITS);
+}
+
+/** The given limits and the defaults of the others, under their current names. */
+export function resolveLimits(given: Partial<Limits>): CurrentLimits {
   const limits = withCurrentNames(given, RENAMED_LIMITS, CURRENT_DEFAULTS, "limits.");
-  return withAliases({ ...CURRENT_DEFAULTS, ...limits }, RENAMED_LIMITS);
+  return { ...CURRENT_DEFAULTS, ...limits };
 }
 
 /**
@@ -190,7 +195,9 @@ const FINDINGS: Readonly<Record<ProbeResult, Finding>> = {
 };
 
 /** Adds the deprecated fields of a step. */
-export function withDeprecatedFields<Times>(step: history.HistoryStep & Times): HistoryStep & Times {
+export function withDeprecatedFields<Times>(
+  step: history.HistoryStep & Times,
+): HistoryStep & Times {
   if (step.type === "changed") return { ...step, verdict: step.status };
   if (step.type === "indirect-result") return { ...step, finding: FINDINGS[step.result] };
   return step;

@@ -6,7 +6,12 @@ import type { LinkDetail } from "../core/links/link-details.js";
 import type { Member, MemberDetail } from "../core/membership/member.js";
 import type { AsyncItems } from "./async-items.js";
 import { kept } from "./callbacks.js";
-import { type ExplainedStep, type PeerStats, withDeprecatedFields, withDeprecatedStats } from "./deprecated.js";
+import {
+  type ExplainedStep,
+  type PeerStats,
+  withDeprecatedFields,
+  withDeprecatedStats,
+} from "./deprecated.js";
 import type { PeerEvent } from "./members/event-queue.js";
 import type { MemberChange, MovesOptions, WatchOptions } from "./members/list-watchers.js";
 import { type MemberFilter, withWhere } from "./members/member-filter.js";

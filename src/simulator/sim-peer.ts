@@ -283,7 +283,8 @@ export class SimPeer {
       nativeBase,
       beginning: beginningOf(this.#snapshot, environment.wallClockMs()),
       observer: {
-        onRecordChange: (change) => tellEach((each) => each.onRecordChange?.(this, withWasGone(change))),
+        onRecordChange: (change) =>
+          tellEach((each) => each.onRecordChange?.(this, withWasGone(change))),
         onTableChange: (change) => this.#onTableChange(change),
         onHistoryStep: (address, step) =>
           tellEach((each) => each.onHistoryStep?.(this, address, withDeprecatedFields(step))),

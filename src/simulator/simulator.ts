@@ -2,7 +2,7 @@
 // network. The same seed gives the same run, to the last step.
 
 import { linkMessageBytes } from "../core/membership/record-size.js";
-import { type Limits, resolveLimits } from "../peer/deprecated.js";
+import { type Limits, resolveLimits, withDeprecatedLimits } from "../peer/deprecated.js";
 import type { FailureDetection } from "../peer/options/options.js";
 import { LegacyRecordCache } from "../wire/legacy-record-cache.js";
 import { NativeCodec } from "../wire/native-dialect.js";
@@ -46,7 +46,7 @@ export class Simulator {
   constructor(options: SimulatorOptions) {
     checkSimulatorOptions(options);
     this.seed = options.seed;
-    this.limits = resolveLimits(options.options?.limits ?? {});
+    this.limits = withDeprecatedLimits(resolveLimits(options.options?.limits ?? {}));
     this.failureDetection = options.options?.failureDetection ?? "suspicion";
     this.network = new Network(options.network ?? {}, forkRandom(options.seed, "network"));
     this.#dns = new Map(Object.entries(options.dns ?? {}));

@@ -380,7 +380,7 @@ const BOUNDS: Readonly<Record<string, readonly Row[]>> = {
     }),
   ],
   "Words, signs, spaces and ends of lines in a config file": [
-    fixed(8_192, async (tokens) => {
+    fixed(131_072, async (tokens) => {
       const file = join(testFolder(), "agent.yaml");
       writeFileSync(file, "\n".repeat(tokens));
       return await isFulfilled(readConfigFile(file));

@@ -1,9 +1,9 @@
 // Every limit, at the limit and one past it. A limit without a row here does not compile, and one that
 // is tested elsewhere names the test.
 
-import { DEFAULT_LIMITS, type Limits } from "gossip";
 import { expect, test } from "vitest";
 import { CallerAccounts } from "../../src/core/base/caller-accounts.js";
+import { DEFAULT_LIMITS, type Limits } from "../../src/core/base/limits.js";
 import { OwnRecord } from "../../src/core/base/own-record.js";
 import { RejectionCounter } from "../../src/core/base/rejection.js";
 import { DialQueue } from "../../src/core/discovery/dial-queue.js";

@@ -1,10 +1,11 @@
 // What can be set, at the ends of its range and one past them: docs/LIMITS.md says the ranges.
 
 import { readFileSync } from "node:fs";
-import { DEFAULT_LIMITS, type Limits, type PeerOptions } from "gossip";
+import type { PeerOptions } from "gossip";
 import { type AdminLimits, DEFAULT_ADMIN_LIMITS } from "gossip/admin";
 import { describe, expect, test } from "vitest";
 import { resolveAdminOptions } from "../../src/agent/admin/options.js";
+import { DEFAULT_LIMITS, type Limits } from "../../src/core/base/limits.js";
 import { checkAskTimeout } from "../../src/peer/members/link-inquiry-waiters.js";
 import { resolveOptions } from "../../src/peer/options/options.js";
 import { sectionOf, tableRows } from "../support/markdown.js";

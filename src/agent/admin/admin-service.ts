@@ -57,6 +57,7 @@ import {
   type WatchMembersRequest,
   type WatchReachRequest,
 } from "../gen/gossip/admin/v1/admin_pb.js";
+import { deprecatedFigures } from "./deprecated.js";
 import type { EventLoopDelay } from "./event-loop-delay.js";
 import type { Feeds } from "./feeds.js";
 import type { FigureHistory } from "./figure-history.js";
@@ -327,7 +328,12 @@ export class AdminActions {
   }
 
   getStats() {
-    const figures = { ...flatFigures(this.#peer.stats()), ...processFigures(this.#parts.delay) };
+    const stats = this.#peer.stats();
+    const figures = {
+      ...flatFigures(stats),
+      ...deprecatedFigures(stats),
+      ...processFigures(this.#parts.delay),
+    };
     return create(GetStatsResponseSchema, { figures });
   }
 

@@ -2,7 +2,13 @@
 
 import type { DescMethod } from "@bufbuild/protobuf";
 import { MethodOptions_IdempotencyLevel } from "@bufbuild/protobuf/wkt";
-import { Code, ConnectError, createConnectRouter, type Interceptor } from "@connectrpc/connect";
+import {
+  Code,
+  ConnectError,
+  createConnectRouter,
+  type Interceptor,
+  type ServiceImpl,
+} from "@connectrpc/connect";
 import type { UniversalHandler } from "@connectrpc/connect/protocol";
 import {
   compressionGzip,
@@ -15,6 +21,7 @@ import type { ActionGuard } from "./action-guard.js";
 import { adminError } from "./admin-error.js";
 import type { AdminActions } from "./admin-service.js";
 import type { CertifiedCallers } from "./certified-callers.js";
+import { LENIENT_SERVICE } from "./deprecated.js";
 import type { AdminRequest, AdminResponse } from "./http-messages.js";
 import type { AdminLimits } from "./limits.js";
 import { RequestBodies } from "./request-bodies.js";
@@ -67,8 +74,12 @@ export class RpcHandler {
       shutdownSignal,
       interceptors: [telling(logger)],
     });
-    router.service(AdminService, {
-      listMembers: (request) => actions.listMembers(request),
+    const methods: ServiceImpl<typeof AdminService> = {
+      // Only gRPC clients limit the size of an answer. Others get the whole list, unless they page.
+      listMembers: (request, { protocolName }) =>
+        protocolName === "grpc" || request.after !== ""
+          ? actions.listMembers(request)
+          : actions.listMembers(request, Number.POSITIVE_INFINITY),
       watchMembers: (request, { signal }) => actions.watchMembers(request, signal),
       getInfo: () => actions.getInfo(),
       setInfo: (request) => actions.setInfo(request),
@@ -99,7 +110,10 @@ export class RpcHandler {
       getStats: () => actions.getStats(),
       getStatsHistory: (request) => actions.getStatsHistory(request),
       getHealth: () => actions.getHealth(),
-    });
+    };
+    router.service(AdminService, methods);
+    // A later handler of a path replaces the earlier one.
+    router.service(LENIENT_SERVICE, methods, { jsonOptions: { ignoreUnknownFields: true } });
     addToolServices(router, peer, slots);
     this.#handlers = new Map(router.handlers.map((handler) => [handler.requestPath, handler]));
   }

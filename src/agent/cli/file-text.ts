@@ -1,7 +1,8 @@
-// The files that a command is told to read, as text: never a pipe or a device, and never without a bound.
+// The files that a command is told to read, as text: files or pipes, and never without a bound.
 
 import { readRegularFile, readSecretFile, thrownText } from "gossip/internal/peer.js";
 import { CommandFailed } from "./command-failed.js";
+import { pipeText } from "./pipe-text.js";
 
 /** A file of settings is far smaller. */
 const MAX_TEXT_BYTES = 1_048_576;
@@ -14,6 +15,8 @@ export type FileText =
 /** Reads a file that a user named, of which a link may be the name. */
 export async function fileText(path: string): Promise<FileText> {
   try {
+    const piped = await pipeText(path, MAX_TEXT_BYTES);
+    if (piped !== undefined) return piped;
     const rule = { maxBytes: MAX_TEXT_BYTES, followsLinks: true };
     const reading = await readRegularFile(path, rule);
     if (reading.type === "unfit") return { type: "fault", fault: reading.fault };
@@ -25,6 +28,9 @@ export async function fileText(path: string): Promise<FileText> {
 
 /** The text of a file with a key, a certificate or a token; fails with its fault and that advice. */
 export async function readText(path: string, advice: string): Promise<string> {
+  const piped = await pipeText(path, MAX_TEXT_BYTES).catch(() => undefined);
+  if (piped?.type === "text") return piped.text;
+  if (piped !== undefined) throw new CommandFailed(`${path} ${piped.fault}: ${advice}`);
   const reading = await readSecretFile(path);
   if (reading.type === "read") return reading.bytes.toString("utf8");
   throw new CommandFailed(`${reading.fault}: ${advice}`, { cause: reading.cause });

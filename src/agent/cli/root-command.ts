@@ -3,6 +3,7 @@
 import { Command } from "commander";
 import { withoutPrivateKey } from "gossip/internal/peer.js";
 import { packageVersion } from "../admin/package-version.js";
+import { withDeprecatedFlags } from "./deprecated.js";
 
 /** The root, with these commands. */
 export function rootCommand(commands: readonly Command[]): Command {
@@ -13,7 +14,7 @@ export function rootCommand(commands: readonly Command[]): Command {
     .version(packageVersion())
     .exitOverride()
     .configureOutput({ outputError: (text, write) => write(oneLine(text)) });
-  for (const command of commands) root.addCommand(inheriting(command, root));
+  for (const command of commands) root.addCommand(inheriting(withDeprecatedFlags(command), root));
   return root;
 }
 

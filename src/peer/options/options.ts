@@ -5,9 +5,16 @@ import { inspect } from "node:util";
 import * as v from "valibot";
 import { addressHint, parseAddress, parseListenAddress } from "../../core/base/address.js";
 import { GossipError } from "../../core/base/errors.js";
-import { DEFAULT_LIMITS, type Limits } from "../../core/base/limits.js";
+import type { Limits as ResolvedLimits } from "../../core/base/limits.js";
 import type { PeerInfo } from "../../core/base/record.js";
 import { DEFAULT_TIMING, type Timing } from "../../core/base/shared-timing.js";
+import {
+  type DeprecatedOptions,
+  type Limits,
+  RENAMED_OPTIONS,
+  resolveLimits,
+  withCurrentNames,
+} from "../deprecated.js";
 import { type KindLogger, type Logger, SILENT_LOGGER } from "../monitoring/logger.js";
 import type { HealthCheckOptions } from "../routing/application-check.js";
 import type { ReadyMode } from "../routing/readiness.js";
@@ -24,7 +31,7 @@ import { checkedOptions } from "./read-once.js";
 export type FailureDetection = "immediate" | "suspicion";
 
 /** What {@link Peer.start} takes. */
-export interface PeerOptions {
+export interface PeerOptions extends DeprecatedOptions {
   /**
    * Where to listen, `host:port`; the host is an IPv4 address, an IPv6 address in brackets, or a
    * name. Required. Port 0 means any free port. A fixed port lets a restarted peer be known by the
@@ -208,14 +215,15 @@ export interface ResolvedOptions {
   readonly listenRetryMs: number;
   readonly signal: AbortSignal | undefined;
   readonly lookup: Lookup | undefined;
-  readonly limits: Limits;
+  readonly limits: ResolvedLimits;
   readonly logger: KindLogger;
 }
 
 /** Checks options and fills in the defaults; throws a {@link GossipError} that names the option. */
 export function resolveOptions(given: PeerOptions): ResolvedOptions {
-  const options: PeerOptions = checkedOptions(OPTIONS_SCHEMA, given, optionError);
-  const limits = { ...DEFAULT_LIMITS, ...defined(options.limits ?? {}) };
+  const checked: PeerOptions = checkedOptions(OPTIONS_SCHEMA, given, optionError);
+  const options = withCurrentNames(checked, RENAMED_OPTIONS);
+  const limits = resolveLimits(options.limits ?? {});
   const { pingPeriodMs, exchangeTimeoutMs, pingTimeoutMs, deadRetentionMs, leaveTimeoutMs } =
     options;
   const times = { pingPeriodMs, exchangeTimeoutMs, pingTimeoutMs, deadRetentionMs, leaveTimeoutMs };
@@ -314,7 +322,7 @@ function isUnspecified(address: string): boolean {
   return host === "0.0.0.0" || (host !== undefined && /^[0:]*:[0:]*$/.test(host));
 }
 
-function checkLimits(limits: Limits, seeds: readonly string[]): void {
+function checkLimits(limits: ResolvedLimits, seeds: readonly string[]): void {
   // Calls of the rotation, of the dial queue and of the seeds have to fit in the pool: one that
   // waits for a connection in vain would look like a member that does not answer.
   const most = limits.maxExchanges + 2 * limits.maxDials;

@@ -1,11 +1,11 @@
 // The checkers of a simulation together, but for those of what applications say to each other: those that watch each
 // step, and what is asked at the end.
 
-import { type HistoryStep, type Limits, resolveLimits } from "../../peer/deprecated.js";
-import type { RecordChange } from "../deprecated.js";
 import type { PeerInfo } from "../../core/base/record.js";
 import type { MemberEvent } from "../../core/membership/member.js";
 import type { TableChange } from "../../core/membership/membership-table.js";
+import { type HistoryStep, type Limits, resolveLimits } from "../../peer/deprecated.js";
+import type { RecordChange } from "../deprecated.js";
 import type { FaultKind, StepObserver } from "../observers.js";
 import type { SimOriginal } from "../original.js";
 import type { SimProcess } from "../processes.js";

@@ -8,17 +8,19 @@ import {
   isMap,
   isNode,
   isPair,
+  isScalar,
   Lexer,
   LineCounter,
   parseDocument,
   visit,
 } from "yaml";
+import { DEPRECATED_SETTINGS } from "../deprecated.js";
 import { fileText } from "../file-text.js";
 import { usage } from "../usage.js";
 import { type AgentSettings, SETTING_KEYS, type SettingKey, settingOf } from "./agent-settings.js";
 
-/** A word, a sign, a space or the end of a line: what an agent can be told takes some hundreds of them. */
-const MAX_CONFIG_TOKENS = 8_192;
+/** A word, a sign, a space or the end of a line: enough for 25,000 list items. */
+const MAX_CONFIG_TOKENS = 131_072;
 const MAX_ALIASES = 100;
 
 /** What a config file holds. */
@@ -60,7 +62,7 @@ function parseConfig(path: string, text: string): ConfigFile {
     throw usage(`${path} holds more than any file of settings: name the right one with --config`);
   }
   const lineCounter = new LineCounter();
-  const document = parseDocument(text, { lineCounter, prettyErrors: false });
+  const document = parseDocument(text, { lineCounter, prettyErrors: false, uniqueKeys: false });
   const [error] = document.errors;
   const lineAt = (offset: number): number => lineCounter.linePos(offset).line;
   if (error !== undefined) {
@@ -69,6 +71,8 @@ function parseConfig(path: string, text: string): ConfigFile {
   if (document.contents !== null && !isMap(document.contents)) {
     throw usage(`${path}:1: the file must hold keys with values, like name: worker-1`);
   }
+  useCurrentKeys(document);
+  checkUniqueKeys(document, path, lineAt);
   const result = v.safeParse(SCHEMA, plainOf(document, path, lineAt) ?? {});
   if (result.success) return { settings: result.output, lines: linesOf(document, lineAt) };
   const [issue] = result.issues;
@@ -77,7 +81,36 @@ function parseConfig(path: string, text: string): ConfigFile {
   throw usage(`${path}:${lineAt(offset)}: ${faultText(issue, keys)}`);
 }
 
-/** Counted before it is parsed, which takes a time that grows with their square. */
+function useCurrentKeys({ contents }: Document.Parsed): void {
+  for (const { key } of isMap(contents) ? contents.items : []) {
+    for (const [current, deprecated] of DEPRECATED_SETTINGS) {
+      if (isScalar(key) && key.value === deprecated.key) key.value = current;
+    }
+  }
+}
+
+/** The parser's own check takes quadratic time. */
+function checkUniqueKeys(
+  document: Document.Parsed,
+  path: string,
+  lineAt: (offset: number) => number,
+): void {
+  visit(document, {
+    Map(_, { items }) {
+      const seen = new Set<unknown>();
+      for (const { key } of items) {
+        if (!isScalar(key)) continue;
+        if (seen.has(key.value)) {
+          const line = lineAt(key.range?.[0] ?? 0);
+          throw usage(`${path}:${line}: keys must be unique: give ${key.value} once`);
+        }
+        seen.add(key.value);
+      }
+    },
+  });
+}
+
+/** Counted before it is parsed, because a reload blocks the peer meanwhile. */
 function hasAtMostTokens(text: string, most: number): boolean {
   let tokens = 0;
   for (const _ of new Lexer().lex(text)) {

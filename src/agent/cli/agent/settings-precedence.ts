@@ -4,6 +4,7 @@
 import { type Command, InvalidArgumentError, Option } from "commander";
 import { GossipError, mostLike, resolveOptions, shownValue } from "gossip/internal/peer.js";
 import { collect } from "../arguments.js";
+import { DEPRECATED_SETTINGS } from "../deprecated.js";
 import { usage } from "../usage.js";
 import {
   DEFAULT_SETTINGS,
@@ -77,8 +78,9 @@ export function flagTextsOf(command: Command): FlagTexts {
 export function mistypedVariables(variables: Variables): string[] {
   const known = [...SETTING_KEYS.map(variableOf), "GOSSIP_CONFIG", "GOSSIP_TIMEOUT"];
   const names = known.map((name) => name.slice(PREFIX.length));
+  const deprecated = Array.from(DEPRECATED_SETTINGS.values(), ({ variable }) => variable);
   const others = Object.keys(variables).filter(
-    (name) => name.startsWith(PREFIX) && !known.includes(name),
+    (name) => name.startsWith(PREFIX) && !known.includes(name) && !deprecated.includes(name),
   );
   return others.flatMap((name) => {
     const likely = mostLike(name.slice(PREFIX.length), names);
@@ -100,7 +102,10 @@ export async function gatherSettings(
   const given: Partial<Record<SettingKey, unknown>> = { ...DEFAULT_SETTINGS, ...file.settings };
   for (const [key, line] of file.lines) origins.set(key, `${configPath}:${line}`);
   for (const key of SETTING_KEYS) {
-    const variable = variableOf(key);
+    const current = variableOf(key);
+    const variable = variables[current]
+      ? current
+      : (DEPRECATED_SETTINGS.get(key)?.variable ?? current);
     const text = variables[variable];
     const texts = flags.get(key);
     const [flag = ""] = settingOf(key).flag.split(" ");

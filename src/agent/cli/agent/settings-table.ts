@@ -1,6 +1,7 @@
 // The settings of an agent as `gossip agent --check` shows them: each value, and where it came from.
 
 import { resolveOptions, shownPath, shownUrl } from "gossip/internal/peer.js";
+import { DEPRECATED_SETTINGS } from "../deprecated.js";
 import { plainTable } from "../output/output.js";
 import {
   type AgentSettings,
@@ -25,8 +26,10 @@ export function settingsTable({ settings, origins }: GivenSettings): string {
 /** The same for programs; durations are in milliseconds. */
 export function settingsJson({ settings, origins }: GivenSettings): string {
   const effective = effectiveSettings(settings);
-  const entries = SETTING_KEYS.map((key) => {
-    return [key, { value: effective[key] ?? null, from: origins.get(key) ?? "default" }] as const;
+  const entries = SETTING_KEYS.flatMap((key) => {
+    const entry = { value: effective[key] ?? null, from: origins.get(key) ?? "default" };
+    const deprecated = DEPRECATED_SETTINGS.get(key)?.key;
+    return [[key, entry], ...(deprecated === undefined ? [] : [[deprecated, entry]])];
   });
   return JSON.stringify(Object.fromEntries(entries), undefined, 2);
 }
