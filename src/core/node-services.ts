@@ -27,6 +27,7 @@ import { LinkInquiries } from "./links/link-inquiries.js";
 import { LinkPurposes } from "./links/link-purposes.js";
 import { LinkTable } from "./links/link-table.js";
 import { NeighbourLinks } from "./links/neighbour-links.js";
+import { MemberCapabilities, withCapabilities } from "./membership/capabilities.js";
 import { History } from "./membership/history.js";
 import type { MemberEvent } from "./membership/member.js";
 import { MemberEvents } from "./membership/member-events.js";
@@ -90,6 +91,7 @@ export class NodeServices {
   readonly purposes: LinkPurposes;
   readonly table: MembershipTable;
   readonly views: MemberViews;
+  readonly capabilities: MemberCapabilities;
   readonly rumors: RumorQueue<SentRecord>;
   readonly exchanges: Exchanges<MemberRecord>;
   readonly detector: Detector;
@@ -163,13 +165,15 @@ export class NodeServices {
     this.dials = new DialQueue(limits, random, now);
     this.former = new FormerMembers(options.formerMembers ?? [], limits, now);
     this.purposes = new LinkPurposes(this);
-    const own = firstRecord(address, options.info, options.generation, options.version);
+    const info = withCapabilities(options.info);
+    const own = firstRecord(address, info, options.generation, options.version);
     this.table = new MembershipTable({
       own: options.base?.entries.get(address)?.record ?? own,
       limits,
       base: options.base,
       onChange: this.tableChanges.onChange.bind(this.tableChanges),
     });
+    this.capabilities = new MemberCapabilities(this.table, this.links);
     this.views = new MemberViews(this.table, this.peerStatistics);
     this.exchanges = new Exchanges(this, now);
     this.detector = new Detector(this);

@@ -15,6 +15,7 @@ import type { SeedDials } from "./discovery/seed-dials.js";
 import type { KeptMember } from "./discovery/snapshot.js";
 import { type LinkDetail, linkDetails } from "./links/link-details.js";
 import type { LinkTable } from "./links/link-table.js";
+import type { MemberCapabilities } from "./membership/capabilities.js";
 import type { History, TimedStep } from "./membership/history.js";
 import type { Member, MemberDetail } from "./membership/member.js";
 import type { MemberRecord, SentRecord } from "./membership/member-record.js";
@@ -34,6 +35,7 @@ import type { Updates } from "./updates/updates.js";
 export interface ViewContext {
   readonly absence: Absence;
   readonly address: string;
+  readonly capabilities: MemberCapabilities;
   readonly clusterIds: ClusterIds;
   readonly isMemoryWithoutIds: boolean;
   readonly counters: NodeCounters;
@@ -138,9 +140,9 @@ export class NodeView {
     return this.#parts.process;
   }
 
-  /** Who is linked to whom, as far as we know; made anew at each call. */
-  overlay(): ReadonlyMap<string, Iterable<string>> {
-    return this.#parts.table.overlay();
+  /** What each member supports beside membership. */
+  get capabilities(): MemberCapabilities {
+    return this.#parts.capabilities;
   }
 
   /** The ids of our cluster, the present one first; none before we are part of one. */
@@ -247,11 +249,6 @@ export class NodeView {
   /** True while another process goes by our address, and this one keeps still. */
   get hasYielded(): boolean {
     return this.#parts.addressConflict.hasYielded;
-  }
-
-  /** Our neighbours in the overlay; another set once they have changed. */
-  get neighbourAddresses(): ReadonlySet<string> {
-    return this.#parts.table.neighbours();
   }
 
   /** Our neighbours in the overlay, and whether a link to each is there. */

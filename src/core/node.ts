@@ -4,6 +4,7 @@
 import type { PeerInfo } from "./base/record.js";
 import type { Frame, Hello } from "./links/frames.js";
 import type { LinkState } from "./links/link-table.js";
+import { withCapabilities } from "./membership/capabilities.js";
 import { deadRecord } from "./membership/member-record.js";
 import { wholeRecord, writeInfo } from "./membership/own-member.js";
 import type { NodeEffect, NodeInput } from "./node-io.js";
@@ -32,7 +33,7 @@ export class Node extends NodeView {
   updateInfo(info: PeerInfo, now: number): void {
     this.#enter(now);
     const waiting = this.#parts.rumors.waiting(this.#parts.address);
-    const { record, sent } = writeInfo(this.#parts.table.own, info);
+    const { record, sent } = writeInfo(this.#parts.table.own, withCapabilities(info));
     this.#parts.table.merge(record);
     const update = waiting === undefined ? sent : wholeRecord(record);
     this.#parts.rumors.add(update, undefined, false, now);
@@ -234,6 +235,7 @@ export class Node extends NodeView {
     this.#parts.pingAtMs += (missedPeriods + 1) * pingPeriodMs;
     this.#parts.control.closeIdle(now);
     this.#parts.handshake.goOnWithSeeds(now);
+    this.#parts.handshake.dialUnclassed(now);
     this.#parts.newcomers.onPeriod(now);
     this.#parts.detector.onPeriod(now);
     this.#parts.refutation.onPeriod(now);

@@ -2,6 +2,7 @@
 
 import { startGeneration, startVersion } from "../core/base/own-record.js";
 import { MemberBase } from "../core/legacy/shared-peers.js";
+import { withCapabilities } from "../core/membership/capabilities.js";
 import { firstRecord, wholeRecord } from "../core/membership/own-member.js";
 import { NativeBase } from "../core/membership/shared-members.js";
 import type { FailureDetection } from "../peer/options/options.js";
@@ -26,7 +27,7 @@ function legacyBase(peers: readonly SimPeer[]) {
 function nativeBase(peers: readonly SimPeer[]) {
   const [generation, version] = [startGeneration(EPOCH_MS), startVersion(EPOCH_MS)];
   const records = peers.map(({ address, name }) =>
-    wholeRecord(firstRecord(address, { name }, generation, version)),
+    wholeRecord(firstRecord(address, withCapabilities({ name }), generation, version)),
   );
   return { nativeBase: new NativeBase(records) };
 }

@@ -1,6 +1,7 @@
 // A messages core by itself, told of a few members, with what it says to them.
 
 import { DEFAULT_LIMITS, type Limits } from "../../src/core/base/limits.js";
+import { OWN_CAPABILITIES } from "../../src/core/links/hello-validation.js";
 import type { PeerStatus } from "../../src/core/messages/member-lookup.js";
 import { type Message, NO_PAYLOAD, type Request } from "../../src/core/messages/message.js";
 import {
@@ -28,6 +29,9 @@ export class LoneMessagesCore {
   /** Who is linked to whom. */
   overlay: Readonly<Record<string, readonly string[]>> = {};
   neighbours: ReadonlySet<string> = new Set([OTHER]);
+  /** Members that lack some of this release's capabilities. */
+  readonly capabilities = new Map<string, number>();
+  liveMembers = new Map([[OTHER, { generation: GENERATION, capabilities: OWN_CAPABILITIES }]]);
   now = 1_000;
 
   constructor(limits: Partial<Limits> = {}) {
@@ -42,6 +46,8 @@ export class LoneMessagesCore {
         address: OWN,
         generation: () => GENERATION,
         generationOf: (address) => this.generations.get(address) ?? GENERATION,
+        capabilitiesOf: (address) => this.capabilities.get(address) ?? OWN_CAPABILITIES,
+        liveMembers: () => this.liveMembers,
         overlay: () => new Map(Object.entries(this.overlay)),
         wallMs: (now) => now,
         neighbours: () => this.neighbours,

@@ -20,7 +20,7 @@ import { FULL_MESH_MEMBERS } from "../membership/rings.js";
 import type { WallClock } from "../self/wall-clock.js";
 
 /** Rumors to peers that are no neighbours. Beyond it they see no growth, and link to their neighbours. */
-export const MASS_JOIN_BYTES_PER_SECOND = 8_388_608;
+export const MASS_JOIN_BYTES_PER_SECOND = 16_777_216;
 /** What a frame counts for beside its records. */
 const FRAME_COST_BYTES = 2_048;
 

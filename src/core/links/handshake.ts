@@ -5,6 +5,7 @@ import { ECHO } from "../base/errors.js";
 import type { Detector } from "../detection/detector.js";
 import type { Probes } from "../detection/pending-probes.js";
 import type { ClusterIds } from "../discovery/cluster-ids.js";
+import type { MemberCapabilities } from "../membership/capabilities.js";
 import type { MemberRecord } from "../membership/member-record.js";
 import type { MembershipTable } from "../membership/membership-table.js";
 import type { NodeEffect } from "../node-io.js";
@@ -25,6 +26,7 @@ import type { NeighbourLinks } from "./neighbour-links.js";
 /** What it stands on. */
 export interface HandshakeContext {
   readonly address: string;
+  readonly capabilities: MemberCapabilities;
   readonly clockComparison: ClockComparison;
   readonly cluster: string;
   readonly clusterIds: ClusterIds;
@@ -76,6 +78,8 @@ export class Handshake {
     if (!isFirst) return;
     if (!link.isOutbound) this.#parts.control.send(link, this.#parts.control.hello(link));
     const { process, capabilities } = hello;
+    link.capabilities = capabilities;
+    this.#parts.capabilities.onHello(address, capabilities);
     this.#parts.effects.push({
       type: "link-ready",
       linkId: link.id,
@@ -161,6 +165,16 @@ export class Handshake {
     const isAsked =
       this.#parts.probes.isProbingOn(link.id) || this.#parts.exchanges.isBusy(link, now);
     if (!isAsked) this.#parts.purposes.serve(link, now);
+  }
+
+  /** Dials the members whose capabilities only a hello can tell. The link closes in the next period. */
+  dialUnclassed(now: number): void {
+    const { capabilities, control, links } = this.#parts;
+    for (const address of capabilities.takeUnclassed()) {
+      const link = links.to(address) ?? control.openOther(address, now);
+      if (link?.capabilities !== undefined) capabilities.onHello(address, link.capabilities);
+      else if (link?.openedAtMs === now) link.usedAtMs = Number.NEGATIVE_INFINITY;
+    }
   }
 
   /** A seed that said hello and then nothing has answered all the same. */

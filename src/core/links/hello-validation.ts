@@ -7,9 +7,12 @@ import type { Hello } from "./frames.js";
 export const PROTOCOL_VERSION = 1;
 
 /** What a peer can that not all can, as the numbers whose sum its hello tells. */
-export const CAPABILITIES = { requests: 1, topics: 2 } as const;
+export const CAPABILITIES = {
+  requests: 1,
+  topics: 2,
+} as const;
 /** All that this version can. */
-export const OWN_CAPABILITIES = CAPABILITIES.requests + CAPABILITIES.topics;
+export const OWN_CAPABILITIES = Object.values<number>(CAPABILITIES).reduce((sum, bit) => sum | bit);
 
 /** Why we do not link with a peer that says this; undefined when we do. */
 export function helloFault(hello: Hello, ownCluster: string): string | undefined {

@@ -20,6 +20,8 @@ export interface LinkState {
   isReached: boolean;
   /** When the process at the other end was started, as its hello says; 0 before that. */
   generation: number;
+  /** The capabilities in its hello; undefined before that. */
+  capabilities: number | undefined;
   readonly openedAtMs: number;
   /** Whether it makes one cluster of two, where we opened it. */
   isMerging: boolean;
@@ -200,6 +202,7 @@ export class LinkTable {
       isReady: false,
       isReached: false,
       generation: 0,
+      capabilities: undefined,
       openedAtMs: now,
       isMerging: false,
       usedAtMs: now,

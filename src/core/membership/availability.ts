@@ -33,16 +33,21 @@ export interface Availability {
   readonly reports?: CallReports;
 }
 
-/** Keys that begin so are not the application's. */
-export const RESERVED_PREFIX = "gossip.";
-const PHASE_KEY = `${RESERVED_PREFIX}phase`;
-const HEALTH_KEY = `${RESERVED_PREFIX}health`;
-const REPORTS_KEY = `${RESERVED_PREFIX}reports`;
+const PHASE_KEY = "gossip.phase";
+const HEALTH_KEY = "gossip.health";
+const REPORTS_KEY = "gossip.reports";
+/** Holds the sum of a member's capabilities, in decimal. */
+export const CAPABILITIES_KEY = "gossip.caps";
 /** Members that one caller reports on at once. */
 const MAX_REPORTS = 16;
 
-/** Those that there are, which do not count as metadata of the application's. */
-export const OWN_KEYS: ReadonlySet<string> = new Set([PHASE_KEY, HEALTH_KEY, REPORTS_KEY]);
+/** The reserved keys: applications can neither write nor see them, and they count against no limit. */
+export const OWN_KEYS: ReadonlySet<string> = new Set([
+  PHASE_KEY,
+  HEALTH_KEY,
+  REPORTS_KEY,
+  CAPABILITIES_KEY,
+]);
 /** As long as a value of them may be: a word, and 200 characters of a reason. */
 export const MAX_OWN_VALUE_BYTES = 1_024;
 

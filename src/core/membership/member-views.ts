@@ -2,7 +2,13 @@
 
 import { GENERATION_EPOCH_MS } from "../base/own-record.js";
 import type { PeerInfo, PeerMetadata } from "../base/record.js";
-import { AVAILABLE, type Availability, RESERVED_PREFIX, readAvailability } from "./availability.js";
+import {
+  AVAILABLE,
+  type Availability,
+  CAPABILITIES_KEY,
+  OWN_KEYS,
+  readAvailability,
+} from "./availability.js";
 import { compareDetails, type Member, type MemberDetail } from "./member.js";
 import { MANY_KEYS, type MemberRecord } from "./member-record.js";
 import type { MembershipTable } from "./membership-table.js";
@@ -126,7 +132,7 @@ function availabilityOf({ metadata }: MemberRecord): Availability {
 }
 
 function infoOf({ name, metadata }: MemberRecord): PeerInfo {
-  if (metadata.size === 0) return { name };
+  if (metadata.size === (metadata.has(CAPABILITIES_KEY) ? 1 : 0)) return { name };
   if (metadata.size < MANY_KEYS) {
     const values = valuesOf(metadata);
     return Object.keys(values).length === 0 ? { name } : { name, metadata: values };
@@ -141,6 +147,6 @@ function infoOf({ name, metadata }: MemberRecord): PeerInfo {
 }
 
 function valuesOf(metadata: MemberRecord["metadata"]): PeerMetadata {
-  const own = Array.from(metadata).filter(([key]) => !key.startsWith(RESERVED_PREFIX));
+  const own = Array.from(metadata).filter(([key]) => !OWN_KEYS.has(key));
   return Object.fromEntries(own.map(([key, { value }]) => [key, value] as const));
 }

@@ -4,7 +4,7 @@ import { expect, test } from "vitest";
 import { forged, LoneNode } from "../../../test/support/lone-node.js";
 import { addressOf } from "../../../test/support/native-records.js";
 import type { MetadataEntry } from "./member-record.js";
-import { KEY_COST_BYTES } from "./record-hash.js";
+import { hashOf, KEY_COST_BYTES } from "./record-hash.js";
 
 const SHARE_BYTES = 1_000;
 const limits = { maxMembers: 10, maxMetadataOfAllBytes: 20 * SHARE_BYTES };
@@ -18,9 +18,10 @@ function metadataOf(bytes: number): ReadonlyMap<string, MetadataEntry> {
 function full(): { lone: LoneNode; liar: ReturnType<LoneNode["meets"]> } {
   const lone = new LoneNode({ limits });
   const liar = lone.meets("10.9.9.9:7946");
+  const ownBytes = hashOf(lone.core.own).payloadBytes;
   liar.tells(
     forged(addressOf(11), { metadata: metadataOf(6 * SHARE_BYTES) }),
-    forged(addressOf(12), { metadata: metadataOf(4 * SHARE_BYTES) }),
+    forged(addressOf(12), { metadata: metadataOf(4 * SHARE_BYTES - ownBytes) }),
   );
   return { lone, liar };
 }

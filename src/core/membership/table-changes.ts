@@ -11,6 +11,7 @@ import type { Leaving } from "../self/leaving.js";
 import type { WallClock } from "../self/wall-clock.js";
 import type { Newcomers } from "../updates/newcomers.js";
 import type { Updates } from "../updates/updates.js";
+import type { MemberCapabilities } from "./capabilities.js";
 import type { MemberEvents } from "./member-events.js";
 import { deadRecord, type MemberRecord } from "./member-record.js";
 import { isMember } from "./member-views.js";
@@ -22,6 +23,7 @@ export interface TableChangesContext {
   readonly address: string;
   readonly observer: { onTableChange?(change: TableChange): void } | undefined;
   readonly table: MembershipTable;
+  readonly capabilities: MemberCapabilities;
   readonly former: FormerMembers;
   readonly peerStatistics: PeerStatistics;
   /** Not there yet while the table is made. */
@@ -58,6 +60,7 @@ export class TableChanges {
       this.#parts.now,
     );
     if (address === this.#parts.address) return;
+    this.#parts.capabilities.onChange(change);
     this.#parts.detector?.onRecordChanged(address, isListed, this.#parts.now);
     this.#parts.memberEvents.onChange(change);
     // Others may say so of one that is there as before: a link to an earlier boot is asked, and not closed.

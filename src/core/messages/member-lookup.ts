@@ -1,5 +1,6 @@
 // The queries that the messages core makes about members, on demand.
 
+import type { LiveMember } from "../membership/capabilities.js";
 import type { Overlay } from "./routes.js";
 
 /** Where a member stands: `legacy` for one that speaks the seed dialect, and knows no messages. */
@@ -14,10 +15,17 @@ export interface Membership {
   generation(): number;
   /** The same of a member, as far as we know; 0 where we do not. */
   generationOf(address: string): number;
-  /** Who is linked to whom; made anew at each call. */
+  /**
+   * A sum of `CAPABILITIES`; 0 for an address that is not a live native member. A member of an older release
+   * counts as having requests and topics until its hello arrives.
+   */
+  capabilitiesOf(address: string): number;
+  /** The other live native members; another map once one has joined, gone, restarted or been classed anew. */
+  liveMembers(): ReadonlyMap<string, LiveMember>;
+  /** Who is linked to whom among the members with requests; made anew at each call. */
   overlay(): Overlay;
   /** The time of day, in milliseconds since 2024. */
   wallMs(now: number): number;
-  /** Our neighbours in the overlay; another set once they have changed. */
+  /** Our neighbours among the members with topics; another set once they have changed. */
   neighbours(): ReadonlySet<string>;
 }

@@ -74,12 +74,13 @@ export class MessagesCore {
     this.#membership = membership;
     this.#knowsTopics = options.knowsTopics;
     this.topics = this.#makeTopics(options);
+    this.#links = new ReadyLinks((address) => this.#effects.push({ type: "use-link", address }));
     this.#topicOverlay = new TopicOverlay({
+      links: this.#links,
       topics: this.topics,
       neighbours: () => membership.neighbours(),
       isLive: (address) => membership.statusOf(address) === "live",
     });
-    this.#links = new ReadyLinks((address) => this.#effects.push({ type: "use-link", address }));
     const overLinks = {
       limits,
       links: this.#links,

@@ -67,6 +67,16 @@ it("takes few for neighbours that say so, and none that is no member", () => {
   expect(new Set(linksUsed(lone)).size).toBe(16);
 });
 
+it("asks for a link to a neighbour only while it is one, and not before the first publish", () => {
+  const lone = new LoneMessagesCore();
+  expect(lone.wait(100)).toEqual([]);
+  lone.core.publish("t", VALUE, DEFAULT_RETENTION, lone.now);
+  expect(lone.wait(100)).toContainEqual({ type: "use-link", address: OTHER });
+  lone.neighbours = new Set();
+  lone.core.update(lone.now);
+  expect(lone.wait(20_000)).toEqual([]);
+});
+
 it("does not begin anew with a neighbour when an unused link to it ends", () => {
   const lone = new LoneMessagesCore();
   lone.link(1);

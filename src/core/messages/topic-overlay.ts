@@ -1,7 +1,7 @@
 // The links that carry topics: one to each overlay neighbour. None is used before the first publish, so a
 // cluster without topics pays nothing for them.
 
-import type { ReadyLink } from "./ready-links.js";
+import type { ReadyLink, ReadyLinks } from "./ready-links.js";
 import type { TopicFrame } from "./topic-frames.js";
 import { GUEST_MS } from "./topic-timing.js";
 import type { Topics } from "./topics.js";
@@ -12,6 +12,7 @@ const MAX_GUESTS = 16;
 /** What the overlay of topics needs to know. */
 export interface TopicOverlayContext {
   readonly topics: Topics;
+  readonly links: Pick<ReadyLinks, "want" | "release">;
   /** Our neighbours; another set once they have changed. */
   neighbours(): ReadonlySet<string>;
   /** Whether that is a member which lives, as far as is known. */
@@ -27,6 +28,8 @@ export class TopicOverlay {
   readonly #used = new Map<string, number>();
   /** Who takes us for a neighbour though we do not, and until when that is fine. */
   readonly #guests = new Map<string, number>();
+  /** Neighbours for which we asked for a link: past a member without topics, membership keeps none. */
+  readonly #wanted = new Set<string>();
   #neighbours: ReadonlySet<string> | undefined;
   #isActive = false;
 
@@ -96,6 +99,19 @@ export class TopicOverlay {
     }
     for (const [address, untilMs] of this.#guests) {
       if (present.has(address) || untilMs <= now) this.#guests.delete(address);
+    }
+    this.#wantLinks(present, now);
+  }
+
+  #wantLinks(neighbours: ReadonlySet<string>, now: number): void {
+    const { links } = this.#context;
+    for (const address of this.#wanted) {
+      if (!neighbours.has(address) && this.#wanted.delete(address)) links.release(address);
+    }
+    for (const address of neighbours) {
+      if (this.#used.has(address) || this.#wanted.has(address)) continue;
+      this.#wanted.add(address);
+      links.want(address, now);
     }
   }
 

@@ -43,6 +43,7 @@ export type EngineApi = Omit<
   | "fingerprint"
   | "hasLeft"
   | "isLeaving"
+  | "nonOwners"
   | "remembers"
   | "reject"
 >;
@@ -132,9 +133,20 @@ export class Engine<Messages extends MessagesSide = MessagesDriver> {
     return this.native?.healthScore ?? 0;
   }
 
-  /** Whether that member may own keys: legacy peers among native ones take no requests, and own none. */
+  /** Whether that member may own keys: legacy peers among native ones, and members without requests, own none. */
   mayOwn(address: string): boolean {
-    return address === this.address || this.native?.lists(address) !== false;
+    return address === this.address || this.native?.capabilities.mayOwn(address) !== false;
+  }
+
+  /** The live members that may not own keys. */
+  nonOwners(): ReadonlySet<string> {
+    const addresses = this.members().map((member) => member.address);
+    return new Set(addresses.filter((address) => !this.mayOwn(address)));
+  }
+
+  /** A sum of `CAPABILITIES`; 0 for an address that is not a live native member. */
+  capabilitiesOf(address: string): number {
+    return this.native?.capabilities.of(address) ?? 0;
   }
 
   /** The live members, this peer first. */
@@ -377,9 +389,11 @@ export class Engine<Messages extends MessagesSide = MessagesDriver> {
       address: this.address,
       generation: () => native.own.generation,
       generationOf: (address) => native.recordOf(address)?.generation ?? 0,
-      overlay: () => native.overlay(),
+      capabilitiesOf: (address) => native.capabilities.of(address),
+      liveMembers: () => native.capabilities.live(),
+      overlay: () => native.capabilities.requestOverlay(),
       wallMs: (now) => native.wallMs(now),
-      neighbours: () => native.neighbourAddresses,
+      neighbours: () => native.capabilities.topicNeighbours(),
       statusOf: (address) => {
         if (native.lists(address)) return "live";
         const member = this.detail(address);

@@ -4,7 +4,7 @@ import { isUint8Array } from "node:util/types";
 import { GossipError } from "../../core/base/errors.js";
 import type { Limits } from "../../core/base/limits.js";
 import type { MetadataValue, PeerInfo, PeerMetadata } from "../../core/base/record.js";
-import { RESERVED_PREFIX } from "../../core/membership/availability.js";
+import { OWN_KEYS } from "../../core/membership/availability.js";
 import { utf8Length } from "../../wire/utf8.js";
 import { readGiven } from "./read-given.js";
 
@@ -82,8 +82,8 @@ function checkMetadata(metadata: unknown, limits: Limits): Record<string, Metada
 }
 
 function checkValue(key: string, value: unknown, limits: Limits): MetadataValue {
-  if (key.startsWith(RESERVED_PREFIX)) {
-    const message = `info.metadata has the key ${JSON.stringify(key)}: those that begin with ${RESERVED_PREFIX} are the package's own`;
+  if (OWN_KEYS.has(key)) {
+    const message = `info.metadata has the key ${JSON.stringify(key)}, which is the package's own: choose another key`;
     throw new GossipError("INVALID_INFO", message);
   }
   if (key === "" || !key.isWellFormed() || utf8Length(key) > limits.maxMetadataKeyBytes) {

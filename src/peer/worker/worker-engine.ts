@@ -2,6 +2,7 @@
 
 import { setLatest } from "../../core/base/latest-entries.js";
 import type { PeerInfo } from "../../core/base/record.js";
+import { OWN_CAPABILITIES } from "../../core/links/hello-validation.js";
 import type { Membership } from "../../core/messages/member-lookup.js";
 import type { EngineApi } from "../engine/engine.js";
 import type { EngineOrder } from "../engine/engine-setup.js";
@@ -109,11 +110,20 @@ export class WorkerEngine implements EngineApi {
 
   /** It is asked of all members in a row, so one call answers for all. */
   mayOwn(address: string): boolean {
-    const owners = () =>
-      this.details()
-        .filter(({ dialect }) => dialect === "native")
-        .map((member) => member.address);
-    return this.#keep("owners", () => new Set(owners())).has(address);
+    if (this.#final !== undefined) return this.detail(address)?.dialect === "native";
+    const read = () => this.#channel.call("engine", "nonOwners", []) as ReadonlySet<string>;
+    return !this.#keep("nonOwners", read).has(address);
+  }
+
+  capabilitiesOf(address: string): number {
+    if (address === this.address) return OWN_CAPABILITIES;
+    return this.#liveMembers().get(address)?.capabilities ?? 0;
+  }
+
+  #liveMembers(): ReturnType<Membership["liveMembers"]> {
+    if (this.#final !== undefined) return new Map();
+    const read = () => this.#channel.call("membership", "liveMembers", []);
+    return this.#keep("liveMembers", read) as ReturnType<Membership["liveMembers"]>;
   }
 
   forget(address: string): void {
@@ -258,6 +268,8 @@ export class WorkerEngine implements EngineApi {
       statusOf: (address) => ask("statusOf", address),
       generation: () => ask("generation"),
       generationOf: (address) => ask("generationOf", address),
+      capabilitiesOf: (address) => this.capabilitiesOf(address),
+      liveMembers: () => this.#liveMembers(),
       overlay: () => ask("overlay"),
       // The threads of a process share their monotonic clock.
       wallMs: (now) => ask("wallMs", 0) + now,
