@@ -1,16 +1,13 @@
-// What the admin service costs an agent that lists a thousand members: how fast the list is answered,
-// and how late the agent gets to its own work while ten watchers look on.
+// What the admin service costs an agent with 1,000 members: listing them, and ten watchers.
 
-import { type ChildProcess, fork } from "node:child_process";
-import { once } from "node:events";
-import { cpus } from "node:os";
 import { performance } from "node:perf_hooks";
-import { fileURLToPath } from "node:url";
 import { createClient } from "@connectrpc/connect";
 import { createConnectTransport, createGrpcTransport } from "@connectrpc/connect-node";
-import Table from "cli-table3";
 import { AdminService } from "../src/agent/gen/gossip/admin/v1/admin_pb.js";
+import { quantile } from "../src/simulator/experiments/statistics.js";
+import { fork } from "../test/support/child.js";
 import type { AgentFigures, AgentMessage } from "./admin/messages.js";
+import { printTable } from "./support/report.js";
 
 const WATCHERS = 10;
 const REPETITIONS = 101;
@@ -19,22 +16,12 @@ const WATCHED_MS = 20_000;
 const LIST_GOAL_MS = 50;
 const DELAY_GOAL_MS = 20;
 
-const agent = fork(fileURLToPath(new URL("./admin/agent.ts", import.meta.url)), {
-  execArgv: ["--import", "tsx"],
-});
+const agent = fork<AgentMessage>(new URL("admin/agent.ts", import.meta.url));
 try {
-  const { url, members } = await next(agent, "ready");
+  const { url, members } = await next("ready");
   const rows = [...(await measureLists(url)), ...(await measureWatching(url))];
-  const cores = cpus();
-  console.log(`${cores.length} x ${cores[0]?.model.trim()}, Node ${process.version}`);
   console.log(`an agent that lists ${members} members, ${WATCHERS} of which change a second`);
-  const table = new Table({
-    head: ["what", "median", "99th percentile", "goal"],
-    colAligns: ["left", "right", "right", "right"],
-    style: { head: [], border: [] },
-  });
-  for (const row of rows) table.push([...row]);
-  console.log(table.toString());
+  printTable(["what", "median", "99th percentile", "goal"], rows);
 } finally {
   agent.kill();
 }
@@ -100,29 +87,19 @@ async function measureDelay(): Promise<AgentFigures> {
   agent.send("begin");
   await new Promise((resolve) => setTimeout(resolve, WATCHED_MS));
   agent.send("end");
-  return next(agent, "delay");
+  return next("delay");
 }
 
 async function agentCpuMs(): Promise<number> {
   agent.send("cpu");
-  return (await next(agent, "cpu")).cpuMs;
+  return (await next("cpu")).cpuMs;
 }
 
-async function next<T extends AgentMessage["type"]>(
-  child: ChildProcess,
-  type: T,
-): Promise<Extract<AgentMessage, { type: T }>> {
-  for (;;) {
-    const [message] = (await once(child, "message")) as [AgentMessage];
-    if (message.type === type) return message as Extract<AgentMessage, { type: T }>;
-  }
+function next<T extends AgentMessage["type"]>(type: T) {
+  const message = agent.messages.next((each) => each.type === type);
+  return message as Promise<Extract<AgentMessage, { type: T }>>;
 }
 
-function quantile(values: readonly number[], share: number): number {
-  const sorted = values.toSorted((a, b) => a - b);
-  return sorted[Math.floor(share * (sorted.length - 1))] ?? Number.NaN;
-}
-
-function ms(durationMs: number): string {
+function ms(durationMs = Number.NaN): string {
   return `${durationMs.toFixed(1)} ms`;
 }

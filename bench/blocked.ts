@@ -1,27 +1,22 @@
-// `npm run bench:blocked -- [--write]`: what a blocked event loop does to a member, and what `detector: "worker"` costs.
-// It needs root.
+// What a blocked event loop does to a member, and what `detector: "worker"` costs. Needs root.
 
-import { spawn } from "node:child_process";
 import { Peer } from "gossip";
 import { Simulator } from "gossip/simulator";
+import { median } from "../src/simulator/experiments/statistics.js";
+import { startNode } from "../test/support/child.js";
 import { buildHosts } from "./peers/contenders.js";
 import { SpreadCluster } from "./peers/spread-cluster.js";
-import { columns, report } from "./section.js";
+import { printColumns } from "./support/report.js";
 
-const COMMAND = "npm run bench:blocked";
 const RUNS = 100;
 const PEERS = 10;
 const BLOCK_MS = 30_000;
 
-await report(
-  "blocked-profiles",
-  COMMAND,
-  columns({ local: forgiven("local"), lan: forgiven("lan"), wan: forgiven("wan") }),
-);
+printColumns({ local: forgiven("local"), lan: forgiven("lan"), wan: forgiven("wan") });
 buildHosts([]);
 // Both at once, so that they see the same machine.
 const [main, worker] = await Promise.all([measure("main"), measure("worker")]);
-await report("blocked-worker", COMMAND, columns({ '`"main"`': main, '`"worker"`': worker }));
+printColumns({ main, worker });
 process.exit();
 
 /** In the simulator: how long a paused member stays on all lists. */
@@ -35,7 +30,7 @@ function forgiven(profile: "local" | "lan" | "wan") {
   }).sort((a, b) => a - b);
   return {
     [`forgiven in all of ${RUNS} runs, s`]: times[0],
-    "in half of them, s": times[RUNS / 2],
+    "in half of them, s": median(times),
     "in none, s": times.at(-1),
   };
 }
@@ -55,7 +50,7 @@ async function watchBlock(detector: string) {
     await (await Peer.start(${JSON.stringify(options)})).ready();
     Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, ${BLOCK_MS});
     setTimeout(process.exit, 5_000);`;
-  spawn(process.execPath, ["--input-type=module", "--eval", program], { stdio: "inherit" });
+  await using _blocked = startNode(["--input-type=module", "--eval", program]);
   await watcher.waitFor(({ size }) => size === 2);
   const begunAtMs = performance.now();
   const seen: Record<string, number> = {};

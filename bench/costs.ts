@@ -1,10 +1,5 @@
-// Measures what calls cost on the gRPC transport over loopback, with caller and called in processes
-// of their own, fits the simulator's table to it, and with --write puts that into costs.ts.
+// The CPU and bytes of the real transport, fitted to the simulator's table (src/simulator/costs.ts).
 
-import { readFile, writeFile } from "node:fs/promises";
-import { cpus } from "node:os";
-import { fileURLToPath } from "node:url";
-import { parseArgs } from "node:util";
 import type { Costs } from "../src/simulator/costs.js";
 import { leastSquares, predict, type Row } from "./costs/fit.js";
 import { measureFrames, measurePortProbes } from "./costs/link-costs.js";
@@ -12,9 +7,6 @@ import type { Load } from "./costs/messages.js";
 import { type Cpu, medianCpu, Pair } from "./costs/pair.js";
 import { CountingRelay } from "./costs/relay.js";
 
-const COSTS_FILE = fileURLToPath(new URL("../src/simulator/costs.ts", import.meta.url));
-const BEGIN = "// --- written by `npm run bench:costs -- --write` ---";
-const END = "// --- end of what is written ---";
 const REPETITIONS = 5;
 /** Messages that pass in one measurement, so that each takes a fraction of a second. */
 const MESSAGES = 20_000;
@@ -57,14 +49,11 @@ interface Framing {
 }
 
 async function main(): Promise<void> {
-  const { values } = parseArgs({ options: { write: { type: "boolean", default: false } } });
   const pair = new Pair();
   try {
     const costs = await measureCosts(pair);
     console.log("\nmeasured:", costs);
     await check(pair, costs);
-    if (values.write) await writeTable(costs);
-    else console.log("\nNot written; --write puts the table into src/simulator/costs.ts.");
   } finally {
     pair.stop();
   }
@@ -282,26 +271,6 @@ function printResiduals(rows: readonly Row[], unknowns: readonly number[]): void
 
 function significant(value: number): number {
   return Number(value.toPrecision(3));
-}
-
-async function writeTable(costs: Costs): Promise<void> {
-  const source = await readFile(COSTS_FILE, "utf8");
-  const begin = source.indexOf(BEGIN);
-  const end = source.indexOf(END);
-  if (begin < 0 || end < begin) throw new Error(`${COSTS_FILE} has lost its markers`);
-  const machine = `${cpus().length} x ${cpus()[0]?.model.trim() ?? "unknown CPU"}`;
-  const date = new Date().toISOString().slice(0, 10);
-  const fields = Object.entries(costs).map(([name, value]) => `  ${name}: ${value},`);
-  const table = [
-    BEGIN,
-    `// ${machine}, Node ${process.version}, ${date}`,
-    "export const MEASURED_COSTS: Costs = {",
-    ...fields,
-    "};",
-    "",
-  ];
-  await writeFile(COSTS_FILE, source.slice(0, begin) + table.join("\n") + source.slice(end));
-  console.log(`\nwritten to ${COSTS_FILE}`);
 }
 
 await main();

@@ -1,8 +1,7 @@
-// `npm run bench:dashboard`: how long the page takes to answer a person, with a thousand members, and
-// how many frames a second the graph has while a change spreads. The members are made up.
+// How fast the dashboard responds with 1,000 mock members. Needs Chromium and `npm run build`.
 
-import { arch, cpus } from "node:os";
 import type { Page } from "playwright-core";
+import { median } from "../src/simulator/experiments/statistics.js";
 import { launchBrowser } from "../test/browser/support/browser.js";
 import { type MockAdmin, startMockAdmin } from "../test/browser/support/mock-admin.js";
 import { addressOf } from "../test/browser/support/mock-cluster.js";
@@ -15,9 +14,8 @@ const UPDATES_A_SECOND = 50;
 
 /** The middle one, and the worst. */
 function summary(timesMs: readonly number[]): string {
-  const sorted = [...timesMs].sort((a, b) => a - b);
-  const middle = sorted[Math.floor(sorted.length / 2)] ?? Number.NaN;
-  const worst = sorted.at(-1) ?? Number.NaN;
+  const middle = median(timesMs) ?? Number.NaN;
+  const worst = Math.max(...timesMs);
   const verdict = worst < AIM_MS ? "" : `  over ${AIM_MS} ms`;
   return `median ${middle.toFixed(0).padStart(4)} ms, worst ${worst.toFixed(0).padStart(4)} ms${verdict}`;
 }
@@ -68,7 +66,7 @@ async function measureGraph(page: Page, admin: MockAdmin): Promise<void> {
 const admin = await startMockAdmin(SIZE);
 const browser = await launchBrowser();
 try {
-  console.log(`${SIZE} members, ${cpus()[0]?.model ?? arch()} x ${cpus().length}, no GPU`);
+  console.log(`${SIZE} members, no GPU`);
   const page = await browser.newPage({ viewport: { width: 1280, height: 800 } });
   await measureLoad(page, admin);
   for (const interaction of INTERACTIONS) await measure(page, interaction);

@@ -1,14 +1,16 @@
-// `npm run bench:guard -- [--with HEAD^] [--runs 3] [--peers 100] [--write]`: the work of `bench:peers`, by this
-// checkout and by another commit in turns. It fails where a median here is worse by more than the tolerance.
+// The work of the `peers` suite, by this checkout and another commit in turns.
+// It fails if a median of this checkout is more than 15 % worse.
+//
+//   --with HEAD^   --runs 3   --peers 100
 
 import { parseArgs } from "node:util";
 import { buildRevision, ROOT } from "../scripts/revision.js";
-import { median } from "./costs/fit.js";
+import { median } from "../src/simulator/experiments/statistics.js";
 import { importFigures } from "./install/measure.js";
 import { buildHosts, oursIn } from "./peers/contenders.js";
-import { canMakeNamespaces } from "./peers/namespace.js";
 import { type Findings, measureContender } from "./peers/work.js";
-import { describeMachine, markdownTable, writeSection } from "./section.js";
+import { canMakeNamespaces } from "./support/namespace.js";
+import { printTable } from "./support/report.js";
 
 const TOLERANCE = 1.15;
 
@@ -29,7 +31,6 @@ const { values } = parseArgs({
     with: { type: "string", default: "HEAD^" },
     runs: { type: "string", default: "3" },
     peers: { type: "string", default: "100" },
-    write: { type: "boolean", default: false },
   },
 });
 const other = await buildRevision(values.with);
@@ -43,18 +44,14 @@ for (let run = 0; run < Number(values.runs); run += 1) {
 const compared = FIGURES.filter(([key]) => hasNamespaces || key !== "bytesPerS").map(
   ([key, what]) => {
     const [theirs, ours] = [samplesOf(before, key), samplesOf(after, key)];
-    const ratio = median(ours) / median(theirs);
+    const ratio = Number(median(ours)) / Number(median(theirs));
     return { ratio, cells: [what, shown(theirs), shown(ours), ratio.toFixed(2)] };
   },
 );
-const command = `npm run bench:guard -- --with ${values.with} --runs ${values.runs} --peers ${values.peers}`;
-const table = markdownTable(
+printTable(
   ["median (range)", other.name, "this", "ratio"],
   compared.map(({ cells }) => cells),
 );
-const lines = [`\`${command}\`; ${describeMachine()}.`, "", ...table];
-console.log(lines.join("\n"));
-if (values.write) await writeSection("guard", lines);
 process.exit(compared.every(({ ratio }) => ratio <= TOLERANCE) ? 0 : 1);
 
 async function measure(checkout: string): Promise<Run> {
@@ -69,7 +66,7 @@ function samplesOf(runs: readonly Run[], key: keyof Run): number[] {
 }
 
 function shown(samples: readonly number[]): string {
-  const figures = [median(samples), Math.min(...samples), Math.max(...samples)];
+  const figures = [Number(median(samples)), Math.min(...samples), Math.max(...samples)];
   const [middle, least, most] = figures.map((figure) => Number(figure.toPrecision(3)));
   return `${middle} (${least}–${most})`;
 }

@@ -1,9 +1,8 @@
-// `npm run bench:install`: what the library costs whoever installs it, beside the packages on npm that people would
-// take in its place. Fetches them from the registry.
+// The cost of installing and importing this package, beside its alternatives. Needs the npm registry.
 
 import { measureLibrary } from "./install/library.js";
 import { type Installed, type InstallFigures, measureInstall } from "./install/measure.js";
-import { markdownTable, report } from "./section.js";
+import { printTable } from "./support/report.js";
 
 const OTHERS: readonly Installed[] = [
   { spec: "@grpc/grpc-js@1.14.7", module: "@grpc/grpc-js" },
@@ -21,4 +20,4 @@ function rowOf(name: string, figures: InstallFigures): string[] {
 const rows = [rowOf("gossip", await measureLibrary())];
 for (const other of OTHERS) rows.push(rowOf(other.spec, await measureInstall(other)));
 const head = ["", "packages", "MB", "import, ms", "its CPU, ms", "import, MB"];
-await report("install", "npm run bench:install", markdownTable(head, rows));
+printTable(head, rows);

@@ -1,5 +1,6 @@
-// `npm run bench:large -- [--real 500,1000] [--simulated 10000] [--write]`: large clusters. `none` leaves a part out.
-// The real ones need root.
+// Large clusters, real and simulated. The real ones need root.
+//
+//   --real 500,1000   --simulated 10000   (`none` leaves that part out)
 
 import { availableParallelism } from "node:os";
 import { parseArgs } from "node:util";
@@ -7,7 +8,7 @@ import { DEFAULT_LIMITS } from "gossip";
 import { Simulator } from "gossip/simulator";
 import { buildHosts } from "./peers/contenders.js";
 import { SpreadCluster } from "./peers/spread-cluster.js";
-import { columns, report } from "./section.js";
+import { printColumns } from "./support/report.js";
 
 const PEERS_A_PROCESS = 250;
 /** With more peers than this to a core, a turn of the event loop takes seconds while they start. */
@@ -22,7 +23,6 @@ const { values } = parseArgs({
   options: {
     real: { type: "string", default: "500,1000" },
     simulated: { type: "string", default: "10000" },
-    write: { type: "boolean" },
   },
 });
 buildHosts([]);
@@ -34,7 +34,7 @@ for (const [part, measure] of [
   const sets: Record<string, Record<string, number | undefined>> = {};
   for (const size of values[part].split(","))
     sets[`${size} ${part} peers`] = await measure(Number(size));
-  await report(`large-${part}`, `npm run bench:large -- --${part} ${values[part]}`, columns(sets));
+  printColumns(sets);
 }
 process.exit();
 

@@ -1,19 +1,19 @@
-// `npm run bench:routing`: how soon the real grpc-js, undici and socket.io stop calling a member that is sick or dead,
-// what an owner costs to look up, and how often a scheduled job runs twice.
+// How soon clients avoid a sick member, the cost of an owner lookup, and duplicate cron runs.
+//
+//   --only owners|faults|cron   --rounds 3 (faults)   --runs 10000 (cron)
 
 import { parseArgs } from "node:util";
 import { cronRows } from "./routing/cron.js";
 import { faultRows } from "./routing/faults.js";
 import { ownerRows } from "./routing/owners.js";
 import type { Row } from "./routing/row.js";
-import { describeMachine, markdownTable, writeSection } from "./section.js";
+import { printTable } from "./support/report.js";
 
 const { values } = parseArgs({
   options: {
     only: { type: "string", multiple: true },
     rounds: { type: "string", default: "3" },
     runs: { type: "string", default: "10000" },
-    write: { type: "boolean", default: false },
   },
 });
 
@@ -26,11 +26,7 @@ const PARTS: Readonly<Record<string, () => Promise<Row[]> | Row[]>> = {
 for (const name of values.only ?? Object.keys(PARTS)) {
   const part = PARTS[name];
   if (part === undefined) throw new Error(`--only takes ${Object.keys(PARTS).join(", ")}`);
-  const table = markdownTable(["measured", "ours", "goal", "met"], (await part()).map(cellsOf));
-  const command = ["npm run bench:routing --", ...process.argv.slice(2)].join(" ");
-  const lines = [`\`${command}\`; ${describeMachine()}.`, "", ...table];
-  console.log(lines.join("\n"));
-  if (values.write) await writeSection(`routing-${name}`, lines);
+  printTable(["measured", "ours", "goal", "met"], (await part()).map(cellsOf));
 }
 
 function cellsOf({ what, ours, unit, atMost }: Row): string[] {

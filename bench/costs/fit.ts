@@ -1,4 +1,4 @@
-// Least squares for a handful of unknowns, and the median.
+// Least squares for a handful of unknowns.
 
 /** One measurement: how much of each unknown it holds, and what was measured. */
 export interface Row {
@@ -31,14 +31,6 @@ export function leastSquares(rows: readonly Row[], unknowns: number): number[] {
 /** What a row should have measured. */
 export function predict(amounts: readonly number[], unknowns: readonly number[]): number {
   return amounts.reduce((sum, amount, index) => sum + amount * (unknowns[index] ?? 0), 0);
-}
-
-/** The middle one, or the mean of the two in the middle. */
-export function median(values: readonly number[]): number {
-  const sorted = values.toSorted((a, b) => a - b);
-  const upper = sorted[Math.floor(sorted.length / 2)] ?? Number.NaN;
-  const lower = sorted[Math.floor((sorted.length - 1) / 2)] ?? Number.NaN;
-  return (lower + upper) / 2;
 }
 
 /** Gauss and Jordan, with the largest pivot first. */

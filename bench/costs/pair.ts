@@ -1,8 +1,10 @@
 // The two processes of the cost benchmark, and the CPU time that each of them spends.
 
-import { median } from "./fit.js";
-import type { Load } from "./messages.js";
-import { WorkerProcess } from "./worker-process.js";
+import { median } from "../../src/simulator/experiments/statistics.js";
+import { type Child, fork } from "../../test/support/child.js";
+import type { Load, WorkerAnswer } from "./messages.js";
+
+const WORKER = new URL("worker.ts", import.meta.url);
 
 /** What each side spends, in milliseconds. */
 export interface Cpu {
@@ -12,17 +14,17 @@ export interface Cpu {
 
 /** Both workers, and how to measure what they spend. */
 export class Pair {
-  readonly caller = new WorkerProcess();
-  readonly called = new WorkerProcess();
+  readonly caller = fork<WorkerAnswer>(WORKER);
+  readonly called = fork<WorkerAnswer>(WORKER);
 
   /** The CPU that each side spends on `count` repetitions of something, per repetition. */
   async measure(run: () => Promise<unknown>, count: number): Promise<Cpu> {
-    const caller = await this.caller.cpuMs();
-    const called = await this.called.cpuMs();
+    const caller = await cpuMsOf(this.caller);
+    const called = await cpuMsOf(this.called);
     await run();
     return {
-      caller: ((await this.caller.cpuMs()) - caller) / count,
-      called: ((await this.called.cpuMs()) - called) / count,
+      caller: ((await cpuMsOf(this.caller)) - caller) / count,
+      called: ((await cpuMsOf(this.called)) - called) / count,
     };
   }
 
@@ -31,15 +33,19 @@ export class Pair {
   }
 
   stop(): void {
-    this.caller.stop();
-    this.called.stop();
+    this.caller.kill();
+    this.called.kill();
   }
 }
 
 /** The middle of each side. */
 export function medianCpu(measured: readonly Cpu[]): Cpu {
   return {
-    caller: median(measured.map(({ caller }) => caller)),
-    called: median(measured.map(({ called }) => called)),
+    caller: median(measured.map(({ caller }) => caller)) ?? Number.NaN,
+    called: median(measured.map(({ called }) => called)) ?? Number.NaN,
   };
+}
+
+async function cpuMsOf(worker: Child<WorkerAnswer>): Promise<number> {
+  return (await worker.ask({ type: "cpu" })).cpuMs;
 }

@@ -6,7 +6,7 @@ import { mkdtemp, readdir, readFile, rm, stat, writeFile } from "node:fs/promise
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { npm } from "../../scripts/npm.js";
-import { median } from "../costs/fit.js";
+import { median } from "../../src/simulator/experiments/statistics.js";
 
 /** Imports by turns with a bare Node, so that both see the same machine. */
 const REPETITIONS = 11;
@@ -72,9 +72,9 @@ export function importFigures(folder: string, module: string) {
     };
   });
   return {
-    importMs: median(rounds.map(({ wallMs }) => wallMs)),
-    importCpuMs: median(rounds.map(({ cpuMs }) => cpuMs)),
-    importMegabytes: median(rounds.map(({ megabytes }) => megabytes)),
+    importMs: median(rounds.map(({ wallMs }) => wallMs)) ?? Number.NaN,
+    importCpuMs: median(rounds.map(({ cpuMs }) => cpuMs)) ?? Number.NaN,
+    importMegabytes: median(rounds.map(({ megabytes }) => megabytes)) ?? Number.NaN,
   };
 }
 

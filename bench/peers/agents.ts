@@ -1,10 +1,8 @@
 // A host whose members are agents, each a process: what they notice is read from their logs, and what
 // is asked of them goes through their own commands and signals.
 
-import { spawn } from "node:child_process";
-import { once } from "node:events";
-import { createInterface } from "node:readline";
-import { Child, type Host, type Place } from "./host.js";
+import type { Child } from "../../test/support/child.js";
+import { type Host, type Place, startIn } from "./host.js";
 import type { HostAnswer, HostRequest } from "./messages.js";
 import { Views } from "./views.js";
 
@@ -88,13 +86,11 @@ export class AgentHost implements Host {
   #start(member: number, basePort: number, seedPort: number | undefined): Promise<void> {
     const port = basePort + member;
     const command = this.#kind.run(member, port, seedPort);
-    const child = new Child(this.#place, command, ["ignore", "pipe", "inherit"]);
+    const child = startIn(this.#place, command);
     this.#agents.set(member, { child, port });
     this.#views.add(member);
-    const { stdout } = child.process;
-    if (stdout === null) throw new Error("the agent has no output");
     return new Promise((resolve) => {
-      createInterface({ input: stdout }).on("line", (line) => {
+      child.lines.each((line) => {
         const told = this.#kind.read(line, member, basePort);
         if (told?.type === "started") resolve();
         else if (told !== undefined) this.#take(member, told);
@@ -113,23 +109,17 @@ export class AgentHost implements Host {
   /** Resolves when the agent itself tells of it: how long its command takes to start does not count. */
   #update(member: number): Promise<void> {
     this.#updates += 1;
-    const [file = "", ...argv] = this.#kind.update(
-      member,
-      this.#agent(member).port,
-      String(this.#updates),
-    );
-    const options = { stdio: "ignore" } as const;
-    this.#place?.spawn(file, argv, options) ?? spawn(file, argv, options);
+    const { port } = this.#agent(member);
+    startIn(this.#place, this.#kind.update(member, port, String(this.#updates)));
     return new Promise((resolve) => {
       this.#ownUpdates.set(member, resolve);
     });
   }
 
   async #leave(member: number): Promise<void> {
-    const { process } = this.#agent(member).child;
-    const exit = once(process, "exit");
-    process.kill("SIGINT");
-    await exit;
+    const { child } = this.#agent(member);
+    child.kill("SIGINT");
+    await child.ended;
   }
 
   #agent(member: number): Agent {

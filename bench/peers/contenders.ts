@@ -77,7 +77,7 @@ export const CONTENDERS: readonly Contender[] = [
     probeTimeoutMs: SHORT_INTERVAL_MS / 2,
   }),
   memberlist("memberlist-200", `memberlist, ${SHORT_INTERVAL_MS} ms`, [String(SHORT_INTERVAL_MS)]),
-  ours("seed-rule", "the seed's rule", { failureDetection: "immediate" }),
+  ours("legacy", "gossip, legacy protocol", { failureDetection: "immediate" }),
   {
     name: "moleculer",
     title: "moleculer TCP",
@@ -124,7 +124,6 @@ export function buildHosts(contenders: readonly Contender[]): void {
 export function versions(contenders: readonly Contender[]): string[] {
   const names = new Set(contenders.map(({ name }) => name.split("-")[0]));
   return [
-    `Node ${process.version}`,
     ...(names.has("memberlist")
       ? [`memberlist ${debianVersion("golang-github-hashicorp-memberlist-dev")}`]
       : []),

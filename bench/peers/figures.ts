@@ -1,6 +1,6 @@
 // The figures of the comparison: what each is called, and the middle and the spread of some runs.
 
-import { median } from "../costs/fit.js";
+import { median } from "../../src/simulator/experiments/statistics.js";
 import type { Findings } from "./work.js";
 
 /** One figure of a contender. */
@@ -51,7 +51,7 @@ export function summaryOf(values: readonly (number | undefined)[]): Summary | un
   if (values.length === 0) return;
   const endless = values.map((value) => value ?? Number.POSITIVE_INFINITY);
   return {
-    median: median(endless),
+    median: median(endless) ?? Number.NaN,
     least: Math.min(...endless),
     most: Math.max(...endless),
     count: values.length,

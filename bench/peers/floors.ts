@@ -1,13 +1,11 @@
 // The floors: what a message costs both sides together on a link of ours, on a raw HTTP/2 stream and
 // as a UDP datagram, in turns in the same run.
 
-import { type ChildProcess, fork } from "node:child_process";
-import { fileURLToPath } from "node:url";
-import { median } from "../costs/fit.js";
-import { atEnd } from "./cleanup.js";
-import type { Carrier, FloorAnswer, FloorRequest } from "./floor-messages.js";
+import { median } from "../../src/simulator/experiments/statistics.js";
+import { fork } from "../../test/support/child.js";
+import type { Carrier, FloorAnswer } from "./floor-messages.js";
 
-const SIDE_FILE = fileURLToPath(new URL("floor-side.ts", import.meta.url));
+const SIDE_FILE = new URL("floor-side.ts", import.meta.url);
 const CARRIERS = ["link", "http2", "udp"] as const satisfies readonly Carrier[];
 /** As many links as a peer of a large cluster has. */
 const WAYS = 8;
@@ -36,8 +34,8 @@ export async function measureFloors(repetitions: number): Promise<FloorCosts> {
 /** Two processes, of which one sends to the other. */
 class Pair {
   readonly #carrier: Carrier;
-  readonly #sender = new Side();
-  readonly #receiver = new Side();
+  readonly #sender = fork<FloorAnswer>(SIDE_FILE);
+  readonly #receiver = fork<FloorAnswer>(SIDE_FILE);
   readonly #costs: number[] = [];
 
   constructor(carrier: Carrier) {
@@ -45,7 +43,7 @@ class Pair {
   }
 
   get cost(): number {
-    return median(this.#costs);
+    return median(this.#costs) ?? Number.NaN;
   }
 
   async open(): Promise<void> {
@@ -77,26 +75,5 @@ class Pair {
     const sender = await this.#sender.ask({ type: "cpu" });
     const receiver = await this.#receiver.ask({ type: "cpu" });
     return sender.cpuMs + receiver.cpuMs;
-  }
-}
-
-class Side {
-  readonly #child: ChildProcess = fork(SIDE_FILE);
-  readonly #end = atEnd(() => this.#child.kill("SIGKILL"));
-
-  ask(request: FloorRequest): Promise<FloorAnswer> {
-    return new Promise((resolve, reject) => {
-      const onExit = (): void => reject(new Error(`a side ended during ${request.type}`));
-      this.#child.once("exit", onExit);
-      this.#child.once("message", (answer: FloorAnswer) => {
-        this.#child.off("exit", onExit);
-        resolve(answer);
-      });
-      this.#child.send(request);
-    });
-  }
-
-  kill(): void {
-    this.#end();
   }
 }

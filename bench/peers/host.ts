@@ -1,10 +1,8 @@
 // A host as the comparison sees it: a process, or some, with members of one contender.
 
-import { type ChildProcess, spawn } from "node:child_process";
-import { createInterface } from "node:readline";
-import { atEnd } from "./cleanup.js";
+import { type Child, start } from "../../test/support/child.js";
+import type { Namespace } from "../support/namespace.js";
 import type { HostAnswer, HostRequest } from "./messages.js";
-import type { Namespace } from "./namespace.js";
 
 /** Where a cluster's processes run: a namespace, or this machine where none can be made. */
 export type Place = Namespace | undefined;
@@ -19,52 +17,19 @@ export interface Host {
   kill(): void;
 }
 
-/** A process that this one starts, and that does not outlive it. */
-export class Child {
-  readonly process: ChildProcess;
-  readonly #end: () => void;
-
-  constructor(
-    place: Place,
-    [file = "", ...argv]: readonly string[],
-    stdio: readonly ["pipe" | "ignore", "pipe", "inherit" | "pipe"],
-  ) {
-    const options = { stdio: [...stdio] };
-    this.process = place?.spawn(file, argv, options) ?? spawn(file, argv, options);
-    this.#end = atEnd(() => this.process.kill("SIGKILL"));
-  }
-
-  get pid(): number {
-    const { pid } = this.process;
-    if (pid === undefined) throw new Error("the process did not start");
-    return pid;
-  }
-
-  kill(): void {
-    this.#end();
-  }
+/** Starts a command in that place. It shares this process's stderr. */
+export function startIn(place: Place, [program = "", ...args]: readonly string[]): Child {
+  return start(program, args, { namespace: place?.name, stdio: ["pipe", "pipe", "inherit"] });
 }
 
 /** A host that speaks the protocol of `messages.ts` itself. */
 export class LineHost implements Host {
   readonly #child: Child;
-  readonly #waiting = new Map<
-    number,
-    { resolve: (answer: HostAnswer) => void; reject: (error: Error) => void }
-  >();
   #requests = 0;
+  #isKilled = false;
 
   constructor(place: Place, command: readonly string[]) {
-    this.#child = new Child(place, command, ["pipe", "pipe", "inherit"]);
-    const { stdin, stdout } = this.#child.process;
-    if (stdin === null || stdout === null) throw new Error("the host has no pipes");
-    createInterface({ input: stdout }).on("line", (line) => this.#answered(JSON.parse(line)));
-    // A host that is killed leaves writes unfinished.
-    stdin.on("error", () => {});
-    this.#child.process.once("exit", () => {
-      const error = new Error(`a host ended: ${command.join(" ")}`);
-      for (const { reject } of this.#waiting.values()) reject(error);
-    });
+    this.#child = startIn(place, command);
   }
 
   get pids(): readonly number[] {
@@ -74,20 +39,20 @@ export class LineHost implements Host {
   ask(request: HostRequest): Promise<Omit<HostAnswer, "id">> {
     this.#requests += 1;
     const id = this.#requests;
-    const answered = new Promise<HostAnswer>((resolve, reject) => {
-      this.#waiting.set(id, { resolve, reject });
+    this.#child.write(`${JSON.stringify({ ...request, id })}\n`);
+    return new Promise((resolve, reject) => {
+      this.#child.lines
+        .next((line) => JSON.parse(line).id === id)
+        // A host that was killed on purpose leaves its requests unanswered.
+        .then(
+          (line) => resolve(JSON.parse(line)),
+          (error) => this.#isKilled || reject(error),
+        );
     });
-    this.#child.process.stdin?.write(`${JSON.stringify({ ...request, id })}\n`);
-    return answered;
   }
 
   kill(): void {
-    this.#waiting.clear();
+    this.#isKilled = true;
     this.#child.kill();
-  }
-
-  #answered(answer: HostAnswer): void {
-    this.#waiting.get(answer.id)?.resolve(answer);
-    this.#waiting.delete(answer.id);
   }
 }

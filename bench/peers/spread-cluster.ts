@@ -1,10 +1,10 @@
 // Peers of this package in several processes, in a network namespace of their own.
 
 import { setTimeout } from "node:timers/promises";
+import { loopbackBytes, Namespace } from "../support/namespace.js";
 import { ours } from "./contenders.js";
 import type { Host } from "./host.js";
 import type { HostRequest } from "./messages.js";
-import { loopbackBytes, Namespace } from "./namespace.js";
 import { cpuMsOf, residentMbOf } from "./process-figures.js";
 
 const FIRST_PORT = 20_000;

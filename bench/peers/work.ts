@@ -2,9 +2,9 @@
 // crashes and of members that leave, and lives with some that are stopped now and then.
 
 import { setTimeout } from "node:timers/promises";
+import { loopbackBytes, Namespace } from "../support/namespace.js";
 import type { Contender } from "./contenders.js";
 import type { Host, Place } from "./host.js";
-import { loopbackBytes, Namespace } from "./namespace.js";
 import { cpuMsOf, residentMbOf } from "./process-figures.js";
 
 const FIRST_PORT = 20_000;

@@ -126,7 +126,7 @@ function sick(name: string, library: Library, order: Order, atMost: number): Sce
 async function drained({ calls }: Fleet, victim: Backend): Promise<Row[]> {
   await until(() => calls.length >= DRAINED_CALLS / 4);
   victim.process.kill("SIGTERM");
-  await until(() => calls.length >= DRAINED_CALLS && victim.process.signalCode !== null);
+  await until(() => calls.length >= DRAINED_CALLS && victim.process.hasEnded);
   const ours = calls.filter(({ answeredBy }) => answeredBy === undefined).length;
   return [{ what: `calls cut, of ${DRAINED_CALLS}`, ours, atMost: 0 }];
 }

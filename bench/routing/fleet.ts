@@ -1,13 +1,12 @@
 // Backends in processes of their own, and peers in this one that call them.
 
-import { type ChildProcess, fork } from "node:child_process";
-import { once } from "node:events";
 import { setTimeout as sleep } from "node:timers/promises";
 import { Client, credentials } from "@grpc/grpc-js";
 import { type Member, Peer } from "gossip";
 import { registerGossipResolver } from "gossip/grpc";
 import { gossipDispatcher } from "gossip/undici";
 import { request } from "undici";
+import { type Child, fork } from "../../test/support/child.js";
 import { GET_NAME, type Order } from "./service.js";
 
 /** What a call may take. */
@@ -37,7 +36,7 @@ export async function until(isSo: () => boolean | Promise<boolean>): Promise<num
 /** One backend, as its parent sees it. */
 export class Backend {
   readonly name: string;
-  readonly process: ChildProcess;
+  readonly process: Child;
 
   constructor(name: string, seed: string) {
     this.name = name;
@@ -46,8 +45,7 @@ export class Backend {
 
   /** Resolves once it has done so. */
   async order(order: Order): Promise<void> {
-    this.process.send(order);
-    await once(this.process, "message");
+    await this.process.ask(order);
   }
 
   seenBy(peer: Peer): Member | undefined {
@@ -82,7 +80,7 @@ export class Fleet {
   async add(): Promise<Backend> {
     const backend = new Backend(`backend-${this.backends.length}`, this.peers[0].address);
     this.backends.push(backend);
-    await once(backend.process, "message");
+    await backend.process.messages.next();
     return backend;
   }
 

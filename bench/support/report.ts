@@ -11,9 +11,14 @@ export function describeMachine(): string {
   return `${cores.length} x ${model}, ${memory}, ${type()} ${release()}, Node ${process.version}`;
 }
 
-export function printTable(head: readonly string[], rows: readonly (readonly string[])[]): void {
-  const lines = [head, head.map(() => "---"), ...rows].map((cells) => `| ${cells.join(" | ")} |`);
-  console.log(`${lines.join("\n")}\n`);
+type Cells = readonly string[];
+
+export function markdownTable(head: Cells, rows: readonly Cells[]): string[] {
+  return [head, head.map(() => "---"), ...rows].map((cells) => `| ${cells.join(" | ")} |`);
+}
+
+export function printTable(head: Cells, rows: readonly Cells[]): void {
+  console.log(`${markdownTable(head, rows).join("\n")}\n`);
 }
 
 /** Prints one column for each set of figures, and one row for each figure's name. */

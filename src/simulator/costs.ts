@@ -1,5 +1,5 @@
-// What things cost on the real transport. The figures come from `npm run bench:costs`, which measures
-// them on gRPC over loopback and writes this table; the simulator charges each peer by it.
+// The costs of the real transport, which the simulator charges to each peer. `npm run bench -- costs`
+// measures them over loopback.
 
 /** CPU time and bytes of the real transport, for one side of each. */
 export interface Costs {
@@ -33,8 +33,7 @@ export interface Costs {
   readonly messageBytes: number;
 }
 
-// --- written by `npm run bench:costs -- --write` ---
-// 2 x Intel(R) Xeon(R) Processor, Node v20.20.2, 2026-11-23
+/** Measured on two Intel Xeon cores with Node 20. */
 export const MEASURED_COSTS: Costs = {
   dialMs: 1.47,
   acceptMs: 0.591,
@@ -51,4 +50,3 @@ export const MEASURED_COSTS: Costs = {
   callBytes: 30,
   messageBytes: 13.6,
 };
-// --- end of what is written ---

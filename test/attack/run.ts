@@ -1,11 +1,9 @@
 // `npm run attack`: each attack that we know of on agents of its own, and a table of what it costs its maker
 // and does to the honest. Options: --only TEXT (those with that text in their name), --few (those of the greatest
-// effect), --short (these, for a moment each), --with REVISION (the agents of another commit),
-// --write (the table into docs/SECURITY.md).
+// effect), --short (these, for a moment each), --with REVISION (the agents of another commit).
 
-import { fileURLToPath } from "node:url";
 import { parseArgs } from "node:util";
-import { describeMachine, writeSection } from "../../bench/section.js";
+import { describeMachine } from "../../bench/support/report.js";
 import { buildRevision, ROOT } from "../../scripts/revision.js";
 import { buildAgent } from "./agent-program.js";
 import { type Durations, type Measured, measure } from "./measure.js";
@@ -13,7 +11,6 @@ import { MEMBER_ATTACKS } from "./member-attacks.js";
 import { PORT_ATTACKS } from "./port-attacks.js";
 import { isWithinGoals, tableOf } from "./table.js";
 
-const SECURITY_FILE = fileURLToPath(new URL("../../docs/SECURITY.md", import.meta.url));
 const LONG: Durations = { attackMs: 10_000, restMs: 60_000 };
 const SHORT: Durations = { attackMs: 3_000, restMs: 2_000 };
 /** Of those with the greatest effect before they were answered, and of each part of a peer one. */
@@ -39,7 +36,6 @@ const { values } = parseArgs({
     few: { type: "boolean", default: false },
     short: { type: "boolean", default: false },
     with: { type: "string" },
-    write: { type: "boolean", default: false },
   },
 });
 const all = [...Object.keys(MEMBER_ATTACKS), ...Object.keys(PORT_ATTACKS)];
@@ -52,7 +48,7 @@ if (names.length === 0) {
 const program = await buildAgent(
   values.with === undefined ? ROOT : (await buildRevision(values.with)).source,
 );
-console.log(tableOf([]).join("\n"));
+console.log(`${describeMachine()}\n\n${tableOf([]).join("\n")}`);
 const measuring: Promise<Measured>[] = [];
 for (const name of names) {
   await new Promise<void>((onRest, onFault) => {
@@ -62,15 +58,6 @@ for (const name of names) {
   });
 }
 const measured = await Promise.all(measuring);
-if (values.write) {
-  const command = `npm run attack -- ${process.argv.slice(2).join(" ")}`;
-  const lines = [`\`${command}\`; ${describeMachine()}.`, "", ...tableOf(measured)];
-  await writeSection(
-    values.with === undefined ? "attacks" : "earlier-attacks",
-    lines,
-    SECURITY_FILE,
-  );
-}
 const beyond = measured.filter((each) => !isWithinGoals(each));
 if (beyond.length > 0) {
   console.error(`beyond the goals:\n  ${beyond.map(({ name }) => name).join("\n  ")}`);

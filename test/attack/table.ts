@@ -1,6 +1,6 @@
 // What the attacks did, as a table, and what it may be at most.
 
-import { markdownTable } from "../../bench/section.js";
+import { markdownTable } from "../../bench/support/report.js";
 import type { Measured } from "./measure.js";
 
 const MEBIBYTE = 1_024 * 1_024;

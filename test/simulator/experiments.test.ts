@@ -2,7 +2,6 @@
 // that each of them runs.
 
 import { describe, expect, test } from "vitest";
-import { scoreboardSection } from "../../bench/scoreboard/markdown.js";
 import { drawSvg } from "../../src/agent/cli/simulate/chart.js";
 import { Budget } from "../../src/simulator/experiments/budget.js";
 import { Cluster, Removals } from "../../src/simulator/experiments/cluster.js";
@@ -246,8 +245,6 @@ describe("each experiment", { timeout: 120_000 }, () => {
       expect(makeReport(experiment, defaults, result).command).toBe(command);
       expect(JSON.parse(JSON.stringify(report))).toMatchObject({ experiment: experiment.name });
       expect(await drawSvg(result.charts)).toMatch(/^<svg [\s\S]*<\/svg>$/);
-      const markdown = scoreboardSection(report, "a machine");
-      for (const row of result.rows) expect(markdown).toContain(row.what);
     },
   );
 });

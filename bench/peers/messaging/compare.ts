@@ -1,16 +1,13 @@
 // Messages and questions to everyone on real sockets: this package beside serf and Redis, in turns.
 
-import { once } from "node:events";
-import { createInterface } from "node:readline";
-import { fileURLToPath } from "node:url";
+import { fork, start } from "../../../test/support/child.js";
+import { Namespace } from "../../support/namespace.js";
 import { hasCommand } from "../contenders.js";
-import type { TextTable } from "../document.js";
 import { summaryOf, summaryText } from "../figures.js";
-import { Namespace } from "../namespace.js";
+import type { TextTable } from "../tables.js";
 import { FIRST_PORT } from "./bus.js";
 
-const WORKER = fileURLToPath(new URL("worker.ts", import.meta.url));
-const CONFIG = fileURLToPath(new URL("../../../tsconfig.base.json", import.meta.url));
+const WORKER = new URL("worker.ts", import.meta.url);
 /** Each with the program that it needs. */
 const CONTENDERS = { gossip: "node", serf: "serf", redis: "redis-server" } as const;
 const TITLES = {
@@ -64,25 +61,17 @@ async function measure(
   mode: "clean" | "lossy",
 ): Promise<MessagingFigures> {
   const place = new Namespace();
-  const worker = place.spawn(
-    process.execPath,
-    [...process.execArgv, WORKER, name, `${members}`, mode],
-    {
-      stdio: ["pipe", "pipe", "inherit"],
-      // The built package, as an application has it.
-      env: { ...process.env, TSX_TSCONFIG_PATH: CONFIG },
-    },
-  );
-  const { stdin, stdout } = worker;
-  if (stdin === null || stdout === null) throw new Error("the worker has no pipes");
-  let figures: MessagingFigures | undefined;
-  for await (const line of createInterface({ input: stdout })) {
-    if (line === "") await beginLoss(place).then(() => stdin.write("\n"));
-    else figures = JSON.parse(line);
+  const worker = fork(WORKER, [name, `${members}`, mode], { namespace: place.name });
+  let line = await worker.lines.next();
+  // An empty line asks for the loss to begin.
+  if (line === "") {
+    await beginLoss(place);
+    worker.write("\n");
+    line = await worker.lines.next();
   }
+  await worker.ended;
   place.remove();
-  if (figures === undefined) throw new Error(`${name} gave no figures`);
-  return figures;
+  return JSON.parse(line);
 }
 
 /** Of the packets between members, or between clients and server, each way. */
@@ -95,9 +84,6 @@ async function beginLoss(place: Namespace): Promise<void> {
     `add rule ip loss in th dport ${ports} ${drop}`,
     `add rule ip loss in th dport != ${ports} th sport ${ports} ${drop}`,
   ];
-  const [code] = await once(
-    place.spawn("nft", [commands.join("; ")], { stdio: "inherit" }),
-    "exit",
-  );
+  const { code } = await start("nft", [commands.join("; ")], { namespace: place.name }).ended;
   if (code !== 0) throw new Error("the loss could not begin: apt-get install nftables");
 }

@@ -1,13 +1,13 @@
 // A Redis server, and its clients in this process. A question is a message, which each answers on a second channel.
 
 import { Redis } from "ioredis";
-import { Child } from "../host.js";
+import { startIn } from "../host.js";
 import { type Bus, FIRST_PORT, type OnDelivery } from "./bus.js";
 
 /** Without persistence. */
 export async function startRedis(members: number, onDelivery: OnDelivery): Promise<Bus> {
   const command = ["redis-server", "--bind", "127.0.0.1", "--port", `${FIRST_PORT}`, "--save", ""];
-  new Child(undefined, command, ["ignore", "pipe", "inherit"]).process.stdout?.resume();
+  startIn(undefined, command);
   for (let member = 0; member < members; member += 1) {
     const [subscriber, answerer] = [connect(), connect()];
     subscriber.on("message", (channel, text) => {

@@ -2,16 +2,16 @@
 
 import { setTimeout } from "node:timers/promises";
 import { type Logger, Peer } from "gossip";
-import type { Rule } from "./messages.js";
 
 /** Often enough for the figures, and seldom enough not to weigh in them. */
 const LOOK_EVERY_MS = 5;
 
 /** Starts peers that know one of them as their seed. They have not joined yet. */
-export async function startPeers(count: number, rule: Rule, logger?: Logger): Promise<Peer[]> {
-  const first = await startPeer("peer-0", rule, [], logger);
-  const names = Array.from({ length: count - 1 }, (_, index) => `peer-${index + 1}`);
-  const others = names.map((name) => startPeer(name, rule, [first.address], logger));
+export async function startPeers(count: number, logger?: Logger): Promise<Peer[]> {
+  const start = (index: number, seeds: string[]) =>
+    Peer.start({ address: "127.0.0.1:0", info: { name: `peer-${index}` }, seeds, logger });
+  const first = await start(0, []);
+  const others = Array.from({ length: count - 1 }, (_, index) => start(index + 1, [first.address]));
   return [first, ...(await Promise.all(others))];
 }
 
@@ -33,23 +33,4 @@ export async function allList(
     await setTimeout(LOOK_EVERY_MS);
   }
   return false;
-}
-
-export async function stopPeers(peers: readonly Peer[]): Promise<void> {
-  await Promise.all(peers.map((peer) => peer.stop()));
-}
-
-function startPeer(
-  name: string,
-  rule: Rule,
-  seeds: readonly string[],
-  logger?: Logger,
-): Promise<Peer> {
-  return Peer.start({
-    address: "127.0.0.1:0",
-    info: { name },
-    seeds,
-    logger,
-    failureDetection: rule,
-  });
 }

@@ -5,8 +5,8 @@ import { readFileSync } from "node:fs";
 import { setTimeout } from "node:timers/promises";
 import { GCProfiler, getHeapSpaceStatistics, getHeapStatistics } from "node:v8";
 import type { Peer } from "gossip";
-import { loopbackBytes } from "../peers/namespace.js";
-import type { Figures } from "./messages.js";
+import { loopbackBytes } from "../../support/namespace.js";
+import type { Figures } from "../../support/report.js";
 import { allList, startPeers } from "./peers.js";
 
 const JOIN_TIMEOUT_MS = 60_000;
@@ -16,7 +16,7 @@ const TIMERS_S = 4;
 
 /** Each figure for one peer and one second. The packets are all of this network namespace. */
 export async function measureAccount(count: number): Promise<Figures> {
-  const peers = await startPeers(count, "suspicion");
+  const peers = await startPeers(count);
   if (!(await allList(peers, count, JOIN_TIMEOUT_MS))) return {};
   await setTimeout(SETTLE_MS);
   const before = { ...peerCounts(peers), ...processCounts() };
@@ -41,7 +41,7 @@ export async function measureAccount(count: number): Promise<Figures> {
 /** Where the resident memory of a process with so many peers at rest is, in MiB. */
 export async function measureMemoryAccount(count: number): Promise<Figures> {
   const before = process.memoryUsage();
-  const peers = await startPeers(count, "suspicion");
+  const peers = await startPeers(count);
   if (!(await allList(peers, count, JOIN_TIMEOUT_MS))) return {};
   await setTimeout(SETTLE_MS);
   const { rss } = process.memoryUsage();
@@ -117,7 +117,7 @@ export async function measureCopies(count: number): Promise<Figures> {
   const debug = ({ records = 0 }: { records?: number }, message: string): void => {
     if (message === "received other data") received += records;
   };
-  const peers = await startPeers(count, "suspicion", { debug, info() {}, warn() {}, error() {} });
+  const peers = await startPeers(count, { debug, info() {}, warn() {}, error() {} });
   if (!(await allList(peers, count, JOIN_TIMEOUT_MS))) return {};
   await setTimeout(5_000);
   return { "copies of a record that a peer gets": received / (count * (count - 1)) };

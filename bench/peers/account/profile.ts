@@ -5,7 +5,7 @@ import { readFileSync } from "node:fs";
 import { Session } from "node:inspector/promises";
 import { SourceMap } from "node:module";
 import { setTimeout } from "node:timers/promises";
-import type { Figures } from "./messages.js";
+import type { Figures } from "../../support/report.js";
 import { allList, startPeers } from "./peers.js";
 
 const JOIN_TIMEOUT_MS = 60_000;
@@ -18,7 +18,6 @@ const PARTS: readonly (readonly [part: string, pattern: RegExp])[] = [
   ["the transport", /\/src\/transport\//],
   ["the peer and its driver", /\/src\/peer\//],
   ["the measurement itself", /\/bench\//],
-  ["grpc-js", /@grpc\/grpc-js/],
   ["node:http2", /^node:internal\/http2/],
   ["streams and sockets of Node", /^node:(?:net|internal\/(?:streams|stream_base_commons))/],
   ["timers and events of Node", /^node:(?:events|timers|internal\/(?:timers|process))/],
@@ -31,7 +30,7 @@ export async function measureProfile(count: number): Promise<Figures> {
   session.connect();
   await session.post("Profiler.enable");
   await session.post("Profiler.start");
-  const peers = await startPeers(count, "suspicion");
+  const peers = await startPeers(count);
   const hasJoined = await allList(peers, count, JOIN_TIMEOUT_MS);
   const join = shares("join", (await session.post("Profiler.stop")).profile);
   if (!hasJoined) return join;
@@ -85,11 +84,12 @@ function partOfFrame(frame: CallFrame): string | undefined {
   return PARTS.find(([, pattern]) => pattern.test(url))?.[0] ?? "other";
 }
 
+const DIST = new URL("../../../dist/", import.meta.url).href;
 const MAPS = new Map<string, SourceMap>();
 
 /** The library is bundled: its source maps tell in which file a function was written. */
 function sourceOf({ url, lineNumber, columnNumber }: CallFrame): string {
-  if (!url.includes("/gossip/dist/")) return url;
+  if (!url.startsWith(DIST)) return url;
   const map =
     MAPS.get(url) ?? new SourceMap(JSON.parse(readFileSync(new URL(`${url}.map`), "utf8")));
   MAPS.set(url, map);

@@ -1,18 +1,18 @@
 // What one more member takes in a peer's memory: the heap of peers that list many, less that of peers
 // that list few, per member. Without a network, so that nothing else is in it.
 
-import { DEFAULT_LIMITS } from "../../src/core/base/limits.js";
-import type { PeerRecord } from "../../src/core/base/record.js";
-import { RejectionCounter } from "../../src/core/base/rejection.js";
-import { DEFAULT_TIMING } from "../../src/core/base/shared-timing.js";
-import { Core } from "../../src/core/legacy/legacy-core.js";
-import type { MemberRecord } from "../../src/core/membership/member-record.js";
-import { firstRecord, wholeRecord } from "../../src/core/membership/own-member.js";
-import { Node } from "../../src/core/node.js";
-import { LegacyRecordCache } from "../../src/wire/legacy-record-cache.js";
-import { NativeCodec } from "../../src/wire/native-dialect.js";
-import { olderHello } from "../../test/support/older-hello.js";
-import type { Figures, Rule } from "./messages.js";
+import { DEFAULT_LIMITS } from "../../../src/core/base/limits.js";
+import type { PeerRecord } from "../../../src/core/base/record.js";
+import { RejectionCounter } from "../../../src/core/base/rejection.js";
+import { DEFAULT_TIMING } from "../../../src/core/base/shared-timing.js";
+import { Core } from "../../../src/core/legacy/legacy-core.js";
+import type { MemberRecord } from "../../../src/core/membership/member-record.js";
+import { firstRecord, wholeRecord } from "../../../src/core/membership/own-member.js";
+import { Node } from "../../../src/core/node.js";
+import { LegacyRecordCache } from "../../../src/wire/legacy-record-cache.js";
+import { NativeCodec } from "../../../src/wire/native-dialect.js";
+import { olderHello } from "../../../test/support/older-hello.js";
+import type { Figures } from "../../support/report.js";
 
 const FEW = 1_000;
 const MANY = 10_000;
@@ -28,7 +28,7 @@ const LIMITS = {
   maxDialsPerSecond: ENOUGH,
 };
 const codec = new NativeCodec(LIMITS);
-const seedCodec = new LegacyRecordCache(LIMITS);
+const legacyCodec = new LegacyRecordCache(LIMITS);
 const rejections = new RejectionCounter();
 
 /** A cluster member by what one peer holds of it. */
@@ -37,13 +37,19 @@ interface Listing {
 }
 
 /** In bytes; members have a name of eight bytes and no metadata. */
-export async function measureMemberMemory(rule: Rule): Promise<Figures> {
-  const list = rule === "immediate" ? listSeedMembers : listNativeMembers;
+export function measureMemberMemory(): Figures {
+  return {
+    "memory of a known member, bytes": bytesPerMember(listNativeMembers),
+    "the same with the legacy protocol": bytesPerMember(listLegacyMembers),
+  };
+}
+
+function bytesPerMember(list: (count: number) => Listing): number {
   // What the first one leaves behind once and for all is not the second one's.
   list(FEW);
   const few = heapOf(() => list(FEW));
   const many = heapOf(() => list(MANY));
-  return { bytes: (many - few) / (MANY - FEW) };
+  return (many - few) / (MANY - FEW);
 }
 
 function heapOf(make: () => Listing): number {
@@ -101,13 +107,13 @@ function memberRecord(index: number): MemberRecord {
   return wholeRecord(firstRecord(addressOf(index), { name: nameOf(index) }, 1_000_000, 1_000));
 }
 
-/** A peer of the seed's rule that dialled so many members, and was answered by each. */
-function listSeedMembers(count: number): Listing {
+/** A legacy peer that dialled so many members, and was answered by each. */
+function listLegacyMembers(count: number): Listing {
   const info = { name: "" };
   const options = { address: OWN_ADDRESS, info, version: 1, limits: LIMITS };
   const core = new Core({ ...options, timing: DEFAULT_TIMING, random: Math.random }, 0);
   for (let begin = 0; begin < count; begin += BATCH) {
-    const records = Array.from({ length: BATCH }, (_, index) => seedRecord(begin + index));
+    const records = Array.from({ length: BATCH }, (_, index) => legacyRecord(begin + index));
     core.handle({ type: "exchange-request", requestId: begin, records }, begin);
     core.onTimeout(begin);
     answerCalls(core, begin);
@@ -124,15 +130,15 @@ function answerCalls(core: Core, now: number): void {
     for (const effect of effects) {
       if (effect.type !== "call-exchange") continue;
       const { callId, address } = effect;
-      const records = [seedRecord(indexOf(address))];
+      const records = [legacyRecord(indexOf(address))];
       core.handle({ type: "exchange-answer", callId, records, complete: true }, now);
     }
   }
 }
 
-function seedRecord(index: number): PeerRecord {
+function legacyRecord(index: number): PeerRecord {
   const record = { address: addressOf(index), version: 1_000, deleted: false, name: nameOf(index) };
-  const [decoded] = seedCodec.decode(seedCodec.encode([record]), rejections);
+  const [decoded] = legacyCodec.decode(legacyCodec.encode([record]), rejections);
   if (decoded === undefined) throw new Error("no record");
   return decoded;
 }

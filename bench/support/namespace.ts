@@ -1,10 +1,9 @@
 // A network namespace of its own for each cluster, so that all that passes its loopback interface is
 // the cluster's.
 
-import type { ChildProcess } from "node:child_process";
-import { execFileSync, type SpawnOptions, spawn } from "node:child_process";
+import { execFileSync } from "node:child_process";
 import { readFileSync } from "node:fs";
-import { atEnd } from "./cleanup.js";
+import { atExit } from "../../test/support/at-exit.js";
 
 let made = 0;
 
@@ -21,20 +20,15 @@ export function canMakeNamespaces(): boolean {
 
 /** Where the processes of a cluster run. */
 export class Namespace {
-  readonly #name: string;
+  readonly name: string;
   readonly #undo: () => void;
 
   constructor() {
     made += 1;
-    this.#name = `gossip-bench-${process.pid}-${made}`;
-    ip("netns", "add", this.#name);
-    this.#undo = atEnd(() => ip("netns", "delete", this.#name));
-    ip("-n", this.#name, "link", "set", "lo", "up");
-  }
-
-  /** Starts a program in it. */
-  spawn(file: string, argv: readonly string[], options: SpawnOptions): ChildProcess {
-    return spawn("ip", ["netns", "exec", this.#name, file, ...argv], options);
+    this.name = `gossip-bench-${process.pid}-${made}`;
+    ip("netns", "add", this.name);
+    this.#undo = atExit(() => ip("netns", "delete", this.name));
+    ip("-n", this.name, "link", "set", "lo", "up");
   }
 
   remove(): void {
