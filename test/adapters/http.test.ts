@@ -1,13 +1,12 @@
 // `gossip/http`: what a balancer is told of a process, and how that ends.
 
-import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { createServer } from "node:http";
 import type { AddressInfo } from "node:net";
-import { text } from "node:stream/consumers";
 import { fileURLToPath } from "node:url";
 import { healthHandler, readinessOf } from "gossip/http";
 import { expect, onTestFinished, test } from "vitest";
+import { startNode } from "../support/child.js";
 import { startCluster, startPeer } from "../support/peers.js";
 
 const PACKAGE = fileURLToPath(new URL("../..", import.meta.url));
@@ -74,17 +73,12 @@ const HANGING = `
 
 test("a second signal ends the process at once, whatever the first one waits for", async () => {
   const argv = ["--no-warnings", "--input-type=module", "--eval", HANGING];
-  const child = spawn(process.execPath, argv, {
-    cwd: PACKAGE,
-    stdio: ["ignore", "pipe", "inherit"],
-  });
-  onTestFinished(() => void child.kill("SIGKILL"));
+  await using child = startNode(argv, { cwd: PACKAGE });
   for (const line of ["started", "hangs"]) {
-    const [said] = (await once(child.stdout, "data")) as [Buffer];
-    expect(said.toString()).toBe(`${line}\n`);
+    expect(await child.lines.next()).toBe(line);
     child.kill("SIGTERM");
   }
-  expect(await once(child, "exit")).toEqual([null, "SIGTERM"]);
+  expect(await child.ended).toMatchObject({ code: null, signal: "SIGTERM" });
 });
 
 const TWO_PEERS = `
@@ -100,11 +94,8 @@ const TWO_PEERS = `
 
 test("of two peers in one process each has its time to end", async () => {
   const argv = ["--no-warnings", "--input-type=module", "--eval", TWO_PEERS];
-  const child = spawn(process.execPath, argv, {
-    cwd: PACKAGE,
-    stdio: ["ignore", "pipe", "inherit"],
-  });
-  expect(await text(child.stdout)).toBe("1\n300\n");
+  await using child = startNode(argv, { cwd: PACKAGE });
+  expect((await child.ended).stdout).toBe("1\n300\n");
 });
 
 const SERVER = `
@@ -124,11 +115,7 @@ const SERVER = `
 test("on SIGTERM a process takes no more work, finishes what it has, leaves, and ends by the signal", async () => {
   const other = await startPeer();
   const argv = ["--no-warnings", "--input-type=module", "--eval", SERVER, other.address];
-  const child = spawn(process.execPath, argv, {
-    cwd: PACKAGE,
-    stdio: ["ignore", "pipe", "inherit"],
-  });
-  onTestFinished(() => void child.kill("SIGKILL"));
+  await using child = startNode(argv, { cwd: PACKAGE });
   const seen: string[] = [];
   const watching = (async () => {
     for await (const { before, after } of other.watch({
@@ -138,19 +125,18 @@ test("on SIGTERM a process takes no more work, finishes what it has, leaves, and
       if (before !== undefined && after === undefined) return;
     }
   })();
-  const [port] = (await once(child.stdout, "data")) as [Buffer];
+  const port = await child.lines.next();
   const answer = fetch(`http://127.0.0.1:${Number(port)}/`);
-  const rest = text(child.stdout);
   await expect.poll(() => other.members().size).toBe(2);
   const address = [...other.members().keys()].find((each) => each !== other.address) ?? "";
   const worked = other.request(address, "slow");
   await fetch(`http://127.0.0.1:${Number(port)}/`);
   child.kill("SIGTERM");
-  const [code, signal] = await once(child, "exit");
+  const { code, signal, stdout } = await child.ended;
   expect([code, signal]).toEqual([null, "SIGTERM"]);
   expect(await (await answer).text()).toBe("done");
   expect(await worked).toBe("worked");
-  expect(await rest).toBe("asked\nasked\nthe end\n");
+  expect(stdout).toBe(`${port}\nasked\nasked\nthe end\n`);
   await watching;
   expect(seen.slice(-2)).toEqual(["cordoned", "gone"]);
 });

@@ -1,10 +1,8 @@
 // One attack on a cluster of its own: an agent that is attacked, friends of it in a second process, and the
 // attacker in a third. What the attack does to the honest is measured from outside.
 
-import { type ChildProcess, fork } from "node:child_process";
-import { once } from "node:events";
 import { setTimeout as sleep } from "node:timers/promises";
-import { fileURLToPath } from "node:url";
+import { type Child, fork } from "../support/child.js";
 import type { AgentReport, AgentRequest, AttackCost, AttackOrder, PeerView } from "./messages.js";
 
 /** How long each part of a measurement takes. */
@@ -46,10 +44,10 @@ const AGREE_WITHIN_MS = 30_000;
 
 /** A process of honest peers. */
 class Agents {
-  readonly #child: ChildProcess;
+  readonly #child: Child;
   readonly started: Started;
 
-  private constructor(child: ChildProcess, started: Started) {
+  private constructor(child: Child, started: Started) {
     this.#child = child;
     this.started = started;
   }
@@ -57,20 +55,24 @@ class Agents {
   static async start(program: string, count: number, seed?: string): Promise<Agents> {
     const args = [String(count), ...(seed === undefined ? [] : [seed])];
     const child = fork(program, args, { execArgv: ["--expose-gc"] });
-    const [started] = (await once(child, "message")) as [Started];
+    const started = (await child.messages.next()) as Started;
     return new Agents(child, started);
   }
 
   get hasEnded(): boolean {
-    return this.#child.exitCode !== null || this.#child.signalCode !== null;
+    return this.#child.hasEnded;
   }
 
   /** What they see; undefined when they do not say in time. */
   async look(request: AgentRequest = "look"): Promise<Seen | undefined> {
     if (this.hasEnded) return undefined;
-    this.#child.send(request, () => {});
-    const answer = once(this.#child, "message").then(([seen]) => seen as Seen);
-    return Promise.race([answer, sleep(ANSWERS_WITHIN_MS, undefined)]);
+    // A listener rather than `ask`: a late answer must not be kept for the next look.
+    let stop = () => {};
+    const answer = new Promise<Seen>((resolve) => {
+      stop = this.#child.messages.each((seen) => resolve(seen as Seen));
+    });
+    this.#child.send(request);
+    return Promise.race([answer, sleep(ANSWERS_WITHIN_MS, undefined)]).finally(stop);
   }
 
   kill(): void {
@@ -88,7 +90,7 @@ export async function measure(
   const attacked = await Agents.start(program, 1);
   const [address = ""] = attacked.started.addresses;
   const friends = await Agents.start(program, FRIENDS, address);
-  const attacker = fork(fileURLToPath(new URL("attacker.ts", import.meta.url)));
+  const attacker = fork<AttackCost>(new URL("attacker.ts", import.meta.url));
   let newcomer: Agents | undefined;
   try {
     const honest = [...attacked.started.addresses, ...friends.started.addresses];
@@ -102,8 +104,7 @@ export async function measure(
       honest,
     };
     const order: AttackOrder = { name, target, durationMs: durations.attackMs };
-    const over = once(attacker, "message").then(([cost]) => cost as AttackCost);
-    attacker.send(order);
+    const over = attacker.ask(order);
     const begunAtMs = performance.now();
     const joining = sleep(durations.attackMs / 3).then(async () => {
       newcomer = await Agents.start(program, 1, address);

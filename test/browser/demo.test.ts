@@ -1,9 +1,7 @@
 // What a new user sees first: `npm run demo`, and its page as the story plays.
 
-import { spawn } from "node:child_process";
-import { once } from "node:events";
-import { createInterface } from "node:readline";
 import { expect, test } from "vitest";
+import { start } from "../support/child.js";
 import { launchBrowser } from "./support/browser.js";
 import { goToView, openPage, rowOf } from "./support/open-page.js";
 
@@ -15,17 +13,16 @@ const TERMINAL = `data:text/javascript,${encodeURIComponent("process.stdout.isTT
 test(
   "the demo's first line leads to a page on which the story plays, with no error in the console",
   async () => {
-    const demo = spawn("npm", ["run", "--silent", "demo"], {
+    const demo = start("npm", ["run", "--silent", "demo"], {
       stdio: ["ignore", "pipe", "inherit"],
-      env: { ...process.env, CI: "", NODE_OPTIONS: `--import ${TERMINAL}` },
+      env: { CI: "", NODE_OPTIONS: `--import ${TERMINAL}` },
       // Ctrl-C reaches all processes of a terminal; so here, all of a group.
       detached: true,
     });
-    const ended = once(demo, "exit");
     const browser = await launchBrowser();
     try {
-      const [first] = await once(createInterface({ input: demo.stdout }), "line");
-      const url = /http:\S+/.exec(String(first))?.[0] ?? expect.fail(`no address in: ${first}`);
+      const first = await demo.lines.next();
+      const url = /http:\S+/.exec(first)?.[0] ?? expect.fail(`no address in: ${first}`);
       const { page, faults } = await openPage(browser, url);
       page.setDefaultTimeout(BOUND_MS);
       for (const name of ["alice", "bob", "carol", "dave", "erin"]) {
@@ -39,8 +36,8 @@ test(
       expect(faults).toEqual([]);
     } finally {
       await browser.close();
-      if (demo.pid !== undefined) process.kill(-demo.pid, "SIGINT");
-      await ended;
+      process.kill(-demo.pid, "SIGINT");
+      await demo.ended;
     }
   },
   BOUND_MS,

@@ -1,8 +1,7 @@
 // The data directory of agents, as processes of their own: restarted whole, and killed in the midst of
 // writing.
 
-import { execFile, spawn } from "node:child_process";
-import { once } from "node:events";
+import { execFile } from "node:child_process";
 import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
@@ -11,6 +10,7 @@ import { describe, expect, test } from "vitest";
 import { DataDir } from "../../src/peer/storage/data-dir.js";
 import { readSnapshot } from "../../src/peer/storage/snapshot-format.js";
 import { startAgent, type TestAgent } from "../support/agent.js";
+import { startNode } from "../support/child.js";
 import { gossip } from "../support/command.js";
 import { eventually } from "../support/eventually.js";
 import { leaveSocket, testFolder } from "../support/folder.js";
@@ -127,19 +127,11 @@ test("kill -9 in the midst of writing leaves a whole snapshot, and nothing that 
   const random = seededRandom(7);
   let lastGeneration = 0;
   for (let kill = 0; kill < KILLS; kill += 1) {
-    const writer = spawn(
-      process.execPath,
-      ["--import", "tsx", WRITER, folder, String(lastGeneration)],
-      {
-        stdio: ["ignore", "pipe", "inherit"],
-      },
-    );
-    const exited = once(writer, "exit");
+    const writer = startNode(["--import", "tsx", WRITER, folder, String(lastGeneration)]);
     // It writes one after the other from now on.
-    await once(writer.stdout, "data");
+    await writer.lines.next();
     await untilTurns(Math.floor(random() * 2_000));
-    writer.kill("SIGKILL");
-    await exited;
+    await writer.stop();
 
     const dir = new DataDir(folder, MAX_BYTES);
     await dir.open();

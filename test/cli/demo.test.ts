@@ -1,12 +1,10 @@
 // `gossip demo` as people start it: the story that it tells, the page that it serves meanwhile, and
 // that nothing of it is left.
 
-import { type ChildProcess, spawn } from "node:child_process";
-import { once } from "node:events";
 import { createServer } from "node:net";
-import { createInterface } from "node:readline";
 import { fileURLToPath } from "node:url";
 import { describe, expect, test } from "vitest";
+import { type Child, startNode } from "../support/child.js";
 import { gossip } from "../support/command.js";
 import { eventually } from "../support/eventually.js";
 import { printedJson } from "../support/printed-json.js";
@@ -29,22 +27,18 @@ interface DemoLine {
 /** A demo that tells its story to programs. */
 class RunningDemo implements AsyncDisposable {
   readonly lines: DemoLine[] = [];
-  readonly stderr: string[] = [];
-  readonly #child: ChildProcess;
-  readonly #closed: Promise<unknown[]>;
+  readonly #child: Child;
 
   constructor({ isOnTerminal }: { readonly isOnTerminal: boolean }) {
     const node = isOnTerminal ? ["--import", TERMINAL] : [];
-    const child = spawn(process.execPath, [...node, MAIN, "demo", "--json"], {
-      stdio: ["ignore", "pipe", "pipe"],
-      env: { ...process.env, CI: "" },
-    });
-    createInterface({ input: child.stdout }).on("line", (line) => {
+    this.#child = startNode([...node, MAIN, "demo", "--json"], { env: { CI: "" } });
+    this.#child.lines.each((line) => {
       this.lines.push(printedJson("demo", line) as DemoLine);
     });
-    createInterface({ input: child.stderr }).on("line", (line) => this.stderr.push(line));
-    this.#child = child;
-    this.#closed = once(child, "close");
+  }
+
+  get stderr(): string[] {
+    return this.#child.stderr.split("\n").slice(0, -1);
   }
 
   /** Waits until it has told of that. */
@@ -61,7 +55,7 @@ class RunningDemo implements AsyncDisposable {
 
   /** Waits until it has ended; gives its exit code. */
   async ended(): Promise<unknown> {
-    return (await this.#closed)[0];
+    return (await this.#child.ended).code;
   }
 
   /** The processes that it told of. */
@@ -72,7 +66,7 @@ class RunningDemo implements AsyncDisposable {
 
   async [Symbol.asyncDispose](): Promise<void> {
     this.signal("SIGTERM");
-    await this.#closed;
+    await this.#child.ended;
   }
 }
 

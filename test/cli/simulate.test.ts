@@ -1,15 +1,13 @@
 // `gossip simulate` as people use it: the built command as a process of its own, its exit code and
 // what it prints.
 
-import { spawn } from "node:child_process";
-import { once } from "node:events";
 import { mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { text } from "node:stream/consumers";
 import { fileURLToPath } from "node:url";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import type { FileCoverage } from "../../src/agent/cli/simulate/line-coverage.js";
+import { startNode } from "../support/child.js";
 import { printedJson } from "../support/printed-json.js";
 
 const MAIN = fileURLToPath(new URL("../../dist/cli/main.js", import.meta.url));
@@ -68,14 +66,7 @@ function built(file: string): string {
 }
 
 async function runNode(argv: readonly string[]): Promise<Ended> {
-  const child = spawn(process.execPath, argv, {
-    stdio: ["ignore", "pipe", "pipe"],
-  });
-  const [[code], stdout, stderr] = await Promise.all([
-    once(child, "close") as Promise<[number | null]>,
-    text(child.stdout),
-    text(child.stderr),
-  ]);
+  const { code, stdout, stderr } = await startNode(argv).ended;
   return { code, stdout, stderr };
 }
 

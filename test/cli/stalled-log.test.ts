@@ -1,11 +1,11 @@
 // An agent whose log nobody reads: it does what it has to do all the same, and ends when it is told to.
 
-import { type ChildProcess, spawn, spawnSync } from "node:child_process";
-import { once } from "node:events";
+import { spawnSync } from "node:child_process";
 import { closeSync, constants, openSync, readSync, writeSync } from "node:fs";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
-import { afterEach, expect, test } from "vitest";
+import { expect, test } from "vitest";
+import { start, startNode } from "../support/child.js";
 import { gossip } from "../support/command.js";
 import { eventually } from "../support/eventually.js";
 import { testFolder } from "../support/folder.js";
@@ -14,12 +14,6 @@ import { freePorts } from "../support/hosts.js";
 const MAIN = fileURLToPath(new URL("../../dist/cli/main.js", import.meta.url));
 /** Ctrl-S, which holds a terminal's output, and Ctrl-Q, which lets it go on. */
 const [HOLD, GO_ON] = ["\u0013", "\u0011"];
-
-const children = new Set<ChildProcess>();
-afterEach(() => {
-  for (const child of children) child.kill("SIGKILL");
-  children.clear();
-});
 
 interface Ports {
   readonly flags: readonly string[];
@@ -65,8 +59,7 @@ test.each(["json", "pretty"])("goes on while a pipe is full, in the format %s", 
   const { flags, admin } = await onFreePorts();
   const pipe = fullPipe();
   const argv = [MAIN, "agent", ...flags, "--log-format", format];
-  const agent = spawn(process.execPath, argv, { stdio: ["ignore", pipe, "inherit"] });
-  children.add(agent);
+  await using agent = startNode(argv, { stdio: ["ignore", pipe, "inherit"] });
   await eventually(() => rename(admin, "a"));
   await rename(admin, "b");
   let text = drained(pipe);
@@ -75,68 +68,59 @@ test.each(["json", "pretty"])("goes on while a pipe is full, in the format %s", 
     expect(text).toContain("update info");
   });
   agent.kill("SIGTERM");
-  expect(await once(agent, "exit")).toEqual([0, null]);
+  expect((await agent.ended).code).toBe(0);
   closeSync(pipe);
 });
 
 test("ends though a pipe is full", async () => {
   const { flags, admin } = await onFreePorts();
   const pipe = fullPipe();
-  const agent = spawn(process.execPath, [MAIN, "agent", ...flags], {
+  await using agent = startNode([MAIN, "agent", ...flags], {
     stdio: ["ignore", pipe, "inherit"],
   });
-  children.add(agent);
   await eventually(() => rename(admin, "a"));
   agent.kill("SIGTERM");
-  expect(await once(agent, "exit")).toEqual([0, null]);
+  expect((await agent.ended).code).toBe(0);
   closeSync(pipe);
 });
 
 test("goes on when nobody is left to read a pipe", async () => {
   const { flags, admin } = await onFreePorts();
-  const agent = spawn(process.execPath, [MAIN, "agent", ...flags], {
+  await using agent = startNode([MAIN, "agent", ...flags], {
     stdio: ["ignore", "pipe", "inherit"],
   });
-  children.add(agent);
   await eventually(() => rename(admin, "a"));
-  agent.stdout?.destroy();
+  agent.process.stdout?.destroy();
   await rename(admin, "b");
   await rename(admin, "c");
   agent.kill("SIGTERM");
-  expect(await once(agent, "exit")).toEqual([0, null]);
+  expect((await agent.ended).code).toBe(0);
 });
 
 test("goes on when its disk is full", async () => {
   const { flags, admin } = await onFreePorts();
   const full = openSync("/dev/full", "w");
-  const agent = spawn(process.execPath, [MAIN, "agent", ...flags], {
+  await using agent = startNode([MAIN, "agent", ...flags], {
     stdio: ["ignore", full, "inherit"],
   });
-  children.add(agent);
   await eventually(() => rename(admin, "a"));
   agent.kill("SIGTERM");
-  expect(await once(agent, "exit")).toEqual([0, null]);
+  expect((await agent.ended).code).toBe(0);
   closeSync(full);
 });
 
 test("goes on while somebody holds its terminal", async () => {
   const { flags, admin } = await onFreePorts();
   const command = [process.execPath, MAIN, "agent", ...flags].join(" ");
-  const terminal = spawn("script", ["-qfec", command, "/dev/null"], {
+  await using terminal = start("script", ["-qfec", command, "/dev/null"], {
     stdio: ["pipe", "pipe", "inherit"],
   });
-  children.add(terminal);
-  let text = "";
-  terminal.stdout.setEncoding("utf8").on("data", (chunk: string) => {
-    text += chunk;
-  });
-  await eventually(() => expect(text).toContain("admin service on"));
-  terminal.stdin.write(HOLD);
+  await eventually(() => expect(terminal.stdout).toContain("admin service on"));
+  terminal.write(HOLD);
   await rename(admin, "a");
-  expect(text).not.toContain("update info");
-  terminal.stdin.write(GO_ON);
-  await eventually(() => expect(text).toContain("update info"));
-  const ended = once(terminal, "exit");
+  expect(terminal.stdout).not.toContain("update info");
+  terminal.write(GO_ON);
+  await eventually(() => expect(terminal.stdout).toContain("update info"));
   await gossip(["leave", "--admin", admin]);
-  expect(await ended).toEqual([0, null]);
+  expect((await terminal.ended).code).toBe(0);
 });

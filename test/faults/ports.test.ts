@@ -1,11 +1,9 @@
 // A host without a free port: it can dial nobody, for which nobody else is to blame, and others still
 // reach it.
 
-import { type ChildProcess, spawn } from "node:child_process";
-import { once } from "node:events";
-import { createInterface } from "node:readline";
 import { fileURLToPath } from "node:url";
 import { expect } from "vitest";
+import { type Child, startNode } from "../support/child.js";
 import type { FaultCluster } from "./support/fault-cluster.js";
 import { faultTest } from "./support/fault-test.js";
 import type { Host } from "./support/network.js";
@@ -44,12 +42,10 @@ faultTest("all ports of h6 taken, and its links reset", {}, async (cluster) => {
   cluster.expectRemovedOnly([]);
 });
 
-async function takeAllPorts(host: Host): Promise<ChildProcess> {
+async function takeAllPorts(host: Host): Promise<Child> {
   const argv = ["--import", "tsx", HOLDER, ...RANGE.map(String)];
-  const child = spawn("ip", ["netns", "exec", host.namespace, process.execPath, ...argv], {
-    stdio: ["ignore", "pipe", "inherit"],
-  });
-  await once(createInterface({ input: child.stdout }), "line");
+  const child = startNode(argv, { namespace: host.namespace });
+  await child.lines.next();
   await setPortRange(host, RANGE);
   return child;
 }

@@ -1,11 +1,9 @@
 // A peer that is started again and again at one address, each time as a new one: the others never lose
 // one of their own over it, and know its latest words in the end.
 
-import { spawn } from "node:child_process";
-import { once } from "node:events";
-import { createInterface } from "node:readline";
 import { fileURLToPath } from "node:url";
 import { expect } from "vitest";
+import { startNode } from "../support/child.js";
 import { faultTest } from "./support/fault-test.js";
 
 const RESTARTER = fileURLToPath(new URL("support/restarter.ts", import.meta.url));
@@ -23,23 +21,10 @@ faultTest(
     cluster.sightings.begin(`${BOOTS} boots`);
     const seed = `${cluster.host(1).ip}:7946`;
     const argv = [`${restarted.ip}:7946`, seed, BOOTS, HOSTS, restarted.name].map(String);
-    const child = spawn(
-      "ip",
-      [
-        "netns",
-        "exec",
-        restarted.namespace,
-        process.execPath,
-        "--import",
-        "tsx",
-        RESTARTER,
-        ...argv,
-      ],
-      { stdio: ["ignore", "pipe", "inherit"] },
-    );
+    const { namespace } = restarted;
+    const child = startNode(["--import", "tsx", RESTARTER, ...argv], { namespace });
     try {
-      const [line] = await once(createInterface({ input: child.stdout }), "line");
-      expect(line).toBe("all boots done");
+      expect(await child.lines.next()).toBe("all boots done");
       cluster.notes(restarted, String(BOOTS));
       await cluster.agreed(others, cluster.hosts);
     } finally {

@@ -1,11 +1,10 @@
 // A peer as a process of its own, under every attack on its port that we know of: its neighbours never
 // suspect it, and when the attack is over it holds no more than before.
 
-import { type ChildProcess, fork } from "node:child_process";
-import { once } from "node:events";
 import { fileURLToPath } from "node:url";
 import type { Peer } from "gossip";
 import { expect, onTestFinished, test } from "vitest";
+import { type Child, fork } from "../support/child.js";
 import { EventLog } from "../support/event-log.js";
 import { eventually } from "../support/eventually.js";
 import { portOf } from "../support/hosts.js";
@@ -29,28 +28,28 @@ const PATIENCE_MS = 5_000;
 /** Those that are told by their haste alone. Node itself ends a connection with too many resets. */
 const HASTY: readonly AttackName[] = ["13,000 tiny frames on a link"];
 
-function start(script: string): ChildProcess {
-  const child = fork(fileURLToPath(new URL(script, import.meta.url)), {
+function start(script: string): Child {
+  const child = fork(new URL(script, import.meta.url), [], {
     cwd: ROOT,
-    execArgv: ["--expose-gc", "--import", "tsx"],
-    env: { ...process.env, TSX_TSCONFIG_PATH: "tsconfig.json" },
+    execArgv: ["--expose-gc"],
+    env: { TSX_TSCONFIG_PATH: "tsconfig.json" },
   });
-  onTestFinished(() => void child.kill("SIGKILL"));
+  onTestFinished(() => child.stop());
   return child;
 }
 
 /** The attacked peer, two neighbours of it, and its attacker. */
 class Scene {
-  readonly #attacked: ChildProcess;
-  readonly #attacker: ChildProcess;
+  readonly #attacked: Child;
+  readonly #attacker: Child;
   readonly #port: number;
   readonly #neighbours: readonly Peer[];
   readonly #logs: readonly EventLog[];
   readonly #address: string;
 
   private constructor(
-    attacked: ChildProcess,
-    attacker: ChildProcess,
+    attacked: Child,
+    attacker: Child,
     address: string,
     neighbours: readonly Peer[],
   ) {
@@ -64,7 +63,7 @@ class Scene {
 
   static async set(): Promise<Scene> {
     const attacked = start("attacked-peer.ts");
-    const [address] = (await once(attacked, "message")) as [string];
+    const address = String(await attacked.messages.next());
     const options = { pingPeriodMs: 200, probeTimeoutMs: PATIENCE_MS, seeds: [address] };
     const neighbours = [await startPeer(options), await startPeer(options)];
     const scene = new Scene(attacked, start("attacker.ts"), address, neighbours);
@@ -75,16 +74,13 @@ class Scene {
   }
 
   async holdings(): Promise<Holdings> {
-    this.#attacked.send("tell");
-    const [held] = (await once(this.#attacked, "message")) as [Holdings];
-    return held;
+    return (await this.#attacked.ask("tell")) as Holdings;
   }
 
   async attack(attack: AttackName, seed: number): Promise<void> {
     const order: Order = { attack, port: this.#port, seed };
-    this.#attacker.send(order);
-    await once(this.#attacker, "message");
-    expect(this.#attacked.exitCode, `after ${attack}`).toBe(null);
+    await this.#attacker.ask(order);
+    expect(this.#attacked.hasEnded, `after ${attack}`).toBe(false);
   }
 
   /** Neither neighbour ever doubted it, and each still has its answers. */

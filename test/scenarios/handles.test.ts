@@ -1,9 +1,8 @@
 // Leaving the process: peers that have stopped leave no timer, socket or promise behind.
 
-import { spawn } from "node:child_process";
-import { text } from "node:stream/consumers";
 import { fileURLToPath } from "node:url";
 import { expect, test } from "vitest";
+import { startNode } from "../support/child.js";
 import type { Leftovers } from "../support/hundred-peers.js";
 
 const SCRIPT = fileURLToPath(new URL("../support/hundred-peers.ts", import.meta.url));
@@ -14,16 +13,13 @@ const END_BOUND_MS = 120_000;
 test(
   "a hundred peers started and stopped in one process leave nothing in it",
   async () => {
-    const child = spawn(process.execPath, ["--import", "tsx", SCRIPT], {
+    await using child = startNode(["--import", "tsx", SCRIPT], {
       cwd: ROOT,
-      env: { ...process.env, TSX_TSCONFIG_PATH: "tsconfig.json" },
-      stdio: ["ignore", "pipe", "pipe"],
+      env: { TSX_TSCONFIG_PATH: "tsconfig.json" },
       // What it left behind may keep it from ending.
       timeout: END_BOUND_MS,
-      killSignal: "SIGKILL",
     });
-    const exited = new Promise<number | null>((resolve) => child.once("exit", resolve));
-    const [output, errors] = await Promise.all([text(child.stdout), text(child.stderr)]);
+    const { code, stdout: output, stderr: errors } = await child.ended;
 
     expect(errors).toBe("");
     const leftovers = JSON.parse(output) as Leftovers;
@@ -33,7 +29,7 @@ test(
     expect(leftovers.pending).toEqual([]);
     expect(leftovers.unexpected).toEqual([]);
     // It was not told to end: nothing kept it alive.
-    expect(await exited).toBe(0);
+    expect(code).toBe(0);
   },
   2 * END_BOUND_MS,
 );

@@ -1,6 +1,5 @@
 // `detector: "worker"`. The project `worker` of vitest.config.ts runs the other scenarios with it.
 
-import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { readFileSync } from "node:fs";
 import { fileURLToPath } from "node:url";
@@ -8,6 +7,7 @@ import { MessagePort } from "node:worker_threads";
 import { Peer } from "gossip";
 import { expect, onTestFinished, test, vi } from "vitest";
 import { TestAuthority } from "../support/certificates.js";
+import { startNode } from "../support/child.js";
 import { eventually } from "../support/eventually.js";
 import { startPeer } from "../support/peers.js";
 
@@ -29,8 +29,7 @@ function blockUntilNoticed(peer: Peer): void {
 
 test("a blocked application stays listed, does not serve, and misses no message", async () => {
   const watcher = await startPeer();
-  const child = spawn(process.execPath, [BLOCKED_PEER, watcher.address]);
-  onTestFinished(() => void child.kill("SIGKILL"));
+  await using child = startNode([BLOCKED_PEER, watcher.address]);
   const other = () => [...watcher.members().values()][1];
   await eventually(() =>
     expect(other()).toMatchObject({ health: "not-serving", reason: "its event loop is blocked" }),
@@ -38,7 +37,7 @@ test("a blocked application stays listed, does not serve, and misses no message"
   watcher.topic("meanwhile").publish(Buffer.from("heard"));
   const { probesTimely } = watcher.stats();
   await eventually(() => expect(watcher.stats().probesTimely).toBeGreaterThan(probesTimely + 5));
-  child.stdin.write("x");
+  child.write("x");
   await eventually(() =>
     expect(other()).toMatchObject({ health: "serving", info: { name: "heard" } }),
   );
@@ -47,13 +46,12 @@ test("a blocked application stays listed, does not serve, and misses no message"
 
 test("a blocked application gets the message of a member that has left meanwhile", async () => {
   const publisher = await startPeer();
-  const child = spawn(process.execPath, [BLOCKED_PEER, publisher.address]);
-  onTestFinished(() => void child.kill("SIGKILL"));
+  await using child = startNode([BLOCKED_PEER, publisher.address]);
   await eventually(() => expect([...publisher.members().values()][1]?.health).toBe("not-serving"));
   publisher.topic("meanwhile").publish(Buffer.from("farewell"));
   await publisher.leave();
-  child.stdin.write("x");
-  expect(String(await once(child.stdout, "data"))).toBe("farewell");
+  child.write("x");
+  await eventually(() => expect(child.stdout).toBe("farewell"));
 });
 
 test("a peer reads its own writes at once, and can be read after it has stopped", async () => {
@@ -122,9 +120,8 @@ test("NODE_OPTIONS are not for the worker, and a process ends once its peer has 
   const program = `const { Peer } = await import(${JSON.stringify(BUILT.href)});
     await (await Peer.start({ address: "127.0.0.1:0", detector: "worker" })).leave();`;
   const env = { NODE_OPTIONS: "--input-type=module" };
-  const child = spawn(process.execPath, ["--eval", program], { env });
-  onTestFinished(() => void child.kill("SIGKILL"));
-  expect(await once(child, "exit")).toEqual([0, null]);
+  await using child = startNode(["--eval", program], { env });
+  expect((await child.ended).code).toBe(0);
 });
 
 test("the worker loads nothing but Node's own modules", () => {

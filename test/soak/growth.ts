@@ -1,5 +1,7 @@
 // Whether something grew: what it was once all was warm, against what it is at the end.
 
+import { median } from "../../src/simulator/experiments/statistics.js";
+
 /** What is watched for growth, at each moment that it was looked at. */
 export interface Series {
   readonly name: string;
@@ -27,15 +29,8 @@ export const MAX_GROWTH = 0.05;
  */
 export function growthOf({ name, slack, values }: Series, window: number): Growth {
   if (values.length < 2 * window) throw new Error(`${name} was looked at too rarely`);
-  const first = median(values.slice(0, window));
-  const last = median(values.slice(-window));
+  const first = median(values.slice(0, window)) ?? 0;
+  const last = median(values.slice(-window)) ?? 0;
   const share = first === last ? 0 : last / first - 1;
   return { name, first, last, share, hasGrown: last > first * (1 + MAX_GROWTH) + slack };
-}
-
-function median(values: readonly number[]): number {
-  const sorted = values.toSorted((a, b) => a - b);
-  const middle = Math.floor(sorted.length / 2);
-  const upper = sorted[middle] ?? 0;
-  return sorted.length % 2 === 1 ? upper : (upper + (sorted[middle - 1] ?? 0)) / 2;
 }

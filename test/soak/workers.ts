@@ -1,33 +1,24 @@
 // The worker processes of the soak, as the process that leads it sees them.
 
-import { type ChildProcess, fork } from "node:child_process";
-import { constants, setPriority } from "node:os";
-import { fileURLToPath } from "node:url";
+import { type Child, fork } from "../support/child.js";
 import type { WorkerReport, WorkerRequest } from "./messages.js";
 
-const WORKER_FILE = fileURLToPath(new URL("worker.ts", import.meta.url));
+const WORKER_FILE = new URL("worker.ts", import.meta.url);
 
 type ReportOf<Type extends WorkerReport["type"]> = Extract<WorkerReport, { type: Type }>;
 
 /** One process with some of the peers. */
 export class SoakWorker {
-  readonly #child: ChildProcess;
-  readonly #listeners = new Set<(report: WorkerReport) => void>();
-
-  private constructor(child: ChildProcess, onDeath: (code: number | null) => void) {
-    this.#child = child;
-    child.on("message", (report: WorkerReport) => {
-      for (const listener of this.#listeners) listener(report);
-    });
-    child.once("exit", onDeath);
-  }
+  readonly #child: Child<WorkerReport> = fork(WORKER_FILE, [], {
+    execArgv: ["--expose-gc", "--no-enable-source-maps"],
+  });
+  #isKilled = false;
 
   static async start(onDeath: (code: number | null) => void): Promise<SoakWorker> {
-    const execArgv = [...process.execArgv, "--expose-gc", "--no-enable-source-maps"];
-    const child = fork(WORKER_FILE, { execArgv });
-    favour(child.pid);
-    const worker = new SoakWorker(child, onDeath);
-    await worker.next("ready");
+    const worker = new SoakWorker();
+    worker.#child.raisePriority();
+    void worker.#child.ended.then(({ code }) => worker.#isKilled || onDeath(code));
+    await worker.#child.messages.next(({ type }) => type === "ready");
     return worker;
   }
 
@@ -36,47 +27,22 @@ export class SoakWorker {
   }
 
   onReport(listener: (report: WorkerReport) => void): void {
-    this.#listeners.add(listener);
+    this.#child.messages.each(listener);
   }
 
-  /** The next report of that type. */
-  next<Type extends WorkerReport["type"]>(
-    type: Type,
-    isMeant: (report: ReportOf<Type>) => boolean = () => true,
-  ): Promise<ReportOf<Type>> {
-    return new Promise((resolve) => {
-      const listener = (report: WorkerReport): void => {
-        if (report.type !== type || !isMeant(report as ReportOf<Type>)) return;
-        this.#listeners.delete(listener);
-        resolve(report as ReportOf<Type>);
-      };
-      this.#listeners.add(listener);
-    });
-  }
-
-  /** Asks for something, and waits for the answer. */
+  /** Sends a request, and waits for a report of that type. */
   ask<Type extends WorkerReport["type"]>(
     request: WorkerRequest,
     type: Type,
-    isMeant?: (report: ReportOf<Type>) => boolean,
+    matches: (report: ReportOf<Type>) => boolean = () => true,
   ): Promise<ReportOf<Type>> {
-    const answer = this.next(type, isMeant);
-    this.send(request);
-    return answer;
+    const isAnswer = (report: WorkerReport) =>
+      report.type === type && matches(report as ReportOf<Type>);
+    return this.#child.ask(request, isAnswer) as Promise<ReportOf<Type>>;
   }
 
-  /** Ends the process at once. */
   kill(): void {
-    this.#child.removeAllListeners("exit");
-    this.#child.kill("SIGKILL");
-  }
-}
-
-/** Keeps other work of the machine out of what is seen, where that is allowed. */
-function favour(pid: number | undefined): void {
-  try {
-    if (pid !== undefined) setPriority(pid, constants.priority.PRIORITY_HIGHEST);
-  } catch {
-    // Only an administrator may; then the machine has to be quiet.
+    this.#isKilled = true;
+    this.#child.kill();
   }
 }

@@ -1,8 +1,6 @@
 // An agent as a process of its own, with its log.
 
-import { once } from "node:events";
-import { createInterface } from "node:readline";
-import { type CommandSetup, startGossip } from "./command.js";
+import { type CommandSetup, gossipChild } from "./command.js";
 import { eventually } from "./eventually.js";
 
 /** A line of its log. */
@@ -27,19 +25,16 @@ export async function startAgent(
   setup: CommandSetup = {},
 ): Promise<TestAgent> {
   const ports = ["--listen", "127.0.0.1:0", "--admin", "127.0.0.1:0", "--log-format", "json"];
-  const child = startGossip(["agent", ...ports, ...flags], setup);
+  const child = gossipChild(["agent", ...ports, ...flags], setup);
   const log: LogLine[] = [];
-  const stray: string[] = [];
-  const exited = once(child, "exit") as Promise<[number | null]>;
-  createInterface({ input: child.stdout }).on("line", (line) => {
+  child.lines.each((line) => {
     log.push(JSON.parse(line) as LogLine);
   });
-  createInterface({ input: child.stderr }).on("line", (line) => stray.push(line));
   const says = (text: string | RegExp): Promise<LogLine> =>
     eventually(() => {
       const found = log.find(({ msg }) => (text instanceof RegExp ? text.test(msg) : msg === text));
       if (found !== undefined) return found;
-      throw new Error(`the agent has not said ${text}: ${JSON.stringify([...log, ...stray])}`);
+      throw new Error(`the agent has not said ${text}: ${child.stdout}${child.stderr}`);
     });
   try {
     const { address, admin } = await says(/^admin service on /);
@@ -49,11 +44,8 @@ export async function startAgent(
       log,
       says,
       signal: (name) => child.kill(name),
-      ended: async () => (await exited)[0],
-      async [Symbol.asyncDispose]() {
-        child.kill("SIGKILL");
-        await exited;
-      },
+      ended: async () => (await child.ended).code,
+      [Symbol.asyncDispose]: () => child.stop(),
     };
   } catch (error) {
     child.kill("SIGKILL");

@@ -2,12 +2,13 @@
 // output fails when it ends. This file does not import Vitest, because benchmarks use it too.
 
 import { type ChildProcess, type SpawnOptions, spawn } from "node:child_process";
+import { constants, setPriority } from "node:os";
 import { fileURLToPath } from "node:url";
 import { atExit } from "./at-exit.js";
 
 type Stdio = "pipe" | "ignore" | "inherit" | number;
 
-export interface ChildOptions extends Pick<SpawnOptions, "cwd" | "detached"> {
+export interface ChildOptions extends Pick<SpawnOptions, "cwd" | "detached" | "timeout"> {
   /** Added to this process's environment. `undefined` removes a variable. */
   readonly env?: NodeJS.ProcessEnv;
   /** The network namespace to run in. */
@@ -68,6 +69,7 @@ export class Child<Message = unknown> implements AsyncDisposable {
       ...options,
       env: { ...process.env, ...env },
       stdio: stdio === undefined ? "pipe" : [...stdio],
+      killSignal: "SIGKILL",
       serialization: "advanced",
     });
     this.process = child;
@@ -104,6 +106,15 @@ export class Child<Message = unknown> implements AsyncDisposable {
 
   get hasEnded(): boolean {
     return this.process.exitCode !== null || this.process.signalCode !== null;
+  }
+
+  /** Keeps the machine's other work out of a measurement, where that is allowed. */
+  raisePriority(): void {
+    try {
+      setPriority(this.pid, constants.priority.PRIORITY_HIGHEST);
+    } catch {
+      // Only root may. For other users the machine has to be quiet.
+    }
   }
 
   /** Writes to the child's stdin. */

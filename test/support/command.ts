@@ -1,10 +1,9 @@
 // The built command line as a process of its own: what it prints, and with which code it ends.
 
-import { type ChildProcessByStdio, spawn } from "node:child_process";
-import { once } from "node:events";
+import type { ChildProcessByStdio } from "node:child_process";
 import type { Readable } from "node:stream";
-import { text } from "node:stream/consumers";
 import { fileURLToPath } from "node:url";
+import { type Child, start } from "./child.js";
 
 const MAIN = fileURLToPath(new URL("../../dist/cli/main.js", import.meta.url));
 
@@ -25,21 +24,21 @@ export interface CommandSetup {
 
 /** Runs `gossip` with these arguments until it ends. */
 export async function gossip(argv: readonly string[], setup: CommandSetup = {}): Promise<Ended> {
-  const child = startGossip(argv, setup);
-  const [[code], stdout, stderr] = await Promise.all([
-    once(child, "close") as Promise<[number | null]>,
-    text(child.stdout),
-    text(child.stderr),
-  ]);
+  const { code, stdout, stderr } = await gossipChild(argv, setup).ended;
   return { code, stdout, stderr };
 }
 
+/** Starts `gossip`, for a test that reads or closes its streams itself. */
+export function startGossip(argv: readonly string[], setup: CommandSetup = {}) {
+  return gossipChild(argv, setup).process as ChildProcessByStdio<null, Readable, Readable>;
+}
+
 /** Starts `gossip` with these arguments. */
-export function startGossip(
+export function gossipChild(
   argv: readonly string[],
   { env = {}, cwd, descriptors }: CommandSetup = {},
-): ChildProcessByStdio<null, Readable, Readable> {
-  const outer = Object.entries(process.env).filter(([name]) => !name.startsWith("GOSSIP_"));
+): Child {
+  const outer = Object.keys(process.env).filter((name) => name.startsWith("GOSSIP_"));
   const command = [process.execPath, MAIN, ...argv] as const;
   const bounded = [
     "/bin/sh",
@@ -49,9 +48,9 @@ export function startGossip(
     ...command,
   ] as const;
   const [program, ...args] = descriptors === undefined ? command : bounded;
-  return spawn(program, args, {
+  return start(program, args, {
     stdio: ["ignore", "pipe", "pipe"],
-    env: { ...Object.fromEntries(outer), TZ: "UTC", ...env },
+    env: { ...Object.fromEntries(outer.map((name) => [name, undefined])), TZ: "UTC", ...env },
     cwd,
   });
 }

@@ -1,11 +1,10 @@
 // Things that a peer may find where it expects another peer: a host that has vanished, a port that
 // nobody listens on, and a road between the two that can be cut.
 
-import { spawn } from "node:child_process";
-import { once } from "node:events";
 import { connect, createServer, type Server, type Socket } from "node:net";
 import { networkInterfaces } from "node:os";
 import { expect, onTestFinished } from "vitest";
+import { startNode } from "./child.js";
 import { eventually } from "./eventually.js";
 
 /**
@@ -53,9 +52,9 @@ export async function startSlowHost(
   toPort?: number,
 ): Promise<{ readonly address: string; open(): void }> {
   const args = ["-e", FULL_HOST, ...(toPort === undefined ? [] : [String(toPort)])];
-  const child = spawn(process.execPath, args, { stdio: ["pipe", "ignore", "inherit", "ipc"] });
-  onTestFinished(() => void child.kill("SIGKILL"));
-  const [port] = await once(child, "message");
+  const child = startNode(args, { stdio: ["pipe", "ignore", "inherit", "ipc"] });
+  onTestFinished(() => child.stop());
+  const port = await child.messages.next();
   const sockets = Array.from({ length: 16 }, () => {
     const socket = connect(Number(port), "127.0.0.1");
     socket.on("error", () => {});
@@ -63,7 +62,7 @@ export async function startSlowHost(
     return socket;
   });
   await eventually(() => expect(sockets.some((socket) => !socket.connecting)).toBe(true));
-  return { address: `127.0.0.1:${port}`, open: () => void child.stdin?.write("\n") };
+  return { address: `127.0.0.1:${port}`, open: () => child.write("\n") };
 }
 
 /** Ports of loopback that were free a moment ago, all at the same time. */

@@ -1,12 +1,12 @@
 // A caller that sends a million messages: it gets its answer, and what it sent is not kept. The
 // server's process has too little memory for it to be otherwise.
 
-import { fork } from "node:child_process";
 import { once } from "node:events";
 import { fileURLToPath } from "node:url";
 import { expect, onTestFinished, test } from "vitest";
 import { DEFAULT_LIMITS } from "../../src/core/base/limits.js";
 import { GrpcTransport } from "../../src/transport/grpc.js";
+import { fork } from "../support/child.js";
 import { callBy, closedAtEnd, message, textsOf } from "./calling.js";
 import { framed, Http2Caller } from "./http2-caller.js";
 
@@ -17,14 +17,13 @@ const MESSAGES = 1_000_000;
 const MESSAGES_A_CHUNK = 1_000;
 
 async function startFloodedServer(): Promise<string> {
-  const child = fork(SCRIPT, {
+  const child = fork(SCRIPT, [], {
     cwd: ROOT,
-    execArgv: [`--max-old-space-size=${HEAP_MIB}`, "--import", "tsx"],
-    env: { ...process.env, TSX_TSCONFIG_PATH: "tsconfig.json" },
+    execArgv: [`--max-old-space-size=${HEAP_MIB}`],
+    env: { TSX_TSCONFIG_PATH: "tsconfig.json" },
   });
-  onTestFinished(() => void child.kill("SIGKILL"));
-  const [address] = await once(child, "message");
-  return String(address);
+  onTestFinished(() => child.stop());
+  return String(await child.messages.next());
 }
 
 test("a million messages in one call are answered, and not kept", async () => {

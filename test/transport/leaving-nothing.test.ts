@@ -1,15 +1,15 @@
 // After `await close()` nothing is left of a transport: no timer, socket or pending call, whatever
 // stage its connections were at.
 
-import { fork } from "node:child_process";
 import { once } from "node:events";
 import { connect } from "node:tls";
 import { fileURLToPath } from "node:url";
-import { expect, onTestFinished, test } from "vitest";
+import { expect, test } from "vitest";
 import { DEFAULT_LIMITS } from "../../src/core/base/limits.js";
 import { GrpcTransport } from "../../src/transport/grpc.js";
 import { TransportTls } from "../../src/transport/transport-tls.js";
 import { TestAuthority } from "../support/certificates.js";
+import { fork } from "../support/child.js";
 import { eventually } from "../support/eventually.js";
 import { startFullHost, startSilentHost, unusedAddress } from "../support/hosts.js";
 import { closedAtEnd, echo, listenWith, neverRespond } from "./calling.js";
@@ -22,22 +22,19 @@ const ROOT = fileURLToPath(new URL("../..", import.meta.url));
 
 /** Runs the script to its own end. */
 async function run(task: Task, onListening: (address: string) => Promise<void>): Promise<Report> {
-  const child = fork(SCRIPT, {
+  await using child = fork<Report>(SCRIPT, [], {
     cwd: ROOT,
-    execArgv: ["--import", "tsx"],
-    env: { ...process.env, TSX_TSCONFIG_PATH: "tsconfig.json" },
+    env: { TSX_TSCONFIG_PATH: "tsconfig.json" },
   });
-  onTestFinished(() => void child.kill("SIGKILL"));
   const reports: Report[] = [];
-  child.on("message", (report: Report) => {
+  child.messages.each((report) => {
     reports.push(report);
     if (report.type === "listening") {
       void onListening(report.address).then(() => child.send("connected"));
     }
   });
-  const exited = once(child, "exit");
   child.send(task);
-  expect(await exited).toEqual([0, null]);
+  expect((await child.ended).code).toBe(0);
   return reports.at(-1) ?? expect.fail("no report");
 }
 

@@ -1,10 +1,8 @@
 // The scenario with real processes on loopback.
 
-import { type ChildProcess, fork } from "node:child_process";
 import { existsSync, readFileSync } from "node:fs";
-import { constants, setPriority } from "node:os";
 import { setTimeout } from "node:timers/promises";
-import { fileURLToPath } from "node:url";
+import { type Child, fork } from "../support/child.js";
 import {
   type CpuTime,
   CRASHED,
@@ -24,18 +22,18 @@ import {
 } from "./cluster.js";
 import type { WorkerReport, WorkerRequest } from "./messages.js";
 
-const WORKER_FILE = fileURLToPath(new URL("worker.ts", import.meta.url));
+const WORKER_FILE = new URL("worker.ts", import.meta.url);
 const PATIENCE_MS = 60_000;
 
 /** Processes that one cluster after another runs in, so that they are warm. */
 export class RealProcesses {
-  readonly #children: readonly ChildProcess[];
+  readonly #children: readonly Child<WorkerReport>[];
   readonly #onReports = new Set<(report: WorkerReport) => void>();
 
-  private constructor(children: readonly ChildProcess[]) {
+  private constructor(children: readonly Child<WorkerReport>[]) {
     this.#children = children;
     for (const child of children) {
-      child.on("message", (report: WorkerReport) => {
+      child.messages.each((report) => {
         for (const onReport of this.#onReports) onReport(report);
       });
     }
@@ -43,13 +41,9 @@ export class RealProcesses {
 
   static async start(): Promise<RealProcesses> {
     const count = PEERS / PEERS_PER_PROCESS;
-    const children = Array.from({ length: count }, () =>
-      fork(WORKER_FILE, { execArgv: ["--import", "tsx"] }),
-    );
-    for (const { pid } of children) favour(pid);
-    await Promise.all(
-      children.map((child) => new Promise((resolve) => child.once("message", resolve))),
-    );
+    const children = Array.from({ length: count }, () => fork<WorkerReport>(WORKER_FILE));
+    for (const child of children) child.raisePriority();
+    await Promise.all(children.map((child) => child.messages.next()));
     return new RealProcesses(children);
   }
 
@@ -63,7 +57,7 @@ export class RealProcesses {
   }
 
   /** The process that a peer runs in. */
-  of(index: number): ChildProcess {
+  of(index: number): Child<WorkerReport> {
     const child = this.#children[Math.floor(index / PEERS_PER_PROCESS)];
     if (child === undefined) throw new Error(`no process for peer ${index}`);
     return child;
@@ -252,15 +246,6 @@ class RealCluster {
 
   #sizes(): number[] {
     return this.#lists.map((list) => list.size);
-  }
-}
-
-/** Keeps other work of the machine out of the times, where that is allowed. */
-function favour(pid: number | undefined): void {
-  try {
-    if (pid !== undefined) setPriority(pid, constants.priority.PRIORITY_HIGHEST);
-  } catch {
-    // Only an administrator may; then the machine has to be quiet.
   }
 }
 

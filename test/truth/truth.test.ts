@@ -2,6 +2,7 @@
 // loopback has to take about as long.
 
 import { afterAll, beforeAll, expect, test } from "vitest";
+import { median } from "../../src/simulator/experiments/statistics.js";
 import type { CpuTime, OfStages, Stage } from "./cluster.js";
 import { RealProcesses, type RealRun, runReal, warmUp } from "./real-cluster.js";
 import { runSimulated, type SimulatedRun } from "./simulated-cluster.js";
@@ -38,10 +39,11 @@ test("takes as long as in truth", { timeout: 180_000 }, async () => {
     }
   }
   const rows = STAGES.map((stage) => {
-    const realMs = median(real.flatMap(({ times }) => compared(times, stage)));
-    const simulatedMs = median(simulated.flatMap(({ times }) => compared(times, stage)));
+    const realMs = median(real.flatMap(({ times }) => compared(times, stage))) ?? Number.NaN;
+    const simulatedMs =
+      median(simulated.flatMap(({ times }) => compared(times, stage))) ?? Number.NaN;
     const ratio = simulatedMs / realMs;
-    const realCpuMs = median(real.map(({ cpu }) => sum(cpu[stage].map(spentMs))));
+    const realCpuMs = median(real.map(({ cpu }) => sum(cpu[stage].map(spentMs)))) ?? Number.NaN;
     return { stage, realMs, simulatedMs, ratio, realCpuMs, chargedCpuMs: sum(charged[stage]) };
   });
   console.table(rows.map(rounded));
@@ -87,11 +89,6 @@ function spentMs(cpu: CpuTime): number {
 
 function sum(values: readonly number[]): number {
   return values.reduce((total, value) => total + value, 0);
-}
-
-function median(values: readonly number[]): number {
-  const sorted = values.toSorted((a, b) => a - b);
-  return sorted[Math.floor(sorted.length / 2)] ?? Number.NaN;
 }
 
 function rounded<T extends object>(row: T): object {

@@ -1,8 +1,6 @@
 // An agent on a host of its own: the built command, asked through its admin service, which a socket in
 // the file system leads to, past the network of the hosts and whatever has happened to it.
 
-import { type ChildProcess, spawn } from "node:child_process";
-import { once } from "node:events";
 import { closeSync, openSync } from "node:fs";
 import { readFile } from "node:fs/promises";
 import { join } from "node:path";
@@ -14,6 +12,7 @@ import {
   type Event,
   type Member,
 } from "../../../src/agent/gen/gossip/admin/v1/admin_pb.js";
+import { type Child, start, startNode } from "../../support/child.js";
 import type { Host } from "./network.js";
 import { TopicTraffic } from "./topic-traffic.js";
 
@@ -44,8 +43,8 @@ export class FaultAgent implements AsyncDisposable {
   readonly #log: string;
   readonly #client: Client<typeof AdminService>;
   readonly #reading = new AbortController();
-  #process: ChildProcess | undefined;
-  #road: ChildProcess | undefined;
+  #process: Child | undefined;
+  #road: Child | undefined;
 
   constructor(setup: AgentSetup) {
     this.#setup = setup;
@@ -64,29 +63,12 @@ export class FaultAgent implements AsyncDisposable {
     const log = openSync(this.#log, "a");
     const settings = ["--listen", `${ip}:7946`, "--admin", ADMIN, "--name", host.name];
     const dialled = seeds.flatMap((seed) => ["--seed", seed]);
-    this.#process = spawn(
-      "ip",
-      [
-        "netns",
-        "exec",
-        host.namespace,
-        process.execPath,
-        MAIN,
-        "agent",
-        "--log-format",
-        "json",
-      ].concat(settings, dialled, flags),
-      { stdio: ["ignore", log, log], env: { ...process.env, ...env } },
-    );
+    const { namespace } = host;
+    const argv = [MAIN, "agent", "--log-format", "json", ...settings, ...dialled, ...flags];
+    this.#process = startNode(argv, { namespace, env, stdio: ["ignore", log, log] });
     closeSync(log);
-    this.#road = spawn(
-      "ip",
-      ["netns", "exec", host.namespace, "socat"].concat(
-        `UNIX-LISTEN:${this.#socket},fork,unlink-early`,
-        `TCP:${ADMIN}`,
-      ),
-      { stdio: "ignore" },
-    );
+    const ends = [`UNIX-LISTEN:${this.#socket},fork,unlink-early`, `TCP:${ADMIN}`];
+    this.#road = start("socat", ends, { namespace, stdio: ["ignore", "ignore", "ignore"] });
   }
 
   /** Reads its events, and keeps a topic busy, until it ends. */
@@ -108,10 +90,7 @@ export class FaultAgent implements AsyncDisposable {
 
   /** Resolves once the process has ended. */
   async ended(): Promise<void> {
-    const child = this.#process;
-    if (child !== undefined && child.exitCode === null && child.signalCode === null) {
-      await once(child, "exit");
-    }
+    await this.#process?.ended;
   }
 
   /** All members that it knows. */

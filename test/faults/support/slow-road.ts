@@ -2,10 +2,9 @@
 // UDP over the first one to a relay in the middle, which keeps each for a while. Kernels without netem
 // can do this too.
 
-import { type ChildProcess, spawn } from "node:child_process";
-import { once } from "node:events";
 import { fileURLToPath } from "node:url";
 import { vi } from "vitest";
+import { type Child, start } from "../../support/child.js";
 import type { Host, Network } from "./network.js";
 import { runCommand } from "./run-command.js";
 
@@ -23,8 +22,7 @@ export function slowIp({ ip }: Host): string {
 
 /** The relay and the ends of the road. */
 export class SlowRoad implements AsyncDisposable {
-  readonly #processes: ChildProcess[] = [];
-  readonly #exits: Promise<unknown>[] = [];
+  readonly #processes: Child[] = [];
 
   /** Builds it between all hosts, with the relay at the hub; packets take so long each way. */
   static async build({ hosts, hub }: Network, delayMs: number): Promise<SlowRoad> {
@@ -56,15 +54,13 @@ export class SlowRoad implements AsyncDisposable {
     });
   }
 
-  #run({ namespace }: Host, program: string, argv: readonly string[]): ChildProcess {
-    const child = spawn("ip", ["netns", "exec", namespace, program, ...argv], { stdio: "ignore" });
+  #run({ namespace }: Host, program: string, argv: readonly string[]): Child {
+    const child = start(program, argv, { namespace });
     this.#processes.push(child);
-    this.#exits.push(once(child, "exit"));
     return child;
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
-    for (const child of this.#processes) child.kill("SIGKILL");
-    await Promise.all(this.#exits);
+    await Promise.all(this.#processes.map((child) => child.stop()));
   }
 }
