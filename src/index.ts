@@ -20,6 +20,7 @@ export type {
   CallReports,
   MemberHealth,
   MemberPhase,
+  OwnsKeys,
 } from "./core/membership/availability.js";
 export type {
   DeclaredFailed,
@@ -124,7 +125,7 @@ export { Peer } from "./peer/peer.js";
 export type { PeerView } from "./peer/peer-view.js";
 export type { HealthCheckOptions } from "./peer/routing/application-check.js";
 export type { OwnerRequestOptions } from "./peer/routing/owner-request.js";
-export type { KeyMove, OwnersOptions } from "./peer/routing/ownership.js";
+export type { KeyMove, OwnerOptions, OwnersOptions } from "./peer/routing/ownership.js";
 export type { CordonOptions, ReadyMode } from "./peer/routing/readiness.js";
 export type { LinkCandidate } from "./peer/security/link-admission.js";
 export type { TlsOptions, TlsSource } from "./peer/security/tls-files.js";

@@ -4,9 +4,9 @@ import { parseAddress } from "../core/base/address.js";
 import { GossipError } from "../core/base/errors.js";
 import type { Member } from "../core/membership/member.js";
 import { withoutDegraded } from "../core/routing/degraded-members.js";
+import { workingMembers } from "../core/routing/working-members.js";
 import type { MemberFilter } from "../peer/members/member-filter.js";
 import type { Peer } from "../peer/peer.js";
-import { isTakingWork } from "../peer/routing/ownership.js";
 
 /** Which members serve, and where. */
 export interface BackendOptions {
@@ -36,8 +36,8 @@ const MAX_PORT = 65_535;
 export function backendsOf(peer: Peer, { port, where, near }: BackendOptions): readonly Backend[] {
   if (peer.isEnding)
     throw new GossipError("STOPPED", "the peer has stopped: it knows no members any more");
-  const members = [...peer.members({ where }).values()].filter(
-    (member) => isTakingWork(member) && isPort(portOf(member, port)),
+  const members = workingMembers(
+    [...peer.members({ where }).values()].filter((member) => isPort(portOf(member, port))),
   );
   const chosen = new Set(nearest(peer, withoutDegraded(members), near));
   return [...new Set([...chosen, ...nearest(peer, members, near)])].map((member) => ({

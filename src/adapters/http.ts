@@ -2,8 +2,8 @@
 // before it ends.
 
 import type { IncomingMessage, ServerResponse } from "node:http";
+import { isTakingWork } from "../core/routing/working-members.js";
 import type { Peer } from "../peer/peer.js";
-import { isTakingWork } from "../peer/routing/ownership.js";
 import { clearInterval, pause, setInterval } from "../transport/platform-timers.js";
 
 /** Where {@link healthHandler} answers. */

@@ -73,7 +73,8 @@ export class PeerRuntime {
     const members = () => this.members.live();
     this.ownership = new Ownership({
       members,
-      isCapable: (member) => this.engine.mayOwn(member),
+      mayOwn: (member) => this.engine.mayOwn(member),
+      capabilitiesOf: (member) => this.engine.capabilitiesOf(member),
       isJoining: () =>
         this.isEnding || this.readiness.isJoining || !this.#isListed || this.#isSeeking,
       minMembers: options.minMembers,
@@ -171,6 +172,8 @@ export class PeerRuntime {
       environment,
       mode: options.ready,
       health: options.health,
+      ownsKeys: options.ownsKeys,
+      ownerId: options.ownerId,
       isTelling: options.failureDetection !== "immediate",
       cordonFile,
       whyNotJoined: () => whyNotJoined(this),

@@ -20,7 +20,7 @@ import type { TopicStats } from "./messages/topic-stats.js";
 import { healthOf, type PeerHealth } from "./monitoring/peer-health.js";
 import { knownOptions } from "./options/call-options.js";
 import type { PeerRuntime } from "./peer-runtime.js";
-import type { KeyMove, OwnersOptions } from "./routing/ownership.js";
+import type { KeyMove, OwnerOptions, OwnersOptions } from "./routing/ownership.js";
 import type { SeedAttempt } from "./seeds.js";
 import type { WaitOptions } from "./waits.js";
 
@@ -54,7 +54,7 @@ export class PeerView {
    * fails or leaves. With `failureDetection: "immediate"` it is listed once it has answered this peer itself.
    */
   members(options: { readonly where?: MemberFilter | undefined } = {}): MemberMap {
-    return this.#runtime.members.live(withWhere(options).where);
+    return this.#runtime.members.live(withWhere(options, ["where"]).where);
   }
 
   /**
@@ -88,18 +88,23 @@ export class PeerView {
    * The owner of a key, among the members that are ready and serving; undefined if there is none. Peers with
    * the same member list name the same owner. A member's metadata `weight` gives it more keys, or fewer.
    */
-  owner(key: string): Member | undefined {
-    return this.#runtime.ownership.owner(key);
+  owner(key: string, options?: OwnerOptions): Member | undefined {
+    // `keys.map(peer.owner, peer)` passes an index here.
+    const isGiven = options !== undefined && typeof options !== "number";
+    return this.#runtime.ownership.owner(
+      key,
+      isGiven ? withWhere(options, ["where"]).where : undefined,
+    );
   }
 
   /** Several owners of a key, in their order; `spread: "zone"` takes members with different values of that key first. */
   owners(key: string, options: OwnersOptions = {}): readonly Member[] {
-    return this.#runtime.ownership.owners(key, withWhere(options));
+    return this.#runtime.ownership.owners(key, withWhere(options, ["where", "count", "spread"]));
   }
 
   /** Whether this peer owns that key. */
-  isOwner(key: string): boolean {
-    return this.#runtime.ownership.owner(key)?.address === this.address;
+  isOwner(key: string, options?: OwnerOptions): boolean {
+    return this.owner(key, options)?.address === this.address;
   }
 
   /** A hash of the members that own keys. Two peers with the same epoch name the same owners. */
@@ -146,7 +151,7 @@ export class PeerView {
    * and is told how many.
    */
   events(options: { readonly signal?: AbortSignal } = {}): AsyncIterableIterator<PeerEvent> {
-    const { signal } = knownOptions(options);
+    const { signal } = knownOptions(options, ["signal"]);
     const queue = this.#runtime.events.add(signal);
     if (this.#runtime.isStopping) queue.close();
     return queue;

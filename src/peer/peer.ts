@@ -34,11 +34,15 @@ import type { PeerOptions } from "./options/options.js";
 import { PeerRuntime } from "./peer-runtime.js";
 import { type HostedSetup, type PeerParts, type PeerSetup, startHosted } from "./peer-setup.js";
 import { PeerView } from "./peer-view.js";
-import { askOwner, type OwnerRequestOptions } from "./routing/owner-request.js";
+import { askOwner, type OwnerRequestOptions, type OwnerSource } from "./routing/owner-request.js";
+import { checkRequestFilter } from "./routing/ownership.js";
 import type { CordonOptions } from "./routing/readiness.js";
 import type { TlsOptions } from "./security/tls-files.js";
 import { startListening } from "./start.js";
-import type { WaitOptions } from "./waits.js";
+import { WAIT_OPTIONS, type WaitOptions } from "./waits.js";
+
+const REQUEST_OPTIONS = ["answer", "key", "epoch", "where", ...WAIT_OPTIONS];
+const OWNER_REQUEST_OPTIONS = ["answer", "where", "idempotent", ...WAIT_OPTIONS];
 
 /**
  * A running participant of a cluster: it finds the others from its seeds, compares its membership table with
@@ -102,6 +106,7 @@ export class Peer extends PeerView implements AsyncDisposable {
   update(change: InfoChange): void;
   update(change: InfoChange, options: SeenOptions): Promise<void>;
   update(change: InfoChange, options?: SeenOptions): Promise<void> | void {
+    if (options !== undefined) knownOptions(options, ["seenBy", ...WAIT_OPTIONS]);
     this.setInfo(changedInfo(this.#runtime.info, change));
     if (options !== undefined) return kept(this.#runtime.updateAcks.seen(options));
   }
@@ -191,7 +196,9 @@ export class Peer extends PeerView implements AsyncDisposable {
    * wait.
    */
   addSeed(seed: string, options: WaitOptions = {}): Promise<void> {
-    const added = this.#whileRunning(({ seeds }) => seeds.add(seed, knownOptions(options)));
+    const added = this.#whileRunning(({ seeds }) =>
+      seeds.add(seed, knownOptions(options, WAIT_OPTIONS)),
+    );
     const { logger } = this.#runtime.setup.options;
     return kept(added, (error) => {
       // That a seed does not answer is logged where it is found out.
@@ -209,7 +216,11 @@ export class Peer extends PeerView implements AsyncDisposable {
    * reached; CALL_UNSUPPORTED for one that speaks the protocol of the original program; CALL_TIMEOUT; STOPPED.
    */
   askLinks(address: string, options: AskLinksOptions = {}): Promise<readonly LinkDetail[]> {
-    return kept(this.#whileRunning(({ linkRequests }) => linkRequests.ask(address, options)));
+    return kept(
+      this.#whileRunning(({ linkRequests }) =>
+        linkRequests.ask(address, knownOptions(options, WAIT_OPTIONS)),
+      ),
+    );
   }
 
   /**
@@ -231,9 +242,11 @@ export class Peer extends PeerView implements AsyncDisposable {
     options: HandlerOptions<Task, Result>,
     handler: RequestHandler<TaskOf<Task>, ResultOf<Result>>,
   ): HandlerRemoval {
-    const { requests } = this.#running;
+    const { requests, readiness } = this.#running;
     requests.checkAskable();
-    return requests.handle(name, options, handler);
+    const removal = requests.handle(name, options, handler);
+    readiness.onHandlerAdded();
+    return removal;
   }
 
   /**
@@ -251,7 +264,13 @@ export class Peer extends PeerView implements AsyncDisposable {
   ): Promise<AnswerOf<Result>> {
     const address = typeof to === "string" ? to : to.address;
     const answer = this.#whileRunning(({ requests, ownership }) =>
-      requests.request(address, name, value, options, ownership.claimed(options)),
+      requests.request(
+        address,
+        name,
+        value,
+        knownOptions(options, REQUEST_OPTIONS),
+        ownership.claimed(options, address),
+      ),
     );
     return kept(answer);
   }
@@ -269,11 +288,20 @@ export class Peer extends PeerView implements AsyncDisposable {
     value?: unknown,
     options: OwnerRequestOptions<Result> = {},
   ): Promise<AnswerOf<Result>> {
-    const now = (): number => this.environment.now();
-    const ask = (address: string, timeoutMs: number): Promise<AnswerOf<Result>> => {
-      return this.request(address, name, value, { ...options, timeoutMs, key });
-    };
-    return kept(askOwner(this, key, { ...options, now }, ask));
+    const answer = this.#whileRunning(({ ownership, watchers }) => {
+      const { idempotent, ...rest } = knownOptions(options, OWNER_REQUEST_OPTIONS);
+      checkRequestFilter(rest.where);
+      const source: OwnerSource = {
+        owner: () => ownership.owner(key, rest.where)?.address,
+        whyNoOwner: () => "nobody owns that key: no member is ready",
+        waitFor: (isReached, wait) => watchers.waitFor(isReached, wait),
+        now: () => this.environment.now(),
+      };
+      return askOwner(source, options, (address, timeoutMs, signal) =>
+        this.request(address, name, value, { ...rest, timeoutMs, signal, key }),
+      );
+    });
+    return kept(answer);
   }
 
   /**
@@ -295,7 +323,11 @@ export class Peer extends PeerView implements AsyncDisposable {
     options: AskOptions<Result> = {},
   ): AsyncItems<QuestionReply<AnswerOf<Result>>> {
     const { requests, members } = this.#running;
-    const { where, answer, signal, timeoutMs } = withWhere(options);
+    const { where, answer, signal, timeoutMs } = withWhere(options, [
+      "where",
+      "answer",
+      ...WAIT_OPTIONS,
+    ]);
     const targets = [...members.live(where).keys()];
     const setup = { name, value, targets, signal, timeoutMs };
     return new Question<AnswerOf<Result>>(requests, setup, answer);

@@ -21,6 +21,8 @@ export interface WaitOptions {
   readonly timeoutMs?: number | undefined;
 }
 
+export const WAIT_OPTIONS: readonly string[] = ["signal", "timeoutMs"];
+
 interface Wait {
   readonly isReached: () => boolean;
   end(fault?: unknown): void;
@@ -42,7 +44,7 @@ export class Waits {
 
   /** Resolves once it is so; `whyNot` says what it waits for, when the time is over. */
   until(isReached: () => boolean, options: WaitOptions, whyNot: () => string): Promise<void> {
-    const { signal, timeoutMs } = knownOptions(options);
+    const { signal, timeoutMs } = knownOptions(options, WAIT_OPTIONS);
     if (typeof isReached !== "function") {
       const message = "what is waited for is a function that says whether it is so";
       throw new GossipError("INVALID_OPTION", message);

@@ -147,6 +147,7 @@ export class Applications implements StepObserver {
 
   #actAs(actor: Application, draw: number): void {
     const { random } = this.#context;
+    this.#owners.onEpoch(actor.sim.peer);
     if (draw < 0.35) this.#publishSome(actor);
     else if (draw < 0.4) this.#reportCalls(actor);
     else if (draw < 0.5) void this.#askByEpoch(actor);

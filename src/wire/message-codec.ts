@@ -13,6 +13,7 @@ import {
   MAX_CODE_LENGTH,
   MAX_ENDED,
   MAX_EPOCH_LENGTH,
+  MAX_OWNERSHIP_TEXT_LENGTH,
   MAX_REASON_LENGTH,
   MAX_REQUEST_NAME_LENGTH,
   type Message,
@@ -211,7 +212,17 @@ function* parts(reader: ByteReader, wanted: number, start: number, end: number):
 function readOwnership(fields: NativeFields): Request["ownership"] {
   const epoch = fields.text(REQUEST.epoch);
   if (epoch.length > MAX_EPOCH_LENGTH) throw new Error("An epoch is too long.");
-  return epoch === "" ? undefined : { epoch, keyHash: fields.uint32(REQUEST.keyHash) };
+  if (epoch === "") return undefined;
+  const [where, key] = [fields.text(REQUEST.where), fields.text(REQUEST.key)];
+  if (Math.max(where.length, key.length) > MAX_OWNERSHIP_TEXT_LENGTH)
+    throw new Error("A filter or a key is too long.");
+  return {
+    epoch,
+    keyHash: fields.uint32(REQUEST.keyHash),
+    where: where || undefined,
+    isAnyEpoch: fields.uint32(REQUEST.isAnyEpoch) !== 0 || undefined,
+    key: key || undefined,
+  };
 }
 
 function readEnded(reader: ByteReader, end: number | undefined): number[] {
@@ -261,6 +272,9 @@ function writeRequest(writer: ByteWriter, request: Request): void {
   if (request.ownership === undefined) return;
   writer.text(REQUEST.epoch, request.ownership.epoch);
   writer.number(REQUEST.keyHash, request.ownership.keyHash);
+  writer.text(REQUEST.where, request.ownership.where ?? "");
+  writer.number(REQUEST.isAnyEpoch, request.ownership.isAnyEpoch === true ? 1 : 0);
+  writer.text(REQUEST.key, request.ownership.key ?? "");
 }
 
 function writeAnswers(writer: ByteWriter, { answers }: Answers): void {

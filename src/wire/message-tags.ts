@@ -15,6 +15,9 @@ export const REQUEST = {
   route: 0x42,
   epoch: 0x4a,
   keyHash: 0x50,
+  where: 0x5a,
+  isAnyEpoch: 0x60,
+  key: 0x6a,
 } as const;
 export const HOP = { address: 0x0a, below: 0x10, relaysOnly: 0x18, generation: 0x20 } as const;
 export const PAYLOAD = { encoding: 0x08, data: 0x12 } as const;

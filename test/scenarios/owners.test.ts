@@ -315,3 +315,79 @@ test("a member that ceases to own a key while the schema checks the task refuses
   expect(error).toMatchObject({ code: "NOT_OWNER", message: expect.stringContaining(peer.epoch) });
   expect(peer.stats().ownerRefusals).toBe(1);
 });
+
+test("a peer that only looks owns keys among its like, and none beside an application", async () => {
+  const looker = await startPeer({ ownsKeys: "auto" });
+  const seeds = [looker.address];
+  const never = await startPeer({ ownsKeys: "never", seeds });
+  await eventually(() => expect(new Set(ownersBy(never))).toEqual(new Set([looker.address])));
+  const application = await startPeer({ seeds });
+  await eventually(() => expect(new Set(ownersBy(looker))).toEqual(new Set([application.address])));
+  expect(application.members().get(looker.address)?.phase ?? "ready").toBe("ready");
+  looker.handle("work", {}, () => {});
+  await eventually(() => expect(new Set(ownersBy(application)).size).toBe(2));
+});
+
+test("an ownerId places keys whatever the address is", async () => {
+  const first = await startPeer({ ownerId: "a" });
+  const placements: unknown[][] = [];
+  for (let boot = 0; boot < 2; boot += 1) {
+    const second = await startPeer({ ownerId: "b", seeds: [first.address] });
+    await first.waitFor((members) => members.has(second.address) && members.size === 2);
+    placements.push(KEYS.map((key) => first.owner(key)?.ownerId));
+    await second.leave();
+  }
+  expect(new Set(placements[0])).toEqual(new Set(["a", "b"]));
+  expect(placements[1]).toEqual(placements[0]);
+});
+
+test("every ownership call takes where, and refuses the options of other calls", async () => {
+  const [a, b] = (await startCluster(2)) as [Peer, Peer];
+  b.update({ metadata: { role: "store" } });
+  b.handle("name", {}, () => "b");
+  const where = "role=store";
+  const key = KEYS.find((each) => a.isOwner(each)) ?? "";
+  expect(await a.requestOwner(key, "name", undefined, { where })).toBe("b");
+  expect([a.owner(key, { where })?.address, a.isOwner(key, { where })]).toEqual([b.address, false]);
+  expect((await a.moves({ keys: [key], where }).next()).value?.to).toBe(b.address);
+  const wrong = { where: () => true } as never;
+  expect(await errorCodeOf(a.requestOwner(key, "name", undefined, wrong))).toBe("INVALID_OPTION");
+  expect(await errorCodeOf(a.request(b.address, "name", 1, { where }))).toBe("INVALID_OPTION");
+  expect(await errorCodeOf(a.request(b.address, "name", 1, { count: 2 } as never))).toBe(
+    "INVALID_OPTION",
+  );
+  expect(() => a.owner(key, { count: 2 } as never)).toThrow("count is no option here");
+});
+
+test("a request is served when the epochs differ and both sides agree about its key", async () => {
+  const owner = await startPeer({ minMembers: 1 });
+  const asker = await startPeer({ minMembers: 3, seeds: [owner.address] });
+  await Promise.all([owner, asker].map((peer) => peer.waitFor((members) => members.size === 2)));
+  owner.handle("put", {}, () => "done");
+  const key = KEYS.find((each) => owner.isOwner(each)) ?? "";
+  expect(asker.epoch).not.toBe(owner.epoch);
+  expect(await asker.request(owner.address, "put", 1, { key })).toBe("done");
+  const strict = asker.request(owner.address, "put", 1, { key, epoch: asker.epoch });
+  expect(await errorCodeOf(strict)).toBe("NOT_OWNER");
+});
+
+test("an idempotent request goes to the next owner when a hanging one loses the key", async () => {
+  const [a, b] = (await startCluster(2)) as [Peer, Peer];
+  a.handle("get", {}, () => "a");
+  b.handle("get", {}, () => new Promise(() => b.cordon()));
+  const key = KEYS.find((each) => b.isOwner(each)) ?? "";
+  expect(await a.requestOwner(key, "get", 1, { idempotent: true, timeoutMs: 3_600_000 })).toBe("a");
+});
+
+test("moves follows a collection that changes", async () => {
+  const [a, b] = (await startCluster(2)) as [Peer, Peer];
+  const [dropped = "", added = ""] = KEYS.filter((each) => b.isOwner(each));
+  const keys = new Map([[dropped, 1]]);
+  const moves = a.moves({ keys });
+  await moves.next();
+  keys.set(added, 1).delete(dropped);
+  await b.leave();
+  expect((await moves.next()).value).toEqual({ key: added, from: b.address, to: a.address });
+  await a.stop();
+  expect((await moves.next()).done).toBe(true);
+});

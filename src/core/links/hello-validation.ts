@@ -10,6 +10,8 @@ export const PROTOCOL_VERSION = 1;
 export const CAPABILITIES = {
   requests: 1,
   topics: 2,
+  /** Shards and singletons, and the owner rules that came with them. */
+  shards: 64,
 } as const;
 /** All that this version can. */
 export const OWN_CAPABILITIES = Object.values<number>(CAPABILITIES).reduce((sum, bit) => sum | bit);

@@ -31,11 +31,17 @@ export interface Availability {
   readonly reason?: string;
   /** Its reports on up to 16 members that it or others find failing. Undefined if there are none. */
   readonly reports?: CallReports;
+  /** Its {@link PeerOptions.ownerId}, if it has one. */
+  readonly ownerId?: string;
+  /** Its {@link PeerOptions.ownsKeys}; undefined if it takes keys as applications do. */
+  readonly ownsKeys?: "auto" | "never";
 }
 
 const PHASE_KEY = "gossip.phase";
 const HEALTH_KEY = "gossip.health";
 const REPORTS_KEY = "gossip.reports";
+/** The value of `ownsKeys`, then a space and the `ownerId`. */
+const OWNER_KEY = "gossip.owner";
 /** Holds the sum of a member's capabilities, in decimal. */
 export const CAPABILITIES_KEY = "gossip.caps";
 /** Members that one caller reports on at once. */
@@ -46,6 +52,7 @@ export const OWN_KEYS: ReadonlySet<string> = new Set([
   PHASE_KEY,
   HEALTH_KEY,
   REPORTS_KEY,
+  OWNER_KEY,
   CAPABILITIES_KEY,
 ]);
 /** As long as a value of them may be: a word, and 200 characters of a reason. */
@@ -59,13 +66,16 @@ export function readAvailability(get: (key: string) => MetadataValue | undefined
   const [phase, phaseReason] = wordAndReason(get(PHASE_KEY));
   const [health, healthReason] = wordAndReason(get(HEALTH_KEY));
   const reports = get(REPORTS_KEY);
-  if (phase === undefined && health === undefined && reports === undefined) return AVAILABLE;
+  const [ownsKeys, ownerId] = wordAndReason(get(OWNER_KEY));
+  if ((phase ?? health ?? reports ?? ownsKeys) === undefined) return AVAILABLE;
   const reason = healthReason ?? phaseReason;
   return {
     phase: phase === "joining" || phase === "cordoned" ? phase : "ready",
     health: health === "not-serving" ? health : "serving",
     ...(reason === undefined ? {} : { reason }),
     ...(typeof reports === "string" ? { reports: readReports(reports) } : {}),
+    ...(ownsKeys === "auto" || ownsKeys === "never" ? { ownsKeys } : {}),
+    ...(ownerId === undefined ? {} : { ownerId }),
   };
 }
 
@@ -78,6 +88,19 @@ export function availabilityEntries(
     ...(phase === "ready" ? {} : { [PHASE_KEY]: withReason(phase, reasons.phase) }),
     ...(health === "serving" ? {} : { [HEALTH_KEY]: withReason(health, reasons.health) }),
   };
+}
+
+/** Whether a peer takes keys; see {@link PeerOptions.ownsKeys}. */
+export type OwnsKeys = "always" | "auto" | "never";
+
+/** Writes the owner settings as metadata; nothing for the defaults. */
+export function ownerEntries(
+  ownsKeys: OwnsKeys,
+  ownerId: string | undefined,
+): Readonly<Record<string, string>> {
+  return ownsKeys === "always" && ownerId === undefined
+    ? {}
+    : { [OWNER_KEY]: withReason(ownsKeys, ownerId) };
 }
 
 /** Writes reports as metadata, as many as fit: `-address` for failed, `+address` for ok. */

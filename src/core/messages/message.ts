@@ -38,7 +38,16 @@ export interface RequestOwnership {
   /** The set of owners by which the asker chose; see `OwnerSet`. */
   readonly epoch: string;
   readonly keyHash: number;
+  /** The filter of the members that share the keys. */
+  readonly where?: string | undefined;
+  /** The receiver checks only that it owns the key. */
+  readonly isAnyEpoch?: boolean | undefined;
+  /** The key itself, in a request to a shard. */
+  readonly key?: string | undefined;
 }
+
+/** The maximum length of `where` and of `key`. */
+export const MAX_OWNERSHIP_TEXT_LENGTH = 4_096;
 
 /** A longer epoch is none. */
 export const MAX_EPOCH_LENGTH = 64;

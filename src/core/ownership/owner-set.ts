@@ -6,6 +6,8 @@ import { hashText } from "../base/fingerprint.js";
 /** One that may own keys. */
 export interface OwnerCandidate {
   readonly address: string;
+  /** Hashed in place of the address, so that a member keeps its keys at another address. */
+  readonly id?: string | undefined;
   /** Twice the weight owns twice the keys; 1 for most, and nothing is owned with 0. */
   readonly weight: number;
 }
@@ -29,11 +31,13 @@ export class OwnerSet {
 
   constructor(candidates: Iterable<OwnerCandidate>) {
     this.#members = Array.from(candidates).filter(({ weight }) => weight > 0);
-    this.#hashes = Uint32Array.from(this.#members, ({ address }) => hashText(address, MEMBER_SEED));
+    this.#hashes = Uint32Array.from(this.#members, ({ address, id }) =>
+      hashText(id ?? address, MEMBER_SEED),
+    );
     this.#isWeighted = this.#members.some(({ weight }) => weight !== 1);
     let [high, low] = [0, 0];
-    for (const { address, weight } of this.#members) {
-      const text = `${address} ${weight}`;
+    for (const { address, id, weight } of this.#members) {
+      const text = id === undefined ? `${address} ${weight}` : `${address} ${weight} ${id}`;
       high = (high + mixed(hashText(text, EPOCH_SEED))) >>> 0;
       low = (low + mixed(hashText(text, MEMBER_SEED))) >>> 0;
     }
@@ -68,7 +72,7 @@ export class OwnerSet {
   #score(index: number, keyHash: number): number {
     const hash = mixed((this.#hashes[index] ?? 0) ^ keyHash);
     if (!this.#isWeighted) return hash;
-    // Of so many draws from 0 to 1 the greatest: -weight / ln(draw) has the same order, for any weight.
+    // Weighted rendezvous score: -weight / ln(u), with u uniform in (0, 1).
     return -(this.#members[index]?.weight ?? 1) / Math.log((hash + 0.5) / 2 ** 32);
   }
 

@@ -35,11 +35,11 @@ export class Changes<Value, Item> implements AsyncItems<Item> {
     this.#onEnd = onEnd;
   }
 
-  /** All things as they are now. */
-  update(present: ReadonlyMap<string, Value>): void {
+  /** Takes the present state of all items, and notes how it differs from `known`: by default, the last update. */
+  update(present: ReadonlyMap<string, Value>, known = this.#known): void {
     if (this.#isOver) return;
-    for (const [key, after] of present) this.#note(key, this.#known.get(key), after);
-    for (const [key, before] of this.#known) {
+    for (const [key, after] of present) this.#note(key, known.get(key), after);
+    for (const [key, before] of known) {
       if (!present.has(key)) this.#note(key, before, undefined);
     }
     this.#known = present;

@@ -1,10 +1,13 @@
 // Notifies those that wait on the member list: readers of members, readers of key owners, and conditions.
 
+import { isMap } from "node:util/types";
+import { GossipError } from "../../core/base/errors.js";
 import type { Member } from "../../core/membership/member.js";
+import { OwnerSet } from "../../core/ownership/owner-set.js";
 import { onAbort } from "../abort-listeners.js";
 import type { AsyncItems } from "../async-items.js";
 import type { Environment } from "../environment.js";
-import type { KeyMove, Ownership } from "../routing/ownership.js";
+import { type KeyMove, type OwnerOptions, type Ownership, ownersOf } from "../routing/ownership.js";
 import { type WaitOptions, Waits } from "../waits.js";
 import { type Change, Changes } from "./coalesced-changes.js";
 import { type MemberFilter, memberPredicateOf, withWhere } from "./member-filter.js";
@@ -28,9 +31,12 @@ export interface WatchOptions {
 }
 
 /** Options of {@link Peer.moves}. */
-export interface MovesOptions {
-  /** The keys whose changes of owner to report. */
-  readonly keys: Iterable<string>;
+export interface MovesOptions extends OwnerOptions {
+  /**
+   * The keys whose changes of owner to report. An array, a Set or a Map is read again at each change of owners,
+   * so it may change. An iterator is read once.
+   */
+  readonly keys: Iterable<string> | ReadonlyMap<string, unknown>;
   /** Ends the iteration when it is aborted. */
   readonly signal?: AbortSignal | undefined;
 }
@@ -72,27 +78,37 @@ export class ListWatchers {
   }
 
   watch(options: WatchOptions): AsyncItems<MemberChange> {
-    const { where, signal } = withWhere(options);
+    const { where, signal } = withWhere(options, ["where", "signal"]);
     const isPicked = memberPredicateOf(where);
     const itemOf = (address: string, change: Change<Member>): MemberChange => ({
       address,
       ...change,
     });
     const isSame = (a: Member | undefined, b: Member | undefined) => a === b || areSame(a, b);
-    return this.#read(itemOf, isSame, signal, () => {
+    return this.#read(itemOf, isSame, signal, (changes) => {
       const members = [...this.#context.members().values()].filter(isPicked);
-      return new Map(members.map((member) => [member.address, member]));
+      changes.update(new Map(members.map((member) => [member.address, member])));
     });
   }
 
-  moves({ keys, signal }: MovesOptions): AsyncItems<KeyMove> {
+  moves(options: MovesOptions): AsyncItems<KeyMove> {
+    const { keys, where, signal } = withWhere(options, ["keys", "where", "signal"]);
+    memberPredicateOf(where);
     const { ownership } = this.#context;
-    const watched = [...keys];
+    const readKeys = keyReader(keys);
+    let previous = new OwnerSet([]);
     const itemOf = (key: string, { before, after }: Change<string>): KeyMove => {
       if (before !== undefined) ownership.figures.keysMoved += 1;
       return { key, from: before, to: after };
     };
-    return this.#read(itemOf, Object.is, signal, () => ownership.ownersOf(watched));
+    return this.#read(itemOf, Object.is, signal, (changes) => {
+      const present = ownership.setOf(where);
+      if (present.epoch === previous.epoch) return;
+      const watched = readKeys();
+      // A key that was added since the last change also moves from its previous owner.
+      changes.update(ownersOf(watched, present), ownersOf(watched, previous));
+      previous = present;
+    });
   }
 
   /** Resolves with the list once it is as wanted. */
@@ -120,7 +136,7 @@ export class ListWatchers {
     itemOf: (key: string, change: Change<Value>) => Item,
     isSame: (a: Value | undefined, b: Value | undefined) => boolean,
     signal: AbortSignal | undefined,
-    present: () => ReadonlyMap<string, Value>,
+    update: (changes: Changes<Value, Item>) => void,
   ): AsyncItems<Item> {
     signal?.throwIfAborted();
     const changes = new Changes(itemOf, isSame, () => {
@@ -130,7 +146,7 @@ export class ListWatchers {
     const watcher: Watcher = {
       look: () => {
         try {
-          changes.update(present());
+          update(changes);
         } catch (error) {
           // A filter of the application's that throws is told to its reader.
           changes.end(error);
@@ -148,6 +164,15 @@ export class ListWatchers {
     watcher.look();
     if (this.#isOver) watcher.end();
   }
+}
+
+function keyReader(keys: MovesOptions["keys"]): () => readonly string[] {
+  if (isMap(keys)) return () => [...keys.keys()] as string[];
+  if (typeof keys !== "object" || typeof keys?.[Symbol.iterator] !== "function") {
+    throw new GossipError("INVALID_OPTION", "keys must be an array, a Set or a Map of strings");
+  }
+  const collection = "next" in keys ? Array.from<unknown>(keys) : keys;
+  return () => [...collection] as string[];
 }
 
 /** Snapshots are made anew each time: what they say is what counts. */

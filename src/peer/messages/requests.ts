@@ -78,13 +78,15 @@ export interface RequestOptions<Result extends StandardSchema | undefined = unde
   readonly timeoutMs?: number | undefined;
   /** Only the owner of this key may run the request; any other member refuses it with NOT_OWNER. */
   readonly key?: string | undefined;
-  /** With `key`: the {@link Peer.epoch} by which the owner was chosen. Default: the present one. */
+  /** With `key`: the {@link Peer.epoch} that the receiver must have. Default: any in which it owns the key. */
   readonly epoch?: string | undefined;
+  /** With `key`: the members that share the keys, as a text filter that the receiver applies too. Default: all. */
+  readonly where?: string | undefined;
 }
 
 /** Options of {@link Peer.ask}. */
 export interface AskOptions<Result extends StandardSchema | undefined = undefined>
-  extends Omit<RequestOptions<Result>, "key" | "epoch"> {
+  extends Omit<RequestOptions<Result>, "key" | "epoch" | "where"> {
   /** Whom to ask, by a function or by text as in {@link Peer.members}. Default: all members, this peer included. */
   readonly where?: MemberFilter | undefined;
 }
@@ -108,7 +110,9 @@ const NONE_SENT: PeerStats["requestsSent"] = {
 
 interface Handler {
   readonly options: HandlerOptions<StandardSchema | undefined, StandardSchema | undefined>;
-  readonly run: RequestHandler<never, unknown>;
+  run(task: never, context: RequestContext, ownership: RequestOwnership | undefined): unknown;
+  /** Replaces the check of a key's owner. Returns the reason for a refusal. */
+  readonly guard?: ((ownership: RequestOwnership | undefined) => string | undefined) | undefined;
 }
 
 /** A question on its way. */
@@ -186,9 +190,14 @@ export class Requests implements MessagesListener {
   }
 
   /** Answers requests of that name from now on. */
-  handle(name: string, given: Handler["options"] | undefined, run: Handler["run"]): HandlerRemoval {
+  handle(
+    name: string,
+    given: Handler["options"] | undefined,
+    run: Handler["run"],
+    guard?: Handler["guard"],
+  ): HandlerRemoval {
     checkName(name);
-    const options = knownOptions(given ?? {});
+    const options = knownOptions(given ?? {}, ["schema", "answer", "concurrency", "maxWaiting"]);
     if (typeof run !== "function") {
       const message = "a handler comes after its options: peer.handle(name, {}, handler)";
       throw new GossipError("INVALID_OPTION", message);
@@ -199,7 +208,7 @@ export class Requests implements MessagesListener {
       const message = `something handles "${name}" already: take that handler away first`;
       throw new GossipError("INVALID_OPTION", message);
     }
-    const handler = { options, run };
+    const handler = { options, run, guard };
     this.#handlers.set(name, handler);
     const driver = this.#driver;
     driver?.core.addHandler(name, { concurrency, maxWaiting });
@@ -257,7 +266,7 @@ export class Requests implements MessagesListener {
     options: RequestOptions<Result>,
     ownership?: RequestOwnership,
   ): Promise<AnswerOf<Result>> {
-    const { answer, signal, timeoutMs } = knownOptions(options);
+    const { answer, signal, timeoutMs } = options;
     const reply = await new Promise<Reply>((onReply, onGivenUp) => {
       const targets = [address];
       this.ask({ name, value, targets, ownership, timeoutMs, signal, onReply, onGivenUp });
@@ -324,14 +333,15 @@ export class Requests implements MessagesListener {
     return this.#asked.delete(id);
   }
 
-  #notOwner(ownership: RequestOwnership | undefined): FailedOutcome | undefined {
-    const reason = ownership && this.#refusalOf(ownership);
+  #notOwner({ name, ownership }: ServedRequest): FailedOutcome | undefined {
+    const guard = this.#handlers.get(name)?.guard;
+    const reason = guard === undefined ? ownership && this.#refusalOf(ownership) : guard(ownership);
     return reason === undefined ? undefined : failed("refused", "NOT_OWNER", reason);
   }
 
   async #serve(request: ServedRequest, signal: AbortSignal): Promise<Outcome> {
     const { name, from, payload, ownership } = request;
-    const notOwner = this.#notOwner(ownership);
+    const notOwner = this.#notOwner(request);
     if (notOwner !== undefined) return notOwner;
     const handler = this.#handlers.get(name);
     if (handler === undefined) return failed("no-handler", "", `nothing there handles "${name}"`);
@@ -343,10 +353,10 @@ export class Requests implements MessagesListener {
       return failed("refused", "INVALID_VALUE", thrownText(error));
     }
     // The owners may have changed while the schema checked the task.
-    const noMoreOwner = this.#notOwner(ownership);
+    const noMoreOwner = this.#notOwner(request);
     if (noMoreOwner !== undefined) return noMoreOwner;
     try {
-      const result = await handler.run(task as never, { from, signal });
+      const result = await handler.run(task as never, { from, signal }, ownership);
       await checkResult(result, answer);
       return { type: "answered", payload: payloadOf(result, this.#limits.maxPayloadBytes) };
     } catch (error) {

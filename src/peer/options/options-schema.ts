@@ -140,6 +140,18 @@ export const OPTIONS_SCHEMA = v.strictObject({
       v.maxValue(1_000_000, MEMBERS_FAULT),
     ),
   ),
+  ownerId: v.optional(
+    v.pipe(
+      v.string("must be a string"),
+      v.check(
+        (id) => id !== "" && id.length <= 200 && id.isWellFormed(),
+        "must have 1 to 200 characters",
+      ),
+    ),
+  ),
+  ownsKeys: v.optional(
+    v.picklist(["always", "auto", "never"], 'must be "always", "auto" or "never"'),
+  ),
   waitForSeeds: v.optional(v.boolean("must be true or false")),
   listenRetryMs: milliseconds(0, 600_000),
   signal: v.optional(

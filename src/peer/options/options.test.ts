@@ -23,6 +23,7 @@ test("only the address has to be given", () => {
     failureDetection: "suspicion",
     detector: "main",
     minMembers: 1,
+    ownsKeys: "always",
     waitForSeeds: false,
     listenRetryMs: 0,
     limits: DEFAULT_LIMITS,

@@ -8,6 +8,7 @@ import { GossipError } from "../../core/base/errors.js";
 import type { Limits as ResolvedLimits } from "../../core/base/limits.js";
 import type { PeerInfo } from "../../core/base/record.js";
 import { DEFAULT_TIMING, type Timing } from "../../core/base/shared-timing.js";
+import type { OwnsKeys } from "../../core/membership/availability.js";
 import {
   type DeprecatedOptions,
   type Limits,
@@ -168,6 +169,16 @@ export interface PeerOptions extends DeprecatedOptions {
    */
   readonly minMembers?: number | undefined;
   /**
+   * A stable name, such as that of a StatefulSet's pod, by which keys and shards are placed instead of the
+   * address. A member that returns with it gets its keys back. 1 to 200 characters, unique in the cluster.
+   */
+  readonly ownerId?: string | undefined;
+  /**
+   * Whether this peer owns keys. Default `"always"`. `"auto"` is for a peer that only looks: until it gets a
+   * handler, it owns keys only in a cluster without an `"always"` member. `"never"`: it owns none.
+   */
+  readonly ownsKeys?: OwnsKeys | undefined;
+  /**
    * Whether `start` waits until this peer is part of a cluster, which needs an answer from one of its seeds.
    * Default false: it resolves once it listens. {@link PeerOptions.signal} cancels the wait.
    */
@@ -211,6 +222,8 @@ export interface ResolvedOptions {
   readonly ready: ReadyMode | undefined;
   readonly health: HealthCheckOptions | undefined;
   readonly minMembers: number;
+  readonly ownerId: string | undefined;
+  readonly ownsKeys: OwnsKeys;
   readonly waitForSeeds: boolean;
   readonly listenRetryMs: number;
   readonly signal: AbortSignal | undefined;
@@ -255,6 +268,8 @@ export function resolveOptions(given: PeerOptions): ResolvedOptions {
     ready: options.ready,
     health: options.health,
     minMembers: options.minMembers ?? 1,
+    ownerId: options.ownerId,
+    ownsKeys: options.ownsKeys ?? "always",
     waitForSeeds: options.waitForSeeds ?? false,
     listenRetryMs: options.listenRetryMs ?? 0,
     signal: options.signal,

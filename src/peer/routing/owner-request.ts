@@ -1,7 +1,7 @@
 // Sends a request to the owner of a key, and follows changes of owner.
 
 import { GossipError } from "../../core/base/errors.js";
-import type { Member } from "../../core/membership/member.js";
+import { onAbort } from "../abort-listeners.js";
 import { checkTimeout, type RequestOptions } from "../messages/requests.js";
 import type { StandardSchema } from "../messages/standard-schema.js";
 import type { WaitOptions } from "../waits.js";
@@ -9,56 +9,90 @@ import type { WaitOptions } from "../waits.js";
 /** Options of {@link Peer.requestOwner}. */
 export interface OwnerRequestOptions<Result extends StandardSchema | undefined = undefined>
   extends Omit<RequestOptions<Result>, "key" | "epoch"> {
-  /** Whether the request may run twice. If so, the peer retries a request that may have run with the next owner. */
+  /**
+   * Whether the request may run twice. If so, the peer sends it again when its owner fails, leaves or loses the
+   * key before it answers.
+   */
   readonly idempotent?: boolean | undefined;
 }
 
-/** Who knows the owners. */
+/** The owner of one key, over time. */
 export interface OwnerSource {
-  readonly epoch: string;
-  owner(key: string): Member | undefined;
+  /** The address of the current owner. */
+  owner(): string | undefined;
+  whyNoOwner(): string;
   waitFor(isReached: () => boolean, options: WaitOptions): Promise<unknown>;
+  now(): number;
 }
 
-/** After a refusal the lists of the two differ, for some milliseconds: then it is asked again, ever more rarely, or another. */
-const FIRST_PAUSE_MS = 25;
+type Ask<Answer> = (
+  address: string,
+  timeoutMs: number,
+  signal: AbortSignal | undefined,
+) => Promise<Answer>;
 
-/** Asks the owner until one answers, or the time is over; what may have run is not asked again. */
+/** After a refusal the two member lists differ, usually for milliseconds. The pause doubles with each retry. */
+const FIRST_PAUSE_MS = 25;
+const MAX_PAUSE_MS = 1_000;
+
+/** Asks the owner until one answers or the timeout ends. */
 export async function askOwner<Answer>(
   source: OwnerSource,
-  key: string,
-  options: OwnerRequestOptions<StandardSchema | undefined> & { readonly now: () => number },
-  ask: (address: string, timeoutMs: number) => Promise<Answer>,
+  options: Pick<OwnerRequestOptions, "signal" | "timeoutMs" | "idempotent">,
+  ask: Ask<Answer>,
 ): Promise<Answer> {
-  const { signal, idempotent = false, now } = options;
-  const timeoutMs = checkTimeout(options.timeoutMs);
-  const endsAtMs = now() + timeoutMs;
-  let fault = new GossipError("NOT_OWNER", "nobody owns that key: no member is ready");
-  for (let pauseMs = FIRST_PAUSE_MS; ; pauseMs *= 2) {
+  const { signal, idempotent = false } = options;
+  const endsAtMs = source.now() + checkTimeout(options.timeoutMs);
+  let fault: GossipError | undefined;
+  for (let pauseMs = FIRST_PAUSE_MS; ; pauseMs = Math.min(2 * pauseMs, MAX_PAUSE_MS)) {
     signal?.throwIfAborted();
-    const leftMs = Math.ceil(endsAtMs - now());
-    if (leftMs < 1) throw fault;
-    const { epoch } = source;
-    const owner = source.owner(key);
+    const leftMs = Math.ceil(endsAtMs - source.now());
+    if (leftMs < 1) throw fault ?? new GossipError("NOT_OWNER", source.whyNoOwner());
+    const owner = source.owner();
     if (owner !== undefined) {
       try {
-        // Where it may run twice, one that hangs leaves time for the next.
-        return await ask(owner.address, idempotent ? Math.ceil(leftMs / 2) : leftMs);
+        if (!idempotent) return await ask(owner, leftMs, signal);
+        return await whileOwner(source, owner, signal, (each) => ask(owner, leftMs, each));
       } catch (error) {
-        if (!(error instanceof GossipError) || !mayGoOn(error, idempotent)) throw error;
+        if (!(error instanceof GossipError) || !mayRetry(error, idempotent)) throw error;
         fault = error;
       }
     }
-    const pause = { signal, timeoutMs: Math.min(pauseMs, leftMs) };
+    const timeoutMs = Math.max(0, Math.min(pauseMs, endsAtMs - source.now()));
     await source
-      .waitFor(() => source.epoch !== epoch, pause)
+      .waitFor(() => source.owner() !== owner, { signal, timeoutMs })
       .catch((error: unknown) => {
         if (!(error instanceof GossipError) || error.code !== "NOT_READY") throw error;
       });
   }
 }
 
-function mayGoOn({ code, reason }: GossipError, idempotent: boolean): boolean {
+/** Cancels the request once another member owns the key. */
+async function whileOwner<Answer>(
+  source: OwnerSource,
+  owner: string,
+  signal: AbortSignal | undefined,
+  ask: (signal: AbortSignal) => Promise<Answer>,
+): Promise<Answer> {
+  const [request, watch] = [new AbortController(), new AbortController()];
+  const stopListening = onAbort(signal, () => request.abort(signal?.reason));
+  const message = `${owner} lost the key before it answered`;
+  source
+    .waitFor(() => (source.owner() ?? owner) !== owner, { signal: watch.signal })
+    .then(
+      () => request.abort(new GossipError("REQUEST_FAILED", message, { reason: "timed-out" })),
+      // The request has ended, or ends with the same error.
+      () => {},
+    );
+  try {
+    return await ask(request.signal);
+  } finally {
+    stopListening();
+    watch.abort(message);
+  }
+}
+
+function mayRetry({ code, reason }: GossipError, idempotent: boolean): boolean {
   if (code === "NOT_OWNER" || reason === "not-sent") return true;
   return idempotent && (reason === "timed-out" || reason?.startsWith("member-") === true);
 }

@@ -1,21 +1,26 @@
-// Who owns a key, among the members that take work.
+// Finds the owners of keys in this peer's member list.
 
 import { GossipError } from "../../core/base/errors.js";
+import { CAPABILITIES } from "../../core/links/hello-validation.js";
 import type { Member } from "../../core/membership/member.js";
 import { MAX_EPOCH_LENGTH, type RequestOwnership } from "../../core/messages/message.js";
+import { hasMinMembers, ownerCandidates } from "../../core/ownership/owner-candidates.js";
 import { keyHashOf, OwnerSet } from "../../core/ownership/owner-set.js";
-import { withoutDegraded } from "../../core/routing/degraded-members.js";
 import { type MemberFilter, memberPredicateOf } from "../members/member-filter.js";
 import type { MemberMap } from "../members/member-list.js";
 import type { RequestOptions } from "../messages/requests.js";
 import type { OwnershipFigures } from "../monitoring/stats.js";
 
-/** Whom {@link Peer.owners} may name. */
-export interface OwnersOptions {
-  /** How many. Default 1; fewer where there are no more. */
-  readonly count?: number | undefined;
-  /** Among which members. Default: all that are ready and serve. */
+/** Options of {@link Peer.owner} and {@link Peer.isOwner}. */
+export interface OwnerOptions {
+  /** The members that share the keys. Default: all that are ready and serving. */
   readonly where?: MemberFilter | undefined;
+}
+
+/** Options of {@link Peer.owners}. */
+export interface OwnersOptions extends OwnerOptions {
+  /** The number of owners. Default 1; fewer if there are no more. */
+  readonly count?: number | undefined;
   /** A metadata key. Members with different values of it come first, as for copies in several zones. */
   readonly spread?: string | undefined;
 }
@@ -29,20 +34,19 @@ export interface KeyMove {
   readonly to: string | undefined;
 }
 
-/** Sets of owners that are remembered for one list of members, by their filter. */
-const MAX_SETS = 16;
+/** The number of text filters whose owner sets are cached for one member list. */
+const MAX_SETS = 64;
 
-const MAX_WEIGHT = 1_000_000;
 const NOBODY = new OwnerSet([]);
 
 /** What ownership works on. */
 export interface OwnershipContext {
   members(): MemberMap;
-  /** Whether a member takes requests at all: those of the seed dialect do not. */
-  isCapable(address: string): boolean;
-  /** Whether this peer is to agree with the others first: until then it names no owner. */
+  /** False for members that take no requests. */
+  mayOwn(address: string): boolean;
+  capabilitiesOf(address: string): number;
+  /** Whether this peer's list may be incomplete. It then names no owner. */
   isJoining(): boolean;
-  /** Nobody owns anything while fewer than that could. */
   readonly minMembers: number;
 }
 
@@ -50,7 +54,7 @@ export interface OwnershipContext {
 export class Ownership {
   readonly figures: OwnershipFigures = { epochChanges: 0, keysMoved: 0, ownerRefusals: 0 };
   readonly #context: OwnershipContext;
-  /** By their filter, where that is text: what a function picks may be others each time. */
+  /** By text filter. A function may pick other members each time, so its set is not cached. */
   readonly #sets = new Map<string | undefined, OwnerSet>();
   #members: MemberMap | undefined;
   #lastEpoch: string | undefined;
@@ -59,19 +63,24 @@ export class Ownership {
     this.#context = context;
   }
 
-  /** Something became of a member: only then is looked anew who there is. */
+  /** A member changed: drops the caches. */
   onChanged(): void {
     this.#members = undefined;
     this.#sets.clear();
   }
 
-  /** A hash of who may own keys. */
+  /** A hash of the members that own keys. */
   get epoch(): string {
-    return this.#setOf(undefined).epoch;
+    return this.setOf(undefined).epoch;
   }
 
-  owner(key: string): Member | undefined {
-    const address = this.#setOf(undefined).ownerOf(keyHashIn(key));
+  get hasMinMembers(): boolean {
+    const { minMembers } = this.#context;
+    return minMembers === 1 || hasMinMembers(this.#capable(), minMembers);
+  }
+
+  owner(key: string, where?: MemberFilter): Member | undefined {
+    const address = this.setOf(where).ownerOf(keyHashIn(key));
     return address === undefined ? undefined : this.#members?.get(address);
   }
 
@@ -79,56 +88,63 @@ export class Ownership {
     if (!Number.isInteger(count) || count < 1) {
       throw new GossipError("INVALID_OPTION", `count is ${count}: give a whole number from 1 on`);
     }
-    const set = this.#setOf(where);
+    const set = this.setOf(where);
     const members = this.#members ?? new Map<string, Member>();
     const ranked = set.ranked(keyHashIn(key)).flatMap((address) => members.get(address) ?? []);
     return (spread === undefined ? ranked : apart(ranked, spread)).slice(0, count);
   }
 
   /**
-   * What a request for the owner of a key says of it; nothing without a key.
+   * The condition that the receiver of a request checks; undefined without a key.
    *
-   * @throws GossipError INVALID_OPTION.
+   * @throws GossipError INVALID_OPTION; REQUEST_FAILED if the receiver cannot apply `where`.
    */
-  claimed({ key, epoch }: Pick<RequestOptions, "key" | "epoch">): RequestOwnership | undefined {
+  claimed(
+    { key, epoch, where }: Pick<RequestOptions, "key" | "epoch" | "where">,
+    receiver: string,
+  ): RequestOwnership | undefined {
     const isEpoch = typeof epoch === "string" && epoch !== "" && epoch.length <= MAX_EPOCH_LENGTH;
     if (epoch !== undefined && !isEpoch) {
       throw new GossipError("INVALID_OPTION", "epoch has to be one that peer.epoch gave");
     }
-    if (epoch !== undefined && key === undefined) {
-      throw new GossipError("INVALID_OPTION", "epoch says nothing without the key: give both");
+    if (key === undefined) {
+      if (epoch === undefined && where === undefined) return undefined;
+      const name = epoch === undefined ? "where" : "epoch";
+      throw new GossipError("INVALID_OPTION", `${name} says nothing without the key: give both`);
     }
-    // The present epoch takes a look at all members: only a request with a key needs it.
-    return key === undefined ? undefined : { epoch: epoch ?? this.epoch, keyHash: keyHashIn(key) };
+    checkRequestFilter(where);
+    if (where !== undefined && this.#isOlder(receiver)) {
+      const message = `${receiver} runs a release that cannot check where on a request: update it`;
+      throw new GossipError("REQUEST_FAILED", message, { reason: "unsupported" });
+    }
+    // Older receivers compare the epoch in any case.
+    const isAnyEpoch = epoch === undefined;
+    return { epoch: epoch ?? this.epoch, keyHash: keyHashIn(key), where, isAnyEpoch };
   }
 
-  /** Why that member refuses a request; undefined where it owns the key, and the asker sees the same owners. */
-  refusalOf(address: string, { epoch, keyHash }: RequestOwnership): string | undefined {
-    const set = this.#setOf(undefined);
-    if (set.epoch === epoch && set.ownerOf(keyHash) === address) return undefined;
+  /** Why this peer, at that address, refuses a request; undefined if it owns the key. */
+  refusalOf(address: string, claim: RequestOwnership): string | undefined {
+    const isEpochRight = claim.isAnyEpoch === true || claim.epoch === this.epoch;
+    let reason = "it does not own that key, as it sees the members now";
+    try {
+      if (this.setOf(claim.where).ownerOf(claim.keyHash) === address) {
+        if (isEpochRight) return undefined;
+        reason = "the owners have changed";
+      }
+    } catch {
+      reason = "it cannot read the filter in where";
+    }
     this.figures.ownerRefusals += 1;
-    return `it does not own that key, as it sees the members now (its epoch is ${set.epoch})`;
+    return `${reason} (its epoch is ${this.epoch})`;
   }
 
-  /** The owner of each of these keys. */
-  ownersOf(keys: readonly string[]): ReadonlyMap<string, string> {
-    const set = this.#setOf(undefined);
-    const owners = new Map<string, string>();
-    for (const key of keys) {
-      const owner = set.ownerOf(keyHashIn(key));
-      if (owner !== undefined) owners.set(key, owner);
-    }
-    return owners;
-  }
-
-  #setOf(where: MemberFilter | undefined): OwnerSet {
+  /** The members that share the keys now. */
+  setOf(where: MemberFilter | undefined): OwnerSet {
     if (this.#context.isJoining()) return NOBODY;
-    this.#members ??= this.#context.members();
-    const members = this.#members;
-    if (typeof where === "function") return this.#madeSet(members, where);
+    if (typeof where === "function") return this.#newSet(where);
     const known = this.#sets.get(where);
     if (known !== undefined) return known;
-    const set = this.#madeSet(members, where);
+    const set = this.#newSet(where);
     if (this.#sets.size === MAX_SETS) this.#sets.clear();
     this.#sets.set(where, set);
     if (where === undefined) this.#onEpoch(set.epoch);
@@ -140,42 +156,48 @@ export class Ownership {
     this.#lastEpoch = epoch;
   }
 
-  #madeSet(members: MemberMap, where: MemberFilter | undefined): OwnerSet {
+  #newSet(where: MemberFilter | undefined): OwnerSet {
     const isPicked = memberPredicateOf(where);
-    const working = [...members.values()].filter(
-      (member) => isTakingWork(member) && this.#context.isCapable(member.address),
-    );
-    if (working.length < this.#context.minMembers) return NOBODY;
-    const picked = withoutDegraded(working.filter(isPicked));
-    return new OwnerSet(
-      picked.map((member) => ({ address: member.address, weight: weightOf(member) })),
-    );
+    const members = this.#capable();
+    const hasOlderMember = members.some(({ address }) => this.#isOlder(address));
+    const { minMembers } = this.#context;
+    return new OwnerSet(ownerCandidates(members, { isPicked, minMembers, hasOlderMember }));
+  }
+
+  #capable(): readonly Member[] {
+    this.#members ??= this.#context.members();
+    return [...this.#members.values()].filter(({ address }) => this.#context.mayOwn(address));
+  }
+
+  /** Whether the member checks keys by the rules from before shards. */
+  #isOlder(address: string): boolean {
+    const { requests, shards } = CAPABILITIES;
+    return (this.#context.capabilitiesOf(address) & (requests | shards)) === requests;
   }
 }
 
-/** Whether that member says that it takes work, whatever its callers say. */
-export function isTakingWork({ phase, health }: Member): boolean {
-  return phase === "ready" && health !== "not-serving";
+/** @throws GossipError INVALID_OPTION unless the filter can travel with a request. */
+export function checkRequestFilter(where: unknown): void {
+  if (where === undefined) return;
+  if (typeof where === "string") return void memberPredicateOf(where);
+  const message = 'where on a request must be text, such as "role=api": the receiver checks it';
+  throw new GossipError("INVALID_OPTION", message);
 }
 
-/**
- * What of a key decides who owns it.
- *
- * @throws GossipError INVALID_OPTION for what is no text.
- */
-function keyHashIn(key: string): number {
+/** The owner of each of these keys in that set. */
+export function ownersOf(keys: readonly string[], set: OwnerSet): ReadonlyMap<string, string> {
+  const owners = new Map<string, string>();
+  for (const key of keys) {
+    const owner = set.ownerOf(keyHashIn(key));
+    if (owner !== undefined) owners.set(key, owner);
+  }
+  return owners;
+}
+
+/** @throws GossipError INVALID_OPTION unless the key is a string. */
+export function keyHashIn(key: string): number {
   if (typeof key === "string") return keyHashOf(key);
   throw new GossipError("INVALID_OPTION", "a key has to be a string");
-}
-
-/** By its metadata `weight`: 1 where that is no number, or below 0; and no further from 1 than a million times. */
-function weightOf({ info }: Member): number {
-  const weight = info.metadata?.["weight"];
-  const number = typeof weight === "string" && weight.trim() !== "" ? Number(weight) : Number.NaN;
-  if (number === 0) return 0;
-  return number > 0 && number < Number.POSITIVE_INFINITY
-    ? Math.min(MAX_WEIGHT, Math.max(1 / MAX_WEIGHT, number))
-    : 1;
 }
 
 /** Those whose value is a new one come first. */

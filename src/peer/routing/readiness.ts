@@ -2,8 +2,14 @@
 
 import { GossipError } from "../../core/base/errors.js";
 import type { PeerInfo } from "../../core/base/record.js";
-import { availabilityEntries, type MemberPhase } from "../../core/membership/availability.js";
+import {
+  availabilityEntries,
+  type MemberPhase,
+  type OwnsKeys,
+  ownerEntries,
+} from "../../core/membership/availability.js";
 import { WakeUp, type WakeUpEnvironment } from "../engine/wake-up-timer.js";
+import { knownOptions } from "../options/call-options.js";
 import type { CordonFile } from "../storage/cordon-file.js";
 import { type WaitOptions, Waits } from "../waits.js";
 import { HealthCheck, type HealthCheckOptions } from "./application-check.js";
@@ -21,6 +27,8 @@ export interface CordonOptions {
 export interface ReadinessContext {
   readonly environment: WakeUpEnvironment;
   readonly mode: ReadyMode | undefined;
+  readonly ownsKeys: OwnsKeys;
+  readonly ownerId: string | undefined;
   /** The application's own check. */
   readonly health: HealthCheckOptions | undefined;
   /** Whether the others can be told of phase and health: the seed dialect has no place for them. */
@@ -59,6 +67,7 @@ export class Readiness {
   #cordonReason: string | undefined;
   #healthFault: string | undefined;
   #reports: Readonly<Record<string, string>> = {};
+  #ownsKeys: OwnsKeys;
   #hasChecked = false;
   #hasAgreed = false;
   /** When a member was listed last, so many exchanges had ended with two equal lists. */
@@ -74,6 +83,7 @@ export class Readiness {
 
   constructor(context: ReadinessContext) {
     this.#context = context;
+    this.#ownsKeys = context.ownsKeys;
     this.#waits = new Waits(context.environment);
     this.#nextLook = new WakeUp(context.environment, () => this.#look());
     this.#isApplicationReady = context.mode !== "manual";
@@ -109,7 +119,15 @@ export class Readiness {
     this.#tell();
   }
 
-  cordon(reason: string, { untilRestart = false }: CordonOptions): void {
+  /** A peer with a handler does more than look. */
+  onHandlerAdded(): void {
+    if (this.#ownsKeys !== "auto") return;
+    this.#ownsKeys = "always";
+    this.#tell();
+  }
+
+  cordon(reason: string, options: CordonOptions): void {
+    const { untilRestart = false } = knownOptions(options, ["untilRestart"]);
     this.#checkIsTelling("that a peer is cordoned");
     this.#cordonReason = shortened(reason);
     if (!untilRestart) this.#context.cordonFile?.write(this.#cordonReason);
@@ -155,7 +173,11 @@ export class Readiness {
   get #entries(): Readonly<Record<string, string>> {
     const health = this.#healthFault === undefined ? "serving" : "not-serving";
     const reasons = { phase: this.#cordonReason, health: this.#healthFault };
-    return { ...availabilityEntries({ phase: this.#phase, health }, reasons), ...this.#reports };
+    return {
+      ...availabilityEntries({ phase: this.#phase, health }, reasons),
+      ...ownerEntries(this.#ownsKeys, this.#context.ownerId),
+      ...this.#reports,
+    };
   }
 
   get #phase(): MemberPhase {

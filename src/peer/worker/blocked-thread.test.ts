@@ -11,3 +11,13 @@ test.each([
   heartbeats[0] = 1;
   expect(thread.check(70_000)).toBe(false);
 });
+
+test("a thread that blocks again counts as blocked until it has been calm for ten seconds", () => {
+  const heartbeats = new Int32Array(1);
+  const thread = new BlockedThread(heartbeats, 0);
+  const seen = [..."..b..b..bbbbbbbbbbb..b"].map((beat, second) => {
+    if (beat === "b") Atomics.add(heartbeats, 0, 1);
+    return thread.check(1_000 * (second + 1)) ? "X" : "-";
+  });
+  expect(seen.join("")).toBe("-X--XXXXXXXXXXXXX---X-");
+});

@@ -4,6 +4,8 @@
 export const HEARTBEAT_MS = 1_000;
 /** Without a heartbeat for so long it is blocked. */
 const BLOCKED_MS = 1_500;
+/** A thread that blocks again within this time counts as blocked until it has run for this long without a block. */
+const CALM_MS = 10_000;
 
 /** Follows the heartbeats. It is to be asked about once for each. */
 export class BlockedThread {
@@ -11,20 +13,27 @@ export class BlockedThread {
   #count = 0;
   #checkedAtMs: number;
   #silentMs = 0;
+  #lastBlockedAtMs = Number.NEGATIVE_INFINITY;
+  #isRelapse = false;
 
   constructor(heartbeats: Int32Array, now: number) {
     this.#heartbeats = heartbeats;
     this.#checkedAtMs = now;
   }
 
-  /** Whether it is blocked now. */
+  /** Whether it counts as blocked now. Each change moves keys, so a busy thread must not flap. */
   check(now: number): boolean {
     const count = Atomics.load(this.#heartbeats, 0);
     // After a longer time the whole process may have stood still, and the heartbeat is about to come.
     const passedMs = Math.min(now - this.#checkedAtMs, HEARTBEAT_MS);
+    const wasSilent = this.#silentMs >= BLOCKED_MS;
     this.#silentMs = count === this.#count ? this.#silentMs + passedMs : 0;
     this.#count = count;
     this.#checkedAtMs = now;
-    return this.#silentMs >= BLOCKED_MS;
+    const isRecent = now - this.#lastBlockedAtMs < CALM_MS;
+    if (this.#silentMs < BLOCKED_MS) return this.#isRelapse && isRecent;
+    if (!wasSilent) this.#isRelapse = isRecent;
+    this.#lastBlockedAtMs = now;
+    return true;
   }
 }

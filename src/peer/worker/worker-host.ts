@@ -4,6 +4,7 @@ import type { PeerInfo } from "../../core/base/record.js";
 import type { Beginning } from "../../core/discovery/snapshot.js";
 import { availabilityEntries } from "../../core/membership/availability.js";
 import type { Membership } from "../../core/messages/member-lookup.js";
+import { BLOCKED_REASON } from "../../core/routing/working-members.js";
 import { monotonicMs, queueMicrotask, setInterval } from "../../transport/platform-timers.js";
 import type { Engine } from "../engine/engine.js";
 import type { EngineListener } from "../engine/engine-setup.js";
@@ -18,7 +19,7 @@ import type { WorkerNotices, WorkerSetup } from "./worker-contract.js";
 
 const BLOCKED = availabilityEntries(
   { phase: "ready", health: "not-serving" },
-  { health: "its event loop is blocked" },
+  { health: BLOCKED_REASON },
 );
 
 /** One peer's side in its worker. */
@@ -117,7 +118,8 @@ export class WorkerHost {
 
   updateInfo(info: PeerInfo): void {
     this.#info = info;
-    const metadata = { ...info.metadata, ...BLOCKED };
+    // The application's own fault stands: such a member gets no work even when most are blocked.
+    const metadata = { ...BLOCKED, ...info.metadata };
     this.#engine.updateInfo(this.#isBlocked ? { ...info, metadata } : info);
   }
 

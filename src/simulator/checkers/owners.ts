@@ -23,8 +23,23 @@ export class OwnerAccount {
     { readonly epoch: string; readonly owner: string | undefined }
   >();
 
+  readonly #ownersByEpoch = new Map<string, string>();
+
   constructor(violate: (message: string, address: string) => void) {
     this.#violate = violate;
+  }
+
+  /** One epoch stands for one set of owners, at all peers and at all times. */
+  onEpoch(peer: Pick<Peer, "address" | "epoch" | "owner">): void {
+    const { address, epoch } = peer;
+    const owners = KEYS.map((key) => peer.owner(key)?.address).join();
+    if (owners !== (this.#ownersByEpoch.get(epoch) ?? owners)) {
+      this.#violate(
+        `${address} names other owners in epoch ${epoch} than were named before`,
+        address,
+      );
+    }
+    this.#ownersByEpoch.set(epoch, owners);
   }
 
   onAsked(number: number, epoch: string, owner: string | undefined): void {
@@ -35,6 +50,7 @@ export class OwnerAccount {
   onServed(number: number, peer: Pick<Peer, "address" | "epoch" | "owner">): void {
     const { address } = peer;
     const present = { epoch: peer.epoch, owner: peer.owner(keyOf(number))?.address };
+    this.onEpoch(peer);
     const { epoch, owner } = this.#claims.get(number) ?? present;
     if (owner !== address || epoch !== present.epoch) {
       const meant = `${owner ?? "nobody"} in epoch ${epoch}`;
@@ -54,6 +70,7 @@ export class OwnerAccount {
   checkAgreement(peers: readonly SimPeer[]): void {
     const [first, ...others] = peers;
     if (first === undefined) return;
+    for (const { peer } of peers) this.onEpoch(peer);
     for (const key of KEYS) {
       const owner = first.peer.owner(key);
       if (owner !== undefined && owner.phase !== "ready") {

@@ -166,6 +166,21 @@ const SETTINGS = {
     flag: "--min-members <number>",
     description: "members that have to be ready before anybody owns a key",
   }),
+  ownsKeys: choice(
+    {
+      flag: "--owns-keys <mode>",
+      description:
+        "whether it owns keys; auto: beside applications only with a handler, listener, check, weight or owner id",
+    },
+    ["always", "auto", "never"],
+  ),
+  ownerId: text(
+    {
+      flag: "--owner-id <id>",
+      description: "a stable name by which keys are placed, instead of the address",
+    },
+    NOT_EMPTY,
+  ),
   limits: pairs(
     { flag: "--limit <name=number>", description: "a limit of docs/LIMITS.md" },
     LIMIT_SCHEMA,
@@ -319,8 +334,19 @@ export function peerOptionsOf(settings: FullSettings): PeerOptions {
     dataDir: settings.dataDir,
     ready: settings.ready,
     minMembers: settings.minMembers,
+    ownerId: settings.ownerId,
+    ownsKeys: settings.ownsKeys ?? (standsForService(settings) ? "always" : "auto"),
     limits: settings.limits,
   };
+}
+
+/** Whether the settings show that the agent does more than look. */
+function standsForService(settings: FullSettings): boolean {
+  const { checkCommand, checkHttp, checkGrpc, ownerId, metadata, ready, handlers, listeners } =
+    settings;
+  const hasProgram = Object.keys({ ...handlers, ...listeners }).length > 0;
+  const sign = checkCommand ?? checkHttp ?? checkGrpc ?? ownerId ?? metadata["weight"];
+  return hasProgram || ready === "manual" || sign !== undefined;
 }
 
 /** The certificates of both ports; undefined without TLS. All three are given, or none: see `checkTogether`. */
@@ -346,5 +372,6 @@ export const SETTING_OF_OPTION: Readonly<Record<string, SettingKey>> = {
   leaveTimeoutMs: "leaveTimeout",
   dataDir: "dataDir",
   minMembers: "minMembers",
+  ownerId: "ownerId",
   limits: "limits",
 };
