@@ -1,4 +1,4 @@
-# Alert rules for Prometheus. docs/METRICS.md tells what each metric is; a test checks that it exists.
+# Alert rules for Prometheus. docs/OPERATIONS.md tells what each metric is; a test checks that it exists.
 groups:
   - name: gossip
     rules:
@@ -76,7 +76,7 @@ groups:
           severity: warning
         annotations:
           summary: "{{ $labels.queue }} of {{ $labels.instance }} is nearly full"
-          action: Raise the limit, or find out what fills it; docs/LIMITS.md tells what happens beyond.
+          action: Raise the limit, or find out what fills it; docs/API.md tells what happens beyond.
       - alert: GossipCertificateExpiring
         expr: >-
           (gossip_certificate_expiry_timestamp_seconds - time() < 7 * 86400)
@@ -101,4 +101,4 @@ groups:
           severity: warning
         annotations:
           summary: "{{ $labels.instance }} rejects what others send ({{ $labels.reason }})"
-          action: Its log tells from whom; docs/LIMITS.md tells what the reason means.
+          action: Its log tells from whom; docs/API.md tells what the reason means.

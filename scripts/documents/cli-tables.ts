@@ -1,8 +1,8 @@
-// The tables of docs/CLI.md, from the command tree: flags, settings and exit codes.
+// The tables of docs/CLI.md, from the command tree: commands, flags, settings and exit codes.
 
 import type { Command, Option } from "commander";
 import { clientCommand } from "../../src/agent/cli/admin-client.js";
-import { SETTING_KEYS, settingOf, variableOf } from "../../src/agent/cli/agent/agent-settings.js";
+import { SETTING_KEYS, settingOf } from "../../src/agent/cli/agent/agent-settings.js";
 import { EXIT_MEANINGS } from "../../src/agent/cli/exit-codes.js";
 import { program } from "../../src/agent/cli/program.js";
 import { code, type Sections, table } from "./sections.js";
@@ -10,19 +10,29 @@ import { code, type Sections, table } from "./sections.js";
 const CLIENT = clientCommand("client");
 
 export function cliSections(): Sections {
-  const flagTables = commandsOf(program(), "gossip").flatMap(([name, command]) => {
-    const flags = ownFlags(command);
-    return flags.length === 0 ? [] : [[name, flagTable(command, flags)] as const];
-  });
+  const commands = commandsOf(program(), "gossip")
+    .filter(([, command]) => command.commands.length === 0)
+    .map(([name, command]) => [
+      code(usageOf(name, command)),
+      command.description(),
+      ownFlags(command)
+        .map(({ long = "" }) => code(long))
+        .join(" "),
+    ]);
   const settings = SETTING_KEYS.map((key) => {
     const { flag, description } = settingOf(key);
-    return [code(key), code(flag), code(variableOf(key)), description];
+    return [code(key), code(flag), description];
   });
+  const help = CLIENT.createHelp();
+  const common = CLIENT.options.map((option) => [
+    code(option.flags),
+    help.optionDescription(option),
+  ]);
   return {
+    commands: table(["command", "purpose", "flags"], commands),
+    "common flags": table(["flag", "meaning"], common),
     "exit codes": table(["code", "meaning"], Object.entries(EXIT_MEANINGS)),
-    settings: table(["setting", "flag", "variable", "meaning"], settings),
-    "common flags": flagTable(CLIENT, CLIENT.options),
-    ...Object.fromEntries(flagTables),
+    settings: table(["key", "flag", "meaning"], settings),
   };
 }
 
@@ -44,8 +54,10 @@ function ownFlags(command: Command): readonly Option[] {
   return command.options.filter(({ flags, hidden }) => !hidden && !listed.includes(flags));
 }
 
-function flagTable(command: Command, options: readonly Option[]): string {
-  const help = command.createHelp();
-  const rows = options.map((option) => [code(option.flags), help.optionDescription(option)]);
-  return table(["flag", "meaning"], rows);
+function usageOf(name: string, command: Command): string {
+  const texts = command.registeredArguments.map((argument) => {
+    const text = argument.variadic ? `${argument.name()}...` : argument.name();
+    return argument.required ? `<${text}>` : `[${text}]`;
+  });
+  return [name.replace("gossip ", ""), ...texts].join(" ");
 }

@@ -1,32 +1,25 @@
 // The documents that have generated tables. `npm run generate` writes them, or checks them.
 
-import { execFileSync } from "node:child_process";
 import { readFileSync, writeFileSync } from "node:fs";
+import { apiSections, legacySections } from "./api-tables.js";
 import { cliSections } from "./cli-tables.js";
 import { metricSections } from "./metric-table.js";
-import { limitSections, optionSections } from "./option-tables.js";
-import { type Sections, withSections } from "./sections.js";
+import { withSections } from "./sections.js";
 
 const DOCUMENTS = Object.entries({
+  "docs/API.md": apiSections(),
   "docs/CLI.md": cliSections(),
-  "docs/LIMITS.md": limitSections(),
-  "docs/METRICS.md": metricSections(),
-  "docs/OPTIONS.md": optionSections(),
+  "docs/LEGACY.md": legacySections(),
+  "docs/OPERATIONS.md": metricSections(),
+}).map(([path, sections]) => {
+  const text = readFileSync(path, "utf8");
+  return { path, text, fresh: withSections(path, text, sections) };
 });
 
 export function writeDocuments(): void {
-  for (const [path, sections] of DOCUMENTS) writeFileSync(path, freshText(path, sections));
+  for (const { path, fresh } of DOCUMENTS) writeFileSync(path, fresh);
 }
 
 export function staleDocuments(): string[] {
-  return DOCUMENTS.flatMap(([path, sections]) => {
-    return readFileSync(path, "utf8") === freshText(path, sections) ? [] : [path];
-  });
-}
-
-/** Formatted, so that the formatter and the generator do not undo each other's work. */
-function freshText(path: string, sections: Sections): string {
-  const input = withSections(path, readFileSync(path, "utf8"), sections);
-  const argv = ["node_modules/@biomejs/biome/bin/biome", "format", `--stdin-file-path=${path}`];
-  return execFileSync(process.execPath, argv, { input, encoding: "utf8" });
+  return DOCUMENTS.filter(({ text, fresh }) => text !== fresh).map(({ path }) => path);
 }

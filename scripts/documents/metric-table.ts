@@ -1,4 +1,4 @@
-// The table of docs/METRICS.md, from the definitions of the metrics.
+// The table of metrics in docs/OPERATIONS.md, from their definitions.
 
 import {
   EVENT_LOOP_DELAY,
@@ -9,12 +9,12 @@ import { code, type Sections, table } from "./sections.js";
 
 export function metricSections(): Sections {
   const histograms = HISTOGRAM_DEFINITIONS.map((one) => ({
-    type: "histogram",
-    labels: [],
     ...one,
+    labels: [],
+    help: `Histogram. ${one.help}`,
   }));
   const rows = [...METRIC_DEFINITIONS, ...histograms, EVENT_LOOP_DELAY].map(
-    ({ name, type, labels, help }) => [code(name), type, labels.map(code).join(", "), `${help}.`],
+    ({ name, labels, help }) => [code(labels.length > 0 ? `${name}{${labels}}` : name), `${help}.`],
   );
-  return { metrics: table(["metric", "type", "labels", "what it tells"], rows) };
+  return { metrics: table(["metric", "meaning"], rows) };
 }

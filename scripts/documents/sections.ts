@@ -1,7 +1,5 @@
 // The generated parts of a document: each stands between two markers with its name.
 
-import { markdownTable } from "../../bench/section.js";
-
 /** Markdown by the name in its markers. */
 export type Sections = Readonly<Record<string, string>>;
 
@@ -21,8 +19,9 @@ export function withSections(path: string, text: string, sections: Sections): st
 }
 
 export function table(head: readonly string[], rows: readonly (readonly string[])[]): string {
-  const escaped = rows.map((cells) => cells.map((cell) => cell.replaceAll("|", "\\|")));
-  return markdownTable(head, escaped).join("\n");
+  return [head, head.map(() => "---"), ...rows]
+    .map((cells) => `| ${cells.map((cell) => cell.replaceAll("|", "\\|")).join(" | ")} |`)
+    .join("\n");
 }
 
 export function code(text: string): string {

@@ -1,5 +1,5 @@
 // The protocol as a pure state machine. It gets an input and the time, and returns effects. This file lists the inputs and
-// the timers, and names the part that handles each. docs/ALGORITHM.md states the rules.
+// the timers, and names the part that handles each. docs/PROTOCOL.md states the rules.
 
 import type { PeerInfo } from "./base/record.js";
 import type { Frame, Hello } from "./links/frames.js";

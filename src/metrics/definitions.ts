@@ -1,5 +1,5 @@
 // Which metrics there are, and of which of a peer's figures each is made. `npm run generate`
-// lists them in docs/METRICS.md.
+// lists them in docs/OPERATIONS.md.
 
 import type { HistogramFigures } from "../core/base/histogram.js";
 import type { TopicStats } from "../peer/messages/topic-stats.js";

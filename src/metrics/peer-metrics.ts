@@ -25,7 +25,7 @@ export interface MetricSources {
 
 /**
  * A registry of that peer's metrics, for prom-client: `await registry.metrics()` is the text that
- * Prometheus scrapes. docs/METRICS.md tells what each is. Several peers of one process have one each.
+ * Prometheus scrapes. docs/OPERATIONS.md tells what each is. Several peers of one process have one each.
  */
 export function peerMetrics(peer: Peer, sources: MetricSources = {}): Registry {
   const registry = new Registry();

@@ -1,9 +1,8 @@
-// docs/CLI.md describes each command of the tree. `npm run generate` writes its tables.
+// The config file of docs/CLI.md is valid, and every command has examples in its help.
 
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import type { Command } from "commander";
 import { describe, expect, test } from "vitest";
 import { commandsOf } from "../../scripts/documents/cli-tables.js";
 import { program } from "../../src/agent/cli/program.js";
@@ -12,33 +11,8 @@ import { gossip } from "../support/command.js";
 const MARKDOWN = readFileSync(new URL("../../docs/CLI.md", import.meta.url), "utf8");
 const COMMANDS = commandsOf(program(), "gossip");
 
-/** The text under the heading of that command, up to the next heading. */
-function sectionOf(name: string): string {
-  const [, section = ""] = MARKDOWN.split(`\n### ${name}\n`);
-  return section.split(/\n##/)[0] ?? "";
-}
-
-function usageOf(name: string, command: Command): string {
-  const texts = command.registeredArguments.map((argument) => {
-    const text = argument.variadic ? `${argument.name()}...` : argument.name();
-    return argument.required ? `<${text}>` : `[${text}]`;
-  });
-  return [name, ...texts].join(" ");
-}
-
 describe("docs/CLI.md", () => {
-  test("has a section for each command, and for no other", () => {
-    const headings = Array.from(MARKDOWN.matchAll(/^### (gossip .*)$/gm), ([, name]) => name);
-    expect(headings).toEqual(COMMANDS.map(([name]) => name));
-  });
-
-  test.each(COMMANDS)("tells of %s what its help tells", (name, command) => {
-    const section = sectionOf(name).replaceAll(/\s+/g, " ");
-    expect(section.toLowerCase()).toContain(`${command.description().toLowerCase()}.`);
-    if (command.commands.length === 0) expect(section).toContain(usageOf(name, command));
-  });
-
-  test("has a config file that is right", async () => {
+  test("has a valid config file", async () => {
     const [, yaml = ""] = /```yaml\n(.*?)```/s.exec(MARKDOWN) ?? [];
     const folder = mkdtempSync(join(tmpdir(), "gossip-docs-"));
     const path = join(folder, "gossip.yaml");

@@ -1,29 +1,13 @@
-// What the documents show: each block of TypeScript compiles, and each command is one that there is.
+// Every TypeScript block in the documents compiles, and every command exists with its flags.
 
 import { fileURLToPath } from "node:url";
 import type { Command } from "commander";
 import ts from "typescript";
 import { describe, expect, test } from "vitest";
 import { program } from "../../src/agent/cli/program.js";
-import { blocksOf } from "../support/markdown.js";
+import { blocksOf, DOCUMENTS, exists, read } from "../support/markdown.js";
 
 const ROOT = fileURLToPath(new URL("../../", import.meta.url));
-const DOCUMENTS = [
-  "README.md",
-  ...[
-    "ADMIN",
-    "CLI",
-    "GUIDE",
-    "MESSAGES",
-    "METRICS",
-    "OWNERSHIP",
-    "PACKAGING",
-    "ROUTING",
-    "SECURITY",
-    "SIMULATOR",
-  ].map((name) => `docs/${name}.md`),
-];
-
 const BLOCKS = new Map(
   DOCUMENTS.flatMap((document) => {
     return blocksOf(document, "ts").map((text, index) => {
@@ -81,7 +65,7 @@ function commandsOf(document: string): string[][] {
   const given = lines.map((line) => {
     return /(?:^|\s)(?:npx )?gossip (.+)/.exec(line.replace(/\s#.*$/, ""))?.[1] ?? "<none>";
   });
-  // A line with `<name>` says how a command is written, and docs/CLI.md's are held to the tree elsewhere.
+  // A line with a `<placeholder>` cannot be parsed.
   return given
     .filter((rest) => !rest.includes("<"))
     .map((rest) => wordsOf(rest.split(/\s(?:\||>|&&?|;)(?:\s|$)/)[0] ?? ""));
@@ -109,7 +93,7 @@ describe.each(DOCUMENTS.filter((name) => commandsOf(name).length > 0))("%s", (do
   const commands = commandsOf(document);
 
   test.each(commands.map((words) => [words.join(" "), words] as const))(
-    "shows a command that there is: gossip %s",
+    "shows a valid command: gossip %s",
     async (_, words) => {
       await expect(idleProgram().parseAsync(words, { from: "user" })).resolves.toBeDefined();
     },
@@ -118,4 +102,25 @@ describe.each(DOCUMENTS.filter((name) => commandsOf(name).length > 0))("%s", (do
 
 test("the documents show commands", () => {
   expect(DOCUMENTS.flatMap(commandsOf).length).toBeGreaterThan(20);
+});
+
+test.each(DOCUMENTS)("the npm scripts and benchmark suites that %s names exist", (document) => {
+  const text = read(document);
+  const { scripts } = JSON.parse(read("package.json"));
+  const named = Array.from(text.matchAll(/\bnpm run (?:-s )?([\w:-]+)/g), ([, script]) => script);
+  expect(Object.keys(scripts)).toEqual(expect.arrayContaining(named));
+  const suites = Array.from(
+    text.matchAll(/\bnpm run bench -- ([a-z][\w-]*)/g),
+    ([, suite]) => suite,
+  );
+  expect(suites.filter((suite) => !exists(`bench/${suite}.ts`))).toEqual([]);
+});
+
+test.each(["npm ci && npm run demo", "npm ci && npm test"])("CI runs the README's `%s`", (line) => {
+  for (const path of ["README.md", ".ci/run"]) expect(read(path).split("\n")).toContain(line);
+});
+
+test.each(["README.md", "docs/GUIDE.md"])("%s installs the tarball that npm packs", (document) => {
+  const { name, version } = JSON.parse(read("package.json"));
+  expect(read(document).match(/\S+\.tgz/g)).toEqual([`./${name}-${version}.tgz`]);
 });

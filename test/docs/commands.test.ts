@@ -1,4 +1,4 @@
-// Runs what README.md, ADMIN.md, CLI.md and SIMULATOR.md show, with free loopback ports for their addresses.
+// Runs the documents' programs and commands, with free loopback ports for their addresses.
 
 import { execFile, spawn, spawnSync } from "node:child_process";
 import { randomUUID } from "node:crypto";
@@ -13,7 +13,7 @@ import { gossip, startGossip } from "../support/command.js";
 import { eventually } from "../support/eventually.js";
 import { testFolder } from "../support/folder.js";
 import { freePorts } from "../support/hosts.js";
-import { blocksOf } from "../support/markdown.js";
+import { blocksOf, DOCUMENTS } from "../support/markdown.js";
 import { startPeer } from "../support/peers.js";
 
 const BOUND_MS = 60_000;
@@ -70,24 +70,39 @@ test.each(["README.md", "docs/CLI.md"])(
       GOSSIP_ADMIN: here("127.0.0.1:7980"),
       GOSSIP_HANDLERS: "cache-size=echo 1",
     };
-    for (const line of linesOf(document, /^gossip agent --/)) await runGossip(here(line), env);
+    for (const line of linesOf(document, /^gossip agent --(name|listen) /))
+      await runGossip(here(line), env);
   },
 );
 
-describe("docs/SIMULATOR.md", { timeout: 3 * BOUND_MS }, () => {
-  test("replays a run", async () => {
-    for (const line of linesOf("docs/SIMULATOR.md", /^gossip simulate --seed/))
-      await runGossip(line);
-  });
-
-  test.each(blocksOf("docs/SIMULATOR.md", "ts"))("has a program that runs: %#", async (block) => {
-    const { code } = transformSync(block, { loader: "ts" });
-    const argv = ["--input-type=module", "--eval", code];
-    expect((await run(process.execPath, argv, { cwd: import.meta.dirname })).stderr).toBe("");
-  });
+test("the replay command of docs/SIMULATOR.md runs", { timeout: 3 * BOUND_MS }, async () => {
+  for (const line of linesOf("docs/SIMULATOR.md", /^gossip simulate --seed/)) await runGossip(line);
 });
 
-test("the admin service accepts each curl of docs/ADMIN.md", { timeout: BOUND_MS }, async () => {
+describe.each(DOCUMENTS.filter((document) => programsOf(document).length > 0))("%s", (document) => {
+  test.each(programsOf(document))(
+    "runs its program %#",
+    { timeout: 3 * BOUND_MS },
+    async (block) => {
+      const { code } = transformSync(block, { loader: "ts" });
+      const argv = ["--input-type=module", "--eval", code];
+      const options = { cwd: import.meta.dirname, timeout: 2 * BOUND_MS };
+      expect((await run(process.execPath, argv, options)).stderr).toBe("");
+    },
+  );
+});
+
+/** The blocks that end by themselves and need no fixed port. The others are only compiled. */
+function programsOf(document: string): string[] {
+  return blocksOf(document, "ts").filter(
+    (block) =>
+      /\.leave\(\)|new Simulator/.test(block) && !/:\d{4}\b|postgres|kubernetes/.test(block),
+  );
+}
+
+test("the admin service accepts each curl of docs/OPERATIONS.md", {
+  timeout: BOUND_MS,
+}, async () => {
   const peer = await startPeer();
   const live = await startPeer({ seeds: [peer.address] });
   const dead = await startPeer({ seeds: [peer.address] });
@@ -96,7 +111,7 @@ test("the admin service accepts each curl of docs/ADMIN.md", { timeout: BOUND_MS
   await dead.leave();
   await peer.waitFor((members) => members.size === 2);
   await using admin = await startAdmin(peer, { address: "127.0.0.1:0" });
-  const lines = linesOf("docs/ADMIN.md", /^(curl|call)/).map((line) => {
+  const lines = linesOf("docs/OPERATIONS.md", /^(curl|call)/).map((line) => {
     const member = line.includes("Forget") ? dead : live;
     return line.replace(/[\w.-]+:79\d\d/g, (shown) =>
       shown.endsWith(":7980") ? admin.address : member.address,

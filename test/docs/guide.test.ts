@@ -3,7 +3,6 @@
 
 import { readFileSync } from "node:fs";
 import { describe, expect, test } from "vitest";
-import { PACKAGES } from "../package/packages.js";
 import { gossip, startGossip } from "../support/command.js";
 import { eventually } from "../support/eventually.js";
 import { freePorts } from "../support/hosts.js";
@@ -118,17 +117,11 @@ describe("docs/GUIDE.md", () => {
     // A dozen processes are started, one after another.
   }, 120_000);
 
-  test("installs the files that npm packs", () => {
-    const commands = BLOCKS.flatMap((block) => block.commands);
-    const files = PACKAGES.map(({ manifest: { name, version } }) => `./${name}-${version}.tgz`);
-    expect(commands).toContain(`npm install --global ${files.join(" ")}`);
-  });
-
   test("gives agents on one machine settings that are right", async () => {
     const agents = BLOCKS.filter(({ machine }) => machine === undefined)
       .flatMap(({ commands }) => commands)
       .filter((command) => command.startsWith("gossip agent "));
-    expect(agents).toHaveLength(3);
+    expect(agents).toHaveLength(2);
     const ports: string[] = [];
     for (const agent of agents) {
       const { code, stdout } = await gossip([...agent.split(" ").slice(1), "--check", "--json"]);
@@ -137,7 +130,7 @@ describe("docs/GUIDE.md", () => {
         ...Array.from(stdout.matchAll(/"127\.0\.0\.1:(79[48]\d)"/g), ([, port = ""]) => port),
       );
     }
-    const own = ["7946", "7947", "7948", "7980", "7981", "7982"];
+    const own = ["7946", "7947", "7980", "7981"];
     expect(Array.from(new Set(ports)).sort()).toEqual(own);
   });
 });

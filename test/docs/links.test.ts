@@ -1,16 +1,8 @@
-// Where the documents lead: to files and headings that are there.
+// No link or path in the documents is dead.
 
-import { existsSync, readdirSync, readFileSync } from "node:fs";
 import { posix } from "node:path";
 import { describe, expect, test } from "vitest";
-import { tableRows } from "../support/markdown.js";
-
-const ROOT = new URL("../../", import.meta.url);
-const FOLDERS = ["", "docs/", "deploy/"];
-const DOCUMENTS = FOLDERS.flatMap((folder) => {
-  const names = readdirSync(new URL(`./${folder}`, ROOT)).filter((name) => name.endsWith(".md"));
-  return names.map((name) => `${folder}${name}`);
-});
+import { DOCUMENTS, exists, read, tableRows } from "../support/markdown.js";
 
 interface Link {
   readonly document: string;
@@ -18,10 +10,6 @@ interface Link {
   /** The file that it leads to, from the root. */
   readonly file: string;
   readonly heading: string | undefined;
-}
-
-function read(path: string): string {
-  return readFileSync(new URL(path, ROOT), "utf8");
 }
 
 /** Without what stands in blocks of code. */
@@ -54,12 +42,19 @@ function headingsOf(document: string): Set<string> {
 describe.each(DOCUMENTS)("%s", (document) => {
   const links = linksOf(document);
 
-  test("leads to files that are there", () => {
-    const dead = links.filter(({ file }) => !existsSync(new URL(file, ROOT)));
+  test("links to files that exist", () => {
+    const dead = links.filter(({ file }) => !exists(file));
     expect(dead.map(({ to }) => to)).toEqual([]);
   });
 
-  test("leads to headings that are there", () => {
+  test("names paths that exist", () => {
+    const paths = read(document).match(
+      /(?<=[`\s])(?:src|test|scripts|deploy|proto|examples)\/[\w./-]*[\w/]/g,
+    );
+    expect((paths ?? []).filter((path) => !exists(path))).toEqual([]);
+  });
+
+  test("links to headings that exist", () => {
     const lost = links.filter(({ file, heading }) => {
       return heading !== undefined && file.endsWith(".md") && !headingsOf(file).has(heading);
     });

@@ -1,6 +1,5 @@
-// What can be set, at the ends of its range and one past them: docs/LIMITS.md says the ranges.
+// What can be set, at the ends of its range and one past them.
 
-import { readFileSync } from "node:fs";
 import type { PeerOptions } from "gossip";
 import { type AdminLimits, DEFAULT_ADMIN_LIMITS } from "gossip/admin";
 import { describe, expect, test } from "vitest";
@@ -8,9 +7,7 @@ import { resolveAdminOptions } from "../../src/agent/admin/options.js";
 import { DEFAULT_LIMITS, type Limits } from "../../src/core/base/limits.js";
 import { checkAskTimeout } from "../../src/peer/members/link-inquiry-waiters.js";
 import { resolveOptions } from "../../src/peer/options/options.js";
-import { sectionOf, tableRows } from "../support/markdown.js";
 
-const MARKDOWN = readFileSync(new URL("../../docs/LIMITS.md", import.meta.url), "utf8");
 const ADDRESS = "127.0.0.1:7946";
 const MOST_TIMER_MS = 2 ** 31 - 1;
 
@@ -49,15 +46,6 @@ function expectRefused(name: string, resolve: () => unknown): void {
 function beyond(least: number, most: number): readonly unknown[] {
   return [least - 1, most + 1, least + 0.5, Number.NaN, Number.POSITIVE_INFINITY, "100", null];
 }
-
-test("each duration that can be set has a row, with its range", () => {
-  const rows = tableRows(sectionOf(MARKDOWN, "Durations that can be set"), "option");
-  const ranges = rows.map(([name, , range]) => [name, range]);
-  const expected = Object.entries(DURATIONS).map(([name, ends]) => {
-    return [name, ends.map((end) => end.toLocaleString("en-US")).join(" to ")];
-  });
-  expect(ranges).toEqual(expected);
-});
 
 describe.each(Object.entries(DURATIONS))("%s", (name, [least, most]) => {
   test.each([least, most])("may be %d", (value) => {

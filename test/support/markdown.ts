@@ -1,6 +1,6 @@
 // Reading the Markdown of the documents.
 
-import { readFileSync } from "node:fs";
+import { existsSync, readdirSync, readFileSync } from "node:fs";
 
 /**
  * The rows of the Markdown tables whose first column is headed by `heading`, as their cells without
@@ -29,15 +29,25 @@ export function tableRows(markdown: string, heading: string): string[][] {
   return rows;
 }
 
-/** What stands under the heading of that name, up to the next one. */
-export function sectionOf(markdown: string, heading: string): string {
-  const [, ...after] = markdown.split(`\n## ${heading}\n`);
-  return after.join("").split("\n## ", 1)[0] ?? "";
+const ROOT = new URL("../../", import.meta.url);
+
+/** Every document, by its path from the root. */
+export const DOCUMENTS = ["", "docs/"].flatMap((folder) => {
+  const names = readdirSync(new URL(`./${folder}`, ROOT)).filter((name) => name.endsWith(".md"));
+  return names.map((name) => `${folder}${name}`);
+});
+
+/** The text of a file, by its path from the root. */
+export function read(path: string): string {
+  return readFileSync(new URL(path, ROOT), "utf8");
+}
+
+export function exists(path: string): boolean {
+  return existsSync(new URL(path, ROOT));
 }
 
 /** The blocks of code of that language, in the document at that path from the root. */
 export function blocksOf(document: string, language: string): string[] {
-  const markdown = readFileSync(new URL(`../../${document}`, import.meta.url), "utf8");
-  const blocks = markdown.matchAll(/^```(\w*)\n([\s\S]*?)^```$/gm);
+  const blocks = read(document).matchAll(/^```(\w*)\n([\s\S]*?)^```$/gm);
   return Array.from(blocks).flatMap(([, of, text = ""]) => (of === language ? [text] : []));
 }

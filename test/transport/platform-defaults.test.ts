@@ -1,5 +1,5 @@
 // What Node, HTTP/2 and the system do by default, where that is less than a peer's own time-outs and
-// bounds need; docs/PERFORMANCE.md has the table.
+// bounds need.
 
 import type { ServerHttp2Session } from "node:http2";
 import { Server, Socket } from "node:net";

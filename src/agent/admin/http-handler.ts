@@ -64,7 +64,11 @@ export class HttpHandler {
       const answering = responder.handle(path, request, response);
       if (answering !== false) return answering === true ? undefined : await answering;
     }
-    sendText(response, 404, `there is nothing at ${path}: the API is described in docs/ADMIN.md`);
+    sendText(
+      response,
+      404,
+      `there is nothing at ${path}: the API is described in docs/OPERATIONS.md`,
+    );
   }
 
   #onFault(path: string | undefined, response: AdminResponse, error: unknown): void {

@@ -1,5 +1,5 @@
 // When a peer doubts a claim that a member is dead, although the reporter says that most watchers confirmed it.
-// docs/ALGORITHM.md has the same table under "Members that lie".
+// docs/PROTOCOL.md has the same rules under "Members that lie".
 
 import type { MemberRecord } from "../membership/member-record.js";
 

@@ -28,144 +28,124 @@ import { OPTIONS_SCHEMA } from "./options-schema.js";
 import { PROFILES, type Profile } from "./profiles.js";
 import { checkedOptions } from "./read-once.js";
 
-/** How a member that does not answer is judged; see {@link PeerOptions.failureDetection}. */
+/** How a silent member is declared failed; see {@link PeerOptions.failureDetection}. */
 export type FailureDetection = "immediate" | "suspicion";
 
-/** What {@link Peer.start} takes. */
+/** The options of {@link Peer.start}. */
 export interface PeerOptions extends DeprecatedOptions {
   /**
-   * Where to listen, `host:port`; the host is an IPv4 address, an IPv6 address in brackets, or a
-   * name. Required. Port 0 means any free port. A fixed port lets a restarted peer be known by the
-   * address that it had.
+   * The `host:port` to listen on. Required. The host is a name, an IPv4 address, or an IPv6 address
+   * in brackets. Port 0 picks a free port.
    */
   readonly address: string;
   /**
-   * What others dial: this peer's identity. Default: `address` with the port that is listened on.
-   * Required when listening on 0.0.0.0 or [::], which nobody can dial; port 0 stands for the port
-   * that is listened on. It must be reachable from every other peer, or they will not list this one.
+   * The address that other peers dial, and this peer's identity. Default: `address`. Required when
+   * listening on 0.0.0.0 or [::]. Port 0 stands for the port that the peer listens on.
    */
   readonly advertiseAddress?: string | undefined;
   /**
-   * Time between two exchanges that this peer begins, in milliseconds. Default 1,000. From 10 to
-   * 3,600,000. Shorter spreads updates and finds failures faster, and costs more CPU and bytes. The first
-   * exchange comes at a random moment within the first period.
+   * The time between two exchanges. Default 1,000, or by the profile. From 10 to 3,600,000. A
+   * shorter period finds vanished hosts sooner, and costs more CPU and bytes. Updates do not wait
+   * for it, except in the legacy protocol.
    */
   readonly pingPeriodMs?: number | undefined;
   /**
-   * The public description of this peer. Default `{ name: "" }`. The name is at most
-   * `limits.maxNameBytes` bytes of UTF-8. Every peer holds it, and each change of it goes to all at once;
-   * in the protocol of the original program it travels with every exchange. So keep it short.
+   * This peer's `name` and `metadata`. Default `{ name: "" }`. Every member holds a copy, so keep
+   * it small.
    */
   readonly info?: PeerInfo | undefined;
   /**
-   * Addresses through which the peer finds the cluster. Default none. `host:port`; a DNS name with several
-   * addresses means all of them, looked up anew at each try. They are dialled at once and for ever, with
-   * back-off and jitter; `start` does not wait for them.
+   * Addresses to join the cluster through, as `host:port`. Default none. A DNS name stands for all
+   * its addresses, and is looked up at each attempt. The peer dials seeds for as long as it runs,
+   * with back-off.
    */
   readonly seeds?: readonly string[] | undefined;
   /**
-   * The name of the cluster. Default `""`. At most 256 bytes of UTF-8. Peers of different clusters refuse
-   * each other's links, with the reason, so that a wrong address cannot merge two clusters. The seed dialect
-   * has no place for it, so a name turns that dialect off: peers that speak nothing else are then neither
-   * dialled nor answered.
+   * The cluster's name, at most 256 bytes. Default `""`. Peers with different names refuse each
+   * other, so a wrong address cannot merge two clusters. A name turns the legacy protocol off.
    */
   readonly cluster?: string | undefined;
   /**
-   * Certificates for links both ways, by TLS 1.3: `{ ca, cert, key }`, each the path of a PEM file, its
-   * text or its bytes. Default none: plain text. The certificate must name the host of the advertised
-   * address, and may name that address in full as a URI (`gossip://a.internal:7946`), without which peers
-   * of one host could speak as each other. All peers of a cluster have it, or none; it turns the seed
-   * dialect off, and costs CPU for each new link. {@link Peer.reloadTls} takes new certificates.
+   * Mutual TLS 1.3: `{ ca, cert, key }`, each a PEM file's path, text or bytes. Default none. The
+   * certificate must name the advertised host. Either all peers use TLS or none does. It turns the
+   * legacy protocol off.
    */
   readonly tls?: TlsOptions | undefined;
   /**
-   * IP addresses and networks (`127.0.0.0/8`) that this peer may talk to. Default all. The peer accepts and
-   * dials no others, and drops records of members at other IP addresses. It must hold every peer of the
-   * cluster; the list does not authenticate peers, as {@link PeerOptions.tls} does.
+   * The IP addresses and networks (`127.0.0.0/8`) that this peer accepts, dials and lists. Default
+   * all. The list must cover every member. It does not authenticate them, as
+   * {@link PeerOptions.tls} does.
    */
   readonly allowedAddresses?: readonly string[] | undefined;
   /**
-   * Decides whether to link with a peer, given the identity that it claims. Default: with all of the cluster.
-   * It is called for each new link, must answer at once with true or false, and refuses the link if it
-   * throws. A refused peer may still be listed when others report it, so give all peers the same rule. It
-   * turns the seed dialect off, in which callers do not identify themselves.
+   * Decides synchronously whether to accept each new link; throwing refuses it. Default: accept
+   * all. Give every peer the same rule, because a refused peer is still listed if others report it.
+   * It turns the legacy protocol off.
    */
   readonly allow?: ((candidate: LinkCandidate) => boolean) | undefined;
   /**
-   * What the network between the peers is like, from which other options derive. Default `"lan"`:
-   * `pingPeriodMs` 1,000 and `probeTimeoutMs` 500. `"wan"`: 5,000 and 3,000, for peers far apart. `"local"`:
-   * 1,000 and 200, for peers on one machine. Explicit options override the profile.
+   * A preset of `pingPeriodMs` and `probeTimeoutMs`. Default `"lan"`: 1,000 and 500. `"wan"`: 5,000
+   * and 3,000. `"local"`: 1,000 and 200. Explicit options override it.
    */
   readonly profile?: Profile | undefined;
   /**
-   * How long a member may take to answer a probe, in milliseconds. Default 500, or by the profile. From 10 to
-   * 60,000. After that the peer sends indirect probes and suspects the member: for one ping period, or twice
-   * as long, if most of its watchers confirm, and for up to eight if they do not. Shorter finds vanished
-   * hosts sooner, and causes more needless indirect probes. It should be well above the round-trip time.
+   * The time a member has to acknowledge a probe before it is suspected. Default 500, or by the
+   * profile. From 10 to 60,000. A shorter timeout finds vanished hosts sooner, and raises more
+   * false suspicions. Keep it well above the round-trip time.
    */
   readonly probeTimeoutMs?: number | undefined;
   /**
-   * How a member that does not answer is judged. Default `"suspicion"`: the native protocol, which declares a
-   * member failed when most of its watchers find it silent; peers that speak only the seed dialect are judged
-   * by that dialect's rule. `"immediate"`: the seed's rule and dialect with everyone: a member has failed
-   * once it misses an exchange and then a ping. Simple, at the price of a false alarm when a peer is merely
-   * slower than its timeouts, and of a cost that grows with the cluster. Clusters that meet merge, and two
-   * processes at one address cause no warning.
+   * Default `"suspicion"`: a member has failed when most of its watchers find it silent.
+   * `"immediate"` speaks only the legacy protocol, in which one missed exchange and one missed ping
+   * are a failure. That protocol has no topics, requests or shared metadata.
    */
   readonly failureDetection?: FailureDetection | undefined;
   /**
-   * Where links, probes and the membership run. Default `"main"`: in the thread that starts the peer, so
-   * others declare it failed when the application blocks the event loop for seconds. `"worker"`: in a thread
-   * of their own. A blocked application then stays a member, and is reported as `not-serving`. It costs some
-   * 10 MiB, and does not go with `allow`, `lookup`, `failureDetection: "immediate"`, or a bundle that contains
-   * this package.
+   * The thread that runs links, probes and membership. Default `"main"`. With `"worker"`, a peer
+   * whose event loop is blocked stays a member, as `not-serving`. The worker does not work with
+   * `allow`, `lookup`, `failureDetection: "immediate"`, or in a bundle.
    */
   readonly detector?: "main" | "worker" | undefined;
   /**
-   * How long an exchange may take, the wait for a connection included, in milliseconds. Default 2,000.
-   * From 10 to 600,000. Then a ping decides. Shorter finds vanished hosts sooner, and asks slow peers
-   * twice more often.
+   * Legacy protocol: the time an exchange may take, including the wait for a connection. Default
+   * 2,000. From 10 to 600,000. After that, a ping decides whether the member has failed.
    */
   readonly exchangeTimeoutMs?: number | undefined;
   /**
-   * How long the ping may take that decides whether a member failed, in milliseconds. Default 1,000.
-   * From 10 to 600,000. Longer forgives more, and finds a vanished host later.
+   * Legacy protocol: the time a member has to answer that ping. Default 1,000. From 10 to 600,000.
    */
   readonly pingTimeoutMs?: number | undefined;
   /**
-   * How long a member that failed or left is remembered, and now and then dialled again, in milliseconds.
-   * Default 86,400,000 (a day). From 1,000 to 2,147,483,647. The native protocol rounds it up to ten minutes.
-   * Longer lets peers other than its seeds find it again after a longer absence.
+   * How long a member that failed or left is remembered. Default 86,400,000 (a day). From 1,000 to
+   * 2,147,483,647; the native protocol rounds it up to ten minutes. A failed member is redialled
+   * during that time, so a shorter split heals without seeds.
    */
   readonly deadRetentionMs?: number | undefined;
   /**
-   * The longest time that `leave` spends on telling the others, in milliseconds. Default 5,000. From 0 to
-   * 600,000. Members that it does not reach find out by their own exchanges.
+   * The longest time that `leave` spends notifying the other members. Default 5,000. From 0 to
+   * 600,000.
    */
   readonly leaveTimeoutMs?: number | undefined;
   /**
-   * A directory in which this peer keeps the members that it knows, and the numbers of its own record.
-   * Default none. At most 90 bytes as an absolute path, made if it is not there; each peer needs one of its
-   * own, and so does each worker of a cluster of processes. A restarted peer dials these members besides its
-   * seeds, and its record stays newer than the old one even if its clock was set back. Read and write errors
-   * are logged, and do not stop the peer.
+   * A directory for a snapshot of the known members, which a restarted peer dials besides its
+   * seeds. Default none. Each peer needs its own; the absolute path has at most 90 bytes. Read and
+   * write errors are logged, and do not stop the peer.
    */
   readonly dataDir?: string | undefined;
   /**
-   * When this peer begins to take work. Default: it does from the start. `"auto"`: once it is part of its
-   * cluster and its list matches another member's; until then its phase is `joining`, and it owns no keys.
-   * `"manual"`: once {@link Peer.setReady} was called, too. Give it to all peers that own keys or are routed
-   * to.
+   * When this peer starts to take work and own keys. Default: at once. `"auto"`: once it has joined
+   * and its list matches another member's. `"manual"`: once {@link Peer.setReady} was called as
+   * well. Set it on all peers that own keys or are routed to.
    */
   readonly ready?: ReadyMode | undefined;
   /**
-   * A check of the application's own: `{ check, intervalMs, timeoutMs }`. Default none. While it throws, gives false
-   * or takes too long, the others are told that this peer does not serve, with the reason. It stays a member.
+   * The application's health check: `{ check, intervalMs, timeoutMs }`. Default none. While the
+   * check fails, the peer is `not-serving` and stays a member.
    */
   readonly health?: HealthCheckOptions | undefined;
   /**
-   * Members that have to be ready before any member owns a key. Default 1. From 1 to 1,000,000. It keeps the
-   * first member that starts from taking all keys.
+   * The number of members that must be ready before any member owns a key. Default 1. From 1 to
+   * 1,000,000.
    */
   readonly minMembers?: number | undefined;
   /**
@@ -178,26 +158,27 @@ export interface PeerOptions extends DeprecatedOptions {
    * handler, it owns keys only in a cluster without an `"always"` member. `"never"`: it owns none.
    */
   readonly ownsKeys?: OwnsKeys | undefined;
-  /**
-   * Whether `start` waits until this peer is part of a cluster, which needs an answer from one of its seeds.
-   * Default false: it resolves once it listens. {@link PeerOptions.signal} cancels the wait.
-   */
+  /** Whether `start` waits until a seed has answered and the peer has joined. Default false. */
   readonly waitForSeeds?: boolean | undefined;
   /**
-   * How long `start` tries again where another process still has the port or the data directory, in milliseconds.
-   * Default 0. From 0 to 600,000. Process managers that start the next process before the last one has ended need it.
+   * How long `start` retries while another process holds the port or the data directory. Default 0.
+   * From 0 to 600,000. Set it if your process manager starts the new process before the old one has
+   * ended.
    */
   readonly listenRetryMs?: number | undefined;
   /**
-   * Gives the IP addresses of a host name, for seeds and members with one. Default: the hosts file, then DNS. It is asked
-   * anew for each connection, so it should remember what it found for a while.
+   * Resolves a host name to IP addresses. Default: the hosts file, then DNS. It is called for each
+   * connection, so it should cache.
    */
   readonly lookup?: Lookup | undefined;
-  /** Cancels the start, which then rejects with the signal's reason. It has no effect once the peer has started. */
+  /**
+   * Cancels `start`, which then rejects with the signal's reason. It has no effect on a started
+   * peer.
+   */
   readonly signal?: AbortSignal | undefined;
-  /** Bounds on what is taken in, kept and done at once. Default {@link DEFAULT_LIMITS}. */
+  /** Overrides of {@link DEFAULT_LIMITS}. */
   readonly limits?: Partial<Limits> | undefined;
-  /** Where to log: anything with pino's debug/info/warn/error. Silent by default. */
+  /** A logger with pino's `debug`, `info`, `warn` and `error`. Default: no logging. */
   readonly logger?: Logger | undefined;
 }
 

@@ -1,4 +1,4 @@
-// What is promised, in numbers: the table of docs/ALGORITHM.md under "What is promised". These are not
+// What is promised, in numbers: the table of docs/PROTOCOL.md under "Promises". These are not
 // taken from the core, since a core that breaks a promise would then be held to what it does.
 
 /** What a peer is set to, and what its network is like: what the times depend on. */

@@ -182,7 +182,7 @@ const SETTINGS = {
     NOT_EMPTY,
   ),
   limits: pairs(
-    { flag: "--limit <name=number>", description: "a limit of docs/LIMITS.md" },
+    { flag: "--limit <name=number>", description: "a limit of docs/API.md" },
     LIMIT_SCHEMA,
     Number,
   ),

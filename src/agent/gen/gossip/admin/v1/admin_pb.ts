@@ -1727,7 +1727,7 @@ export const ReplySchema: GenMessage<Reply> = /*@__PURE__*/
  */
 export type RequestFailure = Message<"gossip.admin.v1.RequestFailure"> & {
   /**
-   * Such as "no-handler" or "timed-out"; says whether the handler may have run: see docs/ALGORITHM.md.
+   * Such as "no-handler" or "timed-out"; says whether the handler may have run: see docs/MESSAGES.md.
    *
    * @generated from field: string reason = 1;
    */
