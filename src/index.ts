@@ -72,20 +72,23 @@ export type { MemberChange, MovesOptions, WatchOptions } from "./peer/members/li
 export type { AskedMember, MemberFilter } from "./peer/members/member-filter.js";
 export type { MemberMap } from "./peer/members/member-list.js";
 export type { SeenOptions } from "./peer/members/update-acks.js";
-export type { MessageHeaders } from "./peer/messages/headers.js";
-export type { Codec } from "./peer/messages/payload-encoding.js";
 export type {
-  AnswerOf,
-  AskOptions,
   HandlerOptions,
   HandlerRemoval,
-  QuestionReply,
   RequestContext,
   RequestHandler,
-  RequestOptions,
-  ResultOf,
-  TaskOf,
-} from "./peer/messages/requests.js";
+} from "./peer/messages/handlers.js";
+export type { MessageHeaders } from "./peer/messages/headers.js";
+export type { Codec } from "./peer/messages/payload-encoding.js";
+export {
+  type AnswerOf,
+  defineRequest,
+  type RequestDefinition,
+  type RequestFormat,
+  type ResultOf,
+  type TaskOf,
+} from "./peer/messages/request-definition.js";
+export type { AskOptions, QuestionReply, RequestOptions } from "./peer/messages/requests.js";
 export type {
   SchemaInput,
   SchemaIssue,

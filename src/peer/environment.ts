@@ -12,6 +12,7 @@ import {
   clearTimeout,
   MAX_TIMER_MS,
   monotonicMs,
+  nextTick,
   setTimeout,
 } from "../transport/platform-timers.js";
 import type { Transport } from "../transport/transport.js";
@@ -30,6 +31,8 @@ export interface Environment {
   setTimer(onTimeout: () => void, delayMs: number): () => void;
   /** Calls soon, also where timers that were set before do not. Not there where they always do. */
   callSurely?(onTime: () => void): () => void;
+  /** Calls at the end of the current tick. Without it, a timer of 0 ms is used. */
+  defer?: ((callback: () => void) => void) | undefined;
   /** Looks up the IP addresses of a DNS name: none, with the error, where that fails. */
   lookup(name: string, onEnd: (addresses: readonly string[], error?: GossipError) => void): void;
 }
@@ -50,6 +53,7 @@ export function realEnvironment(
       return () => clearTimeout(timer);
     },
     callSurely,
+    defer: nextTick,
     lookup(name, onEnd) {
       names.lookup(name, (answer) => {
         if (answer.type === "found") return onEnd(answer.addresses);

@@ -41,6 +41,7 @@ export class FaultBarrier {
         cancel = inner.setTimer(run, delayMs);
         return () => cancel();
       },
+      defer: inner.defer && ((call) => inner.defer?.(() => this.#attempt("what was due", call))),
       lookup: (name, onEnd) => {
         inner.lookup(name, (...found) =>
           this.#attempt(`the look-up of ${name}`, () => onEnd(...found)),

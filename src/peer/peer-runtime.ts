@@ -63,7 +63,11 @@ export class PeerRuntime {
       isLive: (member) => this.members.live().has(member),
       write: (entries) => this.readiness.setReports(entries),
     });
-    this.requests = new Requests(limits, (claim) => this.ownership.refusalOf(address, claim));
+    this.requests = new Requests({
+      limits,
+      refusalOf: (claim) => this.ownership.refusalOf(address, claim),
+      isSeeking: () => this.#isSeeking,
+    });
     this.engine = this.#newEngine(address);
     this.requests.begin(this.engine.messages);
     this.topics = new Topics(limits, this.engine.messages);
@@ -267,7 +271,7 @@ export class PeerRuntime {
         this.#onLeaveEnded = resolve;
       });
       this.callReports.stop();
-      this.engine.leave();
+      this.requests.drain(this.setup.options.timing.leaveTimeoutMs, () => this.engine.leave());
       await ended;
     }
     await this.stop();

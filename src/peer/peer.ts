@@ -14,17 +14,19 @@ import type { Environment } from "./environment.js";
 import type { AskLinksOptions } from "./members/link-inquiry-waiters.js";
 import { withWhere } from "./members/member-filter.js";
 import type { SeenOptions } from "./members/update-acks.js";
+import type { HandlerOptions, HandlerRemoval, RequestHandler } from "./messages/handlers.js";
 import { Question } from "./messages/question.js";
 import type {
   AnswerOf,
-  AskOptions,
-  HandlerOptions,
-  HandlerRemoval,
-  QuestionReply,
-  RequestHandler,
-  RequestOptions,
+  RequestDefinition,
   ResultOf,
   TaskOf,
+} from "./messages/request-definition.js";
+import {
+  type AskOptions,
+  type QuestionReply,
+  type RequestOptions,
+  SEND_OPTIONS,
 } from "./messages/requests.js";
 import type { StandardSchema } from "./messages/standard-schema.js";
 import type { Topic, TopicOptions } from "./messages/topic.js";
@@ -41,8 +43,9 @@ import type { TlsOptions } from "./security/tls-files.js";
 import { startListening } from "./start.js";
 import { WAIT_OPTIONS, type WaitOptions } from "./waits.js";
 
-const REQUEST_OPTIONS = ["answer", "key", "epoch", "where", ...WAIT_OPTIONS];
-const OWNER_REQUEST_OPTIONS = ["answer", "where", "idempotent", ...WAIT_OPTIONS];
+const REQUEST_OPTIONS = [...SEND_OPTIONS, "key", "epoch", "where"];
+const OWNER_REQUEST_OPTIONS = [...SEND_OPTIONS, "where", "idempotent"];
+const ASK_OPTIONS = [...SEND_OPTIONS, "where"];
 
 /**
  * A running participant of a cluster: it finds the others from its seeds, compares its membership table with
@@ -237,14 +240,15 @@ export class Peer extends PeerView implements AsyncDisposable {
   handle<
     Task extends StandardSchema | undefined = undefined,
     Result extends StandardSchema | undefined = undefined,
+    Decoded = Uint8Array,
   >(
-    name: string,
-    options: HandlerOptions<Task, Result>,
-    handler: RequestHandler<TaskOf<Task>, ResultOf<Result>>,
+    name: string | RequestDefinition<Task, Result, Decoded>,
+    options: HandlerOptions<Task, Result, Decoded>,
+    handler: RequestHandler<TaskOf<Task, Decoded>, ResultOf<Result>>,
   ): HandlerRemoval {
     const { requests, readiness } = this.#running;
     requests.checkAskable();
-    const removal = requests.handle(name, options, handler);
+    const removal = requests.handlers.add(name, options, handler);
     readiness.onHandlerAdded();
     return removal;
   }
@@ -256,22 +260,24 @@ export class Peer extends PeerView implements AsyncDisposable {
    * @throws {@link GossipError} REQUEST_FAILED; INVALID_VALUE for what cannot be sent; INVALID_OPTION;
    * STOPPED. Whatever the signal was aborted with.
    */
-  request<Result extends StandardSchema | undefined = undefined>(
+  request<
+    Result extends StandardSchema | undefined = undefined,
+    Task extends StandardSchema | undefined = undefined,
+  >(
     to: string | Pick<Member, "address">,
-    name: string,
-    value?: unknown,
+    name: string | RequestDefinition<Task, Result, unknown>,
+    value?: ResultOf<Task>,
     options: RequestOptions<Result> = {},
   ): Promise<AnswerOf<Result>> {
     const address = typeof to === "string" ? to : to.address;
-    const answer = this.#whileRunning(({ requests, ownership }) =>
-      requests.request(
-        address,
-        name,
-        value,
-        knownOptions(options, REQUEST_OPTIONS),
-        ownership.claimed(options, address),
-      ),
-    );
+    let answer: Promise<AnswerOf<Result>>;
+    try {
+      const { requests, ownership } = this.#asking;
+      const prepared = requests.prepare(name, value, knownOptions(options, REQUEST_OPTIONS));
+      answer = requests.request<Result>(address, prepared, ownership.claimed(options, address));
+    } catch (error) {
+      answer = Promise.reject(error);
+    }
     return kept(answer);
   }
 
@@ -282,10 +288,13 @@ export class Peer extends PeerView implements AsyncDisposable {
    *
    * @throws {@link GossipError} NOT_OWNER where nobody owns the key; all else as {@link Peer.request}.
    */
-  requestOwner<Result extends StandardSchema | undefined = undefined>(
+  requestOwner<
+    Result extends StandardSchema | undefined = undefined,
+    Task extends StandardSchema | undefined = undefined,
+  >(
     key: string,
-    name: string,
-    value?: unknown,
+    name: string | RequestDefinition<Task, Result, unknown>,
+    value?: ResultOf<Task>,
     options: OwnerRequestOptions<Result> = {},
   ): Promise<AnswerOf<Result>> {
     const answer = this.#whileRunning(({ ownership, watchers }) => {
@@ -317,20 +326,18 @@ export class Peer extends PeerView implements AsyncDisposable {
    * @throws {@link GossipError} INVALID_VALUE for what cannot be sent; INVALID_OPTION; STOPPED. Whatever the
    * signal was aborted with.
    */
-  ask<Result extends StandardSchema | undefined = undefined>(
-    name: string,
-    value?: unknown,
+  ask<
+    Result extends StandardSchema | undefined = undefined,
+    Task extends StandardSchema | undefined = undefined,
+  >(
+    name: string | RequestDefinition<Task, Result, unknown>,
+    value?: ResultOf<Task>,
     options: AskOptions<Result> = {},
   ): AsyncItems<QuestionReply<AnswerOf<Result>>> {
-    const { requests, members } = this.#running;
-    const { where, answer, signal, timeoutMs } = withWhere(options, [
-      "where",
-      "answer",
-      ...WAIT_OPTIONS,
-    ]);
-    const targets = [...members.live(where).keys()];
-    const setup = { name, value, targets, signal, timeoutMs };
-    return new Question<AnswerOf<Result>>(requests, setup, answer);
+    const { requests, members } = this.#asking;
+    const { where } = withWhere(options, ASK_OPTIONS);
+    const prepared = requests.prepare(name, value, options);
+    return new Question<AnswerOf<Result>>(requests, prepared, [...members.live(where).keys()]);
   }
 
   /**
@@ -390,7 +397,7 @@ export class Peer extends PeerView implements AsyncDisposable {
   }
 
   /**
-   * Sends what this peer published and answered, for at most half of `leaveTimeoutMs`, and tells the others that it goes,
+   * Finishes the requests that are under way, for at most `leaveTimeoutMs`. Sends what this peer published and answered, for at most half of `leaveTimeoutMs`, and tells the others that it goes,
    * for at most `leaveTimeoutMs`. Then it stops. Can be called
    * twice, and at any moment.
    */
@@ -404,7 +411,7 @@ export class Peer extends PeerView implements AsyncDisposable {
    * @internal
    */
   handlersSettled(): Promise<void> {
-    return this.#runtime.requests.settled();
+    return this.#runtime.requests.handlers.settled();
   }
 
   /**
@@ -435,6 +442,11 @@ export class Peer extends PeerView implements AsyncDisposable {
   get #running(): PeerRuntime {
     if (!this.#runtime.isEnding) return this.#runtime;
     throw new GossipError("STOPPED", "the peer has stopped or is leaving: start a new one");
+  }
+
+  /** A leaving peer still sends requests while it waits for its handlers, which may need them. */
+  get #asking(): PeerRuntime {
+    return this.#runtime.requests.isFinishingWork ? this.#runtime : this.#running;
   }
 
   /** The same for what answers by a promise, which then rejects. */

@@ -3,7 +3,7 @@
 
 import { GossipError } from "../core/base/errors.js";
 import { type Random, randomIndex } from "../core/base/random.js";
-import type { HandlerRemoval } from "../peer/messages/requests.js";
+import type { HandlerRemoval } from "../peer/messages/handlers.js";
 import { keyOf, OwnerAccount } from "./checkers/owners.js";
 import { QuestionAccount } from "./checkers/questions.js";
 import { SubscriberAccount } from "./checkers/subscribers.js";

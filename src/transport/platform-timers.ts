@@ -12,6 +12,9 @@ export function queueMicrotask(callback: () => void): void {
 }
 const SOON = Promise.resolve();
 
+/** Calls after the pending promise callbacks, and before any I/O. */
+export const nextTick: (callback: () => void) => void = process.nextTick.bind(process);
+
 /** Milliseconds on a clock that never jumps; where it begins does not matter. */
 export const monotonicMs: () => number = performance.now.bind(performance);
 

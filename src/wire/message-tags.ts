@@ -18,6 +18,7 @@ export const REQUEST = {
   where: 0x5a,
   isAnyEpoch: 0x60,
   key: 0x6a,
+  headers: 0x72,
 } as const;
 export const HOP = { address: 0x0a, below: 0x10, relaysOnly: 0x18, generation: 0x20 } as const;
 export const PAYLOAD = { encoding: 0x08, data: 0x12 } as const;

@@ -9,7 +9,7 @@ import {
   type MessagesEffect,
   type MessagesInput,
 } from "../../src/core/messages/messages-core.js";
-import type { Question } from "../../src/core/messages/outgoing-requests.js";
+import type { Question } from "../../src/core/messages/question-target.js";
 import type { TopicRun } from "../../src/core/messages/topic-frames.js";
 import { DEFAULT_RETENTION } from "../../src/core/messages/topic-log.js";
 import { seededRandom } from "./seeded-random.js";
@@ -74,7 +74,7 @@ export class LoneMessagesCore {
   /** The application asks; returns the id of the question, and what the core asks for and tells. */
   ask(targets: readonly string[], question: Partial<Question> = {}) {
     const asked = { name: "task", payload: NO_PAYLOAD, timeoutMs: 10_000, ...question, targets };
-    const id = this.core.ask(asked, this.now);
+    const id = this.core.requests.ask(asked, this.now);
     return { id, effects: this.core.takeEffects() };
   }
 

@@ -147,12 +147,12 @@ export interface Limits {
   readonly maxPayloadBytes: number;
   /**
    * Incoming requests that are waiting, running or recently answered; also outgoing requests.
-   * Default 16,384. More fail as `refused` or `not-sent`.
+   * Default 131,072. More fail as `refused` or `not-sent`.
    */
   readonly maxRequests: number;
   /**
-   * Incoming requests from one member; also questions relayed for it, each counted once per hundred
-   * targets. Default 2,048. More are refused.
+   * Unanswered requests from one member; also questions relayed for it, each counted once per hundred
+   * targets. Default 16,384. An asker queues its further requests; a receiver refuses them.
    */
   readonly maxRequestsPerMember: number;
   /**
@@ -225,8 +225,8 @@ export const DEFAULT_LIMITS: Limits = {
   maxFramesPerSecond: 4_000,
   maxQueuedEvents: 1_024,
   maxPayloadBytes: 65_536,
-  maxRequests: 16_384,
-  maxRequestsPerMember: 2_048,
+  maxRequests: 131_072,
+  maxRequestsPerMember: 16_384,
   maxTopics: 1_024,
   maxPublishers: 4_096,
   maxRetainedBytes: 64 * 1_024 * 1_024,

@@ -19,14 +19,14 @@ const ANSWERED: Outcome = {
 /** A core with a handler and a link to another. */
 function serving(bounds = { concurrency: 16, maxWaiting: 16 }): LoneMessagesCore {
   const lone = new LoneMessagesCore();
-  lone.core.addHandler("task", bounds);
+  lone.core.requests.addHandler("task", bounds);
   lone.link();
   return lone;
 }
 
 /** The numbers under which the application is to answer. */
 function served(effects: readonly MessagesEffect[]): number[] {
-  return effects.flatMap((effect) => (effect.type === "serve" ? [effect.serveId] : []));
+  return effects.flatMap((effect) => (effect.type === "serve" ? [effect.served.serveId] : []));
 }
 
 /** The outcomes that were sent, each with the question's number. */
@@ -39,7 +39,7 @@ function sent(effects: readonly MessagesEffect[]): unknown[] {
 }
 
 function answer(lone: LoneMessagesCore, serveId: number, outcome = ANSWERED) {
-  lone.core.answer(serveId, outcome, lone.now);
+  lone.core.requests.answer(serveId, outcome, lone.now);
   return lone.core.takeEffects();
 }
 
@@ -82,7 +82,7 @@ describe("requests that are no longer waited for", () => {
 
   test("count for their asker, whatever process it says it is", () => {
     const lone = new LoneMessagesCore({ maxRequestsPerMember: 2 });
-    lone.core.addHandler("task", { concurrency: 16, maxWaiting: 16 });
+    lone.core.requests.addHandler("task", { concurrency: 16, maxWaiting: 16 });
     lone.link();
     const hear = (id: number) => lone.hear(requestOf(id, { process: 10 + id }));
     expect([1, 2, 3].map((id) => served(hear(id)).length)).toEqual([1, 1, 0]);
@@ -180,7 +180,7 @@ describe("a request of another", () => {
     const lone = serving({ concurrency: 1, maxWaiting: 1 });
     const [first = 0] = served(lone.hear(requestOf(1)));
     lone.hear(requestOf(2));
-    lone.core.deleteHandler("task", lone.now);
+    lone.core.requests.deleteHandler("task", lone.now);
     expect(sent(lone.core.takeEffects())).toEqual([[2, "no-handler"]]);
     expect(sent(answer(lone, first))).toEqual([[1, "answered"]]);
   });
@@ -202,7 +202,7 @@ describe("where one member asks so much that all places are taken", () => {
 
   test("another is answered in the place of an answer that it has not fetched", () => {
     const lone = new LoneMessagesCore({ maxRequests: 3 });
-    lone.core.addHandler("task", { concurrency: 16, maxWaiting: 16 });
+    lone.core.requests.addHandler("task", { concurrency: 16, maxWaiting: 16 });
     lone.link();
     lone.link(2, THIRD);
     for (let id = 1; id <= 3; id += 1) answer(lone, served(lone.hear(requestOf(id)))[0] ?? 0);

@@ -7,6 +7,8 @@ export const MAX_REQUEST_TIMEOUT_MS = 3_600_000;
 export const LINK_RETRY_MS = 250;
 /** A link on which an answer is awaited is kept from being closed for want of use so often. */
 export const LINK_REFRESH_MS = 5_000;
+/** After this long without a link to a member, and then this often, a way through other members is tried. */
+export const DETOUR_AFTER_MS = 1_000;
 /** An answer is kept for so long, for an asker whose link broke before it came. */
 export const ANSWER_KEPT_MS = 60_000;
 /** A copy of a question may come so long after the asker's time is over: it was on its way by a bad line. */

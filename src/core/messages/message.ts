@@ -1,6 +1,8 @@
 // The messages that peers exchange for their applications. src/wire/message-codec.ts encodes them, and
 // proto/gossip/v1/gossip.proto says what each field means.
 
+import type { Random } from "../base/random.js";
+import { REQUEST_TIMEOUT_MS } from "./message-timing.js";
 import type { Encoding, TopicFrame } from "./topic-frames.js";
 
 /** What an application sends, as bytes. */
@@ -13,13 +15,18 @@ export interface Payload {
 export interface QuestionId {
   /** The process that asks, by the number that its hello tells. */
   readonly process: number;
-  /** Odd for one that goes to a single member, and over nobody else. */
+  /** Random and even. Older releases count requests to a single member in odd numbers, which nobody may forward. */
   readonly id: number;
 }
 
 /** Whether it goes to a single member: then nobody but its asker may repeat it, or have its answer. */
 export function isToOne({ id }: Pick<QuestionId, "id">): boolean {
   return id % 2 === 1;
+}
+
+/** A random id: a member that could guess it could fetch the answer, or cancel the question. */
+export function drawQuestionId(random: Random): number {
+  return 2 + 2 * Math.floor(random() * 2 ** 51);
 }
 
 /** One that a question goes to, or over. */
@@ -59,6 +66,8 @@ export interface Request extends QuestionId {
   readonly asker: string;
   readonly name: string;
   readonly payload: Payload;
+  /** Encoded by the asker; opaque here. */
+  readonly headers?: Uint8Array | undefined;
   /** Who is to run it: the owner of a key, by owners that both see. */
   readonly ownership?: RequestOwnership | undefined;
   /** How long the asker still waits. */
@@ -124,6 +133,15 @@ export const MAX_HEADER_BYTES = 8_192;
 
 /** No value. */
 export const NO_PAYLOAD: Payload = { encoding: "none", data: new Uint8Array(0) };
+
+/** The request by which a peer learns who has its update. Every peer handles it. */
+export const SEEN_QUESTION = "gossip/seen";
+
+/** A request of the protocol itself, without a value. */
+export function emptyRequest(question: QuestionId, name: string, route: readonly Hop[]): Request {
+  const rest = { asker: "", payload: NO_PAYLOAD, timeoutMs: REQUEST_TIMEOUT_MS, ended: [] };
+  return { type: "request", ...question, name, route, ...rest };
+}
 
 /** Answered questions that one request tells of; what is above is forgotten at its time. */
 export const MAX_ENDED = 1_024;

@@ -5,13 +5,11 @@ import type { Limits } from "../base/limits.js";
 import { MAX_CLOCK_ERROR_MS } from "../base/own-record.js";
 import type { Random } from "../base/random.js";
 import type { Rejection } from "../base/rejection.js";
-import { type HandlerBounds, IncomingRequests, type ServedRequest } from "./incoming-requests.js";
 import type { Membership } from "./member-lookup.js";
-import { isAboutTopics, type Message, type Outcome, type RequestMessage } from "./message.js";
+import { isAboutTopics, type Message } from "./message.js";
 import { ANSWER_KEPT_MS } from "./message-timing.js";
-import { OutgoingRequests, type Question, type Reply } from "./outgoing-requests.js";
 import { type ReadyLink, ReadyLinks } from "./ready-links.js";
-import { RelayedQuestions } from "./relayed-questions.js";
+import { RequestsCore, type RequestsEffect } from "./requests-core.js";
 import type { Retention } from "./topic-frames.js";
 import type { TopicMessage } from "./topic-log.js";
 import { TopicOverlay } from "./topic-overlay.js";
@@ -31,14 +29,9 @@ export type MessagesEffect =
   | { readonly type: "send"; readonly linkId: number; readonly message: Message }
   /** See to a link to that member, and that it stays. */
   | { readonly type: "use-link"; readonly address: string }
-  /** A question for a handler of the application. */
-  | ({ readonly type: "serve" } & ServedRequest)
-  /** Nobody waits for that answer any longer. */
-  | { readonly type: "abort"; readonly serveId: number; readonly reason: string }
   /** Something of a message was not taken in. */
   | { readonly type: "rejected"; readonly rejection: Rejection }
-  /** What came of a question of the application at one member. */
-  | { readonly type: "reply"; readonly id: number; readonly reply: Reply };
+  | RequestsEffect;
 
 /** What a messages core is made from. */
 export interface MessagesCoreOptions {
@@ -57,11 +50,8 @@ export interface MessagesCoreOptions {
 
 /** Requests and questions of one peer. */
 export class MessagesCore {
-  readonly #membership: Membership;
   readonly #links: ReadyLinks;
-  readonly #outgoing: OutgoingRequests;
-  readonly #incoming: IncomingRequests;
-  readonly #relayed: RelayedQuestions;
+  readonly requests: RequestsCore;
   /** What is published to everyone. */
   readonly topics: Topics;
   readonly #topicOverlay: TopicOverlay;
@@ -71,7 +61,6 @@ export class MessagesCore {
 
   constructor(options: MessagesCoreOptions) {
     const { membership, limits, process, random, knowsRequests } = options;
-    this.#membership = membership;
     this.#knowsTopics = options.knowsTopics;
     this.topics = this.#makeTopics(options);
     this.#links = new ReadyLinks((address) => this.#effects.push({ type: "use-link", address }));
@@ -81,32 +70,16 @@ export class MessagesCore {
       neighbours: () => membership.neighbours(),
       isLive: (address) => membership.statusOf(address) === "live",
     });
-    const overLinks = {
-      limits,
-      links: this.#links,
-      isCapable: ({ capabilities }: ReadyLink) => knowsRequests(capabilities),
-      hasRoom: (linkId: number) => !this.#fullLinks.has(linkId),
-      send: (linkId: number, message: Message) => this.#send(linkId, message),
-    };
-    this.#relayed = new RelayedQuestions({ ...overLinks, address: membership.address });
-    this.#outgoing = new OutgoingRequests({
-      ...overLinks,
+    this.requests = new RequestsCore({
       membership,
+      limits,
       process,
       random,
-      sendToSelf: (message, now) => this.#onMessage(membership.address, message, now),
-      onReply: (id, reply) => this.#effects.push({ type: "reply", id, reply }),
-    });
-    this.#incoming = new IncomingRequests({
-      limits,
-      generation: () => membership.generation(),
-      serve: (request) => this.#effects.push({ type: "serve", ...request }),
-      abort: (serveId, reason) => this.#effects.push({ type: "abort", serveId, reason }),
-      reply: (replyTo, { process, id }, outcome, now) => {
-        if (this.#relayed.onOwnOutcome(replyTo, { process, id }, outcome, now)) return;
-        const answers = [{ address: "", outcome }];
-        this.#sendTo(replyTo, { type: "answers", process, id, answers }, now);
-      },
+      links: this.#links,
+      isCapable: ({ capabilities }) => knowsRequests(capabilities),
+      hasRoom: (linkId) => !this.#fullLinks.has(linkId),
+      send: (linkId, message) => this.#send(linkId, message),
+      emit: (effect) => this.#effects.push(effect),
     });
   }
 
@@ -116,37 +89,11 @@ export class MessagesCore {
     return {
       topics,
       retainedBytes,
-      ownRequests: this.#outgoing.size,
-      heldRequests: this.#incoming.size,
-      relayedRequests: this.#relayed.size,
+      ...this.requests.sizes,
     };
   }
 
   // What the application does.
-
-  /** Asks members; each ends with a `reply` effect of the id that this returns. */
-  ask(question: Question, now: number): number {
-    return this.#outgoing.ask(question, now);
-  }
-
-  /** The application waits for no more replies. */
-  cancel(id: number, now: number): void {
-    this.#outgoing.cancel(id, now);
-  }
-
-  /** Begins to answer requests of that name, with `serve` effects; false where something does already. */
-  addHandler(name: string, bounds: HandlerBounds): boolean {
-    return this.#incoming.addHandler(name, bounds);
-  }
-
-  deleteHandler(name: string, now: number): void {
-    this.#incoming.deleteHandler(name, now);
-  }
-
-  /** The application has answered what a `serve` effect asked. */
-  answer(serveId: number, outcome: Outcome, now: number): void {
-    this.#incoming.onAnswered(serveId, outcome, now);
-  }
 
   /** Sends a message to all subscribers of a topic. */
   publish(
@@ -164,8 +111,7 @@ export class MessagesCore {
   /** This machine's clock went ahead by that much of the one that `now` is on: it was set, or the machine slept. */
   onClockStep(byMs: number, now: number): void {
     if (byMs < ANSWER_KEPT_MS) return;
-    this.#outgoing.onSlept();
-    this.#incoming.onSlept(byMs, now);
+    this.requests.onSlept(byMs, now);
     // No clock was wrong by as much: the machine slept.
     if (byMs > MAX_CLOCK_ERROR_MS) this.topics.onSlept(byMs, now);
   }
@@ -175,7 +121,7 @@ export class MessagesCore {
       case "link-ready":
         this.#links.add(input, now);
         if (this.#knowsTopics(input.capabilities)) this.#topicOverlay.onLinkReady(input, now);
-        this.#outgoing.onLinkReady(input, now);
+        this.requests.onLinkReady(input, now);
         break;
       case "link-full":
         if (input.isFull) this.#fullLinks.add(input.linkId);
@@ -185,21 +131,18 @@ export class MessagesCore {
         this.#fullLinks.delete(input.linkId);
         this.#topicOverlay.onLinkOver(input.linkId, now);
         const link = this.#links.delete(input.linkId, now);
-        if (link === undefined) break;
-        this.#relayed.onLinkOver(link, now);
-        this.#outgoing.onLinkOver(link, now);
+        if (link !== undefined) this.requests.onLinkOver(link, now);
         break;
       }
       case "message": {
         const link = this.#links.get(input.linkId);
         const { message } = input;
         if (isAboutTopics(message)) this.#topicOverlay.onFrame(input.linkId, message, now);
-        else if (link !== undefined) this.#onMessage(link.address, message, now);
+        else if (link !== undefined) this.requests.onMessage(link, message, now);
         break;
       }
       case "member-dead":
-        this.#outgoing.onMemberDead(input.address, input.status, now);
-        this.#incoming.onMemberDead(input.address, now);
+        this.requests.onMemberDead(input.address, input.status, now);
         break;
       default:
         input satisfies never;
@@ -208,14 +151,13 @@ export class MessagesCore {
 
   onTimeout(now: number): void {
     this.#links.onTimeout(now);
-    this.#outgoing.onTimeout(now);
-    this.#incoming.onTimeout(now);
-    this.#relayed.onTimeout(now);
+    this.requests.onTimeout(now);
     this.topics.onTimeout(now);
   }
 
   /** To be called after each step: members may have changed. */
   update(now: number): void {
+    this.requests.update(now);
     this.topics.update(now);
     this.#topicOverlay.update(now);
   }
@@ -224,9 +166,7 @@ export class MessagesCore {
   nextTimeoutMs(): number | undefined {
     const atMs = Math.min(
       this.#links.nextAtMs(),
-      this.#outgoing.nextAtMs(),
-      this.#incoming.nextAtMs(),
-      this.#relayed.nextAtMs(),
+      this.requests.nextAtMs(),
       this.topics.nextTimeoutAtMs,
     );
     return atMs === Number.POSITIVE_INFINITY ? undefined : atMs;
@@ -256,32 +196,6 @@ export class MessagesCore {
       },
       now,
     );
-  }
-
-  #onMessage(from: string, message: RequestMessage, now: number): void {
-    switch (message.type) {
-      case "request":
-        this.#relayed.onRequest(from, message, now);
-        if (message.route[0]?.relaysOnly !== true) this.#incoming.onRequest(from, message, now);
-        break;
-      case "answers":
-        this.#relayed.onAnswers(from, message, now);
-        this.#outgoing.onAnswers(from, message, message.answers, now);
-        break;
-      case "cancel":
-        this.#relayed.onCancel(message);
-        this.#incoming.onCancel(from, message, now);
-        break;
-      default:
-        message satisfies never;
-    }
-  }
-
-  /** Without a link it is not sent: who waits for it asks again. */
-  #sendTo(address: string, message: RequestMessage, now: number): void {
-    if (address === this.#membership.address) return this.#onMessage(address, message, now);
-    const link = this.#links.to(address);
-    if (link !== undefined) this.#send(link.linkId, message);
   }
 
   #send(linkId: number, message: Message): void {

@@ -41,17 +41,17 @@ test("a question that is given up need not be remembered by who was asked, as th
   const lone = new LoneMessagesCore();
   lone.link();
   const { id } = lone.ask([OTHER]);
-  lone.core.cancel(id, lone.now);
+  lone.core.requests.cancel(id, lone.now);
   lone.core.takeEffects();
   expect(requests(lone.ask([OTHER]).effects).get(1)?.ended).toEqual([id]);
 });
 
 test("what a peer has answered itself need not be remembered either", () => {
   const lone = new LoneMessagesCore();
-  lone.core.addHandler("task", { concurrency: 1, maxWaiting: 1 });
+  lone.core.requests.addHandler("task", { concurrency: 1, maxWaiting: 1 });
   for (let count = 0; count < 5; count += 1) {
     for (const effect of lone.ask([OWN]).effects) {
-      if (effect.type === "serve") lone.core.answer(effect.serveId, ANSWERED, lone.now);
+      if (effect.type === "serve") lone.core.requests.answer(effect.served.serveId, ANSWERED, lone.now);
     }
     expect(replies(lone.core.takeEffects())).toEqual({ [OWN]: "answered" });
   }
@@ -60,10 +60,10 @@ test("what a peer has answered itself need not be remembered either", () => {
 
 test("what our own handler does to a value changes nothing of what others are asked", () => {
   const lone = new LoneMessagesCore();
-  lone.core.addHandler("task", { concurrency: 1, maxWaiting: 1 });
+  lone.core.requests.addHandler("task", { concurrency: 1, maxWaiting: 1 });
   const data = Uint8Array.of(1);
   const { effects } = lone.ask([OWN, OTHER], { payload: { encoding: "bytes", data } });
-  for (const effect of effects) if (effect.type === "serve") effect.payload.data.fill(9);
+  for (const effect of effects) if (effect.type === "serve") effect.served.request.payload.data.fill(9);
   expect(requests(lone.link()).get(1)?.payload.data).toEqual(Uint8Array.of(1));
 });
 
@@ -171,7 +171,7 @@ describe("a question to one member", () => {
     const lone = new LoneMessagesCore();
     lone.link();
     const { id } = lone.ask([OTHER]);
-    lone.core.cancel(id, lone.now);
+    lone.core.requests.cancel(id, lone.now);
     const message = { type: "cancel", process: 1, id };
     expect(lone.core.takeEffects()).toEqual([{ type: "send", linkId: 1, message }]);
     expect(lone.hear(answers(id, { address: "", outcome: ANSWERED }))).toEqual([]);
@@ -179,10 +179,10 @@ describe("a question to one member", () => {
 
   test("is cancelled where it was sent once its time is over, at our own handler too", () => {
     const lone = new LoneMessagesCore();
-    lone.core.addHandler("task", { concurrency: 1, maxWaiting: 1 });
+    lone.core.requests.addHandler("task", { concurrency: 1, maxWaiting: 1 });
     lone.link();
     const { id, effects } = lone.ask([OWN, OTHER], { timeoutMs: 100 });
-    const serveId = effects.flatMap((effect) => (effect.type === "serve" ? effect.serveId : []))[0];
+    const serveId = effects.flatMap((effect) => (effect.type === "serve" ? effect.served.serveId : []))[0];
     const after = lone.wait(100);
     const message = { type: "cancel", process: 1, id };
     expect(after).toContainEqual({ type: "send", linkId: 1, message });

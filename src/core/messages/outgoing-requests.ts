@@ -5,321 +5,407 @@ import { bracketsHint } from "../base/address.js";
 import type { FailureReason } from "../base/errors.js";
 import type { Limits } from "../base/limits.js";
 import type { Random } from "../base/random.js";
+import { CAPABILITIES } from "../links/hello-validation.js";
+import { AnswerAcks } from "./answer-acks.js";
+import { Detours, routeOver, type Way } from "./detours.js";
 import type { Membership } from "./member-lookup.js";
 import {
-  type Answer,
+  type Answers,
+  drawQuestionId,
   type Hop,
-  MAX_ENDED,
-  type Outcome,
-  type Payload,
-  type QuestionId,
   type Request,
   type RequestMessage,
-  type RequestOwnership,
 } from "./message.js";
-import { hopTo, newTarget, type Target } from "./question-target.js";
+import {
+  type Asked,
+  bytesOf,
+  hopTo,
+  isOver,
+  NOBODY,
+  newAsked,
+  type Question,
+  type Reply,
+  replyOf,
+  type Target,
+} from "./question-target.js";
 import type { ReadyLink, ReadyLinks } from "./ready-links.js";
+import { RequestWindows } from "./request-windows.js";
 import { routesTo } from "./routes.js";
-
-/** What the application asks. */
-export interface Question {
-  readonly name: string;
-  readonly payload: Payload;
-  readonly ownership?: RequestOwnership | undefined;
-  readonly timeoutMs: number;
-  /** Each once. */
-  readonly targets: readonly string[];
-}
-
-/** What came of a question at one member, for whoever asked. */
-export type Reply =
-  | { readonly type: "answered"; readonly from: string; readonly payload: Payload }
-  | {
-      readonly type: "failed";
-      readonly from: string;
-      readonly reason: FailureReason;
-      /** Of a handler's error; else empty. */
-      readonly code: string;
-      readonly message: string;
-    };
 
 /** What the asking side works on. */
 export interface OutgoingContext {
   readonly membership: Membership;
-  readonly limits: Pick<Limits, "maxRequests">;
+  readonly limits: Pick<Limits, "maxRequests" | "maxRequestsPerMember" | "maxUnsentBytesOfAll">;
   readonly links: ReadyLinks;
   /** The number of this process. */
   readonly process: number;
   readonly random: Random;
-  /** Whether who is at the other end of a link knows requests. */
+  /** Whether the member at the other end of a link knows requests. */
   isCapable(link: ReadyLink): boolean;
+  /** Whether the member at the other end of a link takes no new requests, because it leaves. */
+  isLeaving(link: ReadyLink): boolean;
   send(linkId: number, message: RequestMessage): void;
   /** Asks our own handlers. */
   sendToSelf(message: RequestMessage, now: number): void;
   onReply(id: number, reply: Reply): void;
+  /** No request to the member is under way any more. */
+  onIdle(address: string): void;
 }
 
-interface Asked {
-  readonly id: number;
-  readonly question: Question;
-  readonly deadlineMs: number;
-  /** Whoever has answered it may have forgotten it by now, and would run it again. */
-  isForgotten: boolean;
-  readonly targets: Map<string, Target>;
-  /** Those linked to us who were to hand it on to others. */
-  readonly firstHops: Set<string>;
-  /** Who did not hand it on, or not all of what came back. */
-  readonly avoided: Set<string>;
-}
-
-/** So many are asked over links of their own where there are none yet; more are asked over others. */
+/** Up to this many recipients without a link get one. More are asked through other members. */
 export const MAX_ASKED_BY_OWN_LINK = 8;
-/** Questions to many that are over, the latest, of which whoever is asked next is told. */
-const MAX_ENDED_QUESTIONS = 64;
-
-const MAX_DRAWN = 2 ** 51;
+/** The values of all questions under way, queued ones included. */
+export const MAX_ASKED_BYTES = 512 * 1_024 * 1_024;
+/** A handler of an older release queues this many requests by default, and refuses more. */
+export const OLDER_RELEASE_WINDOW = 1_024;
 
 /** The questions of this peer that are under way. */
 export class OutgoingRequests {
   readonly #context: OutgoingContext;
   readonly #asked = new Map<number, Asked>();
-  /** Answers that came, by who gave them: it need not keep them any longer. */
-  readonly #ended = new Map<string, number[]>();
-  /** The same of questions that went over others. */
-  #endedQuestions: readonly number[] = [];
-  /** Of the questions to one. */
-  #lastId = -1;
+  readonly #windows: RequestWindows<Target>;
+  readonly #detours: Detours;
+  readonly #acks = new AnswerAcks();
+  /** Recipients that this peer may still learn of while it joins. */
+  readonly #unknown = new Set<Target>();
+  #checkedMembers: unknown;
+  #bytes = 0;
   #dueAtMs = Number.POSITIVE_INFINITY;
 
   constructor(context: OutgoingContext) {
+    const { limits, links, membership } = context;
     this.#context = context;
+    this.#windows = new RequestWindows({
+      limits,
+      sizeOf: (address) =>
+        Math.min(limits.maxRequestsPerMember, this.#isCurrent(address) ? Infinity : OLDER_RELEASE_WINDOW),
+      onAdmitted: (target, now) => this.#send(target, now),
+      onBusy: (address, now) => {
+        if (address !== membership.address) links.want(address, now);
+      },
+      onIdle: (address) => {
+        links.release(address);
+        context.onIdle(address);
+      },
+    });
+    this.#detours = new Detours({
+      ...context,
+      canRelay: (address) => this.#isCurrent(address),
+      isNeeded: (address) => this.loadOf(address) > 0,
+    });
   }
 
-  /** How many questions are under way. */
+  /** The number of questions under way. */
   get size(): number {
     return this.#asked.size;
   }
 
-  /** Asks; each of the targets ends with one reply, told under the id that this returns. */
+  /** The number of requests that are queued for a member, or that it has not answered. */
+  loadOf(address: string): number {
+    return this.#windows.loadOf(address);
+  }
+
+  /** Each target ends with one reply, which is reported under the returned id. */
   ask(question: Question, now: number): number {
-    const id = this.#nextId(question.targets.length === 1);
-    const deadlineMs = now + question.timeoutMs;
-    const targets = new Map(question.targets.map((address) => [address, newTarget(address)]));
-    const asked = {
-      id,
-      question,
-      deadlineMs,
-      isForgotten: false,
-      targets,
-      firstHops: new Set<string>(),
-      avoided: new Set<string>(),
-    };
-    this.#asked.set(id, asked);
-    this.#dueAtMs = Math.min(this.#dueAtMs, deadlineMs);
-    const { maxRequests } = this.#context.limits;
-    const isTooMuch = this.#asked.size > maxRequests;
-    const message = `${maxRequests} requests of this peer are under way (limits.maxRequests): nothing was sent`;
+    const asked = newAsked(drawQuestionId(this.#context.random), question, now);
+    this.#asked.set(asked.id, asked);
+    this.#bytes += bytesOf(question);
+    this.#dueAtMs = Math.min(this.#dueAtMs, asked.deadlineMs);
+    const excess = this.#excess();
     const live: Target[] = [];
-    for (const target of [...targets.values()]) {
-      if (isTooMuch) this.#fail(asked, target.address, "not-sent", message);
-      else if (this.#isLive(asked, target, now)) live.push(target);
+    for (const target of asked.targets.values()) {
+      if (excess !== undefined) this.#fail(target, "not-sent", excess);
+      else if (this.#checkMember(target)) live.push(target);
     }
     this.#askAll(asked, live, now);
-    return id;
+    this.#windows.admit(now);
+    return asked.id;
   }
 
   /** Nobody waits for the answers any longer. */
   cancel(id: number, now: number): void {
     const asked = this.#asked.get(id);
     if (asked === undefined) return;
-    const { links } = this.#context;
-    const isOver = wentOnce(asked);
-    if (isOver && asked.firstHops.size > 0) this.#noteEndedQuestion(id);
-    for (const { address, linkId, isWanted } of asked.targets.values()) {
-      if (isWanted) links.release(address);
-      if (isOver && isWanted && linkId !== undefined) this.#noteEnded(address, id);
-    }
-    this.#asked.delete(id);
-    this.#cancelAll(asked, now);
+    this.#sendCancels(asked, now);
+    for (const target of asked.targets.values()) this.#remove(target);
+    this.#windows.admit(now);
   }
 
-  /** The process slept for so long that others have forgotten what they answered: what was asked is not asked again. */
+  /** The process slept for so long that others have forgotten their answers, so nothing may be repeated. */
   onSlept(): void {
-    for (const asked of this.#asked.values()) {
-      asked.isForgotten ||= [...asked.targets.values()].some(
-        ({ generation }) => generation !== undefined,
-      );
+    for (const target of this.#targets()) {
+      if (target.generation !== undefined) target.asked.isForgotten = true;
     }
   }
 
+  /**
+   * Unanswered requests are repeated on a fresh link, because the older link may be silently dead. Older releases
+   * are left out: they do not remember a refusal, and might run the second copy after refusing the first.
+   */
   onLinkReady({ address }: ReadyLink, now: number): void {
-    for (const asked of this.#asked.values()) {
-      const target = asked.targets.get(address);
-      if (target?.isWanted === true && target.linkId === undefined) this.#send(asked, target, now);
-    }
+    this.#detours.forget(address);
+    this.#sendAdmitted(address, this.#isCurrent(address), now);
+    this.#windows.onResized(address);
+    this.#windows.admit(now);
   }
 
-  /** What was asked over a link is asked again: whoever has it already does not run it twice. */
+  /** Requests that used the link are repeated. So are those whose answer may have used it. */
   onLinkOver({ linkId, address }: ReadyLink, now: number): void {
-    for (const asked of this.#asked.values()) {
-      this.#askAnew(asked, new Set([address]), now, (target) => target.linkId === linkId);
+    const isCurrent = this.#isCurrent(address);
+    this.#detours.avoid(address);
+    const isConcerned = (target: Target): boolean =>
+      target.linkId === linkId ||
+      (isCurrent && target.linkId !== undefined && target.address === address);
+    for (const asked of this.#asked.values()) this.#askAgain(asked, [address], now, isConcerned);
+    this.#windows.admit(now);
+  }
+
+  /** The member leaves, so requests that were not sent yet fail and can go elsewhere. */
+  onMemberLeaving(address: string, now: number): void {
+    for (const target of this.#targets()) {
+      if (target.address !== address || target.generation !== undefined) continue;
+      this.#fail(target, "not-sent", leavingText(address));
     }
+    this.#windows.admit(now);
   }
 
   onMemberDead(address: string, status: "failed" | "left", now: number): void {
-    this.#ended.delete(address);
+    this.#detours.forget(address);
+    this.#detours.avoid(address);
     for (const asked of this.#asked.values()) {
       const target = asked.targets.get(address);
-      if (target !== undefined) this.#failDead(asked, target, status);
-      this.#askAnew(asked, new Set([address]), now, ({ way }) => way.includes(address));
+      if (target !== undefined) this.#failDead(target, status);
+      this.#askAgain(asked, [address], now, ({ way }) => way.includes(address));
     }
+    this.#acks.forget(address);
+    this.#windows.admit(now);
   }
 
-  /** Answers that came from that member: its own, and those of others that it had the question for. */
-  onAnswers(from: string, question: QuestionId, answers: readonly Answer[], now: number): void {
-    const asked = this.#asked.get(question.id);
-    if (asked === undefined || question.process !== this.#context.process) return;
-    const lost = new Set<string>();
-    for (const { address, outcome } of answers) {
-      const subject = address === "" ? from : address;
-      const target = asked.targets.get(subject);
-      if (outcome.type === "lost") lost.add(subject);
-      else if (target !== undefined && (subject === from || target.bearers.has(from))) {
-        if (subject === from && wentOnce(asked)) this.#noteEnded(from, asked.id);
-        this.#end(asked, replyOf(subject, outcome));
-      }
+  /** Answers that came from a member: its own, and those of the members to which it forwarded the question. */
+  onAnswers(from: string, message: Answers, now: number): void {
+    if (message.process !== this.#context.process) return;
+    const asked = this.#asked.get(message.id);
+    if (asked === undefined) {
+      const reached = this.#detours.onAnswers(from, message);
+      if (reached !== undefined) this.#sendAdmitted(reached, false, now);
+    } else this.#takeAnswers(from, asked, message, now);
+    this.#windows.admit(now);
+  }
+
+  /** The member list may have changed. */
+  update(now: number): void {
+    if (this.#unknown.size === 0) return;
+    const { membership } = this.#context;
+    const members = membership.liveMembers();
+    if (members === this.#checkedMembers) return;
+    this.#checkedMembers = members;
+    for (const target of this.#unknown) {
+      if (!members.has(target.address)) continue;
+      this.#unknown.delete(target);
+      this.#askAll(target.asked, [target], now);
     }
-    if (lost.size === 0) return;
-    this.#askAnew(asked, lost, now, ({ address, way }) => {
-      return way[0] === from && [...way, address].some((hop) => lost.has(hop));
-    });
+    this.#windows.admit(now);
   }
 
   onTimeout(now: number): void {
+    this.#detours.onTimeout(now);
     if (now < this.#dueAtMs) return;
     this.#dueAtMs = Number.POSITIVE_INFINITY;
     for (const asked of this.#asked.values()) {
       if (now >= asked.deadlineMs) this.#timeOut(asked, now);
       else this.#dueAtMs = Math.min(this.#dueAtMs, asked.deadlineMs);
     }
+    this.#windows.admit(now);
   }
 
+  /** The deadline of an ended question stays: one idle wake-up costs less than a timer for each request. */
   nextAtMs(): number {
-    return this.#asked.size === 0 ? Number.POSITIVE_INFINITY : this.#dueAtMs;
+    return Math.min(this.#dueAtMs, this.#detours.nextAtMs());
   }
 
-  /** Whether a target is to be asked over a link; all others are seen to. */
-  #isLive(asked: Asked, target: Target, now: number): boolean {
+  /** Whether a member knows headers and remembers its refusals. */
+  #isCurrent(address: string): boolean {
+    const { membership, links } = this.#context;
+    if (address === membership.address) return true;
+    const capabilities = links.to(address)?.capabilities ?? membership.capabilitiesOf(address);
+    return (capabilities & CAPABILITIES.requestHeaders) !== 0;
+  }
+
+  #excess(): string | undefined {
+    const { maxRequests } = this.#context.limits;
+    if (this.#asked.size <= maxRequests && this.#bytes <= MAX_ASKED_BYTES) return undefined;
+    const what =
+      this.#bytes > MAX_ASKED_BYTES
+        ? `${MAX_ASKED_BYTES} bytes of requests of this peer are under way`
+        : `${maxRequests} requests of this peer are under way (limits.maxRequests)`;
+    return `${what}: nothing was sent; wait for some answers before sending more`;
+  }
+
+  /** Whether the target can be asked now. Otherwise it fails, or waits until it is a member. */
+  #checkMember(target: Target): boolean {
     const { membership } = this.#context;
     const { address } = target;
-    if (address === membership.address) {
-      target.generation = membership.generation();
-      const request = this.#requestBy(asked, [hopTo(target)], this.#takeEnded(address), now);
-      // A copy: what our handler does with it is not to change what others are asked.
-      const payload = { ...request.payload, data: request.payload.data.slice() };
-      this.#context.sendToSelf({ ...request, payload }, now);
-      return false;
-    }
-    const peerStatus = membership.statusOf(address);
-    if (peerStatus === "live") return true;
-    if (peerStatus === "legacy") {
+    const status = address === membership.address ? "live" : membership.statusOf(address);
+    if (status === "live") return true;
+    if (status === "legacy") {
       const message = `${address} speaks the protocol of the original program, which has no requests`;
-      this.#fail(asked, address, "unsupported", message);
-      return false;
-    }
-    const what =
-      peerStatus === "unknown" ? "is no member that this peer knows" : `has ${peerStatus}`;
-    const advice = ["nothing was sent", bracketsHint(address)].filter((each) => each !== undefined);
-    this.#fail(asked, address, "not-sent", `${address} ${what}: ${advice.join("; ")}`);
+      this.#fail(target, "unsupported", message);
+    } else if (status === "unknown" && target.asked.question.awaitsMembers === true) {
+      this.#unknown.add(target);
+    } else this.#fail(target, "not-sent", noMemberText(address, status));
     return false;
   }
 
-  /** Asks each over a link of its own, or, where too many such links would have to be made, over others. */
+  /** Asks each target directly, or through other members if that would take too many new links. */
   #askAll(asked: Asked, targets: readonly Target[], now: number): void {
     if (isOver(asked, now)) return;
-    const { links } = this.#context;
-    const unlinked = targets.filter(({ address }) => links.to(address) === undefined);
     const routed =
-      unlinked.length > MAX_ASKED_BY_OWN_LINK ? this.#askOverOthers(asked, targets, now) : NOBODY;
+      targets.length > MAX_ASKED_BY_OWN_LINK ? this.#askAsTree(asked, targets, now) : undefined;
     for (const target of targets) {
-      if (!routed.has(target.address)) this.#askDirectly(asked, target, now);
+      if (routed?.has(target.address) === true) continue;
+      target.way = NOBODY;
+      if (target.slot !== undefined) this.#send(target, now);
+      else target.slot = this.#windows.add(target.address, target, bytesOf(asked.question), now);
     }
   }
 
-  /** Returns whom a way was found to. */
-  #askOverOthers(asked: Asked, targets: readonly Target[], now: number): ReadonlySet<string> {
-    const { links, membership } = this.#context;
+  /** Returns the targets that were asked. */
+  #askAsTree(
+    asked: Asked,
+    targets: readonly Target[],
+    now: number,
+  ): ReadonlyMap<string, Way> | undefined {
+    const { links, membership, isCapable, isLeaving } = this.#context;
+    const others = targets.map(({ address }) => address).filter((to) => to !== membership.address);
+    const unlinked = others.filter((address) => links.to(address) === undefined);
+    if (unlinked.length <= MAX_ASKED_BY_OWN_LINK) return undefined;
+    const overlay = membership.overlay();
+    // An older release would drop the headers.
+    const hasHeaders = asked.question.headers !== undefined;
+    const older = hasHeaders ? [...overlay.keys()].filter((each) => !this.#isCurrent(each)) : [];
     const { trees, ways } = routesTo({
-      targets: new Set(targets.map(({ address }) => address)),
-      linked: links.addressesWhere((link) => this.#context.isCapable(link)),
-      overlay: membership.overlay(),
-      avoided: new Set([...asked.avoided, membership.address]),
+      targets: new Set(others),
+      linked: links.addressesWhere((link) => isCapable(link) && !isLeaving(link)),
+      overlay,
+      avoided: new Set([...asked.avoided, ...older, membership.address]),
     });
     for (const tree of trees) {
-      const [first] = tree;
-      const link = first && links.to(first.address);
+      const link = links.to(tree[0]?.address ?? "");
       if (link === undefined) continue;
-      asked.firstHops.add(link.address);
       const route = tree.map((hop) => {
         return { ...hop, generation: asked.targets.get(hop.address)?.generation ?? 0 };
       });
       for (const { address } of tree) {
-        const target = ways.has(address) ? asked.targets.get(address) : undefined;
-        if (target === undefined) continue;
-        target.linkId = link.linkId;
-        target.way = ways.get(address) ?? [];
-        target.bearers.add(link.address);
-        target.generation ??= membership.generationOf(address);
+        const [target, way] = [asked.targets.get(address), ways.get(address)];
+        if (target !== undefined && way !== undefined) this.#markForwarded(target, link, way);
       }
-      this.#context.send(link.linkId, this.#requestBy(asked, route, this.#endedQuestions, now));
+      this.#context.send(link.linkId, this.#requestOf(asked, route, this.#acks.forwarded, now));
     }
-    return new Set(ways.keys());
+    return ways;
   }
 
-  #askDirectly(asked: Asked, target: Target, now: number): void {
-    target.way = [];
-    if (!target.isWanted) this.#context.links.want(target.address, now);
-    target.isWanted = true;
-    this.#send(asked, target, now);
+  /** Sends the requests in a member's window that wait for a link, and optionally those that were sent before. */
+  #sendAdmitted(address: string, isRepeating: boolean, now: number): void {
+    if (this.loadOf(address) === 0) return;
+    for (const asked of this.#asked.values()) {
+      const target = asked.targets.get(address);
+      if (target?.slot === undefined || target.slot.node !== undefined) continue;
+      if (isRepeating || target.linkId === undefined) this.#send(target, now);
+    }
   }
 
-  /** Over the link that there is; where there is none yet, once it is there. */
-  #send(asked: Asked, target: Target, now: number): void {
-    const { address } = target;
-    const link = this.#context.links.to(address);
-    if (link === undefined || isOver(asked, now)) return;
-    if (!this.#context.isCapable(link)) {
-      const message = `${address} runs a version of this package without requests: update it`;
-      return this.#fail(asked, address, "unsupported", message);
-    }
-    const route = [hopTo(target)];
-    target.generation ??= this.#context.membership.generationOf(address);
+  /** Sends over the link to the target or over a detour. Without either, the target waits. */
+  #send(target: Target, now: number): void {
+    const { asked, address } = target;
+    const { links, membership } = this.#context;
+    if (isOver(asked, now)) return;
+    if (address === membership.address) return this.#sendToSelf(target, now);
+    const direct = links.to(address);
+    const way = direct === undefined ? this.#detours.wayTo(address, now) : NOBODY;
+    const link = direct ?? links.to(way?.[0] ?? "");
+    if (link === undefined || way === undefined) return;
+    if (target.generation === undefined && !this.#checkFit(target, direct)) return;
+    const route = direct === undefined ? routeOver(way, hopTo(target)) : [hopTo(target)];
+    if (direct === undefined) this.#markForwarded(target, link, way);
+    else this.#markSent(target, link, way);
+    this.#context.send(link.linkId, this.#requestOf(asked, route, this.#acks.take(address), now));
+  }
+
+  /** Whether a member takes a new request. Otherwise the target fails. */
+  #checkFit(target: Target, link: ReadyLink | undefined): boolean {
+    const { asked, address } = target;
+    if (link !== undefined && !this.#context.isCapable(link)) {
+      this.#fail(target, "unsupported", olderText(address, "requests"));
+    } else if (asked.question.headers !== undefined && !this.#isCurrent(address)) {
+      this.#fail(target, "unsupported", olderText(address, "headers"));
+    } else if (link !== undefined && this.#context.isLeaving(link)) {
+      this.#fail(target, "not-sent", leavingText(address));
+    } else return true;
+    return false;
+  }
+
+  #sendToSelf(target: Target, now: number): void {
+    const { asked, address } = target;
+    const request = this.#requestOf(asked, [hopTo(target)], this.#acks.take(address), now);
+    target.generation = this.#context.membership.generation();
+    // Our handler may change its bytes, and the other recipients must not see that.
+    const payload = { encoding: request.payload.encoding, data: request.payload.data.slice() };
+    this.#context.sendToSelf({ ...request, payload }, now);
+  }
+
+  #markSent(target: Target, link: ReadyLink, way: Way): void {
+    if (target.generation !== undefined) target.asked.isRepeated = true;
+    target.generation ??= this.#context.membership.generationOf(target.address);
     target.linkId = link.linkId;
-    this.#context.send(link.linkId, this.#requestBy(asked, route, this.#takeEnded(address), now));
+    target.way = way;
   }
 
-  /** The question did not get through somebody: it goes to those concerned by other ways. */
-  #askAnew(
+  #markForwarded(target: Target, link: ReadyLink, way: Way): void {
+    this.#markSent(target, link, way);
+    target.bearers = including(target.bearers, link.address);
+    target.asked.firstHops = including(target.asked.firstHops, link.address);
+  }
+
+  #takeAnswers(from: string, asked: Asked, { answers }: Answers, now: number): void {
+    let lost: Set<string> | undefined;
+    for (const { address, outcome } of answers) {
+      const subject = address === "" ? from : address;
+      const target = asked.targets.get(subject);
+      if (outcome.type === "lost") lost = (lost ?? new Set<string>()).add(subject);
+      else if (target !== undefined && (subject === from || target.bearers.includes(from))) {
+        this.#end(target, replyOf(subject, outcome));
+      }
+    }
+    if (lost === undefined) return;
+    const hops = lost;
+    this.#askAgain(asked, hops, now, ({ address, way }) => {
+      return way[0] === from && [...way, address].some((hop) => hops.has(hop));
+    });
+  }
+
+  /** The question did not get through some members, so the concerned targets are asked another way. */
+  #askAgain(
     asked: Asked,
-    lost: ReadonlySet<string>,
+    lost: Iterable<string>,
     now: number,
     isConcerned: (target: Target) => boolean,
   ): void {
     const concerned = [...asked.targets.values()].filter(isConcerned);
     if (concerned.length === 0) return;
+    const hops = new Set(lost);
+    asked.isRepeated = true;
     for (const target of concerned) {
       target.linkId = undefined;
-      for (const hop of [...target.way, target.address]) if (lost.has(hop)) asked.avoided.add(hop);
+      if (target.way.length > 0) this.#detours.forget(target.address);
+      for (const hop of [...target.way, target.address]) {
+        if (hops.has(hop)) asked.avoided = including(asked.avoided, hop);
+      }
     }
     this.#askAll(asked, concerned, now);
   }
 
-  #requestBy(
-    { id, question, deadlineMs }: Asked,
-    route: readonly Hop[],
-    ended: readonly number[],
-    now: number,
-  ): Request {
+  #requestOf(asked: Asked, route: readonly Hop[], ended: readonly number[], now: number): Request {
+    const { id, question, deadlineMs } = asked;
     return {
       type: "request",
       process: this.#context.process,
@@ -327,6 +413,7 @@ export class OutgoingRequests {
       asker: "",
       name: question.name,
       payload: question.payload,
+      headers: question.headers,
       ownership: question.ownership,
       timeoutMs: Math.max(1, Math.ceil(deadlineMs - now)),
       ended,
@@ -334,11 +421,11 @@ export class OutgoingRequests {
     };
   }
 
-  /** Those who work on it, or hand it on, need not any longer. */
-  #cancelAll({ id, firstHops, targets }: Asked, now: number): void {
+  /** Tells the members that run or forward a question to stop. */
+  #sendCancels({ id, firstHops, targets }: Asked, now: number): void {
     const { membership, process } = this.#context;
-    const asked = [...targets.values()].filter(({ linkId }) => linkId !== undefined);
-    this.#cancelAt(id, new Set([...firstHops, ...asked.map(({ address }) => address)]));
+    const sent = [...targets.values()].filter(({ linkId }) => linkId !== undefined);
+    this.#cancelAt(id, new Set([...firstHops, ...sent.map(({ address }) => address)]));
     if (targets.has(membership.address)) {
       this.#context.sendToSelf({ type: "cancel", process, id }, now);
     }
@@ -352,94 +439,79 @@ export class OutgoingRequests {
     }
   }
 
-  /**
-   * A number, which tells whether others may hand it on. Who could guess the number of one that others hand on could
-   * ask, or give it up, in our name.
-   */
-  #nextId(isToOne: boolean): number {
-    if (!isToOne) return 2 + 2 * Math.floor(this.#context.random() * MAX_DRAWN);
-    this.#lastId += 2;
-    return this.#lastId;
-  }
-
-  #noteEndedQuestion(id: number): void {
-    this.#endedQuestions = [...this.#endedQuestions, id].slice(-MAX_ENDED_QUESTIONS);
-  }
-
-  #takeEnded(address: string): readonly number[] {
-    const ended = this.#ended.get(address) ?? [];
-    this.#ended.delete(address);
-    return ended;
-  }
-
-  #noteEnded(address: string, id: number): void {
-    const ended = this.#ended.get(address);
-    if (ended === undefined) this.#ended.set(address, [id]);
-    else if (ended.length < MAX_ENDED) ended.push(id);
-  }
-
-  #failDead(asked: Asked, target: Target, status: "failed" | "left"): void {
+  #failDead(target: Target, status: "failed" | "left"): void {
     const { address, generation } = target;
     if (generation === undefined) {
-      const message = `${address} has ${status} before the request was sent`;
-      return this.#fail(asked, address, "not-sent", message);
+      return this.#fail(target, "not-sent", `${address} has ${status} before the request was sent`);
     }
     const message = `${address} has ${status} before it answered`;
-    this.#fail(asked, address, status === "left" ? "member-left" : "member-failed", message);
+    this.#fail(target, status === "left" ? "member-left" : "member-failed", message);
   }
 
   #timeOut(asked: Asked, now: number): void {
-    const { timeoutMs } = asked.question;
-    this.#cancelAll(asked, now);
-    for (const { address, generation } of [...asked.targets.values()]) {
-      if (generation === undefined) {
-        const message = `there was no link to ${address} within ${timeoutMs} ms: nothing was sent`;
-        this.#fail(asked, address, "not-sent", message);
+    const within = `within ${asked.question.timeoutMs} ms`;
+    this.#sendCancels(asked, now);
+    for (const target of asked.targets.values()) {
+      const { address, generation, slot } = target;
+      if (generation !== undefined) {
+        this.#fail(target, "timed-out", `${address} did not answer ${within}`);
+      } else if (this.#unknown.has(target)) {
+        this.#fail(target, "not-sent", noMemberText(address, "unknown"));
       } else {
-        const message = `${address} did not answer within ${timeoutMs} ms`;
-        this.#fail(asked, address, "timed-out", message);
+        const why =
+          slot?.node === undefined
+            ? `there was no link to ${address}`
+            : `${address} did not answer enough earlier requests`;
+        this.#fail(target, "not-sent", `${why} ${within}: nothing was sent`);
       }
     }
   }
 
-  #fail(asked: Asked, from: string, reason: FailureReason, message: string): void {
-    this.#end(asked, { type: "failed", from, reason, code: "", message });
+  #fail(target: Target, reason: FailureReason, message: string): void {
+    this.#end(target, { type: "failed", from: target.address, reason, code: "", message });
   }
 
-  #end(asked: Asked, reply: Reply): void {
-    if (asked.targets.get(reply.from)?.isWanted === true) this.#context.links.release(reply.from);
-    asked.targets.delete(reply.from);
-    if (asked.targets.size === 0) this.#endQuestion(asked);
-    this.#context.onReply(asked.id, reply);
+  #end(target: Target, reply: Reply): void {
+    this.#remove(target);
+    this.#context.onReply(target.asked.id, reply);
   }
 
-  #endQuestion(asked: Asked): void {
+  #remove(target: Target): void {
+    const { asked, address, slot, generation } = target;
+    asked.targets.delete(address);
+    this.#unknown.delete(target);
+    if (slot !== undefined) {
+      if (generation !== undefined && !asked.isRepeated) this.#acks.add(address, asked.id);
+      this.#windows.release(slot);
+    }
+    if (asked.targets.size > 0) return;
     this.#asked.delete(asked.id);
-    if (asked.firstHops.size === 0) return;
-    if (wentOnce(asked)) this.#noteEndedQuestion(asked.id);
-    // Who was passed over later may still wait for what came by another way.
-    else this.#cancelAt(asked.id, asked.firstHops);
+    this.#bytes -= bytesOf(asked.question);
+    if (asked.firstHops.length === 0) return;
+    // A member that was bypassed may still wait for an answer that came another way.
+    if (asked.isRepeated) this.#cancelAt(asked.id, asked.firstHops);
+    else this.#acks.addForwarded(asked.id);
+  }
+
+  *#targets(): Generator<Target> {
+    for (const { targets } of this.#asked.values()) yield* targets.values();
   }
 }
 
-/** Else a copy that went another way may still come: then the question has to be remembered there. */
-function wentOnce({ avoided }: Asked): boolean {
-  return avoided.size === 0;
+function including(addresses: readonly string[], address: string): readonly string[] {
+  return addresses.includes(address) ? addresses : [...addresses, address];
 }
 
-const NOBODY: ReadonlySet<string> = new Set();
-
-function replyOf(from: string, outcome: Exclude<Outcome, { type: "lost" }>): Reply {
-  if (outcome.type === "answered") return { type: "answered", from, payload: outcome.payload };
-  const { type, code, reason: message } = outcome;
-  const reason = type === "restarted" ? "member-failed" : type;
-  return { type: "failed", from, reason, code, message };
+function noMemberText(address: string, status: string): string {
+  const what = status === "unknown" ? "is no member that this peer knows" : `has ${status}`;
+  const advice = ["nothing was sent", bracketsHint(address)].filter((each) => each !== undefined);
+  return `${address} ${what}: ${advice.join("; ")}`;
 }
 
-/**
- * Whether its time has run out, which a process that stood still learns late: whoever has answered it has
- * forgotten it by now, and would run it again.
- */
-function isOver({ deadlineMs, isForgotten }: Asked, now: number): boolean {
-  return isForgotten || now >= deadlineMs;
+function olderText(address: string, feature: string): string {
+  return `${address} runs a version of this package without ${feature}: update it`;
+}
+
+function leavingText(address: string): string {
+  return `${address} is leaving: nothing was sent`;
 }

@@ -1,35 +1,115 @@
-// The recipients of a question, and how each was asked.
+// A question of this peer while it is under way, and the state of each of its recipients.
 
-import type { Hop } from "./message.js";
+import type { FailureReason } from "../base/errors.js";
+import type { Way } from "./detours.js";
+import type { Hop, Outcome, Payload, RequestOwnership } from "./message.js";
+import type { Slot } from "./request-windows.js";
 
-/** One who was asked, and has not answered. */
-export interface Target {
-  readonly address: string;
-  /** The link of ours that it was last asked over; undefined while there is none. */
-  linkId: number | undefined;
-  /** Those who hand the question on to it, beginning with the one at the end of that link. */
-  way: readonly string[];
-  /** All who were ever to hand it on to it from us: they may bring its answer. */
-  readonly bearers: Set<string>;
-  /** The boot of that member which may have the question; undefined until it was sent. */
-  generation: number | undefined;
-  /** Whether a link to the member itself is asked for. */
-  isWanted: boolean;
+/** What the application asks. */
+export interface Question {
+  readonly name: string;
+  readonly payload: Payload;
+  readonly headers?: Uint8Array | undefined;
+  readonly ownership?: RequestOwnership | undefined;
+  readonly timeoutMs: number;
+  /** Without duplicates. */
+  readonly targets: readonly string[];
+  /** Whether to wait for a target that is not a known member, because this peer is still joining. */
+  readonly awaitsMembers?: boolean | undefined;
 }
 
-/** One who is to be asked. */
-export function newTarget(address: string): Target {
-  return {
-    address,
-    linkId: undefined,
-    way: [],
-    bearers: new Set(),
-    generation: undefined,
-    isWanted: false,
+/** The result of a question at one member. */
+export type Reply =
+  | { readonly type: "answered"; readonly from: string; readonly payload: Payload }
+  | {
+      readonly type: "failed";
+      readonly from: string;
+      readonly reason: FailureReason;
+      /** The code of a handler's error, or empty. */
+      readonly code: string;
+      readonly message: string;
+    };
+
+/** A question that is under way. */
+export interface Asked {
+  readonly id: number;
+  readonly question: Question;
+  readonly deadlineMs: number;
+  /** The recipients that have not replied. */
+  readonly targets: Map<string, Target>;
+  /** Set after a long sleep: recipients may have forgotten the question, and would run it again. */
+  isForgotten: boolean;
+  /** Whether a recipient may get two copies. It must then remember the question after we have its answer. */
+  isRepeated: boolean;
+  /** Linked members that were told to forward the question. */
+  firstHops: readonly string[];
+  /** Members that failed to forward the question or its answers. */
+  avoided: readonly string[];
+}
+
+/** A recipient that has not replied. */
+export interface Target {
+  readonly asked: Asked;
+  readonly address: string;
+  /** The link over which it was last asked; undefined while there is none. */
+  linkId: number | undefined;
+  way: Way;
+  /** Every first hop that was told to forward the question to it. These may bring its answer. */
+  bearers: readonly string[];
+  /** The boot of the member that may have the question; undefined until it was sent. */
+  generation: number | undefined;
+  /** Its place in the member's window; undefined while it is asked as a part of a tree. */
+  slot: Slot<Target> | undefined;
+}
+
+/** An empty list of addresses. */
+export const NOBODY: readonly string[] = [];
+
+/** The state of a question that has not been sent. */
+export function newAsked(id: number, question: Question, now: number): Asked {
+  const asked: Asked = {
+    id,
+    question,
+    deadlineMs: now + question.timeoutMs,
+    targets: new Map(),
+    isForgotten: false,
+    isRepeated: false,
+    firstHops: NOBODY,
+    avoided: NOBODY,
   };
+  for (const address of question.targets) {
+    asked.targets.set(address, {
+      asked,
+      address,
+      linkId: undefined,
+      way: NOBODY,
+      bearers: NOBODY,
+      generation: undefined,
+      slot: undefined,
+    });
+  }
+  return asked;
 }
 
 /** The hop to a target, for the boot of it that may have the question. */
 export function hopTo({ address, generation = 0 }: Target): Hop {
   return { address, below: 0, relaysOnly: false, generation };
+}
+
+/** The size of what the application sends. */
+export function bytesOf({ payload, headers }: Pick<Question, "payload" | "headers">): number {
+  return payload.data.length + (headers?.length ?? 0);
+}
+
+/** Whether a question must not be sent any more. A process that was stalled learns of the deadline late. */
+export function isOver({ deadlineMs, isForgotten }: Asked, now: number): boolean {
+  return isForgotten || now >= deadlineMs;
+}
+
+/** The reply for an outcome that a member sent. */
+export function replyOf(from: string, outcome: Exclude<Outcome, { type: "lost" }>): Reply {
+  if (outcome.type === "answered") return { type: "answered", from, payload: outcome.payload };
+  const { type, code, reason: message } = outcome;
+  const reason = type === "restarted" ? "member-failed" : type;
+  return { type: "failed", from, reason, code, message };
 }

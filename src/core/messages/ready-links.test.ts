@@ -38,6 +38,7 @@ test("nobody is asked for once it is needed no longer", () => {
   links.release("a");
   expect(usedBy(0)).toEqual(["a"]);
   links.release("a");
+  expect(usedBy(links.nextAtMs())).toEqual([]);
   expect(links.nextAtMs()).toBe(Number.POSITIVE_INFINITY);
 });
 

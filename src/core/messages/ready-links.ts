@@ -37,6 +37,10 @@ export class ReadyLinks {
     return this.#byAddress.get(address)?.at(-1);
   }
 
+  all(): Iterable<ReadyLink> {
+    return this.#links.values();
+  }
+
   /** To whom there is such a link. */
   addressesWhere(isSuch: (link: ReadyLink) => boolean): string[] {
     return [...this.#byAddress.values()].flatMap((links) => {
@@ -90,8 +94,9 @@ export class ReadyLinks {
     if (wish.count === 0) this.#wishes.delete(address);
   }
 
+  /** The time of a released wish stays: one idle wake-up costs less than a timer for each request. */
   nextAtMs(): number {
-    return this.#wishes.size === 0 ? Number.POSITIVE_INFINITY : this.#dueAtMs;
+    return this.#dueAtMs;
   }
 
   /** Asks for the links that are missing, a few at a time, and keeps those that are there. */

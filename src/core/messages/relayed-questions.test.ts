@@ -69,10 +69,10 @@ describe("a question that goes over this peer", () => {
   });
 
   test("is answered in one frame once all have answered, our own handler among them", () => {
-    lone.core.addHandler("task", { concurrency: 1, maxWaiting: 0 });
+    lone.core.requests.addHandler("task", { concurrency: 1, maxWaiting: 0 });
     const effects = lone.hear(requestOf(1, { route: [hop(OWN, 3), ...ROUTE.slice(1)] }));
     const serve = effects.find(({ type }) => type === "serve");
-    lone.core.answer(serve?.type === "serve" ? serve.serveId : 0, answered("").outcome, lone.now);
+    lone.core.requests.answer(serve?.type === "serve" ? serve.served.serveId : 0, answered("").outcome, lone.now);
     expect(told(lone.core.takeEffects())).toEqual([]);
     expect(told(lone.hear(answersOf(answered(""), answered(BELOW)), 3))).toEqual([]);
     expect(told(lone.hear(answersOf(answered("")), 5))).toEqual([
@@ -172,11 +172,11 @@ describe("a question that goes over this peer", () => {
   });
 
   test("says to one who asks us alone what our handler says, at once", () => {
-    lone.core.addHandler("task", { concurrency: 1, maxWaiting: 0 });
+    lone.core.requests.addHandler("task", { concurrency: 1, maxWaiting: 0 });
     const effects = lone.hear(requestOf(1, { route: [hop(OWN, 3), ...ROUTE.slice(1)] }));
     const serve = effects.find(({ type }) => type === "serve");
     lone.hear(requestOf(1));
-    lone.core.answer(serve?.type === "serve" ? serve.serveId : 0, answered("").outcome, lone.now);
+    lone.core.requests.answer(serve?.type === "serve" ? serve.served.serveId : 0, answered("").outcome, lone.now);
     expect(told(lone.core.takeEffects())).toEqual([[" answered"]]);
   });
 });

@@ -62,6 +62,7 @@ export class RelayedQuestions {
 
   /** A question came from `replyTo`; it goes on to those that its route has below us. */
   onRequest(replyTo: string, request: Request, now: number): void {
+    if (this.#size === 0 && request.route.length <= 1) return;
     const [own] = request.route;
     const trees = treesBelow(request.route);
     if (own === undefined || trees.length === 0) return this.#answerAlone(request);
@@ -81,6 +82,7 @@ export class RelayedQuestions {
 
   /** Our own handler has answered; false where its answer is to go by itself. */
   onOwnOutcome(replyTo: string, question: QuestionId, outcome: Outcome, now: number): boolean {
+    if (this.#size === 0) return false;
     const { address } = this.#context;
     let isTaken = false;
     for (const relayed of this.#ofQuestion(question)) {
@@ -95,8 +97,9 @@ export class RelayedQuestions {
   }
 
   /** Answers that came from one that we asked. */
-  onAnswers(from: string, { answers, ...question }: Answers, now: number): void {
-    for (const relayed of this.#ofQuestion(question)) this.#take(relayed, from, answers, now);
+  onAnswers(from: string, message: Answers, now: number): void {
+    if (this.#size === 0) return;
+    for (const relayed of this.#ofQuestion(message)) this.#take(relayed, from, message.answers, now);
   }
 
   /** Whoever asked waits no longer. */

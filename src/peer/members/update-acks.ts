@@ -1,6 +1,7 @@
 // Finds out which members have an update. The peer asks them, and each answers once it has the update.
 
 import { GossipError } from "../../core/base/errors.js";
+import { SEEN_QUESTION } from "../../core/messages/message.js";
 import { REQUEST_TIMEOUT_MS } from "../../core/messages/message-timing.js";
 import type { Environment } from "../environment.js";
 import { Question } from "../messages/question.js";
@@ -31,7 +32,6 @@ export interface UpdateAcksContext {
   readonly environment: Pick<Environment, "now" | "setTimer">;
 }
 
-const QUESTION = "gossip/seen";
 /** So many updates may be waited for at one member. */
 const CONCURRENCY = 1_024;
 /** And so many of one member's. */
@@ -52,10 +52,10 @@ export class UpdateAcks {
     this.#context = context;
     this.#waits = new Waits(context.environment);
     const waiting = new Map<string, number>();
-    context.requests.handle(
-      QUESTION,
-      { concurrency: CONCURRENCY },
-      async (version, { from, signal }) => {
+    context.requests.handlers.add(
+      SEEN_QUESTION,
+      { concurrency: CONCURRENCY, maxWaiting: CONCURRENCY },
+      async (version: Uint8Array, { from, signal }) => {
         const wanted = Number(Buffer.from(version).toString());
         const count = waiting.get(from) ?? 0;
         if (count >= MOST_OF_ONE) {
@@ -112,9 +112,9 @@ export class UpdateAcks {
     const others = seenBy === "neighbours" ? neighbours() : [...listed.keys()];
     const targets = others.filter((other) => other !== address && listed.has(other));
     const value = Buffer.from(String(listed.get(address)?.version ?? 0));
-    const setup = { name: QUESTION, value, targets, timeoutMs, signal };
+    const prepared = requests.prepare(SEEN_QUESTION, value, { timeoutMs, signal });
     let [seen, late] = [0, 0];
-    for await (const reply of new Question(requests, setup, undefined)) {
+    for await (const reply of new Question(requests, prepared, targets)) {
       if (reply.type === "answered") seen += 1;
       else if (LATE.has(reply.reason)) late += 1;
       if (seen === seenBy) return;

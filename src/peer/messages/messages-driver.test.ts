@@ -40,7 +40,7 @@ test("no piece of a message is longer than what every link takes", () => {
   });
   driver.onLinkReady({ linkId: 1, address: OTHER, process: 2, capabilities: 3 });
   const payload = { encoding: "bytes", data: new Uint8Array(60_000) } as const;
-  core.ask({ name: "t", payload, targets: [OTHER], timeoutMs: 1_000 }, driver.now());
+  core.requests.ask({ name: "t", payload, targets: [OTHER], timeoutMs: 1_000 }, driver.now());
   driver.step();
   driver.settle();
   expect(lengths.reduce((sum, length) => sum + length, 0)).toBeGreaterThan(payload.data.length);
@@ -75,7 +75,7 @@ test("a reader with the lowest limit is given no more at once than may wait for 
 
 test("a member that asks for one answer a thousand times, and reads none, is let go before they fill the memory", () => {
   const { core } = new LoneMessagesCore();
-  core.addHandler("task", { concurrency: 1, maxWaiting: 1 });
+  core.requests.addHandler("task", { concurrency: 1, maxWaiting: 1 });
   const codec = new MessageCodec(DEFAULT_LIMITS);
   let mostBytes = 0;
   const links: MessageLinks = {
@@ -95,7 +95,7 @@ test("a member that asks for one answer a thousand times, and reads none, is let
     listener: {
       onServe: ({ serveId }) => {
         const data = new Uint8Array(DEFAULT_LIMITS.maxPayloadBytes);
-        core.answer(
+        core.requests.answer(
           serveId,
           { type: "answered", payload: { encoding: "bytes", data } },
           driver.now(),

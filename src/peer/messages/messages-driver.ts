@@ -9,7 +9,7 @@ import { CAPABILITIES } from "../../core/links/hello-validation.js";
 import type { ServedRequest } from "../../core/messages/incoming-requests.js";
 import type { Membership } from "../../core/messages/member-lookup.js";
 import { MessagesCore, type MessagesEffect } from "../../core/messages/messages-core.js";
-import type { Reply } from "../../core/messages/outgoing-requests.js";
+import type { Reply } from "../../core/messages/question-target.js";
 import type { ReadyLink } from "../../core/messages/ready-links.js";
 import { FRAME_BYTES } from "../../core/replication/frame-batches.js";
 import { MessageCodec } from "../../wire/message-codec.js";
@@ -59,6 +59,7 @@ export interface MessagesListener {
   onServe(request: ServedRequest): void;
   onAbort(serveId: number, reason: string): void;
   onReply(id: number, reply: Reply): void;
+  onDrained(): void;
 }
 
 /** What a messages driver is made from. */
@@ -152,6 +153,8 @@ export class MessagesDriver {
   /** Who waits until all is sent. */
   #onSent: (() => void) | undefined;
   #cancelOnSent = (): void => {};
+  #isDrainDue = false;
+  #isStopped = false;
 
   constructor(options: MessagesDriverOptions) {
     this.core = options.core;
@@ -178,6 +181,19 @@ export class MessagesDriver {
   drain(): void {
     this.#links.drain();
   }
+
+  /** The same at the end of this tick, so that what the application does in one tick travels together. */
+  drainSoon(): void {
+    if (this.#isDrainDue) return;
+    this.#isDrainDue = true;
+    if (this.#environment.defer === undefined) this.#environment.setTimer(this.#drainNow, 0);
+    else this.#environment.defer(this.#drainNow);
+  }
+
+  readonly #drainNow = (): void => {
+    this.#isDrainDue = false;
+    if (!this.#isStopped) this.#links.drain();
+  };
 
   onLinkReady(link: ReadyLink): void {
     this.core.handle({ type: "link-ready", ...link }, this.#environment.now());
@@ -280,6 +296,7 @@ export class MessagesDriver {
 
   /** Does nothing any more. */
   stop(): void {
+    this.#isStopped = true;
     this.#wakeUp.cancel();
     this.#cancelOnSent();
     for (const { cancelTimer } of this.#streams.values()) cancelTimer();
@@ -310,13 +327,16 @@ export class MessagesDriver {
         this.#links.use(effect.address);
         break;
       case "serve":
-        this.#listener.onServe(effect);
+        this.#listener.onServe(effect.served);
         break;
       case "abort":
         this.#listener.onAbort(effect.serveId, effect.reason);
         break;
       case "reply":
         this.#listener.onReply(effect.id, effect.reply);
+        break;
+      case "drained":
+        this.#listener.onDrained();
         break;
       case "rejected":
         this.#links.onRejected(undefined, effect.rejection);

@@ -1,17 +1,11 @@
 // A question to many members, on the asker's side: yields replies as they come, until all have replied.
 
 import { thrownCode } from "../../core/base/thrown.js";
-import type { Reply } from "../../core/messages/outgoing-requests.js";
+import type { Reply } from "../../core/messages/question-target.js";
 import type { AsyncItems } from "../async-items.js";
 import { kept } from "../callbacks.js";
-import { type AskedQuestion, answerOf, type QuestionReply, type Requests } from "./requests.js";
-import type { StandardSchema } from "./standard-schema.js";
-
-/** What is asked, of whom. */
-export type QuestionSetup = Pick<
-  AskedQuestion,
-  "name" | "value" | "targets" | "timeoutMs" | "signal"
->;
+import type { AnyDefinition } from "./request-definition.js";
+import { answerOf, type PreparedRequest, type QuestionReply, type Requests } from "./requests.js";
 
 /** Whoever waits for the next reply. */
 interface Reader {
@@ -23,7 +17,7 @@ const DONE = { value: undefined, done: true } as const;
 
 /** The replies to one question; asked at once. */
 export class Question<Answer = unknown> implements AsyncItems<QuestionReply<Answer>> {
-  readonly #schema: StandardSchema | undefined;
+  readonly #definition: AnyDefinition;
   readonly #giveUp: () => void;
   readonly #replies: Reply[] = [];
   #readers: Reader[] = [];
@@ -31,11 +25,10 @@ export class Question<Answer = unknown> implements AsyncItems<QuestionReply<Answ
   readonly #left: Set<string>;
   #failure: { readonly reason: unknown } | undefined;
 
-  constructor(requests: Requests, setup: QuestionSetup, schema: StandardSchema | undefined) {
-    this.#schema = schema;
-    this.#left = new Set(setup.targets);
-    this.#giveUp = requests.ask({
-      ...setup,
+  constructor(requests: Requests, prepared: PreparedRequest, targets: readonly string[]) {
+    this.#definition = prepared.definition;
+    this.#left = new Set(targets);
+    this.#giveUp = requests.ask(prepared, targets, {
       onReply: (reply) => this.#onReply(reply),
       onGivenUp: (reason) => this.#onGivenUp(reason),
     });
@@ -60,7 +53,7 @@ export class Question<Answer = unknown> implements AsyncItems<QuestionReply<Answ
   async #nextReply(): Promise<IteratorResult<QuestionReply<Answer>, undefined>> {
     const result = await this.#next();
     if (result.done === true) return result;
-    const reply = await answerOf(result.value, this.#schema);
+    const reply = await answerOf(result.value, this.#definition);
     return { value: reply as QuestionReply<Answer>, done: false };
   }
 

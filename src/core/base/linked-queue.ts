@@ -1,0 +1,48 @@
+// A first-in, first-out queue whose entries can also be removed in constant time. A Set does both, but finding
+// its first entry takes longer with each one that was deleted before it.
+
+/** The position of a value in a queue. */
+export interface QueueNode<Value> {
+  readonly value: Value;
+  previous: QueueNode<Value> | undefined;
+  next: QueueNode<Value> | undefined;
+}
+
+/** A doubly linked list. */
+export class LinkedQueue<Value> {
+  #first: QueueNode<Value> | undefined;
+  #last: QueueNode<Value> | undefined;
+  #size = 0;
+
+  get size(): number {
+    return this.#size;
+  }
+
+  get first(): Value | undefined {
+    return this.#first?.value;
+  }
+
+  push(value: Value): QueueNode<Value> {
+    const node = { value, previous: this.#last, next: undefined };
+    if (this.#last === undefined) this.#first = node;
+    else this.#last.next = node;
+    this.#last = node;
+    this.#size += 1;
+    return node;
+  }
+
+  /** The node must be in this queue. */
+  remove({ previous, next }: QueueNode<Value>): void {
+    if (previous === undefined) this.#first = next;
+    else previous.next = next;
+    if (next === undefined) this.#last = previous;
+    else next.previous = previous;
+    this.#size -= 1;
+  }
+
+  findLast(isWanted: (value: Value) => boolean): Value | undefined {
+    let node = this.#last;
+    while (node !== undefined && !isWanted(node.value)) node = node.previous;
+    return node?.value;
+  }
+}

@@ -1,0 +1,122 @@
+// Requests as applications use them: bursts, nested calls, typed definitions, and a leave under load.
+
+import { AsyncLocalStorage } from "node:async_hooks";
+import { deserialize, serialize } from "node:v8";
+import { defineRequest } from "gossip";
+import * as v from "valibot";
+import { expect, test } from "vitest";
+import { eventually } from "../support/eventually.js";
+import { errorOf, startCluster, startPeer } from "../support/peers.js";
+
+async function pair(options = {}) {
+  const [asker, peer] = await startCluster(2, options);
+  if (peer === undefined) throw new Error("The cluster has no second peer.");
+  return { asker, peer };
+}
+
+function gate() {
+  let open = (): void => {};
+  const opened = new Promise<void>((resolve) => {
+    open = resolve;
+  });
+  return { open, opened };
+}
+
+test("a burst beyond the member's limit waits at the asker, in order", async () => {
+  const { asker, peer } = await pair({ limits: { maxRequestsPerMember: 8 } });
+  const seen: number[] = [];
+  peer.handle("note", { schema: v.number() }, (number) => void seen.push(number));
+  const numbers = Array.from({ length: 500 }, (_, index) => index);
+  await Promise.all(numbers.map((number) => asker.request(peer, "note", number)));
+  expect(seen).toEqual(numbers);
+});
+
+test("handlers that call each other do not deadlock at the defaults", async () => {
+  const { asker, peer } = await pair();
+  for (const each of [asker, peer]) {
+    each.handle("down", { schema: v.number() }, (depth, { from }) => {
+      return depth === 0 ? "bottom" : each.request(from, "down", depth - 1);
+    });
+  }
+  const burst = Array.from({ length: 2_000 }, () => asker.request(peer, "down", 2));
+  expect(new Set(await Promise.all(burst))).toEqual(new Set(["bottom"]));
+});
+
+test("requests that timed out free their places, although their handlers hang", async () => {
+  const { asker, peer } = await pair({ limits: { maxRequestsPerMember: 2 } });
+  peer.handle("hang", {}, () => new Promise(() => {}));
+  peer.handle("ping", {}, () => "pong");
+  for (let count = 0; count < 4; count++) {
+    const error = await errorOf(asker.request(peer, "hang", undefined, { timeoutMs: 20 }));
+    expect(error.reason).toBe("timed-out");
+  }
+  expect(await asker.request(peer, "ping")).toBe("pong");
+});
+
+test.each(["thread", "worker"])("a definition, a codec and headers work in a %s", async (mode) => {
+  const { asker, peer } = await pair(mode === "worker" ? { detector: mode } : {});
+  const codec = { encode: serialize, decode: deserialize };
+  const tag = defineRequest("tag", { schema: v.set(v.string()), answer: v.set(v.string()), codec });
+  peer.handle(tag, {}, (tags, { headers }) => tags.add(headers["trace"] ?? "none"));
+  const tags = await asker.request(peer, tag, new Set(["a"]), { headers: { trace: "t" } });
+  expect([...tags]).toEqual(["a", "t"]);
+  expect(await errorOf(asker.request(peer, "tag", 1))).toMatchObject({ reason: "refused" });
+});
+
+test("fields that the answer schema strips are not sent, and transforms apply once", async () => {
+  const peer = await startPeer();
+  const answer = v.object({ count: v.pipe(v.number(), v.transform((count) => count + 1)) });
+  peer.handle("row", { answer }, () => ({ count: 1, secret: "s" }));
+  expect(await peer.request(peer, "row")).toEqual({ count: 1 });
+  expect(await peer.request(peer, "row", undefined, { answer })).toEqual({ count: 2 });
+});
+
+test("a handler inherits no AsyncLocalStorage context from another request", async () => {
+  const peer = await startPeer();
+  const storage = new AsyncLocalStorage<string>();
+  peer.handle("whose", { concurrency: 1 }, () => {
+    const store = storage.getStore() ?? "nobody";
+    storage.enterWith("earlier handler");
+    return store;
+  });
+  const asked = ["a", "b"].map((name) => storage.run(name, () => peer.request(peer, "whose")));
+  expect(await Promise.all(asked)).toEqual(["nobody", "nobody"]);
+  storage.disable();
+});
+
+test("a request made before the join waits for its member", async () => {
+  const peer = await startPeer();
+  peer.handle("ping", {}, () => "pong");
+  const asker = await startPeer({ seeds: [peer.address] });
+  expect(await asker.request(peer, "ping")).toBe("pong");
+});
+
+test("leave finishes running and waiting requests, whose handlers can still ask", async () => {
+  const { asker, peer } = await pair();
+  const { open, opened } = gate();
+  asker.handle("lookup", {}, () => "found");
+  peer.handle("work", { concurrency: 1 }, async () => {
+    await opened;
+    return await peer.request(asker, "lookup");
+  });
+  const answers = [1, 2, 3].map(() => asker.request(peer, "work"));
+  await eventually(() => expect(peer.stats().queues.heldRequests.length).toBe(3));
+  const left = peer.leave();
+  open();
+  expect(await Promise.all(answers)).toEqual(["found", "found", "found"]);
+  await left;
+});
+
+test("under load, every request to a leaving member is answered or known not to have run", async () => {
+  const { asker, peer } = await pair();
+  let [ran, answered] = [0, 0];
+  peer.handle("work", {}, () => {
+    if (++ran === 200) void peer.leave();
+  });
+  const loop = async (): Promise<void> => {
+    for (; ; answered++) await asker.request(peer, "work");
+  };
+  const errors = await Promise.all(Array.from({ length: 32 }, () => errorOf(loop())));
+  expect(new Set(errors.map(({ reason }) => reason))).toEqual(new Set(["not-sent"]));
+  expect(answered).toBe(ran);
+});
