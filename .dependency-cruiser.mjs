@@ -97,7 +97,7 @@ export default {
     },
     {
       name: "core-legacy-is-nobodys-ground",
-      comment: "The seed dialect may go one day: what the two protocols share is not in legacy/.",
+      comment: "The legacy protocol may go one day: what the two protocols share is not in legacy/.",
       severity: "error",
       from: { path: "^src/core/", pathNot: "^src/core/legacy/" },
       to: { path: "^src/core/legacy/" },

@@ -81,7 +81,7 @@ export class Crowd implements Transport {
   }
 
   call(): void {
-    // Nobody here speaks the seed dialect.
+    // Nobody here speaks the legacy protocol.
   }
 
   probePort(): void {

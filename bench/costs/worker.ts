@@ -95,7 +95,7 @@ async function startPeer(members: number): Promise<string> {
   const real = realEnvironment(new GrpcTransport(DEFAULT_LIMITS));
   const environment: Environment = { ...real, setTimer: () => () => {} };
   const parts = Peer.startIn({
-    // The seed's rule, whose calls are what is measured.
+    // The legacy rule, whose calls are what is measured.
     options: resolveOptions({
       address,
       info: { name: "peer" },

@@ -84,7 +84,7 @@ export type NodeEffect =
 type NodeNotice =
   /** Which dialect is spoken at an address was found out. */
   | { readonly type: "dialect"; readonly address: string; readonly dialect: Dialect }
-  /** Another told us of members that speak the seed dialect only. */
+  /** Another told us of members that speak the legacy protocol only. */
   | { readonly type: "originals"; readonly addresses: readonly string[] }
   /** Another told us that one of those did not answer it. */
   | { readonly type: "silent-original"; readonly address: string }

@@ -41,7 +41,7 @@ export interface NodeOptions {
   readonly clusterIds?: readonly number[] | undefined;
   /** Draws numbers from 1 to 2^52 that no other peer draws. */
   readonly uniqueId: () => number;
-  /** Some of the members that speak the seed dialect only. */
+  /** Some of the members that speak the legacy protocol only. */
   readonly legacyPeers?: (() => readonly string[]) | undefined;
   /** Told of what happens, at once; the simulator's checkers listen. */
   readonly observer?: NativeObserver | undefined;

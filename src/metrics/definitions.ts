@@ -39,18 +39,15 @@ export const METRIC_DEFINITIONS: readonly MetricDefinition[] = [
     "How far this peer distrusts its own timers: 0 is good, 8 is worst",
     (peer) => peer.health().score,
   ),
-  counter("probes_sent", "Exchanges begun over links, each of which is a probe", "probesSent"),
-  counterBy("probe_outcomes", "Probes that ended, in time or not", "outcome", (stats) => ({
+  counter("probes_sent", "Exchanges started over links; each is a probe", "probesSent"),
+  counterBy("probe_outcomes", "Completed probes", "outcome", (stats) => ({
     timely: stats.probesTimely,
     late: stats.probesLate,
   })),
   counter("probes_served", "Probes of others that this peer answered", "probesServed"),
-  counterBy(
-    "exchanges",
-    "Exchanges over links that ended, by what was found",
-    "outcome",
-    (stats) => ({ ...stats.exchanges }),
-  ),
+  counterBy("exchanges", "Completed exchanges over links", "outcome", (stats) => ({
+    ...stats.exchanges,
+  })),
   counter("differences_found", "Exchanges in which the two lists differed", "differencesFound"),
   counter(
     "whole_lists_sent",
@@ -59,11 +56,7 @@ export const METRIC_DEFINITIONS: readonly MetricDefinition[] = [
   ),
   counter("suspicions", "Members that this peer began to suspect", "suspicions"),
   counter("suspicions_cleared", "Suspicions that were false alarms", "suspicionsCleared"),
-  counter(
-    "failures_declared",
-    "Suspicions that ended with the declaration that the member failed",
-    "failuresDeclared",
-  ),
+  counter("failures_declared", "Suspicions that ended in a declared failure", "failuresDeclared"),
   counterBy(
     "refutations",
     "Times that this peer refuted a declaration about itself",
@@ -94,9 +87,9 @@ export const METRIC_DEFINITIONS: readonly MetricDefinition[] = [
     "Members that most of their callers find failing",
     (peer) => peer.details().filter(({ health }) => health === "degraded").length,
   ),
-  counter("stalls", "Times that the process or its machine stood still", "stalls"),
-  counter("rumors_received", "Rumors that came in", "rumorsReceived"),
-  counter("rumors_new", "Rumors that came in and were new", "rumorsNew"),
+  counter("stalls", "Stalls of the process or its machine", "stalls"),
+  counter("rumors_received", "Received rumors", "rumorsReceived"),
+  counter("rumors_new", "Received rumors that were new", "rumorsNew"),
   counter("rumors_sent", "Rumors that were passed on, one for each link", "rumorsSent"),
   traffic("frames", "Frames over links", (stats) => [stats.framesIn, stats.framesOut]),
   traffic("frame_bytes", "Bytes of frames over links, without those of gRPC and TCP", (stats) => [
@@ -115,30 +108,25 @@ export const METRIC_DEFINITIONS: readonly MetricDefinition[] = [
     "Calls of this peer that have not ended",
     (peer) => peer.stats().callsUnderWay,
   ),
-  counterBy(
-    "seed_exchanges",
-    "Exchanges in the seed dialect that this peer began",
-    "outcome",
-    (stats) => ({
-      answered: stats.exchangesAnswered,
-      failed: stats.exchangesFailed,
-    }),
-  ),
-  counter("seed_exchanges_served", "Exchanges in the seed dialect of others", "exchangesServed"),
-  counterBy("seed_pings", "Pings that judge whose exchange failed", "outcome", (stats) => ({
+  counterBy("seed_exchanges", "Legacy exchanges that this peer started", "outcome", (stats) => ({
+    answered: stats.exchangesAnswered,
+    failed: stats.exchangesFailed,
+  })),
+  counter("seed_exchanges_served", "Legacy exchanges that this peer answered", "exchangesServed"),
+  counterBy("seed_pings", "Legacy pings after a failed exchange", "outcome", (stats) => ({
     answered: stats.pingsAnswered,
     failed: stats.pingsFailed,
   })),
-  counter("dials", "Dials to addresses heard of, dead, or to be checked", "dialsStarted"),
-  queue("queue_length", "How much there is of what has a limit", "length"),
-  queue("queue_limit", "How much there may be of it", "limit"),
+  counter("dials", "Dials to candidates, dead members and members being verified", "dialsStarted"),
+  queue("queue_length", "Current size of a bounded queue or table", "length"),
+  queue("queue_limit", "Limit of that queue or table", "limit"),
   counterBy(
     "callers_held_back",
-    "Times that a caller did not get more than its share, or lost what it had of it",
+    "Times that a caller was throttled for exceeding its share",
     "resource",
     (stats) => ({ ...stats.heldBack }),
   ),
-  counterBy("rejected", "What others sent and was not taken in", "reason", (stats) => ({
+  counterBy("rejected", "Rejected input from other peers", "reason", (stats) => ({
     ...stats.rejected,
   })),
   counterBy("snapshots", "Writes of the snapshot to the data directory", "outcome", (stats) => ({
@@ -199,10 +187,10 @@ export const METRIC_DEFINITIONS: readonly MetricDefinition[] = [
   ),
   counter(
     "connections_not_accepted",
-    "Connections of others that were not accepted, as when too many were open",
+    "Inbound connections that were not accepted",
     "connectionsNotAccepted",
   ),
-  counter("faults", "Times that something was not taken in by a fault of this program", "faults"),
+  counter("faults", "Internal errors that were caught", "faults"),
 ];
 
 /** Durations by how long they were. */
@@ -213,12 +201,12 @@ export const HISTOGRAM_DEFINITIONS: readonly {
 }[] = [
   {
     name: "gossip_round_trip_seconds",
-    help: "How long others took to answer: probes on links that were there, and calls in the seed dialect",
+    help: "Round-trip time of probes on open links, and of legacy calls",
     read: (stats) => stats.roundTrips,
   },
   {
     name: "gossip_arrival_seconds",
-    help: "How long updates had been on their way when they came here",
+    help: "Age of updates on arrival",
     read: (stats) => stats.arrivals,
   },
 ];
@@ -227,7 +215,7 @@ export const HISTOGRAM_DEFINITIONS: readonly {
 export const EVENT_LOOP_DELAY: Omit<MetricDefinition, "read"> = {
   name: "gossip_event_loop_delay_seconds",
   type: "gauge",
-  help: "How late the process gets to what it has to do: 99th percentile of the last minute",
+  help: "Event loop delay: 99th percentile of the last minute",
   labels: [],
 };
 

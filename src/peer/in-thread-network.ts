@@ -31,7 +31,7 @@ const SEND_TIMEOUT_MS = 10_000;
 const SEED_METHODS: readonly string[] = [PING_METHOD, SHARE_DATA_METHOD];
 /** For those who call by a dialect that has no place for what this peer asks of them. */
 const SEED_DIALECT_OFF =
-  "this peer takes no calls of the seed dialect: its cluster has a name, uses TLS, or allows some alone";
+  "this peer takes no calls of the legacy protocol: it has a cluster name, TLS or an allow rule";
 
 /** The health of a peer that is not there yet. */
 const STARTING: PeerHealth = { isJoined: false, score: 0, reason: "it is still starting" };

@@ -9,7 +9,7 @@ import type { TableChange } from "../core/membership/membership-table.js";
 
 /** Told of what a peer does, in order, while it does it. */
 export interface PeerObserver {
-  /** A record that is held by the seed dialect changed. */
+  /** A record that is held by the legacy protocol changed. */
   onRecordChange(change: RecordChange): void;
   /** A record that is held by the native protocol changed, its own included. */
   onTableChange(change: TableChange): void;

@@ -135,7 +135,7 @@ export class PeerView {
     return this.#watched.engine.watchersOf(address);
   }
 
-  /** This peer's open links, by address. The seed dialect has no links. */
+  /** This peer's open links, by address. The legacy protocol has no links. */
   links(): readonly LinkDetail[] {
     return this.#watched.engine.linkDetails();
   }

@@ -34,7 +34,7 @@ describe("of many runs", () => {
     },
     { what: "very many peers", isSo: ({ peers }) => peers > 200, least: 1 / SEEDS, most: 0.001 },
     {
-      what: "the seed's rule",
+      what: "the legacy rule",
       isSo: ({ failureDetection }) => failureDetection === "immediate",
       least: 0.1,
       most: 0.15,
@@ -110,7 +110,7 @@ describe("no run has", () => {
       isSo: ({ strangers, hasTwin }) => strangers > 0 && hasTwin,
     },
     {
-      what: "another cluster or a twin by the seed's rule",
+      what: "another cluster or a twin by the legacy rule",
       isSo: ({ failureDetection, strangers, hasTwin }) =>
         failureDetection === "immediate" && (strangers > 0 || hasTwin),
     },

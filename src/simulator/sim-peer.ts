@@ -176,7 +176,7 @@ export class SimPeer {
   }
 
   /**
-   * Its state of the seed dialect, for checkers; undefined where it runs the native protocol.
+   * Its state of the legacy protocol, for checkers; undefined where it runs the native protocol.
    *
    * @internal
    */
@@ -186,7 +186,7 @@ export class SimPeer {
   }
 
   /**
-   * Its state of the native protocol, for checkers; undefined where it follows the seed's rule.
+   * Its state of the native protocol, for checkers; undefined where it follows the legacy rule.
    *
    * @internal
    */
@@ -317,7 +317,7 @@ export class SimPeer {
     this.#transport?.resetConnections();
   }
 
-  /** What is listed changes as in the seed dialect; the rest is for those who look closer. */
+  /** What is listed changes as in the legacy protocol; the rest is for those who look closer. */
   #onTableChange(change: TableChange): void {
     const { tellEach } = this.#context;
     tellEach((each) => {
@@ -399,7 +399,7 @@ export class SimPeer {
   }
 }
 
-/** A member's record as the seed dialect has it. */
+/** A member's record as the legacy protocol has it. */
 function listed(record: MemberRecord | undefined): PeerRecord | undefined {
   if (record === undefined) return undefined;
   const { address, version, name } = record;

@@ -120,7 +120,7 @@ describe("faults of a process", () => {
     expect(sim.running).toHaveLength(4);
   });
 
-  test("by the seed's rule, it is found by its longer timeouts", () => {
+  test("by the legacy rule, it is found by its longer timeouts", () => {
     const sim = cluster(4, SEEDS_RULE);
     sim.killHost(sim.peer(3));
     // An exchange of 2 s and a ping of 1 s have to time out.
@@ -303,7 +303,7 @@ describe("faults of the network", () => {
     expect(sim.agrees).toBe(true);
   });
 
-  test("by the seed's rule, a firewall keeps one side from dialling, and leaves open connections alone", () => {
+  test("by the legacy rule, a firewall keeps one side from dialling, and leaves open connections alone", () => {
     const sim = cluster(3, SEEDS_RULE);
     sim.refuse([sim.peer(0)], [sim.peer(2)]);
     sim.runFor(10_000);

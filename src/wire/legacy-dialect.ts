@@ -1,4 +1,4 @@
-// The seed dialect: the methods and messages of proto/gossip.proto, to and from the core's records.
+// The legacy protocol: the methods and messages of proto/gossip.proto, to and from the core's records.
 // What comes in is checked here, record by record; behind this file a record is trusted.
 
 import { parseAddress } from "../core/base/address.js";
@@ -10,7 +10,7 @@ import { ByteReader } from "./byte-reader.js";
 import { ByteWriter } from "./byte-writer.js";
 import { utf8Length } from "./utf8.js";
 
-/** The service of the seed dialect. */
+/** The service of the legacy protocol. */
 export const SEED_SERVICE = "GossipService";
 /** The gRPC path by which a peer is asked whether it is there. */
 export const PING_METHOD: string = `/${SEED_SERVICE}/Ping`;

@@ -122,7 +122,7 @@ export const PORT_ATTACKS: Readonly<Record<string, Attack>> = {
     200,
     Buffer.concat(Array.from({ length: 200 }, () => framed(Buffer.of(0x3a, 0)))),
   ),
-  "exchanges of the seed dialect that tell of addresses without end": crowd(
+  "exchanges of the legacy protocol that tell of addresses without end": crowd(
     4,
     async ({ target, random }) =>
       speak(target.port, async (socket) => {

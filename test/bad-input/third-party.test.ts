@@ -96,7 +96,7 @@ forEachFailureDetection(() => {
   });
 });
 
-test("by the seed's rule, a deleted record about a live member is a reason to ask it at once", async () => {
+test("by the legacy rule, a deleted record about a live member is a reason to ask it at once", async () => {
   // Only such a dial can ask it, since its turn never comes.
   const victim = await Victim.start({ ...SEEDS_RULE, pingPeriodMs: 3_600_000 });
   const { dialsStarted } = victim.peer.stats();

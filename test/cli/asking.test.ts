@@ -267,7 +267,7 @@ describe("a member", () => {
     const { code, stdout } = await askAt(admin, "explain", OTHER.address);
     expect(code).toBe(0);
     expect(stdout).toMatch(/^status +failed$/m);
-    expect(stdout).toMatch(/^protocol +seed dialect$/m);
+    expect(stdout).toMatch(/^protocol +legacy$/m);
     expect(stdout).toMatch(/^watched by +127\.0\.0\.1:7946$/m);
     expect(stdout).toContain("\n03:04:05.006  was silent\n");
   });

@@ -56,7 +56,7 @@ test(
 );
 
 test(
-  "any bytes are a record of the seed dialect, or none for a reason",
+  "any bytes are a record of the legacy protocol, or none for a reason",
   () => {
     const codec = new LegacyRecordCache(DEFAULT_LIMITS);
     tryOften(5_000, fc.array(fc.uint8Array({ maxLength: 60 }), { maxLength: 5 }), (messages) => {

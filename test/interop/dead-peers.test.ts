@@ -33,7 +33,7 @@ forEachFailureDetection((kind) => {
     const periods = cluster.originals.map((original) => cluster.exchangesOf(original));
     await crashed.stop();
     await cluster.untilAllSeeAll();
-    // By the seed's rule one more dial has to be in vain first.
+    // By the legacy rule one more dial has to be in vain first.
     const most = kind === "suspicion" ? 3 : 10;
     for (const [index, original] of cluster.originals.entries()) {
       expect(cluster.exchangesOf(original) - (periods[index] ?? 0)).toBeLessThanOrEqual(most);

@@ -55,7 +55,7 @@ forEachFailureDetection(() => {
   });
 });
 
-test("by the seed's rule, a peer whose advertised address nobody can reach is not listed, and sees the others", async () => {
+test("by the legacy rule, a peer whose advertised address nobody can reach is not listed, and sees the others", async () => {
   const peer0 = await startPeer({ name: "peer0", failureDetection: "immediate" });
   const hidden = await startPeer({
     name: "hidden",

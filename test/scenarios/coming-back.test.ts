@@ -107,7 +107,7 @@ forEachFailureDetection(() => {
   });
 });
 
-test("by the seed's rule, a live peer that the others gave up comes back by itself once it is reachable", async () => {
+test("by the legacy rule, a live peer that the others gave up comes back by itself once it is reachable", async () => {
   const [peer0, peer1] = await startCluster(2, SEEDS_RULE);
   const others = [peer0, peer1 ?? expect.fail("no peer1")];
   const { peer: remote, road } = await startPeerBehindRoad({

@@ -257,7 +257,7 @@ test("a filter in the place of options is refused, and not ignored", async () =>
 
 test("by the rule of the original nobody can be cordoned, and all may own keys", async () => {
   const peer = await startPeer({ failureDetection: "immediate" });
-  expect(() => peer.cordon()).toThrow("seed dialect");
+  expect(() => peer.cordon()).toThrow("immediate");
   expect(peer.isOwner("key")).toBe(true);
   await peer.ready({ timeoutMs: 5_000 });
 });

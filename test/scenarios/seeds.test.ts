@@ -239,7 +239,7 @@ forEachFailureDetection((kind) => {
   });
 });
 
-test("a seed that comes back is found by the seed's rule also if it was dead for so long that it was forgotten as a member", async () => {
+test("a seed that comes back is found by the legacy rule also if it was dead for so long that it was forgotten as a member", async () => {
   // By the native protocol all peers forget at the same multiple of ten minutes.
   const failureDetection = "immediate";
   const seed = await startPeer({ name: "seed", failureDetection });

@@ -1,5 +1,5 @@
 // Who is let in besides: the name of the cluster, the rule and the list of addresses that a user gives,
-// and the seed dialect, which has a place for none of them.
+// and the legacy protocol, which has a place for none of them.
 
 import { status } from "@grpc/grpc-js";
 import { describe, expect, onTestFinished, test } from "vitest";
@@ -11,22 +11,22 @@ import { RawClient, SHARE_DATA } from "../support/raw-client.js";
 import { RecordingLogger } from "../support/recording-logger.js";
 
 describe("a cluster with a name", () => {
-  test("does not answer the seed dialect, and says why", async () => {
+  test("does not answer the legacy protocol, and says why", async () => {
     const peer = await startPeer({ cluster: "blue" });
     const client = new RawClient(peer.address);
     for (const method of ["/GossipService/Ping", SHARE_DATA]) {
       const { code, details } = await client.call(method, [Buffer.alloc(0)]);
       expect(code).toBe(status.FAILED_PRECONDITION);
-      expect(details).toContain("takes no calls of the seed dialect");
+      expect(details).toContain("takes no calls of the legacy protocol");
     }
     expect(peer.stats().rejected["dialect-off"]).toBe(2);
   });
 
-  test("does not dial who speaks the seed dialect only, and says why", async () => {
+  test("does not dial who speaks the legacy protocol only, and says why", async () => {
     const original = await startPeer({ failureDetection: "immediate" });
     const peer = await startPeer({ cluster: "blue" });
     const error = await errorOf(peer.addSeed(original.address));
-    expect(error.message).toContain("turns the seed dialect off");
+    expect(error.message).toContain("turns the legacy protocol off");
     expect(original.stats().exchangesServed).toBe(0);
     expect([peer.members().size, original.members().size]).toEqual([1, 1]);
   });
@@ -39,12 +39,12 @@ describe("a cluster with a name", () => {
         await errorOf(stranger.addSeed(blue.address)),
         await errorOf(blue.addSeed(stranger.address)),
       ];
-      for (const { message } of errors) expect(message).toMatch(/cluster|seed dialect/);
+      for (const { message } of errors) expect(message).toMatch(/cluster|legacy protocol/);
       expect([stranger.members().size, blue.members().size]).toEqual([1, 2]);
     }
   });
 
-  test("cannot be judged by the seed's rule", async () => {
+  test("cannot be judged by the legacy rule", async () => {
     const error = await errorOf(startPeer({ cluster: "blue", failureDetection: "immediate" }));
     expect(error.code).toBe("INVALID_OPTION");
     expect(error.message).toContain("turn off");
@@ -127,7 +127,7 @@ describe("the option allowedAddresses", () => {
   });
 
   test.each(["suspicion", "immediate"] as const)(
-    "drops them in the seed dialect too, by %s",
+    "drops them in the legacy protocol too, by %s",
     async (failureDetection) => {
       const closed = await startPeer({ allowedAddresses: ["127.0.0.0/8"], failureDetection });
       const client = new RawClient(closed.address);

@@ -21,8 +21,8 @@ export type ExitCode =
 
 /** What each means; docs/CLI.md has the same table. */
 export const EXIT_MEANINGS: Readonly<Record<ExitCode, string>> = {
-  [EXIT_OK]: "it did what was asked",
-  [EXIT_FAILURE]: "it could not do what was asked",
+  [EXIT_OK]: "success",
+  [EXIT_FAILURE]: "the command failed",
   [EXIT_USAGE]: "a flag, an argument, a variable or the config file is wrong",
   [EXIT_NO_AGENT]: "no agent answers at the address of --admin",
   [EXIT_REFUSED]: "the agent refused: an unknown member, a read-only agent, a value over a limit",

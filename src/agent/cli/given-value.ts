@@ -23,10 +23,10 @@ export function takingValue(command: Command): Command {
   return command
     .argument(
       "[value]",
-      "what to send: JSON where it is JSON, else its bytes; - is the standard input",
+      "the value to send, as JSON if it parses and otherwise as bytes; - reads standard input",
     )
-    .option("--file <file>", "send what is in that file")
-    .option("--raw", "send the bytes as they are, be they JSON or not");
+    .option("--file <file>", "send the contents of this file")
+    .option("--raw", "send the value as bytes, even if it is JSON");
 }
 
 /** The value as a message; a user gives it in one way, or none. */

@@ -8,9 +8,7 @@ import { withDeprecatedFlags } from "./deprecated.js";
 /** The root, with these commands. */
 export function rootCommand(commands: readonly Command[]): Command {
   const root = new Command("gossip")
-    .description(
-      "Peers that find each other, share what they know over gRPC, and notice who is dead.",
-    )
+    .description("Cluster membership, messages and key ownership over gRPC, without a server.")
     .version(packageVersion())
     .exitOverride()
     .configureOutput({ outputError: (text, write) => write(oneLine(text)) });

@@ -1,4 +1,4 @@
-// Tells a legacy peer's record from ours by its version, since the seed dialect has no field for that.
+// Tells a legacy peer's record from ours by its version, since the legacy protocol has no field for that.
 
 import type { PeerRecord } from "./record.js";
 

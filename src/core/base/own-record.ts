@@ -1,4 +1,4 @@
-// This peer's own record in the seed dialect. Only this peer writes it, and raises its version above any claim
+// This peer's own record in the legacy protocol. Only this peer writes it, and raises its version above any claim
 // about it, within bounds.
 
 import { LEGACY_VERSION_END } from "./legacy-versions.js";

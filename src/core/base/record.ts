@@ -1,4 +1,4 @@
-// A record: the state of one peer at one moment, in the form that the seed dialect sends.
+// A record: the state of one peer at one moment, in the form that the legacy protocol sends.
 
 /** The largest version that the wire's int32 holds. */
 export const MAX_VERSION_ON_WIRE = 2 ** 31 - 1;
@@ -28,7 +28,7 @@ export interface PeerInfo {
   /**
    * Further data about this peer, by key. Default none. At most `limits.maxMetadataKeys` keys and
    * `limits.maxMetadataBytes` bytes. Only the keys that changed travel. It needs the native protocol: peers
-   * of the seed dialect see the name alone.
+   * of the legacy protocol see the name alone.
    */
   readonly metadata?: PeerMetadata | undefined;
 }

@@ -1,4 +1,4 @@
-// Picks the partner of the next exchange by the seed's rule (longest without contact first): among the
+// Picks the partner of the next exchange by the legacy rule (longest without contact first): among the
 // neighbours, and now and then among all other members.
 
 import { OWN_PERIODS, OWN_ROUNDS, ROUND_PERIODS_EACH } from "../base/native-timing.js";

@@ -65,7 +65,7 @@ describe("beside the native protocol", () => {
   });
 });
 
-describe("by the seed's rule", () => {
+describe("by the legacy rule", () => {
   /** Deleted records of others that the legacy peer was sent. */
   function deletionsSentTo(peer: LoneCore, address: string): PeerRecord[] {
     const calls = peer.exchanges.filter((call) => call.address === address);

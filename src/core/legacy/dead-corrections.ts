@@ -84,6 +84,6 @@ function deadVersionOf({ claim, status, ceiling }: MemberEntry): number | undefi
   // A legacy peer that was started where one of our kind had been: what was held before is the ceiling.
   if (mayBeLegacy(claim.record)) return ceiling < LEGACY_VERSION_END ? undefined : ceiling;
   if (status === "live") return undefined;
-  // By the seed's rule one call without an answer is a failure: only a second one is told to others.
+  // By the legacy rule one call without an answer is a failure: only a second one is told to others.
   return status === "left" ? claim.record.version : -1;
 }

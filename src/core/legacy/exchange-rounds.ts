@@ -1,4 +1,4 @@
-// Schedules exchanges: one member each period, by the seed's rule, and extra ones with legacy peers that have
+// Schedules exchanges: one member each period, by the legacy rule, and extra ones with legacy peers that have
 // deleted us or that list dead peers of our kind.
 
 import { mayBeLegacy } from "../base/legacy-versions.js";
@@ -30,7 +30,7 @@ export class ExchangeRounds {
     return this.#nextAtMs;
   }
 
-  /** By the seed's rule the member untouched for longest is next. */
+  /** By the legacy rule the member untouched for longest is next. */
   onTimeout(now: number): void {
     if (now < this.#nextAtMs) return;
     const { members, limits, timing } = this.#state;

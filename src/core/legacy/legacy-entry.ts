@@ -1,4 +1,4 @@
-// What a peer holds of one member that speaks the seed dialect.
+// What a peer holds of one member that speaks the legacy protocol.
 
 import { AVAILABLE } from "../membership/availability.js";
 import type { Member, MemberStatus } from "../membership/member.js";

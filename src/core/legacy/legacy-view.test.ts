@@ -1,4 +1,4 @@
-// What the core of the seed dialect tells of its members.
+// What the core of the legacy protocol tells of its members.
 
 import { expect, test } from "vitest";
 import { LoneCore, record } from "../../../test/support/lone-core.js";

@@ -6,9 +6,9 @@ import type { PeerRecord } from "../base/record.js";
 export interface Natives {
   /** True for a live one. */
   lists(address: string): boolean;
-  /** The record of a live one, as the seed dialect has it. */
+  /** The record of a live one, as the legacy protocol has it. */
   recordOf(address: string): PeerRecord | undefined;
-  /** Their records, as the seed dialect has them. */
+  /** Their records, as the legacy protocol has them. */
   records(): Iterable<PeerRecord>;
   /** How many are live, this peer included. */
   count(): number;

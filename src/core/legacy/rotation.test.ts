@@ -1,4 +1,4 @@
-// The seed's rule for whose turn it is: the member untouched for longest, those never contacted
+// The legacy rule for whose turn it is: the member untouched for longest, those never contacted
 // first. Examples, and every history against a model that is too simple to be wrong.
 
 import fc from "fast-check";

@@ -1,4 +1,4 @@
-// The seed's rule for whom to exchange with next: the member untouched for longest, those never
+// The legacy rule for whom to exchange with next: the member untouched for longest, those never
 // contacted first. Constant time, since a Map keeps the order in which its keys were put in.
 
 import type { MemberBase } from "./shared-peers.js";

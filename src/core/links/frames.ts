@@ -13,7 +13,7 @@ export interface Hello {
   readonly generation: number;
   readonly minVersion: number;
   readonly maxVersion: number;
-  /** Members that speak the seed dialect only, some of them. */
+  /** Members that speak the legacy protocol only, some of them. */
   readonly originals: readonly string[];
   /** The time of day as the peer knows it, in milliseconds since 2024; 0 where it does not tell. */
   readonly clock: number;
@@ -74,7 +74,7 @@ export interface Links {
   readonly links: readonly LinkDetail[];
 }
 
-/** A member that speaks the seed dialect only did not answer the sender. */
+/** A member that speaks the legacy protocol only did not answer the sender. */
 export interface SilentLegacyPeer {
   readonly type: "silent-original";
   readonly address: string;

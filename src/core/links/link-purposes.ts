@@ -22,7 +22,7 @@ export type LinkPurpose =
 export type LinkOutcome =
   | { readonly type: "served" }
   | { readonly type: "failed"; readonly reason: string }
-  /** The other side speaks the seed dialect. */
+  /** The other side speaks the legacy protocol. */
   | { readonly type: "served-otherwise" };
 
 /** What purposes work on. */

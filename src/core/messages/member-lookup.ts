@@ -3,7 +3,7 @@
 import type { LiveMember } from "../membership/capabilities.js";
 import type { Overlay } from "./routes.js";
 
-/** Where a member stands: `legacy` for one that speaks the seed dialect, and knows no messages. */
+/** Where a member stands: `legacy` for one that speaks the legacy protocol, and knows no messages. */
 export type PeerStatus = "live" | "legacy" | "failed" | "left" | "unknown";
 
 /** The member list, as messages see it. */

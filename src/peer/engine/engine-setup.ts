@@ -21,7 +21,7 @@ export interface EngineListener {
   onSeedOutcome(outcome: SeedOutcome): void;
   onLeaveEnded(): void;
   onLinkInquiryEnded(end: LinkInquiryEnded): void;
-  /** Whether a peer of the seed dialect is at an address that a seed of ours leads to: why not, if so. */
+  /** Whether a peer of the legacy protocol is at an address that a seed of ours leads to: why not, if so. */
   onTried?(address: string, failure: string | undefined): void;
 }
 

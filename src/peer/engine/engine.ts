@@ -31,7 +31,7 @@ import { LegacyBridge, legacyAlone } from "./legacy-bridge.js";
 import { NativeDriver } from "./native-driver.js";
 
 const METADATA_WARNING =
-  'the metadata of this peer is told to nobody: failureDetection "immediate" is the seed dialect, which has a place for the name alone; leave the option out to have metadata';
+  'the metadata of this peer is told to nobody: failureDetection "immediate" is the legacy protocol, which has a place for the name alone; leave the option out to have metadata';
 
 /** What the rest of a peer uses of its engine. */
 export type EngineApi = Omit<
@@ -57,7 +57,7 @@ export class Engine<Messages extends MessagesSide = MessagesDriver> {
   readonly links: LinkService | undefined;
   /** What applications say to each other. */
   readonly messages: Messages | undefined;
-  /** Takes the calls of the seed dialect. */
+  /** Takes the calls of the legacy protocol. */
   readonly onCall: CallHandler = (call, respond) => this.legacy.driver.onCall(call, respond);
   readonly #setup: EngineSetup;
   readonly #driver: NativeDriver<Messages> | undefined;
@@ -173,7 +173,7 @@ export class Engine<Messages extends MessagesSide = MessagesDriver> {
     return legacy ?? this.native?.detail(address, offsetMs);
   }
 
-  /** By the seed's rule everyone watches everyone. */
+  /** By the legacy rule everyone watches everyone. */
   watchersOf(address: string): readonly string[] {
     if (this.native !== undefined) return this.native.watchersOf(address);
     const live = this.members().map((member) => member.address);

@@ -89,7 +89,7 @@ export class LegacyBridge {
     this.core.raiseVersion(this.#native.own.version);
   }
 
-  /** Another told us of members that speak the seed dialect only. */
+  /** Another told us of members that speak the legacy protocol only. */
   onLegacyPeers(addresses: readonly string[]): void {
     if (this.#isSeedDialectOff) return;
     const now = this.#environment.now();
@@ -203,7 +203,7 @@ export class LegacyBridge {
 /** Made once for each record, which is immutable: what was made before is encoded already. */
 const SEED_RECORDS = new WeakMap<MemberRecord, PeerRecord>();
 
-/** A native member's record as the seed dialect has it. */
+/** A native member's record as the legacy protocol has it. */
 function seedRecordOf(record: MemberRecord): PeerRecord {
   let seedRecord = SEED_RECORDS.get(record);
   if (seedRecord === undefined) {

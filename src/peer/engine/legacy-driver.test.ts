@@ -1,4 +1,4 @@
-// A peer of the seed's rule on a network in memory, with a resolver and a clock of the test's own: what the driver
+// A peer of the legacy rule on a network in memory, with a resolver and a clock of the test's own: what the driver
 // does with look-ups, log lines and calls, without a socket.
 
 import { describe, expect, onTestFinished, test } from "vitest";

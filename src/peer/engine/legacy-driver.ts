@@ -1,4 +1,4 @@
-// Connects the legacy core to the network: calls of the seed dialect, in both directions.
+// Connects the legacy core to the network: calls of the legacy protocol, in both directions.
 
 import type { Limits } from "../../core/base/limits.js";
 import { RejectionCounter } from "../../core/base/rejection.js";

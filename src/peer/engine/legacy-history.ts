@@ -1,4 +1,4 @@
-// What happened to members that speak the seed dialect, as steps that `explain` tells.
+// What happened to members that speak the legacy protocol, as steps that `explain` tells.
 
 import { History, type TimedStep } from "../../core/membership/history.js";
 import type { MemberEvent } from "../../core/membership/member.js";

@@ -1,4 +1,4 @@
-// The seed dialect's transport in a peer that also speaks the native protocol. It sends a call only once it
+// The legacy protocol's transport in a peer that also speaks the native protocol. It sends a call only once it
 // knows that the address does not speak the native protocol.
 
 import { GossipError } from "../../core/base/errors.js";
@@ -21,13 +21,13 @@ interface Held {
   readonly onEnd: (outcome: CallOutcome) => void;
 }
 
-/** Calls of the seed dialect, to those who speak nothing else. */
+/** Calls of the legacy protocol, to those who speak nothing else. */
 export class LegacyTransport implements Transport {
   readonly #inner: Transport;
   readonly #findDialect: (address: string) => void;
   readonly #native: Pick<Node, "hasYielded" | "isLeaving">;
   readonly #held = new Map<string, Held[]>();
-  /** Addresses that were found to speak the seed dialect, by how many more calls they get unasked. */
+  /** Addresses that were found to speak the legacy protocol, by how many more calls they get unasked. */
   readonly #seeds = new Map<string, number>();
 
   /** `findDialect` ends with {@link onDialect}. */

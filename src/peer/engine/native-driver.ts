@@ -38,7 +38,7 @@ export interface NativeDriverOptions<Messages> extends DriverOptions {
 }
 
 const SEED_DIALECT_ONLY =
-  "it does not speak the native protocol, and a cluster name, TLS or allow turns the seed dialect off";
+  "it does not speak the native protocol, and a cluster name, TLS or allow turns the legacy protocol off";
 
 /** Runs one native core. */
 export class NativeDriver<Messages extends MessagesSide> extends Driver<NodeInput, NodeEffect> {
@@ -254,7 +254,7 @@ export class NativeDriver<Messages extends MessagesSide> extends Driver<NodeInpu
     this.#core.handle({ type: "link-ended", linkId, end: "timed-out", reason }, this.now());
   }
 
-  /** Logs in the words of the seed dialect, though what one list has over the other is mostly nothing. */
+  /** Logs in the words of the legacy protocol, though what one list has over the other is mostly nothing. */
   #encode(frame: Frame, to: string): Uint8Array {
     if (frame.type === "probe" && frame.fingerprint !== undefined) {
       this.log.debug(`chose ${to} to send info`, { to, purpose: "exchange" });

@@ -272,12 +272,12 @@ export function checkDialAddress(address: string): void {
 function checkDialect(options: PeerOptions, isSeedDialectOff: boolean): void {
   if (options.failureDetection !== "immediate") return;
   if (isSeedDialectOff) {
-    const message = `failureDetection "immediate" is the seed dialect, which a cluster name, TLS and allow turn off: leave out one or the other`;
+    const message = `failureDetection "immediate" is the legacy protocol, which a cluster name, TLS and allow turn off: leave out one or the other`;
     throw new GossipError("INVALID_OPTION", message);
   }
   const untold = (["health", "ready"] as const).find((name) => options[name] !== undefined);
   if (untold === undefined) return;
-  const message = `${untold} cannot be told with failureDetection "immediate", which speaks the seed dialect: leave out one or the other`;
+  const message = `${untold} cannot be told with failureDetection "immediate", which speaks the legacy protocol: leave out one or the other`;
   throw new GossipError("INVALID_OPTION", message);
 }
 

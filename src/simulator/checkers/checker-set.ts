@@ -118,7 +118,7 @@ export class CheckerSet implements StepObserver {
     return this.#calm.isFor(durationMs);
   }
 
-  /** Removals of members that ran and were reached by some, but not by most; none by the seed's rule. */
+  /** Removals of members that ran and were reached by some, but not by most; none by the legacy rule. */
   get doubtfulRemovals(): number {
     return this.#state.doubtfulRemovals;
   }

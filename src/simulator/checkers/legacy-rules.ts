@@ -1,4 +1,4 @@
-// What must hold after every step of a simulation of peers that follow the seed's rule. Cheap enough to be always
+// What must hold after every step of a simulation of peers that follow the legacy rule. Cheap enough to be always
 // on: each check looks only at what the step changed.
 
 import { RecordSum, sameFingerprint } from "../../core/base/fingerprint.js";
@@ -28,7 +28,7 @@ const TROUBLE_MS = DEFAULT_TIMING.exchangeTimeoutMs + DEFAULT_TIMING.pingTimeout
 /** A backlog that counts as a stall. */
 const STALL_MS = 100;
 
-/** The rules of the seed dialect. */
+/** The rules of the legacy protocol. */
 export class LegacyRules extends InvariantChecker<PeerRecord> {
   protected readonly merge = merge;
   protected readonly isSame = sameRecord;

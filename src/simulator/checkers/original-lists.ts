@@ -12,7 +12,7 @@ import type { OwnWordsChecker } from "./written-info.js";
 /** What is wrong for so many periods, while nothing happens and ours agree, does not mend itself. */
 const SETTLED_PERIODS = 10;
 /**
- * Who has nobody of its kind to ask, or goes by the seed's rule, dials once more before it tells originals
+ * Who has nobody of its kind to ask, or goes by the legacy rule, dials once more before it tells originals
  * that one is dead: of a vanished host that takes some seconds.
  */
 const SECOND_DIAL_MS = 10_000;

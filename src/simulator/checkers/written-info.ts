@@ -29,7 +29,7 @@ export class OwnWordsChecker implements StepObserver {
     this.#fresh.add(peer);
   }
 
-  /** The seed dialect has no place for metadata. */
+  /** The legacy protocol has no place for metadata. */
   onInfoWritten(peer: SimPeer, info: PeerInfo): void {
     this.#words.set(peer, peer.core === undefined ? info : { name: info.name });
     this.#fresh.add(peer);

@@ -1,4 +1,4 @@
-// Peers of the seed dialect that are made by hand: what they answer is written down, and what they are
+// Peers of the legacy protocol that are made by hand: what they answer is written down, and what they are
 // sent can be read.
 
 import { DEFAULT_LIMITS } from "../../../src/core/base/limits.js";

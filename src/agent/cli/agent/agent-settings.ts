@@ -74,25 +74,28 @@ const SETTINGS = {
   advertise: text(
     {
       flag: "--advertise <host:port>",
-      description: "what others dial; needed when listening on all interfaces",
+      description: "the address that other peers dial; required when listening on all interfaces",
     },
     TO_LISTEN_ON,
   ),
-  name: text({ flag: "--name <name>", description: "the peer's public name; else its host's" }),
+  name: text({ flag: "--name <name>", description: "the peer's name (default: the host's name)" }),
   metadata: pairs(
-    { flag: "--metadata <key=value>", description: "more of what the peer says of itself" },
+    { flag: "--metadata <key=value>", description: "a metadata entry of this peer" },
     TEXT_SCHEMA,
     (value) => value,
   ),
-  seeds: list({ flag: "--seed <host:port>", description: "an address of the cluster" }, TO_DIAL),
+  seeds: list(
+    { flag: "--seed <host:port>", description: "an address to join the cluster through" },
+    TO_DIAL,
+  ),
   cluster: text({
     flag: "--cluster <name>",
-    description: "the name of the cluster; peers of others are refused",
+    description: "the cluster's name; peers with another name are refused",
   }),
   tlsCa: text(
     {
       flag: "--tls-ca <file>",
-      description: "the authorities that are trusted, as PEM; has both ports use TLS",
+      description: "the trusted certificate authorities, as PEM; turns on TLS for both ports",
     },
     NOT_EMPTY,
   ),
@@ -104,12 +107,12 @@ const SETTINGS = {
   allowedAddresses: list(
     {
       flag: "--allow-address <network>",
-      description: "an IP address or network that the peer has to do with; without it, all",
+      description: "an IP address or network that the peer may talk to (default: all)",
     },
     NETWORK,
   ),
   profile: choice(
-    { flag: "--profile <profile>", description: "what the network between the peers is like" },
+    { flag: "--profile <profile>", description: "a timing preset for the kind of network" },
     ["lan", "wan", "local"],
   ),
   pingPeriod: duration({
@@ -123,17 +126,18 @@ const SETTINGS = {
   failureDetection: choice(
     {
       flag: "--failure-detection <rule>",
-      description: "how a member that does not answer is judged",
+      description:
+        "how a silent member is declared failed; immediate speaks only the legacy protocol",
     },
     ["suspicion", "immediate"],
   ),
   exchangeTimeout: duration({
     flag: "--exchange-timeout <duration>",
-    description: "how long an exchange in the seed dialect may take",
+    description: "legacy protocol: how long an exchange may take",
   }),
   pingTimeout: duration({
     flag: "--ping-timeout <duration>",
-    description: "how long a ping in the seed dialect may take",
+    description: "legacy protocol: how long a ping may take",
   }),
   deadRetention: duration({
     flag: "--dead-retention <duration>",
@@ -141,30 +145,29 @@ const SETTINGS = {
   }),
   leaveTimeout: duration({
     flag: "--leave-timeout <duration>",
-    description: "the longest time to tell the others on leaving",
+    description: "the longest time spent notifying the others of a leave",
   }),
   dataDir: text(
     {
       flag: "--data-dir <path>",
-      description: "a directory to keep the known members in, for the next start",
+      description: "a directory that keeps the known members for the next start",
     },
     NOT_EMPTY,
   ),
   forgetInfo: toggle({
     flag: "--forget-info",
-    description: "start with the info of these settings, and not as gossip info set left it",
+    description: "discard the changes that gossip info set saved",
   }),
   ready: choice(
     {
       flag: "--ready <mode>",
-      description:
-        "who says when the peer takes work: auto, once it is part of its cluster; manual, gossip ready",
+      description: "when the peer takes work: auto, once it has joined; manual, after gossip ready",
     },
     ["auto", "manual"],
   ),
   minMembers: count({
     flag: "--min-members <number>",
-    description: "members that have to be ready before anybody owns a key",
+    description: "the number of members that must be ready before any owns a key",
   }),
   ownsKeys: choice(
     {
@@ -182,7 +185,7 @@ const SETTINGS = {
     NOT_EMPTY,
   ),
   limits: pairs(
-    { flag: "--limit <name=number>", description: "a limit of docs/API.md" },
+    { flag: "--limit <name=number>", description: "a limit, as listed in docs/API.md" },
     LIMIT_SCHEMA,
     Number,
   ),
@@ -193,7 +196,7 @@ const SETTINGS = {
   adminAllowedHosts: list(
     {
       flag: "--admin-allow-host <host>",
-      description: "another name by which the admin service may be asked",
+      description: "another host name that the admin service answers to",
     },
     NOT_EMPTY,
   ),
@@ -211,31 +214,32 @@ const SETTINGS = {
   checkCommand: text(
     {
       flag: "--check-command <command>",
-      description: "a shell command that succeeds while the service is well",
+      description: "a shell command that succeeds while the service is healthy",
     },
     NOT_EMPTY,
   ),
   checkHttp: text(
     {
       flag: "--check-http <url>",
-      description: "a URL that answers with 2xx while the service is well",
+      description: "a URL that answers 2xx while the service is healthy",
     },
     HTTP,
   ),
   checkGrpc: text(
     {
       flag: "--check-grpc <host:port>",
-      description: "a gRPC server, with /service one service, that says SERVING while it is well",
+      description:
+        "a gRPC health endpoint, optionally with /service, that answers SERVING while healthy",
     },
     GRPC_TARGET,
   ),
   checkInterval: duration({
     flag: "--check-interval <duration>",
-    description: "time between two such checks",
+    description: "time between two service checks",
   }),
   checkTimeout: duration({
     flag: "--check-timeout <duration>",
-    description: "how long such a check may take",
+    description: "how long a service check may take",
   }),
   handlers: pairs(
     {
@@ -255,7 +259,7 @@ const SETTINGS = {
   ),
   handleTimeout: duration({
     flag: "--handle-timeout <duration>",
-    description: "how long such a program may run",
+    description: "how long a --handle or --on program may run",
   }),
   logFormat: choice({ flag: "--log-format <format>", description: "how to log" }, LOG_FORMATS),
   logLevel: choice({ flag: "--log-level <level>", description: "what to log" }, LOG_LEVELS),

@@ -42,7 +42,7 @@ export function agentCommand(): Command {
     new Command("agent").description("run one peer until SIGINT or SIGTERM, and log its steps"),
   )
     .option("--config <file>", "a file of settings, YAML or JSON (env: GOSSIP_CONFIG)")
-    .option("--check", "print what would be used, and where it came from, and end")
+    .option("--check", "print each setting with its source, and exit")
     .option("--json", "print JSON with --check; otherwise log it")
     .action((flags: AgentFlags, self: Command) => agent(flags, flagTextsOf(self)));
   return teach(command, {

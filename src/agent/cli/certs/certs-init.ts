@@ -15,7 +15,7 @@ interface InitFlags extends CertsFlags {
 export function certsInitCommand(): Command {
   const command = certsWriter("init", DAYS)
     .description("make an authority that signs the certificates of a cluster")
-    .option("--name <name>", "its name, for people", "gossip CA")
+    .option("--name <name>", "the authority's display name", "gossip CA")
     .action((flags: InitFlags) => init(flags));
   return teach(command, {
     examples: [

@@ -29,7 +29,7 @@ interface IssueFlags extends CertsFlags {
 export function certsIssueCommand(): Command {
   const command = certsWriter("issue", DAYS)
     .description("make a certificate and its key, signed by the authority")
-    .argument("<name>", "what the files are named after", parseFileName)
+    .argument("<name>", "the base name of the files", parseFileName)
     .option("--peer <host:port>", "an address that the peer advertises", collectAddress, [])
     .option("--host <host>", "a DNS name or an IP address of the peer", collectHost, [])
     .action((name: string, flags: IssueFlags) => issue(name, flags));

@@ -20,11 +20,11 @@ interface AskFlags extends ClientFlags, ValueFlags {
 /** The command, to be added to the program. */
 export function askCommand(): Command {
   const command = clientCommand("ask", { timeoutMs: ANSWER_TIMEOUT_MS })
-    .description("ask all members something, and print the reply of each as it comes")
-    .argument("<name>", "of the handlers")
+    .description("send a request to all members, and print each reply as it arrives")
+    .argument("<name>", "the name of the handlers")
     .option(
       "--where <filter>",
-      "only members that it picks, like role=api and not cordoned",
+      "only members that match, like role=api and not cordoned",
       parseFilter,
     );
   takingValue(command).action((name: string, value: string | undefined, flags: AskFlags) =>

@@ -13,8 +13,8 @@ const READY_TIMEOUT_MS = 10_000;
 /** The command, to be added to the program. */
 export function cordonCommand(): Command {
   const command = clientCommand("cordon")
-    .description("have an agent's peer take no new work; it stays a member")
-    .argument("[reason]", "why, for all members to see")
+    .description("stop the agent from taking new work; it stays a member")
+    .argument("[reason]", "the reason, which all members see")
     .action((reason: string | undefined, flags: ClientFlags) => cordon(reason ?? "", flags));
   return teach(command, {
     examples: [
@@ -29,7 +29,7 @@ export function cordonCommand(): Command {
 /** The command, to be added to the program. */
 export function uncordonCommand(): Command {
   const command = clientCommand("uncordon")
-    .description("have an agent's peer take work again")
+    .description("let the agent take work again")
     .action((flags: ClientFlags) => uncordon(flags));
   return teach(command, {
     examples: [["gossip uncordon", "after gossip cordon"]],
@@ -40,7 +40,7 @@ export function uncordonCommand(): Command {
 /** The command, to be added to the program. */
 export function readyCommand(): Command {
   const command = clientCommand("ready", { timeoutMs: READY_TIMEOUT_MS })
-    .description("say that the service beside an agent takes work, and wait until its peer does")
+    .description("mark the agent's service as ready, and wait until its peer takes work")
     .action((flags: ClientFlags) => ready(flags));
   return teach(command, {
     examples: [

@@ -23,15 +23,15 @@ interface EventsFlags extends ClientFlags {
 /** The command, to be added to the program. */
 export function eventsCommand(): Command {
   const command = clientCommand("events")
-    .description("print what happens: joins, updates, suspicions, refutations, failures, leaves")
+    .description("print events: joins, updates, suspicions, refutations, failures and leaves")
     .option(
       "--since <when>",
-      "begin so long ago, like 10m, or after a cursor, as --json prints it",
+      "start this long ago, like 10m, or after a cursor from --json",
       parseSince,
     )
-    .option("--last <n>", "begin with so many of the latest events", parseCount)
-    .option("--count <n>", "end after so many events", parseCount)
-    .option("--no-follow", "end with what has happened by now")
+    .option("--last <n>", "start with this many of the latest events", parseCount)
+    .option("--count <n>", "exit after this many events", parseCount)
+    .option("--no-follow", "exit after the events so far")
     .action((flags: EventsFlags) => showEvents(flags));
   return teach(command, {
     examples: [

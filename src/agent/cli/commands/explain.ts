@@ -19,8 +19,8 @@ import { formatDuration, formatTime, spanMs } from "../output/output.js";
 /** The command, to be added to the program. */
 export function explainCommand(): Command {
   const command = clientCommand("explain")
-    .description("tell what is known of a member, and why: who was asked, and what they found")
-    .argument("<member>", "its address, or its name if no other that lives has the same")
+    .description("explain a member's status: the probes, the watchers' results and the decision")
+    .argument("<member>", "its address, or its name if that is unique among live members")
     .action((member: string, flags: ClientFlags) => explain(member, flags));
   return teach(command, {
     examples: [
@@ -67,7 +67,7 @@ function memberLines(member: Member, nowMs: number): string[] {
     `status       ${statusText(status)}`,
     ...(status === MemberStatus.LIVE ? availabilityLines(member) : []),
     `metadata     ${metadataText(info) || "none"}`,
-    `protocol     ${dialect === Dialect.SEED ? "seed dialect" : "native"}`,
+    `protocol     ${dialect === Dialect.SEED ? "legacy" : "native"}`,
     `incarnation  ${incarnation}, version ${version}`,
     `started      ${ago(startedAt)}`,
     `known        ${ago(knownSince)}, changed ${ago(changedAt)}`,

@@ -10,10 +10,8 @@ import { printAnswer } from "../output/answer-output.js";
 /** The command, to be added to the program. */
 export function forgetCommand(): Command {
   const command = clientCommand("forget")
-    .description(
-      "take a member that failed or left off every list, before it is forgotten by itself",
-    )
-    .argument("<member>", "its address, or its name if no other dead member has the same")
+    .description("remove a failed or left member from every list now")
+    .argument("<member>", "its address, or its name if that is unique among dead members")
     .action((member: string, flags: ClientFlags) => forget(member, flags));
   return teach(command, {
     examples: [

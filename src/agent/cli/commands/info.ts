@@ -21,7 +21,7 @@ type Pairs = Readonly<Record<string, string>>;
 /** The command with its own commands, to be added to the program. */
 export function infoCommand(): Command {
   const command = new Command("info")
-    .description("read and change what a peer says of itself: its name and its metadata")
+    .description("read and change a peer's name and metadata")
     .addCommand(getCommand())
     .addCommand(setCommand())
     .addCommand(unsetCommand());
@@ -53,7 +53,7 @@ function getCommand(): Command {
 
 function setCommand(): Command {
   const command = clientCommand("set")
-    .description("set keys of the metadata, or the name; what is not given stays as it is")
+    .description("set metadata keys or the name; other keys stay")
     .argument("[key=value...]", "what to set", collectPair, {})
     .option("--name <name>", "the new name")
     .action((pairs: Pairs, flags: SetFlags) => setInfo(pairs, flags));

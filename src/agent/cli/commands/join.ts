@@ -15,7 +15,7 @@ const JOIN_TIMEOUT_MS = 15_000;
 /** The command, to be added to the program. */
 export function joinCommand(): Command {
   const command = clientCommand("join", { timeoutMs: JOIN_TIMEOUT_MS })
-    .description("add seeds, and wait until each has answered or failed to")
+    .description("add seeds, and wait until each has answered or failed")
     .argument("<host:port...>", "addresses of peers of the cluster", collectAddress)
     .action((addresses: string[], flags: ClientFlags) => join(addresses, flags));
   return teach(command, {

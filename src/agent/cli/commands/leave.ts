@@ -11,7 +11,7 @@ const LEAVE_TIMEOUT_MS = 15_000;
 /** The command, to be added to the program. */
 export function leaveCommand(): Command {
   const command = clientCommand("leave", { timeoutMs: LEAVE_TIMEOUT_MS })
-    .description("let an agent tell the others that it goes, and end")
+    .description("make the agent leave the cluster and exit")
     .action((flags: ClientFlags) => leave(flags));
   return teach(command, {
     examples: [

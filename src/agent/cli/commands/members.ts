@@ -48,8 +48,8 @@ export function membersCommand(): Command {
       "only members that it picks, like role=api and not cordoned",
       parseFilter,
     )
-    .option("--require-match", "fail where there is no such member")
-    .option("--watch", "then go on with each change, until Ctrl-C")
+    .option("--require-match", "fail if no member matches")
+    .option("--watch", "then print each change, until Ctrl-C")
     .action((flags: MembersFlags) => {
       return flags.watch === true ? watchMembers(flags) : listMembers(flags);
     });

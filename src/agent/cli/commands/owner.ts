@@ -17,11 +17,11 @@ interface OwnerFlags extends ClientFlags {
 /** The command, to be added to the program. */
 export function ownerCommand(): Command {
   const command = clientCommand("owner")
-    .description("say which member owns a key, among those that take work")
+    .description("print which member owns a key")
     .argument("<key>", "any text")
-    .option("--count <n>", "so many owners, in their order", parseCount, 1)
-    .option("--where <filter>", "only members that it picks, like role=api", parseFilter)
-    .option("--spread <key>", "members with different values of that metadata key first")
+    .option("--count <n>", "print this many owners, in order", parseCount, 1)
+    .option("--where <filter>", "only members that match, like role=api", parseFilter)
+    .option("--spread <key>", "prefer members with different values of this metadata key")
     .action((key: string, flags: OwnerFlags) => owner(key, flags));
   return teach(command, {
     examples: [

@@ -19,9 +19,9 @@ export const ANSWER_TIMEOUT_MS = 10_000;
 /** The command, to be added to the program. */
 export function requestCommand(): Command {
   const command = clientCommand("request", { timeoutMs: ANSWER_TIMEOUT_MS })
-    .description("ask one member something that it has a handler for, and print its answer")
-    .argument("<member>", "its address, or its name if no other that lives has the same")
-    .argument("<name>", "of the handler");
+    .description("send a request to one member, and print its answer")
+    .argument("<member>", "its address, or its name if that is unique among live members")
+    .argument("<name>", "the name of the handler");
   takingValue(command).action(
     (member: string, name: string, value: string | undefined, flags: ClientFlags & ValueFlags) =>
       request(member, name, value, flags),

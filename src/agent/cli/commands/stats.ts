@@ -14,7 +14,7 @@ interface StatsFlags extends ClientFlags {
 /** The command, to be added to the program. */
 export function statsCommand(): Command {
   const command = clientCommand("stats")
-    .description("print what the agent's peer has counted since its start, and what it holds")
+    .description("print the agent's counters and queue lengths")
     .option("--filter <text>", "only figures whose name contains the text")
     .action((flags: StatsFlags) => showStats(flags));
   return teach(command, {

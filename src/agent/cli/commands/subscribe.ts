@@ -21,7 +21,7 @@ export function subscribeCommand(): Command {
     .description("print what is published on a topic, by any member")
     .argument("<topic>", "its name")
     .option("--from <place>", "now, retained, or a cursor as --json prints it", "now")
-    .option("--count <n>", "end after so many messages", parseCount)
+    .option("--count <n>", "exit after this many messages", parseCount)
     .action((topic: string, flags: SubscribeFlags) => subscribe(topic, flags));
   return teach(command, {
     examples: [

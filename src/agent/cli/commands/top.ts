@@ -31,9 +31,9 @@ const PLAIN_SIZE = { columns: 160, rows: 60 };
 /** The command, to be added to the program. */
 export function topCommand(): Command {
   const command = clientCommand("top")
-    .description("watch the members, the agent and what happens, live")
-    .option("--interval <duration>", "time between two looks (default: 1s)", parseDuration)
-    .option("--once", "look once, and end; so it is where there is no terminal")
+    .description("watch the members, the agent's figures and the events, live")
+    .option("--interval <duration>", "time between two refreshes (default: 1s)", parseDuration)
+    .option("--once", "print once and exit; the default without a terminal")
     .action((flags: Omit<TopFlags, "interval"> & { readonly interval?: number }) => {
       return top({ ...flags, interval: flags.interval ?? DEFAULT_INTERVAL_MS });
     });

@@ -7,7 +7,7 @@ import { teach } from "../help.js";
 /** The command, to be added to the program. */
 export function versionCommand(): Command {
   const command = new Command("version")
-    .description("print the version of gossip and of what it runs on")
+    .description("print the versions of gossip and its runtime")
     .option("--json", "print JSON")
     .action(({ json }: { readonly json?: true }) => {
       const versions = { gossip: packageVersion(), node: process.version, platform: platform() };

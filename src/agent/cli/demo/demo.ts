@@ -21,8 +21,8 @@ interface DemoFlags {
 /** The command, to be added to the program. */
 export function demoCommand(): Command {
   const command = new Command("demo")
-    .description("play a cluster of five agents, and show it on the dashboard")
-    .option("--once", "play once, without pauses; so it is without a terminal, and with CI set")
+    .description("run a cluster of five agents, and show it on the dashboard")
+    .option("--once", "run once, without pauses; the default without a terminal, or with CI set")
     .option("--json", "print JSON, a line for each step")
     .action((flags: DemoFlags) => demo(flags));
   return teach(command, {

@@ -26,7 +26,7 @@ export function withOutputFlags(command: Command): Command {
       new Option("--format <format>", "how to print the answer").choices(FORMATS).default("table"),
     )
     .addOption(new Option("--json", "the same as --format json").implies({ format: "json" }))
-    .option("--no-header", "print neither the head of a table nor what sums it up");
+    .option("--no-header", "omit a table's header and summary");
 }
 
 /** Prints an answer of an agent; `show` does it for people. */

@@ -23,8 +23,12 @@ export function simulateCommand(): Command {
     .option("--peers <n>", "how many peers (default: drawn from the seed)", parsePeers)
     .option("--faults <list>", "which faults of the plan: 1,4 or none (default: all)", parseFaults)
     .option("--faults-for <duration>", "when faults end, like 12s (default: all)", parseFaultsFor)
-    .option("--runs <n>", "make that many random runs, from --seed on", parseRuns)
-    .option("--workers <n>", "processes that make them (default: one a core)", parseWorkers)
+    .option("--runs <n>", "run this many random runs, starting at --seed", parseRuns)
+    .option(
+      "--workers <n>",
+      "the number of worker processes (default: one for each core)",
+      parseWorkers,
+    )
     .option("--coverage", "name the lines of the core that the runs never reached")
     .option("--experiment <name>", "run a named experiment")
     .option("--list", "list the experiments")
