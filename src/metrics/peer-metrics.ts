@@ -17,15 +17,15 @@ import { TopicLabels } from "./topic-labels.js";
 
 const MS_PER_SECOND = 1_000;
 
-/** What is measured outside of the peer, where it is. */
+/** Optional measurements from outside the peer. */
 export interface MetricSources {
   /** How late the process gets to what it has to do, in milliseconds. */
   readonly eventLoopDelayMs?: (() => number) | undefined;
 }
 
 /**
- * A registry of that peer's metrics, for prom-client: `await registry.metrics()` is the text that
- * Prometheus scrapes. docs/OPERATIONS.md tells what each is. Several peers of one process have one each.
+ * Returns a prom-client registry of the peer's metrics: `await registry.metrics()` is the text that
+ * Prometheus scrapes. docs/OPERATIONS.md explains each. Every peer has its own registry.
  */
 export function peerMetrics(peer: Peer, sources: MetricSources = {}): Registry {
   const registry = new Registry();

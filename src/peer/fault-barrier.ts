@@ -134,7 +134,7 @@ export class FaultBarrier {
   #onFault(what: string, error: unknown): void {
     this.#faults += 1;
     const stack = thrownStack(error);
-    const message = `a fault of ours, please report it: ${what} was not taken in`;
+    const message = `internal error, please report it: ${what} was dropped`;
     // One fault is one kind, however many others have met it.
     this.#logger.error({ stack }, message, stack);
   }

@@ -146,7 +146,7 @@ export class PeerView {
   }
 
   /**
-   * What happens to members from now on, until the peer stops or the reader ends its loop. Each call gives a
+   * Yields member events from now on, until the peer stops or the reader ends its loop. Each call gives a
    * reader with a queue of its own, of `limits.maxQueuedEvents`; one that is too slow loses the oldest events
    * and is told how many.
    */
@@ -166,7 +166,7 @@ export class PeerView {
     return this.#watched.engine.explain(address).map(withDeprecatedFields);
   }
 
-  /** Figures of what this peer did and holds. */
+  /** This peer's counters and queue lengths. */
   stats(): PeerStats {
     return withDeprecatedStats(this.#watched.stats());
   }

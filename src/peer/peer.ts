@@ -116,7 +116,7 @@ export class Peer extends PeerView implements AsyncDisposable {
 
   /**
    * Replaces this peer's info, the metadata included: what is left out is deleted. The others are told at
-   * once; with `failureDetection: "immediate"`, and peers of the original program, with the next exchanges.
+   * once; with `failureDetection: "immediate"`, and legacy peers, with the next exchanges.
    *
    * @throws {@link GossipError} INVALID_INFO, or STOPPED.
    */
@@ -150,7 +150,7 @@ export class Peer extends PeerView implements AsyncDisposable {
 
   /**
    * Reports a fault that keeps this process from doing its work; without an argument, clears it. The option
-   * `health` does the same automatically. The others are told at once.
+   * `health` does the same automatically. The others learn of it at once.
    *
    * @throws {@link GossipError} INVALID_OPTION with `failureDetection: "immediate"`, which cannot announce
    * it; STOPPED.
@@ -216,7 +216,7 @@ export class Peer extends PeerView implements AsyncDisposable {
    * members at once and queues the rest. `timeoutMs` includes that wait, and defaults to 5,000.
    *
    * @throws {@link GossipError} UNKNOWN_MEMBER; CALL_UNREACHABLE for a member that is dead or cannot be
-   * reached; CALL_UNSUPPORTED for one that speaks the protocol of the original program; CALL_TIMEOUT; STOPPED.
+   * reached; CALL_UNSUPPORTED for a legacy peer; CALL_TIMEOUT; STOPPED.
    */
   askLinks(address: string, options: AskLinksOptions = {}): Promise<readonly LinkDetail[]> {
     return kept(
@@ -438,7 +438,7 @@ export class Peer extends PeerView implements AsyncDisposable {
     return this.leave();
   }
 
-  /** For what only a running peer does. */
+  /** For methods that need a running peer. */
   get #running(): PeerRuntime {
     if (!this.#runtime.isEnding) return this.#runtime;
     throw new GossipError("STOPPED", "the peer has stopped or is leaving: start a new one");

@@ -20,7 +20,7 @@ import { WorkerNetwork } from "./worker/worker-network.js";
 const RETRY_PAUSE_MS = 50;
 
 const UNNAMED =
-  "this cluster has no name, so a wrong seed would merge it with another: give all its peers the same option cluster, unless peers of the original program are among them";
+  "this cluster has no name, so a wrong seed would merge it with another: give all its peers the same option cluster, unless legacy peers are among them";
 
 /** What a start needs of a peer. */
 interface StartablePeer {

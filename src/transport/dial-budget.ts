@@ -29,7 +29,7 @@ const LONGEST_REST_MS = 5_000;
 const MAX_REMEMBERED = 4_096;
 
 /** Why a port is not dialled. */
-export const TOO_OFTEN = "too many connections were made in vain";
+export const TOO_OFTEN = "too many dials went unanswered";
 
 interface Attempts {
   readonly count: number;

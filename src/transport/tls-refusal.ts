@@ -68,12 +68,12 @@ const PROTOCOL_CAUSES: Readonly<Record<string, TlsRefusalCause>> = {
 /** What is wrong and what to do. */
 export const TLS_REFUSAL_REASONS: Readonly<Record<TlsRefusalCause, string>> = {
   untrusted:
-    "its certificate is signed by none of our CAs: give both sides the same ca, or issue its certificate anew",
+    "its certificate is signed by none of our CAs: give both sides the same ca, or reissue its certificate",
   expired: "its certificate has expired: renew it, and reload it there; or a clock is wrong",
   "not-yet-valid": "its certificate is not valid yet: wait, or set the clock that is wrong",
   "wrong-name": "its certificate does not name the host that was dialled: issue it for that host",
   "no-certificate": "it showed no certificate: give it one of the cluster's CA (option tls)",
-  unsound: "its certificate cannot be used for this: issue it anew",
+  unsound: "its certificate cannot be used for this: reissue it",
   "no-tls": "it does not speak TLS: give both sides the option tls, or neither",
   "old-version": "it speaks no TLS 1.3: update it",
   "too-slow": "it did not finish the handshake in time",
@@ -81,7 +81,7 @@ export const TLS_REFUSAL_REASONS: Readonly<Record<TlsRefusalCause, string>> = {
 };
 
 const HINT =
-  "it may not trust our certificate, or not find its own name in ours; its log and the metric gossip_tls_refused_total there tell why";
+  "it may not trust our certificate, or not find its own name in ours; its log and the metric gossip_tls_refused_total there say why";
 
 /** What to make of an error of a handshake; `refused` is the fault that Node found in a certificate. */
 export function tlsDecision(

@@ -152,7 +152,7 @@ test("a peer whose worker has died says so, and can be left", async () => {
 test.each([
   [{ allow: () => true }, "allow would run"],
   [{ lookup: async () => [] }, "lookup would run"],
-  [{ failureDetection: "immediate" }, "cannot tell of a blocked thread"],
+  [{ failureDetection: "immediate" }, "cannot report a blocked thread"],
   // The sources have no built file for the worker beside them, as a bundle has none.
   [{}, "out of your bundle"],
 ] as const)("what cannot work says why: %o", async (options, why) => {

@@ -205,7 +205,7 @@ async function expectRefusal(
   await eventually(() => expect(refuser.peer.stats().tlsRefused[cause]).toBeGreaterThan(0));
   await expectWarning(refuser, "TLS refused ");
   await eventually(() => expect(refused.peer.stats().tlsRefusedByOthers).toBeGreaterThan(0));
-  await expectWarning(refused, "its log and the metric gossip_tls_refused_total there tell why");
+  await expectWarning(refused, "its log and the metric gossip_tls_refused_total there say why");
   const counted = Object.entries(refuser.peer.stats().tlsRefused).filter(([, count]) => count > 0);
   expect(counted.map(([found]) => found)).toEqual([cause]);
   expectAlone(refuser, refused);

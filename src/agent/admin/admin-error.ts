@@ -32,5 +32,5 @@ const CODES: Readonly<Record<GossipErrorCode, Code>> = {
 export function adminError(error: unknown): ConnectError {
   if (error instanceof ConnectError) return error;
   if (error instanceof GossipError) return new ConnectError(error.message, CODES[error.code]);
-  return new ConnectError("the agent failed: its log tells more", Code.Internal);
+  return new ConnectError("the agent failed: see its log", Code.Internal);
 }

@@ -47,7 +47,7 @@ export class EventLog {
       } catch (error) {
         // That is no reason to tell none after it.
         const reason = thrownText(error);
-        logger.error({ type: event.type, reason }, `an event cannot be told: ${reason}`);
+        logger.error({ type: event.type, reason }, `an event cannot be sent: ${reason}`);
       }
     }
     this.changes.close();

@@ -34,14 +34,14 @@ export class HostGuard {
       return `the host ${host} is not allowed: use a loopback address, or add it to allowedHosts (gossip agent --admin-allow-host ${host})`;
     }
     if (origin !== undefined && !isSameOrigin(origin, authority)) {
-      return `the origin ${origin} is not this service's own: web pages of elsewhere are refused`;
+      return `the origin ${origin} is not this service's own: web pages of other sites are refused`;
     }
     // A page elsewhere may still point an image or a script here, which sends no Origin.
     const { fetchSite, fetchDest } = request;
     const isElsewhere = fetchSite === "cross-site" || fetchSite === "same-site";
     // A link there leads a person here; a frame within that page does not.
     if (isElsewhere && fetchDest !== "document") {
-      return "a web page of elsewhere asks: only pages of this service's own may";
+      return "the request comes from another site: only this service's own pages may call it";
     }
     return undefined;
   }

@@ -78,7 +78,7 @@ export class HttpHandler {
     try {
       // In the midst of an answer there is no other way to say that it is not whole.
       if (response.headersSent) response.destroy();
-      else sendText(response, 500, "the agent could not answer: its log tells why; try again");
+      else sendText(response, 500, "the agent could not answer: see its log, and try again");
     } catch {
       response.destroy();
     }

@@ -64,7 +64,7 @@ export class PortMux {
         return this.#onConnection(socket);
       }
       socket.destroy();
-      acceptance.onFailed("the admin service has as many as it may (limits.maxConnections)");
+      acceptance.onFailed("the admin service is at its connection limit (limits.maxConnections)");
     });
     // A connection that could not be accepted is no reason to end.
     this.#listener.on("error", ({ message }) => acceptance.onFailed(message));

@@ -24,17 +24,17 @@ export function stepText(step: HistoryStep): StepText {
     case "cleared":
       return { text: `we no longer suspect it: ${step.reason}` };
     case "declared-failed":
-      return { text: `we gave it up: ${step.reason}` };
+      return { text: `we declared it failed: ${step.reason}` };
     case "out-of-reach":
       return { text: "we do not reach it, but hear from nobody else either: it may be us" };
     case "changed":
       return {
-        text: `${step.by} told that it is ${step.status}, at incarnation ${step.incarnation}`,
+        text: `${step.by} reported that it is ${step.status}, at incarnation ${step.incarnation}`,
         other: step.by,
       };
     case "rejected":
       return {
-        text: `what ${step.by} told of it was not taken in: ${step.reason}`,
+        text: `a record from ${step.by} was rejected: ${step.reason}`,
         other: step.by,
       };
     case "refuted":

@@ -80,7 +80,7 @@ function tlsFaultOf(systemCode: string | undefined): string | undefined {
   }
   if (systemCode === undefined || !/CERT|SSL|SIGNED|ISSUER|SIGNATURE/.test(systemCode))
     return undefined;
-  return "check that --tls-ca is the authority of the agent, and that no certificate has ended";
+  return "check that --tls-ca is the authority of the agent, and that no certificate has expired";
 }
 
 const UNREACHABLE: ReadonlySet<string> = new Set([

@@ -71,7 +71,7 @@ export type FailureReason =
   | "timed-out"
   | "member-failed"
   | "member-left"
-  /** The member speaks the protocol of the original program, or a version without requests. */
+  /** The member is a legacy peer, or its version has no requests. */
   | "unsupported";
 
 /** What all copies of the class have, of whatever realm: symbols of this registry are shared. */

@@ -23,7 +23,7 @@ export interface PeerRecord {
  * The public description of a peer, owned by the application that runs it.
  */
 export interface PeerInfo {
-  /** A name for people; empty by default, at most `limits.maxNameBytes` bytes of UTF-8. */
+  /** A display name; empty by default, at most `limits.maxNameBytes` bytes of UTF-8. */
   readonly name: string;
   /**
    * Further data about this peer, by key. Default none. At most `limits.maxMetadataKeys` keys and

@@ -13,7 +13,7 @@ export interface ProbeMissed {
 export interface LinkBroken {
   /** The tag of the union. */
   readonly type: "link-broken";
-  /** How, for people. */
+  /** A readable reason. */
   readonly reason: string;
 }
 
@@ -21,7 +21,7 @@ export interface LinkBroken {
 export interface Suspected {
   /** The tag of the union. */
   readonly type: "suspected";
-  /** Why, for people. */
+  /** A readable reason. */
   readonly reason: string;
 }
 
@@ -47,15 +47,15 @@ export interface IndirectProbeAnswered {
 export interface SuspicionCleared {
   /** The tag of the union. */
   readonly type: "cleared";
-  /** Why, for people. */
+  /** A readable reason. */
   readonly reason: string;
 }
 
-/** We declared the member failed, and told the others. */
+/** This peer declared the member failed, and announced that. */
 export interface DeclaredFailed {
   /** The tag of the union. */
   readonly type: "declared-failed";
-  /** Why, for people. */
+  /** A readable reason. */
   readonly reason: string;
 }
 
@@ -73,7 +73,7 @@ export interface RecordChanged {
   readonly status: string;
   /** Its incarnation. */
   readonly incarnation: number;
-  /** The address of the peer that told us. */
+  /** The address of the peer that sent the record. */
   readonly by: string;
 }
 
@@ -81,9 +81,9 @@ export interface RecordChanged {
 export interface UpdateRejected {
   /** The tag of the union. */
   readonly type: "rejected";
-  /** Why, for people. */
+  /** A readable reason. */
   readonly reason: string;
-  /** The address of the peer that told us. */
+  /** The address of the peer that sent the record. */
   readonly by: string;
 }
 

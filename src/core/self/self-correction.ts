@@ -148,7 +148,7 @@ export class SelfCorrection {
   warnOfClock(now: number): void {
     const { systemFault } = this.#parts.wallClock;
     if (systemFault === undefined) return this.#parts.warnings.clear("clock-wrong", "");
-    const message = `this machine's clock is ${systemFault} the clocks of most others, and this peer goes by theirs: set it`;
+    const message = `this machine's clock is ${systemFault} the clocks of most others, and this peer uses theirs: set it`;
     this.#parts.warnings.raise("clock-wrong", "", message, now, "stays");
   }
 
@@ -157,7 +157,7 @@ export class SelfCorrection {
     const leadMs = generation - this.#parts.wallClock.wallMs(now);
     if (leadMs <= FUTURE_WARNING_MS || generation <= this.#parts.table.own.generation) return;
     const hours = (leadMs / 3_600_000).toFixed(1);
-    const message = `${from} tells of a start of this peer that is ${hours} h ahead: unless the clock of this machine was ahead before, that peer, or whom it heard it from, lies`;
+    const message = `${from} reports a start of this peer that is ${hours} h ahead: unless this machine's clock was ahead before, that peer or its source is lying`;
     this.#parts.warnings.raise("generation-ahead", "", message, now);
   }
 
@@ -224,7 +224,7 @@ export class SelfCorrection {
       this.#parts.history.add(address, { type: "rejected", reason, by: from }, now);
     }
     if (fault === "metadata-full") {
-      const message = `${reason}: members with more than their share of it are not listed, and changes that need more are not taken in`;
+      const message = `${reason}: members with more than their share of it are not listed, and changes that need more are rejected`;
       this.#parts.warnings.raise("metadata-full", "", message, now);
     }
     // Of what a member says itself: of what others tell, they are told.
@@ -242,7 +242,7 @@ export class SelfCorrection {
         return `it says that it was started ${hours} h from now: set the clock of its machine, and start it again`;
       }
       case "metadata-full":
-        return `the metadata of all members takes as much as it may (limits.maxMetadataOfAllBytes, ${maxMetadataOfAllBytes})`;
+        return `the metadata of all members has reached its limit (limits.maxMetadataOfAllBytes, ${maxMetadataOfAllBytes})`;
       case "members-full":
         return `there are as many members as there may be (limits.maxMembers, ${maxMembers})`;
       default:

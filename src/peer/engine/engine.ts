@@ -31,7 +31,7 @@ import { LegacyBridge, legacyAlone } from "./legacy-bridge.js";
 import { NativeDriver } from "./native-driver.js";
 
 const METADATA_WARNING =
-  'the metadata of this peer is told to nobody: failureDetection "immediate" is the legacy protocol, which has a place for the name alone; leave the option out to have metadata';
+  'the metadata of this peer is not shared: failureDetection "immediate" is the legacy protocol, which carries only the name; remove the option to share metadata';
 
 /** What the rest of a peer uses of its engine. */
 export type EngineApi = Omit<

@@ -18,7 +18,7 @@ export type TimedEvent = MemberEvent & {
   readonly at: number;
 };
 
-/** What {@link Peer.events} gives. */
+/** An event of {@link Peer.events}. */
 export type PeerEvent = TimedEvent | EventsDropped;
 
 /** The queue of one reader, as the iterator that it reads from. */

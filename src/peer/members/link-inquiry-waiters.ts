@@ -56,7 +56,7 @@ export class LinkInquiryWaiters {
     if (end.type === "links-told") return asker.resolve(end.links);
     const { address, timeoutMs } = asker;
     if (end.isTimeout) {
-      const message = `${address} did not tell its links within ${timeoutMs} ms: ask again, or update that peer where it is of an older version`;
+      const message = `${address} did not report its links within ${timeoutMs} ms: ask again, or upgrade that peer if it is older`;
       return asker.reject(new GossipError("CALL_TIMEOUT", message));
     }
     const message = `${address} cannot be asked for its links (${end.reason}): see whether it is still listed, and ask again`;
@@ -86,6 +86,6 @@ function checkHasLinks({ address, status, dialect }: MemberDetail): void {
     throw new GossipError("CALL_UNREACHABLE", message);
   }
   if (dialect === "native") return;
-  const message = `${address} speaks the protocol of the original program, which has no links: ask another`;
+  const message = `${address} speaks the legacy protocol, which has no links: ask another`;
   throw new GossipError("CALL_UNSUPPORTED", message);
 }

@@ -5,7 +5,7 @@ import type { MemberList } from "../members/member-list.js";
 import type { PeerSetup } from "../peer-setup.js";
 import type { Seeds } from "../seeds.js";
 
-/** What {@link Peer.health} gives. */
+/** The result of {@link Peer.health}. */
 export interface PeerHealth {
   /**
    * Whether the peer is part of a cluster now. True if it lists another member, has no seeds and is the
@@ -13,7 +13,7 @@ export interface PeerHealth {
    * others failed. Also false once its certificate expires, and once it leaves or stops.
    */
   readonly isJoined: boolean;
-  /** Why it is not joined, and what to do; undefined where it is. */
+  /** Why the peer has not joined, and what to do; undefined once it has. */
   readonly reason?: string | undefined;
   /**
    * True while all members that it listed have failed or are out of reach, so that it runs alone. Otherwise

@@ -31,9 +31,9 @@ export type QueueName =
   | "retainedBytes"
   /** Requests of this peer's own application that are under way. */
   | "ownRequests"
-  /** Requests of others that are held here. */
+  /** Incoming requests that this peer holds. */
   | "heldRequests"
-  /** Requests of others that this peer has passed on. */
+  /** Requests that this peer has relayed. */
   | "relayedRequests"
   /** Events that wait for the slowest reader of `events()`. */
   | "events";
@@ -46,7 +46,7 @@ export interface QueueFill {
   readonly limit: number;
 }
 
-/** What {@link Peer.stats} counts of ownership. */
+/** The ownership counters of {@link Peer.stats}. */
 export interface OwnershipFigures {
   /** How often a look-up of an owner found another {@link Peer.epoch} than the look-up before it. */
   epochChanges: number;

@@ -8,7 +8,7 @@ import { OWN_KEYS } from "../../core/membership/availability.js";
 import { utf8Length } from "../../wire/utf8.js";
 import { readGiven } from "./read-given.js";
 
-/** What {@link Peer.update} changes. */
+/** The change that {@link Peer.update} applies. */
 export interface InfoChange {
   /** Another name. */
   readonly name?: string | undefined;

@@ -277,7 +277,7 @@ function checkDialect(options: PeerOptions, isSeedDialectOff: boolean): void {
   }
   const untold = (["health", "ready"] as const).find((name) => options[name] !== undefined);
   if (untold === undefined) return;
-  const message = `${untold} cannot be told with failureDetection "immediate", which speaks the legacy protocol: leave out one or the other`;
+  const message = `${untold} cannot be used with failureDetection "immediate", which speaks the legacy protocol: leave out one or the other`;
   throw new GossipError("INVALID_OPTION", message);
 }
 
@@ -287,7 +287,7 @@ function checkDetector(options: PeerOptions): void {
   if (callback === undefined && options.failureDetection !== "immediate") return;
   const why =
     callback === undefined
-      ? 'failureDetection "immediate" cannot tell of a blocked thread'
+      ? 'failureDetection "immediate" cannot report a blocked thread'
       : `${callback} would run in the thread that may be blocked`;
   throw new GossipError("INVALID_OPTION", `${why}: leave out that, or detector "worker"`);
 }

@@ -57,7 +57,7 @@ export class Admission {
       return { reason: "not-allowed", text };
     }
     if (remoteIp !== undefined && leadsAstray(address, remoteIp)) {
-      const text = `${address} leads whoever dials it to itself: give the peer at ${remoteIp} an address by which others reach it (advertiseAddress; --advertise of gossip agent)`;
+      const text = `${address} cannot be dialled from another machine: give the peer at ${remoteIp} an address by which others reach it (advertiseAddress; --advertise of gossip agent)`;
       return { reason: "not-allowed", text };
     }
     if (allow === undefined) return undefined;

@@ -114,7 +114,7 @@ function attempt<T>(make: () => T, fault: string): T {
     return make();
   } catch (cause) {
     const problem = thrownText(cause);
-    throw invalid(`${fault} that can be used (${problem}): make it anew`, cause);
+    throw invalid(`${fault} that can be used (${problem}): create it again`, cause);
   }
 }
 

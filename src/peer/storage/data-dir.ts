@@ -86,7 +86,7 @@ export class DataDir {
   }
 
   #checkWanted(): void {
-    if (this.#isGivenUp) throw new Error("it took too long, and was given up");
+    if (this.#isGivenUp) throw new Error("it took too long, and was abandoned");
   }
 
   /** Moves the snapshot out of the way, and gives its new name. */

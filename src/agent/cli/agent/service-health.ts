@@ -12,7 +12,7 @@ export const HEALTH_KEY = "health";
 export const REASON_KEY = "health-reason";
 /** It travels to every peer, so it is kept short. */
 const MAX_REASON_CHARACTERS = 200;
-const UNTOLD = "the health of the service cannot be told";
+const UNTOLD = "the health of the service cannot be published";
 /** How long a check may take to end once its time is over. */
 const END_GRACE_MS = 1_000;
 

@@ -19,12 +19,12 @@ const DAYS = 90;
 /** The command, to be added to its group. */
 export function certsRenewCommand(): Command {
   const command = certsWriter("renew", DAYS)
-    .description("make a certificate anew, for the same names, with a new key")
+    .description("reissue a certificate for the same names, with a new key")
     .argument("<name>", "the name that it was issued with", parseFileName)
     .action((name: string, flags: CertsFlags) => renew(name, flags));
   return teach(command, {
     examples: [
-      ["gossip certs renew worker-1", "then SIGHUP to the agent, which reads it anew"],
+      ["gossip certs renew worker-1", "then SIGHUP to the agent, which reloads it"],
       ["gossip certs renew worker-1 --days 30", "for a shorter time"],
     ],
     text: "The old certificate counts until it ends: there are no revocation lists.",

@@ -73,7 +73,7 @@ function unsetCommand(): Command {
     .argument("<key...>", "the keys")
     .action((removedKeys: string[], flags: ClientFlags) => changeInfo({ removedKeys }, flags));
   return teach(command, {
-    examples: [["gossip info unset role zone", "a key that is not there is no error"]],
+    examples: [["gossip info unset role zone", "a missing key is not an error"]],
     asksAgent: true,
   });
 }

@@ -20,7 +20,7 @@ export function statsCommand(): Command {
   return teach(command, {
     examples: [
       ["gossip stats", "all figures"],
-      ["gossip stats --filter rejected", "what was not taken in, by reason"],
+      ["gossip stats --filter rejected", "rejected input, by reason"],
       ["gossip stats --json | jq .figures", "for scripts"],
     ],
     text: "For graphs, let Prometheus read /metrics at the admin address.",

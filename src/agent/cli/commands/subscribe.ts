@@ -29,7 +29,7 @@ export function subscribeCommand(): Command {
       ["gossip subscribe deploys --from retained --count 1", "the oldest that is still there"],
       ["gossip subscribe deploys --json | jq .message.value", "a line of JSON each"],
     ],
-    text: "What can no longer be had is told in a line of its own, with how many messages it was.",
+    text: "Missed messages are reported on a line of their own, with their count.",
     asksAgent: true,
   });
 }

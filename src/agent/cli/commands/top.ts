@@ -43,7 +43,7 @@ export function topCommand(): Command {
       ["gossip top --once", "for a report"],
       ["gossip top --json --interval 10s", "a line of JSON each time"],
     ],
-    text: "Members that need a look come first: those suspected, then those that failed.",
+    text: "Members that need attention come first: those suspected, then those that failed.",
     asksAgent: true,
   });
 }

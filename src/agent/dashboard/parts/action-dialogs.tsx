@@ -134,8 +134,8 @@ function LeaveDialog() {
       onClose={endAction}
     >
       <p>
-        The agent tells the others that it goes, and ends. This page is served by it, and stops too.
-        Only whoever started the agent can start it again.
+        The agent leaves the cluster and exits. It serves this page, so the page stops too. You
+        cannot start it again from this page.
       </p>
     </Dialog>
   );

@@ -26,7 +26,7 @@ export function InfoDialog() {
   const save = async (): Promise<void> => {
     const change = infoChange(before?.name ?? "", text, name, rows);
     await admin.setInfo(change, asked);
-    tell("The info is set; the others are told");
+    tell("The info is set and sent to the other members");
   };
   return (
     <Dialog title="Set the info" confirm="Set" onConfirm={save} onClose={endAction}>

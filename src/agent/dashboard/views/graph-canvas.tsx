@@ -37,7 +37,7 @@ export function GraphCanvas({ model, hovered, label }: GraphCanvasProps) {
         ref={place}
         class="graph"
         role="img"
-        aria-label={`${label}. The table tells the same.`}
+        aria-label={`${label}. The table has the same data.`}
       />
       <div class="graph-tools">
         <ZoomButton icon="plus" name="Larger" onClick={() => scene?.zoomBy(ZOOM_STEP)} />

@@ -38,7 +38,7 @@ export function MemberPage({ address }: { readonly address: string }) {
       {member === undefined ? (
         <Empty>
           {explained.type === "unknown"
-            ? `The agent cannot tell of it: ${explained.reason}`
+            ? `The agent cannot explain it: ${explained.reason}`
             : "Waiting for the agent …"}
         </Empty>
       ) : (

@@ -32,10 +32,7 @@ export function ReachView() {
   );
   const isLarge = members.value.length > LARGE_CLUSTER;
   return (
-    <View
-      title="Reach"
-      about="Who reaches whom, as the members themselves tell of those that they probed lately."
-    >
+    <View title="Reach" about="Who reaches whom, from each member's recent probes.">
       <Troubles
         isAlone={members.value.length === 1}
         found={troubles(found.value)}
