@@ -10,7 +10,6 @@ import { startConverged } from "./converged-start.js";
 import { type Costs, MEASURED_COSTS } from "./costs.js";
 import { playEpilogue } from "./epilogue.js";
 import { applyFaultPlan, drawFaultPlan, type PlannedKind, type Stage } from "./fault-plan.js";
-import { type FailedRun, knownFailureOf } from "./known-failures.js";
 import type { StepObserver } from "./observers.js";
 import { forkRandom } from "./random.js";
 import { drawShape, type RunShape } from "./run-shape.js";
@@ -54,7 +53,7 @@ export interface RandomRunResult {
   readonly violations: readonly Violation[];
   /** Undefined where the run came to its end. */
   readonly thrown: ThrownInRun | undefined;
-  /** The names of the known failures that the run met; see `known-failures.ts`. */
+  /** Always empty: every violation is in `violations`. */
   readonly known: readonly string[];
   /** Removals of members that ran and were reached by some, but not by most. */
   readonly doubtfulRemovals: number;
@@ -107,23 +106,13 @@ export async function tryRandom(options: RandomRunOptions): Promise<RandomRunRes
     faults: chosen.map(({ number }) => number),
     faultsForMs,
     fired,
-    ...judged(checkers.violations, { shape, fired }),
+    violations: [...checkers.violations],
+    known: [],
     thrown,
     doubtfulRemovals: checkers.doubtfulRemovals,
     traceHash: sim.traceHash,
     steps: sim.steps,
   };
-}
-
-/** What is new of what was broken, and the names of what is known. */
-function judged(violations: readonly Violation[], run: FailedRun) {
-  const known = new Set<string>();
-  const fresh = violations.filter((violation) => {
-    const failure = knownFailureOf(violation, run);
-    if (failure !== undefined) known.add(failure.name);
-    return failure === undefined;
-  });
-  return { violations: fresh, known: [...known] };
 }
 
 /** What a run is like, and when its faults end. */

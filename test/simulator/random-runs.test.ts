@@ -2,19 +2,12 @@
 // named by one command that repeats it.
 
 import { describe, expect, test } from "vitest";
-import { KNOWN_FAILURES } from "../../src/simulator/known-failures.js";
 import { runRandom } from "../../src/simulator/random-run.js";
 import { replayCommand } from "../../src/simulator/shrink.js";
 import { randomRuns } from "../support/random-runs.js";
 
 describe("random runs", () => {
   randomRuns(1, 20);
-});
-
-test("every run that is known to fail still does: once it is mended, its entry goes", async () => {
-  for (const { name, seed } of KNOWN_FAILURES) {
-    expect((await runRandom({ seed })).known, `seed ${seed}`).toContain(name);
-  }
 });
 
 describe("a run that is named by its command", () => {

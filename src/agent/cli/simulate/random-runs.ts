@@ -43,7 +43,7 @@ interface RunsSummary {
   readonly firstSeed: number;
   readonly failures: readonly Failure[];
   readonly fired: Readonly<Record<PlannedKind, number>>;
-  /** How many runs met each of the known failures, by its name. */
+  /** Always empty. It stays because programs read the JSON. */
   readonly known: Readonly<Record<string, number>>;
   /** How often a member was removed that ran and was reached by some, but not by most. */
   readonly doubtfulRemovals: number;
@@ -123,7 +123,6 @@ async function makeRuns(options: ManyRunsOptions): Promise<RunsSummary> {
     number
   >;
   const failures: Failure[] = [];
-  const known: Record<string, number> = {};
   let doubtfulRemovals = 0;
   const hash = createHash("sha256");
   const progress = startProgress("runs");
@@ -132,7 +131,6 @@ async function makeRuns(options: ManyRunsOptions): Promise<RunsSummary> {
   try {
     for await (const outcome of runInWorkers({ firstSeed, runs, peers, workers, onCoverage })) {
       for (const kind of outcome.fired) fired[kind] += 1;
-      for (const name of outcome.known) known[name] = (known[name] ?? 0) + 1;
       doubtfulRemovals += outcome.doubtfulRemovals;
       hash.update(`${outcome.seed} ${outcome.traceHash}\n`);
       const failure = failureOf(outcome);
@@ -145,7 +143,7 @@ async function makeRuns(options: ManyRunsOptions): Promise<RunsSummary> {
   }
   const traceHash = hash.digest("hex").slice(0, 16);
   const coverage = lines === undefined ? undefined : coverageReport(lines.files());
-  return { runs, firstSeed, failures, fired, known, doubtfulRemovals, traceHash, coverage };
+  return { runs, firstSeed, failures, fired, known: {}, doubtfulRemovals, traceHash, coverage };
 }
 
 function checkFaults({ seed, planned }: RandomRunResult, { numbers = [] }: FaultChoice) {
@@ -159,7 +157,7 @@ function failureOf({ seed, violations, error, replay, story }: RunOutcome): Fail
 }
 
 function printOne(result: RandomRunResult, { violations, error, replay, story }: Failure): void {
-  const { seed, peers, faults, planned, fired, known, traceHash, steps } = result;
+  const { seed, peers, faults, planned, fired, traceHash, steps } = result;
   const failures = [
     ...violations.map(violationText),
     ...(error === undefined ? [] : [`broke off: ${error}`]),
@@ -170,7 +168,6 @@ function printOne(result: RandomRunResult, { violations, error, replay, story }:
       `faults that fired: ${fired.length === 0 ? "none" : fired.join(", ")}`,
       `trace: ${traceHash}`,
       ...(failures.length === 0 ? ["all invariants held"] : failures),
-      ...(known.length === 0 ? [] : [`known failures: ${known.join(", ")}`]),
       `replay: ${replay}`,
       ...(story.length === 0 ? [] : ["what happened in it:", ...story]),
     ].join("\n"),
@@ -194,13 +191,10 @@ function violationText({
 }
 
 function summaryText(summary: RunsSummary): string {
-  const { runs, firstSeed, failures, fired, known, doubtfulRemovals, traceHash, coverage } =
-    summary;
+  const { runs, firstSeed, failures, fired, doubtfulRemovals, traceHash, coverage } = summary;
   const widest = Math.max(...PLANNED_KINDS.map((kind) => kind.length));
-  const met = Object.entries(known).map(([name, count]) => `  ${name}: ${count} runs`);
   return [
     `${runs} runs from seed ${firstSeed}: ${failures.length} failed`,
-    ...(met.length === 0 ? [] : ["failed in a way that is known:", ...met]),
     `doubtful removals: ${doubtfulRemovals}`,
     `traces: ${traceHash}`,
     "faults that fired:",

@@ -21,7 +21,6 @@ export interface RunOutcome {
   readonly seed: number;
   readonly fired: RandomRunResult["fired"];
   readonly violations: RandomRunResult["violations"];
-  readonly known: RandomRunResult["known"];
   readonly doubtfulRemovals: number;
   /** Undefined where the run did not come to its end. */
   readonly traceHash: string | undefined;
@@ -37,6 +36,6 @@ export interface RunOutcome {
 export function brokenRun(seed: number, peers: number | undefined, error: string): RunOutcome {
   const given = peers === undefined ? "" : ` --peers ${peers}`;
   const replay = `gossip simulate --seed ${seed}${given}`;
-  const nothing = { fired: [], violations: [], known: [], doubtfulRemovals: 0, story: [] };
+  const nothing = { fired: [], violations: [], doubtfulRemovals: 0, story: [] };
   return { seed, ...nothing, traceHash: undefined, error, replay };
 }

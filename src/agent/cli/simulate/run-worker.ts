@@ -23,9 +23,9 @@ async function run(seed: number, peers: number | undefined): Promise<RunOutcome>
   const [{ tryRandom, replayCommand, shrink, storyOf }, { thrownStack }] = await loading;
   try {
     const result = await tryRandom({ seed, peers });
-    const { fired, violations, known, doubtfulRemovals, thrown } = result;
+    const { fired, violations, doubtfulRemovals, thrown } = result;
     const outcome = {
-      ...{ seed, fired, violations, known, doubtfulRemovals },
+      ...{ seed, fired, violations, doubtfulRemovals },
       traceHash: thrown === undefined ? result.traceHash : undefined,
       error: thrown === undefined ? undefined : thrownStack(thrown.error),
     };
