@@ -1,4 +1,4 @@
-// How fast the dashboard responds with 1,000 mock members. Needs Chromium and `npm run build`.
+// How fast the dashboard responds with 1,000 mock members. Needs Chromium.
 
 import type { Page } from "playwright-core";
 import { median } from "../src/simulator/experiments/statistics.js";

@@ -1,7 +1,7 @@
 // The transport in memory: it conforms, and can be told to break.
 
 import { expect, test } from "vitest";
-import { MemoryNetwork, MemoryTransport } from "../../src/transport/memory.js";
+import { MemoryNetwork, MemoryTransport } from "../support/memory-transport.js";
 import { callBy, closedAtEnd, echo, errorOf, listenWith, message, textsOf } from "./calling.js";
 import { describeTransport } from "./conformance.js";
 

@@ -3,10 +3,10 @@
 
 import { describe, expect, onTestFinished, test } from "vitest";
 import { eventually } from "../../../test/support/eventually.js";
+import { MemoryNetwork, MemoryTransport } from "../../../test/support/memory-transport.js";
 import { errorCodeOf, errorOf, expectAllSeeAll } from "../../../test/support/peers.js";
 import { RecordingLogger } from "../../../test/support/recording-logger.js";
 import { GossipError } from "../../core/base/errors.js";
-import { MemoryNetwork, MemoryTransport } from "../../transport/memory.js";
 import type { CallHandler } from "../../transport/transport.js";
 import { PING_METHOD, SHARE_DATA_METHOD } from "../../wire/legacy-dialect.js";
 import { LegacyRecordCache } from "../../wire/legacy-record-cache.js";

@@ -1,12 +1,12 @@
 import { expect, test } from "vitest";
 import { LoneMessagesCore } from "../../../test/support/lone-messages-core.js";
 import { forged, LoneNode } from "../../../test/support/lone-node.js";
+import { MemoryNetwork, MemoryTransport } from "../../../test/support/memory-transport.js";
 import { addressOf } from "../../../test/support/native-records.js";
 import { olderHello } from "../../../test/support/older-hello.js";
 import { CallerAccounts } from "../../core/base/caller-accounts.js";
 import { DEFAULT_LIMITS } from "../../core/base/limits.js";
 import type { Hello } from "../../core/links/frames.js";
-import { MemoryNetwork, MemoryTransport } from "../../transport/memory.js";
 import type { Link } from "../../transport/transport.js";
 import { MessageCodec } from "../../wire/message-codec.js";
 import { NativeCodec } from "../../wire/native-dialect.js";

@@ -1,9 +1,9 @@
 import { expect, test } from "vitest";
 import { LoneMessagesCore, OTHER, requestOf } from "../../../test/support/lone-messages-core.js";
+import { MemoryNetwork, MemoryTransport } from "../../../test/support/memory-transport.js";
 import { DEFAULT_LIMITS } from "../../core/base/limits.js";
 import { DEFAULT_RETENTION } from "../../core/messages/topic-log.js";
 import { FRAME_BYTES } from "../../core/replication/frame-batches.js";
-import { MemoryNetwork, MemoryTransport } from "../../transport/memory.js";
 import { MessageCodec } from "../../wire/message-codec.js";
 import { MessageOutbox } from "../../wire/message-stream.js";
 import { type Environment, realEnvironment } from "../environment.js";

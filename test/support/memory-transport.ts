@@ -6,11 +6,15 @@ import {
   formatAddress,
   parseAddress,
   parseListenAddress,
-} from "../core/base/address.js";
-import { GossipError, type GossipErrorCode } from "../core/base/errors.js";
-import { Inbox } from "./call-inbox.js";
-import { MemoryLink } from "./memory-link.js";
-import { clearTimeout, queueMicrotask, setImmediate, setTimeout } from "./platform-timers.js";
+} from "../../src/core/base/address.js";
+import { GossipError, type GossipErrorCode } from "../../src/core/base/errors.js";
+import { Inbox } from "../../src/transport/call-inbox.js";
+import {
+  clearTimeout,
+  queueMicrotask,
+  setImmediate,
+  setTimeout,
+} from "../../src/transport/platform-timers.js";
 import {
   type CallOutcome,
   type CallRequest,
@@ -21,7 +25,8 @@ import {
   type PortProbeOutcome,
   stoppedError,
   type Transport,
-} from "./transport.js";
+} from "../../src/transport/transport.js";
+import { MemoryLink } from "./memory-link.js";
 
 const FIRST_FREE_PORT = 49_152;
 

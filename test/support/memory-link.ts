@@ -1,8 +1,8 @@
 // A link on the network in memory: two halves, each of which hands what it sends to the other on a
 // turn of its own.
 
-import { GossipError } from "../core/base/errors.js";
-import { clearTimeout, setImmediate, setTimeout } from "./platform-timers.js";
+import { GossipError } from "../../src/core/base/errors.js";
+import { clearTimeout, setImmediate, setTimeout } from "../../src/transport/platform-timers.js";
 import type {
   Link,
   LinkEnd,
@@ -10,8 +10,8 @@ import type {
   LinkRequest,
   LinkService,
   ListenOptions,
-} from "./transport.js";
-import { LINGER_MS } from "./write-batches.js";
+} from "../../src/transport/transport.js";
+import { LINGER_MS } from "../../src/transport/write-batches.js";
 
 /** An address that is listened on. */
 interface Host {
