@@ -1,0 +1,100 @@
+// A build of the packages, as a user has it: a release, or the tarballs of this checkout.
+
+import { execFileSync } from "node:child_process";
+import { mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { createRequire } from "node:module";
+import { dirname, join } from "node:path";
+import { setTimeout as sleep } from "node:timers/promises";
+import { pathToFileURL } from "node:url";
+import { npm } from "../../scripts/npm.js";
+import { type BuiltRevision, ROOT } from "../../scripts/revision.js";
+import { type Child, startNode } from "../support/child.js";
+
+const PATIENCE_MS = 60_000;
+
+interface Package {
+  readonly name: string;
+  readonly folder: string;
+  readonly bin?: { readonly gossip: string };
+  readonly exports: Record<string, string | Record<string, string>>;
+}
+
+/** Packs this checkout and unpacks it in a project. Other packages resolve to the checkout's. */
+export async function packCheckout(): Promise<BuiltRevision> {
+  const source = join(ROOT, ".cache/released");
+  rmSync(source, { recursive: true, force: true });
+  mkdirSync(source, { recursive: true });
+  writeFileSync(join(source, "package.json"), '{"private":true,"type":"module"}');
+  for (const [name, folder] of Object.entries({ gossip: ".", "gossip-agent": "packages/agent" })) {
+    const target = join(source, "node_modules", name);
+    mkdirSync(target, { recursive: true });
+    const packed = await npm(["pack", "--pack-destination", target], { cwd: join(ROOT, folder) });
+    if (packed.status !== 0) throw new Error(`npm pack failed:\n${packed.stderr}`);
+    execFileSync("tar", ["-xzf", ...readdirSync(target), "--strip-components=1"], { cwd: target });
+  }
+  return { name: "checkout", source };
+}
+
+/** `gossip`, and `gossip-agent` where the build has it. */
+export function packagesOf({ source }: BuiltRevision): Package[] {
+  const { resolve } = createRequire(join(source, "package.json"));
+  return ["gossip", "gossip-agent"].flatMap((name) => {
+    try {
+      const path = resolve(`${name}/package.json`);
+      if (!path.startsWith(source)) return [];
+      return [{ ...JSON.parse(readFileSync(path, "utf8")), folder: dirname(path) }];
+    } catch {
+      return [];
+    }
+  });
+}
+
+/** The public entry points by specifier, each with its declarations and the URL of its code. */
+export function entriesOf(build: BuiltRevision): Map<string, { types: string; url: string }> {
+  const entries = new Map<string, { types: string; url: string }>();
+  for (const { name, folder, exports } of packagesOf(build)) {
+    for (const [key, target] of Object.entries(exports)) {
+      if (typeof target === "string" || key.startsWith("./internal/")) continue;
+      const { types = "", import: code = target["default"] ?? "" } = target;
+      const url = pathToFileURL(join(folder, code)).href;
+      entries.set(name + key.slice(1), { types: join(folder, types), url });
+    }
+  }
+  return entries;
+}
+
+/** Starts the build's command, without the caller's GOSSIP_ variables. */
+export function gossip(build: BuiltRevision, argv: readonly string[], env = {}): Child {
+  const { folder = "", bin } = packagesOf(build).find((each) => each.bin !== undefined) ?? {};
+  const inherited = Object.keys(process.env).filter((name) => name.startsWith("GOSSIP_"));
+  return startNode([join(folder, bin?.gossip ?? ""), ...argv], {
+    env: { ...Object.fromEntries(inherited.map((name) => [name, undefined])), ...env },
+  });
+}
+
+/** The output of a command that has to succeed. */
+export async function outputOf(child: Child): Promise<string> {
+  const timer = setTimeout(() => child.kill(), PATIENCE_MS);
+  const { code, signal, stdout, stderr } = await child.ended;
+  clearTimeout(timer);
+  if (code === 0) return stdout;
+  throw new Error(`${child.process.spawnargs.join(" ")} ended with ${signal ?? code}\n${stderr}`);
+}
+
+/** Starts an agent on free ports, and waits until its admin service listens. */
+export async function startAgent(build: BuiltRevision, argv: readonly string[] = []) {
+  const ports = ["--listen", "127.0.0.1:0", "--admin", "127.0.0.1:0", "--log-format", "json"];
+  const child = gossip(build, ["agent", ...ports, ...argv]);
+  const line = await child.lines.next((text) => text.includes('"admin":'));
+  const { address, admin }: { address: string; admin: string } = JSON.parse(line);
+  return { child, address, admin, [Symbol.asyncDispose]: () => child.stop() };
+}
+
+/** Waits until `faultsOf` finds nothing; fails with its last findings. */
+export async function settle(faultsOf: () => string[] | Promise<string[]>): Promise<void> {
+  const deadline = performance.now() + PATIENCE_MS;
+  for (let faults = await faultsOf(); faults.length > 0; faults = await faultsOf()) {
+    if (performance.now() > deadline) throw new Error(faults.join("\n"));
+    await sleep(100);
+  }
+}

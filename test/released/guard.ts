@@ -1,0 +1,63 @@
+// `npm run test:released`: what worked with a release works with the packed checkout.
+// `-- --add COMMIT` freezes the names of a new release in names/. `-- --only TEXT` selects checks.
+
+import { readdirSync, readFileSync, writeFileSync } from "node:fs";
+import { parseArgs } from "node:util";
+import { buildRevision } from "../../scripts/revision.js";
+import { packCheckout } from "./build.js";
+import { runPrograms } from "./programs.js";
+import { openStored } from "./stored.js";
+import { freeze, missingFrom, namesOf } from "./surface.js";
+import { upgrade } from "./upgrade.js";
+
+const NAMES = new URL("names/", import.meta.url);
+const { add, only = "" } = parseArgs({
+  options: { add: { type: "string" }, only: { type: "string" } },
+}).values;
+
+if (add === undefined) await checkReleases();
+else {
+  const release = await buildRevision(add);
+  writeFileSync(new URL(`${release.name}.txt`, NAMES), await freeze(release));
+  console.log(`Commit test/released/names/${release.name}.txt`);
+}
+// A check that failed may have left a child process behind.
+process.exit();
+
+async function checkReleases(): Promise<void> {
+  const commits = readdirSync(NAMES).map((file) => file.replace(".txt", ""));
+  const [build, ...releases] = await Promise.all([packCheckout(), ...commits.map(buildRevision)]);
+  let names: Set<string> | undefined;
+  let count = 0;
+  for (const release of releases) {
+    const checks = {
+      names: async () => {
+        names ??= await namesOf(build);
+        const frozen = readFileSync(new URL(`${release.name}.txt`, NAMES), "utf8");
+        const missing = await missingFrom(build, names, frozen);
+        if (missing.length > 0) throw new Error(`These names are gone:\n${missing.join("\n")}`);
+      },
+      "README programs and examples": () => runPrograms(release, build),
+      "snapshot, config file and certificates": () => openStored(release, build),
+      "upgrade in place": () => upgrade(release, build, true),
+      "upgrade at new addresses": () => upgrade(release, build, false),
+    };
+    for (const [title, check] of Object.entries(checks)) {
+      if (!`${release.name}: ${title}`.includes(only)) continue;
+      count += 1;
+      await report(`${release.name}: ${title}`, check);
+    }
+  }
+  if (count === 0) throw new Error(`No check has "${only}" in its title`);
+}
+
+async function report(title: string, check: () => Promise<void>): Promise<void> {
+  const startMs = performance.now();
+  try {
+    await check();
+    console.log(`ok    ${title} (${Math.round((performance.now() - startMs) / 1_000)} s)`);
+  } catch (error) {
+    console.log(`FAIL  ${title}\n${error}`);
+    process.exitCode = 1;
+  }
+}

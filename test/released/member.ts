@@ -1,0 +1,75 @@
+// One member of a cluster that is being upgraded. It uses as much as its build offers, all the time.
+
+import type * as Gossip from "gossip";
+import { serve } from "../support/child.js";
+
+/** What a member has seen. Other members are keyed by their names, which are never reused. */
+export interface View {
+  readonly hasMessages: boolean;
+  /** The number that it wrote last, in its metadata and on the topic. */
+  readonly tick: number;
+  /** The tick in the metadata of each member that it lists. */
+  readonly listed: Record<string, number>;
+  /** The last tick that it received from each publisher. */
+  readonly received: Record<string, number>;
+  /** The reason for each failure that it saw. */
+  readonly failed: Record<string, string>;
+  /** Messages that were lost without a gap, repeated or reordered. */
+  readonly faults: string[];
+}
+
+const [url = "", json = ""] = process.argv.slice(2);
+const { Peer }: typeof Gossip = await import(url);
+const peer = await Peer.start(JSON.parse(json));
+const { name } = peer.info;
+const topic = typeof peer.topic === "function" ? peer.topic("ticks") : undefined;
+const received: View["received"] = {};
+const failed: View["failed"] = {};
+const faults: string[] = [];
+let tick = 0;
+
+const traffic = setInterval(() => {
+  tick += 1;
+  if (tick % 4 === 0) peer.updateInfo({ name, metadata: { tick: String(tick) } });
+  topic?.publish(Buffer.from(`${name} ${tick}`));
+}, 100);
+if (topic !== undefined) peer.handle("name", {}, () => Buffer.from(name));
+
+serve({
+  address: () => peer.address,
+  view: (): View => {
+    const infos = Array.from(peer.members().values(), ({ info }) => info);
+    const listed = Object.fromEntries(
+      infos.map((info) => [info.name, Number(info.metadata?.["tick"] ?? 0)]),
+    );
+    return { hasMessages: topic !== undefined, tick, listed, received, failed, faults };
+  },
+  askName: async (address: string) =>
+    Buffer.from((await peer.request(address, "name")) as Uint8Array).toString(),
+  leave: () => {
+    clearInterval(traffic);
+    return peer.leave();
+  },
+});
+await Promise.all([watchMembers(), readTopic()]);
+
+async function watchMembers(): Promise<void> {
+  for await (const event of peer.events()) {
+    if (event.type === "member-failed") failed[event.member.info.name] = event.reason;
+  }
+}
+
+async function readTopic(): Promise<void> {
+  const gaps = new Set<string>();
+  for await (const event of topic?.subscribe() ?? []) {
+    if (event.type === "gap") gaps.add(event.from);
+    if (event.type !== "message") continue;
+    const [from = "", number] = Buffer.from(event.value).toString().split(" ");
+    const step = Number(number) - (received[from] ?? Number(number) - 1);
+    const hadGap = gaps.delete(event.from);
+    if (step < 1 || (step > 1 && !hadGap)) {
+      faults.push(`${name} got ${number} of ${from} after ${received[from]}`);
+    }
+    received[from] = Number(number);
+  }
+}

@@ -1,0 +1,201 @@
+// The public names of a build: exports and their members, flags, variables, routes, JSON fields and metrics.
+
+import { readdirSync, readFileSync } from "node:fs";
+import { join } from "node:path";
+import ts from "typescript";
+import type { BuiltRevision } from "../../scripts/revision.js";
+import { entriesOf, gossip, outputOf, packagesOf, startAgent } from "./build.js";
+
+/** Each name is `subject: name`, like `flag events: --latest`. */
+type Names = string[];
+
+/** Names that a later release replaced, where both cannot hold. The upgrade notes list them. */
+const SUPERSEDED = [
+  // A flat list cannot hide an alias from a sum over the kinds.
+  /figures: (frames|bytes)(In|Out)\.(ask|evidence)$/,
+  /figures: rejected\.(teller-often-wrong|verdict-unknown|too-many-accusations)$/,
+  // Metadata in the output of --json is plain text, and no longer { "text": … }.
+  /^json gossip .*metadata\.zone: text$/,
+];
+
+/** The text of a frozen list: one line for each subject. */
+export async function freeze(build: BuiltRevision): Promise<string> {
+  const lines = new Map<string, string>();
+  for (const name of [...(await namesOf(build))].sort()) {
+    const [subject = "", word] = name.split(": ");
+    lines.set(subject, `${lines.get(subject) ?? `${subject}:`} ${word}`);
+  }
+  return `${[...lines.values()].join("\n")}\n`;
+}
+
+/** The names of a frozen list that the build lacks. */
+export async function missingFrom(build: BuiltRevision, names: Set<string>, frozen: string) {
+  const missing: Names = [];
+  for (const line of frozen.trim().split("\n")) {
+    const [subject = "", words = ""] = line.split(": ");
+    for (const word of words.split(" ")) {
+      const name = `${subject}: ${word}`;
+      if (names.has(name) || SUPERSEDED.some((pattern) => pattern.test(name))) continue;
+      if (!(await isHidden(build, subject, word))) missing.push(name);
+    }
+  }
+  return missing;
+}
+
+export async function namesOf(build: BuiltRevision): Promise<Set<string>> {
+  const found = await Promise.all([commandNames(build, []), agentNames(build), valueNames(build)]);
+  return new Set([...found.flat(), ...typeNames(build), ...protoNames(build)]);
+}
+
+/** Whether the command accepts a flag or a variable that its help omits. */
+async function isHidden(build: BuiltRevision, subject: string, word: string): Promise<boolean> {
+  const [kind, , ...command] = subject.split(" ");
+  if (kind === "flag") {
+    // The command reports the first flag that it does not know, and runs nothing.
+    const { stderr } = await gossip(build, [...command, word, "1", "--unknown"]).ended;
+    return stderr.includes("unknown option '--unknown'");
+  }
+  if (kind !== "variable") return false;
+  const { code, stdout, stderr } = await gossip(build, ["agent", "--check"], { [word]: "1" }).ended;
+  return (code === 0 ? stdout : stderr).includes(word);
+}
+
+async function valueNames(build: BuiltRevision): Promise<Names> {
+  const names = packagesOf(build).flatMap(({ name, bin = {} }) =>
+    Object.keys(bin).map((command) => `bin ${name}: ${command}`),
+  );
+  for (const [specifier, { url }] of entriesOf(build)) {
+    for (const [name, value] of Object.entries(await import(url))) {
+      names.push(`value ${specifier}: ${name}`);
+      if (name.startsWith("DEFAULT_")) names.push(...fieldsOf(`value ${specifier} ${name}`, value));
+    }
+  }
+  return names;
+}
+
+/** Exported types, with the members of each, and the members of those that have no name of their own. */
+function typeNames(build: BuiltRevision): Names {
+  const entries = entriesOf(build);
+  const files = Array.from(entries.values(), ({ types }) => types);
+  const program = ts.createProgram(files, { module: ts.ModuleKind.NodeNext, strict: true });
+  const checker = program.getTypeChecker();
+  const folders = packagesOf(build).map(({ folder }) => join(folder, "dist"));
+  const isOurs = ({ declarations = [] }: ts.Symbol) =>
+    declarations.every((node) =>
+      folders.some((ours) => node.getSourceFile().fileName.startsWith(ours)),
+    );
+  const membersOf = (type: ts.Type): ts.Symbol[] => {
+    if (type.isUnion()) return type.types.flatMap(membersOf);
+    return type.getProperties().filter((member) => isOurs(member) && /^[a-z]/.test(member.name));
+  };
+  const names: Names = [];
+  const visit = (subject: string, type: ts.Type, depth: number): void => {
+    for (const member of membersOf(type)) {
+      names.push(`${subject}: ${member.name}`);
+      if (depth > 0) visit(`${subject}.${member.name}`, checker.getTypeOfSymbol(member), depth - 1);
+    }
+  };
+  for (const [specifier, { types }] of entries) {
+    const module = checker.getSymbolAtLocation(program.getSourceFile(types) as ts.SourceFile);
+    for (const exported of checker.getExportsOfModule(module as ts.Symbol)) {
+      const isAlias = exported.flags & ts.SymbolFlags.Alias;
+      const symbol = isAlias ? checker.getAliasedSymbol(exported) : exported;
+      const subject = `type ${specifier} ${exported.name}`;
+      names.push(`type ${specifier}: ${exported.name}`);
+      visit(subject, checker.getDeclaredTypeOfSymbol(symbol), 1);
+      visit(subject, checker.getTypeOfSymbol(symbol), 0);
+    }
+  }
+  return names;
+}
+
+/** The flags and variables in the help of a command and of its subcommands. */
+async function commandNames(build: BuiltRevision, path: readonly string[]): Promise<Names> {
+  const help = await outputOf(gossip(build, [...path, "--help"]));
+  const section = (title: string) => help.split(`\n${title}:\n`)[1]?.split("\n\n")[0] ?? "";
+  const subject = ["gossip", ...path].join(" ");
+  const flags = matches(section("Options"), /^ {2}(-[\w-]+(?:, -[\w-]+)?)/gm);
+  const names = [
+    ...flags.flatMap((both) => both.split(", ")).map((flag) => `flag ${subject}: ${flag}`),
+    ...matches(help, /\b(GOSSIP_[A-Z_]+)/g).map((variable) => `variable gossip: ${variable}`),
+  ];
+  for (const command of matches(section("Commands"), /^ {2}(?!help)([a-z][\w-]*)/gm)) {
+    names.push(
+      `command ${subject}: ${command}`,
+      ...(await commandNames(build, [...path, command])),
+    );
+  }
+  return names;
+}
+
+/** What a running agent answers: its routes, their JSON, the JSON of commands, and its metrics. */
+async function agentNames(build: BuiltRevision): Promise<Names> {
+  await using agent = await startAgent(build, ["--name", "a", "--metadata", "zone=eu"]);
+  const { address, admin } = agent;
+  const names: Names = [];
+  const routes = filesOf(build, "dist", ".js").flatMap((code) =>
+    // The bundler breaks long lines inside strings.
+    matches(code.replaceAll("\\\n", ""), /"(\/v1\/[\w/-]+)"/g),
+  );
+  for (const route of new Set(["/", "/metrics", ...routes])) {
+    const query = route === "/v1/explain" ? `?address=${address}` : "";
+    const response = await fetch(`http://${admin}${route}${query}`);
+    const isJson = response.headers.get("content-type")?.startsWith("application/json");
+    // The API's own errors are JSON with a code, as for a missing parameter.
+    if (response.ok || isJson) names.push(`route GET: ${route}`);
+    if (route === "/metrics") names.push(...metricNames(await response.text()));
+    // The history is empty or not, depending on the moment.
+    else if (!response.ok || !isJson || route.endsWith("/history")) await response.body?.cancel();
+    else names.push(...fieldsOf(`json ${route}`, await response.json()));
+  }
+  for (const command of ["members", "info get", "explain a", "stats", "version", "agent --check"]) {
+    const child = gossip(build, [...command.split(" "), "--json"], { GOSSIP_ADMIN: admin });
+    names.push(...fieldsOf(`json gossip ${command}`, JSON.parse(await outputOf(child))));
+  }
+  return names;
+}
+
+function metricNames(text: string): Names {
+  const labelled = [...text.matchAll(/^(gossip_\w+)\{(.*)\}/gm)];
+  return [
+    ...matches(text, /^# TYPE (\w+)/gm).map((name) => `metric: ${name}`),
+    ...labelled.flatMap(([, name, labels = ""]) =>
+      matches(labels, /(\w+)="/g).map((label) => `label ${name}: ${label}`),
+    ),
+  ];
+}
+
+/** The methods, fields and enum values of the admin service, with their numbers. */
+function protoNames(build: BuiltRevision): Names {
+  const text = filesOf(build, "proto", "admin.proto")
+    .join("\n")
+    .replaceAll(/\/\/.*/g, "");
+  const blocks = [...text.matchAll(/^(?:message|enum) (\w+) \{$(.*?)^\}/gms)];
+  return [
+    ...matches(text, /\brpc (\w+)/g).map((name) => `rpc: ${name}`),
+    ...blocks.flatMap(([, name, body = ""]) =>
+      matches(body, /(\w+ = \d+)/g).map((field) => `proto ${name}: ${field.replaceAll(" ", "")}`),
+    ),
+  ];
+}
+
+function fieldsOf(subject: string, value: unknown, separator = " "): Names {
+  if (typeof value !== "object" || value === null) return [];
+  if (Array.isArray(value)) return value.flatMap((item) => fieldsOf(subject, item, separator));
+  return Object.entries(value).flatMap(([key, part]) => [
+    `${subject}: ${key}`,
+    ...fieldsOf(subject + separator + key, part, "."),
+  ]);
+}
+
+function filesOf(build: BuiltRevision, under: string, ending: string): string[] {
+  return packagesOf(build).flatMap(({ folder }) =>
+    readdirSync(join(folder, under), { recursive: true, encoding: "utf8" })
+      .filter((file) => file.endsWith(ending))
+      .map((file) => readFileSync(join(folder, under, file), "utf8")),
+  );
+}
+
+function matches(text: string, pattern: RegExp): string[] {
+  return Array.from(text.matchAll(pattern), ([, found = ""]) => found);
+}

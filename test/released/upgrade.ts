@@ -1,0 +1,119 @@
+// Upgrades a cluster of eight under traffic, member by member. Every second old member crashes.
+
+import { equal } from "node:assert/strict";
+import { mkdtempSync, rmSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { fileURLToPath } from "node:url";
+import { buildSync } from "esbuild";
+import type { BuiltRevision } from "../../scripts/revision.js";
+import { atExit } from "../support/at-exit.js";
+import { type Child, fork } from "../support/child.js";
+import { entriesOf, settle } from "./build.js";
+import type { View } from "./member.js";
+
+const SIZE = 8;
+
+interface Member {
+  readonly name: string;
+  readonly address: string;
+  readonly child: Child;
+}
+
+/** `inPlace`: a new member takes the old one's address and data directory. Otherwise it joins through it. */
+export async function upgrade(release: BuiltRevision, build: BuiltRevision, inPlace: boolean) {
+  const folder = mkdtempSync(join(tmpdir(), "gossip-"));
+  atExit(() => rmSync(folder, { recursive: true, force: true }));
+  // Compiled once: loading tsx in each process would cost more than the peer.
+  const outfile = join(folder, "member.mjs");
+  const entryPoints = [fileURLToPath(new URL("member.ts", import.meta.url))];
+  buildSync({ entryPoints, outfile, bundle: true, platform: "node", format: "esm" });
+  const members = new Set<Member>();
+  const stopped = new Set<string>();
+
+  async function start(of: BuiltRevision, index: number, seed?: Member, listen = "127.0.0.1:0") {
+    const name = `${of.name}-${index}`;
+    const options = {
+      address: listen,
+      info: { name },
+      // Nine processes may share two cores, while one of them starts.
+      probeTimeoutMs: 2_000,
+      seeds: seed === undefined ? [] : [seed.address],
+      ...(inPlace && { dataDir: join(folder, String(index)) }),
+    };
+    const argv = [entriesOf(of).get("gossip")?.url ?? "", JSON.stringify(options)];
+    const child = fork(outfile, argv);
+    const member = { name, child, address: await child.call<string>("address") };
+    members.add(member);
+    return member;
+  }
+
+  async function stop(member: Member, crashes: boolean): Promise<void> {
+    await checkNoFaults([...members], stopped);
+    stopped.add(member.name);
+    members.delete(member);
+    if (!crashes) await member.child.call("leave");
+    await member.child.stop();
+  }
+
+  try {
+    const first = await start(release, 0);
+    const others = Array.from({ length: SIZE - 1 }, (_, index) => start(release, index + 1, first));
+    const olds = [first, ...(await Promise.all(others))];
+    await checkCluster([...members]);
+    for (const [index, old] of olds.entries()) {
+      const crashes = index % 2 === 1;
+      if (inPlace) {
+        await stop(old, crashes);
+        await start(build, index, olds[(index + 1) % SIZE], old.address);
+      } else {
+        await start(build, index, old);
+        await checkCluster([...members]);
+        await stop(old, crashes);
+      }
+      await checkCluster([...members]);
+      await checkNoFaults([...members], stopped);
+    }
+  } finally {
+    await Promise.all(Array.from(members, ({ child }) => child.stop()));
+  }
+}
+
+/** Waits until each member lists exactly the others and has what they have sent by now. Then each asks each. */
+async function checkCluster(members: readonly Member[]): Promise<void> {
+  const sent = await viewsOf(members);
+  const names = String(members.map(({ name }) => name).sort());
+  await settle(async () =>
+    (await viewsOf(members)).flatMap(({ name, listed, received, hasMessages }) => {
+      if (String(Object.keys(listed).sort()) !== names)
+        return `${name} lists ${Object.keys(listed)}`;
+      return sent.flatMap((other) => {
+        if ((listed[other.name] ?? 0) < other.tick)
+          return `${name} lacks an update of ${other.name}`;
+        const isBehind = other.name !== name && (received[other.name] ?? 0) <= other.tick;
+        return hasMessages && other.hasMessages && isBehind
+          ? `${name} lacks a message of ${other.name}`
+          : [];
+      });
+    }),
+  );
+  const capable = sent.filter(({ hasMessages }) => hasMessages);
+  for (const { name, address } of capable) {
+    const answers = await Promise.all(capable.map(({ child }) => child.call("askName", address)));
+    for (const answer of answers) equal(answer, name);
+  }
+}
+
+async function checkNoFaults(members: readonly Member[], stopped: ReadonlySet<string>) {
+  const found = (await viewsOf(members)).flatMap(({ name, failed, faults }) => {
+    const wronged = Object.keys(failed).filter((other) => !stopped.has(other));
+    return [...faults, ...wronged.map((other) => `${name} saw ${other} fail: ${failed[other]}`)];
+  });
+  if (found.length > 0) throw new Error(found.join("\n"));
+}
+
+function viewsOf(members: readonly Member[]): Promise<(Member & View)[]> {
+  return Promise.all(
+    members.map(async (member) => ({ ...member, ...(await member.child.call<View>("view")) })),
+  );
+}
