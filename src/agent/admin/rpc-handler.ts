@@ -23,6 +23,7 @@ import type { AdminActions } from "./admin-service.js";
 import type { CertifiedCallers } from "./certified-callers.js";
 import { LENIENT_SERVICE } from "./deprecated.js";
 import type { AdminRequest, AdminResponse } from "./http-messages.js";
+import { refusingChangedNumbers } from "./json-numbers.js";
 import type { AdminLimits } from "./limits.js";
 import { RequestBodies } from "./request-bodies.js";
 import { sendText } from "./responses.js";
@@ -155,7 +156,9 @@ export class RpcHandler {
     try {
       const call = universalRequestFromNodeRequest(request, response, undefined, undefined);
       const bodies = this.#bodiesOf(handler);
-      const answer = await bodies.during(call, (counted) => handler(counted));
+      const answer = await bodies.during(call, (counted) =>
+        handler(carriesValue(handler) ? refusingChangedNumbers(counted) : counted),
+      );
       if (answer.status === UNSUPPORTED_TYPE) {
         return sendText(response, UNSUPPORTED_TYPE, contentTypeAdvice(handler));
       }
@@ -213,4 +216,17 @@ async function* tellingStream<T>(
   } catch (error) {
     throw told(error);
   }
+}
+
+/** Whether the method's single request holds a value of an application. */
+function carriesValue({ method: { input, methodKind } }: UniversalHandler): boolean {
+  const isSingle = methodKind === "unary" || methodKind === "server_streaming";
+  return isSingle && input.fields.some(holdsValue);
+}
+
+function holdsValue({ message }: UniversalHandler["method"]["input"]["fields"][number]): boolean {
+  if (message?.typeName.startsWith("gossip.") !== true) return false;
+  return (
+    message.name === "Value" || message.fields.some((field) => field.message?.name === "Value")
+  );
 }

@@ -1,5 +1,6 @@
 // The value that a command sends: its argument, a file, or its standard input; and what is JSON of it.
 
+import { fstatSync } from "node:fs";
 import type { MessageInitShape } from "@bufbuild/protobuf";
 import type { Command } from "commander";
 import { readRegularFile, thrownText } from "gossip/internal/peer.js";
@@ -37,14 +38,38 @@ export async function givenValue(
   if (text !== undefined && file !== undefined) {
     throw usage("a value and --file cannot both be sent: give one of them");
   }
-  if (text === undefined && file === undefined) return {};
+  if (text === undefined && file === undefined) {
+    // Reading it unasked would hang or rob a script whose own input this is.
+    if (hasPipedInput()) warn("no value is sent: to send the standard input, give - as the value");
+    return {};
+  }
   const source = file ?? (text === "-" ? text : undefined);
   const bytes = source === undefined ? Buffer.from(text ?? "") : await bytesOf(source);
-  const value = raw === true ? bytes : jsonOrBytes(bytes);
-  if (source === undefined && value === bytes && raw !== true && /^\s*[[{]/.test(text ?? "")) {
+  if (raw === true) return valueMessage(bytes);
+  let isJson = false;
+  const value = jsonOrBytes(bytes, (number) => {
+    isJson = true;
+    warn(
+      `JSON would change the number ${number}, so the value is sent as bytes, which a schema refuses: put the number in quotes, or give --raw`,
+    );
+  });
+  if (source === undefined && value === bytes && !isJson && /^\s*[[{]/.test(text ?? "")) {
     throw usage("the value begins as JSON and is none: mend it, or send it as it is with --raw");
   }
   return valueMessage(value);
+}
+
+function warn(message: string): void {
+  console.error(`warning: ${message}`);
+}
+
+function hasPipedInput(): boolean {
+  try {
+    const input = fstatSync(0);
+    return input.isFIFO() || input.isSocket() || (input.isFile() && input.size > 0);
+  } catch {
+    return false;
+  }
 }
 
 async function bytesOf(file: string): Promise<Uint8Array> {

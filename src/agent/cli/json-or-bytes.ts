@@ -1,14 +1,27 @@
-// What a person or a program gave as a value.
+// Reads what a person or a program gave as a value.
 
-const FROM_UTF8 = new TextDecoder("utf-8", { fatal: true, ignoreBOM: true });
+import { changedNumberIn } from "../admin/json-numbers.js";
 
-/** What those bytes are as JSON, or else the bytes; a number that JSON would change is no JSON here. */
-export function jsonOrBytes(bytes: Uint8Array): unknown {
+/** It drops a leading byte-order mark, which some editors put before JSON. */
+const FROM_UTF8 = new TextDecoder("utf-8", { fatal: true });
+
+/**
+ * The JSON value of the bytes, or else the bytes. JSON with a number that parsing would change stays bytes too,
+ * and `onChanged` gets that number.
+ */
+export function jsonOrBytes(bytes: Uint8Array, onChanged?: (number: string) => void): unknown {
+  let text: string;
+  let value: unknown;
   try {
-    const text = FROM_UTF8.decode(bytes);
-    const value: unknown = JSON.parse(text);
-    return typeof value === "number" && String(value) !== text.trim() ? bytes : value;
+    text = FROM_UTF8.decode(bytes);
+    value = JSON.parse(text);
   } catch {
     return bytes;
   }
+  // A version such as 1.10 is text.
+  if (typeof value === "number") return String(value) === text.trim() ? value : bytes;
+  const changed = changedNumberIn(text);
+  if (changed === undefined) return value;
+  onChanged?.(changed);
+  return bytes;
 }

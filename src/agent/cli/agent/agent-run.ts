@@ -96,19 +96,20 @@ async function run(
     const handler = programHandler(name, program, settings.handleTimeout);
     peer.handle(name, { concurrency: PROGRAM_CONCURRENCY }, handler);
   }
-  for (const [key, command] of Object.entries(settings.listeners)) {
+  const outOfTime = new AbortController();
+  const listening = Object.entries(settings.listeners).map(([key, command]) => {
     const topic = topicOf(key) ?? key;
     const timeoutMs = settings.handleTimeout;
-    const parts = { topic, command, timeoutMs, logger: repeating };
-    void runForEach(peer.topic(topic).subscribe(), parts);
-  }
+    const parts = { topic, command, timeoutMs, logger: repeating, signal: outOfTime.signal };
+    return runForEach(peer.topic(topic).subscribe(), parts);
+  });
   const admin = await adminOf({ peer, settings, logger });
   const check = new AgentCheck(peer, settings, repeating);
   const reload = new AgentReload({ peer, admin, check, logger, settings, config });
   hangups.handle(() => void reload.reload());
   const { dataDir } = settings;
   const keeping = dataDir === undefined ? undefined : keepInfo({ peer, dataDir, reload, logger });
-  const running = { peer, admin, check, keeping, settings, logger, signals };
+  const running = { peer, admin, check, keeping, listening, outOfTime, settings, logger, signals };
   const signal = await Promise.race([signals.first, admin?.left ?? new Promise<void>(() => {})]);
   const reason = signal ?? "a request to the admin service";
   if (signal !== undefined) tellOfLeaving(reason, running);
@@ -160,6 +161,10 @@ interface Running {
   readonly check: AgentCheck;
   /** Resolves once the last change of the info is kept. */
   readonly keeping: Promise<void> | undefined;
+  /** Each resolves once an `--on` program has run for the last message. */
+  readonly listening: readonly Promise<void>[];
+  /** Ends those programs. */
+  readonly outOfTime: AbortController;
   readonly settings: FullSettings;
   readonly logger: PinoLogger;
   readonly signals: EndSignals;
@@ -177,14 +182,19 @@ function leaveTimeoutMsOf(settings: FullSettings): number {
 
 /** Tells the others, unless it has been done, and stops; after its time it ends whatever is left. */
 async function end(reason: string, running: Running): Promise<void> {
-  const { peer, admin, check, keeping, settings, logger, signals } = running;
+  const { peer, admin, check, keeping, listening, outOfTime, settings, logger, signals } = running;
   const { address } = peer;
-  const boundMs = leaveTimeoutMsOf(settings) + STOP_GRACE_MS;
+  const leaveMs = leaveTimeoutMsOf(settings);
+  // Running requests are finished before the others are told.
+  const drainMs = Object.keys(settings.handlers).length > 0 ? leaveMs : 0;
+  const boundMs = drainMs + leaveMs + STOP_GRACE_MS;
+  const listenersTimer = setTimeout(() => outOfTime.abort(), leaveMs);
   const timer = setTimeout(() => {
     logger.error({ address }, `not everything ended within ${formatDuration(boundMs)}: giving up`);
     exit(EXIT_FAILURE, signals);
   }, boundMs);
-  await Promise.all([check.stop(), peer.leave()]);
+  await Promise.all([check.stop(), peer.leave(), ...listening]);
+  clearTimeout(listenersTimer);
   await admin?.close();
   await Promise.race([keeping, sleep(KEEPING_MS, undefined, { ref: false })]);
   clearTimeout(timer);

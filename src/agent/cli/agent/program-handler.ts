@@ -41,13 +41,16 @@ export interface ListenerParts {
   readonly command: string;
   readonly timeoutMs: number;
   readonly logger: KindLogger;
+  /** Ends the running program when the agent has no time left. The remaining messages are counted in the log. */
+  readonly signal?: AbortSignal;
 }
 
 /** Runs that program for each message, one after the other; one that fails is told of in the log. */
 export async function runForEach(
   messages: Subscription<Uint8Array>,
-  { topic, command, timeoutMs, logger }: ListenerParts,
+  { topic, command, timeoutMs, logger, signal }: ListenerParts,
 ): Promise<void> {
+  let dropped = 0;
   for await (const message of messages) {
     if (message.type === "gap" && message.missed > 0) {
       const { from, missed } = message;
@@ -55,17 +58,23 @@ export async function runForEach(
       logger.warn({ topic, from, missed }, `${missed} ${kind}`, kind);
     }
     if (message.type !== "message") continue;
+    if (signal?.aborted === true) {
+      dropped += 1;
+      continue;
+    }
     const { from, id, value: input } = message;
     const variables = { GOSSIP_TOPIC: topic, GOSSIP_FROM: from, GOSSIP_MESSAGE: id };
     try {
-      // No signal: the peer waits for nobody when it stops, and a program runs to its end, or its time.
-      await runProgram(command, { input, variables, timeoutMs });
+      await runProgram(command, { input, variables, timeoutMs, signal });
     } catch (error) {
       const reason = thrownText(error);
       const kind = `the program for ${topic} failed`;
       logger.warn({ topic, id, reason }, `${kind}: ${reason}`, kind);
     }
   }
+  if (dropped === 0) return;
+  const kind = `messages on ${topic} were not handled before the agent ended`;
+  logger.warn({ topic, dropped }, `${dropped} ${kind}`, kind);
 }
 
 /** What a program is run with. */
@@ -75,7 +84,7 @@ interface ProgramTask {
   readonly variables: Readonly<Record<string, string>>;
   readonly timeoutMs: number;
   /** Ends it. */
-  readonly signal?: AbortSignal;
+  readonly signal?: AbortSignal | undefined;
 }
 
 /** Runs a program to its end, and gives what it wrote; rejects where it fails. */

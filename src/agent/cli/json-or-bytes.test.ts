@@ -1,0 +1,18 @@
+import { expect, test } from "vitest";
+import { jsonOrBytes } from "./json-or-bytes.js";
+
+test.each(['{"id":1234567890123456789}', "[9007199254740993]", "[1e400]", "1.10"])(
+  "keeps %s as bytes, because parsing would change it",
+  (text) => {
+    const bytes = Buffer.from(text);
+    expect(jsonOrBytes(bytes)).toBe(bytes);
+  },
+);
+
+test.each(['{"a\\"1234567890123456789":[1.50,-2e3]}', "[9007199254740992,1000000000000000000000]"])(
+  "reads %s as JSON, also after a byte-order mark",
+  (text) => {
+    expect(jsonOrBytes(Buffer.from(text))).toEqual(JSON.parse(text));
+    expect(jsonOrBytes(Buffer.from(`\ufeff${text}\r\n`))).toEqual(JSON.parse(text));
+  },
+);
