@@ -133,7 +133,10 @@ export interface Limits {
    * legacy peer makes up to 1,000, and permanently deletes a peer that closes its connection.
    */
   readonly maxCallsPerSecond: number;
-  /** Inbound frames a second on one link. Default 4,000. A faster link is closed. */
+  /**
+   * Inbound frames a second on one link. Default 4,000. Frames with applications' messages may come 25 times
+   * as often. A faster link is closed.
+   */
   readonly maxFramesPerSecond: number;
   /**
    * Events queued for one reader of `events()`. Default 1,024. The oldest are dropped, and

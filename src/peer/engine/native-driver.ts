@@ -9,7 +9,11 @@ import type { Node } from "../../core/node.js";
 import type { NodeEffect, NodeInput } from "../../core/node-io.js";
 import type { Link, LinkEnd, LinkListener, LinkService } from "../../transport/transport.js";
 import { LINK_METHOD, type NativeCodec } from "../../wire/native-dialect.js";
-import type { MessageLinks, MessagesSide } from "../messages/messages-driver.js";
+import {
+  MESSAGE_FRAMES_FACTOR,
+  type MessageLinks,
+  type MessagesSide,
+} from "../messages/messages-driver.js";
 import { Traffic } from "../monitoring/frame-counters.js";
 import type { Admission } from "../security/link-admission.js";
 import { Driver, type DriverOptions } from "./driver.js";
@@ -174,16 +178,20 @@ export class NativeDriver<Messages extends MessagesSide> extends Driver<NodeInpu
   }
 
   #listenerOf(linkId: number): LinkListener {
-    const rate = new RateLimit(this.#options.limits.maxFramesPerSecond, this.now());
+    const { maxFramesPerSecond } = this.#options.limits;
+    const rate = new RateLimit(maxFramesPerSecond, this.now());
+    const messageRate = new RateLimit(MESSAGE_FRAMES_FACTOR * maxFramesPerSecond, this.now());
+    const isInTime = (frame: Frame | undefined): boolean =>
+      (frame?.type === "messages" ? messageRate : rate).take(this.now());
     const caller = this.links.get(linkId)?.caller ?? "";
     const inflation = this.#options.accounts.inflationOf(caller, () => this.now());
     return {
       onFrame: (bytes) => {
         const held = this.links.get(linkId);
         if (this.isStopped || held === undefined) return;
-        if (!rate.take(this.now())) return this.#onTooFast(linkId, held.partner);
         const rejections = new RejectionCounter();
         const frame = this.#options.codec.decode(bytes, rejections, inflation);
+        if (!isInTime(frame)) return this.#onTooFast(linkId, held.partner);
         for (const rejection of rejections.take()) this.onRejected(rejection, held.partner);
         if (frame === undefined) return;
         if (frame.type === "hello") {

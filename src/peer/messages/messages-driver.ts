@@ -28,6 +28,11 @@ const WINDOW_BYTES = 65_536;
 const FRAME_HEAD_BYTES = 16;
 /** Of the frames that may come over a link in a second, messages take this part; then they share frames. */
 const FRAMES_PART = 1 / 2;
+/**
+ * Frames of messages may come this many times as often as `maxFramesPerSecond`, because sequential requests need
+ * a frame each. Peers without the capability `requestHeaders` allow no more than for other frames.
+ */
+export const MESSAGE_FRAMES_FACTOR = 25;
 
 /** So many that came together may be of kinds that are not known here. */
 const MAX_UNREAD = 64;
@@ -128,7 +133,7 @@ export function newMessagesDriver(
 interface MessageStream {
   readonly outbox: MessageOutbox;
   readonly inbox: MessageInbox;
-  readonly rate: RateLimit;
+  rate: RateLimit;
   /** Whether something waits that the link does not take. */
   isFull: boolean;
   cancelTimer: () => void;
@@ -196,6 +201,10 @@ export class MessagesDriver {
   };
 
   onLinkReady(link: ReadyLink): void {
+    if ((link.capabilities & CAPABILITIES.requestHeaders) !== 0) {
+      const perSecond = this.#framesPerSecond * MESSAGE_FRAMES_FACTOR;
+      this.#streamOf(link.linkId).rate = new RateLimit(perSecond, this.#environment.now());
+    }
     this.core.handle({ type: "link-ready", ...link }, this.#environment.now());
   }
 
