@@ -7,7 +7,7 @@ export const PEERS_PER_PROCESS = 4;
 
 /**
  * What every peer is started with. Default timeouts: a busy machine is no fault to be found. By the
- * seed's rule, whose times are long: the native protocol joins, updates and notices a crash within
+ * legacy rule, whose times are long: the native protocol joins, updates and notices a crash within
  * milliseconds, of which a shared machine adds more than that by itself.
  */
 export const PEER_OPTIONS = { pingPeriodMs: 200, failureDetection: "immediate" } as const;

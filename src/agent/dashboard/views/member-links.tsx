@@ -45,7 +45,7 @@ function AnswerBody({ answer }: { readonly answer: Answer }) {
     case "waiting":
       return <Empty>It is being asked …</Empty>;
     case "failed":
-      return <Empty>It did not tell: {answer.reason}</Empty>;
+      return <Empty>It did not report its links: {answer.reason}</Empty>;
     case "links":
       return answer.links.length === 0 ? (
         <Empty>It has none.</Empty>
