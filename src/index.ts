@@ -72,6 +72,7 @@ export type { MemberChange, MovesOptions, WatchOptions } from "./peer/members/li
 export type { AskedMember, MemberFilter } from "./peer/members/member-filter.js";
 export type { MemberMap } from "./peer/members/member-list.js";
 export type { SeenOptions } from "./peer/members/update-acks.js";
+export type { AnyRequestOptions } from "./peer/messages/any-request.js";
 export type {
   HandlerOptions,
   HandlerRemoval,

@@ -11,6 +11,7 @@ import { LinkInquiryWaiters } from "./members/link-inquiry-waiters.js";
 import { ListWatchers } from "./members/list-watchers.js";
 import { MemberList } from "./members/member-list.js";
 import { UpdateAcks } from "./members/update-acks.js";
+import { AnyRequests } from "./messages/any-request.js";
 import { newMessagesDriver } from "./messages/messages-driver.js";
 import { Requests } from "./messages/requests.js";
 import { Topics } from "./messages/topic.js";
@@ -37,6 +38,7 @@ export class PeerRuntime {
   readonly ownership: Ownership;
   readonly readiness: Readiness;
   readonly requests: Requests;
+  readonly anyRequests: AnyRequests;
   readonly seeds: Seeds;
   readonly updateAcks: UpdateAcks;
   readonly topics: Topics;
@@ -84,6 +86,15 @@ export class PeerRuntime {
       minMembers: options.minMembers,
     });
     this.watchers = new ListWatchers({ members, ownership: this.ownership, environment });
+    this.anyRequests = new AnyRequests({
+      address,
+      environment,
+      requests: this.requests,
+      members: (where) => this.members.live(where),
+      loadOf: (member) => this.engine.messages?.core.requests.loadOf(member) ?? 0,
+      isSeeking: () => this.#isSeeking,
+      waitFor: (isReached, wait) => this.watchers.waitFor(isReached, wait),
+    });
     this.updateAcks = new UpdateAcks({
       address,
       requests: this.requests,

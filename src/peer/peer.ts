@@ -14,6 +14,7 @@ import type { Environment } from "./environment.js";
 import type { AskLinksOptions } from "./members/link-inquiry-waiters.js";
 import { withWhere } from "./members/member-filter.js";
 import type { SeenOptions } from "./members/update-acks.js";
+import type { AnyRequestOptions } from "./messages/any-request.js";
 import type { HandlerOptions, HandlerRemoval, RequestHandler } from "./messages/handlers.js";
 import { Question } from "./messages/question.js";
 import type {
@@ -46,6 +47,7 @@ import { WAIT_OPTIONS, type WaitOptions } from "./waits.js";
 const REQUEST_OPTIONS = [...SEND_OPTIONS, "key", "epoch", "where"];
 const OWNER_REQUEST_OPTIONS = [...SEND_OPTIONS, "where", "idempotent"];
 const ASK_OPTIONS = [...SEND_OPTIONS, "where"];
+const ANY_REQUEST_OPTIONS = [...ASK_OPTIONS, "near", "idempotent"];
 
 /**
  * A running participant of a cluster: it finds the others from its seeds, compares its membership table with
@@ -279,6 +281,28 @@ export class Peer extends PeerView implements AsyncDisposable {
       answer = Promise.reject(error);
     }
     return kept(answer);
+  }
+
+  /**
+   * Sends a request to one of the members that handle it, this peer included: the less busy of two random ones.
+   * If that member does not run it, because it is busy or leaves, the peer asks another.
+   *
+   * @throws {@link GossipError} As {@link Peer.request}; the `reason` is `no-handler` if no member handles it.
+   */
+  requestAny<
+    Result extends StandardSchema | undefined = undefined,
+    Task extends StandardSchema | undefined = undefined,
+  >(
+    name: string | RequestDefinition<Task, Result, unknown>,
+    value?: ResultOf<Task>,
+    options: AnyRequestOptions<Result> = {},
+  ): Promise<AnswerOf<Result>> {
+    const send = async (): Promise<unknown> => {
+      const { requests, anyRequests } = this.#asking;
+      const prepared = requests.prepare(name, value, withWhere(options, ANY_REQUEST_OPTIONS));
+      return await anyRequests.request(prepared, options);
+    };
+    return kept(send() as Promise<AnswerOf<Result>>);
   }
 
   /**

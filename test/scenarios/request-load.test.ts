@@ -120,3 +120,38 @@ test("under load, every request to a leaving member is answered or known not to 
   expect(new Set(errors.map(({ reason }) => reason))).toEqual(new Set(["not-sent"]));
   expect(answered).toBe(ran);
 });
+
+test("requestAny spreads over the handlers, prefers near ones, and reports when there is none", async () => {
+  const peers = await startCluster(4);
+  const [asker] = peers;
+  await Promise.all(peers.map((peer) => peer.ready()));
+  for (const [index, peer] of peers.entries()) {
+    if (index >= 2) peer.handle("who", {}, () => index);
+    peer.updateInfo({ name: `p${index}`, metadata: { zone: index === 2 ? "b" : "a" } });
+  }
+  await asker.waitFor(() => asker.members({ where: "zone and ready" }).size === 4);
+  const answersTo = async (options = {}) => {
+    const burst = Array.from({ length: 60 }, () => asker.requestAny("who", undefined, options));
+    return new Set(await Promise.all(burst));
+  };
+  expect(await answersTo()).toEqual(new Set([2, 3]));
+  expect(await answersTo({ near: "zone" })).toEqual(new Set([3]));
+  expect(await answersTo({ where: "zone=b" })).toEqual(new Set([2]));
+  expect(await errorOf(asker.requestAny("nobody"))).toMatchObject({ reason: "no-handler" });
+});
+
+test("requestAny waits for the join, and loses nothing when a handler leaves", async () => {
+  const { asker: staying, peer } = await pair();
+  let ran = 0;
+  for (const each of [staying, peer]) {
+    each.handle("work", {}, () => {
+      if (++ran === 100) void peer.leave();
+    });
+  }
+  const asker = await startPeer({ seeds: [staying.address] });
+  const loop = async (): Promise<void> => {
+    for (let count = 0; count < 50; count++) await asker.requestAny("work");
+  };
+  await Promise.all(Array.from({ length: 16 }, loop));
+  expect(ran).toBe(800);
+});

@@ -125,6 +125,7 @@ export class Requests implements MessagesListener {
   readonly #sent = { ...NONE_SENT };
   #driver: MessagesDriver | undefined;
   #onDrained: (() => void) | undefined;
+  #stopped: GossipError | undefined;
 
   constructor(context: RequestsContext) {
     this.#context = context;
@@ -166,7 +167,7 @@ export class Requests implements MessagesListener {
   /**
    * Asks members. The returned function gives up.
    *
-   * @throws The reason of the signal, if that is aborted.
+   * @throws GossipError STOPPED; the reason of the signal, if that is aborted.
    */
   ask(
     { definition: { name }, payload, headers, timeoutMs, signal }: PreparedRequest,
@@ -175,6 +176,7 @@ export class Requests implements MessagesListener {
     ownership?: RequestOwnership,
   ): () => void {
     signal?.throwIfAborted();
+    if (this.#stopped !== undefined) throw this.#stopped;
     const driver = this.#driver;
     if (driver === undefined) {
       this.#sent.unsupported += targets.length;
@@ -232,6 +234,7 @@ export class Requests implements MessagesListener {
   /** The peer stops: nobody answers, and nobody is answered. */
   stop(): void {
     const error = new GossipError("STOPPED", "the peer was stopped before the answer");
+    this.#stopped = error;
     this.#onDrained = undefined;
     this.handlers.abortAll(error);
     for (const [id, { listener }] of [...this.#asked]) {

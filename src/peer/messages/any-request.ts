@@ -1,0 +1,132 @@
+// Sends a request to one of the members that handle it. A member without the handler runs nothing and says so,
+// which is remembered for a while, and the request moves on. This works with every release that has requests.
+
+import { GossipError } from "../../core/base/errors.js";
+import { setLatest } from "../../core/base/latest-entries.js";
+import { randomIndex } from "../../core/base/random.js";
+import type { Member } from "../../core/membership/member.js";
+import type { Environment } from "../environment.js";
+import type { MemberFilter } from "../members/member-filter.js";
+import type { MemberMap } from "../members/member-list.js";
+import type { WaitOptions } from "../waits.js";
+import type { AskOptions, PreparedRequest, Requests } from "./requests.js";
+import type { StandardSchema } from "./standard-schema.js";
+
+/** Options of {@link Peer.requestAny}. */
+export interface AnyRequestOptions<Result extends StandardSchema | undefined = undefined>
+  extends AskOptions<Result> {
+  /** A metadata key, such as `zone`. Members with the same value as this peer are asked first. */
+  readonly near?: string | undefined;
+  /** Whether the request may run twice. If so, it moves on when a member fails or leaves before it answers. */
+  readonly idempotent?: boolean | undefined;
+}
+
+/** What the choice of a member works on. */
+export interface AnyRequestsContext {
+  readonly address: string;
+  readonly requests: Requests;
+  readonly environment: Pick<Environment, "now" | "random">;
+  members(where?: MemberFilter): MemberMap;
+  /** The number of our unanswered requests at a member. */
+  loadOf(address: string): number;
+  /** Whether this peer has seeds and has not met a member yet. */
+  isSeeking(): boolean;
+  waitFor(isReached: () => boolean, options: WaitOptions): Promise<unknown>;
+}
+
+/** A member that lacked a handler is asked last for this long. */
+const LACKING_MS = 5_000;
+const MAX_LACKING = 16_384;
+
+/** Chooses members for the requests of one peer. */
+export class AnyRequests {
+  readonly #context: AnyRequestsContext;
+  /** Until when a member is taken to lack a handler, by address and name. */
+  readonly #lacking = new Map<string, number>();
+
+  constructor(context: AnyRequestsContext) {
+    this.#context = context;
+  }
+
+  /** Asks one member after another until one runs the request. */
+  async request(
+    prepared: PreparedRequest,
+    options: Pick<AnyRequestOptions, "where" | "near" | "idempotent">,
+  ): Promise<unknown> {
+    const { requests, environment } = this.#context;
+    const { name } = prepared.definition;
+    const endsAtMs = environment.now() + prepared.timeoutMs;
+    const tried = new Set<string>();
+    let fault: GossipError | undefined;
+    for (let timeoutMs = prepared.timeoutMs; timeoutMs >= 1; timeoutMs = endsAtMs - environment.now()) {
+      prepared.signal?.throwIfAborted();
+      const address = this.#choose(name, options, tried);
+      if (address === undefined) {
+        if (await this.#joined({ signal: prepared.signal, timeoutMs })) continue;
+        break;
+      }
+      tried.add(address);
+      try {
+        const answer = await requests.request(address, { ...prepared, timeoutMs });
+        this.#lacking.delete(`${address} ${name}`);
+        return answer;
+      } catch (error) {
+        if (!(error instanceof GossipError) || !mayMoveOn(error, options.idempotent)) throw error;
+        if (error.reason !== "no-handler") fault = error;
+        else setLatest(this.#lacking, `${address} ${name}`, environment.now() + LACKING_MS, MAX_LACKING);
+      }
+    }
+    const message = `none of the ${tried.size} members that were asked handles "${name}": call peer.handle at one`;
+    throw fault ?? new GossipError("REQUEST_FAILED", message, { reason: "no-handler" });
+  }
+
+  /** True if this peer was still looking for its cluster, and has found it in time. */
+  async #joined(wait: WaitOptions): Promise<boolean> {
+    const { isSeeking, waitFor } = this.#context;
+    if (!isSeeking()) return false;
+    try {
+      await waitFor(() => !isSeeking(), wait);
+      return true;
+    } catch (error) {
+      if (error instanceof GossipError && error.code === "NOT_READY") return false;
+      throw error;
+    }
+  }
+
+  /** The less busy of two random members among the best that were not tried. */
+  #choose(
+    name: string,
+    { where, near }: Pick<AnyRequestOptions, "where" | "near">,
+    tried: ReadonlySet<string>,
+  ): string | undefined {
+    const { address: own, members, loadOf, environment } = this.#context;
+    const now = environment.now();
+    const zone = zoneOf(members().get(own), near);
+    let best: string[] = [];
+    let bestRank = Number.POSITIVE_INFINITY;
+    for (const member of members(where).values()) {
+      const { address, phase, health } = member;
+      if (tried.has(address)) continue;
+      const isLacking = (this.#lacking.get(`${address} ${name}`) ?? now) > now;
+      const isUnfit = phase !== "ready" || health !== "serving";
+      const isFar = zone !== undefined && zoneOf(member, near) !== zone;
+      const rank = 4 * Number(isLacking) + 2 * Number(isUnfit) + Number(isFar);
+      if (rank < bestRank) [best, bestRank] = [[], rank];
+      if (rank === bestRank) best.push(address);
+    }
+    if (best.length <= 1) return best[0];
+    const [first = ""] = best.splice(randomIndex(best.length, environment.random), 1);
+    const second = best[randomIndex(best.length, environment.random)] ?? first;
+    return loadOf(second) < loadOf(first) ? second : first;
+  }
+}
+
+function zoneOf(member: Member | undefined, key: string | undefined): unknown {
+  return key === undefined ? undefined : member?.info.metadata?.[key];
+}
+
+function mayMoveOn({ reason, handlerCode }: GossipError, idempotent = false): boolean {
+  if (reason === "not-sent" || reason === "no-handler" || reason === "unsupported") return true;
+  if (reason === "refused") return handlerCode === "busy";
+  return idempotent && (reason === "member-failed" || reason === "member-left");
+}
