@@ -4,12 +4,13 @@
 import type { Limits } from "../core/base/limits.js";
 import type { RejectionCounter } from "../core/base/rejection.js";
 import { thrownText } from "../core/base/thrown.js";
-import { isAboutTopics, type Message } from "../core/messages/message.js";
+import { isAboutRegistry, isAboutTopics, type Message } from "../core/messages/message.js";
 import { ByteReader } from "./byte-reader.js";
 import { ByteWriter } from "./byte-writer.js";
 import type { RecordLimits } from "./legacy-dialect.js";
 import { MESSAGE } from "./message-tags.js";
 import { NativeFields } from "./native-fields.js";
+import { REGISTRY_TAG, readRegistryFrame, writeRegistryFrame } from "./registry-codec.js";
 import { RequestReader, writeRequestMessage } from "./request-codec.js";
 import { TopicFrameReader, writeTopicFrame } from "./topic-codec.js";
 import { TOPIC_KIND } from "./topic-tags.js";
@@ -23,9 +24,11 @@ const TOPIC_KINDS = Object.keys(TOPIC_KIND) as (keyof typeof TOPIC_KIND)[];
 export class MessageCodec {
   readonly #requests: RequestReader;
   readonly #topics: TopicFrameReader;
+  readonly #limits: MessageLimits;
   readonly #writer = new ByteWriter();
 
   constructor(limits: MessageLimits) {
+    this.#limits = limits;
     this.#requests = new RequestReader(limits);
     this.#topics = new TopicFrameReader(limits);
   }
@@ -39,7 +42,8 @@ export class MessageCodec {
       writer.close(begin);
       return writer.taken();
     }
-    writeRequestMessage(writer, message);
+    if (isAboutRegistry(message)) writeRegistryFrame(writer, message);
+    else writeRequestMessage(writer, message);
     return writer.taken();
   }
 
@@ -67,6 +71,8 @@ export class MessageCodec {
       const end = kinds.begin(TOPIC_KIND[type]);
       if (end !== undefined) return this.#topics.read(type, reader, end, rejections);
     }
+    const end = kinds.begin(REGISTRY_TAG);
+    if (end !== undefined) return readRegistryFrame(reader, end, this.#limits, rejections);
     rejections.add("frame-unknown", "no kind of message that is known here");
     return undefined;
   }

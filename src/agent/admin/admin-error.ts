@@ -25,6 +25,7 @@ const CODES: Readonly<Record<GossipErrorCode, Code>> = {
   REQUEST_FAILED: Code.Aborted,
   INVALID_VALUE: Code.InvalidArgument,
   TOO_MANY_MESSAGES: Code.ResourceExhausted,
+  REGISTRY_FULL: Code.ResourceExhausted,
   STOPPED: Code.Unavailable,
 };
 

@@ -46,6 +46,8 @@ export const GOSSIP_ERROR_CODES = [
   "NOT_READY",
   /** A value is too large, cannot be encoded, or does not match its schema. */
   "INVALID_VALUE",
+  /** This peer's subscriptions, handlers and shards exceed their limit in bytes. */
+  "REGISTRY_FULL",
   /** Publishing outran its limit, and the message was not sent. Retry later. */
   "TOO_MANY_MESSAGES",
   /** The peer has stopped or is leaving. Start a new one. */

@@ -10,6 +10,7 @@ export const PROTOCOL_VERSION = 1;
 export const CAPABILITIES = {
   requests: 1,
   topics: 2,
+  registry: 4,
   requestHeaders: 32,
   /** Shards and singletons, and the owner rules that came with them. */
   shards: 64,

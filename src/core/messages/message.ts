@@ -2,6 +2,7 @@
 // proto/gossip/v1/gossip.proto says what each field means.
 
 import type { Random } from "../base/random.js";
+import type { RegistryFrame } from "../registry/registry-frames.js";
 import { REQUEST_TIMEOUT_MS } from "./message-timing.js";
 import type { Encoding, TopicFrame } from "./topic-frames.js";
 
@@ -112,10 +113,15 @@ interface Cancel extends QuestionId {
 }
 
 /** One message. */
-export type Message = RequestMessage | TopicFrame;
+export type Message = RequestMessage | TopicFrame | RegistryFrame;
 
 /** What is said about questions. */
 export type RequestMessage = Request | Answers | Cancel;
+
+/** True for a message of the registry. */
+export function isAboutRegistry(message: Message): message is RegistryFrame {
+  return message.type.startsWith("registry");
+}
 
 /** True for a message about topics. */
 export function isAboutTopics(message: Message): message is TopicFrame {

@@ -5,8 +5,11 @@ import type { Limits } from "../base/limits.js";
 import { MAX_CLOCK_ERROR_MS } from "../base/own-record.js";
 import type { Random } from "../base/random.js";
 import type { Rejection } from "../base/rejection.js";
+import { CAPABILITIES } from "../links/hello-validation.js";
+import { Registry } from "../registry/registry.js";
+import { RegistryMembers } from "../registry/registry-members.js";
 import type { Membership } from "./member-lookup.js";
-import { isAboutTopics, type Message } from "./message.js";
+import { isAboutRegistry, isAboutTopics, type Message } from "./message.js";
 import { ANSWER_KEPT_MS } from "./message-timing.js";
 import { type ReadyLink, ReadyLinks } from "./ready-links.js";
 import { RequestsCore, type RequestsEffect } from "./requests-core.js";
@@ -51,6 +54,7 @@ export interface MessagesCoreOptions {
 /** Requests and questions of one peer. */
 export class MessagesCore {
   readonly #links: ReadyLinks;
+  readonly registry: Registry;
   readonly requests: RequestsCore;
   /** What is published to everyone. */
   readonly topics: Topics;
@@ -70,6 +74,7 @@ export class MessagesCore {
       neighbours: () => membership.neighbours(),
       isLive: (address) => membership.statusOf(address) === "live",
     });
+    this.registry = this.#makeRegistry(options);
     this.requests = new RequestsCore({
       membership,
       limits,
@@ -122,6 +127,8 @@ export class MessagesCore {
         this.#links.add(input, now);
         if (this.#knowsTopics(input.capabilities)) this.#topicOverlay.onLinkReady(input, now);
         this.requests.onLinkReady(input, now);
+        if ((input.capabilities & CAPABILITIES.registry) !== 0)
+          this.registry.onLinkReady(input.linkId, input.address);
         break;
       case "link-full":
         if (input.isFull) this.#fullLinks.add(input.linkId);
@@ -130,6 +137,7 @@ export class MessagesCore {
       case "link-over": {
         this.#fullLinks.delete(input.linkId);
         this.#topicOverlay.onLinkOver(input.linkId, now);
+        this.registry.onLinkOver(input.linkId);
         const link = this.#links.delete(input.linkId, now);
         if (link !== undefined) this.requests.onLinkOver(link, now);
         break;
@@ -138,6 +146,7 @@ export class MessagesCore {
         const link = this.#links.get(input.linkId);
         const { message } = input;
         if (isAboutTopics(message)) this.#topicOverlay.onFrame(input.linkId, message, now);
+        else if (isAboutRegistry(message)) this.registry.onFrame(input.linkId, message, now);
         else if (link !== undefined) this.requests.onMessage(link, message, now);
         break;
       }
@@ -152,11 +161,13 @@ export class MessagesCore {
   onTimeout(now: number): void {
     this.#links.onTimeout(now);
     this.requests.onTimeout(now);
+    this.registry.onTimeout(now);
     this.topics.onTimeout(now);
   }
 
   /** To be called after each step: members may have changed. */
   update(now: number): void {
+    this.registry.update(now);
     this.requests.update(now);
     this.topics.update(now);
     this.#topicOverlay.update(now);
@@ -167,6 +178,7 @@ export class MessagesCore {
     const atMs = Math.min(
       this.#links.nextAtMs(),
       this.requests.nextAtMs(),
+      this.registry.nextAtMs(),
       this.topics.nextTimeoutAtMs,
     );
     return atMs === Number.POSITIVE_INFINITY ? undefined : atMs;
@@ -177,6 +189,26 @@ export class MessagesCore {
     const effects = this.#effects;
     if (effects.length > 0) this.#effects = [];
     return effects;
+  }
+
+  #makeRegistry({ membership, limits }: MessagesCoreOptions): Registry {
+    return new Registry({
+      address: membership.address,
+      maxMembers: limits.maxMembers,
+      members: new RegistryMembers({
+        address: membership.address,
+        links: this.#links,
+        hasRegistry: (capabilities) => (capabilities & CAPABILITIES.registry) !== 0,
+        liveMembers: () => membership.liveMembers(),
+        neighbours: () => membership.neighbours(),
+      }),
+      generation: () => membership.generation(),
+      wallMs: (now) => membership.wallMs(now),
+      hasRoom: (linkId) => !this.#fullLinks.has(linkId),
+      send: (linkId, frame) => this.#send(linkId, frame),
+      reject: (reason, example) =>
+        this.#effects.push({ type: "rejected", rejection: { reason, count: 1, example } }),
+    });
   }
 
   #makeTopics({ membership, limits, now }: MessagesCoreOptions): Topics {

@@ -13,7 +13,7 @@ import type { Message as Message$1 } from "@bufbuild/protobuf";
  * Describes the file gossip/v1/gossip.proto.
  */
 export const file_gossip_v1_gossip: GenFile = /*@__PURE__*/
-  fileDesc("ChZnb3NzaXAvdjEvZ29zc2lwLnByb3RvEglnb3NzaXAudjEiqQUKBUZyYW1lEiEKBWhlbGxvGAEgASgLMhAuZ29zc2lwLnYxLkhlbGxvSAASIQoFcHJvYmUYAiABKAsyEC5nb3NzaXAudjEuUHJvYmVIABIuCgxwcm9iZV9hbnN3ZXIYAyABKAsyFi5nb3NzaXAudjEuUHJvYmVBbnN3ZXJIABI0Cg9zeW1ib2xzX3JlcXVlc3QYBCABKAsyGS5nb3NzaXAudjEuU3ltYm9sc1JlcXVlc3RIABIlCgdzeW1ib2xzGAUgASgLMhIuZ29zc2lwLnYxLlN5bWJvbHNIABI0Cg9yZWNvcmRzX3JlcXVlc3QYBiABKAsyGS5nb3NzaXAudjEuUmVjb3Jkc1JlcXVlc3RIABIlCgdyZWNvcmRzGAcgASgLMhIuZ29zc2lwLnYxLlJlY29yZHNIABIjCgZydW1vcnMYCCABKAsyES5nb3NzaXAudjEuUnVtb3JzSAASMgoOaW5kaXJlY3RfcHJvYmUYCSABKAsyGC5nb3NzaXAudjEuSW5kaXJlY3RQcm9iZUgAEjQKD2luZGlyZWN0X3Jlc3VsdBgKIAEoCzIZLmdvc3NpcC52MS5JbmRpcmVjdFJlc3VsdEgAEiUKB2dvb2RieWUYCyABKAsyEi5nb3NzaXAudjEuR29vZGJ5ZUgAEjAKDWxpbmtzX3JlcXVlc3QYDCABKAsyFy5nb3NzaXAudjEuTGlua3NSZXF1ZXN0SAASIQoFbGlua3MYDSABKAsyEC5nb3NzaXAudjEuTGlua3NIABI0Cg9zaWxlbnRfb3JpZ2luYWwYDiABKAsyGS5nb3NzaXAudjEuU2lsZW50T3JpZ2luYWxIABInCghtZXNzYWdlcxgUIAEoCzITLmdvc3NpcC52MS5NZXNzYWdlc0gAQgYKBGtpbmQiGAoITWVzc2FnZXMSDAoEZGF0YRgBIAEoDCL0AgoHTWVzc2FnZRIlCgdyZXF1ZXN0GAEgASgLMhIuZ29zc2lwLnYxLlJlcXVlc3RIABIlCgdhbnN3ZXJzGAIgASgLMhIuZ29zc2lwLnYxLkFuc3dlcnNIABIjCgZjYW5jZWwYAyABKAsyES5nb3NzaXAudjEuQ2FuY2VsSAASMgoOdG9waWNfbWVzc2FnZXMYCCABKAsyGC5nb3NzaXAudjEuVG9waWNNZXNzYWdlc0gAEiwKC3RvcGljX2hlYWRzGAkgASgLMhUuZ29zc2lwLnYxLlRvcGljSGVhZHNIABIsCgt0b3BpY3NfaGFzaBgKIAEoCzIVLmdvc3NpcC52MS5Ub3BpY3NIYXNoSAASMAoNdG9waWNfcmVxdWVzdBgLIAEoCzIXLmdvc3NpcC52MS5Ub3BpY1JlcXVlc3RIABIsCgt0b3BpY19wcnVuZRgMIAEoCzIVLmdvc3NpcC52MS5Ub3BpY1BydW5lSABCBgoEa2luZCIyCg1Ub3BpY01lc3NhZ2VzEiEKBHJ1bnMYASADKAsyEy5nb3NzaXAudjEuVG9waWNSdW4ihgIKCFRvcGljUnVuEg0KBXRvcGljGAEgASgJEg4KBm9yaWdpbhgCIAEoCRISCgpnZW5lcmF0aW9uGAMgASgEEg0KBWZpcnN0GAQgASgEEgwKBGJhc2UYBSABKAQSEwoLbG9zdF9hZ2VfbXMYBiABKAQSEwoLYm9ybl9hZ2VfbXMYByABKAQSGQoRcmV0YWluZWRfbWVzc2FnZXMYCCABKAQSFgoOcmV0YWluZWRfYnl0ZXMYCSABKAQSEwoLcmV0YWluZWRfbXMYCiABKAQSDQoFc3BhcmUYCyABKAgSKQoIbWVzc2FnZXMYDCADKAsyFy5nb3NzaXAudjEuVG9waWNNZXNzYWdlImoKDFRvcGljTWVzc2FnZRINCgVjbG9jaxgBIAEoBBIOCgZhZ2VfbXMYAiABKAQSLQoIZW5jb2RpbmcYAyABKA4yGy5nb3NzaXAudjEuUGF5bG9hZC5FbmNvZGluZxIMCgRkYXRhGAQgASgMIlEKClRvcGljSGVhZHMSIwoFaGVhZHMYASADKAsyFC5nb3NzaXAudjEuVG9waWNIZWFkEg4KBnVyZ2VudBgCIAEoCBIOCgZhc2tpbmcYAyABKAgihAEKCVRvcGljSGVhZBINCgV0b3BpYxgBIAEoCRIOCgZvcmlnaW4YAiABKAkSEgoKZ2VuZXJhdGlvbhgDIAEoBBIMCgRoZWFkGAQgASgEEgwKBGJhc2UYBSABKAQSEwoLbG9zdF9hZ2VfbXMYBiABKAQSEwoLYm9ybl9hZ2VfbXMYByABKAQiGgoKVG9waWNzSGFzaBIMCgRoYXNoGAEgASgNIjQKDFRvcGljUmVxdWVzdBIkCgZ3YW50ZWQYASADKAsyFC5nb3NzaXAudjEuV2FudGVkTG9nIkwKCVdhbnRlZExvZxINCgV0b3BpYxgBIAEoCRIOCgZvcmlnaW4YAiABKAkSEgoKZ2VuZXJhdGlvbhgDIAEoBBIMCgRmcm9tGAQgASgEIiwKClRvcGljUHJ1bmUSHgoEbG9ncxgBIAMoCzIQLmdvc3NpcC52MS5Mb2dJZCI6CgVMb2dJZBINCgV0b3BpYxgBIAEoCRIOCgZvcmlnaW4YAiABKAkSEgoKZ2VuZXJhdGlvbhgDIAEoBCKOAgoHUmVxdWVzdBIPCgdwcm9jZXNzGAEgASgEEgoKAmlkGAIgASgEEg0KBWFza2VyGAMgASgJEgwKBG5hbWUYBCABKAkSIwoHcGF5bG9hZBgFIAEoCzISLmdvc3NpcC52MS5QYXlsb2FkEhIKCnRpbWVvdXRfbXMYBiABKA0SDQoFZW5kZWQYByADKAQSHQoFcm91dGUYCCADKAsyDi5nb3NzaXAudjEuSG9wEg0KBWVwb2NoGAkgASgJEhAKCGtleV9oYXNoGAogASgNEg0KBXdoZXJlGAsgASgJEhQKDGlzX2FueV9lcG9jaBgMIAEoCBILCgNrZXkYDSABKAkSDwoHaGVhZGVycxgOIAEoDCJOCgNIb3ASDwoHYWRkcmVzcxgBIAEoCRINCgViZWxvdxgCIAEoDRITCgtyZWxheXNfb25seRgDIAEoCBISCgpnZW5lcmF0aW9uGAQgASgEIpMBCgdQYXlsb2FkEi0KCGVuY29kaW5nGAEgASgOMhsuZ29zc2lwLnYxLlBheWxvYWQuRW5jb2RpbmcSDAoEZGF0YRgCIAEoDCJLCghFbmNvZGluZxIYChRFTkNPRElOR19VTlNQRUNJRklFRBAAEhIKDkVOQ09ESU5HX0JZVEVTEAESEQoNRU5DT0RJTkdfSlNPThACIkoKB0Fuc3dlcnMSDwoHcHJvY2VzcxgBIAEoBBIKCgJpZBgCIAEoBBIiCgdhbnN3ZXJzGAMgAygLMhEuZ29zc2lwLnYxLkFuc3dlciK1AgoGQW5zd2VyEg8KB2FkZHJlc3MYASABKAkSKgoHb3V0Y29tZRgCIAEoDjIZLmdvc3NpcC52MS5BbnN3ZXIuT3V0Y29tZRIjCgdwYXlsb2FkGAMgASgLMhIuZ29zc2lwLnYxLlBheWxvYWQSDAoEY29kZRgEIAEoCRIOCgZyZWFzb24YBSABKAkiqgEKB091dGNvbWUSFwoTT1VUQ09NRV9VTlNQRUNJRklFRBAAEhQKEE9VVENPTUVfQU5TV0VSRUQQARIWChJPVVRDT01FX05PX0hBTkRMRVIQAhITCg9PVVRDT01FX1JFRlVTRUQQAxIaChZPVVRDT01FX0hBTkRMRVJfRkFJTEVEEAQSEAoMT1VUQ09NRV9MT1NUEAUSFQoRT1VUQ09NRV9SRVNUQVJURUQQBiIlCgZDYW5jZWwSDwoHcHJvY2VzcxgBIAEoBBIKCgJpZBgCIAEoBCLWAQoFSGVsbG8SDwoHY2x1c3RlchgBIAEoCRIPCgdhZGRyZXNzGAIgASgJEhIKCmdlbmVyYXRpb24YAyABKAQSEwoLbWluX3ZlcnNpb24YBCABKA0SEwoLbWF4X3ZlcnNpb24YBSABKA0SEQoJb3JpZ2luYWxzGAYgAygJEg0KBWNsb2NrGAcgASgEEg8KB3Byb2Nlc3MYCCABKAQSEwoLY2x1c3Rlcl9pZHMYCSADKAQSDwoHbWVyZ2luZxgKIAEoCBIUCgxjYXBhYmlsaXRpZXMYCyABKA0iKwoLRmluZ2VycHJpbnQSDQoFbGFuZXMYASABKAwSDQoFY291bnQYAiABKA0iQQoFUHJvYmUSCwoDc2VxGAEgASgNEisKC2ZpbmdlcnByaW50GAIgASgLMhYuZ29zc2lwLnYxLkZpbmdlcnByaW50IukBCgtQcm9iZUFuc3dlchILCgNzZXEYASABKA0SNQoKY29tcGFyaXNvbhgCIAEoDjIhLmdvc3NpcC52MS5Qcm9iZUFuc3dlci5Db21wYXJpc29uEg8KB3N5bWJvbHMYAyABKAwSEQoJYWRkcmVzc2VzGAQgAygJInIKCkNvbXBhcmlzb24SGgoWQ09NUEFSSVNPTl9VTlNQRUNJRklFRBAAEhgKFENPTVBBUklTT05fRElGRkVSRU5UEAESGQoVQ09NUEFSSVNPTl9XSE9MRV9MSVNUEAISEwoPQ09NUEFSSVNPTl9CVVNZEAMiOgoOU3ltYm9sc1JlcXVlc3QSCwoDc2VxGAEgASgNEgwKBGZyb20YAiABKA0SDQoFY291bnQYAyABKA0iNQoHU3ltYm9scxILCgNzZXEYASABKA0SDAoEZnJvbRgCIAEoDRIPCgdzeW1ib2xzGAMgASgMIjoKDlJlY29yZHNSZXF1ZXN0EgsKA3NlcRgBIAEoDRIOCgZoYXNoZXMYAiABKAwSCwoDYWxsGAMgASgIImAKB1JlY29yZHMSCwoDc2VxGAEgASgNEigKB3JlY29yZHMYAiADKAsyFy5nb3NzaXAudjEuTWVtYmVyUmVjb3JkEhAKCGRlZmxhdGVkGAMgASgMEgwKBGxhc3QYBCABKAgiZwoGUnVtb3JzEigKB3JlY29yZHMYASADKAsyFy5nb3NzaXAudjEuTWVtYmVyUmVjb3JkEg0KBWZpcnN0GAIgASgIEhMKC3VuY29uZmlybWVkGAMgASgIEg8KB2FnZXNfdXMYBCADKA0i2wIKDE1lbWJlclJlY29yZBIPCgdhZGRyZXNzGAEgASgJEhIKCmdlbmVyYXRpb24YAiABKAQSEwoLaW5jYXJuYXRpb24YAyABKA0SDwoHdmVyc2lvbhgEIAEoDRIuCgZzdGF0dXMYBSABKA4yHi5nb3NzaXAudjEuTWVtYmVyUmVjb3JkLlN0YXR1cxIMCgRuYW1lGAYgASgJEioKCG1ldGFkYXRhGAcgAygLMhguZ29zc2lwLnYxLk1ldGFkYXRhRW50cnkSEgoKZXhwaXJlc19hdBgIIAEoDRIVCg1zaW5jZV92ZXJzaW9uGAkgASgNImsKBlN0YXR1cxIWChJTVEFUVVNfVU5TUEVDSUZJRUQQABIPCgtTVEFUVVNfTElWRRABEg8KC1NUQVRVU19MRUZUEAISEQoNU1RBVFVTX0ZBSUxFRBADEhQKEFNUQVRVU19GT1JHT1RURU4QBCJpCg1NZXRhZGF0YUVudHJ5EgsKA2tleRgBIAEoCRIOCgR0ZXh0GAIgASgJSAASDgoEZGF0YRgDIAEoDEgAEhEKB2RlbGV0ZWQYBCABKAhIABIPCgd2ZXJzaW9uGAUgASgNQgcKBXZhbHVlIlgKDUluZGlyZWN0UHJvYmUSCwoDc2VxGAEgASgNEg8KB2FkZHJlc3MYAiABKAkSEgoKZ2VuZXJhdGlvbhgDIAEoBBIVCg1xdWFsaXR5X2NoZWNrGAQgASgNIrwBCg5JbmRpcmVjdFJlc3VsdBILCgNzZXEYASABKA0SMAoGcmVzdWx0GAIgASgOMiAuZ29zc2lwLnYxLkluZGlyZWN0UmVzdWx0LlJlc3VsdBIMCgRsYXRlGAMgASgNIl0KBlJlc3VsdBIWChJSRVNVTFRfVU5TUEVDSUZJRUQQABIUChBSRVNVTFRfUkVBQ0hBQkxFEAESEQoNUkVTVUxUX1NJTEVOVBACEhIKDlJFU1VMVF9SRUZVU0VEEAMiGQoHR29vZGJ5ZRIOCgZyZWFzb24YASABKAkiGwoMTGlua3NSZXF1ZXN0EgsKA3NlcRgBIAEoDSIhCg5TaWxlbnRPcmlnaW5hbBIPCgdhZGRyZXNzGAEgASgJIjoKBUxpbmtzEgsKA3NlcRgBIAEoDRIkCgVsaW5rcxgCIAMoCzIVLmdvc3NpcC52MS5MaW5rUmVwb3J0It4BCgpMaW5rUmVwb3J0Eg8KB2FkZHJlc3MYASABKAkSEAoIb3V0Ym91bmQYAiABKAgSEQoJbmVpZ2hib3VyGAMgASgIEhUKDXJvdW5kX3RyaXBfdXMYBCABKA0SFQoNc2lsZW50X2Zvcl9tcxgFIAEoDRIqCgVwcm9iZRgGIAEoDjIbLmdvc3NpcC52MS5MaW5rUmVwb3J0LlByb2JlIkAKBVByb2JlEhUKEVBST0JFX1VOU1BFQ0lGSUVEEAASEAoMUFJPQkVfVElNRUxZEAESDgoKUFJPQkVfTEFURRACMjgKBkdvc3NpcBIuCgRMaW5rEhAuZ29zc2lwLnYxLkZyYW1lGhAuZ29zc2lwLnYxLkZyYW1lKAEwAWIGcHJvdG8z");
+  fileDesc("ChZnb3NzaXAvdjEvZ29zc2lwLnByb3RvEglnb3NzaXAudjEiqQUKBUZyYW1lEiEKBWhlbGxvGAEgASgLMhAuZ29zc2lwLnYxLkhlbGxvSAASIQoFcHJvYmUYAiABKAsyEC5nb3NzaXAudjEuUHJvYmVIABIuCgxwcm9iZV9hbnN3ZXIYAyABKAsyFi5nb3NzaXAudjEuUHJvYmVBbnN3ZXJIABI0Cg9zeW1ib2xzX3JlcXVlc3QYBCABKAsyGS5nb3NzaXAudjEuU3ltYm9sc1JlcXVlc3RIABIlCgdzeW1ib2xzGAUgASgLMhIuZ29zc2lwLnYxLlN5bWJvbHNIABI0Cg9yZWNvcmRzX3JlcXVlc3QYBiABKAsyGS5nb3NzaXAudjEuUmVjb3Jkc1JlcXVlc3RIABIlCgdyZWNvcmRzGAcgASgLMhIuZ29zc2lwLnYxLlJlY29yZHNIABIjCgZydW1vcnMYCCABKAsyES5nb3NzaXAudjEuUnVtb3JzSAASMgoOaW5kaXJlY3RfcHJvYmUYCSABKAsyGC5nb3NzaXAudjEuSW5kaXJlY3RQcm9iZUgAEjQKD2luZGlyZWN0X3Jlc3VsdBgKIAEoCzIZLmdvc3NpcC52MS5JbmRpcmVjdFJlc3VsdEgAEiUKB2dvb2RieWUYCyABKAsyEi5nb3NzaXAudjEuR29vZGJ5ZUgAEjAKDWxpbmtzX3JlcXVlc3QYDCABKAsyFy5nb3NzaXAudjEuTGlua3NSZXF1ZXN0SAASIQoFbGlua3MYDSABKAsyEC5nb3NzaXAudjEuTGlua3NIABI0Cg9zaWxlbnRfb3JpZ2luYWwYDiABKAsyGS5nb3NzaXAudjEuU2lsZW50T3JpZ2luYWxIABInCghtZXNzYWdlcxgUIAEoCzITLmdvc3NpcC52MS5NZXNzYWdlc0gAQgYKBGtpbmQiGAoITWVzc2FnZXMSDAoEZGF0YRgBIAEoDCKdAwoHTWVzc2FnZRIlCgdyZXF1ZXN0GAEgASgLMhIuZ29zc2lwLnYxLlJlcXVlc3RIABIlCgdhbnN3ZXJzGAIgASgLMhIuZ29zc2lwLnYxLkFuc3dlcnNIABIjCgZjYW5jZWwYAyABKAsyES5nb3NzaXAudjEuQ2FuY2VsSAASJwoIcmVnaXN0cnkYBCABKAsyEy5nb3NzaXAudjEuUmVnaXN0cnlIABIyCg50b3BpY19tZXNzYWdlcxgIIAEoCzIYLmdvc3NpcC52MS5Ub3BpY01lc3NhZ2VzSAASLAoLdG9waWNfaGVhZHMYCSABKAsyFS5nb3NzaXAudjEuVG9waWNIZWFkc0gAEiwKC3RvcGljc19oYXNoGAogASgLMhUuZ29zc2lwLnYxLlRvcGljc0hhc2hIABIwCg10b3BpY19yZXF1ZXN0GAsgASgLMhcuZ29zc2lwLnYxLlRvcGljUmVxdWVzdEgAEiwKC3RvcGljX3BydW5lGAwgASgLMhUuZ29zc2lwLnYxLlRvcGljUHJ1bmVIAEIGCgRraW5kIjIKDVRvcGljTWVzc2FnZXMSIQoEcnVucxgBIAMoCzITLmdvc3NpcC52MS5Ub3BpY1J1biKGAgoIVG9waWNSdW4SDQoFdG9waWMYASABKAkSDgoGb3JpZ2luGAIgASgJEhIKCmdlbmVyYXRpb24YAyABKAQSDQoFZmlyc3QYBCABKAQSDAoEYmFzZRgFIAEoBBITCgtsb3N0X2FnZV9tcxgGIAEoBBITCgtib3JuX2FnZV9tcxgHIAEoBBIZChFyZXRhaW5lZF9tZXNzYWdlcxgIIAEoBBIWCg5yZXRhaW5lZF9ieXRlcxgJIAEoBBITCgtyZXRhaW5lZF9tcxgKIAEoBBINCgVzcGFyZRgLIAEoCBIpCghtZXNzYWdlcxgMIAMoCzIXLmdvc3NpcC52MS5Ub3BpY01lc3NhZ2UiagoMVG9waWNNZXNzYWdlEg0KBWNsb2NrGAEgASgEEg4KBmFnZV9tcxgCIAEoBBItCghlbmNvZGluZxgDIAEoDjIbLmdvc3NpcC52MS5QYXlsb2FkLkVuY29kaW5nEgwKBGRhdGEYBCABKAwiUQoKVG9waWNIZWFkcxIjCgVoZWFkcxgBIAMoCzIULmdvc3NpcC52MS5Ub3BpY0hlYWQSDgoGdXJnZW50GAIgASgIEg4KBmFza2luZxgDIAEoCCKEAQoJVG9waWNIZWFkEg0KBXRvcGljGAEgASgJEg4KBm9yaWdpbhgCIAEoCRISCgpnZW5lcmF0aW9uGAMgASgEEgwKBGhlYWQYBCABKAQSDAoEYmFzZRgFIAEoBBITCgtsb3N0X2FnZV9tcxgGIAEoBBITCgtib3JuX2FnZV9tcxgHIAEoBCIaCgpUb3BpY3NIYXNoEgwKBGhhc2gYASABKA0iNAoMVG9waWNSZXF1ZXN0EiQKBndhbnRlZBgBIAMoCzIULmdvc3NpcC52MS5XYW50ZWRMb2ciTAoJV2FudGVkTG9nEg0KBXRvcGljGAEgASgJEg4KBm9yaWdpbhgCIAEoCRISCgpnZW5lcmF0aW9uGAMgASgEEgwKBGZyb20YBCABKAQiLAoKVG9waWNQcnVuZRIeCgRsb2dzGAEgAygLMhAuZ29zc2lwLnYxLkxvZ0lkIjoKBUxvZ0lkEg0KBXRvcGljGAEgASgJEg4KBm9yaWdpbhgCIAEoCRISCgpnZW5lcmF0aW9uGAMgASgEIuMDCghSZWdpc3RyeRImCgRraW5kGAEgASgOMhguZ29zc2lwLnYxLlJlZ2lzdHJ5LktpbmQSJwoFaGVhZHMYAiADKAsyGC5nb3NzaXAudjEuUmVnaXN0cnkuSGVhZBIrCgdjaGFuZ2VzGAMgAygLMhouZ29zc2lwLnYxLlJlZ2lzdHJ5LkNoYW5nZRIMCgRmcm9tGAQgASgEEg4KBm9mZnNldBgFIAEoDRIQCghoYXNfbW9yZRgGIAEoCBINCgVhc2tlchgHIAEoCRINCgVyb3VuZBgIIAEoBBIPCgdyZWxheWVkGAkgASgIGjYKBEhlYWQSDQoFb3duZXIYASABKAkSEgoKZ2VuZXJhdGlvbhgCIAEoBBILCgNzZXEYAyABKAQaUQoGQ2hhbmdlEhIKBXRhYmxlGAEgASgJSACIAQESCwoDa2V5GAIgASgJEhIKBXZhbHVlGAMgASgMSAGIAQFCCAoGX3RhYmxlQggKBl92YWx1ZSJvCgRLaW5kEhQKEEtJTkRfVU5TUEVDSUZJRUQQABIOCgpLSU5EX0hFQURTEAESDgoKS0lORF9GRVRDSBACEhAKDEtJTkRfQ0hBTkdFUxADEhAKDEtJTkRfQ09ORklSTRAEEg0KCUtJTkRfQUNLUxAFIo4CCgdSZXF1ZXN0Eg8KB3Byb2Nlc3MYASABKAQSCgoCaWQYAiABKAQSDQoFYXNrZXIYAyABKAkSDAoEbmFtZRgEIAEoCRIjCgdwYXlsb2FkGAUgASgLMhIuZ29zc2lwLnYxLlBheWxvYWQSEgoKdGltZW91dF9tcxgGIAEoDRINCgVlbmRlZBgHIAMoBBIdCgVyb3V0ZRgIIAMoCzIOLmdvc3NpcC52MS5Ib3ASDQoFZXBvY2gYCSABKAkSEAoIa2V5X2hhc2gYCiABKA0SDQoFd2hlcmUYCyABKAkSFAoMaXNfYW55X2Vwb2NoGAwgASgIEgsKA2tleRgNIAEoCRIPCgdoZWFkZXJzGA4gASgMIk4KA0hvcBIPCgdhZGRyZXNzGAEgASgJEg0KBWJlbG93GAIgASgNEhMKC3JlbGF5c19vbmx5GAMgASgIEhIKCmdlbmVyYXRpb24YBCABKAQikwEKB1BheWxvYWQSLQoIZW5jb2RpbmcYASABKA4yGy5nb3NzaXAudjEuUGF5bG9hZC5FbmNvZGluZxIMCgRkYXRhGAIgASgMIksKCEVuY29kaW5nEhgKFEVOQ09ESU5HX1VOU1BFQ0lGSUVEEAASEgoORU5DT0RJTkdfQllURVMQARIRCg1FTkNPRElOR19KU09OEAIiSgoHQW5zd2VycxIPCgdwcm9jZXNzGAEgASgEEgoKAmlkGAIgASgEEiIKB2Fuc3dlcnMYAyADKAsyES5nb3NzaXAudjEuQW5zd2VyIrUCCgZBbnN3ZXISDwoHYWRkcmVzcxgBIAEoCRIqCgdvdXRjb21lGAIgASgOMhkuZ29zc2lwLnYxLkFuc3dlci5PdXRjb21lEiMKB3BheWxvYWQYAyABKAsyEi5nb3NzaXAudjEuUGF5bG9hZBIMCgRjb2RlGAQgASgJEg4KBnJlYXNvbhgFIAEoCSKqAQoHT3V0Y29tZRIXChNPVVRDT01FX1VOU1BFQ0lGSUVEEAASFAoQT1VUQ09NRV9BTlNXRVJFRBABEhYKEk9VVENPTUVfTk9fSEFORExFUhACEhMKD09VVENPTUVfUkVGVVNFRBADEhoKFk9VVENPTUVfSEFORExFUl9GQUlMRUQQBBIQCgxPVVRDT01FX0xPU1QQBRIVChFPVVRDT01FX1JFU1RBUlRFRBAGIiUKBkNhbmNlbBIPCgdwcm9jZXNzGAEgASgEEgoKAmlkGAIgASgEItYBCgVIZWxsbxIPCgdjbHVzdGVyGAEgASgJEg8KB2FkZHJlc3MYAiABKAkSEgoKZ2VuZXJhdGlvbhgDIAEoBBITCgttaW5fdmVyc2lvbhgEIAEoDRITCgttYXhfdmVyc2lvbhgFIAEoDRIRCglvcmlnaW5hbHMYBiADKAkSDQoFY2xvY2sYByABKAQSDwoHcHJvY2VzcxgIIAEoBBITCgtjbHVzdGVyX2lkcxgJIAMoBBIPCgdtZXJnaW5nGAogASgIEhQKDGNhcGFiaWxpdGllcxgLIAEoDSIrCgtGaW5nZXJwcmludBINCgVsYW5lcxgBIAEoDBINCgVjb3VudBgCIAEoDSJBCgVQcm9iZRILCgNzZXEYASABKA0SKwoLZmluZ2VycHJpbnQYAiABKAsyFi5nb3NzaXAudjEuRmluZ2VycHJpbnQi6QEKC1Byb2JlQW5zd2VyEgsKA3NlcRgBIAEoDRI1Cgpjb21wYXJpc29uGAIgASgOMiEuZ29zc2lwLnYxLlByb2JlQW5zd2VyLkNvbXBhcmlzb24SDwoHc3ltYm9scxgDIAEoDBIRCglhZGRyZXNzZXMYBCADKAkicgoKQ29tcGFyaXNvbhIaChZDT01QQVJJU09OX1VOU1BFQ0lGSUVEEAASGAoUQ09NUEFSSVNPTl9ESUZGRVJFTlQQARIZChVDT01QQVJJU09OX1dIT0xFX0xJU1QQAhITCg9DT01QQVJJU09OX0JVU1kQAyI6Cg5TeW1ib2xzUmVxdWVzdBILCgNzZXEYASABKA0SDAoEZnJvbRgCIAEoDRINCgVjb3VudBgDIAEoDSI1CgdTeW1ib2xzEgsKA3NlcRgBIAEoDRIMCgRmcm9tGAIgASgNEg8KB3N5bWJvbHMYAyABKAwiOgoOUmVjb3Jkc1JlcXVlc3QSCwoDc2VxGAEgASgNEg4KBmhhc2hlcxgCIAEoDBILCgNhbGwYAyABKAgiYAoHUmVjb3JkcxILCgNzZXEYASABKA0SKAoHcmVjb3JkcxgCIAMoCzIXLmdvc3NpcC52MS5NZW1iZXJSZWNvcmQSEAoIZGVmbGF0ZWQYAyABKAwSDAoEbGFzdBgEIAEoCCJnCgZSdW1vcnMSKAoHcmVjb3JkcxgBIAMoCzIXLmdvc3NpcC52MS5NZW1iZXJSZWNvcmQSDQoFZmlyc3QYAiABKAgSEwoLdW5jb25maXJtZWQYAyABKAgSDwoHYWdlc191cxgEIAMoDSLbAgoMTWVtYmVyUmVjb3JkEg8KB2FkZHJlc3MYASABKAkSEgoKZ2VuZXJhdGlvbhgCIAEoBBITCgtpbmNhcm5hdGlvbhgDIAEoDRIPCgd2ZXJzaW9uGAQgASgNEi4KBnN0YXR1cxgFIAEoDjIeLmdvc3NpcC52MS5NZW1iZXJSZWNvcmQuU3RhdHVzEgwKBG5hbWUYBiABKAkSKgoIbWV0YWRhdGEYByADKAsyGC5nb3NzaXAudjEuTWV0YWRhdGFFbnRyeRISCgpleHBpcmVzX2F0GAggASgNEhUKDXNpbmNlX3ZlcnNpb24YCSABKA0iawoGU3RhdHVzEhYKElNUQVRVU19VTlNQRUNJRklFRBAAEg8KC1NUQVRVU19MSVZFEAESDwoLU1RBVFVTX0xFRlQQAhIRCg1TVEFUVVNfRkFJTEVEEAMSFAoQU1RBVFVTX0ZPUkdPVFRFThAEImkKDU1ldGFkYXRhRW50cnkSCwoDa2V5GAEgASgJEg4KBHRleHQYAiABKAlIABIOCgRkYXRhGAMgASgMSAASEQoHZGVsZXRlZBgEIAEoCEgAEg8KB3ZlcnNpb24YBSABKA1CBwoFdmFsdWUiWAoNSW5kaXJlY3RQcm9iZRILCgNzZXEYASABKA0SDwoHYWRkcmVzcxgCIAEoCRISCgpnZW5lcmF0aW9uGAMgASgEEhUKDXF1YWxpdHlfY2hlY2sYBCABKA0ivAEKDkluZGlyZWN0UmVzdWx0EgsKA3NlcRgBIAEoDRIwCgZyZXN1bHQYAiABKA4yIC5nb3NzaXAudjEuSW5kaXJlY3RSZXN1bHQuUmVzdWx0EgwKBGxhdGUYAyABKA0iXQoGUmVzdWx0EhYKElJFU1VMVF9VTlNQRUNJRklFRBAAEhQKEFJFU1VMVF9SRUFDSEFCTEUQARIRCg1SRVNVTFRfU0lMRU5UEAISEgoOUkVTVUxUX1JFRlVTRUQQAyIZCgdHb29kYnllEg4KBnJlYXNvbhgBIAEoCSIbCgxMaW5rc1JlcXVlc3QSCwoDc2VxGAEgASgNIiEKDlNpbGVudE9yaWdpbmFsEg8KB2FkZHJlc3MYASABKAkiOgoFTGlua3MSCwoDc2VxGAEgASgNEiQKBWxpbmtzGAIgAygLMhUuZ29zc2lwLnYxLkxpbmtSZXBvcnQi3gEKCkxpbmtSZXBvcnQSDwoHYWRkcmVzcxgBIAEoCRIQCghvdXRib3VuZBgCIAEoCBIRCgluZWlnaGJvdXIYAyABKAgSFQoNcm91bmRfdHJpcF91cxgEIAEoDRIVCg1zaWxlbnRfZm9yX21zGAUgASgNEioKBXByb2JlGAYgASgOMhsuZ29zc2lwLnYxLkxpbmtSZXBvcnQuUHJvYmUiQAoFUHJvYmUSFQoRUFJPQkVfVU5TUEVDSUZJRUQQABIQCgxQUk9CRV9USU1FTFkQARIOCgpQUk9CRV9MQVRFEAIyOAoGR29zc2lwEi4KBExpbmsSEC5nb3NzaXAudjEuRnJhbWUaEC5nb3NzaXAudjEuRnJhbWUoATABYgZwcm90bzM");
 
 /**
  * One message on a link.
@@ -173,6 +173,12 @@ export type Message = Message$1<"gossip.v1.Message"> & {
      */
     value: Cancel;
     case: "cancel";
+  } | {
+    /**
+     * @generated from field: gossip.v1.Registry registry = 4;
+     */
+    value: Registry;
+    case: "registry";
   } | {
     /**
      * @generated from field: gossip.v1.TopicMessages topic_messages = 8;
@@ -561,6 +567,180 @@ export const LogIdSchema: GenMessage<LogId> = /*@__PURE__*/
   messageDesc(file_gossip_v1_gossip, 12);
 
 /**
+ * Replicates the entries that each member owns. Only sent to peers with capability 4.
+ *
+ * @generated from message gossip.v1.Registry
+ */
+export type Registry = Message$1<"gossip.v1.Registry"> & {
+  /**
+   * @generated from field: gossip.v1.Registry.Kind kind = 1;
+   */
+  kind: Registry_Kind;
+
+  /**
+   * @generated from field: repeated gossip.v1.Registry.Head heads = 2;
+   */
+  heads: Registry_Head[];
+
+  /**
+   * @generated from field: repeated gossip.v1.Registry.Change changes = 3;
+   */
+  changes: Registry_Change[];
+
+  /**
+   * @generated from field: uint64 from = 4;
+   */
+  from: bigint;
+
+  /**
+   * The number of changes on earlier pages.
+   *
+   * @generated from field: uint32 offset = 5;
+   */
+  offset: number;
+
+  /**
+   * @generated from field: bool has_more = 6;
+   */
+  hasMore: boolean;
+
+  /**
+   * @generated from field: string asker = 7;
+   */
+  asker: string;
+
+  /**
+   * @generated from field: uint64 round = 8;
+   */
+  round: bigint;
+
+  /**
+   * Whether receivers pass the confirmation on.
+   *
+   * @generated from field: bool relayed = 9;
+   */
+  relayed: boolean;
+};
+
+/**
+ * Describes the message gossip.v1.Registry.
+ * Use `create(RegistrySchema)` to create a new message.
+ */
+export const RegistrySchema: GenMessage<Registry> = /*@__PURE__*/
+  messageDesc(file_gossip_v1_gossip, 13);
+
+/**
+ * @generated from message gossip.v1.Registry.Head
+ */
+export type Registry_Head = Message$1<"gossip.v1.Registry.Head"> & {
+  /**
+   * @generated from field: string owner = 1;
+   */
+  owner: string;
+
+  /**
+   * @generated from field: uint64 generation = 2;
+   */
+  generation: bigint;
+
+  /**
+   * 0 if the sender has no copy.
+   *
+   * @generated from field: uint64 seq = 3;
+   */
+  seq: bigint;
+};
+
+/**
+ * Describes the message gossip.v1.Registry.Head.
+ * Use `create(Registry_HeadSchema)` to create a new message.
+ */
+export const Registry_HeadSchema: GenMessage<Registry_Head> = /*@__PURE__*/
+  messageDesc(file_gossip_v1_gossip, 13, 0);
+
+/**
+ * @generated from message gossip.v1.Registry.Change
+ */
+export type Registry_Change = Message$1<"gossip.v1.Registry.Change"> & {
+  /**
+   * If absent, the table of the change before.
+   *
+   * @generated from field: optional string table = 1;
+   */
+  table?: string | undefined;
+
+  /**
+   * @generated from field: string key = 2;
+   */
+  key: string;
+
+  /**
+   * If absent, the entry is deleted.
+   *
+   * @generated from field: optional bytes value = 3;
+   */
+  value?: Uint8Array | undefined;
+};
+
+/**
+ * Describes the message gossip.v1.Registry.Change.
+ * Use `create(Registry_ChangeSchema)` to create a new message.
+ */
+export const Registry_ChangeSchema: GenMessage<Registry_Change> = /*@__PURE__*/
+  messageDesc(file_gossip_v1_gossip, 13, 1);
+
+/**
+ * @generated from enum gossip.v1.Registry.Kind
+ */
+export enum Registry_Kind {
+  /**
+   * @generated from enum value: KIND_UNSPECIFIED = 0;
+   */
+  UNSPECIFIED = 0,
+
+  /**
+   * The copies that the sender holds, or those that have changed.
+   *
+   * @generated from enum value: KIND_HEADS = 1;
+   */
+  HEADS = 1,
+
+  /**
+   * Asks for the changes after the one head, from `offset` on.
+   *
+   * @generated from enum value: KIND_FETCH = 2;
+   */
+  FETCH = 2,
+
+  /**
+   * One page of the changes from `from` to the one head. From 0 they replace the copy.
+   *
+   * @generated from enum value: KIND_CHANGES = 3;
+   */
+  CHANGES = 3,
+
+  /**
+   * Asks every member to acknowledge once it has reached the one head.
+   *
+   * @generated from enum value: KIND_CONFIRM = 4;
+   */
+  CONFIRM = 4,
+
+  /**
+   * Acknowledgements on their way to `asker`: each member's own head.
+   *
+   * @generated from enum value: KIND_ACKS = 5;
+   */
+  ACKS = 5,
+}
+
+/**
+ * Describes the enum gossip.v1.Registry.Kind.
+ */
+export const Registry_KindSchema: GenEnum<Registry_Kind> = /*@__PURE__*/
+  enumDesc(file_gossip_v1_gossip, 13, 0);
+
+/**
  * Asks the handlers of that name at members, each of which answers once.
  *
  * @generated from message gossip.v1.Request
@@ -665,7 +845,7 @@ export type Request = Message$1<"gossip.v1.Request"> & {
  * Use `create(RequestSchema)` to create a new message.
  */
 export const RequestSchema: GenMessage<Request> = /*@__PURE__*/
-  messageDesc(file_gossip_v1_gossip, 13);
+  messageDesc(file_gossip_v1_gossip, 14);
 
 /**
  * @generated from message gossip.v1.Hop
@@ -704,7 +884,7 @@ export type Hop = Message$1<"gossip.v1.Hop"> & {
  * Use `create(HopSchema)` to create a new message.
  */
 export const HopSchema: GenMessage<Hop> = /*@__PURE__*/
-  messageDesc(file_gossip_v1_gossip, 14);
+  messageDesc(file_gossip_v1_gossip, 15);
 
 /**
  * What an application sends, as bytes.
@@ -728,7 +908,7 @@ export type Payload = Message$1<"gossip.v1.Payload"> & {
  * Use `create(PayloadSchema)` to create a new message.
  */
 export const PayloadSchema: GenMessage<Payload> = /*@__PURE__*/
-  messageDesc(file_gossip_v1_gossip, 15);
+  messageDesc(file_gossip_v1_gossip, 16);
 
 /**
  * @generated from enum gossip.v1.Payload.Encoding
@@ -758,7 +938,7 @@ export enum Payload_Encoding {
  * Describes the enum gossip.v1.Payload.Encoding.
  */
 export const Payload_EncodingSchema: GenEnum<Payload_Encoding> = /*@__PURE__*/
-  enumDesc(file_gossip_v1_gossip, 15, 0);
+  enumDesc(file_gossip_v1_gossip, 16, 0);
 
 /**
  * What came of a question at some of those who were asked, on its way back.
@@ -787,7 +967,7 @@ export type Answers = Message$1<"gossip.v1.Answers"> & {
  * Use `create(AnswersSchema)` to create a new message.
  */
 export const AnswersSchema: GenMessage<Answers> = /*@__PURE__*/
-  messageDesc(file_gossip_v1_gossip, 16);
+  messageDesc(file_gossip_v1_gossip, 17);
 
 /**
  * @generated from message gossip.v1.Answer
@@ -828,7 +1008,7 @@ export type Answer = Message$1<"gossip.v1.Answer"> & {
  * Use `create(AnswerSchema)` to create a new message.
  */
 export const AnswerSchema: GenMessage<Answer> = /*@__PURE__*/
-  messageDesc(file_gossip_v1_gossip, 17);
+  messageDesc(file_gossip_v1_gossip, 18);
 
 /**
  * @generated from enum gossip.v1.Answer.Outcome
@@ -884,7 +1064,7 @@ export enum Answer_Outcome {
  * Describes the enum gossip.v1.Answer.Outcome.
  */
 export const Answer_OutcomeSchema: GenEnum<Answer_Outcome> = /*@__PURE__*/
-  enumDesc(file_gossip_v1_gossip, 17, 0);
+  enumDesc(file_gossip_v1_gossip, 18, 0);
 
 /**
  * The asker waits no longer.
@@ -908,7 +1088,7 @@ export type Cancel = Message$1<"gossip.v1.Cancel"> & {
  * Use `create(CancelSchema)` to create a new message.
  */
 export const CancelSchema: GenMessage<Cancel> = /*@__PURE__*/
-  messageDesc(file_gossip_v1_gossip, 18);
+  messageDesc(file_gossip_v1_gossip, 19);
 
 /**
  * Who speaks, first thing on a link.
@@ -1000,7 +1180,7 @@ export type Hello = Message$1<"gossip.v1.Hello"> & {
  * Use `create(HelloSchema)` to create a new message.
  */
 export const HelloSchema: GenMessage<Hello> = /*@__PURE__*/
-  messageDesc(file_gossip_v1_gossip, 19);
+  messageDesc(file_gossip_v1_gossip, 20);
 
 /**
  * A fingerprint of everything a peer knows: the sum of its records' hashes, and their count.
@@ -1026,7 +1206,7 @@ export type Fingerprint = Message$1<"gossip.v1.Fingerprint"> & {
  * Use `create(FingerprintSchema)` to create a new message.
  */
 export const FingerprintSchema: GenMessage<Fingerprint> = /*@__PURE__*/
-  messageDesc(file_gossip_v1_gossip, 20);
+  messageDesc(file_gossip_v1_gossip, 21);
 
 /**
  * The begin of an exchange, which is also the probe of the other side.
@@ -1052,7 +1232,7 @@ export type Probe = Message$1<"gossip.v1.Probe"> & {
  * Use `create(ProbeSchema)` to create a new message.
  */
 export const ProbeSchema: GenMessage<Probe> = /*@__PURE__*/
-  messageDesc(file_gossip_v1_gossip, 21);
+  messageDesc(file_gossip_v1_gossip, 22);
 
 /**
  * @generated from message gossip.v1.ProbeAnswer
@@ -1086,7 +1266,7 @@ export type ProbeAnswer = Message$1<"gossip.v1.ProbeAnswer"> & {
  * Use `create(ProbeAnswerSchema)` to create a new message.
  */
 export const ProbeAnswerSchema: GenMessage<ProbeAnswer> = /*@__PURE__*/
-  messageDesc(file_gossip_v1_gossip, 22);
+  messageDesc(file_gossip_v1_gossip, 23);
 
 /**
  * @generated from enum gossip.v1.ProbeAnswer.Comparison
@@ -1125,7 +1305,7 @@ export enum ProbeAnswer_Comparison {
  * Describes the enum gossip.v1.ProbeAnswer.Comparison.
  */
 export const ProbeAnswer_ComparisonSchema: GenEnum<ProbeAnswer_Comparison> = /*@__PURE__*/
-  enumDesc(file_gossip_v1_gossip, 22, 0);
+  enumDesc(file_gossip_v1_gossip, 23, 0);
 
 /**
  * Asks for more coded symbols, from an index on.
@@ -1154,7 +1334,7 @@ export type SymbolsRequest = Message$1<"gossip.v1.SymbolsRequest"> & {
  * Use `create(SymbolsRequestSchema)` to create a new message.
  */
 export const SymbolsRequestSchema: GenMessage<SymbolsRequest> = /*@__PURE__*/
-  messageDesc(file_gossip_v1_gossip, 23);
+  messageDesc(file_gossip_v1_gossip, 24);
 
 /**
  * @generated from message gossip.v1.Symbols
@@ -1181,7 +1361,7 @@ export type Symbols = Message$1<"gossip.v1.Symbols"> & {
  * Use `create(SymbolsSchema)` to create a new message.
  */
 export const SymbolsSchema: GenMessage<Symbols> = /*@__PURE__*/
-  messageDesc(file_gossip_v1_gossip, 24);
+  messageDesc(file_gossip_v1_gossip, 25);
 
 /**
  * Asks for the records with these hashes (8 bytes each), or with `all` for the whole list.
@@ -1210,7 +1390,7 @@ export type RecordsRequest = Message$1<"gossip.v1.RecordsRequest"> & {
  * Use `create(RecordsRequestSchema)` to create a new message.
  */
 export const RecordsRequestSchema: GenMessage<RecordsRequest> = /*@__PURE__*/
-  messageDesc(file_gossip_v1_gossip, 25);
+  messageDesc(file_gossip_v1_gossip, 26);
 
 /**
  * Records that answer a request, or that the other side lacks.
@@ -1248,7 +1428,7 @@ export type Records = Message$1<"gossip.v1.Records"> & {
  * Use `create(RecordsSchema)` to create a new message.
  */
 export const RecordsSchema: GenMessage<Records> = /*@__PURE__*/
-  messageDesc(file_gossip_v1_gossip, 26);
+  messageDesc(file_gossip_v1_gossip, 27);
 
 /**
  * Changes on their way through the cluster.
@@ -1291,7 +1471,7 @@ export type Rumors = Message$1<"gossip.v1.Rumors"> & {
  * Use `create(RumorsSchema)` to create a new message.
  */
 export const RumorsSchema: GenMessage<Rumors> = /*@__PURE__*/
-  messageDesc(file_gossip_v1_gossip, 27);
+  messageDesc(file_gossip_v1_gossip, 28);
 
 /**
  * What is known of one peer.
@@ -1358,7 +1538,7 @@ export type MemberRecord = Message$1<"gossip.v1.MemberRecord"> & {
  * Use `create(MemberRecordSchema)` to create a new message.
  */
 export const MemberRecordSchema: GenMessage<MemberRecord> = /*@__PURE__*/
-  messageDesc(file_gossip_v1_gossip, 28);
+  messageDesc(file_gossip_v1_gossip, 29);
 
 /**
  * @generated from enum gossip.v1.MemberRecord.Status
@@ -1396,7 +1576,7 @@ export enum MemberRecord_Status {
  * Describes the enum gossip.v1.MemberRecord.Status.
  */
 export const MemberRecord_StatusSchema: GenEnum<MemberRecord_Status> = /*@__PURE__*/
-  enumDesc(file_gossip_v1_gossip, 28, 0);
+  enumDesc(file_gossip_v1_gossip, 29, 0);
 
 /**
  * @generated from message gossip.v1.MetadataEntry
@@ -1445,7 +1625,7 @@ export type MetadataEntry = Message$1<"gossip.v1.MetadataEntry"> & {
  * Use `create(MetadataEntrySchema)` to create a new message.
  */
 export const MetadataEntrySchema: GenMessage<MetadataEntry> = /*@__PURE__*/
-  messageDesc(file_gossip_v1_gossip, 29);
+  messageDesc(file_gossip_v1_gossip, 30);
 
 /**
  * Asks a watcher what it knows of a member that did not answer the asker.
@@ -1481,7 +1661,7 @@ export type IndirectProbe = Message$1<"gossip.v1.IndirectProbe"> & {
  * Use `create(IndirectProbeSchema)` to create a new message.
  */
 export const IndirectProbeSchema: GenMessage<IndirectProbe> = /*@__PURE__*/
-  messageDesc(file_gossip_v1_gossip, 30);
+  messageDesc(file_gossip_v1_gossip, 31);
 
 /**
  * What a watcher knows.
@@ -1512,7 +1692,7 @@ export type IndirectResult = Message$1<"gossip.v1.IndirectResult"> & {
  * Use `create(IndirectResultSchema)` to create a new message.
  */
 export const IndirectResultSchema: GenMessage<IndirectResult> = /*@__PURE__*/
-  messageDesc(file_gossip_v1_gossip, 31);
+  messageDesc(file_gossip_v1_gossip, 32);
 
 /**
  * @generated from enum gossip.v1.IndirectResult.Result
@@ -1549,7 +1729,7 @@ export enum IndirectResult_Result {
  * Describes the enum gossip.v1.IndirectResult.Result.
  */
 export const IndirectResult_ResultSchema: GenEnum<IndirectResult_Result> = /*@__PURE__*/
-  enumDesc(file_gossip_v1_gossip, 31, 0);
+  enumDesc(file_gossip_v1_gossip, 32, 0);
 
 /**
  * The last frame on a link.
@@ -1568,7 +1748,7 @@ export type Goodbye = Message$1<"gossip.v1.Goodbye"> & {
  * Use `create(GoodbyeSchema)` to create a new message.
  */
 export const GoodbyeSchema: GenMessage<Goodbye> = /*@__PURE__*/
-  messageDesc(file_gossip_v1_gossip, 32);
+  messageDesc(file_gossip_v1_gossip, 33);
 
 /**
  * Asks the other side for its own links: for a person who looks. A peer that does not know this kind
@@ -1588,7 +1768,7 @@ export type LinksRequest = Message$1<"gossip.v1.LinksRequest"> & {
  * Use `create(LinksRequestSchema)` to create a new message.
  */
 export const LinksRequestSchema: GenMessage<LinksRequest> = /*@__PURE__*/
-  messageDesc(file_gossip_v1_gossip, 33);
+  messageDesc(file_gossip_v1_gossip, 34);
 
 /**
  * A member that speaks the seed dialect only did not answer the sender: who is told asks it at once. A
@@ -1608,7 +1788,7 @@ export type SilentOriginal = Message$1<"gossip.v1.SilentOriginal"> & {
  * Use `create(SilentOriginalSchema)` to create a new message.
  */
 export const SilentOriginalSchema: GenMessage<SilentOriginal> = /*@__PURE__*/
-  messageDesc(file_gossip_v1_gossip, 34);
+  messageDesc(file_gossip_v1_gossip, 35);
 
 /**
  * The links of the peer that sends it; those to its neighbours first where there are too many.
@@ -1632,7 +1812,7 @@ export type Links = Message$1<"gossip.v1.Links"> & {
  * Use `create(LinksSchema)` to create a new message.
  */
 export const LinksSchema: GenMessage<Links> = /*@__PURE__*/
-  messageDesc(file_gossip_v1_gossip, 35);
+  messageDesc(file_gossip_v1_gossip, 36);
 
 /**
  * One link, as the peer at one end of it tells.
@@ -1688,7 +1868,7 @@ export type LinkReport = Message$1<"gossip.v1.LinkReport"> & {
  * Use `create(LinkReportSchema)` to create a new message.
  */
 export const LinkReportSchema: GenMessage<LinkReport> = /*@__PURE__*/
-  messageDesc(file_gossip_v1_gossip, 36);
+  messageDesc(file_gossip_v1_gossip, 37);
 
 /**
  * @generated from enum gossip.v1.LinkReport.Probe
@@ -1718,7 +1898,7 @@ export enum LinkReport_Probe {
  * Describes the enum gossip.v1.LinkReport.Probe.
  */
 export const LinkReport_ProbeSchema: GenEnum<LinkReport_Probe> = /*@__PURE__*/
-  enumDesc(file_gossip_v1_gossip, 36, 0);
+  enumDesc(file_gossip_v1_gossip, 37, 0);
 
 /**
  * Served by every peer beside the seed contract of gossip.proto, on the same port.

@@ -1,0 +1,106 @@
+// The entries of one member, with a short log of recent changes for readers that are a little behind.
+
+import { type Change, type Head, sizeOf } from "./registry-frames.js";
+
+/** The log is no larger than the entries, because a snapshot would then be cheaper. */
+const MIN_LOG_BYTES = 4_096;
+const MAX_LOG_BYTES = 1_024 * 1_024;
+
+interface Batch {
+  readonly from: number;
+  readonly changes: readonly Change[];
+  readonly byteLength: number;
+}
+
+/** The changes that bring a copy from `from` to `head`. From 0 they replace the copy. */
+export interface Delta {
+  readonly head: Head;
+  readonly from: number;
+  readonly changes: readonly Change[];
+}
+
+/** A member's own entries, or another member's copy of them. */
+export class OwnerEntries {
+  head: Head;
+  byteLength = 0;
+  readonly #tables = new Map<string, Map<string, Uint8Array>>();
+  #log: Batch[] = [];
+  #logBytes = 0;
+
+  constructor(owner: string, generation: number) {
+    this.head = { owner, generation, seq: 0 };
+  }
+
+  /** The number of bytes by which a change would grow the entries. */
+  growthBy(change: Change): number {
+    const value = this.#tables.get(change.table)?.get(change.key);
+    const before = value === undefined ? 0 : sizeOf({ ...change, value });
+    return (change.value === undefined ? 0 : sizeOf(change)) - before;
+  }
+
+  /** Returns false if the entry was like that already. */
+  write(change: Change): boolean {
+    const { table, key, value } = change;
+    const entries = this.#tables.get(table) ?? new Map<string, Uint8Array>();
+    if (isSame(entries.get(key), value)) return false;
+    this.byteLength += this.growthBy(change);
+    if (value === undefined) entries.delete(key);
+    else entries.set(key, value);
+    if (entries.size === 0) this.#tables.delete(table);
+    else this.#tables.set(table, entries);
+    return true;
+  }
+
+  /** Moves the head. Without the changes that led there, readers that are behind get a snapshot. */
+  advance(seq: number, changes?: readonly Change[]): void {
+    if (changes === undefined) {
+      this.#log = [];
+      this.#logBytes = 0;
+    } else {
+      const byteLength = changes.reduce((sum, change) => sum + sizeOf(change), 0);
+      this.#log.push({ from: this.head.seq, changes, byteLength });
+      this.#logBytes += byteLength;
+    }
+    this.head = { ...this.head, seq };
+    const maxBytes = Math.min(MAX_LOG_BYTES, Math.max(MIN_LOG_BYTES, this.byteLength));
+    while (this.#logBytes > maxBytes) this.#logBytes -= this.#log.shift()?.byteLength ?? 0;
+  }
+
+  since(seq: number): Delta {
+    const first = seq === 0 ? -1 : this.#log.findLastIndex(({ from }) => from <= seq);
+    if (first < 0) return { head: this.head, from: 0, changes: this.all() };
+    const changes = latestOf(this.#log.slice(first).flatMap((batch) => batch.changes));
+    return { head: this.head, from: seq, changes };
+  }
+
+  all(): Change[] {
+    const changes: Change[] = [];
+    for (const [table, entries] of this.#tables) {
+      for (const [key, value] of entries) changes.push({ table, key, value });
+    }
+    return changes;
+  }
+
+  /** The changes that turn these entries into those of a snapshot. */
+  changesTo(snapshot: readonly Change[]): readonly Change[] {
+    if (this.#tables.size === 0) return snapshot;
+    return latestOf([...this.all().map((entry) => ({ ...entry, value: undefined })), ...snapshot]);
+  }
+}
+
+/** Keeps the last change of each entry, in the order of those last changes. */
+export function latestOf(changes: readonly Change[]): readonly Change[] {
+  if (changes.length < 2) return changes;
+  const latest = new Map<string, Change>();
+  for (const change of changes) {
+    const id = `${change.table.length}:${change.table}${change.key}`;
+    latest.delete(id);
+    latest.set(id, change);
+  }
+  return [...latest.values()];
+}
+
+function isSame(a: Uint8Array | undefined, b: Uint8Array | undefined): boolean {
+  if (a === undefined || b === undefined) return a === b;
+  return a.length === b.length && a.every((byte, index) => byte === b[index]);
+}

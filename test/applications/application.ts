@@ -1,0 +1,19 @@
+// The part that all test applications share: a peer at default options, controlled by a `Deployment`.
+
+import { Peer } from "gossip";
+import { serve } from "../support/child.js";
+
+/** `setUp` gets the peer before it has joined, and returns the functions that the test calls. One is `stop`. */
+export function runApplication(setUp) {
+  const functions = {
+    async start(seeds, ...args) {
+      const peer = await Peer.start({ address: "127.0.0.1:0", seeds });
+      functions.rejections = () =>
+        Object.fromEntries(Object.entries(peer.stats().rejected).filter(([, count]) => count > 0));
+      Object.assign(functions, await setUp(peer, ...args));
+      await peer.ready();
+      return peer.address;
+    },
+  };
+  serve(functions);
+}

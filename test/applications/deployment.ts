@@ -1,0 +1,53 @@
+// Runs an application as several processes of the built package, one peer each, and deploys it as an operator would.
+
+import { expect, onTestFinished } from "vitest";
+import { fork } from "../support/child.js";
+
+export class Deployment {
+  /** The running processes, oldest first. Each has the `address` of its peer. */
+  processes = [];
+  /** What `stop` returned in each process that has left. */
+  accounts = [];
+  readonly #program;
+
+  constructor(program) {
+    this.#program = program;
+  }
+
+  /** Starts a process with the running ones as its seeds, and resolves once it takes work. */
+  async add(...args) {
+    const child = fork(this.#program, [], { env: { TSX_TSCONFIG_PATH: "tsconfig.base.json" } });
+    onTestFinished(() => child.stop());
+    child.address = await child.call(
+      "start",
+      this.processes.map(({ address }) => address),
+      ...args,
+    );
+    this.processes.push(child);
+    return child;
+  }
+
+  /** Lets a process leave, and resolves with its account. */
+  async remove(child) {
+    await this.expectNoLimitHit(child);
+    this.processes = this.processes.filter((other) => other !== child);
+    const account = await child.call("stop");
+    this.accounts.push(account);
+    await child.stop();
+    return account;
+  }
+
+  async kill(child) {
+    this.processes = this.processes.filter((other) => other !== child);
+    await child.stop();
+  }
+
+  /** Calls a function in every process. */
+  callAll(name, ...args) {
+    return Promise.all(this.processes.map((child) => child.call(name, ...args)));
+  }
+
+  async expectNoLimitHit(child) {
+    expect(await child.call("rejections"), `rejections at ${child.address}`).toEqual({});
+  }
+}
