@@ -159,7 +159,7 @@ export class RegistryCopies {
       if (offer.generation !== generation) this.#unlisted.add(owner);
       else if (offer.seq > seq) sources.push(link);
     }
-    const first = sources.findIndex((source) => source === slow) + 1;
+    const first = slow === undefined ? 0 : sources.indexOf(slow) + 1;
     const inTurn = [...sources.slice(first), ...sources.slice(0, first)];
     const link = inTurn.find(({ fetchCount }) => fetchCount < MAX_FETCHES);
     if (link === undefined || generation === undefined) return sources.length === 0;

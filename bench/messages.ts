@@ -1,0 +1,112 @@
+// Topics and requests beside NATS and Redis, with one client a process and payloads of 100 bytes.
+// Needs nats-server and redis-server, which it starts on loopback. Each figure is a median of the rounds.
+//   --only topics|requests   --systems gossip,gossip-unretained,nats,redis   --processes 3,8
+//   --rounds 3   --messages 200000   --profile FOLDER (writes CPU profiles of our processes)
+
+import { parseArgs } from "node:util";
+import { median } from "../src/simulator/experiments/statistics.js";
+import { type Child, fork } from "../test/support/child.js";
+import { startBroker } from "./messages/brokers.js";
+import { printTable } from "./support/report.js";
+
+const { values: flags } = parseArgs({
+  options: {
+    only: { type: "string" },
+    systems: { type: "string", default: "gossip,gossip-unretained,nats,redis" },
+    processes: { type: "string", default: "3,8" },
+    rounds: { type: "string", default: "3" },
+    messages: { type: "string", default: "200000" },
+    profile: { type: "string" },
+  },
+});
+const SYSTEMS = flags.systems.split(",");
+const MESSAGES = Number(flags.messages);
+const REQUESTS = 5_000;
+
+/** By row and system: the figure of each round. */
+const figures = new Map<string, Map<string, number[]>>();
+
+function record(row: string, system: string, value: number): void {
+  const bySystem = figures.get(row) ?? new Map<string, number[]>();
+  figures.set(row, bySystem.set(system, [...(bySystem.get(system) ?? []), value]));
+}
+
+async function withClients(
+  system: string,
+  count: number,
+  run: (first: Child, others: Child[]) => Promise<void>,
+): Promise<void> {
+  const broker = await startBroker(system);
+  const isProfiled = flags.profile !== undefined && broker === undefined;
+  const execArgv = isProfiled ? ["--cpu-prof", `--cpu-prof-dir=${flags.profile}`] : [];
+  const start = () => fork(new URL("messages/host.ts", import.meta.url), [system], { execArgv });
+  const [first, others] = [start(), Array.from({ length: count - 1 }, start)];
+  const all = [first, ...others];
+  try {
+    const address = await first.call("connect", broker?.address);
+    await Promise.all(others.map((other) => other.call("connect", address)));
+    await Promise.all(all.map((client) => client.call("waitFor", count)));
+    await run(first, others);
+  } finally {
+    for (const client of all) if (client.process.connected) client.process.disconnect();
+    await Promise.all(all.map((client) => client.ended));
+    await broker?.server.stop();
+  }
+}
+
+async function measureTopics(system: string, count: number): Promise<void> {
+  await withClients(system, count, async (publisher, subscribers) => {
+    await Promise.all(subscribers.map((subscriber) => subscriber.call("subscribe")));
+    const deliver = async (messages: number): Promise<number> => {
+      const ends = subscribers.map((subscriber) => subscriber.call<number>("receive", messages));
+      const [startMs, ...endsMs] = await Promise.all([
+        publisher.call<number>("publish", messages),
+        ...ends,
+      ]);
+      return (1_000 * messages) / (Math.max(...endsMs) - startMs);
+    };
+    await deliver(Math.ceil(MESSAGES / 4));
+    record(
+      `messages a second delivered to all, ${count} processes`,
+      system,
+      await deliver(MESSAGES),
+    );
+  });
+}
+
+async function measureRequests(system: string): Promise<void> {
+  await withClients(system, 2, async (asker, [handler]) => {
+    const address = await handler?.call("handle");
+    const ask = (count: number, inFlight: number) =>
+      asker.call<{ medianUs: number; perSecond: number }>("request", address, count, inFlight);
+    await ask(4 * REQUESTS, 64);
+    await ask(REQUESTS, 1);
+    record("time of one request, µs", system, (await ask(REQUESTS, 1)).medianUs);
+    record("requests a second, 64 in flight", system, (await ask(10 * REQUESTS, 64)).perSecond);
+  });
+}
+
+for (let round = 0; round < Number(flags.rounds); round += 1) {
+  for (const count of flags.only === "requests" ? [] : flags.processes.split(",")) {
+    for (const system of SYSTEMS) await measureTopics(system, Number(count));
+  }
+  for (const system of flags.only === "topics" ? [] : SYSTEMS) {
+    if (system === "gossip" || system === "nats") await measureRequests(system);
+  }
+}
+
+printTable(
+  ["(ratio to NATS)", ...SYSTEMS],
+  Array.from(figures, ([row, bySystem]) => {
+    const nats = median(bySystem.get("nats") ?? []);
+    const cells = SYSTEMS.map((system) => {
+      const value = median(bySystem.get(system) ?? []);
+      if (value === undefined) return "–";
+      const text = value.toLocaleString("en", { maximumSignificantDigits: 3 });
+      return nats === undefined || system === "nats"
+        ? text
+        : `${text} (${(value / nats).toFixed(2)})`;
+    });
+    return [row, ...cells];
+  }),
+);

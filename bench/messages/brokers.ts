@@ -1,0 +1,44 @@
+// Starts nats-server or redis-server on a free port of loopback.
+
+import { once } from "node:events";
+import { type AddressInfo, connect, createServer } from "node:net";
+import { setTimeout } from "node:timers/promises";
+import { type Child, start } from "../../test/support/child.js";
+
+const HOST = "127.0.0.1";
+
+/** Undefined for a system that needs no server. */
+export async function startBroker(
+  system: string,
+): Promise<{ server: Child; address: string } | undefined> {
+  if (system !== "nats" && system !== "redis") return undefined;
+  const port = await freePort();
+  const server =
+    system === "nats"
+      ? start("nats-server", ["--addr", HOST, "--port", `${port}`])
+      : start("redis-server", ["--bind", HOST, "--port", `${port}`, "--save", ""]);
+  while (!(await isListening(port))) {
+    if (server.hasEnded)
+      throw new Error(`${system}-server did not start. Install it.\n${server.stderr}`);
+    await setTimeout(20);
+  }
+  return { server, address: `${HOST}:${port}` };
+}
+
+async function freePort(): Promise<number> {
+  const server = createServer().listen(0, HOST);
+  await once(server, "listening");
+  const { port } = server.address() as AddressInfo;
+  await once(server.close(), "close");
+  return port;
+}
+
+function isListening(port: number): Promise<boolean> {
+  const socket = connect(port, HOST);
+  return once(socket, "connect")
+    .then(
+      () => true,
+      () => false,
+    )
+    .finally(() => socket.destroy());
+}

@@ -1,0 +1,97 @@
+// One client of each system, at default options, behind one interface.
+
+const TOPIC = "prices";
+const REQUEST = "echo";
+/** The brokers' clients have no back-pressure, so their publishers wait for the server after each batch. */
+const BATCH = 1_000;
+
+export interface Client {
+  /** Where the other clients connect. */
+  readonly address: string;
+  waitFor?(members: number): Promise<unknown>;
+  subscribe(onMessage: (payload: Uint8Array) => void): Promise<unknown>;
+  publish(payload: Buffer, count: number): Promise<void>;
+  handle?(): unknown;
+  request?(address: string, payload: Buffer): Promise<unknown>;
+}
+
+export const CLIENTS: Readonly<Record<string, (address: string) => Promise<Client>>> = {
+  gossip: (seed) => gossipClient(seed, {}),
+  "gossip-unretained": (seed) => gossipClient(seed, { retain: false }),
+  nats: natsClient,
+  redis: redisClient,
+};
+
+async function gossipClient(
+  seed: string | undefined,
+  options: { retain?: false },
+): Promise<Client> {
+  const { Peer } = await import("gossip");
+  const peer = await Peer.start({
+    address: "127.0.0.1:0",
+    seeds: seed === undefined ? [] : [seed],
+  });
+  const topic = peer.topic(TOPIC, options);
+  return {
+    address: peer.address,
+    waitFor: (count) => peer.waitFor((members) => members.size === count),
+    subscribe: (onMessage) => {
+      const subscription = topic.subscribe();
+      void (async () => {
+        for await (const event of subscription) {
+          if (event.type !== "message") throw new Error(`lost messages: ${JSON.stringify(event)}`);
+          onMessage(event.value);
+        }
+      })();
+      return subscription.ready();
+    },
+    publish: async (payload, count) => {
+      for (let sent = 0; sent < count; sent += 1) await topic.send(payload);
+    },
+    handle: () => peer.handle(REQUEST, {}, (payload) => payload),
+    request: (address, payload) => peer.request(address, REQUEST, payload),
+  };
+}
+
+async function natsClient(address: string): Promise<Client> {
+  const { connect } = await import("@nats-io/transport-node");
+  const nats = await connect({ servers: address });
+  return {
+    address,
+    subscribe: (onMessage) => {
+      nats.subscribe(TOPIC, { callback: (_, message) => onMessage(message.data) });
+      return nats.flush();
+    },
+    publish: async (payload, count) => {
+      for (let sent = 1; sent <= count; sent += 1) {
+        nats.publish(TOPIC, payload);
+        if (sent % BATCH === 0) await nats.flush();
+      }
+    },
+    handle: () => {
+      nats.subscribe(REQUEST, { callback: (_, message) => void message.respond(message.data) });
+      return nats.flush();
+    },
+    request: (_, payload) => nats.request(REQUEST, payload),
+  };
+}
+
+async function redisClient(address: string): Promise<Client> {
+  const { Redis } = await import("ioredis");
+  const redis = new Redis(`redis://${address}`);
+  return {
+    address,
+    subscribe: (onMessage) => {
+      redis.on("messageBuffer", (_, payload) => onMessage(payload));
+      return redis.subscribe(TOPIC);
+    },
+    publish: async (payload, count) => {
+      for (let sent = 0; sent < count; sent += BATCH) {
+        const batch = redis.pipeline();
+        for (let index = sent; index < Math.min(count, sent + BATCH); index += 1)
+          batch.publish(TOPIC, payload);
+        await batch.exec();
+      }
+    },
+  };
+}

@@ -1,0 +1,68 @@
+// One process of the messages benchmark.
+
+import { median } from "../../src/simulator/experiments/statistics.js";
+import { serve } from "../../test/support/child.js";
+import { CLIENTS, type Client } from "./clients.js";
+
+const PAYLOAD = Buffer.alloc(100, "x");
+
+let client: Client;
+let receivedBytes = 0;
+let expectedBytes = 0;
+let onReceived = (_atMs: number): void => {};
+
+/** The monotonic clock is the same in all processes of a machine. */
+function nowMs(): number {
+  return Number(process.hrtime.bigint()) / 1e6;
+}
+
+serve({
+  async connect(address: string) {
+    const connect = CLIENTS[process.argv[2] ?? ""];
+    if (connect === undefined) throw new Error(`The systems are ${Object.keys(CLIENTS)}.`);
+    client = await connect(address);
+    return client.address;
+  },
+  async waitFor(count: number) {
+    await client.waitFor?.(count);
+  },
+  async subscribe() {
+    await client.subscribe((payload) => {
+      receivedBytes += payload.length;
+      if (receivedBytes === expectedBytes) onReceived(nowMs());
+    });
+  },
+  /** Resolves with the time at which `count` more messages have arrived. */
+  receive(count: number) {
+    expectedBytes += count * PAYLOAD.length;
+    if (receivedBytes === expectedBytes) return nowMs();
+    return new Promise((resolve) => {
+      onReceived = resolve;
+    });
+  },
+  /** Resolves with the time of the first message. */
+  async publish(count: number) {
+    const startMs = nowMs();
+    await client.publish(PAYLOAD, count);
+    return startMs;
+  },
+  async handle() {
+    await client.handle?.();
+    return client.address;
+  },
+  async request(address: string, count: number, inFlight: number) {
+    const durationsMs: number[] = [];
+    const startMs = performance.now();
+    let started = 0;
+    const askInTurn = async (): Promise<void> => {
+      while (started++ < count) {
+        const sentMs = performance.now();
+        await client.request?.(address, PAYLOAD);
+        durationsMs.push(performance.now() - sentMs);
+      }
+    };
+    await Promise.all(Array.from({ length: inFlight }, askInTurn));
+    const perSecond = (1_000 * count) / (performance.now() - startMs);
+    return { perSecond, medianUs: 1_000 * (median(durationsMs) ?? 0) };
+  },
+});
