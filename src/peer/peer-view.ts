@@ -146,9 +146,9 @@ export class PeerView {
   }
 
   /**
-   * Yields member events from now on, until the peer stops or the reader ends its loop. Each call gives a
-   * reader with a queue of its own, of `limits.maxQueuedEvents`; one that is too slow loses the oldest events
-   * and is told how many.
+   * Yields member events from now on, until the peer stops or the reader ends its loop. Each reader
+   * has its own queue of `limits.maxQueuedEvents`. A slow reader loses the oldest events, and gets
+   * `events-dropped` with their count.
    */
   events(options: { readonly signal?: AbortSignal } = {}): AsyncIterableIterator<PeerEvent> {
     const { signal } = knownOptions(options, ["signal"]);
@@ -158,9 +158,8 @@ export class PeerView {
   }
 
   /**
-   * What this peer knows of that member, and why: who was asked about it, who confirmed that it is silent and
-   * who contradicted, what was decided, and when. The latest 32 steps, oldest first, of the 256 members with
-   * the latest change. Empty for a member without any steps.
+   * The steps that led to a member's status: probes, watchers' results and decisions, oldest first.
+   * The peer keeps the latest 32 steps of the 256 most recently changed members.
    */
   explain(address: string): readonly ExplainedStep[] {
     return this.#watched.engine.explain(address).map(withDeprecatedFields);

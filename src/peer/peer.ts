@@ -117,8 +117,8 @@ export class Peer extends PeerView implements AsyncDisposable {
   }
 
   /**
-   * Replaces this peer's info, the metadata included: what is left out is deleted. The others are told at
-   * once; with `failureDetection: "immediate"`, and legacy peers, with the next exchanges.
+   * Replaces this peer's info, and deletes the metadata keys that are left out. The change spreads
+   * at once, or with the next exchanges in the legacy protocol.
    *
    * @throws {@link GossipError} INVALID_INFO, or STOPPED.
    */

@@ -15,8 +15,8 @@ import { Trace } from "./trace.js";
 /** Told of each step, to check what must hold after it, or to count. */
 export interface StepObserver {
   /**
-   * Something happened at that peer; what it knows may have changed. An answer or a frame is told of just
-   * before the peer takes it in, with `other` being whom it comes from.
+   * Called for each step of a peer. For an answer or a frame it is called just before the peer
+   * handles it, and `other` is the sender.
    */
   onStep?(peer: SimPeer, kind: StepKind, other: SimProcess | undefined): void;
   /** What `observer` holds of a member changed. */
@@ -29,15 +29,15 @@ export interface StepObserver {
   onStart?(peer: SimPeer): void;
   /** Its process has ended, in whatever way. */
   onEnd?(peer: SimPeer): void;
-  /** Something happened between `observer` and that member, as `explain` tells it. */
+  /** Called for each step that `observer` would list in `explain` for that member. */
   onHistoryStep?(observer: SimPeer, address: string, step: HistoryStep): void;
-  /** `observer` tells its application of something. */
+  /** Called for each event that `observer` gives its application. */
   onMemberEvent?(observer: SimPeer, event: MemberEvent): void;
   /** The application of that peer wrote its info. */
   onInfoWritten?(peer: SimPeer, info: PeerInfo): void;
   /** A fault was made, or a healing. */
   onFault?(kind: FaultKind, processes: readonly SimProcess[]): void;
-  /** Something happened at that original. */
+  /** Called for each step of a legacy peer. */
   onOriginalStep?(original: SimOriginal): void;
 }
 

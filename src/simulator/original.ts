@@ -23,7 +23,7 @@ export interface OriginalContext {
   readonly pingPeriodMs: number;
 }
 
-/** One original. */
+/** A simulated legacy peer. */
 export class SimOriginal {
   /** @internal */
   readonly host: Host;

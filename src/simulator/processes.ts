@@ -7,7 +7,7 @@ import type { Schedule } from "./schedule.js";
 import { SimPeer, type SimPeerContext } from "./sim-peer.js";
 import type { SimulatorOptions } from "./simulator-options.js";
 
-/** A peer of ours, or an original. */
+/** A native or a legacy peer. */
 export type SimProcess = SimPeer | SimOriginal;
 
 /** All processes of a simulation. */

@@ -56,7 +56,7 @@ export interface SimPeerContext {
   readonly tellEach: (tell: (observer: SimPeerObserver) => void) => void;
 }
 
-/** What a process starts with, where that is not as the one before it. */
+/** How a new process differs from the previous one. */
 export interface ProcessStart {
   /** Its name. Default: that of the process before it. */
   readonly name?: string | undefined;

@@ -13,7 +13,7 @@ export interface SimulatorOptions {
   readonly seed: number;
   /** How many peers there are. */
   readonly peers: number;
-  /** How many peers of the original program there are beside them. Default 0. They start with the others. */
+  /** The number of legacy peers, which start with the others. Default 0. */
   readonly originals?: number;
   /**
    * How they begin. `"seeded"` (default): they start together, all but the first with the first as
@@ -23,7 +23,7 @@ export interface SimulatorOptions {
   readonly start?: "seeded" | "converged" | "stopped";
   /** The seeds of each process, as the indexes of others. Default: the first one, for all others. */
   readonly seedsOf?: (index: number) => readonly number[];
-  /** The seeds of each process as they are written, by its index, where they are not addresses of others. */
+  /** The seeds of each process as text, by its index: for seeds such as DNS names. */
   readonly seedNamesOf?: (index: number) => readonly string[] | undefined;
   /** The network. Default: one data centre without faults. */
   readonly network?: NetworkOptions;

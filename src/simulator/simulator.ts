@@ -28,7 +28,7 @@ const SETTLE_TURNS = 64;
 export class Simulator {
   /** The peers, by index: `peer-0` first. */
   readonly peers: readonly SimPeer[];
-  /** The peers of the original program: `original-0` first. */
+  /** The legacy peers, `original-0` first. */
   readonly originals: readonly SimOriginal[];
   /** @internal */
   readonly network: Network;
@@ -83,7 +83,7 @@ export class Simulator {
     return this.#processes.running;
   }
 
-  /** All peers and originals, by the index of their host. */
+  /** All native and legacy peers, by the index of their host. */
   get processes(): readonly SimProcess[] {
     return this.#processes.all;
   }
@@ -95,13 +95,13 @@ export class Simulator {
     return peer;
   }
 
-  /** The peer of ours at that address, if there is one. */
+  /** The native peer at that address, if any. */
   peerAt(address: string): SimPeer | undefined {
     const process = this.processAt(address);
     return process instanceof SimPeer ? process : undefined;
   }
 
-  /** The peer or original at that address, if there is one. */
+  /** The native or legacy peer at that address, if any. */
   processAt(address: string): SimProcess | undefined {
     return this.#processes.at(address);
   }
@@ -168,7 +168,7 @@ export class Simulator {
     peer.start(typeof beginning === "string" ? { name: beginning } : beginning);
   }
 
-  /** Has a peer leave: it tells the others, then its process ends. */
+  /** Makes a peer leave the cluster, and then ends its process. */
   leave(peer: SimPeer): void {
     this.#observers.onFault("leave", [peer]);
     peer.leave();
@@ -181,8 +181,8 @@ export class Simulator {
   }
 
   /**
-   * Something in between, as a firewall that starts anew, forgets every connection of a peer: they carry
-   * nothing any more, and nobody is told. New ones are made as ever.
+   * Silently drops every open connection of a peer, as a restarted firewall does. New connections
+   * work.
    */
   forgetConnections(peer: SimPeer): void {
     this.#observers.onFault("forget", [peer]);
@@ -213,7 +213,7 @@ export class Simulator {
     peer.host.wake(countsSleep);
   }
 
-  /** Has its network card send so many bytes a millisecond; undefined: as those of the others. */
+  /** Limits the host's bandwidth, in bytes a millisecond; undefined restores the default. */
   narrow(peer: SimProcess, bytesPerMs: number | undefined): void {
     this.#observers.onFault("narrow", [peer]);
     peer.host.bytesPerMs = bytesPerMs;
@@ -222,7 +222,7 @@ export class Simulator {
       peer.host.sendFreeAtMs = Math.min(peer.host.sendFreeAtMs, this.nowMs);
   }
 
-  /** From now on that name leads to these IP addresses: none, where it cannot be looked up. */
+  /** Sets the IP addresses that a name resolves to. With none, the look-up fails. */
   setDns(name: string, addresses: readonly string[]): void {
     this.#dns.set(name, addresses);
   }
@@ -304,17 +304,18 @@ export class Simulator {
   }
 
   /**
-   * True when these running peers list each other, and the originals that can be found, alike. Who has
-   * yielded its address to another lists nobody.
+   * Whether these running peers agree on each other and on the reachable legacy peers. A peer that
+   * has yielded its address lists nobody.
    */
   agreeAmong(running: readonly SimPeer[]): boolean {
     return listEachOther(running, this.#processes);
   }
 
   /**
-   * Lets time pass until all running peers agree, and returns how long it took.
+   * Advances time until all running peers agree, and returns how long that took.
    *
-   * @throws an Error that tells who runs, how two of them differ, and the seed.
+   * @throws an Error that names the running peers, a difference between two of them, and the random
+   * seed.
    */
   expectAgreement({ withinMs }: { withinMs: number }): number {
     const tookMs = this.runUntil(() => this.agrees, { withinMs });
@@ -324,7 +325,7 @@ export class Simulator {
     throw new Error(difference === undefined ? message : `${message}; ${difference}`);
   }
 
-  /** Who runs, and how long their lists are. */
+  /** Lists the running peers, with the length of each one's list. */
   describe(): string {
     const { running } = this;
     const sizes = new Map<number, number>();

@@ -1,7 +1,7 @@
 // What the peer needs of a logger: the part of pino's interface that others share.
 
 /**
- * Anything with pino's four methods. `fields` is for programs, `message` for people.
+ * A logger with pino's four methods. `fields` is structured data, and `message` is readable text.
  */
 export interface Logger {
   /** Routine activity. */

@@ -51,7 +51,7 @@ const MOST_VIOLATIONS = 100;
  * collected; the run goes on.
  */
 export class CheckerSet implements StepObserver {
-  /** What was found so far, in order; at most a hundred. */
+  /** The first hundred violations, in order. */
   readonly violations: Violation[] = [];
   readonly #sim: Simulator;
   readonly #pingPeriodMs: number;
@@ -113,7 +113,7 @@ export class CheckerSet implements StepObserver {
     ];
   }
 
-  /** True when nothing is wrong in the world, and nothing was for so long. */
+  /** Whether no fault has been active for this duration. */
   isCalmFor(durationMs: number): boolean {
     return this.#calm.isFor(durationMs);
   }
@@ -123,7 +123,7 @@ export class CheckerSet implements StepObserver {
     return this.#state.doubtfulRemovals;
   }
 
-  /** The running peers by cluster, without those who have yielded their address. */
+  /** The running peers by cluster, except those that have yielded their address. */
   get groups(): SimPeer[][] {
     const groups = new Map<number, SimPeer[]>();
     for (const peer of this.#sim.running) {
@@ -134,7 +134,7 @@ export class CheckerSet implements StepObserver {
     return [...groups.values()];
   }
 
-  /** Lets time pass until all agree, at most so long; what does not is a violation. */
+  /** Advances time until all peers agree, and records a violation if they do not in time. */
   checkAgreement(withinMs: number): number | undefined {
     const tookMs = this.#state.checkAgreement(withinMs, () => this.#agree());
     if (tookMs === undefined) return undefined;

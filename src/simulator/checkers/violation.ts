@@ -55,11 +55,11 @@ export interface Violation {
   readonly invariant: Invariant;
   /** When, in virtual time. */
   readonly atMs: number;
-  /** What was found, for people. */
+  /** A readable description. */
   readonly message: string;
-  /** The address of the peer that broke it, where it is one. */
+  /** The address of the peer that broke the invariant, if any. */
   readonly observer?: string | undefined;
-  /** The address of the member that it concerns, where it is one. */
+  /** The address of the member concerned, if any. */
   readonly subject?: string | undefined;
 }
 

@@ -27,7 +27,7 @@ export function certsRenewCommand(): Command {
       ["gossip certs renew worker-1", "then SIGHUP to the agent, which reloads it"],
       ["gossip certs renew worker-1 --days 30", "for a shorter time"],
     ],
-    text: "The old certificate counts until it ends: there are no revocation lists.",
+    text: "The old certificate stays valid until it expires: there are no revocation lists.",
   });
 }
 

@@ -21,7 +21,7 @@ export function cordonCommand(): Command {
       ['gossip cordon "new disks"', "it owns no keys from now on"],
       ["gossip members --where cordoned", "who is"],
     ],
-    text: "What it works on is not touched. gossip uncordon ends it.",
+    text: "Running work continues. gossip uncordon ends the cordon.",
     asksAgent: true,
   });
 }

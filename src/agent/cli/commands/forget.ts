@@ -18,7 +18,7 @@ export function forgetCommand(): Command {
       ["gossip members --status failed left", "who can be forgotten"],
       ["gossip forget 10.0.0.7:7946", "it spreads to every peer"],
     ],
-    text: "A member that lives is refused. One that comes back after it was forgotten is listed again.",
+    text: "A live member cannot be forgotten. One that comes back after it was forgotten is listed again.",
     asksAgent: true,
   });
 }

@@ -23,7 +23,7 @@ export function joinCommand(): Command {
       ["gossip join 10.0.0.6:7946", "one is enough: the peers find the rest"],
       ["gossip join gossip.internal:7946", "a name stands for all addresses behind it"],
     ],
-    text: "A seed that does not answer stays, and is dialled on in the background.",
+    text: "The agent keeps dialling a seed that does not answer.",
     failure: "none of the seeds answered",
     asksAgent: true,
   });

@@ -28,7 +28,7 @@ export function ownerCommand(): Command {
       ["gossip owner cart-17", "one address"],
       ["gossip owner cart-17 --count 3 --spread zone", "for copies in several zones"],
     ],
-    text: "All members that list the same name the same owners.",
+    text: "Members with the same list name the same owners.",
     asksAgent: true,
   });
 }

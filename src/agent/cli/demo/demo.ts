@@ -33,7 +33,7 @@ export function demoCommand(): Command {
     ],
     text: `An agent joins, one changes its info, one publishes a message, one asks all, one is killed and
 comes back, one leaves. Its agents listen on 127.0.0.1 only, and none is left when it ends.`,
-    failure: "an agent could not start, or a step did not come true in time",
+    failure: "an agent could not start, or a step timed out",
   });
 }
 

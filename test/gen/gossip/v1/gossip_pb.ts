@@ -1130,7 +1130,7 @@ export type Hello = Message$1<"gossip.v1.Hello"> & {
   maxVersion: number;
 
   /**
-   * Members that speak the seed dialect only, some of them: each peer reaches them by itself.
+   * Members that speak the legacy protocol only, some of them: each peer reaches them by itself.
    *
    * @generated from field: repeated string originals = 6;
    */
@@ -1771,7 +1771,7 @@ export const LinksRequestSchema: GenMessage<LinksRequest> = /*@__PURE__*/
   messageDesc(file_gossip_v1_gossip, 34);
 
 /**
- * A member that speaks the seed dialect only did not answer the sender: who is told asks it at once. A
+ * A member that speaks the legacy protocol only did not answer the sender: who is told asks it at once. A
  * peer that does not know this kind of frame drops it, and finds out by itself.
  *
  * @generated from message gossip.v1.SilentOriginal
