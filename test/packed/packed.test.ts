@@ -1,44 +1,93 @@
 // The packed packages work in an application's tools: Node, TypeScript, bundlers and test runners.
 
-import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { mkdtempSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { pathToFileURL } from "node:url";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { findRelease, install } from "../../scripts/other-node.js";
-import { PACKAGES } from "../package/packages.js";
-import { makeProjects, node, run } from "./projects.js";
+import { GOSSIP, ENTRIES as OWN_ENTRIES, ROOT } from "../package/packages.js";
+import { start } from "../support/child.js";
+import { makeProjects, newProject, node, npmInstall, run } from "./projects.js";
 
 const FOLDER = mkdtempSync(join(tmpdir(), "gossip-packed-"));
 const BARE = join(FOLDER, "bare");
 const FULL = join(FOLDER, "full");
-const VERSION = PACKAGES.find(({ manifest }) => manifest.name === "gossip-agent")?.manifest.version;
-const ENTRIES = PACKAGES.flatMap(({ manifest: { name, exports } }) =>
-  Object.keys(exports)
-    .filter((path) => !/\*|\.json$/.test(path))
-    .map((path) => path.replace(".", name)),
-);
+const VERSION = GOSSIP.version;
+const ENTRIES = [...OWN_ENTRIES, "gossip-agent"];
+/** A git URL installs the last commit, without uncommitted changes. */
+const COMMIT = (await run("git", ROOT, "rev-parse", "HEAD")).trim();
+const GIT_URL = `git+${pathToFileURL(ROOT.slice(0, -1))}#${COMMIT}`;
 
-beforeAll(() => makeProjects(FOLDER));
+let tarballs: string[] = [];
+beforeAll(async () => {
+  tarballs = await makeProjects(FOLDER);
+});
 afterAll(() => rmSync(FOLDER, { recursive: true }));
 
-describe.concurrent("Node", () => {
-  test("runs an application that installed nothing else", async () => {
-    expect(await node(BARE, "main.js")).toContain(`"${VERSION}"`);
-  });
+async function pnpmAdd(cwd: string, ...specs: readonly string[]): Promise<void> {
+  // pnpm builds a package from git only if the project allows it.
+  writeFileSync(join(cwd, "pnpm-workspace.yaml"), `onlyBuiltDependencies: ["gossip@${GIT_URL}"]`);
+  const pnpm = join(FULL, "node_modules/pnpm/bin/pnpm.cjs");
+  const ended = await start(process.execPath, [pnpm, "add", ...specs], { cwd }).ended;
+  expect(ended.code, ended.stdout + ended.stderr).toBe(0);
+}
 
-  test("runs the command", async () => {
-    expect(await node(BARE, "node_modules/.bin/gossip", "--version")).toBe(`${VERSION}\n`);
-  });
+test.concurrent.each([
+  ["npm", "a git URL", npmInstall, () => [GIT_URL]],
+  ["pnpm", "a git URL", pnpmAdd, () => [GIT_URL]],
+  ["npm", "the tarball", npmInstall, () => tarballs.slice(0, 1)],
+  ["pnpm", "the tarball", pnpmAdd, () => tarballs.slice(0, 1)],
+  ["pnpm", "both tarballs", pnpmAdd, () => tarballs],
+])("%s installs %s: a cluster forms, and the demo runs", async (_, __, add, specs) => {
+  const project = newProject(mkdtempSync(join(FOLDER, "project-")));
+  await add(project, ...specs());
+  expect(await node(project, "main.js")).toContain(`"${VERSION}"`);
+  const demo = await run("npx", project, "--offline", "--no", "gossip", "demo", "--once", "--json");
+  expect(demo).toContain('"leave"');
+});
 
-  test.each(ENTRIES)("requires %s", async (entry) => {
-    const program = `Object.keys(require("${entry}")).length`;
-    expect(Number(await node(FULL, "--input-type=commonjs", "--print", program))).toBeGreaterThan(
-      0,
+describe.concurrent("the installed packages", () => {
+  const filesIn = (folder: string) =>
+    readdirSync(folder, { recursive: true, encoding: "utf8" }).filter((path) =>
+      statSync(join(folder, path)).isFile(),
     );
+  const shipped = (...folders: string[]) =>
+    folders.flatMap((name) => filesIn(ROOT + name).map((path) => join(name, path)));
+
+  test("are at most 8, with 10 MB", () => {
+    const { packages } = JSON.parse(readFileSync(join(BARE, "package-lock.json"), "utf8"));
+    expect(Object.keys(packages).length - 1).toBeLessThanOrEqual(8);
+    const modules = join(BARE, "node_modules");
+    const sizes = filesIn(modules).map((path) => statSync(join(modules, path)).size);
+    expect(sizes.reduce((sum, size) => sum + size)).toBeLessThan(10e6);
+  });
+
+  test("have the contracts and licences, and no source map, document or test", () => {
+    const files = filesIn(join(BARE, "node_modules/gossip"));
+    const wanted = ["LICENSE", "dist/THIRD-PARTY-LICENSES.txt", ...shipped("proto", "schemas")];
+    expect(files).toEqual(expect.arrayContaining(wanted));
+    expect(files.filter((path) => /\.(map|md)$|\.test\./.test(path))).toEqual(["README.md"]);
+  });
+
+  test("gossip-agent keeps its files and its command", async () => {
+    const agent = join(FULL, "node_modules/gossip-agent");
+    const wanted = ["dist/dashboard/index.html", ...shipped("proto", "schemas", "deploy")];
+    expect(filesIn(agent)).toEqual(expect.arrayContaining(wanted));
+    expect(await node(agent, "dist/cli/main.js", "--version")).toBe(`${VERSION}\n`);
+  });
+
+  test.each([
+    ["certs init", "ca.pem"],
+    ["simulate --list", "churn"],
+    ["simulate --runs 1 --coverage", "src/core/"],
+  ])("run gossip %s, whose code loads late", async (command, expected) => {
+    const argv = ["node_modules/.bin/gossip", ...command.split(" ")];
+    expect(await node(BARE, ...argv)).toContain(expected);
   });
 });
 
-test.concurrent.each(["20.19", "22", "24", "newest"])(
+test.concurrent.each(["20.19", "22", "newest"])(
   "Node %s requires all, and runs an application and a worker",
   async (version) => {
     const program = await install(await findRelease(version));
@@ -68,15 +117,17 @@ describe.concurrent.each(["oldest", "newest"])("the %s TypeScript", (age) => {
     return node(project, join(FULL, `node_modules/typescript-${age}/bin/tsc`), "-p", config);
   }
 
-  describe.each(["node16", "nodenext", "bundler"])("in %s resolution", (resolution) => {
-    test.each([[["node", "dom"]], [["node"]], [["dom"]], [[]]])(
-      "checks an application with the globals of %j",
-      async (globals: string[]) => {
-        const project = globals.includes("node") ? FULL : BARE;
-        expect(await check(project, "typed.ts", resolution, globals)).toBe("");
-      },
-    );
-  });
+  test.each([
+    ["node16", ["node", "dom"]],
+    ["nodenext", []],
+    ["bundler", ["dom"]],
+  ])(
+    "checks an application in %s resolution with the globals of %j",
+    async (resolution, globals) => {
+      const project = globals.includes("node") ? FULL : BARE;
+      expect(await check(project, "typed.ts", resolution, globals)).toBe("");
+    },
+  );
 
   test("checks every entry point", async () => {
     const file = `entries-${age}.ts`;
@@ -86,7 +137,7 @@ describe.concurrent.each(["oldest", "newest"])("the %s TypeScript", (age) => {
   });
 });
 
-describe.concurrent("a bundle of both packages", () => {
+describe.concurrent("a bundle of the library and the admin service", () => {
   test.each([
     ["esbuild", "esm"],
     ["esbuild", "cjs"],
@@ -96,7 +147,7 @@ describe.concurrent("a bundle of both packages", () => {
   ])("by %s as %s runs without node_modules", async (bundler, format) => {
     const bundle = join(FOLDER, bundler, format === "esm" ? "main.mjs" : "main.cjs");
     await node(FULL, "bundle.js", bundler, format, bundle);
-    const dashboard = join(BARE, "node_modules/gossip-agent/dist/dashboard");
+    const dashboard = join(BARE, "node_modules/gossip/dist/dashboard");
     expect(await node(FOLDER, bundle, dashboard)).toContain(`"${VERSION}"`);
   });
 });

@@ -3,11 +3,10 @@
 import { execFile } from "node:child_process";
 import { cpSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { fileURLToPath } from "node:url";
-import { npm } from "../../scripts/npm.js";
+import { npm, packBuilt } from "../../scripts/npm.js";
+import { ROOT } from "../package/packages.js";
 
-const ROOT = fileURLToPath(new URL("../../", import.meta.url));
-const RUN_TIMEOUT_MS = 200_000;
+const RUN_TIMEOUT_MS = 400_000;
 
 /** Only these tests need them, so `npm ci` does not install them. */
 const OWN_TOOLS = [
@@ -15,6 +14,7 @@ const OWN_TOOLS = [
   "@rollup/plugin-node-resolve@16.1.0",
   "@vercel/ncc@0.45.0",
   "jest@30.5.2",
+  "pnpm@10.34.10",
   "typescript-newest@npm:typescript@7.1.2",
   "typescript-oldest@npm:typescript@5.4.5",
   "webpack@5.114.1",
@@ -22,16 +22,24 @@ const OWN_TOOLS = [
 const SHARED_TOOLS = ["@types/node", "esbuild", "rollup", "vite", "vitest"];
 const OPTIONAL_PEERS = ["@grpc/grpc-js", "socket.io-adapter", "undici"];
 
-/** Installs both packages into `bare` alone, and into `full` with the tools and optional peers. */
-export async function makeProjects(folder: string): Promise<void> {
-  const packed = await npmIn(ROOT, "pack", "--workspaces", "--json", "--pack-destination", folder);
-  const files: readonly { filename: string }[] = JSON.parse(packed);
-  const tarballs = files.map(({ filename }) => join(folder, filename));
+/** Installs `gossip` alone into `bare`, and both packages with the tools into `full`. Returns the tarballs. */
+export async function makeProjects(folder: string): Promise<string[]> {
+  const tarballs = [
+    await packBuilt(ROOT, folder),
+    await packBuilt(`${ROOT}packages/agent`, folder),
+  ];
   const shared = [...SHARED_TOOLS, ...OPTIONAL_PEERS].map(asInstalledHere);
   await Promise.all([
-    install(join(folder, "bare"), tarballs),
-    install(join(folder, "full"), [...tarballs, ...OWN_TOOLS, ...shared]),
+    npmInstall(newProject(join(folder, "bare")), tarballs[0]),
+    npmInstall(
+      newProject(join(folder, "full")),
+      "--ignore-scripts",
+      ...tarballs,
+      ...OWN_TOOLS,
+      ...shared,
+    ),
   ]);
+  return tarballs;
 }
 
 function asInstalledHere(name: string): string {
@@ -39,23 +47,18 @@ function asInstalledHere(name: string): string {
   return `${name}@${JSON.parse(manifest).version}`;
 }
 
-async function install(project: string, packages: readonly string[]): Promise<void> {
+/** Makes a project with the application's files and no packages. */
+export function newProject(project: string): string {
   cpSync(join(ROOT, "test/packed/project"), project, { recursive: true });
   writeFileSync(join(project, "package.json"), JSON.stringify({ private: true, type: "module" }));
-  await npmIn(
-    project,
-    "install",
-    "--ignore-scripts",
-    "--no-audit",
-    "--prefer-offline",
-    ...packages,
-  );
+  return project;
 }
 
-async function npmIn(cwd: string, ...argv: readonly string[]): Promise<string> {
-  const { status, stdout, stderr } = await npm(argv, { cwd });
-  if (status !== 0) throw new Error(`npm ${argv[0]} failed: ${stderr}`);
-  return stdout;
+export async function npmInstall(cwd: string, ...argv: readonly string[]): Promise<void> {
+  const { status, stderr } = await npm(["install", "--no-audit", "--prefer-offline", ...argv], {
+    cwd,
+  });
+  if (status !== 0) throw new Error(`npm install failed: ${stderr}`);
 }
 
 /** Runs Node and returns its standard output; rejects with all of its output if it fails. */

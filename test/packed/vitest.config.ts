@@ -5,8 +5,8 @@ export default defineConfig({
   test: {
     include: ["test/packed/*.test.ts"],
     maxConcurrency: 2,
-    testTimeout: 240_000,
-    hookTimeout: 240_000,
+    testTimeout: 480_000,
+    hookTimeout: 480_000,
     reporters: ["verbose"],
   },
 });

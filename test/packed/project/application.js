@@ -1,9 +1,9 @@
-// An application that uses both packages over real sockets, and throws if anything is wrong.
+// An application that uses the library and the admin service over real sockets, and throws if anything is wrong.
 
 import assert from "node:assert/strict";
 import { Peer } from "gossip";
+import { startAdmin } from "gossip/admin";
 import { Simulator } from "gossip/simulator";
-import { startAdmin } from "gossip-agent";
 
 const address = "127.0.0.1:0";
 

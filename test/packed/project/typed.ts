@@ -1,8 +1,8 @@
 // Uses the packages' types. The expected errors show that the types did not decay to `any`.
 
 import { Peer } from "gossip";
+import { startAdmin } from "gossip/admin";
 import { Simulator } from "gossip/simulator";
-import { startAdmin } from "gossip-agent";
 
 await using peer = await Peer.start({ address: "127.0.0.1:0" });
 await using admin = await startAdmin(peer);
