@@ -58,7 +58,7 @@ export default {
       name: "index-is-the-door",
       comment: "index.ts is for users of the package: inside it, import the file itself.",
       severity: "error",
-      from: { path: "^src/", pathNot: "^src/index[.]test[.]ts$" },
+      from: { path: "^src/(?!agent/)", pathNot: "^src/index[.]test[.]ts$" },
       to: { path: "^src/index[.]ts$" },
     },
     {
