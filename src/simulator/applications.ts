@@ -10,6 +10,7 @@ import { SubscriberAccount } from "./checkers/subscribers.js";
 import { differingMessages, laggingLogs, misleadingHashes } from "./checkers/topic-logs.js";
 import type { Violate } from "./checkers/violation.js";
 import type { StepObserver } from "./observers.js";
+import { RequestBursts } from "./request-bursts.js";
 import type { SimPeer } from "./sim-peer.js";
 import type { Simulator } from "./simulator.js";
 
@@ -67,6 +68,7 @@ export class Applications implements StepObserver {
   readonly #context: ApplicationsContext;
   readonly #questions: QuestionAccount;
   readonly #owners: OwnerAccount;
+  readonly #bursts: RequestBursts;
   /** By the peer whose process it is. */
   readonly #applications = new Map<SimPeer, Application>();
   #asked = 0;
@@ -80,6 +82,10 @@ export class Applications implements StepObserver {
     this.#owners = new OwnerAccount((message, observer) => {
       violate("owners", message, { observer });
     });
+    this.#bursts = new RequestBursts(
+      () => this.#work(),
+      (message, observer) => violate("questions", message, { observer }),
+    );
     const acts = FEWEST_ACTS + randomIndex(MORE_ACTS, random);
     for (let act = 0; act < acts; act += 1) sim.after(random() * endMs, () => this.#act());
   }
@@ -90,6 +96,7 @@ export class Applications implements StepObserver {
     const removal = this.#handle(peer);
     const process = peer.peer;
     process.handle(TASK, {}, (task) => this.#owners.onServed(numberOf(task), process));
+    this.#bursts.handle(process);
     const application = { sim: peer, account, removal, place: undefined, isOver: false };
     this.#applications.set(peer, application);
     const from = this.#context.random() < 0.5 ? "now" : "retained";
@@ -151,6 +158,7 @@ export class Applications implements StepObserver {
     if (draw < 0.35) this.#publishSome(actor);
     else if (draw < 0.4) this.#reportCalls(actor);
     else if (draw < 0.5) void this.#askByEpoch(actor);
+    else if (draw < 0.55) this.#bursts.send(actor.sim.peer, random() < 0.5);
     else if (draw < 0.6) void this.#ask(actor, { name: QUESTION, share: 1 });
     else if (draw < 0.7) void this.#ask(actor, { name: QUESTION, share: 0.3 });
     else if (draw < 0.75) void this.#ask(actor, { name: "nothing of the kind", share: 0.3 });

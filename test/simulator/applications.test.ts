@@ -80,6 +80,19 @@ describe("applications of a random run", { timeout: 120_000 }, () => {
     expect(await brokenInvariants("differ in message")).toEqual([MESSAGE_PROMISES[0]]);
   });
 
+  test("notice a handler whose concurrency is ignored", async () => {
+    const { IncomingRequests } = await import("../../src/core/messages/incoming-requests.js");
+    const { addHandler } = IncomingRequests.prototype;
+    vi.spyOn(IncomingRequests.prototype, "addHandler").mockImplementation(function (
+      this: unknown,
+      name,
+      bounds,
+    ) {
+      return addHandler.call(this, name, { ...bounds, concurrency: bounds.concurrency + 1 });
+    });
+    expect(await brokenInvariants("above its concurrency")).toEqual(["questions"]);
+  });
+
   test("notice a question that runs twice", async () => {
     vi.doMock(INCOMING, async (importOriginal) => {
       const sound = await importOriginal<typeof IncomingModule>();

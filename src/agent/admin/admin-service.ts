@@ -263,13 +263,22 @@ export class AdminActions {
     return create(MeasureRoundTripResponseSchema, { roundTrip: durationOf(roundTripMs) });
   }
 
-  async request({ address, name, value, timeout }: RequestRequest, signal: AbortSignal) {
+  async request(request: RequestRequest, signal: AbortSignal) {
     this.#checkWritable();
-    const options = { signal, timeoutMs: timeoutMsOf(timeout) };
-    const reply = await replyTo(
-      this.#peer.request(address, name, sentValue(value), options),
-      address,
-    );
+    const { address, any, name, value, timeout, headers } = request;
+    if (any !== undefined && address !== "") {
+      throw new GossipError("INVALID_OPTION", "give either address or any, not both");
+    }
+    const options = { signal, headers, timeoutMs: timeoutMsOf(timeout) };
+    const answer =
+      any === undefined
+        ? this.#peer.request(address, name, sentValue(value), options)
+        : this.#peer.requestAny(name, sentValue(value), {
+            ...options,
+            where: any.where || undefined,
+            near: any.near || undefined,
+          });
+    const reply = await replyTo(answer, address);
     return create(RequestResponseSchema, { reply: replyMessage(reply) });
   }
 
@@ -294,9 +303,10 @@ export class AdminActions {
     request: AskRequest | AskAllRequest,
     signal: AbortSignal,
   ): AsyncGenerator<MessageInitShape<typeof AskResponseSchema>> {
-    const { name, value, timeout } = request;
+    const { name, value, timeout, headers } = request;
     const options = {
       signal,
+      headers,
       timeoutMs: timeoutMsOf(timeout),
       where: isAskedBy(request, this.#peer),
     };

@@ -13,9 +13,13 @@ import { ANY_VALUE, sentValue, valueMessage } from "./values.js";
 interface OpenRequest {
   readonly from: string;
   readonly value: unknown;
+  readonly headers: RequestContext["headers"];
   resolve(answer: unknown): void;
   reject(error: unknown): void;
 }
+
+/** The open requests that a client gets, unless it asks for another number. */
+const CONCURRENCY = 16;
 
 /** What a remote handler is made from. */
 export interface RemoteHandlerOptions {
@@ -35,7 +39,7 @@ export class RemoteHandler {
   readonly #remove: () => void;
   #isClosed = false;
 
-  constructor(peer: Peer, { name, concurrency, onCancelled }: RemoteHandlerOptions) {
+  constructor(peer: Peer, { name, concurrency = CONCURRENCY, onCancelled }: RemoteHandlerOptions) {
     this.#onCancelled = onCancelled;
     this.#remove = peer.handle(name, { schema: ANY_VALUE, concurrency }, (value, context) =>
       this.#serve(value, context),
@@ -58,8 +62,8 @@ export class RemoteHandler {
     const [id, request] = oldest;
     this.#waiting.delete(id);
     this.#taken.set(id, request);
-    const { from, value } = request;
-    return create(IncomingRequestSchema, { id, from, value: valueMessage(value) });
+    const { from, value, headers } = request;
+    return create(IncomingRequestSchema, { id, from, headers, value: valueMessage(value) });
   }
 
   /** Passes an answer to its asker. Returns false when no open request has that id. */
@@ -96,12 +100,12 @@ export class RemoteHandler {
     this.#wake();
   }
 
-  #serve(value: unknown, { from, signal }: RequestContext): Promise<unknown> {
+  #serve(value: unknown, { from, signal, headers }: RequestContext): Promise<unknown> {
     signal.throwIfAborted();
     if (this.#isClosed) throw handlerGone();
     const id = randomUUID();
     return new Promise((resolve, reject) => {
-      this.#waiting.set(id, { from, value, resolve, reject });
+      this.#waiting.set(id, { from, value, headers, resolve, reject });
       signal.addEventListener("abort", () => {
         this.#waiting.delete(id);
         if (this.#taken.delete(id)) this.#onCancelled?.(id);

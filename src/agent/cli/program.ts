@@ -15,7 +15,7 @@ import { leaveCommand } from "./commands/leave.js";
 import { membersCommand } from "./commands/members.js";
 import { ownerCommand } from "./commands/owner.js";
 import { publishCommand } from "./commands/publish.js";
-import { requestCommand } from "./commands/request.js";
+import { requestAnyCommand, requestCommand } from "./commands/request.js";
 import { rttCommand } from "./commands/rtt.js";
 import { statsCommand } from "./commands/stats.js";
 import { subscribeCommand } from "./commands/subscribe.js";
@@ -42,6 +42,7 @@ export function program(): Command {
     explainCommand(),
     rttCommand(),
     requestCommand(),
+    requestAnyCommand(),
     askCommand(),
     publishCommand(),
     subscribeCommand(),

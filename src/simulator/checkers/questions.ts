@@ -5,7 +5,7 @@ import type { FailureReason } from "../../core/base/errors.js";
 import type { QuestionReply } from "../../peer/messages/requests.js";
 
 /** With these nothing ran. */
-const NOT_RUN: ReadonlySet<FailureReason> = new Set([
+export const NOT_RUN: ReadonlySet<FailureReason> = new Set([
   "not-sent",
   "no-handler",
   "refused",

@@ -28,8 +28,12 @@ export function programHandler(
   command: string,
   timeoutMs: number,
 ): RequestHandler<Uint8Array, unknown> {
-  return async (task, { from, signal }) => {
-    const variables = { GOSSIP_REQUEST: name, GOSSIP_FROM: from };
+  return async (task, { from, signal, headers }) => {
+    const variables = {
+      GOSSIP_REQUEST: name,
+      GOSSIP_FROM: from,
+      GOSSIP_HEADERS: JSON.stringify(headers),
+    };
     const output = await runProgram(command, { input: task, variables, timeoutMs, signal });
     return output.length === 0 ? undefined : jsonOrBytes(output);
   };

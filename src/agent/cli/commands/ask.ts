@@ -8,12 +8,13 @@ import { type ClientFlags, clientCommand, follow } from "../admin-client.js";
 import { parseFilter } from "../arguments.js";
 import { CommandFailed } from "../command-failed.js";
 import { givenValue, takingValue, type ValueFlags } from "../given-value.js";
+import { type HeaderFlags, headerOption } from "../header-flag.js";
 import { teach } from "../help.js";
 import { endOnSignal } from "../interrupt.js";
 import { StreamPrinter } from "../output/answer-output.js";
 import { ANSWER_TIMEOUT_MS, valueText } from "./request.js";
 
-interface AskFlags extends ClientFlags, ValueFlags {
+interface AskFlags extends ClientFlags, ValueFlags, HeaderFlags {
   readonly where?: string;
 }
 
@@ -27,9 +28,11 @@ export function askCommand(): Command {
       "only members that match, like role=api and not cordoned",
       parseFilter,
     );
-  takingValue(command).action((name: string, value: string | undefined, flags: AskFlags) =>
-    askMembers(name, value, flags),
-  );
+  takingValue(command)
+    .addOption(headerOption())
+    .action((name: string, value: string | undefined, flags: AskFlags) =>
+      askMembers(name, value, flags),
+    );
   return teach(command, {
     examples: [
       ["gossip ask cache-size", "everyone"],
@@ -44,11 +47,11 @@ gossip agent --handle.`,
 
 async function askMembers(name: string, text: string | undefined, flags: AskFlags): Promise<void> {
   endOnSignal();
-  const { where = "" } = flags;
+  const { where = "", messageHeader: headers = {} } = flags;
   const value = await givenValue(text, flags);
   const timeout = durationOf(flags.timeout);
   const replies = follow(flags, (client, options) => {
-    return client.ask({ name, value, where, timeout }, options);
+    return client.ask({ name, value, where, timeout, headers }, options);
   });
   const printer = new StreamPrinter("ask", flags);
   let asked = 0;

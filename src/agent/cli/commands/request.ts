@@ -7,11 +7,18 @@ import { durationOf } from "../../admin/messages.js";
 import { sentValue } from "../../admin/values.js";
 import type { Value } from "../../gen/gossip/admin/v1/admin_pb.js";
 import { AGENT_GRACE_MS, ask, type ClientFlags, clientCommand } from "../admin-client.js";
+import { parseFilter } from "../arguments.js";
 import { CommandFailed } from "../command-failed.js";
 import { givenValue, takingValue, type ValueFlags } from "../given-value.js";
+import { type HeaderFlags, headerOption } from "../header-flag.js";
 import { teach } from "../help.js";
 import { addressOf } from "../member-argument.js";
 import { printAnswer } from "../output/answer-output.js";
+
+interface RequestFlags extends ClientFlags, ValueFlags, HeaderFlags {
+  readonly where?: string;
+  readonly near?: string;
+}
 
 /** How long an answer may take, unless told otherwise. */
 export const ANSWER_TIMEOUT_MS = 10_000;
@@ -22,10 +29,11 @@ export function requestCommand(): Command {
     .description("send a request to one member, and print its answer")
     .argument("<member>", "its address, or its name if that is unique among live members")
     .argument("<name>", "the name of the handler");
-  takingValue(command).action(
-    (member: string, name: string, value: string | undefined, flags: ClientFlags & ValueFlags) =>
+  takingValue(command)
+    .addOption(headerOption())
+    .action((member: string, name: string, value: string | undefined, flags: RequestFlags) =>
       request(member, name, value, flags),
-  );
+    );
   return teach(command, {
     examples: [
       ["gossip request worker-3 cache-size", "without a value"],
@@ -38,18 +46,40 @@ export function requestCommand(): Command {
   });
 }
 
+/** `gossip request-any`, to be added to the program. */
+export function requestAnyCommand(): Command {
+  const command = clientCommand("request-any", { timeoutMs: ANSWER_TIMEOUT_MS })
+    .description("ask one of the members that handle a request, and print its answer")
+    .argument("<name>", "the name of the handlers")
+    .option("--where <filter>", "only members that match, like role=api", parseFilter)
+    .option("--near <key>", "prefer members with the agent's value of this metadata key");
+  takingValue(command)
+    .addOption(headerOption())
+    .action((name: string, value: string | undefined, flags: RequestFlags) =>
+      request(undefined, name, value, flags),
+    );
+  return teach(command, {
+    examples: [["gossip request-any cache-size --near zone", "in this zone, if possible"]],
+    text: "Members answer by peer.handle, or by gossip agent --handle.",
+    failure: "it was not answered; the reason says whether the handler may have run",
+    asksAgent: true,
+  });
+}
+
 async function request(
-  member: string,
+  member: string | undefined,
   name: string,
   text: string | undefined,
-  flags: ClientFlags & ValueFlags,
+  flags: RequestFlags,
 ): Promise<void> {
   const value = await givenValue(text, flags);
-  const address = await addressOf(member, flags);
+  const { where = "", near = "", messageHeader: headers = {} } = flags;
+  const target =
+    member === undefined ? { any: { where, near } } : { address: await addressOf(member, flags) };
   const timeout = durationOf(flags.timeout);
   const patient = { ...flags, timeout: flags.timeout + AGENT_GRACE_MS };
   const answer = await ask(patient, (client, options) => {
-    return client.request({ address, name, value, timeout }, options);
+    return client.request({ ...target, name, value, timeout, headers }, options);
   });
   const outcome = answer.reply?.outcome;
   printAnswer("request", answer, flags, () => {
