@@ -93,7 +93,9 @@ export class PeerRuntime {
       members: (where) => this.members.live(where),
       loadOf: (member) => this.engine.messages?.core.requests.loadOf(member) ?? 0,
       isSeeking: () => this.#isSeeking,
+      capabilitiesOf: (member) => this.engine.capabilitiesOf(member),
       waitFor: (isReached, wait) => this.watchers.waitFor(isReached, wait),
+      recheck: () => this.watchers.onChanged(),
     });
     this.updateAcks = new UpdateAcks({
       address,

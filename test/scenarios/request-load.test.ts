@@ -65,7 +65,12 @@ test.each(["thread", "worker"])("a definition, a codec and headers work in a %s"
 
 test("fields that the answer schema strips are not sent, and transforms apply once", async () => {
   const peer = await startPeer();
-  const answer = v.object({ count: v.pipe(v.number(), v.transform((count) => count + 1)) });
+  const answer = v.object({
+    count: v.pipe(
+      v.number(),
+      v.transform((count) => count + 1),
+    ),
+  });
   peer.handle("row", { answer }, () => ({ count: 1, secret: "s" }));
   expect(await peer.request(peer, "row")).toEqual({ count: 1 });
   expect(await peer.request(peer, "row", undefined, { answer })).toEqual({ count: 2 });
@@ -134,7 +139,7 @@ test("requestAny spreads over the handlers, prefers near ones, and reports when 
     const burst = Array.from({ length: 60 }, () => asker.requestAny("who", undefined, options));
     return new Set(await Promise.all(burst));
   };
-  expect(await answersTo()).toEqual(new Set([2, 3]));
+  await eventually(async () => expect(await answersTo()).toEqual(new Set([2, 3])));
   expect(await answersTo({ near: "zone" })).toEqual(new Set([3]));
   expect(await answersTo({ where: "zone=b" })).toEqual(new Set([2]));
   expect(await errorOf(asker.requestAny("nobody"))).toMatchObject({ reason: "no-handler" });

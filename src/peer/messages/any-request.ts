@@ -1,5 +1,5 @@
-// Sends a request to one of the members that handle it. A member without the handler runs nothing and says so,
-// which is remembered for a while, and the request moves on. This works with every release that has requests.
+// Sends a request to one of the members that handle it. Members of older releases do not announce their handlers,
+// so they are simply tried: one without the handler runs nothing and says so, and the request moves on.
 
 import { GossipError } from "../../core/base/errors.js";
 import { setLatest } from "../../core/base/latest-entries.js";
@@ -9,6 +9,7 @@ import type { Environment } from "../environment.js";
 import type { MemberFilter } from "../members/member-filter.js";
 import type { MemberMap } from "../members/member-list.js";
 import type { WaitOptions } from "../waits.js";
+import { HandlerDirectory } from "./handler-directory.js";
 import type { AskOptions, PreparedRequest, Requests } from "./requests.js";
 import type { StandardSchema } from "./standard-schema.js";
 
@@ -29,9 +30,12 @@ export interface AnyRequestsContext {
   members(where?: MemberFilter): MemberMap;
   /** The number of our unanswered requests at a member. */
   loadOf(address: string): number;
+  capabilitiesOf(address: string): number;
   /** Whether this peer has seeds and has not met a member yet. */
   isSeeking(): boolean;
+  /** Its conditions are checked when the member list changes, and on `recheck`. */
   waitFor(isReached: () => boolean, options: WaitOptions): Promise<unknown>;
+  recheck(): void;
 }
 
 /** A member that lacked a handler is asked last for this long. */
@@ -58,38 +62,57 @@ export class AnyRequests {
     const endsAtMs = environment.now() + prepared.timeoutMs;
     const tried = new Set<string>();
     let fault: GossipError | undefined;
-    for (let timeoutMs = prepared.timeoutMs; timeoutMs >= 1; timeoutMs = endsAtMs - environment.now()) {
+    let isRefreshed = false;
+    for (
+      let timeoutMs = prepared.timeoutMs;
+      timeoutMs >= 1;
+      timeoutMs = endsAtMs - environment.now()
+    ) {
       prepared.signal?.throwIfAborted();
       const address = this.#choose(name, options, tried);
       if (address === undefined) {
-        if (await this.#joined({ signal: prepared.signal, timeoutMs })) continue;
-        break;
+        if (isRefreshed) break;
+        isRefreshed = !this.#context.isSeeking();
+        await this.#learnMore({ signal: prepared.signal, timeoutMs });
+        continue;
       }
       tried.add(address);
       try {
-        const answer = await requests.request(address, { ...prepared, timeoutMs });
-        this.#lacking.delete(`${address} ${name}`);
-        return answer;
+        return await requests.request(address, { ...prepared, timeoutMs });
       } catch (error) {
         if (!(error instanceof GossipError) || !mayMoveOn(error, options.idempotent)) throw error;
         if (error.reason !== "no-handler") fault = error;
-        else setLatest(this.#lacking, `${address} ${name}`, environment.now() + LACKING_MS, MAX_LACKING);
+        else
+          setLatest(
+            this.#lacking,
+            `${address} ${name}`,
+            environment.now() + LACKING_MS,
+            MAX_LACKING,
+          );
       }
     }
-    const message = `none of the ${tried.size} members that were asked handles "${name}": call peer.handle at one`;
+    const message = `no known member handles "${name}": call peer.handle at one, or check where`;
     throw fault ?? new GossipError("REQUEST_FAILED", message, { reason: "no-handler" });
   }
 
-  /** True if this peer was still looking for its cluster, and has found it in time. */
-  async #joined(wait: WaitOptions): Promise<boolean> {
-    const { isSeeking, waitFor } = this.#context;
-    if (!isSeeking()) return false;
+  /** Waits for the join, or else for the latest handlers of all members, but no longer than the timeout. */
+  async #learnMore(wait: WaitOptions): Promise<void> {
+    const { isSeeking, waitFor, recheck, requests } = this.#context;
+    const { directory } = requests.handlers;
+    if (directory === undefined) return;
+    const wasSeeking = isSeeking();
+    let isFresh = false;
+    const onFresh = (): void => {
+      isFresh = true;
+      recheck();
+    };
+    const cancel = wasSeeking ? undefined : directory.refresh(onFresh);
     try {
-      await waitFor(() => !isSeeking(), wait);
-      return true;
+      await waitFor(() => (wasSeeking ? !isSeeking() : isFresh), wait);
     } catch (error) {
-      if (error instanceof GossipError && error.code === "NOT_READY") return false;
-      throw error;
+      if (!(error instanceof GossipError) || error.code !== "NOT_READY") throw error;
+    } finally {
+      cancel?.();
     }
   }
 
@@ -99,15 +122,18 @@ export class AnyRequests {
     { where, near }: Pick<AnyRequestOptions, "where" | "near">,
     tried: ReadonlySet<string>,
   ): string | undefined {
-    const { address: own, members, loadOf, environment } = this.#context;
+    const { address: own, members, loadOf, capabilitiesOf, environment, requests } = this.#context;
+    const handlers = requests.handlers.directory?.handlersOf(name);
     const now = environment.now();
     const zone = zoneOf(members().get(own), near);
     let best: string[] = [];
     let bestRank = Number.POSITIVE_INFINITY;
     for (const member of members(where).values()) {
       const { address, phase, health } = member;
+      const isAnnounced = handlers?.has(address) === true;
       if (tried.has(address)) continue;
-      const isLacking = (this.#lacking.get(`${address} ${name}`) ?? now) > now;
+      if (!isAnnounced && HandlerDirectory.covers(name, capabilitiesOf(address))) continue;
+      const isLacking = !isAnnounced && (this.#lacking.get(`${address} ${name}`) ?? now) > now;
       const isUnfit = phase !== "ready" || health !== "serving";
       const isFar = zone !== undefined && zoneOf(member, near) !== zone;
       const rank = 4 * Number(isLacking) + 2 * Number(isUnfit) + Number(isFar);

@@ -14,6 +14,7 @@ import {
   type RequestOwnership,
 } from "../../core/messages/message.js";
 import { knownOptions } from "../options/call-options.js";
+import { HandlerDirectory } from "./handler-directory.js";
 import { decodeHeaders, type MessageHeaders } from "./headers.js";
 import type { MessagesDriver } from "./messages-driver.js";
 import { checkedValue, payloadOf, sentValue } from "./payload-encoding.js";
@@ -84,9 +85,7 @@ export class RunningRequest implements RequestContext {
   static readonly #signal: PropertyDescriptor = {
     enumerable: true,
     get(this: RunningRequest): AbortSignal {
-      this.#controller ??= new AbortController();
-      if (this.#reason !== undefined) this.#controller.abort(this.#reason);
-      return this.#controller.signal;
+      return this.#currentSignal();
     },
   };
 
@@ -105,13 +104,22 @@ export class RunningRequest implements RequestContext {
   }
 
   static abort(request: RunningRequest, reason: GossipError): void {
-    request.#reason ??= reason;
-    const controller = request.#controller;
-    if (controller !== undefined) inEmptyContext(() => controller.abort(reason));
+    request.#abort(reason);
   }
 
   get ownership(): RequestOwnership | undefined {
     return this.#ownership;
+  }
+
+  #currentSignal(): AbortSignal {
+    this.#controller ??= new AbortController();
+    if (this.#reason !== undefined) this.#controller.abort(this.#reason);
+    return this.#controller.signal;
+  }
+
+  #abort(reason: GossipError): void {
+    this.#reason ??= reason;
+    if (this.#controller !== undefined) inEmptyContext(() => void this.#currentSignal());
   }
 }
 
@@ -123,8 +131,9 @@ export class Handlers {
   readonly #handlers = new Map<string, Handler>();
   readonly #running = new Map<number, RunningRequest>();
   #starting: ServedRequest[] = [];
-  #onSettled: (() => void)[] = [];
+  readonly #onSettled: (() => void)[] = [];
   #driver: MessagesDriver | undefined;
+  #directory: HandlerDirectory | undefined;
 
   constructor(limits: Pick<Limits, "maxPayloadBytes">, guard: OwnershipGuard) {
     this.#limits = limits;
@@ -137,6 +146,12 @@ export class Handlers {
 
   begin(driver: MessagesDriver | undefined): void {
     this.#driver = driver;
+    this.#directory = driver && new HandlerDirectory(driver);
+  }
+
+  /** Undefined if this peer has no requests. */
+  get directory(): HandlerDirectory | undefined {
+    return this.#directory;
   }
 
   add(
@@ -158,6 +173,7 @@ export class Handlers {
       const message = `something handles "${name}" already: take that handler away first`;
       throw new GossipError("INVALID_OPTION", message);
     }
+    this.#directory?.announce(name);
     const driver = this.#driver;
     driver?.core.requests.addHandler(name, { concurrency, maxWaiting });
     const handler = { definition, guard, run };
@@ -165,6 +181,7 @@ export class Handlers {
     const remove = (): void => {
       if (this.#handlers.get(name) !== handler) return;
       this.#handlers.delete(name);
+      this.#directory?.withdraw(name);
       driver?.core.requests.deleteHandler(name, driver.now());
       driver?.drainSoon();
     };
@@ -188,7 +205,8 @@ export class Handlers {
 
   onAbort(serveId: number, reason: string): void {
     const request = this.#running.get(serveId);
-    if (request !== undefined) RunningRequest.abort(request, new GossipError("REQUEST_FAILED", reason));
+    if (request !== undefined)
+      RunningRequest.abort(request, new GossipError("REQUEST_FAILED", reason));
   }
 
   readonly #startAll = (): void => {

@@ -224,6 +224,7 @@ export class Requests implements MessagesListener {
   drain(withinMs: number, onDrained: () => void): void {
     const driver = this.#driver;
     if (driver === undefined) return onDrained();
+    this.handlers.directory?.withdrawAll();
     // What the application did in this tick counts as under way.
     driver.drain();
     if (!driver.core.requests.drain(withinMs, driver.now())) return onDrained();
