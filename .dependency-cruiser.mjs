@@ -82,7 +82,8 @@ export default {
       from: { path: "^src/core/messages/", pathNot: tests },
       to: {
         path: "^src/core/",
-        pathNot: "^src/core/(base|messages)/",
+        pathNot:
+          "^src/core/(base/|messages/|registry/|links/hello-validation|membership/capabilities)",
       },
     },
     {
@@ -97,7 +98,8 @@ export default {
     },
     {
       name: "core-legacy-is-nobodys-ground",
-      comment: "The legacy protocol may go one day: what the two protocols share is not in legacy/.",
+      comment:
+        "The legacy protocol may go one day: what the two protocols share is not in legacy/.",
       severity: "error",
       from: { path: "^src/core/", pathNot: "^src/core/legacy/" },
       to: { path: "^src/core/legacy/" },

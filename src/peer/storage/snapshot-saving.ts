@@ -2,12 +2,12 @@
 // and at the stop. Errors are logged and counted, and do not stop the peer.
 
 import { GossipError } from "../../core/base/errors.js";
+import type { Limits } from "../../core/base/limits.js";
 import { thrownText } from "../../core/base/thrown.js";
 import { type Beginning, beginningOf, type Snapshot } from "../../core/discovery/snapshot.js";
 import { WakeUp } from "../engine/wake-up-timer.js";
 import type { Environment } from "../environment.js";
 import type { Logger } from "../monitoring/logger.js";
-import type { ResolvedOptions } from "../options/options.js";
 import { DataDir } from "./data-dir.js";
 import {
   maxSnapshotBytes,
@@ -31,7 +31,7 @@ const CLOCK_WARNING_MS = 60_000;
 /** What a keeper works in. */
 export interface SnapshotKeeperSetup {
   readonly dataDir: string;
-  readonly options: Pick<ResolvedOptions, "cluster" | "limits" | "logger">;
+  readonly options: { readonly cluster: string; readonly limits: Limits; readonly logger: Logger };
   readonly environment: Pick<Environment, "now" | "wallClockMs" | "setTimer" | "callSurely">;
 }
 

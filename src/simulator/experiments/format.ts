@@ -3,7 +3,7 @@
 import type { Goal, Row, Unit } from "./experiment.js";
 
 /** A figure with its unit. */
-export function formatFigure(value: number, unit: Unit): string {
+function formatFigure(value: number, unit: Unit): string {
   switch (unit) {
     case "ms":
       return value < 1_000 ? `${significant(value)} ms` : `${significant(value / 1_000)} s`;
