@@ -16,7 +16,10 @@ const WATCHED_MS = 20_000;
 const LIST_GOAL_MS = 50;
 const DELAY_GOAL_MS = 20;
 
-const agent = fork<AgentMessage>(new URL("admin/agent.ts", import.meta.url));
+const agent = fork<AgentMessage>(new URL("admin/agent.ts", import.meta.url), [], {
+  // The agent is made from the source, so the admin service has to import the source too.
+  env: { TSX_TSCONFIG_PATH: "tsconfig.json" },
+});
 try {
   const { url, members } = await next("ready");
   const rows = [...(await measureLists(url)), ...(await measureWatching(url))];
