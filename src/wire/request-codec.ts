@@ -167,7 +167,8 @@ function readRequestField(reader: ByteReader, tag: number, request: Mutable<Requ
 function readOwnershipField(reader: ByteReader, tag: number, to: Mutable<RequestOwnership>): void {
   if (tag === REQUEST.epoch) to.epoch = readText(reader, MAX_EPOCH_LENGTH, "An epoch");
   else if (tag === REQUEST.keyHash) to.keyHash = reader.uint32();
-  else if (tag === REQUEST.where) to.where = readText(reader, MAX_OWNERSHIP_TEXT_LENGTH, "A filter");
+  else if (tag === REQUEST.where)
+    to.where = readText(reader, MAX_OWNERSHIP_TEXT_LENGTH, "A filter");
   else if (tag === REQUEST.key) to.key = readText(reader, MAX_OWNERSHIP_TEXT_LENGTH, "A key");
   else if (tag === REQUEST.isAnyEpoch) to.isAnyEpoch = reader.number() !== 0;
   else reader.skip(tag);

@@ -6,7 +6,7 @@ import {
   OWN,
   requestOf,
 } from "../../../test/support/lone-messages-core.js";
-import { MAX_KEPT_ANSWER_BYTES } from "./incoming-requests.js";
+import { MAX_HANDLER_BYTES, MAX_KEPT_ANSWER_BYTES } from "./incoming-requests.js";
 import type { Outcome } from "./message.js";
 import { ANSWER_KEPT_MS, LATE_COPY_MS } from "./message-timing.js";
 import type { MessagesEffect } from "./messages-core.js";
@@ -234,4 +234,22 @@ test("a request that finds the handler's queue full is refused as busy", () => {
   const lone = serving({ concurrency: 1, maxWaiting: 0 });
   lone.hear(requestOf(1));
   expect(JSON.stringify(lone.hear(requestOf(3)))).toContain('"busy"');
+});
+
+test("a second copy of a refused request does not run", () => {
+  const lone = serving({ concurrency: 1, maxWaiting: 0 });
+  const [running = 0] = served(lone.hear(requestOf(2)));
+  lone.hear(requestOf(4));
+  answer(lone, running);
+  expect(sent(lone.hear(requestOf(4)))).toEqual([[4, "refused"]]);
+});
+
+test("the requests of one handler are bounded in bytes, and other handlers go on", () => {
+  const lone = serving({ concurrency: 1, maxWaiting: Number.POSITIVE_INFINITY });
+  lone.core.requests.addHandler("other", { concurrency: 1, maxWaiting: 0 });
+  const payload = { encoding: "bytes", data: new Uint8Array(65_536) } as const;
+  const count = MAX_HANDLER_BYTES / payload.data.length;
+  for (let index = 1; index <= count; index++) lone.hear(requestOf(2 * index, { payload }));
+  expect(sent(lone.hear(requestOf(1)))).toEqual([[1, "refused"]]);
+  expect(served(lone.hear(requestOf(3, { name: "other" })))).toHaveLength(1);
 });

@@ -183,7 +183,8 @@ export class IncomingRequests {
       if (now >= incoming.forgetAtMs) this.#forget(incoming);
     }
     for (const [owner, held] of this.#held) if (held.size === 0) this.#held.delete(owner);
-    for (const [from, queue] of this.#remembered) if (queue.size === 0) this.#remembered.delete(from);
+    for (const [from, queue] of this.#remembered)
+      if (queue.size === 0) this.#remembered.delete(from);
     this.#sweepAtMs = this.#size === 0 ? Number.POSITIVE_INFINITY : now + SWEEP_MS;
   }
 
@@ -371,7 +372,8 @@ function heaviestBeside<Value>(
   const own = values.get(other);
   let most = (own === undefined ? 0 : countOf(own)) + 1;
   let heaviest: string | undefined;
-  for (const [key, value] of values) if (countOf(value) > most) [most, heaviest] = [countOf(value), key];
+  for (const [key, value] of values)
+    if (countOf(value) > most) [most, heaviest] = [countOf(value), key];
   return heaviest;
 }
 

@@ -71,7 +71,9 @@ export class LeaveNotices {
     for (const [linkId, notice] of this.#received) {
       if (notice.address !== address || notice.isAcknowledged) continue;
       notice.isAcknowledged = true;
-      const answers = [{ address: "", outcome: { type: "answered", payload: NO_PAYLOAD } } as const];
+      const answers = [
+        { address: "", outcome: { type: "answered", payload: NO_PAYLOAD } } as const,
+      ];
       const { process, id } = notice;
       this.#context.send(linkId, { type: "answers", process, id, answers });
     }

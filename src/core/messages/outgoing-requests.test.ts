@@ -1,9 +1,14 @@
 import { describe, expect, test } from "vitest";
 import { LoneMessagesCore, OTHER, OWN } from "../../../test/support/lone-messages-core.js";
+import { OWN_CAPABILITIES } from "../links/hello-validation.js";
 import { type Answer, NO_PAYLOAD, type Outcome, type Request } from "./message.js";
-import { ANSWER_KEPT_MS } from "./message-timing.js";
+import { ANSWER_KEPT_MS, DETOUR_AFTER_MS } from "./message-timing.js";
 import type { MessagesEffect } from "./messages-core.js";
-import { MAX_ASKED_BY_OWN_LINK } from "./outgoing-requests.js";
+import {
+  MAX_ASKED_BY_OWN_LINK,
+  MAX_ASKED_BYTES,
+  OLDER_RELEASE_WINDOW,
+} from "./outgoing-requests.js";
 
 const ANSWERED: Outcome = { type: "answered", payload: NO_PAYLOAD };
 const LOST: Outcome = { type: "lost" };
@@ -51,7 +56,8 @@ test("what a peer has answered itself need not be remembered either", () => {
   lone.core.requests.addHandler("task", { concurrency: 1, maxWaiting: 1 });
   for (let count = 0; count < 5; count += 1) {
     for (const effect of lone.ask([OWN]).effects) {
-      if (effect.type === "serve") lone.core.requests.answer(effect.served.serveId, ANSWERED, lone.now);
+      if (effect.type === "serve")
+        lone.core.requests.answer(effect.served.serveId, ANSWERED, lone.now);
     }
     expect(replies(lone.core.takeEffects())).toEqual({ [OWN]: "answered" });
   }
@@ -63,7 +69,8 @@ test("what our own handler does to a value changes nothing of what others are as
   lone.core.requests.addHandler("task", { concurrency: 1, maxWaiting: 1 });
   const data = Uint8Array.of(1);
   const { effects } = lone.ask([OWN, OTHER], { payload: { encoding: "bytes", data } });
-  for (const effect of effects) if (effect.type === "serve") effect.served.request.payload.data.fill(9);
+  for (const effect of effects)
+    if (effect.type === "serve") effect.served.request.payload.data.fill(9);
   expect(requests(lone.link()).get(1)?.payload.data).toEqual(Uint8Array.of(1));
 });
 
@@ -182,7 +189,9 @@ describe("a question to one member", () => {
     lone.core.requests.addHandler("task", { concurrency: 1, maxWaiting: 1 });
     lone.link();
     const { id, effects } = lone.ask([OWN, OTHER], { timeoutMs: 100 });
-    const serveId = effects.flatMap((effect) => (effect.type === "serve" ? effect.served.serveId : []))[0];
+    const serveId = effects.flatMap((effect) =>
+      effect.type === "serve" ? effect.served.serveId : [],
+    )[0];
     const after = lone.wait(100);
     const message = { type: "cancel", process: 1, id };
     expect(after).toContainEqual({ type: "send", linkId: 1, message });
@@ -300,5 +309,69 @@ describe("a question to many", () => {
     const other = replies(lone.hear(of([second, ...others.slice(half)]), 2));
     expect(Object.keys({ ...one, ...other }).sort()).toEqual(all.toSorted());
     expect(lone.core.sizes.ownRequests).toBe(0);
+  });
+});
+
+describe("a burst", () => {
+  test("to an older release waits beyond what its handlers queue", () => {
+    const lone = new LoneMessagesCore();
+    lone.link(1, OTHER, 3);
+    const asked = Array.from({ length: OLDER_RELEASE_WINDOW + 1 }, () => lone.ask([OTHER]));
+    expect(asked.filter(({ effects }) => effects.length === 0)).toEqual(asked.slice(-1));
+    const effects = lone.hear(answers(asked[0]?.id ?? 0, { address: "", outcome: ANSWERED }));
+    expect(requests(effects).get(1)?.id).toBe(asked.at(-1)?.id);
+  });
+
+  test("is bounded in bytes", () => {
+    const lone = new LoneMessagesCore();
+    const payload = { encoding: "bytes", data: new Uint8Array(MAX_ASKED_BYTES / 512) } as const;
+    for (let count = 0; count < 512; count++)
+      expect(lone.ask([OTHER], { payload }).effects).toEqual([]);
+    expect(replies(lone.ask([OTHER], { payload }).effects)).toEqual({ [OTHER]: "not-sent" });
+  });
+});
+
+test("headers are not sent to a release that would drop them", () => {
+  const lone = new LoneMessagesCore();
+  lone.link(1, OTHER, 3);
+  const { effects } = lone.ask([OTHER], { headers: Buffer.from('{"a":"b"}') });
+  expect(replies(effects)).toEqual({ [OTHER]: "unsupported" });
+});
+
+test("an unanswered request is repeated on a fresh link while the old one is still open", () => {
+  const lone = new LoneMessagesCore();
+  lone.link(1, OTHER, OWN_CAPABILITIES);
+  const { id } = lone.ask([OTHER]);
+  expect(requests(lone.link(2, OTHER, OWN_CAPABILITIES)).get(2)?.id).toBe(id);
+});
+
+describe("a request to a member without a link", () => {
+  const relay = addressOf(3);
+
+  function searching() {
+    const lone = new LoneMessagesCore();
+    lone.overlay = { [relay]: [OTHER], [OTHER]: [relay] };
+    lone.link(3, relay, OWN_CAPABILITIES);
+    const { id } = lone.ask([OTHER]);
+    const trial = requests(lone.wait(DETOUR_AFTER_MS)).get(3);
+    expect(trial?.name).toBe("");
+    return { lone, id, trialId: trial?.id ?? 0 };
+  }
+
+  test("goes through a third member once that way has answered", () => {
+    const { lone, id, trialId } = searching();
+    const outcome: Outcome = { type: "no-handler", code: "", reason: "" };
+    const sent = requests(lone.hear(answers(trialId, { address: OTHER, outcome }), 3)).get(3);
+    expect(sent?.route.map(({ address }) => address)).toEqual([relay, OTHER]);
+    const effects = lone.hear(answers(id, { address: OTHER, outcome: ANSWERED }), 3);
+    expect(replies(effects)).toEqual({ [OTHER]: "answered" });
+    expect(requests(lone.ask([OTHER]).effects).has(3)).toBe(true);
+  });
+
+  test("counts as not sent if the member has crashed", () => {
+    const { lone, trialId } = searching();
+    lone.hear(answers(trialId, { address: OTHER, outcome: LOST }), 3);
+    const effects = lone.handle({ type: "member-dead", address: OTHER, status: "failed" });
+    expect(replies(effects)).toEqual({ [OTHER]: "not-sent" });
   });
 });

@@ -1,34 +1,32 @@
 // The asking side of requests. Tracks each question until every recipient has answered, failed or left, or
 // until it times out.
 
-import { bracketsHint } from "../base/address.js";
-import type { FailureReason } from "../base/errors.js";
 import type { Limits } from "../base/limits.js";
 import type { Random } from "../base/random.js";
 import { CAPABILITIES } from "../links/hello-validation.js";
 import { AnswerAcks } from "./answer-acks.js";
 import { Detours, routeOver, type Way } from "./detours.js";
 import type { Membership } from "./member-lookup.js";
-import {
-  type Answers,
-  drawQuestionId,
-  type Hop,
-  type Request,
-  type RequestMessage,
-} from "./message.js";
+import { type Answers, drawQuestionId, type RequestMessage } from "./message.js";
 import {
   type Asked,
   bytesOf,
   hopTo,
+  including,
   isOver,
+  markForwarded,
+  markSent,
   NOBODY,
   newAsked,
   type Question,
   type Reply,
   replyOf,
+  requestOf,
   type Target,
+  targetsOf,
 } from "./question-target.js";
 import type { ReadyLink, ReadyLinks } from "./ready-links.js";
+import { dead, excess, type Failure, late, leaving, noMember, tooOld } from "./request-failures.js";
 import { RequestWindows } from "./request-windows.js";
 import { routesTo } from "./routes.js";
 
@@ -78,7 +76,10 @@ export class OutgoingRequests {
     this.#windows = new RequestWindows({
       limits,
       sizeOf: (address) =>
-        Math.min(limits.maxRequestsPerMember, this.#isCurrent(address) ? Infinity : OLDER_RELEASE_WINDOW),
+        Math.min(
+          limits.maxRequestsPerMember,
+          this.#isCurrent(address) ? Infinity : OLDER_RELEASE_WINDOW,
+        ),
       onAdmitted: (target, now) => this.#send(target, now),
       onBusy: (address, now) => {
         if (address !== membership.address) links.want(address, now);
@@ -111,10 +112,10 @@ export class OutgoingRequests {
     this.#asked.set(asked.id, asked);
     this.#bytes += bytesOf(question);
     this.#dueAtMs = Math.min(this.#dueAtMs, asked.deadlineMs);
-    const excess = this.#excess();
+    const refusal = this.#excess();
     const live: Target[] = [];
     for (const target of asked.targets.values()) {
-      if (excess !== undefined) this.#fail(target, "not-sent", excess);
+      if (refusal !== undefined) this.#fail(target, refusal);
       else if (this.#checkMember(target)) live.push(target);
     }
     this.#askAll(asked, live, now);
@@ -133,7 +134,7 @@ export class OutgoingRequests {
 
   /** The process slept for so long that others have forgotten their answers, so nothing may be repeated. */
   onSlept(): void {
-    for (const target of this.#targets()) {
+    for (const target of targetsOf(this.#asked.values())) {
       if (target.generation !== undefined) target.asked.isForgotten = true;
     }
   }
@@ -162,9 +163,9 @@ export class OutgoingRequests {
 
   /** The member leaves, so requests that were not sent yet fail and can go elsewhere. */
   onMemberLeaving(address: string, now: number): void {
-    for (const target of this.#targets()) {
+    for (const target of targetsOf(this.#asked.values())) {
       if (target.address !== address || target.generation !== undefined) continue;
-      this.#fail(target, "not-sent", leavingText(address));
+      this.#fail(target, leaving(address));
     }
     this.#windows.admit(now);
   }
@@ -174,7 +175,7 @@ export class OutgoingRequests {
     this.#detours.avoid(address);
     for (const asked of this.#asked.values()) {
       const target = asked.targets.get(address);
-      if (target !== undefined) this.#failDead(target, status);
+      if (target !== undefined) this.#fail(target, dead(target, status));
       this.#askAgain(asked, [address], now, ({ way }) => way.includes(address));
     }
     this.#acks.forget(address);
@@ -231,14 +232,10 @@ export class OutgoingRequests {
     return (capabilities & CAPABILITIES.requestHeaders) !== 0;
   }
 
-  #excess(): string | undefined {
+  #excess(): Failure | undefined {
     const { maxRequests } = this.#context.limits;
     if (this.#asked.size <= maxRequests && this.#bytes <= MAX_ASKED_BYTES) return undefined;
-    const what =
-      this.#bytes > MAX_ASKED_BYTES
-        ? `${MAX_ASKED_BYTES} bytes of requests of this peer are under way`
-        : `${maxRequests} requests of this peer are under way (limits.maxRequests)`;
-    return `${what}: nothing was sent; wait for some answers before sending more`;
+    return excess(this.#asked.size > maxRequests ? "limits.maxRequests" : "512 MiB");
   }
 
   /** Whether the target can be asked now. Otherwise it fails, or waits until it is a member. */
@@ -247,12 +244,9 @@ export class OutgoingRequests {
     const { address } = target;
     const status = address === membership.address ? "live" : membership.statusOf(address);
     if (status === "live") return true;
-    if (status === "legacy") {
-      const message = `${address} speaks the protocol of the original program, which has no requests`;
-      this.#fail(target, "unsupported", message);
-    } else if (status === "unknown" && target.asked.question.awaitsMembers === true) {
+    if (status === "unknown" && target.asked.question.awaitsMembers === true)
       this.#unknown.add(target);
-    } else this.#fail(target, "not-sent", noMemberText(address, status));
+    else this.#fail(target, noMember(address, status));
     return false;
   }
 
@@ -297,9 +291,12 @@ export class OutgoingRequests {
       });
       for (const { address } of tree) {
         const [target, way] = [asked.targets.get(address), ways.get(address)];
-        if (target !== undefined && way !== undefined) this.#markForwarded(target, link, way);
+        if (target !== undefined && way !== undefined) markForwarded(target, link, way, membership);
       }
-      this.#context.send(link.linkId, this.#requestOf(asked, route, this.#acks.forwarded, now));
+      this.#context.send(
+        link.linkId,
+        requestOf(this.#context.process, asked, route, this.#acks.forwarded, now),
+      );
     }
     return ways;
   }
@@ -326,44 +323,40 @@ export class OutgoingRequests {
     if (link === undefined || way === undefined) return;
     if (target.generation === undefined && !this.#checkFit(target, direct)) return;
     const route = direct === undefined ? routeOver(way, hopTo(target)) : [hopTo(target)];
-    if (direct === undefined) this.#markForwarded(target, link, way);
-    else this.#markSent(target, link, way);
-    this.#context.send(link.linkId, this.#requestOf(asked, route, this.#acks.take(address), now));
+    if (direct === undefined) markForwarded(target, link, way, membership);
+    else markSent(target, link, way, membership);
+    this.#context.send(
+      link.linkId,
+      requestOf(this.#context.process, asked, route, this.#acks.take(address), now),
+    );
   }
 
   /** Whether a member takes a new request. Otherwise the target fails. */
   #checkFit(target: Target, link: ReadyLink | undefined): boolean {
     const { asked, address } = target;
     if (link !== undefined && !this.#context.isCapable(link)) {
-      this.#fail(target, "unsupported", olderText(address, "requests"));
+      this.#fail(target, tooOld(address, "requests"));
     } else if (asked.question.headers !== undefined && !this.#isCurrent(address)) {
-      this.#fail(target, "unsupported", olderText(address, "headers"));
+      this.#fail(target, tooOld(address, "headers"));
     } else if (link !== undefined && this.#context.isLeaving(link)) {
-      this.#fail(target, "not-sent", leavingText(address));
+      this.#fail(target, leaving(address));
     } else return true;
     return false;
   }
 
   #sendToSelf(target: Target, now: number): void {
     const { asked, address } = target;
-    const request = this.#requestOf(asked, [hopTo(target)], this.#acks.take(address), now);
+    const request = requestOf(
+      this.#context.process,
+      asked,
+      [hopTo(target)],
+      this.#acks.take(address),
+      now,
+    );
     target.generation = this.#context.membership.generation();
     // Our handler may change its bytes, and the other recipients must not see that.
     const payload = { encoding: request.payload.encoding, data: request.payload.data.slice() };
     this.#context.sendToSelf({ ...request, payload }, now);
-  }
-
-  #markSent(target: Target, link: ReadyLink, way: Way): void {
-    if (target.generation !== undefined) target.asked.isRepeated = true;
-    target.generation ??= this.#context.membership.generationOf(target.address);
-    target.linkId = link.linkId;
-    target.way = way;
-  }
-
-  #markForwarded(target: Target, link: ReadyLink, way: Way): void {
-    this.#markSent(target, link, way);
-    target.bearers = including(target.bearers, link.address);
-    target.asked.firstHops = including(target.asked.firstHops, link.address);
   }
 
   #takeAnswers(from: string, asked: Asked, { answers }: Answers, now: number): void {
@@ -404,23 +397,6 @@ export class OutgoingRequests {
     this.#askAll(asked, concerned, now);
   }
 
-  #requestOf(asked: Asked, route: readonly Hop[], ended: readonly number[], now: number): Request {
-    const { id, question, deadlineMs } = asked;
-    return {
-      type: "request",
-      process: this.#context.process,
-      id,
-      asker: "",
-      name: question.name,
-      payload: question.payload,
-      headers: question.headers,
-      ownership: question.ownership,
-      timeoutMs: Math.max(1, Math.ceil(deadlineMs - now)),
-      ended,
-      route,
-    };
-  }
-
   /** Tells the members that run or forward a question to stop. */
   #sendCancels({ id, firstHops, targets }: Asked, now: number): void {
     const { membership, process } = this.#context;
@@ -439,35 +415,15 @@ export class OutgoingRequests {
     }
   }
 
-  #failDead(target: Target, status: "failed" | "left"): void {
-    const { address, generation } = target;
-    if (generation === undefined) {
-      return this.#fail(target, "not-sent", `${address} has ${status} before the request was sent`);
-    }
-    const message = `${address} has ${status} before it answered`;
-    this.#fail(target, status === "left" ? "member-left" : "member-failed", message);
-  }
-
   #timeOut(asked: Asked, now: number): void {
-    const within = `within ${asked.question.timeoutMs} ms`;
     this.#sendCancels(asked, now);
     for (const target of asked.targets.values()) {
-      const { address, generation, slot } = target;
-      if (generation !== undefined) {
-        this.#fail(target, "timed-out", `${address} did not answer ${within}`);
-      } else if (this.#unknown.has(target)) {
-        this.#fail(target, "not-sent", noMemberText(address, "unknown"));
-      } else {
-        const why =
-          slot?.node === undefined
-            ? `there was no link to ${address}`
-            : `${address} did not answer enough earlier requests`;
-        this.#fail(target, "not-sent", `${why} ${within}: nothing was sent`);
-      }
+      const isUnknown = this.#unknown.has(target);
+      this.#fail(target, isUnknown ? noMember(target.address, "unknown") : late(target));
     }
   }
 
-  #fail(target: Target, reason: FailureReason, message: string): void {
+  #fail(target: Target, [reason, message]: Failure): void {
     this.#end(target, { type: "failed", from: target.address, reason, code: "", message });
   }
 
@@ -492,26 +448,4 @@ export class OutgoingRequests {
     if (asked.isRepeated) this.#cancelAt(asked.id, asked.firstHops);
     else this.#acks.addForwarded(asked.id);
   }
-
-  *#targets(): Generator<Target> {
-    for (const { targets } of this.#asked.values()) yield* targets.values();
-  }
-}
-
-function including(addresses: readonly string[], address: string): readonly string[] {
-  return addresses.includes(address) ? addresses : [...addresses, address];
-}
-
-function noMemberText(address: string, status: string): string {
-  const what = status === "unknown" ? "is no member that this peer knows" : `has ${status}`;
-  const advice = ["nothing was sent", bracketsHint(address)].filter((each) => each !== undefined);
-  return `${address} ${what}: ${advice.join("; ")}`;
-}
-
-function olderText(address: string, feature: string): string {
-  return `${address} runs a version of this package without ${feature}: update it`;
-}
-
-function leavingText(address: string): string {
-  return `${address} is leaving: nothing was sent`;
 }

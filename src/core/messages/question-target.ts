@@ -1,8 +1,9 @@
 // A question of this peer while it is under way, and the state of each of its recipients.
 
 import type { FailureReason } from "../base/errors.js";
-import type { Way } from "./detours.js";
-import type { Hop, Outcome, Payload, RequestOwnership } from "./message.js";
+import type { Membership } from "./member-lookup.js";
+import type { Hop, Outcome, Payload, Request, RequestOwnership } from "./message.js";
+import type { ReadyLink } from "./ready-links.js";
 import type { Slot } from "./request-windows.js";
 
 /** What the application asks. */
@@ -53,7 +54,8 @@ export interface Target {
   readonly address: string;
   /** The link over which it was last asked; undefined while there is none. */
   linkId: number | undefined;
-  way: Way;
+  /** The members that forward the question to it, beginning with the one at the end of that link. */
+  way: readonly string[];
   /** Every first hop that was told to forward the question to it. These may bring its answer. */
   bearers: readonly string[];
   /** The boot of the member that may have the question; undefined until it was sent. */
@@ -112,4 +114,64 @@ export function replyOf(from: string, outcome: Exclude<Outcome, { type: "lost" }
   const { type, code, reason: message } = outcome;
   const reason = type === "restarted" ? "member-failed" : type;
   return { type: "failed", from, reason, code, message };
+}
+
+/** The message that carries a question along a route. */
+export function requestOf(
+  process: number,
+  { id, question, deadlineMs }: Asked,
+  route: readonly Hop[],
+  ended: readonly number[],
+  now: number,
+): Request {
+  const { name, payload, headers, ownership } = question;
+  const timeoutMs = Math.max(1, Math.ceil(deadlineMs - now));
+  return {
+    type: "request",
+    process,
+    id,
+    asker: "",
+    name,
+    payload,
+    headers,
+    ownership,
+    timeoutMs,
+    ended,
+    route,
+  };
+}
+
+/** Records that the question is sent to a target, which may run it from now on. */
+export function markSent(
+  target: Target,
+  link: ReadyLink,
+  way: Target["way"],
+  membership: Membership,
+): void {
+  if (target.generation !== undefined) target.asked.isRepeated = true;
+  target.generation ??= membership.generationOf(target.address);
+  target.linkId = link.linkId;
+  target.way = way;
+}
+
+/** The same where the member at the end of the link forwards it. */
+export function markForwarded(
+  target: Target,
+  link: ReadyLink,
+  way: Target["way"],
+  membership: Membership,
+): void {
+  markSent(target, link, way, membership);
+  target.bearers = including(target.bearers, link.address);
+  target.asked.firstHops = including(target.asked.firstHops, link.address);
+}
+
+/** The list with that address in it. */
+export function including(addresses: readonly string[], address: string): readonly string[] {
+  return addresses.includes(address) ? addresses : [...addresses, address];
+}
+
+/** All recipients that have not replied. */
+export function* targetsOf(questions: Iterable<Asked>): Generator<Target> {
+  for (const { targets } of questions) yield* targets.values();
 }

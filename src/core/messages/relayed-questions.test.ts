@@ -72,7 +72,11 @@ describe("a question that goes over this peer", () => {
     lone.core.requests.addHandler("task", { concurrency: 1, maxWaiting: 0 });
     const effects = lone.hear(requestOf(1, { route: [hop(OWN, 3), ...ROUTE.slice(1)] }));
     const serve = effects.find(({ type }) => type === "serve");
-    lone.core.requests.answer(serve?.type === "serve" ? serve.served.serveId : 0, answered("").outcome, lone.now);
+    lone.core.requests.answer(
+      serve?.type === "serve" ? serve.served.serveId : 0,
+      answered("").outcome,
+      lone.now,
+    );
     expect(told(lone.core.takeEffects())).toEqual([]);
     expect(told(lone.hear(answersOf(answered(""), answered(BELOW)), 3))).toEqual([]);
     expect(told(lone.hear(answersOf(answered("")), 5))).toEqual([
@@ -176,7 +180,11 @@ describe("a question that goes over this peer", () => {
     const effects = lone.hear(requestOf(1, { route: [hop(OWN, 3), ...ROUTE.slice(1)] }));
     const serve = effects.find(({ type }) => type === "serve");
     lone.hear(requestOf(1));
-    lone.core.requests.answer(serve?.type === "serve" ? serve.served.serveId : 0, answered("").outcome, lone.now);
+    lone.core.requests.answer(
+      serve?.type === "serve" ? serve.served.serveId : 0,
+      answered("").outcome,
+      lone.now,
+    );
     expect(told(lone.core.takeEffects())).toEqual([[" answered"]]);
   });
 });

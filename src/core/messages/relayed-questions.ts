@@ -99,7 +99,8 @@ export class RelayedQuestions {
   /** Answers that came from one that we asked. */
   onAnswers(from: string, message: Answers, now: number): void {
     if (this.#size === 0) return;
-    for (const relayed of this.#ofQuestion(message)) this.#take(relayed, from, message.answers, now);
+    for (const relayed of this.#ofQuestion(message))
+      this.#take(relayed, from, message.answers, now);
   }
 
   /** Whoever asked waits no longer. */

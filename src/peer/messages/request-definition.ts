@@ -45,7 +45,11 @@ export interface RequestDefinition<
 }
 
 /** A format of any types. */
-export type AnyFormat = RequestFormat<StandardSchema | undefined, StandardSchema | undefined, unknown>;
+export type AnyFormat = RequestFormat<
+  StandardSchema | undefined,
+  StandardSchema | undefined,
+  unknown
+>;
 /** A definition of any types. */
 export type AnyDefinition = AnyFormat & { readonly name: string };
 
