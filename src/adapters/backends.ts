@@ -1,4 +1,4 @@
-// Where the members are that serve something: their hosts, with the port that their metadata names.
+// Selects the members that serve calls, and finds their hosts and ports.
 
 import { parseAddress } from "../core/base/address.js";
 import { GossipError } from "../core/base/errors.js";
@@ -8,13 +8,19 @@ import { workingMembers } from "../core/routing/working-members.js";
 import type { MemberFilter } from "../peer/members/member-filter.js";
 import type { Peer } from "../peer/peer.js";
 
-/** Which members serve, and where. */
+/** Selects the members to call, and their port. */
 export interface BackendOptions {
-  /** The port itself, or the key of metadata under which each member tells its own. */
+  /** A port, or the metadata key that holds each member's port. */
   readonly port: number | string;
-  /** Which members. Default: all. Those that are cordoned, not ready or not serving are left out in any case. */
+  /**
+   * A member filter. Default: all. Members that are cordoned, not ready or not serving are always
+   * skipped.
+   */
   readonly where?: MemberFilter | undefined;
-  /** A key of metadata, as `zone`: members with this peer's own value of it alone, as long as there are any. */
+  /**
+   * A metadata key, such as `zone`. While any member has this peer's value for it, only such
+   * members are called.
+   */
   readonly near?: string | undefined;
 }
 
@@ -22,16 +28,16 @@ export interface BackendOptions {
 export interface Backend {
   readonly member: Member;
   readonly port: number;
-  /** It is degraded: it gets trial calls alone. */
+  /** Whether the member is degraded, and so gets only trial calls. */
   readonly isOnTrial: boolean;
 }
 
 const MAX_PORT = 65_535;
 
 /**
- * The members that take work now, and tell their port.
+ * The members that take work and advertise a valid port.
  *
- * @throws GossipError STOPPED: what a peer that has ended knew last is no answer.
+ * @throws GossipError STOPPED, because a stopped peer's list is out of date.
  */
 export function backendsOf(peer: Peer, { port, where, near }: BackendOptions): readonly Backend[] {
   if (peer.isEnding)
@@ -59,7 +65,7 @@ export function hostOf({ member }: Backend): string {
   return parseAddress(member.address)?.host ?? member.address;
 }
 
-/** Not a number for one that tells none: it does not serve, or not yet. */
+/** NaN for a member that advertises no port. */
 function portOf({ info }: Member, port: number | string): number {
   return Number(typeof port === "number" ? port : info.metadata?.[port]);
 }

@@ -1,11 +1,11 @@
-// `gossip/cron`: has one member run each scheduled job, with node-cron or any scheduler that asks whether to run.
+// `gossip/cron`: runs each scheduled job on one member, with node-cron or a similar scheduler.
 
 import { GossipError } from "../core/base/errors.js";
 import { setLatest } from "../core/base/latest-entries.js";
 import { type MemberFilter, withWhere } from "../peer/members/member-filter.js";
 import type { Peer } from "../peer/peer.js";
 
-/** What node-cron asks before each run. */
+/** The interface that node-cron calls before each run. */
 export interface RunCoordinator {
   /** Whether this process runs the job this time. The key is `name:2026-01-31T03:00:00.000Z`, or the name alone. */
   shouldRun(key: string): boolean | Promise<boolean>;
@@ -20,20 +20,21 @@ export interface RunCoordinatorOptions {
 /** node-cron asks with the job's name and the time for which the run is due. */
 const DUE_TIME = /:\d{4}-\d\d-\d\dT[\d:.]+Z$/;
 const CLAIM = "gossip/cron";
-/** The owner and those next in line: one of them owned the job before, or has taken it over. */
+/** The owner and its two successors. One of them is the job's previous or next owner. */
 const WITNESSES = 3;
-/** A witness that is silent for so long is passed over. */
+/** A witness that does not answer in this time is skipped. */
 const CLAIM_TIMEOUT_MS = 5_000;
-/** Runs that a witness remembers, the latest; and the bytes at the end of a key by which it tells them apart. */
+/** A witness remembers this many runs, and identifies each by the last bytes of its key. */
 const MAX_CLAIMS = 4_096;
 const MAX_KEY_BYTES = 1_024;
 
 const WITNESSING = new WeakSet<Peer>();
 
 /**
- * The owner of a job's name runs it, so that a job stays with one member for as long as that is there. It first claims
- * the run at the two members next in line, so that no run happens twice while the job moves. In a split of the network
- * each half has its runner, and a run that falls due at a dead owner is lost: what must run exactly once needs a lock.
+ * Runs each job on the owner of its name. The owner first claims the run at the next two members in
+ * line, so that no run happens twice while the job moves. In a network split each side runs the
+ * job, and a run that falls due at a dead owner is lost. A job that must run exactly once needs a
+ * lock.
  *
  * @throws `GossipError` INVALID_OPTION with `failureDetection: "immediate"`, which has no requests; STOPPED.
  */
@@ -44,7 +45,7 @@ export function runCoordinator(peer: Peer, options: RunCoordinatorOptions = {}):
     shouldRun: (key) => {
       const job = key.replace(DUE_TIME, "");
       const owners = peer.owners(job, { count: WITNESSES, where }).map(({ address }) => address);
-      // Without a due time nothing tells one run from the next.
+      // Without a due time, runs cannot be distinguished.
       return owners[0] === peer.address && (job === key || claim(peer, key, owners));
     },
   };
@@ -61,7 +62,7 @@ function witnessClaims(peer: Peer): void {
   WITNESSING.add(peer);
 }
 
-/** One witness after the other: all rank them alike, so that two claims never defeat each other. */
+/** Claims at one witness at a time. All members use the same order, so one claim always wins. */
 async function claim(peer: Peer, key: string, witnesses: readonly string[]): Promise<boolean> {
   const options = { timeoutMs: CLAIM_TIMEOUT_MS };
   for (const witness of witnesses) {

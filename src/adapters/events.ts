@@ -1,24 +1,24 @@
-// `gossip/events`: what one member drops from its cache, all drop.
+// `gossip/events`: invalidates a cache key at every member.
 
 import type { Peer } from "../peer/peer.js";
 
-/** `lru-cache`, a `Map`, or what else forgets by key. */
+/** An `lru-cache`, a `Map`, or any cache with these methods. */
 export interface Cache {
   delete(key: string): unknown;
   clear(): unknown;
 }
 
 /**
- * Gives a function that drops a key here and at all other members that call this with the same name. A cache that cannot
- * know what it missed, as after a split, drops all.
+ * Returns a function that deletes a key here, and at every member that uses the same name. A cache
+ * that may have missed an invalidation, as after a split, is cleared.
  */
 export function invalidator(peer: Peer, name: string, cache: Cache): (key: string) => void {
   const topic = peer.topic(`cache/${name}`);
-  // Whoever calls is told of a topic too many.
+  // Subscribe now, so that the caller gets the error if there are too many topics.
   const events = topic.subscribe();
   const follow = async (): Promise<void> => {
     for await (const event of events) {
-      // What was dropped here may have been set anew by now.
+      // Skip our own invalidations: the key may have been set again since.
       if (event.type === "message" && event.from === peer.address) continue;
       void peer.callOut(`the cache ${JSON.stringify(name)}`, () => {
         if (event.type !== "message") return cache.clear();

@@ -1,4 +1,4 @@
-// `gossip/grpc`: clients of @grpc/grpc-js call the members that serve, by a target like `gossip:///?port=grpc&role=api`.
+// `gossip/grpc`: a @grpc/grpc-js resolver for targets such as `gossip:///?port=grpc&role=api`.
 
 import { type ChannelOptions, experimental, Metadata, status } from "@grpc/grpc-js";
 import { thrownText } from "../core/base/thrown.js";
@@ -13,26 +13,27 @@ import { TrialCalls } from "./trial-calls.js";
 
 /** Options of {@link registerGossipResolver}. */
 export interface GossipResolverOptions {
-  /** What targets begin with: of several peers in one process each needs its own. Default `gossip`. */
+  /** The targets' URI scheme. Default `gossip`. Each peer in a process needs its own. */
   readonly scheme?: string | undefined;
 }
 
-/** A channel without anybody to call asks again at once, for ever: it is answered so often at most. */
+/** The minimum time between answers. A channel without endpoints would ask in a tight loop. */
 const REPEAT_MS = 1_000;
 
 /**
- * Lets clients of this process call members by a target. `port` is a port, or the key of metadata under which each
- * member tells its own; `near` a key such as `zone`, by which members like this peer come first; all other parameters are
- * metadata that a member has to have. Calls go to all in turn, and each outcome goes to {@link Peer.report}.
- * A channel with a service config of its own does that only where the config names the balancer `gossip_round_robin`.
+ * Lets this process's gRPC clients call members through a target. `port` is a port, or the metadata
+ * key that holds it. `near` is a metadata key, such as `zone`, and prefers members with this peer's
+ * value. Any other parameter is a metadata value that a member must have. Calls go round robin, and
+ * each outcome goes to {@link Peer.report}. A channel with its own service config reports only if
+ * that config names the balancer `gossip_round_robin`.
  *
  * ```ts
  * registerGossipResolver(peer);
  * const client = new GreeterClient("gossip:///?port=grpc&role=api&near=zone", credentials.createInsecure());
  * ```
  *
- * With the channel option `grpc.default_authority` give `"grpc.enable_http_proxy": 0` too: grpc-js asks a proxy of the
- * environment then, in the place of the members.
+ * If you set the channel option `grpc.default_authority`, also set `"grpc.enable_http_proxy": 0`.
+ * Otherwise grpc-js dials the environment's proxy instead of the members.
  */
 export function registerGossipResolver(peer: Peer, options: GossipResolverOptions = {}): void {
   const { scheme = "gossip" } = options;

@@ -1,14 +1,13 @@
-// `gossip/http`: tells a balancer or Kubernetes whether this process is to get work, and takes it out of service
-// before it ends.
+// `gossip/http`: health endpoints for load balancers and Kubernetes, and graceful shutdown.
 
 import type { IncomingMessage, ServerResponse } from "node:http";
 import { isTakingWork } from "../core/routing/working-members.js";
 import type { Peer } from "../peer/peer.js";
 import { clearInterval, pause, setInterval } from "../transport/platform-timers.js";
 
-/** Where {@link healthHandler} answers. */
+/** The paths of {@link healthHandler}. */
 export interface HealthHandlerOptions {
-  /** Answers 200 for as long as the process answers at all. Default `/livez`. */
+  /** Always answers 200. Default `/livez`. */
   readonly livePath?: string | undefined;
   /** Answers 200 while the peer takes work, and otherwise 503 with the reason. Default `/readyz`. */
   readonly readyPath?: string | undefined;
@@ -17,13 +16,13 @@ export interface HealthHandlerOptions {
 /** Whether a peer takes work, and why not. */
 export interface Readiness {
   readonly isReady: boolean;
-  /** Undefined where it is ready. */
+  /** Why the peer takes no work; undefined if it is ready. */
   readonly reason?: string | undefined;
 }
 
 const CLOSE_IDLE_MS = 50;
 
-/** A handler for `node:http`, Express and all that take handlers like those of Express. */
+/** A handler for `node:http`, and middleware for Express and compatible frameworks. */
 export type HealthHandler = (
   request: IncomingMessage,
   response: ServerResponse,
@@ -33,7 +32,7 @@ export type HealthHandler = (
 /** Whether that peer takes work: it is part of the cluster, ready, serving and not cordoned. */
 export function readinessOf(peer: Peer): Readiness {
   const { isJoined, isCutOff, reason } = peer.health();
-  // Who has lost the others works on: where it is not cut off, it is all that is left.
+  // A peer that has lost all others keeps working, because it may be the only survivor.
   if (!isJoined && isCutOff !== true)
     return { isReady: false, reason: reason ?? "it is not part of a cluster" };
   const own = peer.members().get(peer.address);
@@ -42,7 +41,7 @@ export function readinessOf(peer: Peer): Readiness {
   return { isReady: false, reason: (own.reason ?? "") === "" ? state : `${state}: ${own.reason}` };
 }
 
-/** Answers at `/livez` and `/readyz`; all else is passed on, and answered by 404 where there is nobody to pass it to. */
+/** Answers `/livez` and `/readyz`. Other requests go to `next`, or get 404 if there is none. */
 export function healthHandler(peer: Peer, options: HealthHandlerOptions = {}): HealthHandler {
   const { livePath = "/livez", readyPath = "/readyz" } = options;
   return (request, response, next) => {
@@ -61,27 +60,30 @@ function answer(response: ServerResponse, status: number, body: object): void {
   response.end(JSON.stringify(body));
 }
 
-/** A server of `node:http` or `node:https`, or what closes like one. */
+/** A server of `node:http` or `node:https`, or any server with a compatible `close`. */
 export interface ClosableServer {
   close(onClosed: (error?: Error) => void): unknown;
   closeIdleConnections?(): void;
   closeAllConnections?(): void;
 }
 
-/** How {@link shutDownOnSignal} goes on. */
+/** Options of {@link shutDownOnSignal}. */
 export interface ShutdownOptions {
-  /** Closed once nobody sends them anything new; what they work on is finished. */
+  /** Servers to close after `noticeMs`. Their running requests finish first. */
   readonly servers?: readonly ClosableServer[] | undefined;
-  /** Default SIGTERM. */
+  /** The signals that start the shutdown. Default SIGTERM. */
   readonly signals?: readonly NodeJS.Signals[] | undefined;
   /**
-   * How long those who send work have to notice that this peer takes none, in milliseconds. Default 1,000;
-   * behind a balancer that asks `/readyz`, more than it takes to ask and to be told no often enough.
+   * The time callers get to notice that this peer takes no work, in milliseconds. Default 1,000.
+   * Behind a load balancer, set it above the time the balancer needs to act on a failing `/readyz`.
    */
   readonly noticeMs?: number | undefined;
-  /** How long what is being worked on may take, and `onShutdown` after it, in milliseconds. Default 30,000 each. */
+  /**
+   * The timeout of each step, in milliseconds: closing the servers, finishing the request handlers,
+   * and `onShutdown`. Default 30,000.
+   */
   readonly timeoutMs?: number | undefined;
-  /** The application's own end, before the peer leaves. */
+  /** The application's clean-up, which runs before the peer leaves. */
   readonly onShutdown?: (() => void | Promise<void>) | undefined;
 }
 
@@ -89,9 +91,9 @@ export interface ShutdownOptions {
 const underWay = new Set<Promise<void>>();
 
 /**
- * On the first such signal: takes no new work, waits until that is known, closes the servers, has the handlers of requests
- * end what they work on, leaves the cluster, and
- * has the process end by that signal. A second one ends it at once. Gives a function that takes it back.
+ * Shuts down gracefully on a signal. It cordons the peer, waits `noticeMs`, closes the servers,
+ * waits for running request handlers, leaves the cluster, and ends the process with that signal. A
+ * second signal ends the process at once. Returns a function that removes the signal listeners.
  */
 export function shutDownOnSignal(peer: Peer, options: ShutdownOptions = {}): () => void {
   const { signals = ["SIGTERM"] } = options;
@@ -99,7 +101,7 @@ export function shutDownOnSignal(peer: Peer, options: ShutdownOptions = {}): () 
     for (const signal of signals) process.removeListener(signal, onSignal);
   };
   const onSignal = (signal: NodeJS.Signals): void => {
-    // So that a second one ends the process as the system has it, whatever this waits for.
+    // Restore the default action, so that a second signal ends the process at once.
     remove();
     const ending = shutDown(peer, options).then(() => {
       underWay.delete(ending);
@@ -117,7 +119,7 @@ async function shutDown(peer: Peer, options: ShutdownOptions): Promise<void> {
     peer.cordon("it shuts down", { untilRestart: true });
     await pause(noticeMs);
   } catch {
-    // It has stopped, or its protocol knows no such word: then its leave says it.
+    // The peer has stopped, or its protocol has no cordon. The leave informs the others.
   }
   const inTime = async (work: Promise<unknown>): Promise<void> => {
     const over = new AbortController();
@@ -133,7 +135,7 @@ async function shutDown(peer: Peer, options: ShutdownOptions): Promise<void> {
   await peer.leave();
 }
 
-/** Connections stay open for a while after their last answer: each is closed soon after it. */
+/** Keep-alive connections outlast their last response, so close idle ones repeatedly. */
 async function closed(peer: Peer, server: ClosableServer): Promise<void> {
   const closeIdle = setInterval(() => {
     void peer.callOut("closing idle connections", () => server.closeIdleConnections?.());

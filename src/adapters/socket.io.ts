@@ -1,4 +1,4 @@
-// `gossip/socket.io`: socket.io servers at several members are one, without a broker between them.
+// `gossip/socket.io`: joins the socket.io servers of all members, without a broker.
 
 import { isUint8Array } from "node:util/types";
 import {
@@ -26,7 +26,7 @@ const TOPIC = "socket.io";
 const HAS_NAMESPACE = "socket.io has namespace";
 const RESPONSE = "socket.io response";
 
-/** A namespace of a socket.io server; the library itself names no type for it here. */
+/** The part of a socket.io namespace that the adapter uses. */
 export interface SocketNamespace {
   readonly name: string;
 }
@@ -35,14 +35,14 @@ export interface SocketNamespace {
 export type AdapterFactory = (namespace: SocketNamespace) => ClusterAdapter;
 
 /**
- * An adapter for socket.io: what is emitted at one server reaches the clients of all, and `fetchSockets` knows all
- * sockets. A server that is dead is not waited for.
+ * A socket.io adapter: an event emitted at one server reaches the clients of all servers, and
+ * `fetchSockets` lists all sockets. It does not wait for dead servers.
  *
  * ```ts
  * const io = new Server({ adapter: createAdapter(peer) });
  * ```
  *
- * Long messages go in several pieces. There is one server at each peer.
+ * Large messages are split. Each peer can have one server.
  *
  * @throws GossipError INVALID_OPTION for a peer that has a server already, or no topics; STOPPED.
  */

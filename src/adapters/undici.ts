@@ -1,4 +1,4 @@
-// `gossip/undici`: fetch and undici send each request to a member that serves, in turn.
+// `gossip/undici`: a dispatcher that spreads the requests of fetch and undici over the members.
 
 import { isIP, type LookupFunction } from "node:net";
 import { Agent, DecoratorHandler, type Dispatcher } from "undici";
@@ -12,7 +12,7 @@ import { TrialCalls } from "./trial-calls.js";
 
 /** Options of {@link gossipDispatcher}. */
 export interface GossipDispatcherOptions extends BackendOptions {
-  /** How connections are made; as for undici's own agent. */
+  /** Options for undici's `Agent`, which makes the connections. */
   readonly agent?: Agent.Options | undefined;
 }
 
@@ -30,8 +30,9 @@ const CALLERS_CODES: ReadonlySet<string | undefined> = new Set([
 ]);
 
 /**
- * Sends requests to members in the place of the host that their URL names; its scheme and path stay. One that did
- * not reach its member goes to the next; what was sent is never sent again. Each outcome goes to {@link Peer.report}.
+ * Sends each request to a member, round robin. It replaces the URL's host, and keeps the scheme and
+ * path. A request that could not connect goes to the next member; one that was sent is never sent
+ * again. Each outcome goes to {@link Peer.report}.
  *
  * ```ts
  * const dispatcher = gossipDispatcher(peer, { port: "http", where: "role=api" });

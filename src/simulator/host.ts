@@ -13,13 +13,13 @@ export interface InboundConnection {
   resetFromFarEnd(end: ConnectionEnd): void;
 }
 
-/** What a host has done, for the numbers of a run. */
+/** A host's CPU and traffic counters. */
 export interface HostCounters {
   /** CPU time that it was charged, in milliseconds. */
   cpuMs: number;
-  /** Messages of calls and of answers, one for each record. */
+  /** Messages sent in calls and answers, one for each record. */
   messagesSent: number;
-  /** Messages of calls and of answers that it took in. */
+  /** Messages received in calls and answers. */
   messagesReceived: number;
   /** Bytes as they would be on the wire, dials included. */
   bytesSent: number;
@@ -27,7 +27,7 @@ export interface HostCounters {
   bytesReceived: number;
   /** Calls that it made. */
   callsStarted: number;
-  /** Connections that it began to make. */
+  /** Connection attempts. */
   dials: number;
 }
 

@@ -3,15 +3,18 @@
 import type { Random } from "../core/base/random.js";
 import type { Host } from "./host.js";
 
-/** How long a packet takes one way. */
+/** The one-way delay of a packet. */
 export interface Latency {
-  /** The least time, in milliseconds. */
+  /** The minimum delay, in milliseconds. */
   readonly oneWayMs: number;
-  /** Up to this much more, evenly spread, in milliseconds. One packet in a hundred takes ten times it. */
+  /**
+   * The maximum of a uniform extra delay, in milliseconds. One packet in a hundred gets ten times
+   * the jitter.
+   */
   readonly jitterMs: number;
 }
 
-/** What a network is like. */
+/** Options of the simulated network. */
 export interface NetworkOptions {
   /** Between hosts of one zone. Default 0.25 ms and 0.1 ms, as within a data centre. */
   readonly latency?: Latency;
@@ -19,7 +22,7 @@ export interface NetworkOptions {
   readonly zoneLatency?: Readonly<Record<string, Latency>>;
   /** The share of packets lost on every path, from 0 to 1. Default 0. */
   readonly lossRate?: number;
-  /** What a host can send, in bytes a millisecond. Default 125,000 (a gigabit a second). */
+  /** A host's bandwidth, in bytes a millisecond. Default 125,000 (a gigabit a second). */
   readonly bytesPerMs?: number;
   /** Whether connections are encrypted: two more round trips to set one up. Default false. */
   readonly tls?: boolean;

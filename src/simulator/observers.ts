@@ -12,16 +12,16 @@ import type { SimPeer } from "./sim-peer.js";
 import type { StepKind } from "./sim-transport.js";
 import { Trace } from "./trace.js";
 
-/** Told of each step, to check what must hold after it, or to count. */
+/** Callbacks for the steps of a simulation, for checks and counts. */
 export interface StepObserver {
   /**
    * Called for each step of a peer. For an answer or a frame it is called just before the peer
    * handles it, and `other` is the sender.
    */
   onStep?(peer: SimPeer, kind: StepKind, other: SimProcess | undefined): void;
-  /** What `observer` holds of a member changed. */
+  /** Called when `observer`'s record of a member changes. */
   onRecordChange?(observer: SimPeer, change: RecordChange): void;
-  /** What `observer` holds by the native protocol of any member, itself included, changed. */
+  /** Called when `observer`'s native membership table changes, including its own record. */
   onTableChange?(observer: SimPeer, change: TableChange): void;
   /** @deprecated Use `onTableChange`. */
   onRosterChange?(observer: SimPeer, change: RosterChange): void;
@@ -35,13 +35,13 @@ export interface StepObserver {
   onMemberEvent?(observer: SimPeer, event: MemberEvent): void;
   /** The application of that peer wrote its info. */
   onInfoWritten?(peer: SimPeer, info: PeerInfo): void;
-  /** A fault was made, or a healing. */
+  /** Called when a fault is injected or healed. */
   onFault?(kind: FaultKind, processes: readonly SimProcess[]): void;
   /** Called for each step of a legacy peer. */
   onOriginalStep?(original: SimOriginal): void;
 }
 
-/** What can be done to a cluster from outside. */
+/** The kinds of injected faults and repairs. */
 export type FaultKind =
   | "crash"
   | "kill-host"

@@ -84,7 +84,7 @@ export class SimOriginal {
     return this.#records.get(this.address);
   }
 
-  /** True when it dials nobody: it deleted all that it knew, or never reached its seed. */
+  /** True when it has no member to dial: it deleted them all, or never reached its seed. */
   get isAlone(): boolean {
     return this.#turns.length === 0;
   }
@@ -103,14 +103,14 @@ export class SimOriginal {
   };
 
   /**
-   * True when it waits for an answer that will never come, and so dials nobody else: it has no
-   * deadlines, and does not notice that a machine has vanished.
+   * True when it is stuck in a call to a vanished host. A legacy peer has no deadlines, so it dials
+   * no other member meanwhile.
    */
   get isStuck(): boolean {
     return this.#isBusy && this.host.monotonicMs() - this.#busySinceMs > STUCK_MS;
   }
 
-  /** Starts a process here; it knows nothing of the one before, and counts from 0. */
+  /** Starts a new process, with an empty list and version 0. */
   start(beginning: string | { readonly name?: string | undefined } = {}): void {
     const name = typeof beginning === "string" ? beginning : (beginning.name ?? this.#name);
     this.host.startProcess();
@@ -124,7 +124,7 @@ export class SimOriginal {
     this.#tick();
   }
 
-  /** Ends the process without a word. */
+  /** Kills the process. */
   crash(): void {
     if (!this.isRunning) return;
     for (const connection of this.host.inbound) connection.resetFromFarEnd("reset");
@@ -133,7 +133,7 @@ export class SimOriginal {
     void this.#transport?.close();
   }
 
-  /** Its application gives it another name. */
+  /** Changes its name, as its application would. */
   updateInfo(name: string): void {
     this.#name = name;
     const version = (this.ownRecord?.version ?? 0) + 1;

@@ -63,8 +63,9 @@ export interface ProcessStart {
   /** The addresses of its seeds. */
   readonly seeds?: readonly string[] | undefined;
   /**
-   * What its data directory holds: nothing, what it held one boot earlier (a backup that was brought back),
-   * or a copy of another peer's, which runs or not. Default: what the process before it kept.
+   * The contents of its data directory: `"lost"` is empty, `"old"` is a backup from one boot
+   * earlier, and a peer stands for a copy of that peer's directory. Default: what the previous
+   * process saved.
    */
   readonly disk?: "lost" | "old" | SimPeer | undefined;
 }
@@ -132,7 +133,7 @@ export class SimPeer {
     return this.#seeds.length > 0;
   }
 
-  /** True while another process goes by its address, and it keeps still. */
+  /** True while it has yielded its address to another process, and lists nobody. */
   get hasYielded(): boolean {
     return this.native?.hasYielded === true;
   }
@@ -164,7 +165,7 @@ export class SimPeer {
     return this.#parts?.engine.isLeaving ?? false;
   }
 
-  /** The peer as an application holds it: that of the process that runs, or ran last. */
+  /** The `Peer` of the current process, or of the last one. */
   get peer(): Peer {
     if (this.#parts === undefined) throw new Error(`${this.address} was never started`);
     return this.#parts.peer;
@@ -212,17 +213,17 @@ export class SimPeer {
     return this.#parts?.engine.fingerprint;
   }
 
-  /** How many members it lists, itself included. */
+  /** The number of members that it lists, including itself. */
   get listSize(): number {
     return this.#parts?.engine.listSize ?? 0;
   }
 
-  /** True when that address is a member of it, live or dead. */
+  /** True if it knows a member at that address, live or dead. */
   remembers(address: string): boolean {
     return this.#parts?.engine.remembers(address) ?? false;
   }
 
-  /** Connections that its process has to others. */
+  /** The number of its outbound connections. */
   get connectionCount(): number {
     return this.#transport?.connectionCount ?? 0;
   }
@@ -295,7 +296,7 @@ export class SimPeer {
     tellEach((each) => each.onStart?.(this));
   }
 
-  /** Ends the process without a word: its connections are reset, unless the host has vanished. */
+  /** Kills the process. Its connections are reset, unless the host has vanished. */
   crash(): void {
     if (!this.host.hasProcess) return;
     this.#formerSnapshot = this.#snapshot;
@@ -335,7 +336,7 @@ export class SimPeer {
     tellEach((each) => each.onRecordChange?.(this, recordChange));
   }
 
-  /** Tells the others that it goes; its process ends once they know. */
+  /** Leaves the cluster, and then ends the process. */
   leave(): void {
     if (!this.isRunning) return;
     const { life } = this.host;

@@ -1,4 +1,4 @@
-// What a simulation is made from.
+// The simulator's options, and their validation.
 
 import * as v from "valibot";
 import { GossipError } from "../core/base/errors.js";
@@ -7,18 +7,17 @@ import { checkedOptions } from "../peer/options/read-once.js";
 import type { Costs } from "./deprecated.js";
 import type { NetworkOptions } from "./network.js";
 
-/** What a simulation is made from. */
+/** Options of a `Simulator`. */
 export interface SimulatorOptions {
-  /** What all randomness is drawn from: a whole number from 0 to 2^32 - 1. */
+  /** The random seed: a whole number from 0 to 2^32 - 1. */
   readonly seed: number;
-  /** How many peers there are. */
+  /** The number of native peers. */
   readonly peers: number;
   /** The number of legacy peers, which start with the others. Default 0. */
   readonly originals?: number;
   /**
-   * How they begin. `"seeded"` (default): they start together, all but the first with the first as
-   * their seed. `"converged"`: each lists all, as if they had run for long. `"stopped"`: none runs
-   * until it is started.
+   * The initial state. `"seeded"` (default): all start together, and join through the first.
+   * `"converged"`: every peer already lists all others. `"stopped"`: none runs until it is started.
    */
   readonly start?: "seeded" | "converged" | "stopped";
   /** The seeds of each process, as the indexes of others. Default: the first one, for all others. */
@@ -30,17 +29,17 @@ export interface SimulatorOptions {
   /** The zone of each peer, by its index. Default: one zone for all. */
   readonly zoneOf?: (index: number) => string;
   /**
-   * Which CPU each peer computes on, by its index: peers on one CPU wait for each other. Default:
-   * each has one of its own.
+   * The CPU of each peer, by its index. Peers on one CPU wait for each other. Default: one CPU for
+   * each peer.
    */
   readonly cpuOf?: (index: number) => number;
-  /** Options of every peer, as in `Peer.start`; the address, the info and the seeds are given. */
+  /** The `Peer.start` options of all peers. The simulator sets the address, info and seeds. */
   readonly options?: Omit<Partial<PeerOptions>, "address" | "advertiseAddress" | "info" | "seeds">;
-  /** What single peers have otherwise, by their index. */
+  /** Options that override `options` for one peer, by its index. */
   readonly optionsOf?: (
     index: number,
   ) => Omit<Partial<PeerOptions>, "address" | "info" | "seeds"> | undefined;
-  /** What CPU and bytes things cost. Default: as measured on gRPC. */
+  /** The CPU time and bytes of each operation. Default: as measured on the real transport. */
   readonly costs?: Costs;
   /** The addresses behind DNS names that seeds use. */
   readonly dns?: Readonly<Record<string, readonly string[]>>;
@@ -94,7 +93,7 @@ const SCHEMA = v.strictObject({
 });
 
 /**
- * Refuses what no simulation can be made from.
+ * Validates the options.
  *
  * @throws GossipError INVALID_OPTION
  */

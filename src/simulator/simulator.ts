@@ -32,11 +32,11 @@ export class Simulator {
   readonly originals: readonly SimOriginal[];
   /** @internal */
   readonly network: Network;
-  /** What all randomness is drawn from. */
+  /** The random seed. */
   readonly seed: number;
   /** The limits of every peer. */
   readonly limits: Limits;
-  /** How the peers judge members that do not answer. */
+  /** The peers' failure detection mode. */
   readonly failureDetection: FailureDetection;
   readonly #schedule = new Schedule();
   readonly #observers = new Observers(this.#schedule);
@@ -68,12 +68,12 @@ export class Simulator {
     return this.#schedule.nowMs;
   }
 
-  /** How many things have happened. */
+  /** The number of steps simulated so far. */
   get steps(): number {
     return this.#schedule.steps;
   }
 
-  /** A hash of all that has happened: the same for the same seed, on every machine. */
+  /** A hash of the trace so far. The same random seed gives the same hash on every machine. */
   get traceHash(): string {
     return this.#observers.traceHash;
   }
@@ -108,14 +108,14 @@ export class Simulator {
 
   // Time.
 
-  /** Lets virtual time pass. */
+  /** Advances virtual time. */
   runFor(durationMs: number): void {
     this.#schedule.runUntil(this.#schedule.nowMs + durationMs);
   }
 
   /**
-   * Lets virtual time pass as {@link runFor} does, and lets promises settle as it passes, so that
-   * code that awaits a peer's methods or events runs in between.
+   * Advances virtual time as {@link runFor} does, and lets promises settle between steps. Use it
+   * for code that awaits a peer's methods or events.
    */
   async runForAsync(durationMs: number): Promise<void> {
     const endMs = this.#schedule.nowMs + durationMs;
@@ -126,7 +126,7 @@ export class Simulator {
     }
   }
 
-  /** Lets time pass until `isReached`; returns how long it took, or undefined when it did not. */
+  /** Advances time until `isReached`. Returns the time taken, or undefined on a timeout. */
   runUntil(isReached: () => boolean, { withinMs }: { withinMs: number }): number | undefined {
     const startMs = this.#schedule.nowMs;
     if (isReached()) return 0;
@@ -134,25 +134,25 @@ export class Simulator {
     return reached ? this.#schedule.nowMs - startMs : undefined;
   }
 
-  /** Has something happen at a later time. */
+  /** Schedules an action in virtual time. */
   after(delayMs: number, run: () => void): void {
     this.#schedule.add(this.#schedule.nowMs + delayMs, run);
   }
 
-  /** Tells `observer` of every step from now on; the returned function ends that. */
+  /** Reports every step to `observer`, until the returned function is called. */
   observe(observer: StepObserver): () => void {
     return this.#observers.add(observer);
   }
 
   // What can go wrong, and right again.
 
-  /** Ends a peer's process without a word; its machine goes on, and refuses dials. */
+  /** Kills a peer's process. Its host stays up, and refuses dials. */
   crash(peer: SimProcess): void {
     this.#observers.onFault("crash", [peer]);
     peer.crash();
   }
 
-  /** Has a peer's machine vanish: nothing answers any more, not even with a refusal. */
+  /** Kills a peer's host, which then neither answers nor refuses dials. */
   killHost(peer: SimProcess): void {
     this.#observers.onFault("kill-host", [peer]);
     peer.host.isUp = false;
@@ -189,25 +189,28 @@ export class Simulator {
     peer.host.forgottenAtMs = this.nowMs;
   }
 
-  /** As SIGSTOP. */
+  /** Pauses the process, as SIGSTOP does. */
   pause(peer: SimProcess): void {
     this.#observers.onFault("pause", [peer]);
     peer.host.pause();
   }
 
-  /** As SIGCONT: all that should have happened happens late. */
+  /** Resumes the process, as SIGCONT does. Overdue timers and messages run late. */
   resume(peer: SimProcess): void {
     this.#observers.onFault("resume", [peer]);
     peer.host.resume();
   }
 
-  /** Its lid is closed: nothing runs there, and nothing gets in or out. */
+  /** Suspends the host: it runs nothing, and neither sends nor receives. */
   sleep(peer: SimPeer): void {
     this.#observers.onFault("sleep", [peer]);
     peer.host.sleep();
   }
 
-  /** Its lid is opened. `countsSleep`: whether its monotonic clock went on meanwhile; on Linux it does not. */
+  /**
+   * Wakes the host. `countsSleep` says whether its monotonic clock advanced during the sleep; on
+   * Linux it does not.
+   */
   wake(peer: SimPeer, { countsSleep = false }: { readonly countsSleep?: boolean } = {}): void {
     this.#observers.onFault("wake", [peer]);
     peer.host.wake(countsSleep);
@@ -251,7 +254,7 @@ export class Simulator {
     peer.host.jumpClock(byMs);
   }
 
-  /** Has a peer's clocks run at `rate` times the true speed. */
+  /** Makes a peer's clocks run at `rate` times the true speed. */
   driftClock(peer: SimProcess, rate: number): void {
     this.#observers.onFault("drift-clock", [peer]);
     peer.host.setClockRate(rate);
@@ -272,7 +275,7 @@ export class Simulator {
     this.cut(groupB, groupA);
   }
 
-  /** Packets from one group to the other vanish; those of the way back do not. */
+  /** Drops packets from one group to the other, in that direction only. */
   cut(from: Iterable<SimProcess>, to: Iterable<SimProcess>): void {
     this.#observers.onFault("cut", [...from, ...to]);
     this.network.cut(hostsOf(from), hostsOf(to));
@@ -298,7 +301,7 @@ export class Simulator {
 
   // What must be.
 
-  /** True when all running peers list the same members with the same records: each other. */
+  /** True when all running peers list exactly each other, with equal records. */
   get agrees(): boolean {
     return this.agreeAmong(this.running);
   }

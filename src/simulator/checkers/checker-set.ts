@@ -29,15 +29,15 @@ import { TruthChecker } from "./truth.js";
 import { DECEIVED, type Violate, type Violation } from "./violation.js";
 import { OwnWordsChecker } from "./written-info.js";
 
-/** What is checked, and against what. */
+/** Options of a {@link CheckerSet}. They must match the simulated peers' options. */
 export interface CheckerSetOptions {
   /** The ping period of all peers. Default 1,000. */
   readonly pingPeriodMs?: number;
   /** The probe timeout of all peers. Default 500. */
   readonly probeTimeoutMs?: number;
-  /** The limits of all peers. Default: those of peers. */
+  /** The limits of all peers. Default: the peers' default limits. */
   readonly limits?: Partial<Limits>;
-  /** Which cluster a peer belongs to. Default: all to one. */
+  /** The cluster of each peer. Default: all peers form one cluster. */
   readonly clusterOf?: (peer: SimPeer) => number;
 }
 
@@ -47,8 +47,8 @@ const AGREE_STEP_MS = 100;
 const MOST_VIOLATIONS = 100;
 
 /**
- * Every checker of a simulation that need not know what its applications say to each other. What they find is
- * collected; the run goes on.
+ * Checks all invariants except those of messages, questions and owners. It collects violations, and
+ * does not stop the run.
  */
 export class CheckerSet implements StepObserver {
   /** The first hundred violations, in order. */
@@ -118,7 +118,10 @@ export class CheckerSet implements StepObserver {
     return this.#calm.isFor(durationMs);
   }
 
-  /** Removals of members that ran and were reached by some, but not by most; none by the legacy rule. */
+  /**
+   * The number of running members that were removed while at most half of the others reached them.
+   * Removals by the legacy protocol do not count.
+   */
   get doubtfulRemovals(): number {
     return this.#state.doubtfulRemovals;
   }
@@ -142,7 +145,7 @@ export class CheckerSet implements StepObserver {
     return tookMs;
   }
 
-  /** What is asked once all agree and all is calm: everyone's words, and what rest costs. */
+  /** Checks a calm cluster that agrees: each member's info, and the idle traffic. */
   checkAtRest(): void {
     // By now no report of a member that lied waits for its subject any more.
     this.#isDeceived = false;
@@ -153,8 +156,8 @@ export class CheckerSet implements StepObserver {
   }
 
   /**
-   * Begins to watch a cluster in which nothing should happen any more: let time pass, with
-   * {@link Simulator.runForAsync} where an application is to go on meanwhile, and then have it checked.
+   * Starts to watch a cluster that should be idle. Advance time, with {@link Simulator.runForAsync}
+   * if an application runs meanwhile, and then call `check`.
    */
   watchRest(): RestWatch {
     return new RestWatch(this.#sim, this.#pingPeriodMs, this.violate);

@@ -51,9 +51,9 @@ export const DECEIVED: ReadonlySet<Invariant> = new Set([
 
 /** An invariant that did not hold. */
 export interface Violation {
-  /** Which. */
+  /** The invariant that was violated. */
   readonly invariant: Invariant;
-  /** When, in virtual time. */
+  /** The virtual time of the violation, in milliseconds. */
   readonly atMs: number;
   /** A readable description. */
   readonly message: string;
