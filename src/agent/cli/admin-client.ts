@@ -54,7 +54,7 @@ export function clientCommand(name: string, { timeoutMs = DEFAULT_TIMEOUT_MS } =
         .argParser(parseDuration),
     )
     .addOption(
-      fileFlag("--tls-ca <file>", "the authorities of the agent, as PEM; has it asked by TLS"),
+      fileFlag("--tls-ca <file>", "the trusted authorities, as PEM; connects with TLS"),
     )
     .addOption(fileFlag("--tls-cert <file>", "a certificate to show the agent, as PEM"))
     .addOption(fileFlag("--tls-key <file>", "the key of that certificate"))
