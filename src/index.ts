@@ -81,6 +81,7 @@ export type {
 } from "./peer/messages/handlers.js";
 export type { MessageHeaders } from "./peer/messages/headers.js";
 export type { Codec } from "./peer/messages/payload-encoding.js";
+export type { PatternOptions } from "./peer/messages/peer-topics.js";
 export {
   type AnswerOf,
   defineRequest,
@@ -98,6 +99,7 @@ export type {
   StandardSchema,
 } from "./peer/messages/standard-schema.js";
 export type {
+  Confirmation,
   ReceivedMessage,
   Subscription,
   TopicEvent,
@@ -106,10 +108,13 @@ export type {
 } from "./peer/messages/subscription.js";
 export type {
   PublishedValue,
+  PublishOptions,
   ReceivedValue,
+  SendOptions,
   SubscriptionOptions,
   Topic,
   TopicOptions,
+  ValueOptions,
 } from "./peer/messages/topic.js";
 export type {
   RetainedMessage,

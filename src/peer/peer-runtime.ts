@@ -2,6 +2,7 @@
 
 import type { PeerInfo } from "../core/base/record.js";
 import { beginningOf } from "../core/discovery/snapshot.js";
+import { CAPABILITIES } from "../core/links/hello-validation.js";
 import type { MemberEvent } from "../core/membership/member.js";
 import { Callbacks, kept } from "./callbacks.js";
 import type { EngineApi } from "./engine/engine.js";
@@ -13,8 +14,8 @@ import { MemberList } from "./members/member-list.js";
 import { UpdateAcks } from "./members/update-acks.js";
 import { AnyRequests } from "./messages/any-request.js";
 import { newMessagesDriver } from "./messages/messages-driver.js";
+import { PeerTopics } from "./messages/peer-topics.js";
 import { Requests } from "./messages/requests.js";
-import { Topics } from "./messages/topic.js";
 import { whyNotJoined } from "./monitoring/peer-health.js";
 import type { PeerStats } from "./monitoring/stats.js";
 import { advertisedAddress } from "./options/advertised-address.js";
@@ -41,7 +42,7 @@ export class PeerRuntime {
   readonly anyRequests: AnyRequests;
   readonly seeds: Seeds;
   readonly updateAcks: UpdateAcks;
-  readonly topics: Topics;
+  readonly topics: PeerTopics;
   readonly watchers: ListWatchers;
   #info: PeerInfo;
   /** Whom the others do not list names no owners: its keys are theirs. */
@@ -72,7 +73,7 @@ export class PeerRuntime {
     });
     this.engine = this.#newEngine(address);
     this.requests.begin(this.engine.messages);
-    this.topics = new Topics(limits, this.engine.messages);
+    this.topics = this.#newTopics();
     this.seeds = new Seeds(this.engine, limits.maxSeeds, environment);
     this.members = new MemberList(this.engine, this.callReports, () => this.checkWake());
     this.linkRequests = new LinkInquiryWaiters(this.engine, this.members);
@@ -183,6 +184,23 @@ export class PeerRuntime {
     return this.#stopping;
   }
 
+  #newTopics(): PeerTopics {
+    const { options, environment } = this.setup;
+    return new PeerTopics({
+      limits: options.limits,
+      environment,
+      logger: options.logger,
+      driver: this.engine.messages,
+      isSeeking: () => this.#isSeeking,
+      leadsToOthers: () => this.seeds.leadToOthers,
+      agreements: () => this.engine.agreements,
+      unsupported: () =>
+        [...this.members.live().keys()].filter(
+          (member) => (this.engine.capabilitiesOf(member) & CAPABILITIES.topicBatches) === 0,
+        ),
+    });
+  }
+
   #newReadiness(address: string): Readiness {
     const { options, environment, cordonFile } = this.setup;
     return new Readiness({
@@ -284,7 +302,11 @@ export class PeerRuntime {
         this.#onLeaveEnded = resolve;
       });
       this.callReports.stop();
-      this.requests.drain(this.setup.options.timing.leaveTimeoutMs, () => this.engine.leave());
+      // Handlers that are still running may publish.
+      this.requests.drain(this.setup.options.timing.leaveTimeoutMs, () => {
+        this.topics.onLeave();
+        this.engine.leave();
+      });
       await ended;
     }
     await this.stop();

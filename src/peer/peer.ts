@@ -16,6 +16,7 @@ import { withWhere } from "./members/member-filter.js";
 import type { SeenOptions } from "./members/update-acks.js";
 import type { AnyRequestOptions } from "./messages/any-request.js";
 import type { HandlerOptions, HandlerRemoval, RequestHandler } from "./messages/handlers.js";
+import type { PatternOptions } from "./messages/peer-topics.js";
 import { Question } from "./messages/question.js";
 import type {
   AnswerOf,
@@ -30,7 +31,8 @@ import {
   SEND_OPTIONS,
 } from "./messages/requests.js";
 import type { StandardSchema } from "./messages/standard-schema.js";
-import type { Topic, TopicOptions } from "./messages/topic.js";
+import type { Confirmation, Subscription } from "./messages/subscription.js";
+import type { ReceivedValue, Topic, TopicOptions } from "./messages/topic.js";
 import { knownOptions } from "./options/call-options.js";
 import { changedInfo, type InfoChange } from "./options/info-validation.js";
 import type { PeerOptions } from "./options/options.js";
@@ -377,11 +379,35 @@ export class Peer extends PeerView implements AsyncDisposable {
    *
    * @throws {@link GossipError} INVALID_OPTION; STOPPED.
    */
-  topic<Schema extends StandardSchema | undefined = undefined>(
+  topic<Schema extends StandardSchema | undefined = undefined, Value = Uint8Array>(
     name: string,
-    options: TopicOptions<Schema> = {},
-  ): Topic<Schema> {
+    options: TopicOptions<Schema, Value> = {},
+  ): Topic<Schema, Value> {
     return this.#running.topics.open(name, options);
+  }
+
+  /**
+   * Subscribes to all topics whose names match a pattern. Dots separate the tokens of a name; `*` matches one
+   * token, and a final `>` one or more. Each event names its `topic`.
+   *
+   * @throws {@link GossipError} INVALID_OPTION for a malformed pattern or a cursor of another one; REGISTRY_FULL;
+   * STOPPED.
+   */
+  subscribe<Schema extends StandardSchema | undefined = undefined, Value = Uint8Array>(
+    pattern: string,
+    options: PatternOptions<Schema, Value> = {},
+  ): Subscription<ReceivedValue<Schema, Value>> {
+    return this.#running.topics.subscribe(pattern, options);
+  }
+
+  /**
+   * Resolves once every live member that should have the messages published so far has them, or has been sent a
+   * gap for them. It does not wait for members that fail or leave, nor for subscribers to read.
+   *
+   * @throws {@link GossipError} NOT_READY after `timeoutMs`; STOPPED. Whatever the signal was aborted with.
+   */
+  flush(options: WaitOptions = {}): Promise<Confirmation> {
+    return kept(this.#whileRunning(({ topics }) => topics.flush(options)));
   }
 
   /**

@@ -4,6 +4,7 @@
 import { GossipError } from "../core/base/errors.js";
 import { type Random, randomIndex } from "../core/base/random.js";
 import type { HandlerRemoval } from "../peer/messages/handlers.js";
+import { ChatRooms } from "./chat-rooms.js";
 import { keyOf, OwnerAccount } from "./checkers/owners.js";
 import { QuestionAccount } from "./checkers/questions.js";
 import { SubscriberAccount } from "./checkers/subscribers.js";
@@ -68,6 +69,7 @@ export class Applications implements StepObserver {
   readonly #context: ApplicationsContext;
   readonly #questions: QuestionAccount;
   readonly #owners: OwnerAccount;
+  readonly #chat: ChatRooms;
   readonly #bursts: RequestBursts;
   /** By the peer whose process it is. */
   readonly #applications = new Map<SimPeer, Application>();
@@ -76,6 +78,7 @@ export class Applications implements StepObserver {
   constructor(context: ApplicationsContext) {
     const { sim, random, endMs, violate } = context;
     this.#context = context;
+    this.#chat = new ChatRooms(context);
     this.#questions = new QuestionAccount((message, observer) => {
       violate("questions", message, { observer });
     });
@@ -99,6 +102,7 @@ export class Applications implements StepObserver {
     this.#bursts.handle(process);
     const application = { sim: peer, account, removal, place: undefined, isOver: false };
     this.#applications.set(peer, application);
+    this.#chat.onStart(peer);
     const from = this.#context.random() < 0.5 ? "now" : "retained";
     void this.#read(application, { topic: TOPICS[0], cursor: from, account });
   }
@@ -127,7 +131,8 @@ export class Applications implements StepObserver {
       violate("messages", message);
     }
     this.#owners.checkAgreement(peers);
-    await sim.runForAsync(2 * QUESTION_TIMEOUT_MS);
+    // This also takes longer than any question.
+    await this.#chat.checkAtRest(peers);
     this.#questions.checkEnded();
   }
 
@@ -155,7 +160,8 @@ export class Applications implements StepObserver {
   #actAs(actor: Application, draw: number): void {
     const { random } = this.#context;
     this.#owners.onEpoch(actor.sim.peer);
-    if (draw < 0.35) this.#publishSome(actor);
+    if (draw < 0.15) void this.#chat.talk(actor.sim);
+    else if (draw < 0.35) this.#publishSome(actor);
     else if (draw < 0.4) this.#reportCalls(actor);
     else if (draw < 0.5) void this.#askByEpoch(actor);
     else if (draw < 0.55) this.#bursts.send(actor.sim.peer, random() < 0.5);

@@ -177,7 +177,7 @@ function drawLimits(random: Random): Partial<Limits> {
     maxUnsentBytes: 65_536,
     maxDeadMembers: 2 + Math.floor(draw * 16),
     maxQueuedEvents: 8,
-    maxTopics: 4,
+    maxTopics: 8,
     maxPublishers: 16,
     maxRetainedBytes: 1_048_576,
     maxQueuedMessages: 16,

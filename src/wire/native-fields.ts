@@ -3,7 +3,7 @@
 import type { ByteReader } from "./byte-reader.js";
 
 /** Fields with higher numbers are of later versions. */
-const MAX_FIELD = 12;
+const MAX_FIELD = 15;
 const NO_FIELDS: readonly number[] = new Array<number>(MAX_FIELD + 1).fill(0);
 const MAX_UINT32 = 2 ** 32 - 1;
 

@@ -7,7 +7,8 @@ import { MessageSchema } from "../../test/gen/gossip/v1/gossip_pb.js";
 import { runOf } from "../../test/support/lone-messages-core.js";
 import { DEFAULT_LIMITS, MAX_PAYLOAD_BYTES } from "../core/base/limits.js";
 import { RejectionCounter } from "../core/base/rejection.js";
-import type { LogId, TopicFrame } from "../core/messages/topic-frames.js";
+import { BatchReader, BatchWriter } from "../core/messages/message-batch.js";
+import type { LogId, SentBatch, TopicFrame, TopicHead } from "../core/messages/topic-frames.js";
 import { MessageCodec } from "./message-codec.js";
 import { MAX_TOPIC_BYTES } from "./topic-codec.js";
 
@@ -24,12 +25,34 @@ const logId = {
 const age = fc.oneof(fc.nat(), fc.constant(2 ** 40));
 const base = { base: fc.integer({ min: 1, max: 1_000 }), lostAgeMs: age, bornAgeMs: age };
 const message = fc.record({
-  clock: whole,
-  ageMs: age,
   encoding: fc.constantFrom(...ENCODINGS),
   payload: fc.uint8Array({ maxLength: 3_000 }),
+  headers: fc.option(fc.uint8Array(), { nil: undefined }),
+});
+const batch = fc
+  .tuple(fc.array(message, { minLength: 1, maxLength: 4 }), fc.nat(), age, fc.boolean())
+  .map(([messages, clock, ageMs, isStripped]): SentBatch => {
+    const writer = new BatchWriter();
+    for (const [index, each] of messages.entries()) writer.add(each, clock + 100 * index);
+    return { entries: { ...writer.take(), isStripped }, ageMs };
+  });
+const heads = fc.array(fc.record({ ...logId, ...base, head: fc.integer({ min: 999 }) }));
+const directRun = fc.record({
+  topic: logId.topic,
+  generation: whole,
+  first: fc.integer({ min: 1_000 }),
+  missed: fc.nat(999),
+  lostAgeMs: age,
+  batch: fc.option(batch, { nil: undefined }),
 });
 const frames: fc.Arbitrary<TopicFrame> = fc.oneof(
+  fc.record({ type: of("topic-confirm"), id: whole }),
+  fc.record({ type: of("topic-check"), id: whole, heads }),
+  fc.record({
+    type: of("topic-direct"),
+    runs: fc.array(directRun),
+    queries: fc.array(logId.topic),
+  }),
   fc.record({ type: of("topics-hash"), hash: fc.nat() }),
   fc.record({ type: of("topic-prune"), logs: fc.array(fc.record(logId)) }),
   fc.record({
@@ -38,7 +61,7 @@ const frames: fc.Arbitrary<TopicFrame> = fc.oneof(
   }),
   fc.record({
     type: of("topic-heads"),
-    heads: fc.array(fc.record({ ...logId, ...base, head: fc.integer({ min: 999 }) })),
+    heads,
     isUrgent: fc.boolean(),
     isAsking: fc.boolean(),
   }),
@@ -50,7 +73,8 @@ const frames: fc.Arbitrary<TopicFrame> = fc.oneof(
         ...base,
         retention: fc.record({ messages: whole, bytes: whole, forMs: whole }),
         first: fc.integer({ min: 1_000 }),
-        messages: fc.array(message, { maxLength: 8 }),
+        batches: fc.array(batch, { minLength: 1, maxLength: 4 }),
+        isPacked: fc.constant(true),
         isSpare: fc.boolean(),
       }),
       { maxLength: 4 },
@@ -71,8 +95,34 @@ function theirBase(of: { base: number; lostAgeMs: number; bornAgeMs: number }) {
   };
 }
 
+function theirHead(one: TopicHead) {
+  return { ...theirId(one), ...theirBase(one), head: BigInt(one.head) };
+}
+
+function theirBatch({ entries: { clock, isStripped, bytes }, ageMs }: SentBatch) {
+  return { clock: BigInt(clock), ageMs: BigInt(ageMs), stripped: isStripped, entries: bytes };
+}
+
 function theirKind(frame: TopicFrame): TheirKind {
   switch (frame.type) {
+    case "topic-confirm":
+      return { case: "topicConfirm", value: { id: BigInt(frame.id) } };
+    case "topic-check":
+      return {
+        case: "topicCheck",
+        value: { id: BigInt(frame.id), heads: frame.heads.map(theirHead) },
+      };
+    case "topic-direct": {
+      const runs = frame.runs.map((run) => ({
+        topic: run.topic,
+        generation: BigInt(run.generation),
+        first: BigInt(run.first),
+        missed: BigInt(run.missed),
+        lostAgeMs: BigInt(run.lostAgeMs),
+        ...(run.batch === undefined ? {} : { batch: theirBatch(run.batch) }),
+      }));
+      return { case: "topicDirect", value: { runs, queries: [...frame.queries] } };
+    }
     case "topics-hash":
       return { case: "topicsHash", value: { hash: frame.hash } };
     case "topic-prune":
@@ -82,11 +132,8 @@ function theirKind(frame: TopicFrame): TheirKind {
       return { case: "topicRequest", value: { wanted } };
     }
     case "topic-heads": {
-      const heads = frame.heads.map((one) => {
-        return { ...theirId(one), ...theirBase(one), head: BigInt(one.head) };
-      });
       const { isUrgent: urgent, isAsking: asking } = frame;
-      return { case: "topicHeads", value: { heads, urgent, asking } };
+      return { case: "topicHeads", value: { heads: frame.heads.map(theirHead), urgent, asking } };
     }
     case "topic-messages": {
       const runs = frame.runs.map((run) => ({
@@ -97,12 +144,7 @@ function theirKind(frame: TopicFrame): TheirKind {
         retainedBytes: BigInt(run.retention.bytes),
         retainedMs: BigInt(run.retention.forMs),
         spare: run.isSpare,
-        messages: run.messages.map(({ clock, ageMs, encoding, payload }) => ({
-          clock: BigInt(clock),
-          ageMs: BigInt(ageMs),
-          encoding: ENCODINGS.indexOf(encoding),
-          data: new Uint8Array(payload),
-        })),
+        batches: run.batches.map(theirBatch),
       }));
       return { case: "topicMessages", value: { runs } };
     }
@@ -143,12 +185,14 @@ function rejectionOf(run: {
     codec().encode({
       type: "topic-messages",
       runs: [
-        {
-          ...{ topic, origin, first, generation: 1, base: lowest, lostAgeMs: 0, bornAgeMs: 0 },
-          retention: { messages: 1, bytes: 1, forMs: 1 },
+        runOf({
+          topic,
+          origin,
+          first,
+          base: lowest,
+          isPacked: false,
           messages: [{ clock: 1, ageMs: 0, encoding: "bytes", payload }],
-          isSpare: false,
-        },
+        }),
       ],
     }),
     rejections,
@@ -187,17 +231,53 @@ it("takes what is older than anything for as old as can be told on", () => {
     ...{ lostAgeMs: ageMs, bornAgeMs: ageMs, retention: { messages: 1, bytes: 1, forMs: 1 } },
     messages: [{ clock: 1, ageMs, encoding: "bytes" as const, payload: Uint8Array.of(1) }],
   };
-  const bytes = codec().encode({ type: "topic-messages", runs: [run] });
+  const bytes = codec().encode({ type: "topic-messages", runs: [runOf(run)] });
   const most = 2 ** 40;
   expect(codec().decode(bytes, new RejectionCounter())).toMatchObject({
-    runs: [{ lostAgeMs: most, bornAgeMs: most, messages: [{ ageMs: most }] }],
+    runs: [{ lostAgeMs: most, bornAgeMs: most, batches: [{ ageMs: most }] }],
   });
 });
 
-it("writes no field for an empty payload, as the generated code does", () => {
-  const messages = [{ clock: 1, ageMs: 0, encoding: "bytes", payload: new Uint8Array() }] as const;
-  const bytes = codec().encode({ type: "topic-messages", runs: [runOf({ messages })] });
-  expect(bytes).toHaveLength(toBinary(MessageSchema, fromBinary(MessageSchema, bytes)).length);
+it("writes separate messages without headers for release 070bc21, and packs them again", () => {
+  const sent = {
+    ageMs: 0,
+    encoding: "json",
+    payload: Uint8Array.of(49),
+    headers: Uint8Array.of(7),
+  } as const;
+  const messages = [5, 7, 3].map((clock) => ({ ...sent, clock }));
+  const bytes = new Uint8Array(
+    codec().encode({ type: "topic-messages", runs: [runOf({ messages, isPacked: false })] }),
+  );
+  expect(fromBinary(MessageSchema, bytes).kind.value).toMatchObject({
+    runs: [
+      {
+        batches: [],
+        messages: [5n, 7n, 3n].map((clock) => ({ clock, encoding: 2, data: sent.payload })),
+      },
+    ],
+  });
+  const frame = codec().decode(bytes, new RejectionCounter());
+  const read: unknown[] = [];
+  for (const { entries } of (frame?.type === "topic-messages" && frame.runs[0]?.batches) || []) {
+    for (const reader = new BatchReader({ ...entries, first: 1 }); reader.advance(); )
+      read.push([reader.clock, reader.headers]);
+  }
+  expect(read).toEqual([5, 7, 3].map((clock) => [clock, undefined]));
+});
+
+it("refuses a batch whose last message is cut off", () => {
+  const run = runOf();
+  const batches = run.batches.map(({ entries }) => ({
+    entries: { ...entries, bytes: entries.bytes.subarray(0, -1) },
+    ageMs: 0,
+  }));
+  const rejections = new RejectionCounter();
+  codec().decode(
+    codec().encode({ type: "topic-messages", runs: [{ ...run, batches }] }),
+    rejections,
+  );
+  expect(rejections.take()).toMatchObject([{ reason: "undecodable" }]);
 });
 
 it("reads no more than 1,024 logs of a frame", () => {

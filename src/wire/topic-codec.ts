@@ -1,164 +1,131 @@
-// What is said about topics to bytes and back, as proto/gossip/v1/gossip.proto has it, and the check of it:
-// behind this file it is trusted to be well-formed.
+// Decodes and validates the frames of topics, as proto/gossip/v1/gossip.proto defines them. Code behind this file
+// trusts a frame to be well-formed.
 
 import { MAX_PAYLOAD_BYTES } from "../core/base/limits.js";
 import type { RejectionCounter, RejectionReason } from "../core/base/rejection.js";
+import { BatchWriter, checkedEntries } from "../core/messages/message-batch.js";
 import type {
+  DirectRun,
   LogId,
-  SentMessage,
+  SentBatch,
   TopicFrame,
   TopicHead,
-  TopicHeads,
   TopicRun,
 } from "../core/messages/topic-frames.js";
 import type { ByteReader } from "./byte-reader.js";
-import type { ByteWriter } from "./byte-writer.js";
 import { type AddressLimits, addressRejection } from "./legacy-dialect.js";
 import { ENCODINGS } from "./message-tags.js";
 import {
+  DIRECT_RUN,
   LOG_ID,
+  TOPIC_BATCH,
+  TOPIC_CHECK,
+  TOPIC_CONFIRM,
+  TOPIC_DIRECT,
   TOPIC_HEAD,
   TOPIC_HEADS,
   TOPIC_MESSAGE,
   TOPIC_MESSAGES,
-  TOPIC_PRUNE,
-  TOPIC_REQUEST,
   TOPIC_RUN,
   TOPICS_HASH,
   WANTED_LOG,
 } from "./topic-tags.js";
 import { utf8Length } from "./utf8.js";
 
+export { writeTopicFrame } from "./topic-writer.js";
+
 /** Bytes of the name of a topic in UTF-8. */
 export const MAX_TOPIC_BYTES = 256;
-/** Logs of which one frame tells. */
+/** Logs that one frame names. */
 const MAX_LOGS = 1_024;
-/**
- * Nothing is older. Ages grow by each peer on their way: what one cannot write, the next would not read, and all
- * that came with it would be lost.
- */
+/** Ages are capped here. Each relay adds to them, and must still be able to write the sum. */
 const MAX_AGE_MS = 2 ** 40;
-/** Messages of one run. */
-const MAX_RUN_MESSAGES = 16_384;
+/** Batches or unpacked messages of one run. */
+const MAX_RUN_PARTS = 16_384;
+/** Addresses that are remembered as valid. */
+const MAX_CHECKED_ORIGINS = 1_024;
+/** The fields of the messages here have numbers below 16. */
+const MAX_TAG = 0x7f;
 const NOTHING = new Uint8Array(0);
 
-// To bytes.
-
-/** Writes the fields of a frame. */
-export function writeTopicFrame(writer: ByteWriter, frame: TopicFrame): void {
-  switch (frame.type) {
-    case "topic-messages":
-      for (const run of frame.runs) writeRun(writer, run);
-      break;
-    case "topic-heads":
-      writeHeads(writer, frame);
-      break;
-    case "topics-hash":
-      writer.number(TOPICS_HASH.hash, frame.hash);
-      break;
-    case "topic-request":
-      for (const wanted of frame.wanted) {
-        const start = writeLog(writer, TOPIC_REQUEST.wanted, wanted);
-        writer.number(WANTED_LOG.from, wanted.from);
-        writer.close(start);
-      }
-      break;
-    case "topic-prune":
-      for (const log of frame.logs) writer.close(writeLog(writer, TOPIC_PRUNE.logs, log));
-      break;
-    default:
-      frame satisfies never;
-  }
-}
-
-function writeLog(writer: ByteWriter, tag: number, { topic, origin, generation }: LogId): number {
-  const start = writer.open(tag);
-  writer.text(LOG_ID.topic, topic);
-  writer.text(LOG_ID.origin, origin);
-  writer.number(LOG_ID.generation, generation);
-  return start;
-}
-
-function writeRun(writer: ByteWriter, run: TopicRun): void {
-  const start = writeLog(writer, TOPIC_MESSAGES.runs, run);
-  writer.number(TOPIC_RUN.first, run.first);
-  writer.number(TOPIC_RUN.base, run.base);
-  writer.number(TOPIC_RUN.lostAgeMs, Math.floor(run.lostAgeMs));
-  writer.number(TOPIC_RUN.bornAgeMs, Math.floor(run.bornAgeMs));
-  writer.number(TOPIC_RUN.retainedMessages, run.retention.messages);
-  writer.number(TOPIC_RUN.retainedBytes, run.retention.bytes);
-  writer.number(TOPIC_RUN.retainedMs, run.retention.forMs);
-  writer.flag(TOPIC_RUN.spare, run.isSpare);
-  for (const { clock, ageMs, encoding, payload } of run.messages) {
-    const messageStart = writer.open(TOPIC_RUN.messages);
-    writer.number(TOPIC_MESSAGE.clock, clock);
-    writer.number(TOPIC_MESSAGE.ageMs, Math.floor(ageMs));
-    writer.number(TOPIC_MESSAGE.encoding, ENCODINGS.indexOf(encoding));
-    if (payload.length > 0) writer.bytes(TOPIC_MESSAGE.data, payload);
-    writer.close(messageStart);
-  }
-  writer.close(start);
-}
-
-function writeHeads(writer: ByteWriter, { heads, isUrgent, isAsking }: TopicHeads): void {
-  for (const head of heads) {
-    const start = writeLog(writer, TOPIC_HEADS.heads, head);
-    writer.number(TOPIC_HEAD.head, head.head);
-    writer.number(TOPIC_HEAD.base, head.base);
-    writer.number(TOPIC_HEAD.lostAgeMs, Math.floor(head.lostAgeMs));
-    writer.number(TOPIC_HEAD.bornAgeMs, Math.floor(head.bornAgeMs));
-    writer.close(start);
-  }
-  writer.flag(TOPIC_HEADS.urgent, isUrgent);
-  writer.flag(TOPIC_HEADS.asking, isAsking);
-}
-
-// From bytes.
-
-/** The numbers and texts of a small message by their tags, and the places of the messages in it. */
+/** The fields of a small message. */
 class Fields {
-  readonly #numbers = new Map<number, number>();
-  readonly #texts = new Map<number, string>();
-  /** Begin and end, one after another. */
-  readonly parts: number[] = [];
+  /** The tag, start and end of each field with a length, one after the other. */
+  readonly #parts: number[] = [];
+  readonly #numbers: number[] = [];
+  readonly #reader: ByteReader;
 
-  constructor(reader: ByteReader, end: number, texts: readonly number[], parts: number) {
+  constructor(reader: ByteReader, end: number) {
+    this.#reader = reader;
     while (reader.position < end) {
       const tag = reader.number();
-      if ((tag & 7) === 0) this.#numbers.set(tag, wholeNumber(reader));
-      else if (texts.includes(tag)) this.#texts.set(tag, reader.text(reader.size()));
-      else if (tag === parts) {
+      if (tag < 8 || tag > MAX_TAG) reader.skip(tag);
+      else if ((tag & 7) === 0) this.#numbers[tag >> 3] = wholeNumber(reader);
+      else if ((tag & 7) !== 2) reader.skip(tag);
+      else {
         const size = reader.size();
-        this.parts.push(reader.position, reader.position + size);
+        this.#parts.push(tag, reader.position, reader.position + size);
         reader.position += size;
-      } else reader.skip(tag);
+      }
     }
     reader.expectEnd(end);
   }
 
   number(tag: number): number {
-    return this.#numbers.get(tag) ?? 0;
+    return this.#numbers[tag >> 3] ?? 0;
+  }
+
+  age(tag: number): number {
+    return Math.min(this.number(tag), MAX_AGE_MS);
   }
 
   text(tag: number): string {
-    return this.#texts.get(tag) ?? "";
+    return this.#reader.text(this.#seek(tag));
+  }
+
+  /** A view of the frame. */
+  bytes(tag: number): Uint8Array {
+    const size = this.#seek(tag);
+    return size === 0 ? NOTHING : this.#reader.view(size);
+  }
+
+  /** Calls back with the reader at each field of that tag, until the callback returns false. */
+  each(tag: number, visit: (reader: ByteReader, end: number) => boolean): void {
+    const parts = this.#parts;
+    for (let index = 0; index < parts.length; index += 3) {
+      if (parts[index] !== tag) continue;
+      this.#reader.position = parts[index + 1] ?? 0;
+      if (!visit(this.#reader, parts[index + 2] ?? 0)) return;
+    }
+  }
+
+  /** Moves the reader to the last field of that tag, and returns its size. */
+  #seek(tag: number): number {
+    const parts = this.#parts;
+    for (let index = parts.length - 3; index >= 0; index -= 3) {
+      if (parts[index] !== tag) continue;
+      this.#reader.position = parts[index + 1] ?? 0;
+      return (parts[index + 2] ?? 0) - this.#reader.position;
+    }
+    return 0;
   }
 }
 
-const LOG_TEXTS: readonly number[] = [LOG_ID.topic, LOG_ID.origin];
-const NO_PARTS = 0;
+/** Reads what a frame says about one log; a reason instead if that is malformed. */
+type ReadLog<About> = (id: LogId, fields: Fields) => About | RejectionReason;
 
-/** Reads what is said about topics by one set of limits. */
+/** Reads the frames of topics under one set of limits. */
 export class TopicFrameReader {
   readonly #limits: AddressLimits;
+  readonly #checkedOrigins = new Set<string>();
 
   constructor(limits: AddressLimits) {
     this.#limits = limits;
   }
 
   /**
-   * A frame of that kind from where the reader is up to `end`. What is malformed in it is left out and added to
-   * `rejections`. An exception when it is no protobuf.
+   * Reads a frame of that kind up to `end`. Malformed parts are left out and added to `rejections`. Throws if the
+   * bytes are no protobuf.
    */
   read(
     type: TopicFrame["type"],
@@ -166,154 +133,203 @@ export class TopicFrameReader {
     end: number,
     rejections: RejectionCounter,
   ): TopicFrame {
+    const fields = new Fields(reader, end);
+    const logs = <About extends object>(read: ReadLog<About>): About[] =>
+      this.#logs(fields, type !== "topic-direct", read, rejections);
     switch (type) {
       case "topics-hash":
-        return { type, hash: new Fields(reader, end, [], NO_PARTS).number(TOPICS_HASH.hash) };
+        return { type, hash: fields.number(TOPICS_HASH.hash) };
       case "topic-messages":
-        return { type, runs: this.#logs(reader, end, rejections, this.#readRun).logs };
+        return { type, runs: logs(readRun) };
       case "topic-heads": {
-        const { fields, logs } = this.#logs(reader, end, rejections, readHead);
         const isUrgent = fields.number(TOPIC_HEADS.urgent) !== 0;
-        return { type, heads: logs, isUrgent, isAsking: fields.number(TOPIC_HEADS.asking) !== 0 };
+        return {
+          type,
+          heads: logs(readHead),
+          isUrgent,
+          isAsking: fields.number(TOPIC_HEADS.asking) !== 0,
+        };
       }
       case "topic-request":
-        return { type, wanted: this.#logs(reader, end, rejections, readWanted).logs };
+        return {
+          type,
+          wanted: logs((id, about) => ({ ...id, from: about.number(WANTED_LOG.from) })),
+        };
       case "topic-prune":
-        return { type, logs: this.#logs(reader, end, rejections, (id) => id).logs };
+        return { type, logs: logs((id) => id) };
+      case "topic-direct":
+        return { type, runs: logs(readDirectRun), queries: readQueries(fields) };
+      case "topic-check":
+        return { type, id: fields.number(TOPIC_CHECK.id), heads: logs(readHead) };
+      case "topic-confirm":
+        return { type, id: fields.number(TOPIC_CONFIRM.id) };
       default:
         return type satisfies never;
     }
   }
 
-  /** What is said of each log: all kinds have it in their first field. */
-  #logs<About>(
-    reader: ByteReader,
-    end: number,
+  /** All kinds of frames list their logs in their first field. */
+  #logs<About extends object>(
+    frame: Fields,
+    hasOrigin: boolean,
+    read: ReadLog<About>,
     rejections: RejectionCounter,
-    read: (
-      id: LogId,
-      fields: Fields,
-      reader: ByteReader,
-      rejections: RejectionCounter,
-    ) => About | undefined,
-  ): { readonly fields: Fields; readonly logs: readonly About[] } {
-    const fields = new Fields(reader, end, [], TOPIC_MESSAGES.runs);
+  ): About[] {
     const logs: About[] = [];
-    for (let index = 0; index < fields.parts.length; index += 2) {
-      if (index >= 2 * MAX_LOGS) {
+    let count = 0;
+    frame.each(TOPIC_MESSAGES.runs, (reader, end) => {
+      if (++count > MAX_LOGS) {
         rejections.add("too-many-records", "logs of topics");
-        break;
+        return false;
       }
-      reader.position = fields.parts[index] ?? 0;
-      const about = new Fields(reader, fields.parts[index + 1] ?? 0, LOG_TEXTS, TOPIC_RUN.messages);
-      const id = {
-        topic: about.text(LOG_ID.topic),
-        origin: about.text(LOG_ID.origin),
-        generation: about.number(LOG_ID.generation),
-      };
-      const fault = this.#faultOf(id);
-      if (fault !== undefined) rejections.add(fault, `${id.origin} ${id.topic}`);
-      const log = fault === undefined ? read(id, about, reader, rejections) : undefined;
-      if (log !== undefined) logs.push(log);
-    }
-    return { fields, logs };
+      const fields = new Fields(reader, end);
+      const topic = fields.text(LOG_ID.topic);
+      const origin = hasOrigin ? fields.text(LOG_ID.origin) : "";
+      const fault = topicFault(topic) ?? (hasOrigin ? this.#originFault(origin) : undefined);
+      const log =
+        fault ?? read({ topic, origin, generation: fields.number(LOG_ID.generation) }, fields);
+      if (typeof log === "string") rejections.add(log, `${origin} ${topic}`);
+      else logs.push(log);
+      return true;
+    });
+    return logs;
   }
 
-  #faultOf({ topic, origin }: LogId): RejectionReason | undefined {
-    if (topic === "" || utf8Length(topic) > MAX_TOPIC_BYTES) return "topic-malformed";
-    return addressRejection(origin, this.#limits);
-  }
-
-  readonly #readRun = (
-    { topic, origin, generation }: LogId,
-    fields: Fields,
-    reader: ByteReader,
-    rejections: RejectionCounter,
-  ): TopicRun | undefined => {
-    const first = Math.max(1, fields.number(TOPIC_RUN.first));
-    const messages = this.#readMessages(fields.parts, reader);
-    const fault = typeof messages === "string" ? messages : undefined;
-    const { base, lostAgeMs, bornAgeMs } = baseOf(fields);
-    const isInOrder = base <= first && Number.isSafeInteger(first + messages.length);
-    if (typeof messages === "string" || !isInOrder) {
-      rejections.add(fault ?? "sequence-out-of-range", `${origin} ${topic}`);
-      return undefined;
-    }
-    const retention = {
-      messages: fields.number(TOPIC_RUN.retainedMessages),
-      bytes: fields.number(TOPIC_RUN.retainedBytes),
-      forMs: fields.number(TOPIC_RUN.retainedMs),
-    };
-    const isSpare = fields.number(TOPIC_RUN.spare) !== 0;
-    return {
-      topic,
-      origin,
-      generation,
-      base,
-      lostAgeMs,
-      bornAgeMs,
-      retention,
-      first,
-      messages,
-      isSpare,
-    };
-  };
-
-  #readMessages(parts: readonly number[], reader: ByteReader): SentMessage[] | RejectionReason {
-    if (parts.length > 2 * MAX_RUN_MESSAGES) return "too-many-records";
-    const messages: SentMessage[] = [];
-    for (let index = 0; index < parts.length; index += 2) {
-      reader.position = parts[index] ?? 0;
-      const message = readMessage(reader, parts[index + 1] ?? 0);
-      // Not what may be published here: peers with other limits would never get on.
-      if (message.payload.length > MAX_PAYLOAD_BYTES) return "payload-too-long";
-      messages.push(message);
-    }
-    return messages;
+  /** Parsing an address costs more than the rest of a head. */
+  #originFault(origin: string): RejectionReason | undefined {
+    if (this.#checkedOrigins.has(origin)) return undefined;
+    const fault = addressRejection(origin, this.#limits);
+    if (this.#checkedOrigins.size >= MAX_CHECKED_ORIGINS) this.#checkedOrigins.clear();
+    if (fault === undefined) this.#checkedOrigins.add(origin);
+    return fault;
   }
 }
 
-/** By hand, since there are so many. The payload is a view: most are duplicates, and the log copies the others. */
-function readMessage(reader: ByteReader, end: number): SentMessage {
-  let clock = 0;
+function topicFault(topic: string): RejectionReason | undefined {
+  // No UTF-16 unit takes more than three bytes.
+  const isLong = 3 * topic.length > MAX_TOPIC_BYTES && utf8Length(topic) > MAX_TOPIC_BYTES;
+  return topic === "" || isLong ? "topic-malformed" : undefined;
+}
+
+function readRun({ topic, origin, generation }: LogId, fields: Fields): TopicRun | RejectionReason {
+  const first = Math.max(1, fields.number(TOPIC_RUN.first));
+  const base = Math.max(1, fields.number(TOPIC_RUN.base));
+  const packed = readBatches(fields, TOPIC_RUN.batches);
+  const batches = packed.length > 0 ? packed : readUnpacked(fields);
+  if (typeof batches === "string") return batches;
+  if (batches.length > MAX_RUN_PARTS) return "too-many-records";
+  if (base > first || !endsSafely(first, batches)) return "sequence-out-of-range";
+  const retention = {
+    messages: fields.number(TOPIC_RUN.retainedMessages),
+    bytes: fields.number(TOPIC_RUN.retainedBytes),
+    forMs: fields.number(TOPIC_RUN.retainedMs),
+  };
+  const [lostAgeMs, bornAgeMs] = [fields.age(TOPIC_RUN.lostAgeMs), fields.age(TOPIC_RUN.bornAgeMs)];
+  const isSpare = fields.number(TOPIC_RUN.spare) !== 0;
+  const isPacked = packed.length > 0;
+  return {
+    topic,
+    origin,
+    generation,
+    base,
+    lostAgeMs,
+    bornAgeMs,
+    retention,
+    first,
+    batches,
+    isSpare,
+    isPacked,
+  };
+}
+
+function readDirectRun({ topic, generation }: LogId, fields: Fields): DirectRun | RejectionReason {
+  const first = fields.number(DIRECT_RUN.first);
+  const missed = fields.number(DIRECT_RUN.missed);
+  const batches = readBatches(fields, DIRECT_RUN.batch);
+  if (missed >= first || !endsSafely(first, batches)) return "sequence-out-of-range";
+  return {
+    topic,
+    generation,
+    first,
+    missed,
+    lostAgeMs: fields.age(DIRECT_RUN.lostAgeMs),
+    batch: batches.at(-1),
+  };
+}
+
+function readQueries(fields: Fields): string[] {
+  const queries: string[] = [];
+  fields.each(
+    TOPIC_DIRECT.queries,
+    (reader, end) => queries.push(reader.text(end - reader.position)) < MAX_LOGS,
+  );
+  return queries;
+}
+
+/** The entries are views of the frame: the core copies those that are new. */
+function readBatches(run: Fields, tag: number): SentBatch[] {
+  const batches: SentBatch[] = [];
+  run.each(tag, (reader, end) => {
+    const fields = new Fields(reader, end);
+    const isStripped = fields.number(TOPIC_BATCH.stripped) !== 0;
+    const entries = checkedEntries(
+      fields.bytes(TOPIC_BATCH.entries),
+      fields.number(TOPIC_BATCH.clock),
+      isStripped,
+    );
+    return batches.push({ entries, ageMs: fields.age(TOPIC_BATCH.ageMs) }) <= MAX_RUN_PARTS;
+  });
+  return batches;
+}
+
+/** Packs the separate messages of release 070bc21: consecutive ones of one age share a batch. */
+function readUnpacked(run: Fields): SentBatch[] | RejectionReason {
+  const batches: SentBatch[] = [];
+  const writer = new BatchWriter();
+  let fault: RejectionReason | undefined;
+  let count = 0;
   let ageMs = 0;
-  let encoding = 0;
-  let payload: Uint8Array = NOTHING;
-  while (reader.position < end) {
-    const tag = reader.number();
-    if (tag === TOPIC_MESSAGE.clock) clock = wholeNumber(reader);
-    else if (tag === TOPIC_MESSAGE.ageMs) ageMs = Math.min(wholeNumber(reader), MAX_AGE_MS);
-    else if (tag === TOPIC_MESSAGE.encoding) encoding = reader.number();
-    else if (tag === TOPIC_MESSAGE.data) payload = reader.view(reader.size());
-    else reader.skip(tag);
-  }
-  reader.expectEnd(end);
-  return { clock, ageMs, encoding: ENCODINGS[encoding] ?? "bytes", payload };
+  run.each(TOPIC_RUN.messages, (reader, end) => {
+    const fields = new Fields(reader, end);
+    const encoding = ENCODINGS[fields.number(TOPIC_MESSAGE.encoding)] ?? "bytes";
+    const content = { encoding, payload: fields.bytes(TOPIC_MESSAGE.data) };
+    const [clock, ownAgeMs] = [fields.number(TOPIC_MESSAGE.clock), fields.age(TOPIC_MESSAGE.ageMs)];
+    // The fixed limit, not ours: peers with different limits must agree on a log.
+    if (content.payload.length > MAX_PAYLOAD_BYTES) fault = "payload-too-long";
+    if (++count > MAX_RUN_PARTS) fault = "too-many-records";
+    if (fault !== undefined) return false;
+    if (writer.count > 0 && (ownAgeMs !== ageMs || !writer.fits(content, clock))) {
+      batches.push({ entries: writer.take(), ageMs });
+    }
+    ageMs = ownAgeMs;
+    writer.add(content, clock);
+    return true;
+  });
+  if (writer.count > 0) batches.push({ entries: writer.take(), ageMs });
+  return fault ?? batches;
+}
+
+function endsSafely(first: number, batches: readonly SentBatch[]): boolean {
+  return Number.isSafeInteger(batches.reduce((end, { entries }) => end + entries.count, first));
 }
 
 function readHead(
   { topic, origin, generation }: LogId,
   fields: Fields,
-  _reader: ByteReader,
-  rejections: RejectionCounter,
-): TopicHead | undefined {
-  const { base, lostAgeMs, bornAgeMs } = baseOf(fields);
+): TopicHead | RejectionReason {
+  const base = Math.max(1, fields.number(TOPIC_HEAD.base));
   const head = fields.number(TOPIC_HEAD.head);
-  if (base <= head + 1) return { topic, origin, generation, base, lostAgeMs, bornAgeMs, head };
-  // All up to there would be taken for lost.
-  rejections.add("sequence-out-of-range", `${origin} ${topic}`);
-  return undefined;
-}
-
-function readWanted(id: LogId, fields: Fields): LogId & { readonly from: number } {
-  return { ...id, from: fields.number(WANTED_LOG.from) };
-}
-
-function baseOf(fields: Fields): Pick<TopicRun, "base" | "lostAgeMs" | "bornAgeMs"> {
+  // Everything below such a base would count as lost.
+  if (base > head + 1) return "sequence-out-of-range";
+  const lostAgeMs = fields.age(TOPIC_HEAD.lostAgeMs);
   return {
-    base: Math.max(1, fields.number(TOPIC_RUN.base)),
-    lostAgeMs: Math.min(fields.number(TOPIC_RUN.lostAgeMs), MAX_AGE_MS),
-    bornAgeMs: Math.min(fields.number(TOPIC_RUN.bornAgeMs), MAX_AGE_MS),
+    topic,
+    origin,
+    generation,
+    base,
+    lostAgeMs,
+    bornAgeMs: fields.age(TOPIC_HEAD.bornAgeMs),
+    head,
   };
 }
 

@@ -8,6 +8,9 @@ export const TOPIC_KIND = {
   "topics-hash": 0x52,
   "topic-request": 0x5a,
   "topic-prune": 0x62,
+  "topic-direct": 0x6a,
+  "topic-check": 0x72,
+  "topic-confirm": 0x7a,
 } as const;
 
 /** A log is named in the same way wherever something is said of it. */
@@ -23,7 +26,9 @@ export const TOPIC_RUN = {
   retainedMs: 0x50,
   spare: 0x58,
   messages: 0x62,
+  batches: 0x6a,
 } as const;
+export const TOPIC_BATCH = { clock: 0x08, ageMs: 0x10, stripped: 0x18, entries: 0x22 } as const;
 export const TOPIC_MESSAGE = { clock: 0x08, ageMs: 0x10, encoding: 0x18, data: 0x22 } as const;
 export const TOPIC_HEADS = { heads: 0x0a, urgent: 0x10, asking: 0x18 } as const;
 /** Of a head; the base as in a run. */
@@ -32,3 +37,8 @@ export const TOPICS_HASH = { hash: 0x08 } as const;
 export const TOPIC_REQUEST = { wanted: 0x0a } as const;
 export const WANTED_LOG = { from: 0x20 } as const;
 export const TOPIC_PRUNE = { logs: 0x0a } as const;
+export const TOPIC_DIRECT = { runs: 0x0a, queries: 0x12 } as const;
+/** The topic and the generation as in a log's id. */
+export const DIRECT_RUN = { first: 0x20, missed: 0x28, lostAgeMs: 0x30, batch: 0x6a } as const;
+export const TOPIC_CHECK = { heads: 0x0a, id: 0x10 } as const;
+export const TOPIC_CONFIRM = { id: 0x08 } as const;

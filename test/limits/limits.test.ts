@@ -10,10 +10,11 @@ import { DialQueue } from "../../src/core/discovery/dial-queue.js";
 import { FormerMembers } from "../../src/core/discovery/former-members.js";
 import type { MemberRecord, MetadataEntry } from "../../src/core/membership/member-record.js";
 import { wholeRecord } from "../../src/core/membership/own-member.js";
-import { KEY_COST_BYTES } from "../../src/core/membership/record-hash.js";
+import { hashOf, KEY_COST_BYTES } from "../../src/core/membership/record-hash.js";
+import { LOG_BYTES } from "../../src/core/messages/log-table.js";
 import type { Request } from "../../src/core/messages/message.js";
 import type { TopicRun } from "../../src/core/messages/topic-frames.js";
-import { DEFAULT_RETENTION, heldBytesOf } from "../../src/core/messages/topic-log.js";
+import { DEFAULT_RETENTION } from "../../src/core/messages/topic-log.js";
 import { EventQueue } from "../../src/peer/members/event-queue.js";
 import { Inbox } from "../../src/transport/call-inbox.js";
 import { NativeCodec } from "../../src/wire/native-dialect.js";
@@ -256,10 +257,12 @@ const LIMITS = {
   maxMetadataOfAllBytes: few((bytes, maxMetadataOfAllBytes) => {
     const lone = new LoneNode({ limits: { maxMetadataOfAllBytes } });
     // Half of the room is for whoever comes first.
-    const key = "k".repeat(Math.ceil(bytes / 2) - KEY_COST_BYTES);
+    const key = "k".repeat(
+      Math.ceil(bytes / 2) - KEY_COST_BYTES - hashOf(lone.core.own).payloadBytes,
+    );
     lone.meets("10.9.9.9:7946").tells(forged(addressOf(2), { metadata: metadata(key) }));
     return lone.rejected("metadata-full") === 0;
-  }, 1_000),
+  }, 2_000),
   maxMetadataKeyBytes: few((bytes, maxMetadataKeyBytes) =>
     isTakenIn(
       { maxMetadataKeyBytes },
@@ -316,9 +319,11 @@ const LIMITS = {
   }),
   maxTopics: few((count, maxTopics) => {
     const topics = Array.from({ length: count }, (_, index) => `t${index}`);
-    const { core } = new LoneMessagesCore({ maxTopics });
+    const lone = new LoneMessagesCore({ maxTopics });
     // Those that our own application uses have the same bound.
-    expect(topics.every((topic) => core.topics.open(topic))).toBe(count <= maxTopics);
+    const isAdmitted = (topic: string) =>
+      lone.core.topics.admits(topic, lone.now) && lone.subscribe(topic, "now");
+    expect(topics.every(isAdmitted)).toBe(count <= maxTopics);
     return isHeld(
       { maxTopics },
       topics.map((topic) => runOf({ topic })),
@@ -332,20 +337,25 @@ const LIMITS = {
   ),
   maxRetainedBytes: few((count, most) =>
     isHeld(
-      { maxRetainedBytes: most * heldBytesOf(Uint8Array.of(1)) },
+      // The heads of logs may take half.
+      { maxRetainedBytes: 2 * most * (LOG_BYTES + "t".length) },
       addresses(count).map((origin) => runOf({ origin })),
     ),
   ),
   maxQueuedMessages: few((count, maxQueuedMessages) => {
-    const { core, now } = new LoneMessagesCore({ maxQueuedMessages });
-    const reader = core.topics.subscribe("t", "now", () => {}, now);
+    const lone = new LoneMessagesCore({ maxQueuedMessages });
+    const reader = lone.subscribe("t", "now");
     const value = { encoding: "bytes", payload: Uint8Array.of(1) } as const;
-    for (let left = count; left > 0; left -= 1) core.publish("t", value, DEFAULT_RETENTION, now);
+    for (let left = count; left > 0; left -= 1) lone.publish("t", value, DEFAULT_RETENTION);
     return reader.take()?.type === "message";
   }),
   maxPublishedPerSecond: elsewhere(
     "test/scenarios/topics.test.ts",
     "takes no more messages in a second than limits.maxPublishedPerSecond",
+  ),
+  maxPublishQueueBytes: elsewhere(
+    "test/scenarios/topic-delivery.test.ts",
+    "send waits for a small queue, and loses nothing",
   ),
 } satisfies Readonly<Record<keyof Limits, Row>>;
 

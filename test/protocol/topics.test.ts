@@ -75,8 +75,8 @@ few(
     const [retained, fresh] = [read(subscriber, "retained"), read(subscriber)];
     await stage.sim.runForAsync(20_000);
     stage.equal("the subscribers get", [retained, fresh], [[3, 4], []]);
-    const held = stage.sim.peers.map(({ peer }) => peer.stats().queues.retainedBytes.length);
-    stage.equal("bytes retained after their time", held, [0, 0, 0, 0]);
+    const held = stage.sim.peers.map(({ peer }) => peer.topic(TOPIC).inspect().latest.length);
+    stage.equal("messages retained after their time", held, [0, 0, 0, 0]);
   },
 );
 

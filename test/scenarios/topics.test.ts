@@ -207,9 +207,10 @@ describe("a topic", () => {
     const files = publisher.topic("files");
     let count = 0;
     const publishAll = (): void => {
-      for (; count < 200; count += 1) files.publish(new Uint8Array(60_000));
+      for (; count < 1_000; count += 1) files.publish(new Uint8Array(60_000));
     };
     expect(publishAll).toThrow(expect.objectContaining({ code: "TOO_MANY_MESSAGES" }));
+    expect(count * 60_000).toBeGreaterThan(16 * 1_024 * 1_024);
     const events = await take(subscription as Subscription<unknown>, count);
     expect(events.filter(({ type }) => type === "message")).toHaveLength(count);
   });

@@ -61,22 +61,24 @@ describe("applications of a random run", { timeout: 120_000 }, () => {
     const { onFrame } = Topics.prototype;
     vi.spyOn(Topics.prototype, "onFrame").mockImplementation(function (
       this: unknown,
-      linkId,
+      link,
       frame,
       now,
     ) {
       const isDropped =
         frame.type === "topic-messages" && frame.runs.every(({ topic }) => topic !== "news");
-      if (!isDropped) onFrame.call(this, linkId, frame, now);
+      if (!isDropped) onFrame.call(this, link, frame, now);
     });
     expect(await brokenInvariants(" messages of ")).toEqual([MESSAGE_PROMISES[0]]);
   });
 
   test("notice messages that differ from peer to peer", async () => {
-    const { PayloadShelf } = await import("../../src/core/messages/payload-shelf.js");
-    vi.spyOn(PayloadShelf.prototype, "copy").mockImplementation((payload) =>
-      payload.map((byte) => byte + 1),
-    );
+    const { TopicLog } = await import("../../src/core/messages/topic-log.js");
+    const { add } = TopicLog.prototype;
+    let count = 0;
+    vi.spyOn(TopicLog.prototype, "add").mockImplementation(function (this: unknown, batch) {
+      return add.call(this, { ...batch, clock: ++count });
+    });
     expect(await brokenInvariants("differ in message")).toEqual([MESSAGE_PROMISES[0]]);
   });
 
@@ -91,6 +93,19 @@ describe("applications of a random run", { timeout: 120_000 }, () => {
       return addHandler.call(this, name, { ...bounds, concurrency: bounds.concurrency + 1 });
     });
     expect(await brokenInvariants("above its concurrency")).toEqual(["questions"]);
+  });
+
+  test("notice a retention that keeps too little", async () => {
+    const { TopicLog } = await import("../../src/core/messages/topic-log.js");
+    const { trim } = TopicLog.prototype;
+    vi.spyOn(TopicLog.prototype, "trim").mockImplementation(function (
+      this: InstanceType<typeof TopicLog>,
+      now,
+    ) {
+      this.retention = { ...this.retention, messages: 2 };
+      trim.call(this, now);
+    });
+    expect(await brokenInvariants("does not retain")).toEqual([MESSAGE_PROMISES[0]]);
   });
 
   test("notice a question that runs twice", async () => {

@@ -20,13 +20,14 @@ function clusterAfter(act: (sim: Simulator) => void): Simulator {
   return sim;
 }
 
-test("topics that are open and silent cost not one byte", () => {
-  const without = clusterAfter(() => {});
-  const silent = clusterAfter((sim) => {
-    for (const { peer } of sim.peers) peer.topic("prices").subscribe({ from: "retained" });
+test("a thousand idle subscriptions a peer cost not one byte", () => {
+  const sim = clusterAfter(({ peers }) => {
+    for (const { peer } of peers)
+      for (let room = 0; room < 1_000; room += 1) peer.topic(`room.${room}`).subscribe();
   });
-  expect(sentBy(silent)).toEqual(sentBy(without));
-  expect(silent.traceHash).toBe(without.traceHash);
+  const before = sentBy(sim).map(({ messages }) => messages);
+  sim.runFor(5 * MINUTE_MS);
+  expect(sentBy(sim).map(({ messages }) => messages)).toEqual(before);
 });
 
 test("nothing is said of messages that all have", () => {

@@ -2,15 +2,17 @@
 
 import { DEFAULT_LIMITS, type Limits } from "../../src/core/base/limits.js";
 import { OWN_CAPABILITIES } from "../../src/core/links/hello-validation.js";
+import type { ReadFrom } from "../../src/core/messages/local-subscribers.js";
 import type { PeerStatus } from "../../src/core/messages/member-lookup.js";
 import { type Message, NO_PAYLOAD, type Request } from "../../src/core/messages/message.js";
+import { BatchWriter, type MessageContent } from "../../src/core/messages/message-batch.js";
 import {
   MessagesCore,
   type MessagesEffect,
   type MessagesInput,
 } from "../../src/core/messages/messages-core.js";
 import type { Question } from "../../src/core/messages/question-target.js";
-import type { TopicRun } from "../../src/core/messages/topic-frames.js";
+import type { Retention, TopicRun } from "../../src/core/messages/topic-frames.js";
 import { DEFAULT_RETENTION } from "../../src/core/messages/topic-log.js";
 import { seededRandom } from "./seeded-random.js";
 
@@ -19,6 +21,12 @@ export const GENERATION = 1_000;
 export const OWN = "10.0.0.1:7946";
 export const OTHER = "10.0.0.2:7946";
 const OTHER_PROCESS = 2;
+
+/** How a core reads the capabilities of others. */
+export const CAPABILITY_TESTS = {
+  knowsRequests: (capabilities: number) => (capabilities & 1) !== 0,
+  knowsTopics: (capabilities: number) => (capabilities & 2) !== 0,
+};
 
 /** The core, and all that it asked for and told. */
 export class LoneMessagesCore {
@@ -39,8 +47,7 @@ export class LoneMessagesCore {
       random: seededRandom(1),
       limits: { ...DEFAULT_LIMITS, ...limits },
       process: 1,
-      knowsRequests: (capabilities) => (capabilities & 1) !== 0,
-      knowsTopics: (capabilities) => (capabilities & 2) !== 0,
+      ...CAPABILITY_TESTS,
       now: this.now,
       membership: {
         address: OWN,
@@ -78,6 +85,17 @@ export class LoneMessagesCore {
     return { id, effects: this.core.takeEffects() };
   }
 
+  /** The application publishes, and its turn ends. */
+  publish(topic: string, content: MessageContent, retention: Retention | undefined) {
+    const id = this.core.topics.publish(topic, content, retention, this.now);
+    this.core.update(this.now);
+    return id;
+  }
+
+  subscribe(name: string, from: ReadFrom) {
+    return this.core.topics.subscribe({ name, isPattern: false }, from, () => {}, this.now);
+  }
+
   /** Time passes. */
   wait(forMs: number): readonly MessagesEffect[] {
     this.now += forMs;
@@ -102,8 +120,21 @@ export function requestOf(id: number, request: Partial<Request> = {}): Request {
   };
 }
 
-/** Some messages of a topic: one of one byte, the first of its publisher, unless told otherwise. */
-export function runOf(run: Partial<TopicRun> = {}): TopicRun {
+/** A message that is not in a batch yet. */
+export type PlainMessage = MessageContent & { readonly clock: number; readonly ageMs: number };
+
+const ONE_BYTE: PlainMessage = { clock: 1, ageMs: 0, encoding: "bytes", payload: Uint8Array.of(1) };
+
+/** A run with a batch for each message. By default it is its publisher's first message, of one byte. */
+export function runOf({
+  messages = [ONE_BYTE],
+  ...run
+}: Partial<TopicRun> & { readonly messages?: readonly PlainMessage[] } = {}): TopicRun {
+  const writer = new BatchWriter();
+  const batches = messages.map((message) => {
+    writer.add(message, message.clock);
+    return { entries: writer.take(), ageMs: message.ageMs };
+  });
   return {
     topic: "t",
     origin: OTHER,
@@ -113,8 +144,9 @@ export function runOf(run: Partial<TopicRun> = {}): TopicRun {
     bornAgeMs: 0,
     retention: DEFAULT_RETENTION,
     first: 1,
-    messages: [{ clock: 1, ageMs: 0, encoding: "bytes", payload: Uint8Array.of(1) }],
+    batches,
     isSpare: false,
+    isPacked: true,
     ...run,
   };
 }

@@ -1,12 +1,16 @@
-// Cores of topics that talk to each other in virtual time, without anything around them.
+// Messages cores that talk to each other in virtual time. Each node's neighbours are those that it has a link to.
 
 import { DEFAULT_LIMITS, type Limits } from "../../src/core/base/limits.js";
 import type { RejectionReason } from "../../src/core/base/rejection.js";
+import { CAPABILITIES as BITS, OWN_CAPABILITIES } from "../../src/core/links/hello-validation.js";
+import type { ReadFrom } from "../../src/core/messages/local-subscribers.js";
+import type { Message } from "../../src/core/messages/message.js";
+import { MessagesCore } from "../../src/core/messages/messages-core.js";
 import type { ReaderItem, SubscriberQueue } from "../../src/core/messages/subscriber-queue.js";
 import type { Retention, TopicFrame } from "../../src/core/messages/topic-frames.js";
 import { DEFAULT_RETENTION } from "../../src/core/messages/topic-log.js";
-import { type ReadFrom, Topics } from "../../src/core/messages/topics.js";
 import { Schedule, type Scheduled } from "../../src/simulator/schedule.js";
+import { CAPABILITY_TESTS } from "./lone-messages-core.js";
 import { seededRandom } from "./seeded-random.js";
 
 interface Pipe {
@@ -20,16 +24,14 @@ interface Pipe {
 /** One peer of the net, and its subscribers. */
 export interface TopicNode {
   readonly name: string;
-  topics: Topics;
+  core: MessagesCore;
+  neighbours: ReadonlySet<string>;
   isUp: boolean;
   /** When its life began, by what its member record says. */
   generation: number;
   readonly pipes: Map<number, Pipe>;
   readonly rejected: Map<RejectionReason, number>;
-  /** Payloads that came in, also those that were known. */
-  copies: number;
   frames: number;
-  announced: number;
   timer: Scheduled | undefined;
 }
 
@@ -46,6 +48,9 @@ export interface TopicNetOptions {
 /** What a subscriber was given, as text: `a1` for the message, `a!2` for a gap of two. */
 export type Heard = readonly string[];
 
+/** Without the registry, which the simulator covers. */
+const CAPABILITIES = OWN_CAPABILITIES - BITS.registry;
+const NO_MEMBERS = new Map();
 const LATENCY_MS = 0.5;
 const RETRANSMISSION_MS = 200;
 
@@ -83,14 +88,13 @@ export class TopicNet {
     const index = this.nodes.length;
     const node: TopicNode = {
       name: `n${index}:1`,
-      topics: undefined as unknown as Topics,
+      core: undefined as unknown as MessagesCore,
+      neighbours: new Set(),
       isUp: true,
       generation: 0,
       pipes: new Map(),
       rejected: new Map(),
-      copies: 0,
       frames: 0,
-      announced: 0,
       timer: undefined,
     };
     this.nodes.push(node);
@@ -120,9 +124,15 @@ export class TopicNet {
     const [leftId, rightId] = [this.#lastLinkId, this.#lastLinkId + 1];
     left.pipes.set(leftId, { to: right, toLinkId: rightId, isOpen: true, busyUntilMs: 0 });
     right.pipes.set(rightId, { to: left, toLinkId: leftId, isOpen: true, busyUntilMs: 0 });
-    for (const { topics } of [left, right]) topics.onJoined(this.now);
-    left.topics.onLinkOpened(leftId, right.name, this.now);
-    right.topics.onLinkOpened(rightId, left.name, this.now);
+    for (const [node, linkId, { name: address }] of [
+      [left, leftId, right],
+      [right, rightId, left],
+    ] as const) {
+      node.core.handle(
+        { type: "link-ready", linkId, address, process: 1, capabilities: CAPABILITIES },
+        this.now,
+      );
+    }
     this.#wake(left);
     this.#wake(right);
   }
@@ -135,8 +145,8 @@ export class TopicNet {
     if (back !== undefined) back.isOpen = false;
     node.pipes.delete(linkId);
     pipe.to.pipes.delete(pipe.toLinkId);
-    if (node.isUp) node.topics.onLinkClosed(linkId, this.now);
-    pipe.to.topics.onLinkClosed(pipe.toLinkId, this.now);
+    if (node.isUp) node.core.handle({ type: "link-over", linkId }, this.now);
+    pipe.to.core.handle({ type: "link-over", linkId: pipe.toLinkId }, this.now);
     this.#wake(node);
     this.#wake(pipe.to);
   }
@@ -158,7 +168,7 @@ export class TopicNet {
   ): void {
     const node = this.node(index);
     const payload = typeof value === "string" ? new TextEncoder().encode(value) : value;
-    node.topics.publish(topic, { encoding: "bytes", payload }, retention, this.now);
+    node.core.topics.publish(topic, { encoding: "bytes", payload }, retention, this.now);
     this.#wake(node);
   }
 
@@ -169,7 +179,12 @@ export class TopicNet {
   }
 
   subscribe(index: number, from: ReadFrom = "now", topic = "t"): SubscriberQueue {
-    return this.node(index).topics.subscribe(topic, from, () => {}, this.now);
+    return this.node(index).core.topics.subscribe(
+      { name: topic, isPattern: false },
+      from,
+      () => {},
+      this.now,
+    );
   }
 
   run(forMs: number): void {
@@ -185,25 +200,31 @@ export class TopicNet {
 
   #boot(node: TopicNode): void {
     node.generation = Math.floor(this.now);
-    node.topics = new Topics(
-      {
+    const isLive = (address: string) =>
+      this.nodes.some(({ name, isUp }) => name === address && isUp);
+    node.core = new MessagesCore({
+      ...CAPABILITY_TESTS,
+      limits: this.#limits,
+      process: 1,
+      random: this.#random,
+      now: this.now,
+      membership: {
         address: node.name,
         generation: () => node.generation,
-        limits: this.#limits,
-        wallMs: (now) => now,
         generationOf: () => 0,
-        isLive: (address) => this.nodes.some(({ name, isUp }) => name === address && isUp),
-        hasRoom: () => true,
-        reject: (reason) => node.rejected.set(reason, (node.rejected.get(reason) ?? 0) + 1),
-        send: (linkId, frame) => this.#send(node, linkId, frame),
+        capabilitiesOf: () => CAPABILITIES,
+        liveMembers: () => NO_MEMBERS,
+        overlay: () => new Map(),
+        wallMs: (now) => now,
+        neighbours: () => node.neighbours,
+        statusOf: (address) => (isLive(address) ? "live" : "failed"),
       },
-      this.now,
-    );
+    });
   }
 
-  #send(from: TopicNode, linkId: number, frame: TopicFrame): void {
+  #send(from: TopicNode, linkId: number, message: Message): void {
     const pipe = from.pipes.get(linkId);
-    if (pipe === undefined) throw new Error("a frame for a link that is no more");
+    if (pipe === undefined) return;
     const isLost = this.#random() < this.#loss;
     const atMs = this.now + LATENCY_MS * (1 + this.#random()) + (isLost ? RETRANSMISSION_MS : 0);
     pipe.busyUntilMs = Math.max(pipe.busyUntilMs, atMs);
@@ -211,24 +232,30 @@ export class TopicNet {
       const { to } = pipe;
       if (!pipe.isOpen || !to.isUp) return;
       to.frames += 1;
-      if (frame.type === "topic-heads") to.announced += frame.heads.length;
-      if (frame.type === "topic-messages") {
-        for (const { messages } of frame.runs) to.copies += messages.length;
-      }
-      to.topics.onFrame(pipe.toLinkId, frame, this.now);
+      to.core.handle({ type: "message", linkId: pipe.toLinkId, message }, this.now);
       this.#wake(to);
     });
   }
 
   #wake(node: TopicNode): void {
-    const { topics } = node;
-    const atMs = topics.nextTimeoutAtMs;
+    const { core } = node;
+    if (!node.isUp) return;
+    const names = Array.from(node.pipes.values(), ({ to }) => to.name);
+    if (names.join() !== [...node.neighbours].join()) node.neighbours = new Set(names);
+    core.update(this.now);
+    for (const effect of core.takeEffects()) {
+      if (effect.type === "send") this.#send(node, effect.linkId, effect.message);
+      if (effect.type !== "rejected") continue;
+      const { reason, count } = effect.rejection;
+      node.rejected.set(reason, (node.rejected.get(reason) ?? 0) + count);
+    }
+    const atMs = core.nextTimeoutMs();
     if (node.timer !== undefined) this.#schedule.cancel(node.timer);
     node.timer = undefined;
-    if (atMs === Number.POSITIVE_INFINITY) return;
+    if (atMs === undefined) return;
     node.timer = this.#schedule.add(Math.max(atMs, this.now), () => {
-      if (!node.isUp || node.topics !== topics) return;
-      topics.onTimeout(this.now);
+      if (!node.isUp || node.core !== core) return;
+      core.onTimeout(this.now);
       this.#wake(node);
     });
   }
@@ -245,6 +272,6 @@ export function heardBy(reader: SubscriberQueue): Heard {
 }
 
 function textOf(item: ReaderItem): string {
-  if (item.type === "gap") return `${item.origin.slice(0, -2)}!${item.missed}`;
+  if (item.type === "gap") return `${item.log.origin.slice(0, -2)}!${item.missed}`;
   return new TextDecoder().decode(item.message.payload);
 }

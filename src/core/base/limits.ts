@@ -159,30 +159,35 @@ export interface Limits {
    */
   readonly maxRequestsPerMember: number;
   /**
-   * Topics that this peer holds. Default 1,024. A new topic evicts an unused one that was idle for
-   * a minute, or is rejected.
+   * Topics that this peer holds or uses. Default 16,777,216. `maxRetainedBytes` is usually reached
+   * first. A new topic evicts an idle one, or is rejected.
    */
   readonly maxTopics: number;
   /**
-   * Publishers that this peer holds, counted once for each topic. Default 4,096. A new one evicts
-   * one that was idle for a minute, or is rejected.
+   * Publishers that this peer holds, counted once for each topic. Default 16,777,216. A new
+   * one evicts an idle one, or is rejected.
    */
   readonly maxPublishers: number;
   /**
-   * Bytes of all retained messages, plus 256 for each. Default 64 MiB. At least 1 MiB. The largest
-   * publishers lose their oldest messages first.
+   * Memory of all retained messages and of their logs. Default 128 MiB. At least 1 MiB. The largest
+   * logs lose their oldest messages first.
    */
   readonly maxRetainedBytes: number;
   /**
-   * Messages queued for one subscriber, within a quarter of `maxRetainedBytes`. Default 16,384. The
-   * oldest are dropped, and a gap reports their count.
+   * Messages queued for one subscriber, within a quarter of `maxRetainedBytes`. Default 1,048,576.
+   * The oldest are dropped, and a gap reports their count.
    */
   readonly maxQueuedMessages: number;
   /**
-   * Messages that this peer publishes a second. Default 10,000. More are refused with
-   * `TOO_MANY_MESSAGES`.
+   * Messages that this peer publishes a second. Default 1,000,000,000. Beyond it
+   * `send` waits, and `publish` throws `TOO_MANY_MESSAGES`.
    */
   readonly maxPublishedPerSecond: number;
+  /**
+   * Memory of published messages that are not confirmed yet. Default 32 MiB. `send` waits from
+   * half of it on, and `publish` throws `TOO_MANY_MESSAGES` beyond it.
+   */
+  readonly maxPublishQueueBytes: number;
 }
 
 /** The highest value of {@link Limits.maxPayloadBytes}. */
@@ -230,9 +235,10 @@ export const DEFAULT_LIMITS: Limits = {
   maxPayloadBytes: 65_536,
   maxRequests: 131_072,
   maxRequestsPerMember: 16_384,
-  maxTopics: 1_024,
-  maxPublishers: 4_096,
-  maxRetainedBytes: 64 * 1_024 * 1_024,
-  maxQueuedMessages: 16_384,
-  maxPublishedPerSecond: 10_000,
+  maxTopics: 16_777_216,
+  maxPublishers: 16_777_216,
+  maxRetainedBytes: 128 * 1_024 * 1_024,
+  maxQueuedMessages: 1_048_576,
+  maxPublishedPerSecond: 1_000_000_000,
+  maxPublishQueueBytes: 32 * 1_024 * 1_024,
 };

@@ -83,12 +83,14 @@ export const REJECTION_REASONS = [
   "too-many-publishers",
   /** Retained messages exceed `maxRetainedBytes`. The oldest are evicted. */
   "retained-full",
-  /** A message's number is invalid, or was relayed and is more than 2^20 ahead. */
+  /** A message's number is invalid, or was relayed and is more than 2^32 ahead. */
   "sequence-out-of-range",
   /** A topic's name is empty or longer than 256 bytes. */
   "topic-malformed",
   /** A topic message is longer than 1 MiB. */
   "payload-too-long",
+  /** A message of this peer was dropped for a member that failed or stalled, or because this peer never joined. */
+  "undelivered",
 ] as const;
 
 /** One of {@link REJECTION_REASONS}. */

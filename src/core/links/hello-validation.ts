@@ -10,6 +10,8 @@ export const PROTOCOL_VERSION = 1;
 export const CAPABILITIES = {
   requests: 1,
   topics: 2,
+  /** Batches, headers, topics without retention, and confirmations. */
+  topicBatches: 8,
   registry: 4,
   requestHeaders: 32,
   /** Shards and singletons, and the owner rules that came with them. */

@@ -1,348 +1,350 @@
-// All logs that a peer holds, by topic: bounded in number and bytes, whatever others send.
+// All retained logs of a peer, by publisher and topic, within a bound in bytes. A log whose messages have expired
+// keeps only its head, and is forgotten ten minutes later.
 
 import { hashText } from "../base/fingerprint.js";
 import type { Limits } from "../base/limits.js";
 import type { RejectionReason } from "../base/rejection.js";
 import type { LogId } from "./topic-frames.js";
 import { TopicLog } from "./topic-log.js";
-import { FORGET_LOG_MS, IDLE_LOG_MS, TOUCH_PERIOD_MS, TRIM_PERIOD_MS } from "./topic-timing.js";
+import {
+  EVICTABLE_AFTER_MS,
+  HEAD_KEPT_MS,
+  IDLE_LOG_MS,
+  OWN_HEAD_KEPT_MS,
+  TRIM_PERIOD_MS,
+} from "./topic-timing.js";
 
-/** A log, and what is under way to complete it. */
+/** A publisher's logs, and the tree along which all of them travel. */
+export interface Publisher {
+  readonly address: string;
+  /** By topic, the log of the latest generation. */
+  readonly logs: Map<string, HeldLog>;
+  /** The link that brings new messages first. */
+  parent: number | undefined;
+  /** When the parent last delivered a part of a burst. */
+  burstAtMs: number;
+  /** The log that grew last. */
+  latest: HeldLog | undefined;
+}
+
+/** A log in the table. */
 export interface HeldLog {
-  readonly key: string;
   readonly id: LogId;
   readonly log: TopicLog;
+  readonly publisher: Publisher;
+  /** The log of the same publisher and topic with the next lower generation. */
+  older: HeldLog | undefined;
   /** Whether this peer writes it. */
   isOwn: boolean;
   activeAtMs: number;
-  /** The link by which new messages come. */
-  parent: number | undefined;
   /** Messages that came over links, duplicates included. */
   copies: number;
-  /** Up to that sequence number, all neighbours get a copy for safety. */
+  /** Up to this sequence number, all neighbours get a spare copy. */
   spareHead: number;
-  /** Who was asked for what is missing, and when it last gave something. */
-  asked: { readonly linkId: number; atMs: number } | undefined;
-  /** Since when it is known that something is missing. */
-  behindSinceMs: number;
-  /** When that is to be asked for. */
-  askAtMs: number;
-  /** When a neighbour last delivered a part of a burst. */
-  burstAtMs: number;
 }
 
-/** Those of {@link Limits} that bound it. */
-type LogTableLimits = Pick<Limits, "maxTopics" | "maxPublishers" | "maxRetainedBytes">;
-
-/** What a table needs to know of all else. */
+/** What a table needs from its surroundings. */
 export interface LogTableContext {
-  /** Our own address. */
   readonly address: string;
-  readonly limits: LogTableLimits;
+  readonly limits: Pick<Limits, "maxTopics" | "maxPublishers" | "maxRetainedBytes">;
   isLive(address: string): boolean;
-  /** That log is held no more. */
+  /** Whether a subscriber of this peer reads that topic. */
+  isRead(topic: string): boolean;
+  /** Whether a subscriber relies on the log's head, so that it must not expire. */
+  isFollowed(held: HeldLog): boolean;
   onDropped(held: HeldLog): void;
   reject(reason: RejectionReason, example: string): void;
 }
 
-/** Lives of ours on one topic that are kept beside the present one, the latest. */
-const MAX_FORMER_LIVES = 4;
+/** The approximate memory of a log beside its messages and its name. */
+export const LOG_BYTES = 400;
+/** The generations of one publisher on one topic that are kept, the latest. */
+const MAX_GENERATIONS = 5;
 const HASH_SEED = 0x811c_9dc5;
-/** When too much is retained, so much of the limit is left. */
+/** A full table is reduced to this share of its limit, so that it is not scanned for each new log or message. */
 const ROOM_SHARE = 0.9;
+const EVICTION_RETRY_MS = 1_000;
 
-/** The logs of all topics; those where something happened lately are last. */
+/** The retained logs of all topics. */
 export class LogTable {
+  size = 0;
+  /** When {@link trim} has something to do. */
+  trimAtMs = Number.POSITIVE_INFINITY;
   readonly #context: LogTableContext;
-  readonly #logs = new Map<string, HeldLog>();
-  readonly #topics = new Map<string, Set<HeldLog>>();
-  readonly #ofOrigins = new Map<string, Set<HeldLog>>();
-  /** By topic. */
-  readonly #inOurName = new Map<string, Set<HeldLog>>();
-  /** Until then no topic is idle, as far as is known. */
-  #noTopicIdleUntilMs = Number.NEGATIVE_INFINITY;
-  /** Until then nobody with as many logs finds a place. */
-  #inVain = { untilMs: Number.NEGATIVE_INFINITY, count: 0 };
-  /** Topics that the application of this peer has opened. */
-  readonly #open = new Set<string>();
-  #trimAtMs = Number.POSITIVE_INFINITY;
-  #byteLength = 0;
+  readonly #publishers = new Map<string, Publisher>();
+  /** The logs of a topic share one copy of its name. */
+  readonly #topics = new Map<string, { readonly name: string; logs: number }>();
+  #messageBytes = 0;
+  #headBytes = 0;
+  #evictAtMs = Number.NEGATIVE_INFINITY;
+  #makeRoomAtBytes = 0;
 
   constructor(context: LogTableContext) {
     this.#context = context;
-  }
-
-  get size(): number {
-    return this.#logs.size;
   }
 
   get topicCount(): number {
     return this.#topics.size;
   }
 
-  /** What all messages that are held take in memory, as of the last count. */
+  /** The approximate memory of all logs. */
   get byteLength(): number {
-    return this.#byteLength;
+    return this.#messageBytes + this.#headBytes;
   }
 
-  /** When {@link trim} has something to do. */
-  get trimAtMs(): number {
-    return this.#trimAtMs;
+  /** Whether a further log would have to displace one. */
+  get isFull(): boolean {
+    return this.#isAbove(1) || this.#topics.size >= this.#context.limits.maxTopics;
   }
 
-  /** A hash of how far all logs are. */
+  /** A hash of the heads of all logs. */
   get hash(): number {
-    return hashOfLogs(this.#logs.values());
+    return hashOfLogs(this.all());
   }
 
-  all(): Iterable<HeldLog> {
-    return this.#logs.values();
+  all(): HeldLog[] {
+    const logs: HeldLog[] = [];
+    for (const publisher of this.#publishers.values()) {
+      for (const latest of publisher.logs.values()) addGenerations(latest, logs);
+    }
+    return logs;
   }
 
   /** The logs of one topic. */
-  of(topic: string): Iterable<HeldLog> {
-    return this.#topics.get(topic) ?? [];
+  of(topic: string): HeldLog[] {
+    const logs: HeldLog[] = [];
+    if (!this.#topics.has(topic)) return logs;
+    for (const publisher of this.#publishers.values())
+      addGenerations(publisher.logs.get(topic), logs);
+    return logs;
   }
 
-  /** Those of one topic in our own name: what this peer writes, and what others say that it wrote. */
-  ownOf(topic: string): Iterable<HeldLog> {
-    return this.#inOurName.get(topic) ?? [];
+  publishers(): Iterable<Publisher> {
+    return this.#publishers.values();
   }
 
-  topics(): Iterable<string> {
-    return this.#topics.keys();
+  /** A publisher's log of the latest generation. */
+  latestOf(origin: string, topic: string): HeldLog | undefined {
+    return this.#publishers.get(origin)?.logs.get(topic);
   }
 
-  /** The application uses that topic: others never displace it. False where it uses too many. */
-  open(topic: string): boolean {
-    if (this.#open.size >= this.#context.limits.maxTopics && !this.#open.has(topic)) return false;
-    this.#open.add(topic);
-    return true;
-  }
-
-  /** The application uses it no more. */
-  close(topic: string): void {
-    this.#open.delete(topic);
-  }
-
-  find(id: LogId): HeldLog | undefined {
-    return this.#logs.get(keyOf(id));
-  }
-
-  /** The log, made if there is a place for it. */
-  take(id: LogId, now: number, isOwn = false): HeldLog | undefined {
-    const key = keyOf(id);
-    const known = this.#logs.get(key);
-    if (known !== undefined) return known;
-    if (!isOwn && !this.#makePlace(id, now)) return undefined;
-    const isInOurName = id.origin === this.#context.address;
-    if (isInOurName) this.#dropFormerLife(id.topic);
-    const { topic, origin, generation } = id;
-    const ownId = { topic, origin, generation };
-    const held: HeldLog = {
-      key,
-      id: ownId,
-      log: new TopicLog(ownId),
-      isOwn,
-      activeAtMs: now,
-      parent: undefined,
-      copies: 0,
-      spareHead: 0,
-      asked: undefined,
-      behindSinceMs: Number.POSITIVE_INFINITY,
-      askAtMs: Number.POSITIVE_INFINITY,
-      burstAtMs: Number.NEGATIVE_INFINITY,
-    };
-    this.#logs.set(key, held);
-    addTo(this.#topics, topic, held);
-    addTo(this.#ofOrigins, origin, held);
-    if (isInOurName) addTo(this.#inOurName, topic, held);
+  find({ topic, origin, generation }: LogId): HeldLog | undefined {
+    let held = this.latestOf(origin, topic);
+    while (held !== undefined && held.id.generation !== generation) held = held.older;
     return held;
   }
 
-  /** Others may make up any number of them. */
-  #dropFormerLife(topic: string): void {
-    const former = Array.from(this.ownOf(topic)).filter(({ isOwn }) => !isOwn);
-    if (former.length < MAX_FORMER_LIVES) return;
-    this.#drop(former.reduce((a, b) => (a.id.generation <= b.id.generation ? a : b)));
+  /** Returns another peer's log, and creates it if there is a place. */
+  take(id: LogId, now: number): HeldLog | undefined {
+    return this.find(id) ?? (this.#makePlace(id, now) ? this.create(id, now) : undefined);
   }
 
-  /** Lets go all logs of which that is so. */
+  /** Creates a log whatever the limits say. Returns undefined if too many later generations exist. */
+  create(id: LogId, now: number): HeldLog | undefined {
+    const { origin, generation } = id;
+    const generations = addGenerations(this.latestOf(origin, id.topic), []);
+    const oldest =
+      generations.length < MAX_GENERATIONS
+        ? undefined
+        : generations.findLast(({ isOwn }) => !isOwn);
+    if (oldest !== undefined && oldest.id.generation > generation) return undefined;
+    if (oldest !== undefined) this.#drop(oldest);
+    const topic = this.#topics.get(id.topic) ?? { name: id.topic, logs: 0 };
+    const publisher = this.#publishers.get(origin) ?? newPublisher(origin);
+    const held: HeldLog = {
+      id: { topic: topic.name, origin: publisher.address, generation },
+      log: new TopicLog(),
+      publisher,
+      older: undefined,
+      isOwn: false,
+      activeAtMs: now,
+      copies: 0,
+      spareHead: 0,
+    };
+    this.#publishers.set(origin, publisher);
+    this.#topics.set(topic.name, topic);
+    topic.logs += 1;
+    chain(held, [...generations.filter((each) => each !== oldest), held]);
+    this.size += 1;
+    this.#headBytes += LOG_BYTES + topic.name.length;
+    this.trimAtMs = Math.min(this.trimAtMs, now + TRIM_PERIOD_MS);
+    return held;
+  }
+
   dropWhere(isSuch: (id: LogId) => boolean): void {
-    for (const held of [...this.#logs.values()]) if (isSuch(held.id)) this.#drop(held);
+    for (const held of this.all()) if (isSuch(held.id)) this.#drop(held);
   }
 
-  /** Messages came into a log. */
-  onGrown(held: HeldLog, bytes: number, now: number): void {
-    this.#touch(held, now);
-    this.#byteLength += bytes;
-    this.#trimAtMs = Math.min(this.#trimAtMs, now + TRIM_PERIOD_MS);
-    held.log.trim(now);
-    if (this.#byteLength > this.#context.limits.maxRetainedBytes) this.#makeRoom(now);
-  }
-
-  /** Time went on for so long without us. */
-  onSlept(forMs: number, now: number): void {
-    this.trim(now + forMs);
-    this.#trimAtMs = Math.min(this.#trimAtMs, now + TRIM_PERIOD_MS);
-  }
-
-  /** Lets go what need not be kept any longer. */
-  trim(now: number): void {
-    if (now < this.#trimAtMs) return;
-    this.#trimAtMs = Number.POSITIVE_INFINITY;
-    this.#byteLength = 0;
-    for (const held of this.#logs.values()) {
-      const { log, id, isOwn } = held;
-      log.trim(now);
-      this.#byteLength += log.byteLength;
-      const idleMs =
-        now - Math.max(held.activeAtMs, (log.lostBefore(log.head + 1) ?? 0) + log.retention.forMs);
-      const isOver = !isOwn && log.byteLength === 0 && idleMs > FORGET_LOG_MS;
-      // Of our own former lives nobody asks us: each that another made up would stay.
-      const isOfLive = id.origin !== this.#context.address && this.#context.isLive(id.origin);
-      if (isOver && !isOfLive) this.#drop(held);
-      else if (!isOwn || log.byteLength > 0) this.#trimAtMs = now + TRIM_PERIOD_MS;
-    }
-  }
-
-  /**
-   * A newcomer takes the place of one where nothing happened for long. One that was let go sooner would come back
-   * from the neighbours, take the place of another, and so on for ever.
-   */
-  #makePlace({ topic, origin }: LogId, now: number): boolean {
-    const { limits, reject } = this.#context;
-    if (!this.#topics.has(topic) && this.#topics.size >= limits.maxTopics) {
-      const idle = this.#idleTopic(now);
-      if (idle === undefined && !this.#open.has(topic))
-        return this.#refuse("too-many-topics", topic);
-      if (idle !== undefined) reject("too-many-topics", idle);
-      for (const held of idle === undefined ? [] : [...this.of(idle)]) this.#drop(held);
-    }
-    if (this.#logs.size < limits.maxPublishers) return true;
-    const displaced = this.#idleLog(now) ?? this.#excessLog(origin, now);
-    if (displaced === undefined) return this.#refuse("too-many-publishers", origin);
-    reject("too-many-publishers", displaced.id.origin);
-    this.#drop(displaced);
-    return true;
-  }
-
-  /**
-   * A live member finds a place beside those that are none, or have more logs than it: one alone could otherwise keep
-   * all others out. Who had to give way does not find one by this rule, so that it comes to rest.
-   */
-  #excessLog(origin: string, now: number): HeldLog | undefined {
-    const { isLive, address } = this.#context;
-    const count = this.#ofOrigins.get(origin)?.size ?? 0;
-    const isKnown = now < this.#inVain.untilMs && count >= this.#inVain.count;
-    if (isKnown || !isLive(origin)) return undefined;
-    let [most, heaviest]: [number, ReadonlySet<HeldLog> | undefined] = [count + 1, undefined];
-    for (const [other, logs] of this.#ofOrigins) {
-      // What we write stays; what others say that we wrote is nobody's.
-      const isOurs = other === address;
-      if (isOurs && Array.from(logs).every(({ isOwn }) => isOwn)) continue;
-      const weight = isLive(other) && !isOurs ? logs.size : Number.POSITIVE_INFINITY;
-      if (weight > most) [most, heaviest] = [weight, logs];
-      if (weight === Number.POSITIVE_INFINITY) break;
-    }
-    if (heaviest === undefined) this.#inVain = { untilMs: now + TOUCH_PERIOD_MS, count };
-    for (const held of heaviest ?? []) if (!held.isOwn) return held;
-    return undefined;
-  }
-
-  #refuse(reason: RejectionReason, example: string): false {
-    this.#context.reject(reason, example);
-    return false;
-  }
-
-  /** One that the application does not use. */
-  #idleTopic(now: number): string | undefined {
-    if (now < this.#noTopicIdleUntilMs) return undefined;
-    for (const [topic, logs] of this.#topics) {
-      if (!this.#open.has(topic) && areIdleAt(logs, now)) return topic;
-    }
-    this.#noTopicIdleUntilMs = now + TOUCH_PERIOD_MS;
-    return undefined;
-  }
-
-  #idleLog(now: number): HeldLog | undefined {
-    for (const held of this.#logs.values()) {
-      // All that follow had something happen later.
-      if (!held.isOwn) return isIdleAt(held, now) ? held : undefined;
-    }
-    return undefined;
-  }
-
-  /** Puts it behind all others, now and then. */
-  #touch(held: HeldLog, now: number): void {
-    if (now - held.activeAtMs < TOUCH_PERIOD_MS) return;
+  /** Accounts for a change of a log that held `bytesBefore`. */
+  onChanged(held: HeldLog, bytesBefore: number, now: number): void {
     held.activeAtMs = now;
-    this.#logs.delete(held.key);
-    this.#logs.set(held.key, held);
-    const { topic } = held.id;
-    const logs = this.#topics.get(topic);
-    if (logs === undefined) return;
-    this.#topics.delete(topic);
-    this.#topics.set(topic, logs);
+    held.publisher.latest = held;
+    this.#messageBytes += held.log.byteLength - bytesBefore;
+    this.trimLog(held, now);
+    this.trimAtMs = Math.min(this.trimAtMs, now + TRIM_PERIOD_MS);
+    if (this.byteLength > Math.max(this.#context.limits.maxRetainedBytes, this.#makeRoomAtBytes)) {
+      this.#makeRoom(now);
+    }
+  }
+
+  trimLog({ log }: HeldLog, now: number): void {
+    this.#messageBytes -= log.byteLength;
+    log.trim(now);
+    this.#messageBytes += log.byteLength;
+  }
+
+  /** The machine slept for this long, while `now` stood still. */
+  onSlept(forMs: number, now: number): void {
+    for (const held of this.all()) this.trimLog(held, now + forMs);
+  }
+
+  /** Drops expired messages, and forgets expired heads. */
+  trim(now: number): void {
+    if (now < this.trimAtMs) return;
+    let nextAtMs = Number.POSITIVE_INFINITY;
+    for (const held of this.all()) {
+      this.trimLog(held, now);
+      const { log } = held;
+      const publishedAtMs = log.lostBefore(log.head + 1) ?? held.activeAtMs;
+      const keptMs = held.isOwn ? OWN_HEAD_KEPT_MS : HEAD_KEPT_MS;
+      const forgetAtMs = isEmpty(held) ? publishedAtMs + log.retention.forMs + keptMs : now;
+      if (forgetAtMs >= now) nextAtMs = Math.min(nextAtMs, forgetAtMs);
+      else if (this.#context.isFollowed(held)) nextAtMs = Math.min(nextAtMs, now + IDLE_LOG_MS);
+      else this.#drop(held);
+    }
+    this.#makeRoomAtBytes = 0;
+    this.trimAtMs = Math.max(nextAtMs, now + TRIM_PERIOD_MS);
+  }
+
+  /**
+   * Drops the logs that have been idle longest, if the table is full. A log that was dropped while neighbours still
+   * announce it would come back and displace another, for ever.
+   */
+  evictIdle(now: number): void {
+    if (!this.isFull || now < this.#evictAtMs) return;
+    const { limits, isRead, reject } = this.#context;
+    const idle = this.all().filter((held) => {
+      if (isEmpty(held)) return now - held.activeAtMs > EVICTABLE_AFTER_MS;
+      return !held.isOwn && now - held.activeAtMs > IDLE_LOG_MS;
+    });
+    for (const held of idle.sort((a, b) => a.activeAtMs - b.activeAtMs)) {
+      const lacksPlace = this.#isAbove(ROOM_SHARE);
+      if (!lacksPlace && this.#topics.size < ROOM_SHARE * limits.maxTopics) return;
+      if (!lacksPlace && isRead(held.id.topic)) continue;
+      if (!isEmpty(held))
+        reject(lacksPlace ? "too-many-publishers" : "too-many-topics", held.id.topic);
+      this.#drop(held);
+    }
+    if (this.isFull) this.#evictAtMs = now + EVICTION_RETRY_MS;
+  }
+
+  /** Heads may take half of the bytes. */
+  #isAbove(share: number): boolean {
+    const { maxPublishers, maxRetainedBytes } = this.#context.limits;
+    return this.size >= share * maxPublishers || this.#headBytes >= (share * maxRetainedBytes) / 2;
+  }
+
+  #makePlace({ topic, origin }: LogId, now: number): boolean {
+    const { limits, reject, isRead } = this.#context;
+    this.evictIdle(now);
+    if (this.#topics.size >= limits.maxTopics && !this.#topics.has(topic) && !isRead(topic)) {
+      reject("too-many-topics", topic);
+      return false;
+    }
+    if (!this.#isAbove(1)) return true;
+    const displaced = this.#excessLog(origin);
+    reject("too-many-publishers", displaced?.id.origin ?? origin);
+    if (displaced !== undefined) this.#drop(displaced);
+    return displaced !== undefined;
+  }
+
+  /** A live member displaces a publisher that is no member, or has more logs: one alone must not keep all others out. */
+  #excessLog(origin: string): HeldLog | undefined {
+    const { isLive, address } = this.#context;
+    if (origin === address || !isLive(origin)) return undefined;
+    let most = (this.#publishers.get(origin)?.logs.size ?? 0) + 1;
+    let excess: HeldLog | undefined;
+    for (const { address: other, logs } of this.#publishers.values()) {
+      const [oldest] = logs.values();
+      if (other === origin || oldest?.isOwn !== false) continue;
+      if (other === address || !isLive(other)) return oldest;
+      if (logs.size > most) [most, excess] = [logs.size, oldest];
+    }
+    return excess;
   }
 
   /** The largest logs give most. */
   #makeRoom(now: number): void {
-    this.#trimAtMs = now;
-    this.trim(now);
-    const wantedBytes = ROOM_SHARE * this.#context.limits.maxRetainedBytes;
-    if (this.#byteLength <= wantedBytes) return;
-    const logs = [...this.#logs.values()].sort((a, b) => b.log.byteLength - a.log.byteLength);
-    const share = wantedBytes / logs.length;
-    for (const { log, id } of logs) {
-      if (this.#byteLength <= wantedBytes) return;
-      const before = log.byteLength;
-      while (log.byteLength > share && this.#byteLength - before + log.byteLength > wantedBytes) {
-        if (!log.dropOldest()) break;
+    const { limits, reject } = this.#context;
+    this.evictIdle(now);
+    const logs = this.all().filter(({ log }) => log.byteLength > 0);
+    for (const held of logs) this.trimLog(held, now);
+    const wantedBytes = ROOM_SHARE * limits.maxRetainedBytes;
+    const share = (wantedBytes - this.#headBytes) / logs.length;
+    for (const { log, id } of logs.sort((a, b) => b.log.byteLength - a.log.byteLength)) {
+      const retainedFirst = log.retainedFirst(now);
+      while (this.byteLength > wantedBytes && log.byteLength > Math.max(0, share)) {
+        if (log.first >= (log.pinnedFrom ?? Number.POSITIVE_INFINITY)) break;
+        this.#messageBytes -= log.byteLength;
+        log.dropOldest();
+        this.#messageBytes += log.byteLength;
       }
-      this.#byteLength += log.byteLength - before;
-      this.#context.reject("retained-full", id.topic);
+      if (log.first > retainedFirst) reject("retained-full", id.topic);
     }
+    // The publish queue has its own bound, and may keep the table above this one for a moment.
+    this.#makeRoomAtBytes = this.byteLength + limits.maxRetainedBytes - wantedBytes;
   }
 
   #drop(held: HeldLog): void {
-    this.#logs.delete(held.key);
-    deleteFrom(this.#topics, held.id.topic, held);
-    deleteFrom(this.#ofOrigins, held.id.origin, held);
-    deleteFrom(this.#inOurName, held.id.topic, held);
+    const { id, publisher, log } = held;
+    chain(
+      held,
+      addGenerations(publisher.logs.get(id.topic), []).filter((each) => each !== held),
+    );
+    if (publisher.logs.size === 0) this.#publishers.delete(id.origin);
+    if (publisher.latest === held) publisher.latest = undefined;
+    const topic = this.#topics.get(id.topic);
+    if (topic !== undefined && --topic.logs === 0) this.#topics.delete(id.topic);
+    this.size -= 1;
+    this.#headBytes -= LOG_BYTES + id.topic.length;
+    this.#messageBytes -= log.byteLength;
+    while (log.dropOldest());
     this.#context.onDropped(held);
   }
 }
 
-function addTo(sets: Map<string, Set<HeldLog>>, key: string, held: HeldLog): void {
-  const known = sets.get(key);
-  if (known === undefined) sets.set(key, new Set([held]));
-  else known.add(held);
+function newPublisher(address: string): Publisher {
+  const burstAtMs = Number.NEGATIVE_INFINITY;
+  return { address, logs: new Map(), parent: undefined, burstAtMs, latest: undefined };
 }
 
-function deleteFrom(sets: Map<string, Set<HeldLog>>, key: string, held: HeldLog): void {
-  const known = sets.get(key);
-  known?.delete(held);
-  if (known?.size === 0) sets.delete(key);
+function isEmpty({ log }: HeldLog): boolean {
+  return log.byteLength === 0 && log.pinnedFrom === undefined;
 }
 
-/** Whether nothing came into a log for so long that nobody hands it on any more. */
-function isIdleAt({ activeAtMs, isOwn }: HeldLog, now: number): boolean {
-  return !isOwn && now - activeAtMs > IDLE_LOG_MS;
+function addGenerations(latest: HeldLog | undefined, logs: HeldLog[]): HeldLog[] {
+  for (let held = latest; held !== undefined; held = held.older) logs.push(held);
+  return logs;
 }
 
-function areIdleAt(logs: Iterable<HeldLog>, now: number): boolean {
-  for (const held of logs) if (!isIdleAt(held, now)) return false;
-  return true;
+/** Makes these the logs of one publisher on one topic. */
+function chain({ publisher, id }: HeldLog, generations: HeldLog[]): void {
+  generations.sort((a, b) => b.id.generation - a.id.generation);
+  for (const [index, held] of generations.entries()) held.older = generations[index + 1];
+  const [latest] = generations;
+  if (latest === undefined) publisher.logs.delete(id.topic);
+  else publisher.logs.set(id.topic, latest);
 }
 
-function keyOf({ topic, origin, generation }: LogId): string {
+/** Names a log. */
+export function keyOf({ topic, origin, generation }: LogId): string {
   return `${generation} ${origin} ${topic}`;
 }
 
 /** A hash of the heads of these logs, in any order. */
 export function hashOfLogs(logs: Iterable<HeldLog>): number {
   let sum = 0;
-  for (const { key, log } of logs) sum = (sum + hashText(`${log.head} ${key}`, HASH_SEED)) >>> 0;
+  for (const { id, log } of logs)
+    sum = (sum + hashText(`${log.head} ${keyOf(id)}`, HASH_SEED)) >>> 0;
   return sum;
 }

@@ -13,10 +13,8 @@ import { isAboutRegistry, isAboutTopics, type Message } from "./message.js";
 import { ANSWER_KEPT_MS } from "./message-timing.js";
 import { type ReadyLink, ReadyLinks } from "./ready-links.js";
 import { RequestsCore, type RequestsEffect } from "./requests-core.js";
-import type { Retention } from "./topic-frames.js";
-import type { TopicMessage } from "./topic-log.js";
-import { TopicOverlay } from "./topic-overlay.js";
-import { type PublishedMessage, Topics } from "./topics.js";
+import type { TopicFrame } from "./topic-frames.js";
+import { Topics } from "./topics.js";
 
 /** What the core is told. */
 export type MessagesInput =
@@ -58,7 +56,6 @@ export class MessagesCore {
   readonly requests: RequestsCore;
   /** What is published to everyone. */
   readonly topics: Topics;
-  readonly #topicOverlay: TopicOverlay;
   readonly #knowsTopics: (capabilities: number) => boolean;
   readonly #fullLinks = new Set<number>();
   #effects: MessagesEffect[] = [];
@@ -66,15 +63,9 @@ export class MessagesCore {
   constructor(options: MessagesCoreOptions) {
     const { membership, limits, process, random, knowsRequests } = options;
     this.#knowsTopics = options.knowsTopics;
-    this.topics = this.#makeTopics(options);
     this.#links = new ReadyLinks((address) => this.#effects.push({ type: "use-link", address }));
-    this.#topicOverlay = new TopicOverlay({
-      links: this.#links,
-      topics: this.topics,
-      neighbours: () => membership.neighbours(),
-      isLive: (address) => membership.statusOf(address) === "live",
-    });
     this.registry = this.#makeRegistry(options);
+    this.topics = this.#makeTopics(options);
     this.requests = new RequestsCore({
       membership,
       limits,
@@ -98,21 +89,6 @@ export class MessagesCore {
     };
   }
 
-  // What the application does.
-
-  /** Sends a message to all subscribers of a topic. */
-  publish(
-    topic: string,
-    value: Pick<TopicMessage, "encoding" | "payload">,
-    retention: Retention,
-    now: number,
-  ): PublishedMessage {
-    this.#topicOverlay.activate(now);
-    return this.topics.publish(topic, value, retention, now);
-  }
-
-  // What happens.
-
   /** This machine's clock went ahead by that much of the one that `now` is on: it was set, or the machine slept. */
   onClockStep(byMs: number, now: number): void {
     if (byMs < ANSWER_KEPT_MS) return;
@@ -125,32 +101,37 @@ export class MessagesCore {
     switch (input.type) {
       case "link-ready":
         this.#links.add(input, now);
-        if (this.#knowsTopics(input.capabilities)) this.#topicOverlay.onLinkReady(input, now);
+        if (this.#knowsTopics(input.capabilities)) this.topics.onLinkReady(input, now);
         this.requests.onLinkReady(input, now);
         if ((input.capabilities & CAPABILITIES.registry) !== 0)
           this.registry.onLinkReady(input.linkId, input.address);
         break;
-      case "link-full":
+      case "link-full": {
         if (input.isFull) this.#fullLinks.add(input.linkId);
         else this.#fullLinks.delete(input.linkId);
+        const ready = input.isFull ? undefined : this.#links.get(input.linkId);
+        if (ready !== undefined) this.topics.onRoom(ready, now);
         break;
+      }
       case "link-over": {
         this.#fullLinks.delete(input.linkId);
-        this.#topicOverlay.onLinkOver(input.linkId, now);
         this.registry.onLinkOver(input.linkId);
         const link = this.#links.delete(input.linkId, now);
-        if (link !== undefined) this.requests.onLinkOver(link, now);
+        if (link === undefined) break;
+        this.topics.onLinkOver(link, now);
+        this.requests.onLinkOver(link, now);
         break;
       }
       case "message": {
         const link = this.#links.get(input.linkId);
         const { message } = input;
-        if (isAboutTopics(message)) this.#topicOverlay.onFrame(input.linkId, message, now);
+        if (isAboutTopics(message)) this.#onTopicFrame(link, message, now);
         else if (isAboutRegistry(message)) this.registry.onFrame(input.linkId, message, now);
         else if (link !== undefined) this.requests.onMessage(link, message, now);
         break;
       }
       case "member-dead":
+        this.topics.onMemberDead(input.address, input.status, now);
         this.requests.onMemberDead(input.address, input.status, now);
         break;
       default:
@@ -170,7 +151,6 @@ export class MessagesCore {
     this.registry.update(now);
     this.requests.update(now);
     this.topics.update(now);
-    this.#topicOverlay.update(now);
   }
 
   /** When {@link onTimeout} has something to do; undefined for never. A call before is a no-op. */
@@ -214,20 +194,24 @@ export class MessagesCore {
   #makeTopics({ membership, limits, now }: MessagesCoreOptions): Topics {
     return new Topics(
       {
-        address: membership.address,
-        generation: () => membership.generation(),
         limits,
-        wallMs: (at) => membership.wallMs(at),
-        generationOf: (address) => membership.generationOf(address),
-        isLive: (address) => membership.statusOf(address) === "live",
+        membership,
+        knowsBatches: (capabilities) => (capabilities & CAPABILITIES.topicBatches) !== 0,
+        links: this.#links,
+        registry: this.registry,
         send: (linkId, message) => this.#send(linkId, message),
         hasRoom: (linkId) => !this.#fullLinks.has(linkId),
-        reject: (reason, example) => {
-          this.#effects.push({ type: "rejected", rejection: { reason, count: 1, example } });
+        reject: (reason, example, count = 1) => {
+          this.#effects.push({ type: "rejected", rejection: { reason, count, example } });
         },
       },
       now,
     );
+  }
+
+  #onTopicFrame(link: ReadyLink | undefined, frame: TopicFrame, now: number): void {
+    if (link !== undefined && this.#knowsTopics(link.capabilities))
+      this.topics.onFrame(link, frame, now);
   }
 
   #send(linkId: number, message: Message): void {

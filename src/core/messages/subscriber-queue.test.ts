@@ -1,29 +1,24 @@
 // What one subscriber is given of a publisher, when messages were long on their way.
 
 import { expect, test } from "vitest";
-import { SubscriberQueue } from "./subscriber-queue.js";
-import type { TopicMessage } from "./topic-log.js";
+import { type Batch, BatchWriter, batchOf } from "./message-batch.js";
+import { type QueuedPosition, SubscriberQueue } from "./subscriber-queue.js";
 import { TopicPositions } from "./topic-positions.js";
 
 const LOG = { topic: "t", origin: "10.0.0.1:7946", generation: 1 };
 const SUBSCRIBED_MS = 1_000;
 
-function message(sequence: number, publishedAtMs: number): TopicMessage {
-  return {
-    sequence,
-    clock: 0,
-    publishedAtMs,
-    arrivedAtMs: publishedAtMs,
-    encoding: "bytes",
-    payload: new Uint8Array(),
-  };
+function message(sequence: number, publishedAtMs: number): Batch {
+  const writer = new BatchWriter();
+  writer.add({ encoding: "bytes", payload: new Uint8Array() }, 0);
+  return batchOf(writer.take(), sequence, publishedAtMs, publishedAtMs);
 }
 
 /** A reader from the beginning, to whom no life of a publisher can have begun later than that. */
 function readerUpTo(latestGeneration: () => number): SubscriberQueue {
-  const positions = new TopicPositions();
+  const positions = new TopicPositions<QueuedPosition>({ name: "t", isPattern: false });
   const start = { sinceMs: 0, isOfConcern: () => true, positions, latestGeneration };
-  return new SubscriberQueue(start, { maxQueuedMessages: 10, maxQueuedBytes: 10 }, () => {});
+  return new SubscriberQueue(start, { maxQueuedMessages: 10, maxQueuedBytes: 10_000 }, () => {});
 }
 
 test("whoever was heard as of a far later time, by a clock that was wrong, is heard again", () => {
@@ -53,12 +48,12 @@ function givenOf(publishedAtMs: readonly number[]): number[] {
   const start = {
     sinceMs: SUBSCRIBED_MS,
     isOfConcern: () => false,
-    positions: new TopicPositions(),
+    positions: new TopicPositions<QueuedPosition>({ name: "t", isPattern: false }),
     latestGeneration: () => 10,
   };
   const reader = new SubscriberQueue(
     start,
-    { maxQueuedMessages: 10, maxQueuedBytes: 10 },
+    { maxQueuedMessages: 10, maxQueuedBytes: 10_000 },
     () => {},
   );
   for (const [index, atMs] of publishedAtMs.entries()) {
@@ -83,17 +78,21 @@ test("a cursor is before whatever the reader was not told of yet", () => {
   const start = {
     sinceMs: 0,
     isOfConcern: () => true,
-    positions: new TopicPositions(),
+    positions: new TopicPositions<QueuedPosition>({ name: "t", isPattern: false }),
     latestGeneration: () => 10,
   };
-  const reader = new SubscriberQueue(start, { maxQueuedMessages: 1, maxQueuedBytes: 10 }, () => {});
+  const reader = new SubscriberQueue(
+    start,
+    { maxQueuedMessages: 1, maxQueuedBytes: 10_000 },
+    () => {},
+  );
   const other = { ...LOG, origin: "10.0.0.2:7946" };
   for (const log of [LOG, other]) {
     for (const sequence of [1, 2]) reader.onUpdate(log, message(sequence, 1), 1);
   }
-  expect(reader.take()).toMatchObject({ type: "gap", origin: LOG.origin, missed: 2 });
+  expect(reader.take()).toMatchObject({ type: "gap", log: LOG, missed: 2 });
   const { positions } = reader.cursor;
-  expect([positions.nextOf(LOG), positions.nextOf(other)]).toEqual([3, undefined]);
-  expect(reader.take()).toMatchObject({ type: "gap", origin: other.origin, missed: 1 });
-  expect(reader.cursor.positions.nextOf(other)).toBe(2);
+  expect([positions.of(LOG)?.next, positions.of(other)?.next]).toEqual([3, undefined]);
+  expect(reader.take()).toMatchObject({ type: "gap", log: other, missed: 1 });
+  expect(reader.cursor.positions.of(other)?.next).toBe(2);
 });

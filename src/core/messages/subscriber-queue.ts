@@ -1,8 +1,9 @@
-// What one subscriber gets: each message once and in the order of its publisher, or a gap that tells how many
-// it missed. What waits for it is bounded.
+// One subscriber's queue: each message once and in its publisher's order, or a gap with the count of those that it
+// missed. The queue is bounded, and shares its batches with the logs and with other subscribers.
 
+import { type Batch, BatchReader, heldBytesOf } from "./message-batch.js";
 import type { LogId } from "./topic-frames.js";
-import { isLost, type LogUpdate, type LostMessages, type TopicMessage } from "./topic-log.js";
+import { isLost, type LogUpdate, type LostMessages } from "./topic-log.js";
 import {
   type Cursor,
   MAX_POSITIONS,
@@ -11,36 +12,57 @@ import {
   Trail,
 } from "./topic-positions.js";
 
-/** Why a subscriber missed messages. */
+/**
+ * Why a subscriber missed messages:
+ *
+ * - `not-retained`: no member that could be asked still had them.
+ * - `publisher-restarted`: their publisher restarted, and may have published more than anybody received.
+ * - `publisher-failed`: the publisher of a topic without retention was declared failed.
+ * - `reader-too-slow`: the subscriber read too slowly.
+ */
 export type GapReason =
-  /** They were no longer retained by anyone that could be asked, or were never received by anyone who lives. */
   | "not-retained"
-  /** Their publisher restarted; `missed` counts those that are known to be lost by it, and may be 0. */
   | "publisher-restarted"
-  /** The subscriber read too slowly. */
+  | "publisher-failed"
   | "reader-too-slow";
 
-/** What a reader is given. */
-export type ReaderItem =
-  | { readonly type: "message"; readonly log: LogId; readonly message: TopicMessage }
-  | {
-      readonly type: "gap";
-      readonly origin: string;
-      readonly missed: number;
-      readonly reason: GapReason;
-    };
+/** Messages that a reader will not get. */
+export interface GapItem extends Position {
+  readonly type: "gap";
+  readonly missed: number;
+  /** Whether `missed` is only a lower bound. */
+  readonly countUnknown: boolean;
+  readonly reason: GapReason;
+}
 
-type Waiting = ReaderItem & { readonly position: Position };
+/** The messages of a batch from `next` on. Once it is taken, `message` stands at the one that was taken. */
+export interface MessagesItem {
+  readonly type: "message";
+  readonly log: LogId;
+  readonly batch: Batch;
+  readonly message: BatchReader;
+  next: number;
+}
+
+/** What a reader takes. It is valid until the next call of `take`. */
+export type ReaderItem = MessagesItem | GapItem;
+
+/** A position up to which the queue is filled. */
+export interface QueuedPosition extends Position {
+  /** When the log last moved. */
+  readonly atMs: number;
+  /** Whether the reader was given a message of the log. All later ones then concern it, however old they look. */
+  readonly isFollowed: boolean;
+}
 
 /** Where a reader begins. */
 export interface ReaderStart {
-  /** Messages published before are none of its concern; -Infinity for one that wants all that is retained. */
+  /** Earlier messages do not concern it; -Infinity for a reader that wants all retained messages. */
   readonly sinceMs: number;
-  /** Whether it is to be told of lost messages of a publisher that is new here. */
+  /** Whether to report lost messages of a log in which the reader has no position. */
   isOfConcern(lost: LostMessages): boolean;
-  /** What it was given already. */
-  readonly positions: TopicPositions;
-  /** No life of a publisher can have begun later. */
+  readonly positions: TopicPositions<QueuedPosition>;
+  /** The highest credible generation of a publisher. */
   latestGeneration(origin: string, now: number): number;
 }
 
@@ -50,194 +72,226 @@ export interface ReaderLimits {
   readonly maxQueuedBytes: number;
 }
 
-/** Messages of one publisher that a reader is still to be told of. */
+/** What was dropped of one publisher since the reader last read. */
 interface Dropped {
-  missed: number;
-  /** By life of the publisher: where the reader is once it was told. */
-  readonly positions: Map<number, Position>;
+  readonly gap: GapItem;
+  /** The reader's positions in earlier generations, once it has read the gap. */
+  readonly earlier: readonly Position[];
 }
 
-/** A clock may be wrong by a thousandth, which shows in the age of what was long on its way. */
+/** A clock may be wrong by a thousandth, which shows in the age of a message that was long on its way. */
 const CLOCK_ERROR = 0.001;
+/** A message looks younger by its time in the network, which stays below this. */
+const AGE_SLACK_MS = 5_000;
+const GAP_BYTES = 128;
 
-/** One subscriber's queue, and how far it is. */
+/** One subscriber's queue, and its positions. */
 export class SubscriberQueue {
+  /** How far the queue is filled. */
+  readonly positions: TopicPositions<QueuedPosition>;
+  /** The messages and gaps that wait. */
+  length = 0;
   readonly #start: ReaderStart;
   readonly #limits: ReaderLimits;
   readonly #onItem: () => void;
-  /** How far the queue is filled. */
-  readonly #queued: TopicPositions;
   /** How far the reader has read. */
   readonly #read: Trail;
-  #items: (Waiting | undefined)[] = [];
-  #next = 0;
+  #items: (ReaderItem | undefined)[] = [];
+  #front = 0;
   #bytes = 0;
-  /** By publisher: what was dropped since the reader last read. */
-  readonly #dropped = new Map<string, Dropped>();
-  /** The life of each publisher of which it was given something: it is of concern from then on, whatever its age. */
-  readonly #followed = new Map<string, number>();
+  #dropped: Map<string, Dropped> | undefined;
+  /** The reader may have read logs up to this time in which it no longer has a position. */
+  #forgottenUpToMs = Number.NEGATIVE_INFINITY;
 
   constructor(start: ReaderStart, limits: ReaderLimits, onItem: () => void) {
     this.#start = start;
     this.#limits = limits;
     this.#onItem = onItem;
-    this.#queued = start.positions.copy();
-    this.#read = new Trail(start.positions);
+    this.positions = start.positions;
+    this.#read = new Trail(start.positions.copy());
   }
 
-  /** How many items wait. */
-  get length(): number {
-    return this.#items.length - this.#next;
-  }
-
-  /** What it gets next of that log; undefined where it never heard of it. */
-  nextOf(log: LogId): number | undefined {
-    return this.#queued.nextOf(log);
-  }
-
-  /** How far it has read, for a reader that is to go on there. */
+  /** How far the reader has read. */
   get cursor(): Cursor {
     return this.#read.cursor;
   }
 
-  /** Our time of day went back: a life that lies in the future now was heard by a wrong clock, and none comes after it. */
+  /** Forgets the generations that lie in the future: they were accepted while a clock was wrong. */
   onClockBack(now: number): void {
-    for (const origin of this.#queued.origins()) {
-      this.#queued.forgetAfter(origin, this.#start.latestGeneration(origin, now));
-    }
+    for (const { log } of this.positions.all()) this.#forgetIfFuture(log, now);
   }
 
-  /** Something became of a log; `now` is when. */
   onUpdate(log: LogId, update: LogUpdate, now: number): void {
     if (isLost(update)) this.#onLost(log, update, now);
-    else this.#onMessage(log, update, now);
+    else this.#onBatch(log, update, now);
   }
 
-  /** The next item; undefined when none waits. */
-  take(): ReaderItem | undefined {
-    for (const [origin, { missed, positions }] of this.#dropped) {
-      this.#dropped.delete(origin);
-      for (const position of positions.values()) this.#read.moveTo(position);
-      return { type: "gap", origin, missed, reason: "reader-too-slow" };
+  /** Reports that a log may have messages beyond a position, and that nobody can count them. */
+  onUnknownLoss({ log, next }: Position, reason: GapReason): void {
+    this.#addGap({ type: "gap", log, next, missed: 0, countUnknown: true, reason });
+  }
+
+  /** Removes the positions in logs that have expired. */
+  expire(isExpired: (position: QueuedPosition) => boolean): void {
+    const expired = this.positions.all().filter((each) => each.atMs < Infinity && isExpired(each));
+    for (const position of expired) {
+      this.#read.moveTo(position.log, 0);
+      // A reader of one topic has few publishers, and remembers them to report their restarts.
+      if (this.positions.selector.isPattern)
+        this.#forgottenUpToMs = Math.max(this.#forgottenUpToMs, position.atMs);
+      const next = this.positions.selector.isPattern ? 0 : position.next;
+      this.positions.moveTo({ ...position, next, atMs: Infinity });
     }
-    const item = this.#items[this.#next];
+    if (expired.length > 0) this.#read.compact();
+  }
+
+  /** The next message or gap; undefined when none waits. */
+  take(): ReaderItem | undefined {
+    if (this.#dropped !== undefined) return this.#takeDropped(this.#dropped);
+    const item = this.#items[this.#front];
     if (item === undefined) return undefined;
-    this.#read.moveTo(item.position);
-    this.#forget(item);
+    this.length -= 1;
+    if (item.type === "message") {
+      while (item.message.sequence < item.next) item.message.advance();
+      item.next += 1;
+    }
+    this.#read.moveTo(item.log, item.next);
+    if (item.type === "gap" || countOf(item) === 0) this.#shift(item);
     return item;
   }
 
-  #onMessage(log: LogId, message: TopicMessage, now: number): void {
-    const { sequence, publishedAtMs } = message;
-    const known = this.#queued.nextOf(log);
-    if (known !== undefined && sequence < known) return;
-    // Written out: a spread would cost more than the rest of a delivery.
-    const position: Position = {
-      origin: log.origin,
-      generation: log.generation,
-      next: sequence + 1,
-    };
-    const toleranceMs = (now - publishedAtMs) * CLOCK_ERROR;
-    const isOlder = publishedAtMs + toleranceMs < this.#start.sinceMs;
-    if (isOlder && !this.#isFollowed(log)) {
-      this.#queued.moveTo(position);
-      return this.#read.moveTo(position);
+  #takeDropped(dropped: Map<string, Dropped>): GapItem | undefined {
+    for (const [key, { gap, earlier }] of dropped) {
+      dropped.delete(key);
+      if (dropped.size === 0) this.#dropped = undefined;
+      for (const { log, next } of [...earlier, gap]) this.#read.moveTo(log, next);
+      return gap;
     }
-    this.#begin(log, now);
-    this.#queued.moveTo(position);
-    // Also where a later life was heard before: anybody could have made that up.
-    this.#follow(log);
-    this.#add({ type: "message", log, message, position });
+    return undefined;
+  }
+
+  #onBatch(log: LogId, batch: Batch, now: number): void {
+    const { first, count, publishedAtMs } = batch;
+    const known = this.positions.of(log);
+    const next = Math.max(first, known?.next ?? first);
+    const end = first + count;
+    if (next >= end) return;
+    const isOlder = publishedAtMs + (now - publishedAtMs) * CLOCK_ERROR < this.#start.sinceMs;
+    const isFollowed = !isOlder || known?.isFollowed === true;
+    if (isFollowed && known !== undefined && first > known.next) {
+      this.#onLost(log, { first: 1, count: first - 1, publishedAtMs, bornAtMs: undefined }, now);
+    }
+    if (isFollowed && known === undefined) this.#begin(log, now);
+    this.positions.moveTo({ log, next: end, atMs: now, isFollowed });
+    if (isFollowed)
+      this.#add({ type: "message", log, batch, message: new BatchReader(batch), next });
+    else this.#read.moveTo(log, end);
   }
 
   #onLost(log: LogId, lost: LostMessages, now: number): void {
-    const { first, count } = lost;
-    const known = this.#queued.nextOf(log);
-    const end = first + count;
-    const missed = end - Math.max(first, known ?? first);
+    const known = this.positions.of(log);
+    const next = lost.first + lost.count;
+    const missed = next - (known?.next ?? lost.first);
+    const isFollowed = known?.isFollowed === true;
+    // The new object shows a resumed subscription that the log still exists.
+    if (missed === 0 && known !== undefined) this.positions.moveTo({ ...known });
     if (missed <= 0) return;
     const isLate = this.#begin(log, now);
-    const position: Position = { ...log, next: end };
-    this.#queued.moveTo(position);
-    if (known === undefined && !this.#start.isOfConcern(lost)) this.#read.moveTo(position);
-    else this.#addGap(log, missed, isLate ? "publisher-restarted" : "not-retained", position);
+    this.positions.moveTo({ log, next, atMs: lost.publishedAtMs ?? now, isFollowed });
+    const readUpToMs = known === undefined ? this.#forgottenUpToMs + AGE_SLACK_MS : -Infinity;
+    const wasRead = (lost.publishedAtMs ?? now) <= readUpToMs;
+    if (known === undefined && (wasRead || !this.#start.isOfConcern(lost)))
+      return this.#read.moveTo(log, next);
+    const countUnknown = (lost.bornAtMs ?? now) <= readUpToMs;
+    const reason = isLate ? "publisher-restarted" : "not-retained";
+    this.#addGap({
+      type: "gap",
+      log,
+      next,
+      missed: countUnknown ? 0 : missed,
+      countUnknown,
+      reason,
+    });
   }
 
-  #isFollowed({ origin, generation }: LogId): boolean {
-    return this.#followed.get(origin) === generation;
-  }
-
-  #follow({ origin, generation }: LogId): void {
-    if (this.#followed.get(origin) === generation) return;
-    this.#followed.set(origin, generation);
-    const [first = origin] = this.#followed.keys();
-    if (this.#followed.size > MAX_POSITIONS) this.#followed.delete(first);
-  }
-
-  /** Tells of a restart where there was one; true when a later life of the publisher was heard already. */
+  /** Reports a restart if there was one. Returns true if a later generation of the log was heard already. */
   #begin(log: LogId, now: number): boolean {
-    const most = this.#start.latestGeneration(log.origin, now);
-    if ((this.#queued.latestGeneration(log.origin) ?? 0) > most) {
-      this.#queued.forgetAfter(log.origin, most);
-    }
-    const latest = this.#queued.latestGeneration(log.origin);
-    if (latest === undefined || latest === log.generation) return false;
-    if (latest > log.generation) return true;
-    if (this.#queued.nextOf(log) === undefined) {
-      this.#addGap(log, 0, "publisher-restarted", { ...log, next: 1 });
-    }
-    return false;
+    for (const each of this.positions.generationsOf(log)) this.#forgetIfFuture(each.log, now);
+    const latest = this.positions.generationsOf(log).at(-1)?.log.generation ?? log.generation;
+    if (latest < log.generation) this.onUnknownLoss({ log, next: 1 }, "publisher-restarted");
+    return latest > log.generation;
   }
 
-  #addGap(log: LogId, missed: number, reason: GapReason, position: Position): void {
-    const { origin } = log;
-    const last = this.length === 0 ? undefined : this.#items.at(-1);
-    if (last?.type === "gap" && last.origin === origin && last.reason === reason) {
-      this.#items[this.#items.length - 1] = { ...last, missed: last.missed + missed, position };
-      return;
-    }
-    this.#add({ type: "gap", origin, missed, reason, position });
+  #forgetIfFuture(log: LogId, now: number): void {
+    if (log.generation <= this.#start.latestGeneration(log.origin, now)) return;
+    this.positions.moveTo({ log, next: 0, atMs: now, isFollowed: false });
   }
 
-  #add(item: Waiting): void {
+  #addGap(gap: GapItem): void {
+    const last = this.#items.at(-1);
+    if (last?.type !== "gap" || last.log !== gap.log || last.reason !== gap.reason)
+      return this.#add(gap);
+    this.#items[this.#items.length - 1] = joined(last, gap);
+  }
+
+  #add(item: ReaderItem): void {
     this.#items.push(item);
     this.#bytes += bytesOf(item);
+    this.length += countOf(item);
     const { maxQueuedMessages, maxQueuedBytes } = this.#limits;
-    while (this.length > maxQueuedMessages || (this.#bytes > maxQueuedBytes && this.length > 1)) {
-      this.#dropOldest();
-    }
+    while (this.length > maxQueuedMessages) this.#dropOldest(this.length - maxQueuedMessages);
+    while (this.#bytes > maxQueuedBytes && this.#items[this.#front] !== item)
+      this.#dropOldest(Infinity);
     this.#onItem();
   }
 
-  #dropOldest(): void {
-    const item = this.#items[this.#next];
+  /** Drops up to `most` messages of the oldest item. */
+  #dropOldest(most: number): void {
+    const item = this.#items[this.#front];
     if (item === undefined) return;
-    this.#forget(item);
-    const { position } = item;
-    const { origin, generation } = position;
-    const missed = item.type === "message" ? 1 : item.missed;
-    const dropped = this.#dropped.get(origin) ?? { missed: 0, positions: new Map() };
-    const isNew = dropped.missed === 0;
-    if (isNew && (missed === 0 || this.#dropped.size >= MAX_POSITIONS)) {
-      return this.#read.moveTo(position);
-    }
-    // Who goes on elsewhere before it was told is to be told there.
-    dropped.missed += missed;
-    dropped.positions.set(generation, position);
-    this.#dropped.set(origin, dropped);
+    const count = Math.min(most, countOf(item));
+    this.length -= count;
+    if (item.type === "message") item.next += count;
+    if (item.type === "gap" || countOf(item) === 0) this.#shift(item);
+    const { log, next } = item;
+    const { missed, countUnknown } =
+      item.type === "gap" ? item : { missed: count, countUnknown: false };
+    this.#noteDropped({ type: "gap", log, next, missed, countUnknown, reason: "reader-too-slow" });
   }
 
-  /** It is read, or dropped. */
-  #forget(item: Waiting): void {
+  /** The cursor stays before dropped messages until their gap is read, so a resumed reader learns of them too. */
+  #noteDropped(gap: GapItem): void {
+    this.#dropped ??= new Map();
+    // Beyond the bound, the gaps of further publishers and topics share one event.
+    const key = this.#dropped.size < MAX_POSITIONS ? this.positions.keyOf(gap.log) : "";
+    const before = this.#dropped.get(key);
+    if (before === undefined) return void this.#dropped.set(key, { gap, earlier: [] });
+    const isSameLog = key === "" || before.gap.log.generation === gap.log.generation;
+    const earlier = isSameLog ? before.earlier : [...before.earlier.slice(-8), before.gap];
+    this.#dropped.set(key, { gap: joined(before.gap, gap), earlier });
+  }
+
+  #shift(item: ReaderItem): void {
     this.#bytes -= bytesOf(item);
-    this.#items[this.#next] = undefined;
-    this.#next += 1;
-    if (this.#next < 64 || 2 * this.#next < this.#items.length) return;
-    this.#items = this.#items.slice(this.#next);
-    this.#next = 0;
+    this.#items[this.#front++] = undefined;
+    if (this.#front < 64 || 2 * this.#front < this.#items.length) return;
+    this.#items = this.#items.slice(this.#front);
+    this.#front = 0;
   }
 }
 
+function joined(earlier: GapItem, later: GapItem): GapItem {
+  return {
+    ...later,
+    missed: earlier.missed + later.missed,
+    countUnknown: earlier.countUnknown || later.countUnknown,
+  };
+}
+
+function countOf(item: ReaderItem): number {
+  return item.type === "gap" ? 1 : item.batch.first + item.batch.count - item.next;
+}
+
 function bytesOf(item: ReaderItem): number {
-  return item.type === "message" ? item.message.payload.length : 0;
+  return item.type === "gap" ? GAP_BYTES : heldBytesOf(item.batch);
 }

@@ -1,21 +1,22 @@
-// Announces our position in each log to neighbours: soon, where we do not push the messages, and once per link.
+// Announces our position in logs to neighbours: in those that we do not push, and in all when a link begins.
 
 import type { HeldLog, LogTable } from "./log-table.js";
-import type { TopicFrame, TopicHead } from "./topic-frames.js";
-import type { LogProgress, TopicLink } from "./topic-links.js";
+import { inFrames, type TopicFrame, type TopicHead } from "./topic-frames.js";
+import type { TopicLink } from "./topic-links.js";
 import { headOf } from "./topic-runs.js";
-import { ANNOUNCE_PERIOD_MS } from "./topic-timing.js";
+import { ANNOUNCE_PERIOD_MS, ROOM_PERIOD_MS } from "./topic-timing.js";
 
-/** Heads that go together. */
-const MAX_HEADS = 256;
+/** Heads of the first exchange that go over a link before it is asked whether it takes more. */
+const LISTED_AT_ONCE = 2_048;
 
-/** What it works on. */
+/** What announcements need. */
 export interface HeadsContext {
   readonly table: LogTable;
   send(linkId: number, frame: TopicFrame): void;
+  hasRoom(linkId: number): boolean;
 }
 
-/** The heads of a peer's logs, as its neighbours hear of them. */
+/** Sends the heads of a peer's logs to its neighbours. */
 export class TopicHeads {
   readonly #context: HeadsContext;
 
@@ -23,50 +24,44 @@ export class TopicHeads {
     this.#context = context;
   }
 
-  /** The other side is told of that log soon. */
-  later(link: TopicLink, held: HeldLog, progress: LogProgress, now: number): void {
+  /** Announces a log soon; at once to a neighbour that may get it from nobody else. */
+  later(link: TopicLink, held: HeldLog, now: number): void {
     link.toAnnounce.add(held);
-    // Who has not said that it gets them from elsewhere is to ask at once.
-    const isUrgent = progress.mode === "untried";
+    const isUrgent = link.branchOf(held).mode === "untried";
     link.announceAtMs = isUrgent ? now : Math.min(link.announceAtMs, now + ANNOUNCE_PERIOD_MS);
   }
 
-  /** Tells what was put off. */
+  /** Sends the announcements that are due. */
   announce(link: TopicLink, now: number): void {
-    link.announceAtMs = Number.POSITIVE_INFINITY;
-    const urgent: TopicHead[] = [];
+    link.announceAtMs = now + ROOM_PERIOD_MS;
+    if (!this.#context.hasRoom(link.id)) return;
+    const listed = link.toList.splice(-LISTED_AT_ONCE).reverse();
+    if (link.toList.length === 0) link.announceAtMs = Number.POSITIVE_INFINITY;
+    const urgent = listed.map((held) => headOf(held, now));
     const others: TopicHead[] = [];
     for (const held of link.toAnnounce) {
-      const progress = link.progressOf(held, held.log.head);
-      const { head } = held.log;
-      if (progress.has >= head || progress.toldHead >= head) continue;
-      progress.toldHead = head;
-      (progress.mode === "untried" ? urgent : others).push(headOf(held, now));
+      if ((link.logs.get(held)?.has ?? held.log.head) < held.log.head) {
+        (link.branchOf(held).mode === "lazy" ? others : urgent).push(headOf(held, now));
+      }
+      if (!link.toPush.has(held)) link.settle(held);
     }
     link.toAnnounce.clear();
-    this.tell(link, urgent, true);
-    this.tell(link, others, false);
+    this.send(link, urgent, true);
+    this.send(link, others, false);
   }
 
-  tell(link: TopicLink, heads: readonly TopicHead[], isUrgent: boolean): void {
-    for (let begin = 0; begin < heads.length; begin += MAX_HEADS) {
-      const some = heads.slice(begin, begin + MAX_HEADS);
-      this.#context.send(link.id, {
-        type: "topic-heads",
-        heads: some,
-        isUrgent,
-        isAsking: false,
-      });
+  send(link: TopicLink, all: readonly TopicHead[], isUrgent: boolean): void {
+    for (const heads of inFrames(all)) {
+      this.#context.send(link.id, { type: "topic-heads", heads, isUrgent, isAsking: false });
     }
   }
 
-  /** Tells how far we have all logs, once a link. */
-  tellAll(link: TopicLink, isAsking: boolean, now: number): void {
+  /** Sends the heads of all logs, once for each link, earlier generations first. */
+  sendAll(link: TopicLink, isAsking: boolean, now: number): void {
     if (link.hasOurHeads) return;
     link.hasOurHeads = true;
-    const heads = Array.from(this.#context.table.all(), (held) => headOf(held, now));
-    heads.sort((a, b) => a.generation - b.generation);
-    this.tell(link, heads, true);
+    link.toList = this.#context.table.all().sort((a, b) => b.id.generation - a.id.generation);
+    this.announce(link, now);
     if (isAsking) {
       this.#context.send(link.id, { type: "topic-heads", heads: [], isUrgent: true, isAsking });
     }

@@ -1,90 +1,98 @@
-// The topic state of one neighbour: its position in each log, and whether it wants messages pushed.
+// The topic state of one neighbour: whose messages it wants pushed, and its position in the logs that are in motion.
 
 import { RateLimit } from "../base/rate-limit.js";
-import type { HeldLog } from "./log-table.js";
+import type { HeldLog, Publisher } from "./log-table.js";
 import { HASHES_PER_SECOND } from "./topic-timing.js";
 
-/**
- * How messages of one log go over one link. `untried`: it is not known yet whether the other side gets them
- * sooner from elsewhere. `eager`: at once. `lazy`: they are announced.
- */
-type PushMode = "untried" | "eager" | "lazy";
+/** A link's place in the tree of one publisher. */
+export interface Branch {
+  /** `untried` until it is known whether the neighbour gets the messages sooner elsewhere. `lazy` links get announcements. */
+  mode: "untried" | "eager" | "lazy";
+  /** When the first unrequested message went there. */
+  triedAtMs: number | undefined;
+  /** When we pruned the link; undefined while its messages are welcome. */
+  prunedAtMs: number | undefined;
+}
 
-/** What is known of a log at the other end of a link. */
+/** A neighbour's position in a log. It is kept only while it differs from ours. */
 export interface LogProgress {
-  /** How far the other side has it, or was sent it. */
+  /** The latest message that the neighbour has, or was sent. */
   has: number;
   /** The lowest sequence number that it can give. */
   base: number;
-  /** When the latest message below `base` was published; undefined where it did not tell. */
+  /** When the latest message below `base` was published, if it said so. */
   lostAtMs: number | undefined;
-  mode: PushMode;
-  /** It asked for what there is up to here. */
+  /** It requested the messages up to here. */
   askedTo: number;
-  /** What is before that is not retained, and of no concern to who had nothing. */
+  /** Earlier messages are not retained, and do not concern a neighbour that had none. */
   givenFrom: number;
-  /** How far it was told that we have it. */
-  toldHead: number;
-  /** Since when messages go there that it did not ask for; undefined before the first. */
-  triedAtMs: number | undefined;
-  /** How often it was asked for messages and gave none in time. */
+  /** Our requests that it did not answer in time. */
   unanswered: number;
-  /** When we told it that we get them sooner from elsewhere; undefined while it is welcome. */
-  prunedAtMs: number | undefined;
 }
 
 /** A link to a neighbour. */
 export class TopicLink {
   readonly id: number;
   readonly address: string;
-  /** Since when the other side is linked to us. */
+  /** When the link was established. */
   readonly sinceMs: number;
+  /** Whether the neighbour takes batches, which release 070bc21 does not. */
+  readonly takesBatches: boolean;
   readonly logs = new Map<HeldLog, LogProgress>();
-  /** Logs with messages that the other side may lack. */
+  /** Logs with messages that the neighbour may lack. */
   readonly toPush = new Set<HeldLog>();
   readonly toAnnounce = new Set<HeldLog>();
+  /** Logs whose heads it has yet to hear in the first exchange, the next one last. */
+  toList: HeldLog[] = [];
   nextPushAtMs = 0;
   announceAtMs = Number.POSITIVE_INFINITY;
-  /** Whether it was told how far we have all logs. */
+  /** When it last delivered messages that we requested. */
+  answeredAtMs = Number.NEGATIVE_INFINITY;
+  /** Whether it was sent the heads of all logs. */
   hasOurHeads = false;
+  readonly #branches = new WeakMap<Publisher, Branch>();
   #hashes: RateLimit | undefined;
 
-  constructor(id: number, address: string, sinceMs: number) {
+  constructor(id: number, address: string, sinceMs: number, takesBatches: boolean) {
     this.id = id;
     this.address = address;
     this.sinceMs = sinceMs;
+    this.takesBatches = takesBatches;
   }
 
-  /** `has`: how far the other side has the log, where nothing is known of it yet. */
-  progressOf(log: HeldLog, has: number): LogProgress {
-    let progress = this.logs.get(log);
+  branchOf({ publisher }: HeldLog): Branch {
+    let branch = this.#branches.get(publisher);
+    if (branch === undefined) {
+      branch = { mode: "untried", triedAtMs: undefined, prunedAtMs: undefined };
+      this.#branches.set(publisher, branch);
+    }
+    return branch;
+  }
+
+  /** `has` is the neighbour's position if none is kept. */
+  progressOf(held: HeldLog, has: number): LogProgress {
+    let progress = this.logs.get(held);
     if (progress === undefined) {
-      progress = {
-        has,
-        base: 1,
-        lostAtMs: undefined,
-        mode: "untried",
-        askedTo: 0,
-        givenFrom: 1,
-        toldHead: 0,
-        triedAtMs: undefined,
-        prunedAtMs: undefined,
-        unanswered: 0,
-      };
-      this.logs.set(log, progress);
+      progress = { has, base: 1, lostAtMs: undefined, askedTo: 0, givenFrom: 1, unanswered: 0 };
+      this.logs.set(held, progress);
     }
     return progress;
   }
 
-  /** Whether one more hash is to be compared: that costs a pass over all logs. */
+  /** Drops the neighbour's position unless it is ahead of ours. */
+  settle(held: HeldLog): void {
+    if ((this.logs.get(held)?.has ?? 0) <= held.log.head) this.logs.delete(held);
+  }
+
+  /** Whether to compare one more hash: that costs a pass over all logs. */
   takeHash(now: number): boolean {
     this.#hashes ??= new RateLimit(HASHES_PER_SECOND, now);
     return this.#hashes.take(now);
   }
 
-  forget(log: HeldLog): void {
-    this.logs.delete(log);
-    this.toPush.delete(log);
-    this.toAnnounce.delete(log);
+  forget(held: HeldLog): void {
+    this.logs.delete(held);
+    this.toPush.delete(held);
+    this.toAnnounce.delete(held);
   }
 }

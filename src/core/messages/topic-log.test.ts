@@ -1,15 +1,62 @@
+import fc from "fast-check";
 import { expect, test } from "vitest";
-import { TopicLog } from "./topic-log.js";
+import { type Batch, BatchReader, BatchWriter, batchOf } from "./message-batch.js";
+import { lastOf, TopicLog } from "./topic-log.js";
 import { REPAIR_MS } from "./topic-timing.js";
 
+/** Messages of ten bytes, each filled with its sequence number. */
+function batch(first: number, count: number, arrivedAtMs = 0): Batch {
+  const writer = new BatchWriter();
+  for (let sequence = first; sequence < first + count; sequence += 1) {
+    writer.add({ encoding: "bytes", payload: new Uint8Array(10).fill(sequence) }, sequence);
+  }
+  return batchOf(writer.take(), first, 0, arrivedAtMs);
+}
+
+function numbersIn(batches: Iterable<Batch>): (number | undefined)[] {
+  const numbers: (number | undefined)[] = [];
+  for (const each of batches) {
+    for (const reader = new BatchReader(each); reader.advance(); ) numbers.push(reader.payload[0]);
+  }
+  return numbers;
+}
+
 test("a message that was long on its way is kept for neighbours as long as a fresh one", () => {
-  const id = { topic: "news", origin: "127.0.0.1:7946", generation: 1 };
-  const log = new TopicLog(id, { messages: 0, bytes: 0, forMs: 0 });
+  const log = new TopicLog();
+  log.retention = { messages: 0, bytes: 0, forMs: 0 };
   const arrivedAtMs = 2 * REPAIR_MS;
-  const payload = new Uint8Array(1);
-  log.add({ sequence: 1, clock: 0, publishedAtMs: 0, arrivedAtMs, encoding: "bytes", payload });
+  log.add(batch(1, 1, arrivedAtMs));
   log.trim(arrivedAtMs + REPAIR_MS - 1);
-  expect(log.get(1)?.payload).toBe(payload);
+  expect(numbersIn(log.from(1))).toEqual([1]);
   log.trim(arrivedAtMs + REPAIR_MS);
-  expect(log.get(1)).toBeUndefined();
+  expect([numbersIn(log.from(1)), log.byteLength]).toEqual([[], 0]);
+});
+
+test.each([
+  [{ messages: 3, bytes: 1_000 }, [8, 9, 10]],
+  [{ messages: 100, bytes: 69 }, [5, 6, 7, 8, 9, 10]],
+])("the retention %o ends inside a batch", (retention, expected) => {
+  const log = new TopicLog();
+  log.retention = { ...retention, forMs: 60_000 };
+  log.add(batch(1, 5));
+  log.add(batch(6, 5));
+  expect(numbersIn(log.from(log.retainedFirst(0)))).toEqual(expected);
+  log.trim(REPAIR_MS);
+  expect(numbersIn(log.from(1))).toEqual(expected);
+});
+
+test("overlapping batches in any order yield each message once, in order", () => {
+  const ranges = fc.array(
+    fc.tuple(fc.integer({ min: 1, max: 20 }), fc.integer({ min: 1, max: 11 })),
+  );
+  fc.assert(
+    fc.property(ranges, (some) => {
+      const log = new TopicLog();
+      const batches = [...some.map(([first, count]) => batch(first, count)), batch(1, 30)];
+      const added = batches.flatMap((each) => (lastOf(each) > log.head ? log.add(each) : []));
+      expect(numbersIn(added)).toEqual(Array.from({ length: 30 }, (_, index) => index + 1));
+      while (log.dropOldest());
+      expect(log.byteLength).toBe(0);
+    }),
+  );
 });

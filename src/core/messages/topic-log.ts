@@ -1,290 +1,267 @@
-// The messages of one publisher on one topic, as far as this peer has them: a tail without holes, and what
-// came too early. However often and in whatever order messages come, the log is the same in the end.
+// One publisher's messages on one topic, as far as this peer has them: a tail without holes, and the batches that
+// came early. The result does not depend on the order or repetition in which batches arrive.
 
-import type { Encoding, LogId, Retention } from "./topic-frames.js";
+import { type Batch, BatchReader, batchFrom, copyOf, heldBytesOf } from "./message-batch.js";
+import type { Retention } from "./topic-frames.js";
 import { LAG_MS, REPAIR_MS } from "./topic-timing.js";
 
 /** What is kept unless a topic's options say otherwise. */
 export const DEFAULT_RETENTION: Retention = { messages: 256, bytes: 1_048_576, forMs: 60_000 };
 
-/** The more of either, of each. */
-export function mostOf(a: Retention, b: Retention): Retention {
-  return {
-    messages: Math.max(a.messages, b.messages),
-    bytes: Math.max(a.bytes, b.bytes),
-    forMs: Math.max(a.forMs, b.forMs),
-  };
-}
-
-/** What is kept beyond the retention, for at most {@link REPAIR_MS}. */
-export const REPAIR_BYTES = 4 * 1_024 * 1_024;
-/** Messages beyond a hole that are kept until it is filled, and their bytes. */
-const MAX_EARLY = 4_096;
+/** Kept beyond the retention for {@link REPAIR_MS}, so that a relay can pass on a publisher's whole queue. */
+const REPAIR_BYTES = 32 * 1_024 * 1_024;
+/** Batches beyond a hole that are kept until it is filled, and their bytes. */
+const MAX_EARLY = 1_024;
 const MAX_EARLY_BYTES = 4 * 1_024 * 1_024;
+const NO_BATCHES: readonly Batch[] = [];
 
-/** What a message takes in memory beside its payload, about. */
-const HELD_MESSAGE_BYTES = 256;
-
-/** What a message with that payload takes in memory, about. */
-export function heldBytesOf({ length }: Uint8Array): number {
-  return HELD_MESSAGE_BYTES + length;
-}
-
-/** A message in a log. */
-export interface TopicMessage {
-  readonly sequence: number;
-  readonly clock: number;
-  /** When it was published by this peer's own clock that never jumps, or a little later. */
-  readonly publishedAtMs: number;
-  /** When it came into this log. */
-  readonly arrivedAtMs: number;
-  readonly encoding: Encoding;
-  readonly payload: Uint8Array;
-}
-
-/** Messages that no member holds now. */
+/** Messages that a subscriber will not get. */
 export interface LostMessages {
   /** The sequence number of the first one. */
   readonly first: number;
   readonly count: number;
-  /** When the latest of them was published; undefined where nobody knows. */
+  /** When the latest of them was published, if known. */
   readonly publishedAtMs: number | undefined;
-  /** When the first message of the log was published, likewise. */
+  /** When the first message of the log was published, if known. */
   readonly bornAtMs: number | undefined;
 }
 
-/** What became of a log, in its order. */
-export type LogUpdate = TopicMessage | LostMessages;
+/** What a log grew by. */
+export type LogUpdate = Batch | LostMessages;
 
 /** True for messages that were lost. */
 export function isLost(update: LogUpdate): update is LostMessages {
-  return "count" in update;
+  return !("bytes" in update);
 }
 
-/** The log of one publisher on one topic. */
+/** The log of one publisher on one topic. A peer holds very many, so an empty one allocates nothing. */
 export class TopicLog {
-  readonly id: LogId;
-  retention: Retention;
-  /** When its first message was published; undefined where nobody knows. */
+  retention = DEFAULT_RETENTION;
+  /** When its first message was published, if known. */
   bornAtMs: number | undefined;
-  /** From `#first` on; those before `#start` are gone. */
-  #messages: (TopicMessage | undefined)[] = [];
-  #start = 0;
-  #first = 1;
-  #bytes = 0;
-  /** The first that is retained; those before it are kept for repairs alone. */
-  #retainedFirst = 1;
-  #retainedBytes = 0;
-  #lostAtMs: number | undefined;
-  #laggedAtMs = Number.NEGATIVE_INFINITY;
-  readonly #early = new Map<number, TopicMessage>();
-  #earlyBytes = 0;
-  #updates: LogUpdate[] = [];
-
-  constructor(id: LogId, retention: Retention = DEFAULT_RETENTION) {
-    this.id = id;
-    this.retention = retention;
-  }
-
   /** The latest sequence number up to which nothing is missing. */
-  get head(): number {
-    return this.#first + this.#messages.length - this.#start - 1;
-  }
+  head = 0;
+  /** The lowest sequence number that is held; one above the head if none is. */
+  first = 1;
+  /** The approximate memory of its messages. */
+  byteLength = 0;
+  /** The publisher keeps its messages from this one on until they are confirmed. */
+  pinnedFrom: number | undefined;
+  /** Those before `#start` are dropped. */
+  #batches: (Batch | undefined)[] | undefined;
+  #start = 0;
+  #payloadBytes = 0;
+  #lostAtMs: number | undefined;
+  #laggedAtMs: number | undefined;
+  /** Sorted by their first sequence number. */
+  #early: Batch[] | undefined;
 
-  /** The lowest sequence number that is held; one above the head where none is. */
-  get first(): number {
-    return this.#first;
-  }
-
-  /** The lowest one that is retained for who comes later. */
-  get retainedFirst(): number {
-    return this.#retainedFirst;
-  }
-
-  /**
-   * What one gets that had nothing: what is retained, and all that is kept of what was published since that time. Who was
-   * there when a burst began is to have the whole of it.
-   */
-  firstSince(sinceMs: number): number {
-    let first = this.#retainedFirst;
-    while ((this.get(first - 1)?.publishedAtMs ?? Number.NEGATIVE_INFINITY) >= sinceMs) first -= 1;
-    return first;
-  }
-
-  /** Bytes that are kept for repairs alone. */
-  get repairBytes(): number {
-    return this.#bytes - this.#retainedBytes;
-  }
-
-  /** What all that is held takes in memory, about. */
-  get byteLength(): number {
-    const count = this.#messages.length - this.#start + this.#early.size;
-    return this.#bytes + this.#earlyBytes + count * HELD_MESSAGE_BYTES;
-  }
-
-  /** The lowest sequence number beyond a hole; undefined where there is none. */
+  /** The lowest sequence number beyond a hole, if there is one. */
   get firstEarly(): number | undefined {
-    return this.#early.size === 0 ? undefined : Math.min(...this.#early.keys());
+    return this.#early?.[0]?.first;
   }
 
-  /** Nothing was ever heard of it. */
+  /** True until the log has a message or a loss. */
   get isFresh(): boolean {
     return this.head === 0;
   }
 
-  /** When the latest message before that one was published; undefined where nobody knows. */
+  /** The lowest sequence number that is retained for later subscribers. */
+  retainedFirst(now: number): number {
+    let left = this.#payloadBytes;
+    for (const batch of this.from(this.first)) {
+      const first = this.#firstRetainedOf(batch, left, now);
+      if (first <= lastOf(batch)) return first;
+      left -= batch.payloadBytes;
+    }
+    return this.head + 1;
+  }
+
+  /** The first message for a peer that has none: the oldest retained one, or an earlier one published after `sinceMs`. */
+  firstSince(sinceMs: number, now: number): number {
+    let first = this.retainedFirst(now);
+    for (;;) {
+      const batch = this.batchAt(first - 1);
+      if (batch === undefined || batch.publishedAtMs < sinceMs) return first;
+      first = batch.first;
+    }
+  }
+
+  /** When the latest message before that one was published, if known. */
   lostBefore(sequence: number): number | undefined {
-    return this.get(sequence - 1)?.publishedAtMs ?? this.#lostAtMs;
+    return this.batchAt(sequence - 1)?.publishedAtMs ?? this.#lostAtMs;
   }
 
-  get(sequence: number): TopicMessage | undefined {
-    return sequence < this.#first
-      ? undefined
-      : this.#messages[this.#start + sequence - this.#first];
+  /** The batch that holds a message. */
+  batchAt(sequence: number): Batch | undefined {
+    if (sequence < this.first || sequence > this.head) return undefined;
+    return this.#batches?.[this.#indexOf(sequence)];
   }
 
-  /** The bytes of the payloads after that message; it counts no further once they are above `enough`. */
+  /** The held messages from that one on. */
+  *from(sequence: number): Generator<Batch> {
+    if (sequence > this.head) return;
+    for (let index = this.#indexOf(sequence); ; index += 1) {
+      const batch = this.#batches?.[index];
+      if (batch === undefined) return;
+      yield batchFrom(batch, sequence);
+    }
+  }
+
+  /** The approximate bytes of the values after that message. It stops counting above `enough`. */
   bytesAfter(before: number, enough: number): number {
     let bytes = 0;
-    for (
-      let next = Math.max(before + 1, this.#first);
-      next <= this.head && bytes <= enough;
-      next += 1
-    ) {
-      bytes += this.get(next)?.payload.length ?? 0;
+    if (before >= this.head) return 0;
+    for (let index = this.#indexOf(before + 1); bytes <= enough; index += 1) {
+      const batch = this.#batches?.[index];
+      if (batch === undefined) break;
+      bytes += batch.payloadBytes;
     }
     return bytes;
   }
 
-  /** Whether that message is there, was there, or is given up. */
-  has(sequence: number): boolean {
-    return sequence <= this.head || this.#early.has(sequence);
+  /** Stores a batch that ends above the head, and returns what the tail grew by. */
+  add(batch: Batch): readonly Batch[] {
+    if (batch.first > this.head + 1) {
+      this.#keepEarly(batch);
+      return NO_BATCHES;
+    }
+    const added = [this.#append(batch)];
+    this.#appendEarly(added);
+    return added;
   }
 
-  /** Takes a message in; false where there is no place for it beyond a hole. */
-  add(message: TopicMessage): boolean {
-    const { sequence, payload } = message;
-    if (this.has(sequence)) return true;
-    if (sequence === this.head + 1) {
-      this.#append(message);
-      this.#appendEarly();
-      return true;
-    }
-    if (this.#early.size >= MAX_EARLY || this.#earlyBytes + payload.length > MAX_EARLY_BYTES) {
-      return false;
-    }
-    this.#early.set(sequence, message);
-    this.#earlyBytes += payload.length;
-    return true;
-  }
-
-  /** Gives up what is missing below that sequence number; `publishedAtMs`: when the latest of it was published. */
-  loseBefore(sequence: number, publishedAtMs: number | undefined): void {
-    const early = [...this.#early.keys()].sort((a, b) => b - a);
+  /** Gives up what is missing below that sequence number. `publishedAtMs` is the time of the latest of it. */
+  loseBefore(sequence: number, publishedAtMs: number | undefined): LogUpdate[] {
+    const updates: LogUpdate[] = [];
     while (this.head + 1 < sequence) {
       const first = this.head + 1;
-      // The lowest that is left: what was filled up to there has gone from among them.
-      while ((early.at(-1) ?? first) < first) early.pop();
-      const end = Math.min(early.at(-1) ?? sequence, sequence);
-      const { bornAtMs } = this;
-      this.#updates.push({ first, count: end - first, publishedAtMs, bornAtMs });
-      this.#startAt(end, publishedAtMs);
-      this.#appendEarly();
+      const end = Math.min(this.firstEarly ?? sequence, sequence);
+      updates.push({ first, count: end - first, publishedAtMs, bornAtMs: this.bornAtMs });
+      // A tail has no holes.
+      while (this.first <= this.head) this.dropOldest();
+      this.first = end;
+      this.head = end - 1;
+      this.#lostAtMs = publishedAtMs;
+      this.#appendEarly(updates);
     }
-  }
-
-  /** What became of the log since this was last asked. */
-  takeUpdates(): readonly LogUpdate[] {
-    const updates = this.#updates;
-    if (updates.length > 0) this.#updates = [];
     return updates;
   }
 
-  /** A neighbour is sent the messages from that one on. While it catches up, none of the rest is let go for its age. */
+  /** A neighbour is sent the messages from that one on. While it catches up, none is dropped for its age. */
   onSent(sequence: number, now: number): void {
-    const waitedMs = now - (this.get(sequence)?.arrivedAtMs ?? now);
-    if (sequence < this.#retainedFirst && waitedMs >= LAG_MS) this.#laggedAtMs = now;
+    const waitedMs = now - (this.batchAt(sequence)?.arrivedAtMs ?? now);
+    if (waitedMs >= LAG_MS && sequence < this.retainedFirst(now)) this.#laggedAtMs = now;
   }
 
-  /** Lets go what need not be kept any longer. */
+  /** Drops the messages that neither the retention nor a repair needs. */
   trim(now: number): void {
-    const { messages, bytes, forMs } = this.retention;
     for (;;) {
-      const oldest = this.get(this.#retainedFirst);
-      if (oldest === undefined) break;
-      const count = this.head - this.#retainedFirst + 1;
-      const isKept = count <= messages && this.#retainedBytes <= bytes;
-      if (isKept && now - oldest.publishedAtMs < forMs) break;
-      this.#retainedFirst += 1;
-      this.#retainedBytes -= oldest.payload.length;
-    }
-    while (this.#first < this.#retainedFirst) {
-      const arrivedAtMs = this.get(this.#first)?.arrivedAtMs ?? 0;
-      const isNeeded = now - Math.max(arrivedAtMs, this.#laggedAtMs) < REPAIR_MS;
-      if (isNeeded && this.#bytes - this.#retainedBytes <= REPAIR_BYTES) break;
-      this.#dropOldest();
+      const oldest = this.#batches?.[this.#start];
+      if (oldest === undefined || oldest.first >= (this.pinnedFrom ?? this.head + 1)) return;
+      const isNeeded =
+        now - Math.max(oldest.arrivedAtMs, this.#laggedAtMs ?? oldest.arrivedAtMs) < REPAIR_MS;
+      if (isNeeded && this.byteLength <= REPAIR_BYTES + this.retention.bytes) return;
+      const retainedFirst = this.#firstRetainedOf(oldest, this.#payloadBytes, now);
+      if (retainedFirst === oldest.first) return;
+      if (retainedFirst <= lastOf(oldest)) return this.#cut(oldest, retainedFirst);
+      this.dropOldest();
     }
   }
 
-  /**
-   * Lets the oldest message go, retained or not; where there is none, all that came too early, which is asked
-   * for again. False where nothing is left.
-   */
+  /** Drops the oldest batch, retained or not; without one, all early batches. False if nothing is left. */
   dropOldest(): boolean {
-    const oldest = this.get(this.#first);
-    if (oldest === undefined) {
-      const hadEarly = this.#early.size > 0;
-      this.#early.clear();
-      this.#earlyBytes = 0;
+    const batches = this.#batches;
+    const oldest = batches?.[this.#start];
+    if (batches === undefined || oldest === undefined) {
+      const hadEarly = this.#early !== undefined;
+      this.#early = undefined;
+      this.byteLength = 0;
       return hadEarly;
     }
-    if (this.#retainedFirst === this.#first) {
-      this.#retainedFirst += 1;
-      this.#retainedBytes -= oldest.payload.length;
-    }
-    this.#dropOldest();
+    this.#count(oldest, -1);
+    this.#lostAtMs = oldest.publishedAtMs;
+    this.first = lastOf(oldest) + 1;
+    batches[this.#start++] = undefined;
+    if (2 * this.#start < batches.length) return true;
+    this.#batches = this.#start === batches.length ? undefined : batches.slice(this.#start);
+    this.#start = 0;
     return true;
   }
 
-  #append(message: TopicMessage): void {
-    if (message.sequence === 1) this.bornAtMs = message.publishedAtMs;
-    this.#messages.push(message);
-    this.#bytes += message.payload.length;
-    this.#retainedBytes += message.payload.length;
-    this.#updates.push(message);
+  /** Above the batch's last message if none is retained. `bytesLeft` counts the values from this batch on. */
+  #firstRetainedOf(batch: Batch, bytesLeft: number, now: number): number {
+    const { messages, bytes, forMs } = this.retention;
+    const isExpired = now - batch.publishedAtMs >= forMs;
+    if (isExpired || bytesLeft - batch.payloadBytes > bytes) return lastOf(batch) + 1;
+    const reader = new BatchReader(batch);
+    for (let left = bytesLeft; left > bytes && reader.advance(); ) left -= reader.payloadLength;
+    return Math.max(reader.sequence + 1, this.head - messages + 1);
   }
 
-  #appendEarly(): void {
-    for (;;) {
-      const next = this.#early.size === 0 ? undefined : this.#early.get(this.head + 1);
-      if (next === undefined) return;
-      this.#early.delete(next.sequence);
-      this.#earlyBytes -= next.payload.length;
-      this.#append(next);
+  #cut(oldest: Batch, first: number): void {
+    const rest = copyOf(batchFrom(oldest, first));
+    this.#count(oldest, -1);
+    this.#count(rest, 1);
+    this.#batches?.fill(rest, this.#start, this.#start + 1);
+    this.#lostAtMs = oldest.publishedAtMs;
+    this.first = first;
+  }
+
+  #append(whole: Batch): Batch {
+    const batch = batchFrom(whole, this.head + 1);
+    if (batch.first === 1) this.bornAtMs = batch.publishedAtMs;
+    if (this.#batches === undefined) this.#batches = [batch];
+    else this.#batches.push(batch);
+    this.#count(batch, 1);
+    this.head = lastOf(batch);
+    return batch;
+  }
+
+  /** A batch that finds no place is requested again. */
+  #keepEarly(batch: Batch): void {
+    const early = this.#early ?? [];
+    const bytes = early.reduce((sum, each) => sum + each.bytes.length, batch.bytes.length);
+    const index = early.findLastIndex(({ first }) => first <= batch.first);
+    const isKnown = lastOf(early[index] ?? { first: 0, count: 0 }) >= lastOf(batch);
+    if (isKnown || early.length >= MAX_EARLY || bytes > MAX_EARLY_BYTES) return;
+    early.splice(index + 1, 0, batch);
+    this.#early = early;
+    this.byteLength += heldBytesOf(batch);
+  }
+
+  #appendEarly(updates: LogUpdate[]): void {
+    for (
+      let next = this.#early?.[0];
+      next !== undefined && next.first <= this.head + 1;
+      next = this.#early?.[0]
+    ) {
+      this.#early?.shift();
+      if (this.#early?.length === 0) this.#early = undefined;
+      this.byteLength -= heldBytesOf(next);
+      if (lastOf(next) > this.head) updates.push(this.#append(next));
     }
   }
 
-  /** Nothing below is held any more: a tail has no holes. */
-  #startAt(first: number, lostAtMs: number | undefined): void {
-    this.#messages = [];
-    this.#start = 0;
-    this.#first = first;
-    this.#bytes = 0;
-    this.#retainedFirst = first;
-    this.#retainedBytes = 0;
-    this.#lostAtMs = lostAtMs;
+  #count(batch: Batch, sign: 1 | -1): void {
+    this.byteLength += sign * heldBytesOf(batch);
+    this.#payloadBytes += sign * batch.payloadBytes;
   }
 
-  #dropOldest(): void {
-    const oldest = this.#messages[this.#start];
-    if (oldest === undefined) return;
-    this.#bytes -= oldest.payload.length;
-    this.#lostAtMs = oldest.publishedAtMs;
-    this.#first += 1;
-    this.#messages[this.#start] = undefined;
-    this.#start += 1;
-    if (this.#start < 64 || 2 * this.#start < this.#messages.length) return;
-    this.#messages = this.#messages.slice(this.#start);
-    this.#start = 0;
+  /** The last batch that begins at or below that sequence number, or the oldest. */
+  #indexOf(sequence: number): number {
+    let low = this.#start;
+    let high = (this.#batches?.length ?? 0) - 1;
+    while (low < high) {
+      const middle = (low + high + 1) >>> 1;
+      if ((this.#batches?.[middle]?.first ?? 0) <= sequence) low = middle;
+      else high = middle - 1;
+    }
+    return low;
   }
+}
+
+/** The sequence number of a batch's last message. */
+export function lastOf({ first, count }: Pick<Batch, "first" | "count">): number {
+  return first + count - 1;
 }

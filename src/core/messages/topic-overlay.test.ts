@@ -8,7 +8,7 @@ const VALUE = { encoding: "bytes", payload: Uint8Array.of(1) } as const;
 
 /** The links that something goes over when a message is published. */
 function linksUsed(lone: LoneMessagesCore): number[] {
-  lone.core.publish("t", VALUE, DEFAULT_RETENTION, lone.now);
+  lone.publish("t", VALUE, DEFAULT_RETENTION);
   const used = lone.wait(100).flatMap((effect) => (effect.type === "send" ? [effect.linkId] : []));
   return [...new Set(used)];
 }
@@ -70,7 +70,7 @@ it("takes few for neighbours that say so, and none that is no member", () => {
 it("asks for a link to a neighbour only while it is one, and not before the first publish", () => {
   const lone = new LoneMessagesCore();
   expect(lone.wait(100)).toEqual([]);
-  lone.core.publish("t", VALUE, DEFAULT_RETENTION, lone.now);
+  lone.publish("t", VALUE, DEFAULT_RETENTION);
   expect(lone.wait(100)).toContainEqual({ type: "use-link", address: OTHER });
   lone.neighbours = new Set();
   lone.core.update(lone.now);

@@ -2,16 +2,17 @@
 // cluster without topics pays nothing for them.
 
 import type { ReadyLink, ReadyLinks } from "./ready-links.js";
-import type { TopicFrame } from "./topic-frames.js";
+import type { SpreadFrame } from "./topic-frames.js";
+import type { TopicSpread } from "./topic-spread.js";
 import { GUEST_MS } from "./topic-timing.js";
-import type { Topics } from "./topics.js";
 
 /** So many at once: all that is published goes to each. */
 const MAX_GUESTS = 16;
 
 /** What the overlay of topics needs to know. */
 export interface TopicOverlayContext {
-  readonly topics: Topics;
+  readonly spread: TopicSpread;
+  knowsBatches(capabilities: number): boolean;
   readonly links: Pick<ReadyLinks, "want" | "release">;
   /** Our neighbours; another set once they have changed. */
   neighbours(): ReadonlySet<string>;
@@ -23,7 +24,7 @@ export interface TopicOverlayContext {
 export class TopicOverlay {
   readonly #context: TopicOverlayContext;
   /** Those to peers that know topics: to whom, and since when. */
-  readonly #ready = new Map<number, { readonly address: string; readonly sinceMs: number }>();
+  readonly #ready = new Map<number, ReadyLink & { readonly sinceMs: number }>();
   /** Those in use, by whom they lead to. */
   readonly #used = new Map<string, number>();
   /** Who takes us for a neighbour though we do not, and until when that is fine. */
@@ -37,9 +38,8 @@ export class TopicOverlay {
     this.#context = context;
   }
 
-  onLinkReady({ linkId, address }: ReadyLink, now: number): void {
-    this.#ready.set(linkId, { address, sinceMs: now });
-    this.#context.topics.onJoined(now);
+  onLinkReady(link: ReadyLink, now: number): void {
+    this.#ready.set(link.linkId, { ...link, sinceMs: now });
     this.#neighbours = undefined;
   }
 
@@ -52,7 +52,7 @@ export class TopicOverlay {
     this.#neighbours = undefined;
   }
 
-  onFrame(linkId: number, frame: TopicFrame, now: number): void {
+  onFrame(linkId: number, frame: SpreadFrame, now: number): void {
     const address = this.#ready.get(linkId)?.address;
     if (address === undefined) return;
     this.#isActive = true;
@@ -65,7 +65,7 @@ export class TopicOverlay {
     this.update(now);
     // Where there are two links, each side may have chosen another one.
     const used = this.#used.get(address);
-    if (used !== undefined) this.#context.topics.onFrame(used, frame, now);
+    if (used !== undefined) this.#context.spread.onFrame(used, frame, now);
   }
 
   /** Something is about to be published here. */
@@ -77,7 +77,7 @@ export class TopicOverlay {
 
   /** To be called when members may have changed. */
   update(now: number): void {
-    const { topics, neighbours } = this.#context;
+    const { spread, neighbours, knowsBatches } = this.#context;
     if (!this.#isActive) return;
     const present = neighbours();
     if (present === this.#neighbours) return;
@@ -95,7 +95,8 @@ export class TopicOverlay {
     for (const [address, linkId] of latest) {
       if (this.#used.has(address)) continue;
       this.#used.set(address, linkId);
-      topics.onLinkOpened(linkId, address, this.#ready.get(linkId)?.sinceMs ?? now);
+      const { sinceMs = now, capabilities = 0 } = this.#ready.get(linkId) ?? {};
+      spread.onLinkOpened(linkId, address, sinceMs, knowsBatches(capabilities));
     }
     for (const [address, untilMs] of this.#guests) {
       if (present.has(address) || untilMs <= now) this.#guests.delete(address);
@@ -117,6 +118,6 @@ export class TopicOverlay {
 
   #close(address: string, linkId: number, now: number): void {
     this.#used.delete(address);
-    this.#context.topics.onLinkClosed(linkId, now);
+    this.#context.spread.onLinkClosed(linkId, now);
   }
 }

@@ -1,28 +1,41 @@
 import { expect, it } from "vitest";
-import { MAX_POSITIONS, TopicPositions, Trail } from "./topic-positions.js";
+import { MAX_POSITIONS, TopicPositions } from "./topic-positions.js";
+
+const TOPIC = { name: "t", isPattern: false };
+const PATTERN = { name: ">", isPattern: true };
 
 it("remembers no more publishers than it may, and those that were heard last", () => {
-  const positions = new TopicPositions();
-  const hear = (publisher: number): void => {
-    positions.moveTo({ origin: `10.0.0.1:${publisher}`, generation: 1, next: 2 });
-  };
-  const isKnown = (publisher: number): boolean => {
-    return positions.nextOf({ origin: `10.0.0.1:${publisher}`, generation: 1 }) !== undefined;
-  };
+  const positions = new TopicPositions(TOPIC);
+  const logOf = (publisher: number) => ({ topic: "t", origin: `a:${publisher}`, generation: 1 });
+  const hear = (publisher: number) => positions.moveTo({ log: logOf(publisher), next: 2 });
+  const isKnown = (publisher: number) => positions.of(logOf(publisher)) !== undefined;
   for (let publisher = 1; publisher <= MAX_POSITIONS; publisher += 1) hear(publisher);
-  expect(isKnown(1)).toBe(true);
   hear(1);
   hear(MAX_POSITIONS + 1);
-  expect([1, 2, 3, MAX_POSITIONS + 1].map(isKnown)).toEqual([true, false, true, true]);
+  expect([1, 2, MAX_POSITIONS, MAX_POSITIONS + 1].map(isKnown)).toEqual([true, false, true, true]);
 });
 
-it("remembers the latest four lives of a publisher", () => {
-  const positions = new TopicPositions();
-  const lives = [1, 2, 3, 4, 5].map((generation) => ({ origin: "a:1", generation, next: 2 }));
-  for (const life of lives) positions.moveTo(life);
-  expect(lives.map((life) => positions.nextOf(life))).toEqual([undefined, 2, 2, 2, 2]);
+it("remembers the latest four generations of a publisher", () => {
+  const positions = new TopicPositions(TOPIC);
+  const logs = [1, 2, 3, 4, 5].map((generation) => ({ topic: "t", origin: "a:1", generation }));
+  for (const log of logs) positions.moveTo({ log, next: 2 });
+  expect(logs.map((log) => positions.of(log)?.next)).toEqual([undefined, 2, 2, 2, 2]);
 });
 
-it("has an empty cursor before anything is read", () => {
-  expect(new Trail(new TopicPositions()).cursor.toString()).toBe("");
+it("reads back the cursor of a pattern, whatever the topics are called", () => {
+  const positions = new TopicPositions(PATTERN);
+  for (const topic of ["a,b@c~d/e", "%0041", "ä😀"]) {
+    positions.moveTo({ log: { topic, origin: "[::1]:1", generation: 7, isDirect: true }, next: 3 });
+  }
+  const parsed = TopicPositions.parse(positions.toString(), PATTERN) as TopicPositions;
+  expect(parsed.all()).toEqual(positions.all());
+});
+
+it("accepts a cursor of release 070bc21, and refuses that of another topic", () => {
+  const parsed = TopicPositions.parse("10.0.0.1:7946@a~z", TOPIC) as TopicPositions;
+  expect(parsed.all()).toEqual([
+    { log: { topic: "t", origin: "10.0.0.1:7946", generation: 10 }, next: 35 },
+  ]);
+  expect(TopicPositions.parse(parsed.toString(), { name: "u", isPattern: false })).toBe("foreign");
+  expect(TopicPositions.parse("yesterday", TOPIC)).toBe("malformed");
 });

@@ -1,121 +1,172 @@
-// A subscriber's position with each publisher of a topic. As text it is the cursor from which a later
-// subscriber resumes.
+// A subscriber's position in each log that it reads. As text it is the cursor from which a later subscriber resumes.
 
+import { hashText } from "../base/fingerprint.js";
 import type { LogId } from "./topic-frames.js";
+import type { Selector } from "./topic-patterns.js";
 
-/** How far one is with a log. */
-export interface Position extends Pick<LogId, "origin" | "generation"> {
-  /** The sequence number that comes next. */
+/** A position in a log. */
+export interface Position {
+  readonly log: LogId;
+  /** The sequence number that comes next; 0 removes the position. */
   readonly next: number;
 }
 
-/** Publishers of a topic that a reader remembers: those heard last. */
-export const MAX_POSITIONS = 65_536;
-/** The lives of one publisher that are remembered, the latest. */
-const MAX_LIVES = 4;
-/** A text that is longer is no cursor. */
+/** The publishers (of each topic, for a pattern) that a subscriber remembers: those heard last. */
+export const MAX_POSITIONS = 262_144;
+/** The generations of one publisher that are remembered, the latest. */
+const MAX_GENERATIONS = 4;
 const MAX_CURSOR_LENGTH = 2 ** 27;
+/**
+ * The parts of a cursor: `[TOPIC/][!]ORIGIN@GENERATION~NEXT` for each log, where `!` marks one without retention,
+ * and `#HASH@SINCE~0` for the subscription. Release 070bc21 takes the latter for a publisher, and so accepts it.
+ */
+const CURSOR_PART = /^(?:([^,@~/]+)\/)?(!?)([^,@~/]+)@([0-9a-z]{1,11})~([0-9a-z]{1,11})$/u;
 
-/** By publisher: the lives that were heard, the latest last. */
-export class TopicPositions {
-  readonly #lives = new Map<string, readonly Position[]>();
-  /** Whose position moved last. In a burst it moves again and again, and nothing needs sorting. */
-  #lastOrigin: string | undefined;
+/** The positions of one subscription, by publisher. Those that moved last come last. */
+export class TopicPositions<Kept extends Position = Position> {
+  readonly selector: Selector;
+  /** When the first subscription of this line began, in milliseconds since 2024; 0 for one that read the past too. */
+  sinceWallMs = 0;
+  /** The latest generation last. */
+  readonly #generations = new Map<string, readonly Kept[]>();
 
-  /** What a cursor tells; undefined when it is none. */
-  static parse(cursor: string): TopicPositions | undefined {
-    if (cursor.length > MAX_CURSOR_LENGTH) return undefined;
-    const positions = new TopicPositions();
+  constructor(selector: Selector) {
+    this.selector = selector;
+  }
+
+  /** Reads a cursor; `malformed` or `foreign` if it is none, or belongs to another subscription. */
+  static parse(cursor: string, selector: Selector): TopicPositions | "malformed" | "foreign" {
+    if (cursor.length > MAX_CURSOR_LENGTH) return "malformed";
+    const positions = new TopicPositions(selector);
     for (const part of cursor === "" ? [] : cursor.split(",")) {
-      const match = /^([^,@~]+)@([0-9a-z]{1,11})~([0-9a-z]{1,11})$/u.exec(part);
-      const [, origin, generation, next] = match ?? [];
-      if (origin === undefined || generation === undefined || next === undefined) return undefined;
-      positions.moveTo({
+      const [, escaped, mark, origin, generationText = "", next = ""] =
+        CURSOR_PART.exec(part) ?? [];
+      if (origin === undefined) return "malformed";
+      const generation = Number.parseInt(generationText, 36);
+      if (origin.startsWith("#")) {
+        if (origin !== tagOf(selector)) return "foreign";
+        positions.sinceWallMs = generation;
+        continue;
+      }
+      if ((escaped !== undefined) !== selector.isPattern) return "foreign";
+      const log = {
+        topic: escaped === undefined ? selector.name : unescaped(escaped),
         origin,
-        generation: Number.parseInt(generation, 36),
+        generation,
+      };
+      positions.moveTo({
+        log: mark === "" ? log : { ...log, isDirect: true },
         next: Number.parseInt(next, 36),
       });
     }
     return positions;
   }
 
+  get size(): number {
+    return this.#generations.size;
+  }
+
   /** The cursor. */
   toString(): string {
-    const parts: string[] = [];
-    for (const lives of this.#lives.values()) {
-      for (const { origin, generation, next } of lives) {
-        parts.push(`${origin}@${generation.toString(36)}~${next.toString(36)}`);
-      }
-    }
+    const parts = this.all().map(({ log, next }) => {
+      const topic = this.selector.isPattern ? `${escapedName(log.topic)}/` : "";
+      return `${topic}${sourceOf(log)}@${log.generation.toString(36)}~${next.toString(36)}`;
+    });
+    parts.push(`${tagOf(this.selector)}@${this.sinceWallMs.toString(36)}~0`);
     return parts.join(",");
   }
 
-  copy(): TopicPositions {
-    const copy = new TopicPositions();
-    for (const [origin, lives] of this.#lives) copy.#lives.set(origin, lives);
+  copy(): TopicPositions<Kept> {
+    const copy = new TopicPositions<Kept>(this.selector);
+    copy.sinceWallMs = this.sinceWallMs;
+    for (const [key, generations] of this.#generations) copy.#generations.set(key, generations);
     return copy;
   }
 
-  /** The sequence number that comes next of a log; undefined for one that was never heard. */
-  nextOf({ origin, generation }: Pick<LogId, "origin" | "generation">): number | undefined {
-    return this.#lives.get(origin)?.find((life) => life.generation === generation)?.next;
+  all(): Kept[] {
+    return [...this.#generations.values()].flat();
   }
 
-  latestGeneration(origin: string): number | undefined {
-    return this.#lives.get(origin)?.at(-1)?.generation;
+  /** The positions in all remembered generations of that log, the latest last. */
+  generationsOf(log: LogId): readonly Kept[] {
+    return this.#generations.get(this.keyOf(log)) ?? [];
   }
 
-  /** The publishers that were heard. */
-  origins(): Iterable<string> {
-    return this.#lives.keys();
+  of(log: LogId): Kept | undefined {
+    return this.generationsOf(log).find((each) => each.log.generation === log.generation);
   }
 
-  /** Forgets the lives of a publisher that began later than that: its clock was wrong, and was corrected. */
-  forgetAfter(origin: string, generation: number): void {
-    const lives = this.#lives.get(origin)?.filter((life) => life.generation <= generation) ?? [];
-    if (lives.length > 0) this.#lives.set(origin, lives);
-    else this.#lives.delete(origin);
+  /** Names a log without its generation. */
+  keyOf(log: LogId): string {
+    return this.selector.isPattern ? `${sourceOf(log)} ${log.topic}` : sourceOf(log);
   }
 
-  moveTo({ origin, generation, next }: Position): void {
-    const position = { origin, generation, next };
-    const lives = this.#lives.get(origin) ?? [];
-    if (origin === this.#lastOrigin && lives.length === 1 && lives[0]?.generation === generation) {
-      this.#lives.set(origin, [position]);
-      return;
-    }
-    this.#lastOrigin = origin;
-    const others = lives.filter((life) => life.generation !== generation);
-    const all = [...others, position].sort((a, b) => a.generation - b.generation);
-    // The one that was heard last is last.
-    this.#lives.delete(origin);
-    this.#lives.set(origin, all.slice(-MAX_LIVES));
-    if (this.#lives.size <= MAX_POSITIONS) return;
-    for (const idle of this.#lives.keys()) {
-      this.#lives.delete(idle);
-      return;
-    }
+  moveTo(position: Kept): void {
+    const key = this.keyOf(position.log);
+    const { generation } = position.log;
+    const all =
+      this.#generations.get(key)?.filter(({ log }) => log.generation !== generation) ?? [];
+    const kept = position.next === 0 ? all : all.concat([position]);
+    if (kept.length > 1) kept.sort((a, b) => a.log.generation - b.log.generation);
+    if (kept.length > MAX_GENERATIONS) kept.shift();
+    this.#generations.delete(key);
+    if (kept.length > 0) this.#generations.set(key, kept);
+    if (this.#generations.size <= MAX_POSITIONS) return;
+    // Many at once: a Map is slow to find its first key after deletions.
+    for (const idle of [...this.#generations.keys()].slice(0, MAX_POSITIONS / 16))
+      this.#generations.delete(idle);
   }
 }
 
-/** Moves after which a trail begins anew: each cursor applies those before it. */
-const MAX_MOVES = 256;
+function sourceOf({ origin, isDirect }: LogId): string {
+  return isDirect === true ? `!${origin}` : origin;
+}
 
-/** Where a reader was at one moment. Written out only when somebody wants it: it names every publisher. */
+function tagOf({ name, isPattern }: Selector): string {
+  return `#${(hashText(name, isPattern ? 1 : 2) >>> 0).toString(36)}`;
+}
+
+/** Leaves only ASCII without the cursor's separators. */
+function escapedName(topic: string): string {
+  return topic.replace(
+    /[^\w.:-]/g,
+    (unit) => `%${unit.charCodeAt(0).toString(16).padStart(4, "0")}`,
+  );
+}
+
+function unescaped(text: string): string {
+  return text.replace(/%([0-9a-f]{4})/gu, (_, code: string) =>
+    String.fromCharCode(Number.parseInt(code, 16)),
+  );
+}
+
+/** The fewest moves after which a trail begins anew: each cursor applies the moves before it. */
+const MIN_MOVES = 256;
+
+/** A part of a trail: the positions at its start, and the moves since. */
+interface Stretch {
+  readonly from: TopicPositions;
+  readonly moves: Position[];
+}
+
+/** A reader's positions at one moment. They name every publisher, so they are worked out only on demand. */
 export class Cursor {
-  readonly #from: TopicPositions;
-  readonly #moves: readonly Position[];
+  readonly #stretch: Stretch;
   readonly #count: number;
+  readonly #log: LogId | undefined;
+  readonly #next: number;
 
-  constructor(from: TopicPositions, moves: readonly Position[], count: number) {
-    this.#from = from;
-    this.#moves = moves;
-    this.#count = count;
+  constructor(stretch: Stretch, log: LogId | undefined, next: number) {
+    this.#stretch = stretch;
+    this.#count = stretch.moves.length;
+    this.#log = log;
+    this.#next = next;
   }
 
   get positions(): TopicPositions {
-    const positions = this.#from.copy();
-    for (const move of this.#moves.slice(0, this.#count)) positions.moveTo(move);
+    const positions = this.#stretch.from.copy();
+    for (const move of this.#stretch.moves.slice(0, this.#count)) positions.moveTo(move);
+    if (this.#log !== undefined) positions.moveTo({ log: this.#log, next: this.#next });
     return positions;
   }
 
@@ -124,25 +175,35 @@ export class Cursor {
   }
 }
 
-/** The way of a reader, of which every moment can be told later. */
+/** Records a reader's moves, so that the cursor of any moment can be written later. */
 export class Trail {
-  #from: TopicPositions;
-  #moves: Position[] = [];
+  #stretch: Stretch;
+  /** The latest move. Further moves in the same log replace it. */
+  #log: LogId | undefined;
+  #next = 0;
 
   constructor(from: TopicPositions) {
-    this.#from = from.copy();
+    this.#stretch = { from, moves: [] };
   }
 
-  /** Where it is now. */
   get cursor(): Cursor {
-    return new Cursor(this.#from, this.#moves, this.#moves.length);
+    return new Cursor(this.#stretch, this.#log, this.#next);
   }
 
-  moveTo(position: Position): void {
-    if (this.#moves.length === MAX_MOVES) {
-      this.#from = this.cursor.positions;
-      this.#moves = [];
+  moveTo(log: LogId, next: number): void {
+    if (log !== this.#log && this.#log !== undefined) {
+      const { from, moves } = this.#stretch;
+      if (moves.length < Math.max(MIN_MOVES, from.size))
+        moves.push({ log: this.#log, next: this.#next });
+      else this.compact();
     }
-    this.#moves.push(position);
+    this.#log = log;
+    this.#next = next;
+  }
+
+  /** Applies the moves, which frees the positions that they removed. */
+  compact(): void {
+    this.#stretch = { from: this.cursor.positions, moves: [] };
+    this.#log = undefined;
   }
 }

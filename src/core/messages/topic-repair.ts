@@ -1,9 +1,8 @@
 // Repairs holes in logs: decides which neighbour to ask, and when to give up. Each repair covers a whole range.
 
 import type { HeldLog } from "./log-table.js";
-import type { LogId, TopicRequest } from "./topic-frames.js";
+import { inFrames, type LogId, type TopicRequest } from "./topic-frames.js";
 import type { LogProgress, TopicLink } from "./topic-links.js";
-import type { TopicLog } from "./topic-log.js";
 import {
   ANSWER_TIMEOUT_MS,
   BUSY_ANSWER_TIMEOUT_MS,
@@ -12,28 +11,39 @@ import {
   MAX_UNANSWERED,
 } from "./topic-timing.js";
 
-/** Logs that are asked for together. */
-const MAX_WANTED = 256;
+/** Passes over the incomplete logs are this far apart for each of them, so that they take little of our time. */
+const PASS_PAUSE_MS_PER_LOG = 0.005;
 
 /** What repairs work on. */
 export interface RepairContext {
   readonly links: ReadonlyMap<number, TopicLink>;
   request(link: TopicLink, request: TopicRequest): void;
-  /** Messages after `before` are there, or given up. */
-  onRepaired(held: HeldLog, before: number, now: number): void;
+  /** Gives up the missing messages below `end`, of which the latest was published at `lostAtMs`. */
+  lose(held: HeldLog, end: number, lostAtMs: number | undefined, now: number): void;
 }
 
-/** One that claims to have more than we have. */
+/** A neighbour that claims to have more of a log than we have. */
 interface Claim {
   readonly link: TopicLink;
   readonly progress: LogProgress;
 }
 
-/** The logs of which something is missing. */
+/** The repair of one log. */
+interface Repair {
+  /** Since when messages are known to be missing. */
+  sinceMs: number;
+  askAtMs: number;
+  /** The neighbour that was asked, and when it was asked or last gave something. */
+  asked: { readonly link: TopicLink; atMs: number } | undefined;
+}
+
+/** The logs of which messages are missing. */
 export class TopicRepair {
   readonly #context: RepairContext;
-  readonly #behind = new Set<HeldLog>();
+  readonly #repairs = new Map<HeldLog, Repair>();
   readonly #wanted = new Map<TopicLink, (LogId & { readonly from: number })[]>();
+  #dueAtMs = Number.POSITIVE_INFINITY;
+  #pausedUntilMs = Number.NEGATIVE_INFINITY;
   /** Until then our own timers came late, so answers may wait unread. */
   #busyUntilMs = Number.NEGATIVE_INFINITY;
 
@@ -43,121 +53,139 @@ export class TopicRepair {
 
   /** When {@link onTimeout} has something to do. */
   get nextAtMs(): number {
-    let atMs = Number.POSITIVE_INFINITY;
-    for (const held of this.#behind) atMs = Math.min(atMs, held.askAtMs);
-    return atMs;
+    return this.#repairs.size === 0
+      ? Number.POSITIVE_INFINITY
+      : Math.max(this.#dueAtMs, this.#pausedUntilMs);
   }
 
-  /** Another has more of that log, or there is a hole in it: what is missing is asked for after that time. */
+  /** When we asked that link for the log, if we did. */
+  askedAtMs(held: HeldLog, link: TopicLink): number | undefined {
+    const asked = this.#repairs.get(held)?.asked;
+    return asked?.link === link ? asked.atMs : undefined;
+  }
+
+  /** A neighbour has more of that log, or it has a hole: requests the missing messages after a delay. */
   begin(held: HeldLog, delayMs: number, now: number): void {
-    const askAtMs = now + delayMs;
-    if (!this.#behind.has(held)) {
-      this.#behind.add(held);
-      held.behindSinceMs = now;
-      held.askAtMs = askAtMs;
-    } else if (held.asked === undefined) {
-      held.askAtMs = Math.min(held.askAtMs, askAtMs);
-    }
-    if (held.askAtMs <= now) this.#repair(held, now);
+    if (this.#repairs.size === 0) this.#dueAtMs = Number.POSITIVE_INFINITY;
+    const repair = this.#repairs.get(held) ?? {
+      sinceMs: now,
+      askAtMs: now + delayMs,
+      asked: undefined,
+    };
+    this.#repairs.set(held, repair);
+    if (repair.asked === undefined) repair.askAtMs = Math.min(repair.askAtMs, now + delayMs);
+    if (repair.askAtMs <= now) this.#repair(held, repair, now);
+    this.#dueAtMs = Math.min(this.#dueAtMs, repair.askAtMs);
   }
 
-  /** Whoever was asked said something: it may have given what comes next, or no longer have it. */
+  /** The neighbour that we asked has answered: it may have given the next messages, or no longer have them. */
   onAnswer(held: HeldLog, progress: LogProgress, hasGiven: boolean, now: number): void {
-    if (progress.base > held.log.head + 1) held.asked = undefined;
-    else if (!hasGiven) return;
-    else if (held.asked !== undefined) held.asked.atMs = now;
+    const repair = this.#repairs.get(held);
+    if (repair?.asked === undefined) return;
+    if (hasGiven) repair.asked.link.answeredAtMs = now;
+    if (progress.base > held.log.head + 1) repair.asked = undefined;
+    else if (hasGiven) repair.asked.atMs = now;
+    else return;
     progress.unanswered = 0;
   }
 
-  /** Messages came. */
+  /** Ends the repair if the log is complete. */
   onProgress(held: HeldLog): void {
-    if (!this.#behind.has(held)) return;
+    if (!this.#repairs.has(held)) return;
     if (held.log.firstEarly === undefined && this.#claims(held).length === 0) this.forget(held);
   }
 
-  /** Has another neighbour bring the messages of a log, since the link that brought them is gone. */
+  /** Has another neighbour bring a publisher's messages, since the link that brought them is gone. */
   graft(held: HeldLog): void {
-    let best: Claim | undefined;
-    for (const link of this.#context.links.values()) {
-      const progress = link.progressOf(held, 0);
-      if (progress.has > (best?.progress.has ?? -1)) best = { link, progress };
-    }
-    if (best !== undefined) this.#ask(held, best);
+    const links = [...this.#context.links.values()];
+    const link =
+      links.find(({ address }) => address === held.id.origin) ??
+      this.#claims(held)[0]?.link ??
+      links[0];
+    if (link !== undefined) this.#ask(held, link);
   }
 
-  onLinkClosed(linkId: number, now: number): void {
-    for (const held of this.#behind) {
-      if (held.asked?.linkId !== linkId) continue;
-      held.asked = undefined;
-      held.askAtMs = now;
+  onLinkClosed(link: TopicLink, now: number): void {
+    this.#wanted.delete(link);
+    for (const repair of this.#repairs.values()) {
+      if (repair.asked?.link !== link) continue;
+      repair.asked = undefined;
+      repair.askAtMs = now;
+      this.#dueAtMs = now;
     }
   }
 
   onTimeout(now: number): void {
-    for (const held of this.#behind) {
-      if (held.askAtMs + LATE_TIMER_MS < now) this.#busyUntilMs = now + BUSY_ANSWER_TIMEOUT_MS;
-      if (held.askAtMs <= now) this.#repair(held, now);
+    if (now < this.nextAtMs) return;
+    if (this.nextAtMs + LATE_TIMER_MS < now) this.#busyUntilMs = now + BUSY_ANSWER_TIMEOUT_MS;
+    this.#dueAtMs = Number.POSITIVE_INFINITY;
+    this.#pausedUntilMs = now + Math.floor(PASS_PAUSE_MS_PER_LOG * this.#repairs.size);
+    for (const [held, repair] of this.#repairs) {
+      if (repair.askAtMs <= now) this.#repair(held, repair, now);
+      if (this.#repairs.has(held)) this.#dueAtMs = Math.min(this.#dueAtMs, repair.askAtMs);
     }
   }
 
   forget(held: HeldLog): void {
-    this.#behind.delete(held);
-    held.asked = undefined;
+    this.#repairs.delete(held);
   }
 
-  /** Sends what is asked for, all of one neighbour together. */
+  /** Sends the requests, those to one neighbour together. */
   flush(): void {
-    for (const [link, wanted] of this.#wanted) {
-      for (let begin = 0; begin < wanted.length; begin += MAX_WANTED) {
-        const some = wanted.slice(begin, begin + MAX_WANTED);
-        this.#context.request(link, { type: "topic-request", wanted: some });
-      }
+    if (this.#wanted.size === 0) return;
+    for (const [link, all] of this.#wanted) {
+      for (const wanted of inFrames(all))
+        this.#context.request(link, { type: "topic-request", wanted });
     }
     this.#wanted.clear();
   }
 
-  #repair(held: HeldLog, now: number): void {
-    const { log, asked } = held;
-    // A neighbour in the middle of a burst gets as much time as one that we asked: a second sender would double the load.
-    const heardAtMs = Math.max(asked?.atMs ?? Number.NEGATIVE_INFINITY, held.burstAtMs);
+  #repair(held: HeldLog, repair: Repair, now: number): void {
+    const { log, publisher } = held;
+    const { asked } = repair;
+    const claims = this.#claims(held);
+    // A neighbour that is working through our requests, or through a burst, gets more time: a second sender would
+    // double the load. The parent's own claim shows a hole that its burst will not fill.
+    const isHole = claims.some(({ link }) => link.id === publisher.parent);
+    const heardAtMs = Math.max(
+      asked === undefined
+        ? Number.NEGATIVE_INFINITY
+        : Math.max(asked.atMs, asked.link.answeredAtMs),
+      isHole ? Number.NEGATIVE_INFINITY : publisher.burstAtMs,
+    );
     const timeoutMs = now < this.#busyUntilMs ? BUSY_ANSWER_TIMEOUT_MS : ANSWER_TIMEOUT_MS;
     if (now < heardAtMs + timeoutMs) {
-      held.askAtMs = heardAtMs + timeoutMs;
+      repair.askAtMs = heardAtMs + timeoutMs;
       return;
     }
-    this.#noteUnanswered(held);
-    const claims = this.#claims(held);
-    const giver = giverOf(claims, log);
+    const silent = asked?.link.logs.get(held);
+    if (silent !== undefined) silent.unanswered += 1;
+    repair.asked = undefined;
+    const credible = claims.filter(({ progress }) => progress.unanswered < MAX_UNANSWERED);
+    const giver = giverOf(credible, held);
     if (giver !== undefined) {
-      this.#ask(held, giver);
-      held.asked = { linkId: giver.link.id, atMs: now };
-      held.askAtMs = now + ANSWER_TIMEOUT_MS;
-    } else if (claims.length === 0 && log.firstEarly === undefined) this.forget(held);
-    else if (!log.isFresh && now < held.behindSinceMs + LOSS_DELAY_MS) {
-      held.askAtMs = held.behindSinceMs + LOSS_DELAY_MS;
-    } else this.#lose(held, claims, now);
+      this.#ask(held, giver.link);
+      repair.asked = { link: giver.link, atMs: now };
+      repair.askAtMs = now + ANSWER_TIMEOUT_MS;
+    } else if (credible.length === 0 && log.firstEarly === undefined) this.forget(held);
+    else if (!log.isFresh && now < repair.sinceMs + LOSS_DELAY_MS) {
+      repair.askAtMs = repair.sinceMs + LOSS_DELAY_MS;
+    } else {
+      repair.sinceMs = now;
+      repair.askAtMs = now;
+      this.#lose(held, credible, now);
+    }
   }
 
-  /** Nobody has what comes next: on with the first that there is. */
+  /** No neighbour has the next message, so the log continues with the first that exists. */
   #lose(held: HeldLog, claims: readonly Claim[], now: number): void {
-    const { log } = held;
-    const before = log.head;
-    let end = log.firstEarly ?? Number.POSITIVE_INFINITY;
+    let end = held.log.firstEarly ?? Number.POSITIVE_INFINITY;
     let lostAtMs: number | undefined;
     for (const { progress } of claims) {
-      if (progress.base < end) [end, lostAtMs] = [progress.base, progress.lostAtMs];
+      if (progress.base <= end) [end, lostAtMs] = [progress.base, progress.lostAtMs];
     }
-    log.loseBefore(end, lostAtMs);
-    held.behindSinceMs = now;
-    held.askAtMs = now;
-    this.#context.onRepaired(held, before, now);
+    this.#context.lose(held, end, lostAtMs, now);
     this.onProgress(held);
-  }
-
-  #noteUnanswered(held: HeldLog): void {
-    const progress = this.#context.links.get(held.asked?.linkId ?? 0)?.logs.get(held);
-    held.asked = undefined;
-    if (progress !== undefined) progress.unanswered += 1;
   }
 
   #claims(held: HeldLog): Claim[] {
@@ -170,11 +198,11 @@ export class TopicRepair {
     return claims;
   }
 
-  #ask(held: HeldLog, { link, progress }: Claim): void {
+  #ask(held: HeldLog, link: TopicLink): void {
     const { topic, origin, generation } = held.id;
     const { log } = held;
-    progress.prunedAtMs = undefined;
-    held.parent = link.id;
+    link.branchOf(held).prunedAtMs = undefined;
+    held.publisher.parent = link.id;
     const wanted = { topic, origin, generation, from: log.isFresh ? 0 : log.head + 1 };
     const others = this.#wanted.get(link);
     if (others === undefined) this.#wanted.set(link, [wanted]);
@@ -182,13 +210,15 @@ export class TopicRepair {
   }
 }
 
-/** One that can give what comes next, the one that answered best. */
-function giverOf(claims: readonly Claim[], { isFresh, head }: TopicLog): Claim | undefined {
+/** The neighbour with the next message that has answered best; among equals, the parent. */
+function giverOf(claims: readonly Claim[], { log, publisher }: HeldLog): Claim | undefined {
   let giver: Claim | undefined;
+  let lowest = Number.POSITIVE_INFINITY;
   for (const claim of claims) {
     const { base, has, unanswered } = claim.progress;
-    if (base > (isFresh ? has : head + 1)) continue;
-    if (unanswered < (giver?.progress.unanswered ?? Number.POSITIVE_INFINITY)) giver = claim;
+    const rank = 2 * unanswered + (claim.link.id === publisher.parent ? 0 : 1);
+    if (base <= (log.isFresh ? has : log.head + 1) && rank < lowest)
+      [giver, lowest] = [claim, rank];
   }
   return giver;
 }

@@ -1,37 +1,33 @@
 // Builds what a neighbour is sent of a log: runs of messages, and the log's position.
 
 import type { HeldLog } from "./log-table.js";
-import type { LogBase, SentMessage, TopicHead, TopicRun } from "./topic-frames.js";
+import { batchFrom, type Entries } from "./message-batch.js";
+import type { LogBase, SentBatch, TopicHead, TopicRun } from "./topic-frames.js";
 import type { TopicLog } from "./topic-log.js";
 
-/** What a run takes beside its messages, about. */
-const RUN_HEAD_BYTES = 80;
+/** The approximate bytes on the wire of a run beside its batches, and of a batch or an unpacked message. */
+export const RUN_HEAD_BYTES = 80;
+const PART_HEAD_BYTES = 24;
 const FROM_THE_FIRST: LogBase = { base: 1, lostAgeMs: 0, bornAgeMs: 0 };
-/** What a message takes beside its payload, at most. */
-export const MESSAGE_BYTES = 24;
 
-/** The messages of a log from one on, as many as fit; one at least, if it is still there. */
+/** The batches of a log from one message on: as many as fit the room, and at least one if it is still held. */
 export function runOf(
   { log, id }: HeldLog,
-  {
-    first,
-    base,
-    room,
-    isSpare,
-  }: Pick<TopicRun, "first" | "base" | "isSpare"> & { readonly room: number },
+  { first, base, isSpare, isPacked }: Pick<TopicRun, "first" | "base" | "isSpare" | "isPacked">,
+  room: number,
   now: number,
 ): TopicRun {
-  const messages: SentMessage[] = [];
-  let left = room;
-  for (let sequence = first; left > 0; sequence += 1) {
-    const message = log.get(sequence);
-    if (message === undefined) break;
-    const { clock, publishedAtMs, encoding, payload } = message;
-    left -= MESSAGE_BYTES + payload.length;
-    if (left < 0 && messages.length > 0) break;
-    messages.push({ clock, ageMs: Math.max(0, now - publishedAtMs), encoding, payload });
+  const batches: SentBatch[] = [];
+  for (let [next, left] = [first, room]; next <= log.head; ) {
+    const whole = log.batchAt(next);
+    if (whole === undefined) break;
+    const entries = batchFrom(whole, next);
+    left -= sentBytesOf(entries, isPacked);
+    if (left < 0 && batches.length > 0) break;
+    batches.push({ entries, ageMs: Math.max(0, now - whole.publishedAtMs) });
+    next += entries.count;
   }
-  // Written out, here and below: V8 spreads several objects into one slowly, and each link takes one of these.
+  // Written out, here and below: V8 spreads several objects into one slowly.
   const { topic, origin, generation } = id;
   const { lostAgeMs, bornAgeMs } = baseOf(log, base, now);
   const { retention } = log;
@@ -44,29 +40,41 @@ export function runOf(
     bornAgeMs,
     retention,
     first,
-    messages,
+    batches,
     isSpare,
+    isPacked,
   };
 }
 
-/** What a run takes on the wire, about. */
-export function bytesOf({ messages }: TopicRun): number {
+/** The approximate bytes of a run on the wire. */
+export function bytesOf({ batches, isPacked }: TopicRun): number {
   let bytes = RUN_HEAD_BYTES;
-  for (const { payload } of messages) bytes += MESSAGE_BYTES + payload.length;
+  for (const { entries } of batches) bytes += sentBytesOf(entries, isPacked);
   return bytes;
 }
 
-/** How far we have a log. */
+/** The sequence number of a run's last message. */
+export function lastIn({ first, batches }: TopicRun): number {
+  let last = first - 1;
+  for (const { entries } of batches) last += entries.count;
+  return last;
+}
+
+/** Our position in a log. */
 export function headOf({ log, id }: HeldLog, now: number): TopicHead {
   const { topic, origin, generation } = id;
   const { base, lostAgeMs, bornAgeMs } = baseOf(log, log.first, now);
   return { topic, origin, generation, base, lostAgeMs, bornAgeMs, head: log.head };
 }
 
-/** What is told of a log below the first message that we can give, or do. */
+/** Describes the part of a log below `base`. */
 export function baseOf(log: TopicLog, base: number, now: number): LogBase {
   if (base === 1) return FROM_THE_FIRST;
   return { base, lostAgeMs: ageOf(log.lostBefore(base), now), bornAgeMs: ageOf(log.bornAtMs, now) };
+}
+
+function sentBytesOf({ bytes, count }: Entries, isPacked: boolean): number {
+  return bytes.length + PART_HEAD_BYTES * (isPacked ? 1 : count);
 }
 
 function ageOf(atMs: number | undefined, now: number): number {

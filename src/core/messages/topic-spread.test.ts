@@ -9,12 +9,12 @@ import { DEFAULT_RETENTION } from "./topic-log.js";
 import {
   ANSWER_TIMEOUT_MS,
   BUSY_ANSWER_TIMEOUT_MS,
+  GRAFT_DELAY_MS,
   LATE_TIMER_MS,
   SMALL_BYTES,
 } from "./topic-timing.js";
 
 const LARGE = { encoding: "bytes", payload: new Uint8Array(SMALL_BYTES + 1) } as const;
-const SMALL = { encoding: "bytes", payload: Uint8Array.of(1) } as const;
 
 /** A core with the links 1 and 2 to two neighbours. */
 function linked(): LoneMessagesCore {
@@ -41,11 +41,9 @@ test("another neighbour is asked when the link that brought a busy log ends", ()
   expect(linksWith("topic-request", lone.handle({ type: "link-over", linkId: 1 }))).toEqual([2]);
 });
 
-test("a leaving publisher sends what it had only announced", () => {
+test("a publisher pushes even a large message to all its neighbours at once", () => {
   const lone = linked();
-  lone.core.publish("t", LARGE, DEFAULT_RETENTION, lone.now);
-  expect(linksWith("topic-messages", lone.wait(10))).toEqual([]);
-  lone.core.topics.onLeave(lone.now);
+  lone.publish("t", LARGE, DEFAULT_RETENTION);
   expect(linksWith("topic-messages", lone.core.takeEffects())).toEqual([1, 2]);
 });
 
@@ -71,15 +69,18 @@ test("a duplicate prunes its link, unless that link brings the log first", () =>
   expect(linksWith("topic-prune", lone.hear(frame, 2))).toEqual([2]);
 });
 
-test("a large message is not pushed before neighbours had time to prune", () => {
+test("a relay announces a large message until the neighbour asks for it", () => {
   const lone = linked();
-  // Uses up the spare copies, which go over all links anyway.
-  for (let count = 0; count < 1_000; count += 1)
-    lone.core.publish("other", SMALL, DEFAULT_RETENTION, lone.now);
-  lone.core.publish("t", SMALL, DEFAULT_RETENTION, lone.now);
-  for (let count = 0; count < 10; count += 1) lone.wait(10);
-  lone.core.publish("t", LARGE, DEFAULT_RETENTION, lone.now);
-  expect(linksWith("topic-messages", lone.wait(20))).toEqual([]);
+  const effects = lone.hear({
+    type: "topic-messages",
+    runs: [runOf({ messages: [{ clock: 1, ageMs: 0, ...LARGE }] })],
+  });
+  expect([linksWith("topic-messages", effects), linksWith("topic-heads", effects)]).toEqual([
+    [],
+    [2],
+  ]);
+  const asked = lone.hear({ type: "topic-request", wanted: [{ ...runOf(), from: 1 }] }, 2);
+  expect(linksWith("topic-messages", asked)).toEqual([2]);
 });
 
 function headAt(head: number): TopicFrame {
@@ -91,7 +92,8 @@ test("nobody else is asked while a neighbour delivers a burst, until that neighb
   const messages = Array.from({ length: 5 }, () => ({ clock: 1, ageMs: 0, ...LARGE }));
   lone.hear({ type: "topic-messages", runs: [runOf({ messages })] }, 1);
   expect(linksWith("topic-request", lone.hear(headAt(100), 2))).toEqual([]);
-  expect(linksWith("topic-request", lone.wait(ANSWER_TIMEOUT_MS))).toEqual([2]);
+  expect(linksWith("topic-request", lone.wait(GRAFT_DELAY_MS))).toEqual([]);
+  expect(linksWith("topic-request", lone.wait(ANSWER_TIMEOUT_MS - GRAFT_DELAY_MS))).toEqual([2]);
 });
 
 test.each([
@@ -107,8 +109,12 @@ test.each([
 
 test("a log does not keep the frame alive in which a message came", () => {
   const lone = linked();
-  const payload = new Uint8Array(60_000).subarray(10, 20);
-  const messages = [{ clock: 1, ageMs: 0, encoding: "bytes", payload } as const];
-  lone.hear({ type: "topic-messages", runs: [runOf({ messages })] });
-  expect(lone.core.topics.table.find(runOf())?.log.get(1)?.payload.buffer.byteLength).toBe(10);
+  const run = runOf();
+  const batches = run.batches.map(({ entries, ageMs }) => {
+    const bytes = new Uint8Array(60_000).subarray(10, 10 + entries.bytes.length);
+    bytes.set(entries.bytes);
+    return { entries: { ...entries, bytes }, ageMs };
+  });
+  lone.hear({ type: "topic-messages", runs: [{ ...run, batches }] });
+  expect(lone.core.topics.table.find(run)?.log.batchAt(1)?.bytes.buffer.byteLength).toBe(3);
 });

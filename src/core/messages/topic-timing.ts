@@ -1,77 +1,75 @@
-// The durations and amounts by which messages of topics spread; docs/ALGORITHM.md tells how they were chosen.
+// The durations and amounts by which topics spread, are confirmed and expire.
 
-/** Between two times that messages go over one link: what comes in between goes together. */
+/** The pause between two pushes over one link: small messages that come in between travel together. */
 export const PUSH_PERIOD_MS = 5;
-/** A link that gets messages from elsewhere is told so often how far we have them. */
+/** The bytes of messages in one frame, unless a single batch has more. */
+export const RUN_BYTES = 32_768;
+/** The bytes that go over a link before it is asked whether it takes more. */
+export const PUSH_BYTES = 262_144;
+/** The pause before a full link is tried again. */
+export const ROOM_PERIOD_MS = 5;
+/** The pause between announcements over a link that gets its messages elsewhere. */
 export const ANNOUNCE_PERIOD_MS = 40;
-/** What was announced and is on its way mostly comes within that time; then it is asked for. */
+/** An announced message that is on its way usually arrives within this time. Then it is requested. */
 export const GRAFT_DELAY_MS = 20;
-/** Whoever was asked for messages has so long to give the next ones; then another one is asked. */
+/** The time that a neighbour has to deliver requested messages, before another one is asked. */
 export const ANSWER_TIMEOUT_MS = 500;
-/** A peer whose timer comes so late is busy. It then gives its neighbours the longer time. */
+/** A peer whose timer is this late is busy, and gives its neighbours the longer time. */
 export const LATE_TIMER_MS = 50;
 export const BUSY_ANSWER_TIMEOUT_MS = 2_000;
-/** Who gave nothing so often does not have what it says. */
+/** After this many unanswered requests, a neighbour's claim is no longer believed. */
 export const MAX_UNANSWERED = 3;
-/** So long others may tell that they have what one neighbour has not; then it is lost. */
+/** The time that other neighbours have to offer a message that one lacks, before it counts as lost. */
 export const LOSS_DELAY_MS = 250;
-/** A link over which messages went for so long without a word against it is one of the tree. */
+/** A link that carried a publisher's messages for this long without a prune belongs to its tree. */
 export const SETTLED_MS = 250;
-/** Messages up to that size go to all neighbours at once while there are few. */
+/** Messages up to this size go to all neighbours at once while they are few. */
 export const SMALL_BYTES = 4_096;
-/** Copies sent for safety and speed alone, in a second, and their bytes. */
+/** The budget for those spare copies. */
 export const SPARE_COPIES_PER_SECOND = 400;
 export const SPARE_BYTES_PER_SECOND = 262_144;
-/** Hashes of how far all logs are that one neighbour may send in a second; one comes when a link begins. */
+/** Hashes of all heads that one neighbour may send in a second; one comes when a link begins. */
 export const HASHES_PER_SECOND = 10;
-/** How often what need not be kept is let go. */
-export const TRIM_PERIOD_MS = 5_000;
-/** A log in which nothing happened for so long is forgotten, when its publisher is dead. */
-export const FORGET_LOG_MS = 600_000;
-/** One in which nothing happened for so long gives its place to another, where there are as many as may be. */
-export const IDLE_LOG_MS = 60_000;
-/** A link that takes no more is tried again after that time. */
-export const ROOM_PERIOD_MS = 5;
-/** How far ahead of a known log others are believed; a publisher itself is believed in any case. */
-export const MAX_LEAD = 2 ** 20;
-/** A log in which something happened within that time needs somebody who brings what follows. */
+/** How far beyond a known head a relay is believed; the publisher itself always is. */
+export const MAX_LEAD = 2 ** 32;
+/** A publisher with a message within this time needs a parent link. */
 export const BUSY_MS = 10_000;
-
-// Of messages/topics.ts.
-
-/** For so long after its first link a peer may not have heard of all publishers. */
+/** For this long after its first link, a peer may not have heard of all publishers. */
 export const JOIN_MS = 5_000;
-
-// Of messages/topic-overlay.ts.
-
-/**
- * For so long a member is taken for a neighbour that takes us for one: its list, or ours, is to change within
- * that time.
- */
+/** How long we serve a member that takes us for a neighbour although we do not. Our lists converge meanwhile. */
 export const GUEST_MS = 10_000;
 
-// Of messages/topic-log.ts.
-
 /**
- * What is beyond its retention is kept for so long, for neighbours that have not got
- * it yet: a burst may be longer than what is retained. The time counts from its arrival, or a peer would drop a
- * message that was long on its way before it could pass it on.
+ * A message beyond its retention is kept for this long, for neighbours that lack it. The time counts from its
+ * arrival, or a peer would drop a delayed message before it could pass it on.
  */
 export const REPAIR_MS = 5_000;
-/** A neighbour lags if it gets a message so long after we did. The time above begins anew then. */
+/** A neighbour lags if it gets a message this long after we did. {@link REPAIR_MS} then begins anew. */
 export const LAG_MS = 1_000;
+/** The pause between two passes that drop expired messages. */
+export const TRIM_PERIOD_MS = 5_000;
+/** How long the head of a log is kept after its messages have expired. */
+export const HEAD_KEPT_MS = 600_000;
+/** The pause between two passes that drop expired positions, direct logs and absent subscribers. */
+export const SWEEP_PERIOD_MS = 30_000;
+/** A publisher forgets last, so that no subscriber takes a reopened log for a restart. */
+export const OWN_HEAD_KEPT_MS = HEAD_KEPT_MS + 2 * SWEEP_PERIOD_MS;
+/** In a full table, a log gives up its place after this long without a message: with messages, and without. */
+export const IDLE_LOG_MS = 60_000;
+export const EVICTABLE_AFTER_MS = 2_000;
 
-// Of messages/topic-spread.ts.
+/** A publisher asks for confirmation this long after its first unconfirmed message. */
+export const CONFIRM_DELAY_MS = 500;
+/** A member that confirms nothing for this long no longer holds up a full publish queue. */
+export const STALL_MS = 5_000;
+/** The same while the queue has room. */
+export const PATIENT_STALL_MS = 60_000;
+/** A member requests the messages of a check from their publisher if the overlay brings none for this long. */
+export const CHECK_STUCK_MS = 1_000;
+/** The time that the positions of a resumed cursor have to be matched by a log or a publisher. */
+export const RESUME_MS = 2_000;
 
-/** A life of our own is believed only so long before what others may take. */
-export const OWN_LIFE_SLACK_MS = 60_000;
-
-// Of messages/hybrid-clock.ts.
-
-/** A clock further ahead than this is wrong, and does not move ours. */
+/** A generation in our own name is believed only up to this far below what other peers accept. */
+export const OWN_GENERATION_SLACK_MS = 60_000;
+/** A hybrid clock further ahead than this is wrong, and does not move ours. */
 export const MOST_LEAD_MS = 60_000;
-
-// Of messages/log-table.ts.
-
-/** How exactly it is known which logs were idle for longest. */
-export const TOUCH_PERIOD_MS = 1_000;

@@ -1,13 +1,18 @@
 // What a member may say about topics that means harm, and what comes of it.
 
 import { expect, it } from "vitest";
-import { LoneMessagesCore, OTHER, OWN, runOf } from "../../../test/support/lone-messages-core.js";
+import {
+  LoneMessagesCore,
+  OTHER,
+  OWN,
+  type PlainMessage,
+  runOf,
+} from "../../../test/support/lone-messages-core.js";
 import { heardBy, TopicNet } from "../../../test/support/topic-net.js";
-import { DEFAULT_LIMITS } from "../base/limits.js";
 import type { MessagesEffect } from "./messages-core.js";
 import type { TopicFrame, TopicRun } from "./topic-frames.js";
 import { DEFAULT_RETENTION } from "./topic-log.js";
-import { ANSWER_TIMEOUT_MS, FORGET_LOG_MS } from "./topic-timing.js";
+import { ANSWER_TIMEOUT_MS, HEAD_KEPT_MS } from "./topic-timing.js";
 
 const THIRD = "10.0.0.3:7946";
 const ENDLESS = { messages: 2 ** 50, bytes: 2 ** 50, forMs: 2 ** 50 };
@@ -23,17 +28,16 @@ function rejectionsIn(effects: readonly MessagesEffect[]): string[] {
 }
 
 it("holds no more topics than it may when a member names a hundred thousand, and keeps those in use", () => {
-  const lone = new LoneMessagesCore();
+  const lone = new LoneMessagesCore({ maxTopics: 1_024 });
   lone.link();
-  lone.core.topics.open("prices");
   lone.hear(messages(runOf({ topic: "prices" })));
-  const reader = lone.core.topics.subscribe("prices", "retained", () => {}, lone.now);
+  const reader = lone.subscribe("prices", "retained");
   for (let first = 0; first < 100_000; first += 1_000) {
     const runs = Array.from({ length: 1_000 }, (_, index) => runOf({ topic: `t${first + index}` }));
     const reasons = rejectionsIn(lone.hear(messages(...runs)));
     if (first > 2_000) expect(reasons).toHaveLength(1_000);
   }
-  expect(lone.core.topics.table.topicCount).toBe(DEFAULT_LIMITS.maxTopics);
+  expect(lone.core.topics.table.topicCount).toBe(1_024);
   lone.hear(messages(runOf({ topic: "prices", first: 2 })));
   expect([reader.take(), reader.take()]).toMatchObject([{ type: "message" }, { type: "message" }]);
 });
@@ -44,7 +48,7 @@ it("hears a member though another took all places of publishers, and gives it on
   lone.link();
   lone.link(2, THIRD);
   for (let topic = 0; topic < 200; topic += 1) lone.hear(messages(runOf({ topic: `t${topic}` })));
-  const reader = lone.core.topics.subscribe("prices", "retained", () => {}, lone.now);
+  const reader = lone.subscribe("prices", "retained");
   const run = runOf({ topic: "prices", origin: THIRD });
   expect(rejectionsIn(lone.hear(messages(run), 2))).toEqual(["too-many-publishers"]);
   expect(reader.take()).toMatchObject({ type: "message" });
@@ -75,7 +79,7 @@ it("does not believe a member that a publisher is far ahead, unless it is that o
 it("takes a publisher in at once that is new here and has published for long", () => {
   const lone = new LoneMessagesCore();
   lone.link();
-  const reader = lone.core.topics.subscribe("t", "retained", () => {}, lone.now);
+  const reader = lone.subscribe("t", "retained");
   const first = 2 ** 50;
   lone.hear(messages(runOf({ first, base: first })));
   expect(reader.take()).toMatchObject({ type: "gap", missed: first - 1 });
@@ -83,7 +87,7 @@ it("takes a publisher in at once that is new here and has published for long", (
 });
 
 /** So many messages of as many bytes each. */
-function sentMessages(count: number, bytes: number): TopicRun["messages"] {
+function sentMessages(count: number, bytes: number): PlainMessage[] {
   const message = {
     clock: 1,
     ageMs: 0,
@@ -101,7 +105,7 @@ it("holds no more than maxRetainedBytes of messages that have no bytes, or come 
     lone.hear(messages(runOf({ first, messages: sentMessages(1_000, 0), retention: ENDLESS })));
   }
   const [held] = table.all();
-  expect((held?.log.head ?? 0) - (held?.log.first ?? 0)).toBeLessThan(1_048_576 / 200);
+  expect(held?.log.byteLength).toBeLessThanOrEqual(1_048_576);
   for (let port = 1; port < 20; port += 1) {
     const id = { origin: `10.0.0.3:${port}`, retention: ENDLESS };
     const early = runOf({ ...id, first: 3, messages: sentMessages(10, 65_536) });
@@ -158,7 +162,7 @@ it("hears a member that takes it for a neighbour each time that it links, not on
     lone.hear(messages(runOf({ topic })), 2);
     lone.handle({ type: "link-over", linkId: 2 });
     lone.wait(60_000);
-    return [...lone.core.topics.table.topics()].includes(topic);
+    return lone.core.topics.table.of(topic).length > 0;
   };
   expect([hearsOf("a"), hearsOf("b")]).toEqual([true, true]);
 });
@@ -184,11 +188,11 @@ it("goes on in a new life when another publishes in its name", () => {
   lone.link();
   const retention = DEFAULT_RETENTION;
   const value = { encoding: "bytes", payload: Uint8Array.of(7) } as const;
-  const before = lone.core.publish("t", value, retention, lone.now);
+  const before = lone.publish("t", value, retention);
   lone.hear(messages(runOf({ origin: OWN, generation: before.log.generation, first: 2 })));
-  const after = lone.core.publish("t", value, retention, lone.now);
+  const after = lone.publish("t", value, retention);
   expect(after.log.generation).toBeGreaterThan(before.log.generation);
-  expect(after.message.sequence).toBe(1);
+  expect(after.sequence).toBe(1);
 });
 
 it("publishes after what another said in its name before it published anything", () => {
@@ -197,7 +201,7 @@ it("publishes after what another said in its name before it published anything",
   const later = 50_000;
   lone.hear(messages(runOf({ origin: OWN, generation: later })));
   const value = { encoding: "bytes", payload: Uint8Array.of(7) } as const;
-  const { log } = lone.core.publish("t", value, DEFAULT_RETENTION, lone.now);
+  const { log } = lone.publish("t", value, DEFAULT_RETENTION);
   expect(log.generation).toBeGreaterThan(later);
 });
 
@@ -207,11 +211,14 @@ it("holds no more lives of its own than it needs, however many another makes up"
   const value = { encoding: "bytes", payload: Uint8Array.of(7) } as const;
   const retention = { messages: 1, bytes: 1, forMs: 1 };
   for (let count = 0; count < 50; count += 1) {
-    const { log } = lone.core.publish("t", value, retention, lone.now);
+    const { log } = lone.publish("t", value, retention);
     lone.hear(messages(runOf({ origin: OWN, generation: log.generation, first: 2 })));
   }
   expect(lone.core.topics.table.size).toBeLessThan(6);
-  for (let passedMs = 0; passedMs <= 2 * FORGET_LOG_MS; passedMs += 5_000) lone.wait(5_000);
+  for (let passedMs = 0; passedMs <= 2 * HEAD_KEPT_MS; passedMs += 250) {
+    lone.wait(250);
+    lone.core.update(lone.now);
+  }
   expect(lone.core.topics.table.size).toBeLessThan(2);
 });
 
@@ -224,7 +231,7 @@ it("keeps what a publisher wants kept, whatever another says of that", () => {
   const kept = (): number => {
     lone.wait(10_000);
     const [held] = lone.core.topics.table.all();
-    return (held?.log.head ?? 0) - (held?.log.retainedFirst ?? 0) + 1;
+    return (held?.log.head ?? 0) - (held?.log.retainedFirst(lone.now) ?? 0) + 1;
   };
   lone.hear(messages(runOf({ messages: sentMessages(5, 1) })));
   lone.hear(messages(runOf({ first: 6, messages: [], retention: least })), 2);
@@ -238,7 +245,7 @@ it("has a publisher heard again soon after a member forged messages far ahead in
   const readers = net.nodes.map((_, index) => net.subscribe(index));
   net.publish(0, "a1");
   net.run(100);
-  const [own] = net.node(0).topics.table.all();
+  const [own] = net.node(0).core.topics.table.all();
   const forged = runOf({ ...own?.id, first: 1_000 });
   net.say(5, messages(forged));
   net.run(2_000);
@@ -258,7 +265,7 @@ it("hears a publisher though another has made up later lives of it", () => {
   for (let ahead = 1; ahead <= 6; ahead += 1) {
     net.say(5, messages(runOf({ origin: name, generation: generation + ahead * 3_600_000 })));
   }
-  net.run(FORGET_LOG_MS + 60_000);
+  net.run(HEAD_KEPT_MS + 60_000);
   for (let count = 0; count < 5; count += 1) {
     net.publish(0, "m");
     net.run(60_000);
@@ -279,4 +286,21 @@ it("gives places that another took in our own name to members that publish", () 
   }
   const heard = [...lone.core.topics.table.all()].filter(({ id }) => id.origin === THIRD);
   expect(heard).toHaveLength(20);
+});
+
+it("holds logs within maxRetainedBytes when a member names a hundred thousand topics, and still delivers", () => {
+  const lone = new LoneMessagesCore({ maxRetainedBytes: 1_048_576 });
+  lone.link();
+  const reader = lone.subscribe("prices", "now");
+  for (let first = 0; first < 100_000; first += 1_000) {
+    lone.hear(
+      messages(
+        ...Array.from({ length: 1_000 }, (_, index) => runOf({ topic: `t${first + index}` })),
+      ),
+    );
+  }
+  expect(lone.core.topics.table.byteLength).toBeLessThan(1.1 * 1_048_576);
+  for (const first of [1, 4]) lone.hear(messages(runOf({ topic: "prices", first })));
+  expect(lone.core.topics.table.of("prices")).toEqual([]);
+  expect(heardBy(reader)).toEqual(["\u0001", "10.0.0.2:79!2", "\u0001"]);
 });

@@ -1,310 +1,395 @@
-// The topics of one peer: what its application publishes and reads, and what it holds and hands on for others.
+// The topics of one peer: what its application publishes and reads, and what it holds and relays for others.
 
-import type { Limits } from "../base/limits.js";
 import { MAX_GENERATION_LEAD_MS } from "../base/own-record.js";
-import type { RejectionReason } from "../base/rejection.js";
+import { DeliveryChecks } from "./delivery-checks.js";
 import { HybridClock } from "./hybrid-clock.js";
+import { LocalSubscribers, type ReadFrom } from "./local-subscribers.js";
 import { type HeldLog, LogTable } from "./log-table.js";
-import { SubscriberQueue } from "./subscriber-queue.js";
-import type { LogId, Retention, TopicFrame } from "./topic-frames.js";
-import { heldBytesOf, type LogUpdate, type LostMessages, type TopicMessage } from "./topic-log.js";
-import { TopicPositions } from "./topic-positions.js";
+import { BatchWriter, batchOf, copyOf, type MessageContent } from "./message-batch.js";
+import { type DirectLog, OwnLogs } from "./own-logs.js";
+import { PublishQueue } from "./publish-queue.js";
+import type { ReadyLink } from "./ready-links.js";
+import { RemoteSubscribers } from "./remote-subscribers.js";
+import type { SubscriberQueue } from "./subscriber-queue.js";
+import type { DirectRun, LogId, Retention, TopicFrame } from "./topic-frames.js";
+import { isLost, type LogUpdate } from "./topic-log.js";
+import { TopicOverlay } from "./topic-overlay.js";
+import type { Selector } from "./topic-patterns.js";
 import { TopicSpread } from "./topic-spread.js";
-import { JOIN_MS } from "./topic-timing.js";
+import { JOIN_MS, SWEEP_PERIOD_MS } from "./topic-timing.js";
+import type { TopicsContext } from "./topics-context.js";
 
-/** What the topics of a peer need to know of it, and can do. */
-export interface TopicsContext {
-  readonly address: string;
-  /** When this life of the peer began, in milliseconds since 2024; another time once its clock was corrected. */
-  generation(): number;
-  readonly limits: Limits;
-  /** The time of day, in milliseconds since 2024. */
-  wallMs(now: number): number;
-  /** When that member began, as far as we know; 0 where we do not. */
-  generationOf(address: string): number;
-  /** Whether that member is there, as far as is known. */
-  isLive(address: string): boolean;
-  send(linkId: number, frame: TopicFrame): void;
-  /** Whether a link takes more at present. */
-  hasRoom(linkId: number): boolean;
-  reject(reason: RejectionReason, example: string): void;
-}
-
-/** A message, and whose it is. */
-export interface PublishedMessage {
+/** Identifies a message. */
+export interface MessageId {
   readonly log: LogId;
-  readonly message: TopicMessage;
+  readonly sequence: number;
 }
 
-/** Where a subscriber begins: with what is published from now on, with all that is retained, or after a cursor. */
-export type ReadFrom = "now" | "retained" | TopicPositions;
+/** Messages of the current turn that are not in their log yet. */
+interface Stage {
+  readonly target: HeldLog | DirectLog;
+  readonly writer: BatchWriter;
+  head: number;
+}
 
-/** All topics that a peer knows of. */
+/** All topics of a peer. */
 export class Topics {
+  readonly table: LogTable;
+  readonly queue: PublishQueue;
+  /** Whether this peer has seeds and does not know its cluster yet. The layer that dials the seeds sets it. */
+  isSeeking: () => boolean = () => false;
   readonly #context: TopicsContext;
-  readonly #table: LogTable;
+  readonly #own: OwnLogs;
+  readonly #remote: RemoteSubscribers;
+  readonly #local: LocalSubscribers;
   readonly #spread: TopicSpread;
+  readonly #overlay: TopicOverlay;
+  readonly #checks: DeliveryChecks;
   readonly #clock = new HybridClock();
-  readonly #readers = new Map<string, Set<SubscriberQueue>>();
-  /** The logs that this peer writes, by topic. */
-  readonly #own = new Map<string, HeldLog>();
-  #generation: number;
-  /** What the peer's own record said when that was chosen. */
-  #recordGeneration: number;
-  /** Since when this peer is linked to anyone. */
+  /** By topic: the stages of retained logs, and of those without retention. */
+  readonly #retainedStages = new Map<string, Stage>();
+  readonly #directStages = new Map<string, Stage>();
+  #spareWriter: BatchWriter | undefined;
   #joinedAtMs = Number.POSITIVE_INFINITY;
-  /** How far our time of day was from the core's own when we last looked. */
+  #sweepAtMs = Number.POSITIVE_INFINITY;
+  /** The time of day minus `now`, at the latest step. */
   #dayOffsetMs = Number.NEGATIVE_INFINITY;
+  #olderMembers: { readonly among: unknown; readonly exist: boolean } | undefined;
 
   constructor(context: TopicsContext, now: number) {
-    const { address, limits, isLive, reject } = context;
+    const { membership, limits, reject } = context;
+    const { address } = membership;
+    const isLive = (member: string): boolean => membership.statusOf(member) === "live";
+    const isRead = (topic: string): boolean => this.#local.index.match(topic).length > 0;
+    const shared = {
+      context,
+      joinedAtMs: () => this.#joinedAtMs,
+      isJoining: (at: number) => this.isJoining(at),
+      latestGeneration: (origin: string, at: number) => this.#latestGeneration(origin, at),
+    };
     this.#context = context;
-    this.#recordGeneration = context.generation();
-    this.#generation = this.#recordGeneration;
-    this.#table = new LogTable({
-      address,
-      limits,
-      isLive,
-      reject,
-      onDropped: (held) => this.#spread.forget(held),
+    const table = new LogTable({
+      ...{ address, limits, reject, isLive, isRead },
+      isFollowed: (held) => this.#isFollowed(held),
+      onDropped: (held) => this.#onDropped(held),
+    });
+    this.table = table;
+    this.#own = new OwnLogs(context, table);
+    this.#remote = new RemoteSubscribers(context);
+    this.#local = new LocalSubscribers({
+      ...shared,
+      table,
+      remote: this.#remote,
+      query: (log, at) => this.#query(log, at),
+    });
+    this.queue = new PublishQueue({
+      ...shared,
+      subscribers: this.#remote,
+      hasSent: (heads) => this.#spread.hasSent(heads),
     });
     this.#spread = new TopicSpread(
       {
-        address,
-        limits,
-        isLive,
-        reject,
-        table: this.#table,
-        send: context.send,
-        hasRoom: context.hasRoom,
-        onUpdate: (held, at) => this.#onUpdate(held, at),
-        onOvertaken: (id) => this.#onOvertaken(id),
-        latestGeneration: (origin, at) => this.#latestGeneration(origin, at),
-        onClock: (clock, at) => this.#clock.see(clock, context.wallMs(at)),
+        ...{ ...context, address, table, isRead, latestGeneration: shared.latestGeneration },
+        unjoinedLogs: () => this.queue.unjoinedLogs,
+        sendsHeaders: (id) => this.#sendsHeaders(id),
+        deliver: (id, updates, at) => this.#deliver(id, updates, at),
+        onOwnLogSeen: (id, last) => this.#own.onSeen(id, last),
       },
       now,
     );
-  }
-
-  /** What is held, for figures. */
-  get table(): LogTable {
-    return this.#table;
+    this.#overlay = new TopicOverlay({
+      ...context,
+      spread: this.#spread,
+      neighbours: () => membership.neighbours(),
+      isLive,
+    });
+    this.#checks = new DeliveryChecks({
+      context,
+      table,
+      announce: (linkId, heads, at) => {
+        this.#overlay.onFrame(
+          linkId,
+          { type: "topic-heads", heads, isUrgent: true, isAsking: false },
+          at,
+        );
+      },
+    });
   }
 
   /** When {@link onTimeout} has something to do; Infinity for never. */
   get nextTimeoutAtMs(): number {
-    return Math.min(this.#spread.nextTimeoutAtMs(), this.#table.trimAtMs);
+    const atMs = Math.min(this.#spread.nextTimeoutAtMs(), this.table.trimAtMs, this.#sweepAtMs);
+    return Math.min(atMs, this.queue.nextAtMs, this.#checks.nextAtMs, this.#local.nextAtMs);
+  }
+
+  /** Whether this peer is still learning its cluster. Once it has a link, that lasts a few seconds at most. */
+  isJoining(now: number): boolean {
+    return now < this.#joinedAtMs + JOIN_MS && this.isSeeking();
+  }
+
+  // What the application does.
+
+  /** Whether the application may use that topic within `limits.maxTopics`. */
+  admits(topic: string, now: number): boolean {
+    const isWithin = (): boolean =>
+      this.#own.size + this.#local.index.exactCount < this.#context.limits.maxTopics;
+    if (isWithin() || this.#local.index.hasExact(topic)) return true;
+    if ((this.#own.findRetained(topic) ?? this.#own.findDirect(topic)) !== undefined) return true;
+    return this.#own.countInUse(this.#local.index, now) < this.#context.limits.maxTopics;
+  }
+
+  /** Adds a message to the current turn's batch, which {@link update} commits. Without a retention it is direct. */
+  publish(
+    topic: string,
+    content: MessageContent,
+    retention: Retention | undefined,
+    now: number,
+  ): MessageId {
+    const stages = retention === undefined ? this.#directStages : this.#retainedStages;
+    const stage = stages.get(topic) ?? this.#openStage(stages, topic, retention === undefined, now);
+    const { target, writer } = stage;
+    const clock = this.#clock.tick(content.headers !== undefined);
+    if (!writer.fits(content, clock)) this.#commit(stage, now);
+    if (retention !== undefined) (target as HeldLog).log.retention = retention;
+    this.queue.reserve(writer.add(content, clock));
+    stage.head += 1;
+    return { log: target.id, sequence: stage.head };
+  }
+
+  /**
+   * Returns a subscriber's queue; `onItem` is called whenever it grows.
+   *
+   * @throws GossipError REGISTRY_FULL
+   */
+  subscribe(selector: Selector, from: ReadFrom, onItem: () => void, now: number): SubscriberQueue {
+    this.commit(now);
+    if (from !== "now" || selector.isPattern) this.#scheduleSweep(now);
+    return this.#local.add(selector, from, onItem, now);
+  }
+
+  unsubscribe(reader: SubscriberQueue, now: number): void {
+    this.#local.delete(reader, now);
+  }
+
+  /** Moves the messages of this turn into their logs, and on to subscribers and links. */
+  commit(now: number): void {
+    if (this.#retainedStages.size + this.#directStages.size === 0) return;
+    for (const stages of [this.#retainedStages, this.#directStages]) {
+      for (const stage of stages.values()) {
+        this.#commit(stage, now);
+        this.#spareWriter = stage.writer;
+      }
+      stages.clear();
+    }
+    this.#spread.flush(now);
+  }
+
+  // What happens.
+
+  /** Takes a link to a peer that knows topics. */
+  onLinkReady(link: ReadyLink, now: number): void {
+    this.#joinedAtMs = Math.min(this.#joinedAtMs, now);
+    this.#overlay.onLinkReady(link, now);
+    this.queue.onLinkChanged(link.address);
+  }
+
+  onLinkOver({ linkId, address }: ReadyLink, now: number): void {
+    this.#overlay.onLinkOver(linkId, now);
+    this.#checks.onLinkOver(linkId);
+    this.queue.onLinkChanged(address);
+  }
+
+  /** A link that was full takes more. */
+  onRoom({ linkId, address }: ReadyLink, now: number): void {
+    this.#spread.onRoom(linkId, now);
+    this.queue.onLinkRoom(address, now);
+  }
+
+  onFrame({ linkId, address }: ReadyLink, frame: TopicFrame, now: number): void {
+    this.commit(now);
+    switch (frame.type) {
+      case "topic-direct":
+        for (const run of frame.runs) this.#onDirect(address, run, now);
+        for (const topic of frame.queries) this.#answerQuery(address, topic, now);
+        break;
+      case "topic-check":
+        this.#checks.onCheck(linkId, address, frame, now);
+        break;
+      case "topic-confirm":
+        this.queue.onConfirm(address, frame.id, now);
+        break;
+      default:
+        this.#overlay.onFrame(linkId, frame, now);
+    }
+  }
+
+  onMemberDead(address: string, status: "failed" | "left", now: number): void {
+    this.queue.onMemberDead(address, status, now);
+    if (status === "failed") this.#local.onMemberFailed(address);
+  }
+
+  /** The machine slept for this long, while `now` stood still. */
+  onSlept(forMs: number, now: number): void {
+    this.table.onSlept(forMs, now);
   }
 
   onTimeout(now: number): void {
-    this.#table.trim(now);
+    this.commit(now);
+    this.table.trim(now);
     this.#spread.onTimeout(now);
+    this.queue.onTimeout(now);
+    this.#local.onTimeout(now);
+    if (now < this.#sweepAtMs) return;
+    this.#sweepAtMs = Number.POSITIVE_INFINITY;
+    this.#remote.sweep(now);
+    this.#local.sweep(now);
+    this.#own.sweep((topic) => this.#remote.isNamed(topic), now);
+    if (this.#own.hasDirect || this.#local.size > 0) this.#scheduleSweep(now);
   }
 
-  /** To be called after each step: the time of day that we go by may have changed. */
+  /** To be called after each step: members, or the time of day, may have changed. */
   update(now: number): void {
-    const dayOffsetMs = this.#context.wallMs(now) - now;
-    const isBack = dayOffsetMs + 1 < this.#dayOffsetMs;
+    this.commit(now);
+    const dayOffsetMs = this.#context.membership.wallMs(now) - now;
+    if (dayOffsetMs + 1 < this.#dayOffsetMs) this.#onClockBack(now);
     this.#dayOffsetMs = dayOffsetMs;
-    if (!isBack) return;
-    // Whoever goes by that time takes none of it; and by a later one it would come after what is said from now on.
-    this.#beginAnewWhereCorrected();
-    this.#table.dropWhere((id) => id.generation > this.#latestGeneration(id.origin, now));
-    for (const readers of this.#readers.values()) {
-      for (const reader of readers) reader.onClockBack(now);
+    this.#overlay.update(now);
+    this.#checks.update(now);
+    this.queue.update(now);
+    if (this.#remote.hasAbsent) this.#scheduleSweep(now);
+  }
+
+  #openStage(stages: Map<string, Stage>, topic: string, isDirect: boolean, now: number): Stage {
+    const target = isDirect ? this.#own.direct(topic, now) : this.#own.retained(topic, now);
+    const head = "log" in target ? target.log.head : target.head;
+    const stage = { target, head, writer: this.#spareWriter ?? new BatchWriter() };
+    this.#spareWriter = undefined;
+    stages.set(topic, stage);
+    this.#clock.advance(this.#context.membership.wallMs(now));
+    // The pin also keeps an empty log from being evicted before the commit.
+    if ("log" in target) target.log.pinnedFrom ??= head + 1;
+    return stage;
+  }
+
+  #commit({ target, writer, head }: Stage, now: number): void {
+    const first = head - writer.count + 1;
+    const batch = batchOf(writer.take(), first, now, now);
+    if ("log" in target) {
+      const { byteLength } = target.log;
+      this.#overlay.activate(now);
+      target.log.add(batch);
+      this.queue.addRetained(target, first, now);
+      this.table.onChanged(target, byteLength, now);
+      this.#spread.spread(target, first - 1, now);
+    } else {
+      target.head = head;
+      this.queue.addDirect(target.id, batch, now);
     }
+    this.#local.deliver(target.id, [batch], now);
+    if (!("log" in target) || this.#local.size > 0) this.#scheduleSweep(now);
   }
 
-  /** True while a message that this peer published waits for a link. */
-  get isOwnWaiting(): boolean {
-    return this.#spread.isOwnWaiting;
+  #deliver(id: LogId, updates: readonly LogUpdate[], now: number): void {
+    const last = updates.findLast((update) => !isLost(update));
+    if (last !== undefined && !isLost(last))
+      this.#clock.see(last.latestClock, this.#context.membership.wallMs(now));
+    if (this.#local.size === 0) return;
+    this.#local.deliver(id, updates, now);
+    this.#scheduleSweep(now);
   }
 
-  /** This peer leaves: what was published goes before it does. */
-  onLeave(now: number): void {
-    this.#spread.hurry(now);
-  }
-
-  /** The machine slept for so long, in which `now` stood still: what was to be retained for less is no more. */
-  onSlept(forMs: number, now: number): void {
-    this.#table.onSlept(forMs, now);
-  }
-
-  /** There is a link to a peer that knows topics. */
-  onJoined(now: number): void {
-    this.#joinedAtMs = Math.min(this.#joinedAtMs, now);
-  }
-
-  /** A link to a neighbour is to be used. */
-  onLinkOpened(linkId: number, address: string, sinceMs: number): void {
-    this.#spread.onLinkOpened(linkId, address, sinceMs);
-  }
-
-  onLinkClosed(linkId: number, now: number): void {
-    this.#spread.onLinkClosed(linkId, now);
-  }
-
-  onFrame(linkId: number, frame: TopicFrame, now: number): void {
-    this.#spread.onFrame(linkId, frame, now);
-  }
-
-  /** The application uses that topic; false where it uses too many. */
-  open(topic: string): boolean {
-    return this.#table.open(topic);
-  }
-
-  /** Whether one more message of that length would have one go that a neighbour has not been sent yet. */
-  isOverrun(topic: string, bytes: number): boolean {
-    const held = this.#own.get(topic);
-    return held !== undefined && this.#spread.isOverrun(held, bytes);
-  }
-
-  /** Sends a message to all subscribers. */
-  publish(
-    topic: string,
-    { encoding, payload }: Pick<TopicMessage, "encoding" | "payload">,
-    retention: Retention,
+  #onDirect(
+    origin: string,
+    { topic, generation, first, missed, lostAgeMs, batch }: DirectRun,
     now: number,
-  ): PublishedMessage {
-    const held = this.#ownLog(topic, now);
-    const { log, id } = held;
-    const before = log.head;
-    const clock = this.#clock.tick(this.#context.wallMs(now));
-    const sequence = before + 1;
-    const message = { sequence, clock, publishedAtMs: now, arrivedAtMs: now, encoding, payload };
-    log.retention = retention;
-    log.add(message);
-    this.#table.onGrown(held, heldBytesOf(payload), now);
-    this.#spread.spread(held, before, now);
-    this.#onUpdate(held, now);
-    this.#spread.flush(now);
-    return { log: id, message };
+  ): void {
+    if (generation > this.#latestGeneration(origin, now))
+      return this.#context.reject("generation-out-of-range", origin);
+    const id = { topic, origin, generation, isDirect: true } as const;
+    const update =
+      batch === undefined
+        ? {
+            first: first - missed,
+            count: missed,
+            publishedAtMs: now - lostAgeMs,
+            bornAtMs: undefined,
+          }
+        : copyOf(batchOf(batch.entries, first, now - batch.ageMs, now));
+    this.#deliver(id, [update], now);
   }
 
-  /** A subscriber's queue; `onItem` is called whenever something comes into it. */
-  subscribe(topic: string, from: ReadFrom, onItem: () => void, now: number): SubscriberQueue {
-    const { maxQueuedMessages, maxRetainedBytes } = this.#context.limits;
-    const positions = from instanceof TopicPositions ? from : new TopicPositions();
-    const logs = [...this.#table.of(topic)].sort((a, b) => a.id.generation - b.id.generation);
-    if (from === "now")
-      for (const { id, log } of logs) positions.moveTo({ ...id, next: log.head + 1 });
-    const reader = new SubscriberQueue(
-      {
-        sinceMs: from === "now" ? now : Number.NEGATIVE_INFINITY,
-        isOfConcern: (lost) => from instanceof TopicPositions || this.#isOfConcern(lost, now),
-        positions,
-        latestGeneration: (origin, at) => this.#latestGeneration(origin, at),
-      },
-      { maxQueuedMessages, maxQueuedBytes: maxRetainedBytes / 4 },
-      onItem,
+  #query({ topic, origin }: LogId, now: number): void {
+    const { membership, knowsBatches } = this.#context;
+    if (origin === membership.address) this.#answerQuery(origin, topic, now);
+    else if (knowsBatches(membership.capabilitiesOf(origin)))
+      this.queue.addFor(origin, { type: "query", topic }, now);
+  }
+
+  /** Sends our position in a log without retention, from which a resumed subscriber counts what it missed. */
+  #answerQuery(address: string, topic: string, now: number): void {
+    const own = this.#own.findDirect(topic);
+    if (own === undefined) return;
+    const { id: log, head, activeAtMs: publishedAtMs } = own;
+    if (address === log.origin) {
+      this.#deliver(log, [{ first: head + 1, count: 0, publishedAtMs, bornAtMs: undefined }], now);
+    } else
+      this.queue.addFor(
+        address,
+        { type: "missed", log, next: head + 1, count: 0, publishedAtMs },
+        now,
+      );
+  }
+
+  /** A subscriber would take a reopened log for a restart. Older releases do not say what they subscribe to. */
+  #isFollowed({ id, isOwn, publisher }: HeldLog): boolean {
+    if (isOwn) return this.#remote.isNamed(id.topic) || this.#hasOlderMembers();
+    if (!this.#local.index.hasExact(id.topic) || publisher.logs.get(id.topic)?.id !== id)
+      return false;
+    return this.#context.membership.statusOf(id.origin) === "live";
+  }
+
+  #hasOlderMembers(): boolean {
+    const { membership, knowsBatches } = this.#context;
+    const among = membership.liveMembers();
+    if (this.#olderMembers?.among !== among) {
+      this.#olderMembers = {
+        among,
+        exist: [...among.values()].some(({ capabilities }) => !knowsBatches(capabilities)),
+      };
+    }
+    return this.#olderMembers.exist;
+  }
+
+  #onDropped(held: HeldLog): void {
+    this.#spread.forget(held);
+    this.queue.forget(held);
+    if (held.isOwn) this.#own.close(held);
+  }
+
+  #sendsHeaders({ origin, generation }: LogId): boolean {
+    const { membership, knowsBatches } = this.#context;
+    return (
+      knowsBatches(membership.capabilitiesOf(origin)) &&
+      membership.generationOf(origin) <= generation
     );
-    if (from !== "now") this.#fill(reader, logs, now);
-    const readers = this.#readers.get(topic);
-    if (readers === undefined) this.#readers.set(topic, new Set([reader]));
-    else readers.add(reader);
-    return reader;
   }
 
-  unsubscribe(topic: string, reader: SubscriberQueue): void {
-    const readers = this.#readers.get(topic);
-    readers?.delete(reader);
-    if (readers?.size !== 0) return;
-    this.#readers.delete(topic);
-    // Others who read by this peer may name as many as they like, one after the other.
-    if (!this.#own.has(topic)) this.#table.close(topic);
+  /** Logs from what is now the far future would be refused by others, and would sort after all new ones. */
+  #onClockBack(now: number): void {
+    this.#own.followRecord();
+    this.table.dropWhere((id) => id.generation > this.#latestGeneration(id.origin, now));
+    this.#local.onClockBack(now);
   }
 
-  /** Who is listed though its clock is ahead of ours is heard too. */
+  /** A listed member is believed even if its clock is ahead of ours. */
   #latestGeneration(origin: string, now: number): number {
-    const { wallMs, generationOf } = this.#context;
-    return Math.max(wallMs(now), generationOf(origin)) + MAX_GENERATION_LEAD_MS;
+    const { membership } = this.#context;
+    return (
+      Math.max(membership.wallMs(now), membership.generationOf(origin)) + MAX_GENERATION_LEAD_MS
+    );
   }
 
-  /**
-   * Whether messages of a publisher that was unknown here were lost to one who subscribed at that time: not
-   * those of before, or from when this peer knew nobody yet.
-   */
-  #isOfConcern({ publishedAtMs, bornAtMs }: LostMessages, sinceMs: number): boolean {
-    if (publishedAtMs === undefined || bornAtMs === undefined) return true;
-    if (publishedAtMs < sinceMs) return false;
-    return bornAtMs >= this.#joinedAtMs || publishedAtMs >= this.#joinedAtMs + JOIN_MS;
-  }
-
-  /** What is there already, in the order of the clocks as far as that of each publisher allows. */
-  #fill(reader: SubscriberQueue, logs: readonly HeldLog[], now: number): void {
-    const backlog: { readonly id: LogId; readonly update: LogUpdate; readonly clock: number }[] =
-      [];
-    // By publisher: its next life comes after the one before it, whatever its clock said.
-    const clocks = new Map<string, number>();
-    for (const { id, log } of logs) {
-      log.trim(now);
-      const next = reader.nextOf(id);
-      const first = next === undefined ? log.retainedFirst : Math.max(next, log.first);
-      let clock = clocks.get(id.origin) ?? 0;
-      if (first > (next ?? 1)) {
-        const publishedAtMs = log.lostBefore(first);
-        const { bornAtMs } = log;
-        const update = { first: next ?? 1, count: first - (next ?? 1), publishedAtMs, bornAtMs };
-        backlog.push({ id, update, clock });
-      }
-      for (let sequence = first; sequence <= log.head; sequence += 1) {
-        const update = log.get(sequence);
-        if (update === undefined) continue;
-        clock = Math.max(clock, update.clock);
-        backlog.push({ id, update, clock });
-      }
-      clocks.set(id.origin, clock);
-    }
-    backlog.sort((a, b) => a.clock - b.clock);
-    for (const { id, update } of backlog) reader.onUpdate(id, update, now);
-  }
-
-  #onUpdate({ id, log }: HeldLog, now: number): void {
-    const readers = this.#readers.get(id.topic);
-    const updates = log.takeUpdates();
-    if (readers === undefined) return;
-    for (const one of updates) for (const reader of readers) reader.onUpdate(id, one, now);
-  }
-
-  #ownLog(topic: string, now: number): HeldLog {
-    this.#beginAnewWhereCorrected();
-    const own = this.#own.get(topic);
-    if (own !== undefined) return own;
-    // A later life in our name, which another made up, has subscribers pass over those before it.
-    for (const { id } of this.#table.ownOf(topic)) {
-      this.#generation = Math.max(this.#generation, id.generation);
-    }
-    for (;;) {
-      const id = { topic, origin: this.#context.address, generation: this.#generation };
-      // Another may have said something in our name.
-      const held = this.#table.find(id) === undefined ? this.#table.take(id, now, true) : undefined;
-      if (held !== undefined) {
-        this.#own.set(topic, held);
-        this.#table.open(topic);
-        return held;
-      }
-      this.#generation += 1;
-    }
-  }
-
-  /**
-   * Nobody takes what begins in the far future: with another record of its own, the peer publishes as another
-   * life.
-   */
-  #beginAnewWhereCorrected(): void {
-    const generation = this.#context.generation();
-    if (generation === this.#recordGeneration) return;
-    this.#recordGeneration = generation;
-    this.#generation = generation;
-    for (const held of this.#own.values()) held.isOwn = false;
-    this.#own.clear();
-  }
-
-  /** Messages in our name that we did not publish: what we publish from now on is of another life. */
-  #onOvertaken({ topic, generation }: LogId): void {
-    const held = this.#own.get(topic);
-    if (held !== undefined) held.isOwn = false;
-    this.#own.delete(topic);
-    this.#generation = Math.max(this.#generation, generation) + 1;
+  #scheduleSweep(now: number): void {
+    this.#sweepAtMs = Math.min(this.#sweepAtMs, now + SWEEP_PERIOD_MS);
   }
 }

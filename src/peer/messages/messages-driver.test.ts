@@ -65,7 +65,7 @@ test("a reader with the lowest limit is given no more at once than may wait for 
   driver.onLinkReady({ linkId: 1, address: "10.0.0.2:7946", process: 2, capabilities: 3 });
   const payload = new Uint8Array(60_000);
   for (const _ of [1, 2, 3]) {
-    core.publish("t", { encoding: "bytes", payload }, DEFAULT_RETENTION, driver.now());
+    core.topics.publish("t", { encoding: "bytes", payload }, DEFAULT_RETENTION, driver.now());
   }
   driver.step();
   driver.settle();

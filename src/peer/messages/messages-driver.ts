@@ -156,6 +156,7 @@ export class MessagesDriver {
   /** Those with something new to send. */
   readonly #unsent = new Set<number>();
   /** Who waits until all is sent. */
+  #isFlushing = false;
   #onSent: (() => void) | undefined;
   #cancelOnSent = (): void => {};
   #isDrainDue = false;
@@ -224,7 +225,10 @@ export class MessagesDriver {
 
   /** This peer leaves: it sends what waits, and then calls back as {@link onceSent} does. */
   onLeave(onSent: () => void, withinMs: number): void {
-    this.core.topics.onLeave(this.#environment.now());
+    this.#isFlushing = true;
+    this.core.topics.queue.flush("neighbours", () => {
+      this.#isFlushing = false;
+    });
     this.drain();
     this.onceSent(onSent, withinMs);
   }
@@ -266,7 +270,11 @@ export class MessagesDriver {
   /** The link has taken some of what was sent. */
   onDrained(linkId: number): void {
     const stream = this.#streams.get(linkId);
-    if (stream !== undefined && stream.outbox.byteLength > 0) this.#sendWaiting(linkId, stream);
+    if (stream !== undefined && stream.outbox.byteLength > 0) {
+      this.#sendWaiting(linkId, stream);
+      // Topics hold messages back while a link is full.
+      if (!stream.isFull) this.drainSoon();
+    }
     this.#checkSent();
   }
 
@@ -313,7 +321,7 @@ export class MessagesDriver {
   }
 
   get #isWaiting(): boolean {
-    if (this.core.topics.isOwnWaiting) return true;
+    if (this.#isFlushing) return true;
     for (const { outbox } of this.#streams.values()) if (outbox.byteLength > 0) return true;
     return false;
   }

@@ -1,148 +1,99 @@
-// One subscriber of a topic, as it reads: messages with their values, and what it has to know instead of them.
+// One subscriber, as it reads: decodes and validates each message when the application asks for it.
 
 import { thrownText } from "../../core/base/thrown.js";
 import type {
-  GapReason,
+  MessagesItem,
   ReaderItem,
   SubscriberQueue,
 } from "../../core/messages/subscriber-queue.js";
-import type { LogId } from "../../core/messages/topic-frames.js";
 import type { Cursor } from "../../core/messages/topic-positions.js";
+import { queueMicrotask } from "../../transport/platform-timers.js";
 import type { AsyncItems } from "../async-items.js";
-import { checkedValue } from "./payload-encoding.js";
-import type { StandardSchema } from "./standard-schema.js";
+import type { WaitOptions } from "../waits.js";
+import { decodeHeaders } from "./headers.js";
+import { type Codec, sentValue } from "./payload-encoding.js";
+import { issuesText, type SchemaResult, type StandardSchema } from "./standard-schema.js";
+import { gapEvent, type OpenMessage, openMessage, type TopicEvent } from "./topic-events.js";
 
-/** What is told of a message, whether its value could be read or not. */
-interface MessageHead {
-  /** The address of the member that published it. It is not authenticated: a hostile member can forge it, also with TLS. */
-  readonly from: string;
-  /** No other message has it; it names the publisher, when that one started, and which of its messages it is. */
-  readonly id: string;
-  /** Where to go on after it: {@link SubscriptionOptions.from} of a later subscription, of any peer. */
-  readonly cursor: string;
-  /**
-   * A hybrid logical clock: whoever had seen a message writes a later one. For those who want to sort the
-   * messages of several publishers.
-   */
-  readonly clock: number;
+export type { ReceivedMessage, TopicEvent, TopicGap, UnreadableMessage } from "./topic-events.js";
+
+/** The result of {@link Peer.flush} and {@link Subscription.ready}. */
+export interface Confirmation {
+  /** Live members of older releases and legacy peers. They cannot confirm, and take no part in topics without retention. */
+  readonly unsupported: readonly string[];
 }
-
-/** A message of a topic. */
-export interface ReceivedMessage<Value> extends MessageHead {
-  /** The tag of the union. */
-  readonly type: "message";
-  /** What was published, as the topic's schema makes it. */
-  readonly value: Value;
-}
-
-/** A message whose value the topic's schema does not allow. */
-export interface UnreadableMessage extends MessageHead {
-  /** The tag of the union. */
-  readonly type: "invalid";
-  /** What is wrong with it. */
-  readonly reason: string;
-  /** Not there. */
-  readonly value?: undefined;
-}
-
-/** Messages that this subscriber will not get. */
-export interface TopicGap {
-  /** The tag of the union. */
-  readonly type: "gap";
-  /** The address of the member that published them. */
-  readonly from: string;
-  /** How many; 0 for a restart of the publisher by which none is known to be lost. */
-  readonly missed: number;
-  /** Why. */
-  readonly reason: GapReason;
-  /** As that of a message. */
-  readonly cursor: string;
-  /** Not there. */
-  readonly value?: undefined;
-  /** Not there. */
-  readonly id?: undefined;
-}
-
-/** What a subscriber of a topic gets. */
-export type TopicEvent<Value> = ReceivedMessage<Value> | UnreadableMessage | TopicGap;
 
 /** The events of one subscriber, in their order. */
-export type Subscription<Value> = AsyncItems<TopicEvent<Value>>;
+export interface Subscription<Value> extends AsyncItems<TopicEvent<Value>> {
+  /** The position after the last event that was read; before the first, where the subscription began. */
+  readonly cursor: string;
+  /**
+   * Resolves once all live members know of this subscription, so that it gets whatever they publish from then on.
+   * It does not wait for members that fail or leave.
+   *
+   * @throws {@link GossipError} NOT_READY after `timeoutMs`; STOPPED. Whatever the signal was aborted with.
+   */
+  ready(options?: WaitOptions): Promise<Confirmation>;
+}
+
+/** What a subscription works with. */
+export interface SubscriptionParts {
+  readonly schema: StandardSchema | undefined;
+  readonly codec: Codec | undefined;
+  /** Opens the queue, which calls back whenever it grows. */
+  open(onItem: () => void): SubscriberQueue;
+  onRead(item: ReaderItem): void;
+  onEnd(reader: SubscriberQueue): void;
+  ready(options: WaitOptions): Promise<Confirmation>;
+}
 
 type Result = IteratorResult<TopicEvent<unknown>, undefined>;
-type WithoutCursor<Event> = Event extends unknown ? Omit<Event, "cursor"> : never;
 
 const DONE = { value: undefined, done: true } as const;
-const PLACE = Symbol("place");
-/**
- * A cursor names all publishers, so it is written out only on demand. All events share one getter: with a closure
- * each, V8 would keep every event as a dictionary.
- */
-const LAZY_CURSOR = {
-  enumerable: true,
-  get(this: { readonly [PLACE]: Cursor }): string {
-    return this[PLACE].toString();
-  },
-};
-/** Writing a generation in base 36 costs far more than the rest of an id. */
-const ID_PREFIXES = new WeakMap<LogId, string>();
 
-/** Reads what a reader of the core is given. */
+/** Reads a subscriber's queue. */
 export class TopicSubscription implements Subscription<unknown> {
-  readonly #schema: StandardSchema | undefined;
-  readonly #onEnd: (reader: SubscriberQueue) => void;
-  readonly #onRead: ((item: ReaderItem) => void) | undefined;
+  readonly #parts: SubscriptionParts;
+  readonly #isOfPattern: boolean;
+  /** Only its cursor is left once the application has stopped reading. */
   #reader: SubscriberQueue | undefined;
-  #waiting: ((result: Result | Promise<Result>) => void)[] = [];
+  #finalCursor: Cursor | undefined;
+  readonly #waiting: ((result: Result | Promise<Result>) => void)[] = [];
+  #isWaking = false;
   #isOver = false;
 
-  constructor(
-    schema: StandardSchema | undefined,
-    onEnd: (reader: SubscriberQueue) => void,
-    onRead?: (item: ReaderItem) => void,
-  ) {
-    this.#schema = schema;
-    this.#onEnd = onEnd;
-    this.#onRead = onRead;
+  constructor(parts: SubscriptionParts) {
+    this.#parts = parts;
+    this.#reader = parts.open(() => this.#wakeSoon());
+    this.#isOfPattern = this.#reader.positions.selector.isPattern;
   }
 
-  /** How far the reader has read, also before its first event. Empty after `return()`. */
   get cursor(): string {
-    return this.#reader?.cursor.toString() ?? "";
+    return String(this.#reader?.cursor ?? this.#finalCursor);
   }
 
-  begin(reader: SubscriberQueue): void {
-    this.#reader = reader;
+  ready(options: WaitOptions = {}): Promise<Confirmation> {
+    return this.#parts.ready(options);
   }
 
-  /** Something came. */
-  onItem(): void {
-    while (this.#waiting.length > 0) {
-      const event = this.#take();
-      if (event === undefined) return;
-      this.#waiting.shift()?.(event);
-    }
-  }
-
-  /** No more comes; what waits can still be read. */
+  /** No more events come; those that wait can still be read. */
   end(): void {
     if (this.#isOver) return;
     this.#isOver = true;
-    if (this.#reader !== undefined) this.#onEnd(this.#reader);
-    for (const resolve of this.#waiting) resolve(DONE);
-    this.#waiting = [];
+    if (this.#reader !== undefined) this.#parts.onEnd(this.#reader);
+    this.#wakeSoon();
   }
 
   next(): Promise<Result> {
-    const event = this.#take();
-    if (event !== undefined) return event;
-    if (this.#isOver) return Promise.resolve(DONE);
+    const result = this.#waiting.length === 0 ? this.#take() : undefined;
+    if (result !== undefined) return Promise.resolve(result);
     return new Promise((resolve) => this.#waiting.push(resolve));
   }
 
-  /** The reader stopped reading, as by `break`. */
+  /** The application has stopped reading, as by `break`. */
   return(): Promise<Result> {
     this.end();
+    this.#finalCursor ??= this.#reader?.cursor;
     this.#reader = undefined;
     return Promise.resolve(DONE);
   }
@@ -151,52 +102,66 @@ export class TopicSubscription implements Subscription<unknown> {
     return this;
   }
 
-  #take(): Promise<Result> | undefined {
+  /** Later, so that a codec or schema never runs inside a step of the core. */
+  #wakeSoon(): void {
+    if (this.#isWaking || this.#waiting.length === 0) return;
+    this.#isWaking = true;
+    queueMicrotask(() => {
+      this.#isWaking = false;
+      while (this.#waiting.length > 0) {
+        const result = this.#take();
+        if (result === undefined) return;
+        this.#waiting.shift()?.(result);
+      }
+    });
+  }
+
+  #take(): Result | Promise<Result> | undefined {
     const reader = this.#reader;
     const item = reader?.take();
-    if (reader === undefined || item === undefined) return undefined;
-    this.#onRead?.(item);
-    return eventOf(item, reader.cursor, this.#schema);
+    if (reader === undefined || item === undefined) return this.#isOver ? DONE : undefined;
+    this.#parts.onRead(item);
+    if (item.type === "gap")
+      return { value: gapEvent(item, reader.cursor, this.#isOfPattern), done: false };
+    const event = openMessage(item, reader.cursor, this.#isOfPattern);
+    try {
+      return this.#complete(event, item);
+    } catch (error) {
+      return refused(event, thrownText(error));
+    }
+  }
+
+  #complete(event: OpenMessage, { message }: MessagesItem): Result | Promise<Result> {
+    const { schema, codec } = this.#parts;
+    const { headers, encoding } = message;
+    if (headers !== undefined) event.headers = decodeHeaders(headers);
+    // The batch is shared, so the application gets a copy. JSON is only parsed.
+    if (schema === undefined && codec === undefined) return accepted(event, message.copyPayload());
+    const data =
+      encoding === "json" && codec === undefined ? message.payload : message.copyPayload();
+    const value = sentValue({ encoding, data }, codec);
+    if (schema === undefined) return accepted(event, value);
+    const result = schema["~standard"].validate(value);
+    if (!("then" in result)) return validated(event, result);
+    return Promise.resolve(result)
+      .then((outcome) => validated(event, outcome))
+      .catch((error) => refused(event, thrownText(error)));
   }
 }
 
-function eventOf(
-  item: ReaderItem,
-  place: Cursor,
-  schema: StandardSchema | undefined,
-): Promise<Result> {
-  if (item.type === "gap") {
-    const { origin: from, missed, reason } = item;
-    return Promise.resolve(resultOf({ type: "gap", from, missed, reason }, place));
-  }
-  const { encoding, clock, sequence, payload } = item.message;
-  const from = item.log.origin;
-  const id = messageId(item.log, sequence);
-  // A copy: what is held here is given to others too. JSON is only parsed.
-  const data = schema !== undefined && encoding === "json" ? payload : payload.slice();
-  const messageOf = (value: unknown) =>
-    resultOf({ type: "message", value, from, id, clock }, place);
-  if (schema === undefined) return Promise.resolve(messageOf(data));
-  // The application is called once what led to it is done with.
-  return Promise.resolve()
-    .then(() => checkedValue({ encoding, data }, schema))
-    .then(messageOf, (error) =>
-      resultOf({ type: "invalid", reason: thrownText(error), from, id, clock }, place),
-    );
+function validated(event: OpenMessage, result: SchemaResult<unknown>): Result {
+  return result.issues === undefined
+    ? accepted(event, result.value)
+    : refused(event, issuesText(result.issues));
 }
 
-function resultOf(event: WithoutCursor<TopicEvent<unknown>>, place: Cursor): Result {
-  Object.defineProperty(event, PLACE, { value: place });
-  Object.defineProperty(event, "cursor", LAZY_CURSOR);
+function accepted(event: OpenMessage, value: unknown): Result {
+  event.value = value;
   return { value: event as TopicEvent<unknown>, done: false };
 }
 
-/** What names a message among all. */
-export function messageId(log: LogId, sequence: number): string {
-  let prefix = ID_PREFIXES.get(log);
-  if (prefix === undefined) {
-    prefix = `${log.origin}/${log.generation.toString(36)}/`;
-    ID_PREFIXES.set(log, prefix);
-  }
-  return prefix + sequence;
+function refused(event: OpenMessage, reason: string): Result {
+  event.type = "invalid";
+  event.reason = reason;
+  return { value: event as TopicEvent<unknown>, done: false };
 }

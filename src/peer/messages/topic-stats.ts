@@ -1,17 +1,19 @@
 // Figures by topic: what the application published and read, and what the peer holds. Reading them changes nothing.
 
-import type { HeldLog, LogTable } from "../../core/messages/log-table.js";
+import type { HeldLog } from "../../core/messages/log-table.js";
+import { BatchReader } from "../../core/messages/message-batch.js";
 import type { ReaderItem } from "../../core/messages/subscriber-queue.js";
-import type { PublishedMessage } from "../../core/messages/topics.js";
-import { messageId } from "./subscription.js";
+import { messageId } from "./topic-events.js";
 
 /** Messages that {@link Topic.inspect} returns. */
 const LATEST_MESSAGES = 20;
+/** Topics with counts of their own. Counts are never dropped, so names that come and go must not add up. */
+const MAX_COUNTED_TOPICS = 1_024;
 
 /** The figures of one topic at one peer; see {@link Peer.topicStats}. */
 export interface TopicStats {
   /**
-   * The topic. A peer counts separately for the first `limits.maxTopics` topics that it publishes on or reads from. It adds
+   * The topic. A peer counts separately for the first 1,024 topics that it publishes on or reads from. It adds
    * the counts of later topics to one entry with an empty name.
    */
   readonly name: string;
@@ -75,15 +77,15 @@ export class TopicCounters {
   readonly #counts = new Map<string, Counts>();
 
   constructor(maxTopics: number) {
-    this.#maxTopics = maxTopics;
+    this.#maxTopics = Math.min(maxTopics, MAX_COUNTED_TOPICS);
   }
 
   onPublished(topic: string): void {
     this.#countsOf(topic).published += 1;
   }
 
-  onRead(topic: string, item: ReaderItem): void {
-    const counts = this.#countsOf(topic);
+  onRead(item: ReaderItem): void {
+    const counts = this.#countsOf(item.log.topic);
     if (item.type === "message") {
       counts.delivered += 1;
     } else {
@@ -93,23 +95,29 @@ export class TopicCounters {
   }
 
   /** All topics that have counts or logs, sorted by name. */
-  stats(table: LogTable): TopicStats[] {
-    const names = new Set([...this.#counts.keys(), ...table.topics()]);
+  stats(all: readonly HeldLog[], now: number): TopicStats[] {
+    const byTopic = new Map<string, HeldLog[]>();
+    for (const held of all) {
+      if (byTopic.get(held.id.topic)?.push(held) === undefined) byTopic.set(held.id.topic, [held]);
+    }
+    const names = new Set([...this.#counts.keys(), ...byTopic.keys()]);
     return [...names].sort().map((name) => {
-      const logs = [...table.of(name)];
+      const logs = byTopic.get(name) ?? [];
       return {
         name,
         ...(this.#counts.get(name) ?? NO_COUNTS),
         publishers: new Set(logs.map(({ id }) => id.origin)).size,
         messages: logs.reduce((sum, { log }) => sum + log.head, 0),
-        retainedMessages: logs.reduce((sum, held) => sum + retainedCount(held), 0),
+        retainedMessages: logs.reduce((sum, held) => sum + retainedCount(held, now), 0),
         retainedBytes: logs.reduce((sum, { log }) => sum + log.byteLength, 0),
       };
     });
   }
 
   #countsOf(topic: string): Counts {
-    const name = this.#counts.size < this.#maxTopics || this.#counts.has(topic) ? topic : "";
+    const own = this.#counts.get(topic);
+    if (own !== undefined) return own;
+    const name = this.#counts.size < this.#maxTopics ? topic : "";
     const known = this.#counts.get(name);
     if (known !== undefined) return known;
     const counts = { ...NO_COUNTS };
@@ -120,19 +128,15 @@ export class TopicCounters {
 
 /** The publishers and the latest messages in the logs of one topic. */
 export function topicDetail(logs: readonly HeldLog[], now: number): TopicDetail {
-  const tails = logs.flatMap(tailOf).sort((a, b) => b.message.clock - a.message.clock);
-  const latest = tails.slice(0, LATEST_MESSAGES).map(({ log, message }) => ({
-    from: log.origin,
-    id: messageId(log, message.sequence),
-    ageMs: Math.max(0, now - message.publishedAtMs),
-    isJson: message.encoding === "json",
-    data: new Uint8Array(message.payload),
-  }));
-  return { publishers: publishersOf(logs), latest };
+  const tails = logs.flatMap((held) => tailOf(held, now)).sort((a, b) => b.clock - a.clock);
+  const latest = tails
+    .slice(0, LATEST_MESSAGES)
+    .map(({ message }) => ({ ...message, data: message.data.slice() }));
+  return { publishers: publishersOf(logs, now), latest };
 }
 
 /** A publisher has one log for each of its generations. */
-function publishersOf(logs: readonly HeldLog[]): TopicPublisher[] {
+function publishersOf(logs: readonly HeldLog[], now: number): TopicPublisher[] {
   const publishers = new Map<string, TopicPublisher>();
   for (const held of logs) {
     const address = held.id.origin;
@@ -140,22 +144,34 @@ function publishersOf(logs: readonly HeldLog[]): TopicPublisher[] {
     publishers.set(address, {
       address,
       messages: messages + held.log.head,
-      retainedMessages: retainedMessages + retainedCount(held),
+      retainedMessages: retainedMessages + retainedCount(held, now),
     });
   }
   return [...publishers.values()].sort((a, b) => b.messages - a.messages);
 }
 
-function tailOf({ id, log }: HeldLog): PublishedMessage[] {
-  const tail: PublishedMessage[] = [];
-  const first = Math.max(log.retainedFirst, log.head - LATEST_MESSAGES + 1);
-  for (let sequence = log.head; sequence >= first; sequence -= 1) {
-    const message = log.get(sequence);
-    if (message !== undefined) tail.push({ log: id, message });
+/** The latest retained messages of a log. Their `data` are views. */
+function tailOf({ id, log }: HeldLog, now: number): { clock: number; message: RetainedMessage }[] {
+  const tail: ReturnType<typeof tailOf> = [];
+  for (const batch of log.from(Math.max(log.retainedFirst(now), log.head - LATEST_MESSAGES + 1))) {
+    const ageMs = Math.max(0, now - batch.publishedAtMs);
+    for (const reader = new BatchReader(batch); reader.advance(); ) {
+      const { clock, sequence, encoding, payload: data } = reader;
+      tail.push({
+        clock,
+        message: {
+          from: id.origin,
+          id: messageId(id, sequence),
+          ageMs,
+          isJson: encoding === "json",
+          data,
+        },
+      });
+    }
   }
   return tail;
 }
 
-function retainedCount({ log }: HeldLog): number {
-  return log.head - log.retainedFirst + 1;
+function retainedCount({ log }: HeldLog, now: number): number {
+  return log.head - log.retainedFirst(now) + 1;
 }

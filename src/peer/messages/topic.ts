@@ -1,236 +1,219 @@
-// Topics as an application holds them: it publishes values on them, and subscribes to those of all members.
+// Topics as an application holds them: their options, and the checks of names and values.
 
 import { isUint8Array } from "node:util/types";
 import { GossipError } from "../../core/base/errors.js";
-import type { Limits } from "../../core/base/limits.js";
-import { RateLimit } from "../../core/base/rate-limit.js";
+import type { MessageContent } from "../../core/messages/message-batch.js";
 import type { Retention } from "../../core/messages/topic-frames.js";
 import { DEFAULT_RETENTION } from "../../core/messages/topic-log.js";
-import { TopicPositions } from "../../core/messages/topic-positions.js";
-import type { ReadFrom } from "../../core/messages/topics.js";
 import { MAX_TOPIC_BYTES } from "../../wire/topic-codec.js";
+import { kept } from "../callbacks.js";
 import { knownOptions, unknownOption } from "../options/call-options.js";
-import type { MessagesDriver } from "./messages-driver.js";
-import { payloadOf, sentValue } from "./payload-encoding.js";
+import type { WaitOptions } from "../waits.js";
+import { encodeHeaders, type MessageHeaders } from "./headers.js";
+import { type Codec, checkCodec, payloadOf, sentValue } from "./payload-encoding.js";
+import type { Publisher } from "./publisher.js";
 import {
   issuesText,
   type SchemaInput,
   type SchemaOutput,
   type StandardSchema,
 } from "./standard-schema.js";
-import { messageId, type Subscription, TopicSubscription } from "./subscription.js";
-import { TopicCounters, type TopicDetail, type TopicStats, topicDetail } from "./topic-stats.js";
+import type { Subscription } from "./subscription.js";
+import type { Subscriptions } from "./subscriptions.js";
+import type { TopicDetail } from "./topic-stats.js";
 
-/** The type that a topic accepts under its schema; bytes without a schema. */
-export type PublishedValue<Schema> = Schema extends StandardSchema
+/** The type that a topic accepts under its schema; without one, that of its codec, or bytes. */
+export type PublishedValue<Schema, Value = Uint8Array> = Schema extends StandardSchema
   ? SchemaInput<Schema>
-  : Uint8Array;
-/** The type that subscribers get under the topic's schema; bytes without a schema. */
-export type ReceivedValue<Schema> = Schema extends StandardSchema
+  : Value;
+/** The type that subscribers get under the topic's schema; without one, that of its codec, or bytes. */
+export type ReceivedValue<Schema, Value = Uint8Array> = Schema extends StandardSchema
   ? SchemaOutput<Schema>
-  : Uint8Array;
+  : Value;
+
+/** How the values of a topic are encoded and checked. */
+export interface ValueOptions<
+  Schema extends StandardSchema | undefined = undefined,
+  Value = Uint8Array,
+> {
+  /** The schema of values. `publish` refuses a value that does not match; a subscriber gets it as `invalid`. */
+  readonly schema?: Schema;
+  /** Replaces JSON, for example for dates, maps or protobuf. Publishers and subscribers need the same codec. */
+  readonly codec?: Codec<Value> | undefined;
+}
 
 /** Options of {@link Peer.topic}. */
-export interface TopicOptions<Schema extends StandardSchema | undefined = undefined> {
+export interface TopicOptions<
+  Schema extends StandardSchema | undefined = undefined,
+  Value = Uint8Array,
+> extends ValueOptions<Schema, Value> {
   /**
-   * The schema of values. `publish` refuses values that do not match; subscribers are told when such a value
-   * arrives.
+   * How much of this peer's messages every member keeps for subscribers that come later or were away. Default 256
+   * messages, 1 MiB and 60 s; members drop what exceeds any of the three. With `false`, messages travel only to
+   * the members that have a subscriber, and nothing is kept.
    */
-  readonly schema?: Schema;
-  /**
-   * How much of this peer's messages each peer keeps, for subscribers that come later or were away. Default
-   * 256 messages, of 1 MiB in all, for 60 s; peers drop what exceeds any of the three.
-   */
-  readonly retain?: Partial<Retention> | undefined;
+  readonly retain?: Partial<Retention> | boolean | undefined;
 }
 
 /** Options of {@link Topic.subscribe}. */
 export interface SubscriptionOptions {
   /**
-   * Where to begin: `now`, the default, with what is published from now on; `retained` with all that is still
-   * there; a `cursor` after the event that had it.
+   * Where to begin: `now`, the default, with what is published from now on; `retained` with all retained messages;
+   * a `cursor` of the same topic or pattern, after the event that had it.
    */
   readonly from?: "now" | "retained" | (string & {}) | undefined;
   /** Ends the subscription when it is aborted. */
   readonly signal?: AbortSignal | undefined;
 }
 
-/** What the topics of one peer have in common. */
-interface TopicsParts {
-  readonly limits: Limits;
-  readonly driver: MessagesDriver;
-  readonly rate: RateLimit;
-  readonly subscriptions: Set<TopicSubscription>;
-  readonly counters: TopicCounters;
-  isStopped: boolean;
+/** Options of {@link Topic.publish}. */
+export interface PublishOptions {
+  /** Text that travels beside the value. */
+  readonly headers?: MessageHeaders | undefined;
 }
 
-/** The topics that one peer's application uses. */
-export class Topics {
-  readonly #parts: TopicsParts | undefined;
+/** Options of {@link Topic.send}. A message whose wait ends early is not published. */
+export interface SendOptions extends PublishOptions, WaitOptions {}
 
-  /** Without a driver this peer speaks no protocol that has topics. */
-  constructor(limits: Limits, driver: MessagesDriver | undefined) {
-    if (driver === undefined) return;
-    const rate = new RateLimit(limits.maxPublishedPerSecond, driver.now());
-    const counters = new TopicCounters(limits.maxTopics);
-    this.#parts = { limits, driver, rate, counters, subscriptions: new Set(), isStopped: false };
-  }
-
-  open<Schema extends StandardSchema | undefined>(
-    name: string,
-    options: TopicOptions<Schema>,
-  ): Topic<Schema> {
-    const { schema, retain } = knownOptions(options);
-    const parts = this.#parts;
-    if (parts === undefined) {
-      throw invalid('this peer has no topics: it was started with failureDetection "immediate"');
-    }
-    checkName(name);
-    const retention = retentionOf(retain);
-    return new Topic(parts, name, schema as Schema, retention);
-  }
-
-  stats(): readonly TopicStats[] {
-    return this.#parts?.counters.stats(this.#parts.driver.core.topics.table) ?? [];
-  }
-
-  /** No more messages come; those that wait can still be read. */
-  stop(): void {
-    if (this.#parts === undefined) return;
-    this.#parts.isStopped = true;
-    for (const subscription of this.#parts.subscriptions) subscription.end();
-  }
+/** What the topics of one peer share. */
+export interface TopicParts {
+  readonly maxPayloadBytes: number;
+  readonly publisher: Publisher;
+  readonly subscriptions: Subscriptions;
+  inspect(topic: string): TopicDetail;
 }
 
-/** One topic, as {@link Peer.topic} gives it. */
-export class Topic<Schema extends StandardSchema | undefined = undefined> {
+const PUBLISH_OPTIONS = ["headers"];
+const SEND_OPTIONS = ["headers", "signal", "timeoutMs"];
+const NO_OPTIONS = {};
+
+/** One topic, as {@link Peer.topic} returns it. It holds no resources, and need not be closed. */
+export class Topic<Schema extends StandardSchema | undefined = undefined, Value = Uint8Array> {
   /** Its name. */
   readonly name: string;
-  readonly #parts: TopicsParts;
-  readonly #schema: Schema;
-  readonly #retention: Retention;
+  readonly #parts: TopicParts;
+  readonly #schema: StandardSchema | undefined;
+  readonly #codec: Codec | undefined;
+  readonly #retention: Retention | undefined;
 
   /** @internal */
-  constructor(parts: TopicsParts, name: string, schema: Schema, retention: Retention) {
+  constructor(parts: TopicParts, name: string, options: TopicOptions<Schema, Value>) {
+    const { schema, codec, retain } = knownOptions(options, ["schema", "codec", "retain"]);
+    checkName(name, "the name of a topic");
+    checkCodec(codec);
     this.#parts = parts;
     this.name = name;
     this.#schema = schema;
-    this.#retention = retention;
+    this.#codec = codec;
+    this.#retention = retentionOf(retain);
   }
 
   /**
-   * Sends a value to all subscribers, those of this peer included, and returns the id of the message. Bytes are
-   * sent as they are, and all else as JSON.
+   * Queues a value for all subscribers, those of this peer included, and returns the id of the message. Without a
+   * codec, bytes are sent as they are and other values as JSON.
    *
-   * @throws {@link GossipError} INVALID_VALUE for what the schema does not allow, JSON has no place for, or is
-   * longer than `limits.maxPayloadBytes`; INVALID_OPTION for more topics than `limits.maxTopics`; TOO_MANY_MESSAGES beyond
-   * `limits.maxPublishedPerSecond`, or where some would be lost before they have gone out; STOPPED.
+   * @throws {@link GossipError} INVALID_VALUE for a value that the schema refuses, that cannot be encoded, or that is
+   * longer than `limits.maxPayloadBytes`; INVALID_OPTION for bad headers; TOO_MANY_MESSAGES when the publish queue
+   * is full, which {@link Topic.send} waits for instead; STOPPED.
    */
-  publish(value: PublishedValue<Schema>): string {
-    const { limits, driver, rate, isStopped } = this.#parts;
-    if (isStopped) throw new GossipError("STOPPED", "the peer has stopped: start a new one");
-    checkBytes(value, this.#schema);
-    const sent = payloadOf(value, limits.maxPayloadBytes);
-    const { encoding, data: payload } = sent;
-    // As the subscribers will get it: JSON makes a text of a date.
-    checkValue(sentValue(sent), this.#schema);
-    const now = driver.now();
-    if (!rate.take(now)) {
-      const message = `more than ${limits.maxPublishedPerSecond} messages in a second (limits.maxPublishedPerSecond): put several values into one, or wait`;
-      throw new GossipError("TOO_MANY_MESSAGES", message);
-    }
-    if (driver.core.topics.isOverrun(this.name, payload.length)) {
-      const message = `what was published on ${this.name} has not gone out yet: wait a moment, or publish less at once`;
-      throw new GossipError("TOO_MANY_MESSAGES", message);
-    }
-    openName(this.#parts, this.name);
-    const published = driver.core.publish(this.name, { encoding, payload }, this.#retention, now);
-    this.#parts.counters.onPublished(this.name);
-    driver.drain();
-    return messageId(published.log, published.message.sequence);
-  }
-
-  /**
-   * The messages of all members, this peer included, from the moment of this call: until the reader stops,
-   * the signal is aborted or the peer stops. Each call gives a reader of its own.
-   *
-   * @throws {@link GossipError} INVALID_OPTION for what is no cursor, or for too many topics; STOPPED.
-   */
-  subscribe(options: SubscriptionOptions = {}): Subscription<ReceivedValue<Schema>> {
-    const { driver, subscriptions, isStopped } = this.#parts;
-    const { from = "now", signal } = knownOptions(options);
-    if (isStopped) throw new GossipError("STOPPED", "the peer has stopped: start a new one");
-    const start = startOf(from);
-    openName(this.#parts, this.name);
-    const { topics } = driver.core;
-    const subscription = new TopicSubscription(
-      this.#schema,
-      (reader) => {
-        signal?.removeEventListener("abort", onAbort);
-        topics.unsubscribe(this.name, reader);
-        subscriptions.delete(subscription);
-      },
-      (item) => this.#parts.counters.onRead(this.name, item),
+  publish(value: PublishedValue<Schema, Value>, options: PublishOptions = NO_OPTIONS): string {
+    if (options !== NO_OPTIONS) knownOptions(options, PUBLISH_OPTIONS);
+    return this.#parts.publisher.publish(
+      this.name,
+      this.#contentOf(value, options),
+      this.#retention,
     );
-    const onAbort = (): void => void subscription.return();
-    const onItem = (): void => subscription.onItem();
-    subscription.begin(topics.subscribe(this.name, start, onItem, driver.now()));
-    subscriptions.add(subscription);
-    signal?.addEventListener("abort", onAbort, { once: true });
-    if (signal?.aborted === true) onAbort();
-    return subscription as unknown as Subscription<ReceivedValue<Schema>>;
+  }
+
+  /**
+   * Publishes like {@link Topic.publish}, but waits while the publish queue is full. Resolves with the id once the
+   * message is queued; {@link Peer.flush} waits for its delivery. Calls keep their order.
+   *
+   * @throws {@link GossipError} As `publish`, but TOO_MANY_MESSAGES only after `timeoutMs`. Whatever the signal was
+   * aborted with.
+   */
+  send(value: PublishedValue<Schema, Value>, options: SendOptions = NO_OPTIONS): Promise<string> {
+    try {
+      if (options !== NO_OPTIONS) knownOptions(options, SEND_OPTIONS);
+      return this.#parts.publisher.send(
+        this.name,
+        this.#contentOf(value, options),
+        this.#retention,
+        options,
+      );
+    } catch (error) {
+      return Promise.reject(error);
+    }
+  }
+
+  /**
+   * The messages of all members, this peer included, until the reader stops, the signal is aborted or the peer
+   * stops. Each call returns a reader of its own. Without retention, await {@link Subscription.ready} before
+   * relying on messages of other members.
+   *
+   * @throws {@link GossipError} INVALID_OPTION for a cursor that is malformed or of another topic; REGISTRY_FULL;
+   * STOPPED.
+   */
+  subscribe(options: SubscriptionOptions = {}): Subscription<ReceivedValue<Schema, Value>> {
+    const settings = {
+      ...knownOptions(options, ["from", "signal"]),
+      schema: this.#schema,
+      codec: this.#codec,
+    };
+    const subscription = this.#parts.subscriptions.add(
+      { name: this.name, isPattern: false },
+      settings,
+    );
+    return subscription as Subscription<ReceivedValue<Schema, Value>>;
   }
 
   /** The publishers and the latest retained messages, for diagnosis. It does not subscribe, and counts no delivery. */
   inspect(): TopicDetail {
-    const { driver } = this.#parts;
-    const now = driver.now();
-    return topicDetail([...driver.core.topics.table.of(this.name)], now);
+    return this.#parts.inspect(this.name);
+  }
+
+  /** The payload may be the application's own array. */
+  #contentOf(value: unknown, options: PublishOptions): MessageContent {
+    const { maxPayloadBytes } = this.#parts;
+    const headers = encodeHeaders(options.headers);
+    if (this.#schema === undefined && this.#codec === undefined) {
+      if (!(value instanceof Uint8Array) && !isUint8Array(value)) {
+        throw invalidValue(
+          "a topic without a schema or codec takes a Uint8Array: give the topic a schema",
+        );
+      }
+      if (value.length <= maxPayloadBytes) return { encoding: "bytes", payload: value, headers };
+    }
+    const sent = payloadOf(value, maxPayloadBytes, this.#codec);
+    // The schema checks what subscribers will get: JSON turns a date into a string.
+    if (this.#schema !== undefined) checkValue(sentValue(sent, this.#codec), this.#schema);
+    return { encoding: sent.encoding, payload: sent.data, headers };
   }
 }
 
-/** The name counts until its last subscription ends, or for ever once something was published. */
-function openName({ driver, limits: { maxTopics } }: TopicsParts, name: string): void {
-  if (driver.core.topics.open(name)) return;
-  throw invalid(`there are ${maxTopics} topics already (limits.maxTopics): use fewer names`);
+/** @throws GossipError INVALID_OPTION */
+export function checkName(name: string, what: string): void {
+  const bytes = typeof name === "string" ? Buffer.byteLength(name) : 0;
+  if (bytes < 1 || bytes > MAX_TOPIC_BYTES)
+    throw invalid(`${what} has 1 to ${MAX_TOPIC_BYTES} bytes in UTF-8`);
+  // UTF-8 would replace half a character, and other members would see another name.
+  if (/\p{Surrogate}/u.test(name)) throw invalid(`${what} has half of a surrogate pair`);
 }
 
-function checkBytes(value: unknown, schema: StandardSchema | undefined): void {
-  if (schema !== undefined || isUint8Array(value)) return;
-  const message = "a topic without a schema takes a Uint8Array: give the topic a schema";
-  throw new GossipError("INVALID_VALUE", message);
-}
-
-/** What is sent is the value itself: whoever gets it has the schema make of it what it makes. */
-function checkValue(value: unknown, schema: StandardSchema | undefined): void {
-  if (schema === undefined) return;
+function checkValue(value: unknown, schema: StandardSchema): void {
   const result = schema["~standard"].validate(value);
   if ("then" in result) {
-    result.catch(() => {});
-    const message = "the schema of a topic has to check at once, and this one gives a promise";
-    throw new GossipError("INVALID_VALUE", message);
+    void kept(result);
+    throw invalidValue("the schema of a topic has to check at once, and this one gives a promise");
   }
-  if (result.issues === undefined) return;
-  const message = `the value is not what the topic takes: ${issuesText(result.issues)}`;
-  throw new GossipError("INVALID_VALUE", message);
+  if (result.issues !== undefined)
+    throw invalidValue(`the value is not what the topic takes: ${issuesText(result.issues)}`);
 }
 
-function startOf(from: string): ReadFrom {
-  if (from === "now" || from === "retained") return from;
-  const positions = TopicPositions.parse(String(from));
-  if (positions !== undefined) return positions;
-  throw invalid('from is neither "now" nor "retained" nor the cursor of a message');
-}
-
-function checkName(name: string): void {
-  const bytes = typeof name === "string" ? Buffer.byteLength(name) : 0;
-  if (bytes >= 1 && bytes <= MAX_TOPIC_BYTES) return;
-  throw invalid(`the name of a topic has 1 to ${MAX_TOPIC_BYTES} bytes in UTF-8`);
-}
-
-function retentionOf(given: TopicOptions["retain"] = {}): Retention {
-  if (typeof given !== "object") throw invalid("retain is given as { messages, bytes, forMs }");
+function retentionOf(given: TopicOptions["retain"] = true): Retention | undefined {
+  if (typeof given === "boolean") return given ? DEFAULT_RETENTION : undefined;
+  if (typeof given !== "object" || given === null)
+    throw invalid("retain is false, or { messages, bytes, forMs }");
   const known = Object.keys(DEFAULT_RETENTION);
   for (const [name, value] of Object.entries(given)) {
     if (!known.includes(name)) throw unknownOption(`retain.${name}`, known);
@@ -247,4 +230,8 @@ function retentionOf(given: TopicOptions["retain"] = {}): Retention {
 
 function invalid(message: string): GossipError {
   return new GossipError("INVALID_OPTION", message);
+}
+
+function invalidValue(message: string): GossipError {
+  return new GossipError("INVALID_VALUE", message);
 }

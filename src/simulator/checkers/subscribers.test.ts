@@ -8,14 +8,30 @@ const FROM = "10.0.0.1:7946";
 
 function message(sequence: number, boot = "a"): TopicEvent<unknown> {
   const id = `${FROM}/${boot}/${sequence}`;
-  return { type: "message", value: undefined, from: FROM, id, clock: sequence, cursor: "" };
+  return {
+    type: "message",
+    value: undefined,
+    topic: "t",
+    from: FROM,
+    id,
+    clock: sequence,
+    cursor: "",
+  };
 }
 
 function gap(
   missed: number,
   reason: "not-retained" | "publisher-restarted" = "not-retained",
 ): TopicEvent<unknown> {
-  return { type: "gap", from: FROM, missed, reason, cursor: "" };
+  return {
+    type: "gap",
+    topic: "t",
+    from: FROM,
+    missed,
+    reason,
+    countUnknown: reason === "publisher-restarted",
+    cursor: "",
+  };
 }
 
 test.each([
@@ -31,6 +47,7 @@ test.each([
 
 test.each([
   ["one twice", [message(1), message(1)], /was given .*\/1 after number 1/],
+  ["a restart without a gap", [message(4), message(1, "b")], /without a gap for the restart/],
   ["an earlier one", [message(3), message(2)], /after number 3/],
   ["one missing without a gap", [message(1), message(3)], /that 0 are missing .* and 1 are/],
   ["a gap that tells too few", [message(1), gap(1), message(4)], /that 1 are missing .* and 2 are/],

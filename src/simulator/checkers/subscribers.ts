@@ -9,11 +9,17 @@ export class SubscriberAccount {
   readonly #last: Map<string, number>;
   /** How many are missing by the gaps that were told since a publisher's last message. */
   readonly #missed: Map<string, number>;
+  /** The publishers for which a gap of unknown count came since their latest boot began. */
+  readonly #uncounted: Set<string>;
+  /** The latest boot of each publisher of which a message came. */
+  readonly #boots: Map<string, number>;
 
   /** Of one who goes on where another was, where that is given. */
   constructor(before?: SubscriberAccount) {
     this.#last = new Map(before === undefined ? [] : before.#last);
     this.#missed = new Map(before === undefined ? [] : before.#missed);
+    this.#uncounted = new Set(before === undefined ? [] : before.#uncounted);
+    this.#boots = new Map(before === undefined ? [] : before.#boots);
   }
 
   /** Whether it was given that message, a later one, or a gap that may be of it. */
@@ -25,13 +31,18 @@ export class SubscriberAccount {
   /** Takes note of an event; gives what is wrong with it, if anything is. */
   onEvent(event: TopicEvent<unknown>): string | undefined {
     if (event.type !== "gap") return this.#onMessage(event.id);
+    if (event.countUnknown) this.#uncounted.add(event.from);
     if (event.reason === "publisher-restarted") return undefined;
     this.#missed.set(event.from, (this.#missed.get(event.from) ?? 0) + event.missed);
     return undefined;
   }
 
   #onMessage(id: string): string | undefined {
-    const { log, from, sequence } = placeOf(id);
+    const { log, from, boot, sequence } = placeOf(id);
+    const lastBoot = this.#boots.get(from) ?? boot;
+    this.#boots.set(from, Math.max(boot, lastBoot));
+    if (boot > lastBoot && !this.#uncounted.delete(from))
+      return `was given ${id} without a gap for the restart`;
     const last = this.#last.get(log);
     const told = this.#missed.get(from) ?? 0;
     this.#last.set(log, Math.max(sequence, last ?? 0));
@@ -49,5 +60,10 @@ export class SubscriberAccount {
 /** The boot of a publisher, and the place of a message in what that published. */
 function placeOf(id: string) {
   const [from = "", boot = "", sequence] = id.split("/");
-  return { log: `${from}/${boot}`, from, sequence: Number(sequence) };
+  return {
+    log: `${from}/${boot}`,
+    from,
+    boot: Number.parseInt(boot, 36),
+    sequence: Number(sequence),
+  };
 }

@@ -1,6 +1,7 @@
 // Invariants 3, 4 and 5 for topics: in a calm cluster, all peers hold the same of each log.
 
-import { type HeldLog, hashOfLogs } from "../../core/messages/log-table.js";
+import { type HeldLog, hashOfLogs, keyOf } from "../../core/messages/log-table.js";
+import { BatchReader } from "../../core/messages/message-batch.js";
 import type { TopicLog } from "../../core/messages/topic-log.js";
 import type { SimPeer } from "../sim-peer.js";
 
@@ -10,13 +11,15 @@ interface Holder {
   readonly logs: ReadonlyMap<string, HeldLog>;
 }
 
-/** Invariant 5: says which peers lag behind a publisher that is among them. */
+/** Invariant 5: says which peers lag behind a publisher among them. Expired heads are forgotten at different times. */
 export function laggingLogs(peers: readonly SimPeer[]): string[] {
   const holders = peers.map(holderOf);
-  const written = holders.flatMap(({ logs }) => [...logs.values()].filter(({ isOwn }) => isOwn));
-  return written.flatMap(({ key, id, log }) =>
+  const written = holders.flatMap(({ logs }) =>
+    [...logs.values()].filter(({ isOwn, log }) => isOwn && log.first <= log.head),
+  );
+  return written.flatMap(({ id, log }) =>
     holders.flatMap(({ address, logs }) => {
-      const head = logs.get(key)?.log.head ?? 0;
+      const head = logs.get(keyOf(id))?.log.head ?? 0;
       if (head === log.head) return [];
       return `${address} has ${head} of ${log.head} messages of ${id.origin} on ${id.topic}`;
     }),
@@ -28,8 +31,8 @@ export function differingMessages(peers: readonly SimPeer[]): string[] {
   const [first, ...others] = peers.map(holderOf);
   if (first === undefined) return [];
   return others.flatMap(({ address, logs }) =>
-    [...logs.values()].flatMap(({ key, id, log }) => {
-      const sequence = firstDifference(log, first.logs.get(key)?.log);
+    [...logs.values()].flatMap(({ id, log }) => {
+      const sequence = firstDifference(log, first.logs.get(keyOf(id))?.log);
       if (sequence === undefined) return [];
       return `${address} and ${first.address} differ in message ${sequence} of ${id.origin} on ${id.topic}`;
     }),
@@ -40,7 +43,7 @@ export function differingMessages(peers: readonly SimPeer[]): string[] {
 export function misleadingHashes(peers: readonly SimPeer[]): string[] {
   const seen = new Map<number, { readonly address: string; readonly heads: string }>();
   return peers.map(holderOf).flatMap(({ address, logs }) => {
-    const heads = Array.from(logs.values(), ({ key, log }) => `${log.head} ${key}`)
+    const heads = Array.from(logs.values(), ({ id, log }) => `${log.head} ${keyOf(id)}`)
       .sort()
       .join();
     const hash = hashOfLogs(logs.values());
@@ -53,15 +56,23 @@ export function misleadingHashes(peers: readonly SimPeer[]): string[] {
 }
 
 function holderOf({ address, topicLogs }: SimPeer): Holder {
-  return { address, logs: new Map(Array.from(topicLogs, (held) => [held.key, held])) };
+  return { address, logs: new Map(Array.from(topicLogs, (held) => [keyOf(held.id), held])) };
 }
 
 function firstDifference(log: TopicLog, other: TopicLog | undefined): number | undefined {
-  for (let sequence = log.first; sequence <= log.head; sequence += 1) {
-    const [a, b] = [log.get(sequence), other?.get(sequence)];
-    if (a === undefined || b === undefined) continue;
-    const isSame = a.clock === b.clock && a.encoding === b.encoding;
-    if (!isSame || Buffer.compare(a.payload, b.payload) !== 0) return sequence;
-  }
+  const others = messagesOf(other);
+  for (const [sequence, text] of messagesOf(log))
+    if ((others.get(sequence) ?? text) !== text) return sequence;
   return undefined;
+}
+
+function messagesOf(log: TopicLog | undefined): Map<number, string> {
+  const messages = new Map<number, string>();
+  for (const batch of log?.from(1) ?? []) {
+    for (const message = new BatchReader(batch); message.advance(); ) {
+      const { sequence, clock, encoding, payload } = message;
+      messages.set(sequence, `${clock} ${encoding} ${Buffer.from(payload).toString("latin1")}`);
+    }
+  }
+  return messages;
 }

@@ -1,0 +1,113 @@
+// Answers the checks of publishers: confirms each once this peer has reached the heads that it names.
+
+import type { LogTable } from "./log-table.js";
+import type { TopicCheck, TopicHead } from "./topic-frames.js";
+import { CHECK_STUCK_MS, PATIENT_STALL_MS } from "./topic-timing.js";
+import type { TopicsContext } from "./topics-context.js";
+
+/** The heads that wait on all links together; a check counts as one more. */
+const MAX_WAITING_HEADS = 524_288;
+
+/** What the checks work with. */
+export interface DeliveryChecksParts {
+  readonly context: TopicsContext;
+  readonly table: LogTable;
+  /** Treats heads as an announcement over that link, so that the messages are requested there. */
+  announce(linkId: number, heads: readonly TopicHead[], now: number): void;
+}
+
+/** The checks that came over one link, the oldest first. */
+interface Waiting {
+  readonly checks: TopicCheck[];
+  /** The first head of the oldest check that is not reached, and our own head in that log. */
+  index: number;
+  reached: number;
+  movedAtMs: number;
+  announceAtMs: number;
+  /** Whether the oldest check's heads were announced to the table. */
+  isAnnounced: boolean;
+}
+
+/** The unanswered checks of one peer. */
+export class DeliveryChecks {
+  readonly #parts: DeliveryChecksParts;
+  readonly #waiting = new Map<number, Waiting>();
+  #count = 0;
+
+  constructor(parts: DeliveryChecksParts) {
+    this.#parts = parts;
+  }
+
+  get nextAtMs(): number {
+    let atMs = Number.POSITIVE_INFINITY;
+    for (const { announceAtMs } of this.#waiting.values()) atMs = Math.min(atMs, announceAtMs);
+    return atMs;
+  }
+
+  onCheck(linkId: number, address: string, check: TopicCheck, now: number): void {
+    if (this.#count >= MAX_WAITING_HEADS)
+      return this.#parts.context.reject("too-many-records", address);
+    const waiting = this.#waiting.get(linkId) ?? {
+      checks: [],
+      index: 0,
+      reached: 0,
+      movedAtMs: now,
+      announceAtMs: now + CHECK_STUCK_MS,
+      isAnnounced: false,
+    };
+    waiting.checks.push(check);
+    this.#count += 1 + check.heads.length;
+    this.#waiting.set(linkId, waiting);
+  }
+
+  onLinkOver(linkId: number): void {
+    for (const { heads } of this.#waiting.get(linkId)?.checks ?? [])
+      this.#count -= 1 + heads.length;
+    this.#waiting.delete(linkId);
+  }
+
+  /** To be called after each step. */
+  update(now: number): void {
+    for (const [linkId, waiting] of this.#waiting) {
+      const { checks } = waiting;
+      for (
+        let check = checks[0];
+        check !== undefined && this.#isReached(linkId, waiting, check, now);
+        check = checks[0]
+      ) {
+        checks.shift();
+        this.#count -= 1 + check.heads.length;
+        waiting.index = 0;
+        waiting.isAnnounced = false;
+        if (check.id !== 0)
+          this.#parts.context.send(linkId, { type: "topic-confirm", id: check.id });
+      }
+      if (checks.length === 0) this.#waiting.delete(linkId);
+    }
+  }
+
+  #isReached(linkId: number, waiting: Waiting, { heads }: TopicCheck, now: number): boolean {
+    const { table, announce } = this.#parts;
+    for (let head = heads[waiting.index]; head !== undefined; head = heads[waiting.index]) {
+      const reached = table.find(head)?.log.head;
+      // A log for which the table has no place is never reached; its subscribers get a gap.
+      const isRefused = reached === undefined && waiting.isAnnounced && table.isFull;
+      const isDone = (reached ?? 0) >= head.head || isRefused;
+      if (isDone || (reached ?? 0) !== waiting.reached) {
+        waiting.reached = isDone ? 0 : (reached ?? 0);
+        waiting.movedAtMs = now;
+        waiting.announceAtMs = now + CHECK_STUCK_MS;
+      }
+      if (isDone) waiting.index += 1;
+      else if (now < waiting.announceAtMs) return false;
+      // The publisher gave up on us long ago, and this check only blocks its later ones.
+      else if (now - waiting.movedAtMs > PATIENT_STALL_MS) return true;
+      else {
+        waiting.announceAtMs = now + CHECK_STUCK_MS;
+        waiting.isAnnounced = true;
+        announce(linkId, heads.slice(waiting.index), now);
+      }
+    }
+    return true;
+  }
+}

@@ -1,0 +1,237 @@
+// The subscribers of this peer: where each begins, which messages it gets, and when its positions expire.
+
+import type { HeldLog, LogTable } from "./log-table.js";
+import type { RemoteSubscribers } from "./remote-subscribers.js";
+import { type QueuedPosition, SubscriberQueue } from "./subscriber-queue.js";
+import type { LogId } from "./topic-frames.js";
+import type { LogUpdate, LostMessages } from "./topic-log.js";
+import { type Selector, SelectorIndex } from "./topic-patterns.js";
+import { TopicPositions } from "./topic-positions.js";
+import { HEAD_KEPT_MS, JOIN_MS, MOST_LEAD_MS, RESUME_MS } from "./topic-timing.js";
+import type { TopicsContext } from "./topics-context.js";
+
+/** Where a subscriber begins: with what is published from now on, with all retained messages, or after a cursor. */
+export type ReadFrom = "now" | "retained" | TopicPositions;
+
+/** What the subscribers work with. */
+export interface LocalSubscribersParts {
+  readonly context: TopicsContext;
+  readonly table: LogTable;
+  readonly remote: RemoteSubscribers;
+  latestGeneration(origin: string, now: number): number;
+  /** When this peer first had a link to a peer with topics; Infinity before. */
+  joinedAtMs(): number;
+  isJoining(now: number): boolean;
+  /** Asks the publisher of a log without retention for its position. */
+  query(log: LogId, now: number): void;
+}
+
+/** Positions of a cursor for which no log has been found yet. */
+interface Resumption {
+  readonly unmatched: readonly QueuedPosition[];
+  /** Undefined while this peer is joining. */
+  dueAtMs: number | undefined;
+}
+
+/** The subscriber queues of one peer. */
+export class LocalSubscribers {
+  readonly index = new SelectorIndex<SubscriberQueue>();
+  /** When {@link onTimeout} has something to do. */
+  nextAtMs = Number.POSITIVE_INFINITY;
+  readonly #parts: LocalSubscribersParts;
+  readonly #readers = new Set<SubscriberQueue>();
+  readonly #resumptions = new Map<SubscriberQueue, Resumption>();
+
+  constructor(parts: LocalSubscribersParts) {
+    this.#parts = parts;
+  }
+
+  get size(): number {
+    return this.#readers.size;
+  }
+
+  /**
+   * Adds a subscriber; `onItem` is called whenever its queue grows.
+   *
+   * @throws GossipError REGISTRY_FULL
+   */
+  add(selector: Selector, from: ReadFrom, onItem: () => void, now: number): SubscriberQueue {
+    const { context, remote, latestGeneration } = this.#parts;
+    const { maxQueuedMessages, maxRetainedBytes } = context.limits;
+    remote.announce(selector, now);
+    const logs = this.#logsOf(selector);
+    const positions = this.#positionsOf(selector, from, logs, now);
+    // A cursor may come from another machine, with another clock.
+    const cursorSinceMs =
+      now + positions.sinceWallMs - context.membership.wallMs(now) - MOST_LEAD_MS;
+    const isOfConcern = (lost: LostMessages): boolean =>
+      from instanceof TopicPositions
+        ? (lost.publishedAtMs ?? now) >= cursorSinceMs
+        : this.#isOfConcern(lost, now);
+    const reader = new SubscriberQueue(
+      {
+        sinceMs: from === "now" ? now : Number.NEGATIVE_INFINITY,
+        isOfConcern,
+        positions,
+        latestGeneration,
+      },
+      { maxQueuedMessages, maxQueuedBytes: maxRetainedBytes / 4 },
+      onItem,
+    );
+    this.#readers.add(reader);
+    this.index.add(selector, reader);
+    if (from !== "now") this.#fill(reader, logs, now);
+    if (from instanceof TopicPositions) this.#resume(reader, now);
+    return reader;
+  }
+
+  delete(reader: SubscriberQueue, now: number): void {
+    const { selector } = reader.positions;
+    this.#readers.delete(reader);
+    this.#resumptions.delete(reader);
+    if (this.index.delete(selector, reader)) this.#parts.remote.withdraw(selector, now);
+  }
+
+  deliver(log: LogId, updates: readonly LogUpdate[], now: number): void {
+    for (const reader of this.index.match(log.topic)) {
+      for (const update of updates) reader.onUpdate(log, update, now);
+    }
+  }
+
+  /** Only the publisher had its latest messages without retention, so nobody can count those that are lost. */
+  onMemberFailed(address: string): void {
+    for (const reader of this.#readers) {
+      for (const position of reader.positions.all()) {
+        const { log, atMs } = position;
+        if (log.isDirect !== true || log.origin !== address || atMs === Infinity) continue;
+        if (reader.positions.generationsOf(log).at(-1) === position)
+          reader.onUnknownLoss(position, "publisher-failed");
+      }
+    }
+  }
+
+  onClockBack(now: number): void {
+    for (const reader of this.#readers) reader.onClockBack(now);
+  }
+
+  /** Reports the positions of resumed cursors for which no log has turned up. */
+  onTimeout(now: number): void {
+    if (now < this.nextAtMs) return;
+    this.nextAtMs = Number.POSITIVE_INFINITY;
+    for (const [reader, resumption] of this.#resumptions) {
+      if (!this.#parts.isJoining(now)) resumption.dueAtMs ??= this.#query(resumption, now);
+      const { dueAtMs = now + RESUME_MS / 8, unmatched } = resumption;
+      if (dueAtMs > now) {
+        this.nextAtMs = Math.min(this.nextAtMs, dueAtMs);
+        continue;
+      }
+      this.#resumptions.delete(reader);
+      for (const position of unmatched.filter((each) => reader.positions.of(each.log) === each)) {
+        if (!this.#isHeld(position.log))
+          reader.onUnknownLoss({ log: position.log, next: 0 }, "not-retained");
+      }
+    }
+  }
+
+  /** Removes the positions in logs that their publishers are about to forget. */
+  sweep(now: number): void {
+    const { membership } = this.#parts.context;
+    for (const reader of this.#readers) {
+      const isExact = !reader.positions.selector.isPattern;
+      reader.expire(({ log, atMs }) => {
+        if (now - atMs < HEAD_KEPT_MS || this.#isHeld(log)) return false;
+        const isLatest = reader.positions.generationsOf(log).at(-1)?.log === log;
+        return !(isExact && isLatest && membership.statusOf(log.origin) === "live");
+      });
+    }
+  }
+
+  #isHeld(log: LogId): boolean {
+    return log.isDirect !== true && this.#parts.table.find(log) !== undefined;
+  }
+
+  /** Earlier generations first. */
+  #logsOf(selector: Selector): HeldLog[] {
+    const { table } = this.#parts;
+    const pattern = new SelectorIndex<true>();
+    pattern.add(selector, true);
+    const isMatch = ({ id }: HeldLog): boolean => pattern.match(id.topic).length > 0;
+    const logs = selector.isPattern ? table.all().filter(isMatch) : table.of(selector.name);
+    return logs.sort((a, b) => a.id.generation - b.id.generation);
+  }
+
+  #positionsOf(selector: Selector, from: ReadFrom, logs: readonly HeldLog[], now: number) {
+    const positions = new TopicPositions<QueuedPosition>(selector);
+    if (from === "now") {
+      positions.sinceWallMs = Math.max(0, Math.floor(this.#parts.context.membership.wallMs(now)));
+      for (const { id, log } of logs) {
+        positions.moveTo({
+          log: id,
+          next: log.head + 1,
+          atMs: log.lostBefore(log.head + 1) ?? now,
+          isFollowed: false,
+        });
+      }
+    } else if (from !== "retained") {
+      positions.sinceWallMs = from.sinceWallMs;
+      for (const { log, next } of from.all())
+        positions.moveTo({ log, next, atMs: now, isFollowed: false });
+    }
+    return positions;
+  }
+
+  #resume(reader: SubscriberQueue, now: number): void {
+    const unmatched = reader.positions.all().filter(({ log }) => !this.#isHeld(log));
+    if (unmatched.length === 0) return;
+    this.#resumptions.set(reader, { unmatched, dueAtMs: undefined });
+    this.nextAtMs = now;
+  }
+
+  /** Returns when the answers are due. */
+  #query({ unmatched }: Resumption, now: number): number {
+    for (const { log } of unmatched) if (log.isDirect === true) this.#parts.query(log, now);
+    return now + RESUME_MS;
+  }
+
+  /** Losses from before the subscription, or from when this peer knew nobody yet, do not concern a subscriber. */
+  #isOfConcern({ publishedAtMs, bornAtMs }: LostMessages, sinceMs: number): boolean {
+    if (publishedAtMs === undefined) return true;
+    if (publishedAtMs < sinceMs) return false;
+    const joinedAtMs = this.#parts.joinedAtMs();
+    return (
+      bornAtMs === undefined || bornAtMs >= joinedAtMs || publishedAtMs >= joinedAtMs + JOIN_MS
+    );
+  }
+
+  /** Queues the held messages, in the order of their batches' clocks as far as each publisher's order allows. */
+  #fill(reader: SubscriberQueue, logs: readonly HeldLog[], now: number): void {
+    const backlog: { readonly id: LogId; readonly update: LogUpdate; readonly clock: number }[] =
+      [];
+    // A later generation follows the earlier one, whatever its clock says.
+    const clocks = new Map<string, number>();
+    for (const held of logs) {
+      const { id, log } = held;
+      this.#parts.table.trimLog(held, now);
+      const next = reader.positions.of(id)?.next;
+      const first = next === undefined ? log.retainedFirst(now) : Math.max(next, log.first);
+      const key = reader.positions.keyOf(id);
+      let clock = clocks.get(key) ?? 0;
+      if (first > (next ?? 1)) {
+        const update = {
+          first: 1,
+          count: first - 1,
+          publishedAtMs: log.lostBefore(first),
+          bornAtMs: log.bornAtMs,
+        };
+        backlog.push({ id, update, clock });
+      }
+      for (const update of log.from(first)) {
+        clock = Math.max(clock, update.clock);
+        backlog.push({ id, update, clock });
+      }
+      clocks.set(key, clock);
+    }
+    for (const { id, update } of backlog.sort((a, b) => a.clock - b.clock))
+      reader.onUpdate(id, update, now);
+  }
+}

@@ -1,0 +1,194 @@
+// What a publisher owes one member: messages without retention, and checks that the member confirms. Both are
+// kept until a later check is confirmed, and are sent again over a new link.
+
+import type { HeldLog } from "./log-table.js";
+import type { Batch } from "./message-batch.js";
+import { type DirectRun, inFrames, type LogId } from "./topic-frames.js";
+import { headOf, RUN_HEAD_BYTES } from "./topic-runs.js";
+import { PUSH_BYTES, RUN_BYTES } from "./topic-timing.js";
+import type { TopicsContext } from "./topics-context.js";
+
+/** Messages of a log without retention that the member will not get. With a count of 0, only a position. */
+interface Missed {
+  readonly type: "missed";
+  readonly log: LogId;
+  readonly next: number;
+  readonly count: number;
+  readonly publishedAtMs: number;
+}
+
+/** What a channel carries beside checks. */
+export type DirectItem =
+  | { readonly type: "batch"; readonly log: LogId; readonly batch: Batch }
+  | { readonly type: "query"; readonly topic: string }
+  | Missed;
+
+interface Check {
+  readonly type: "check";
+  readonly id: number;
+  readonly logs: readonly HeldLog[];
+}
+
+/** The logs whose losses are counted for a lagging member. In others it finds them by the next message. */
+const MAX_MISSED_LOGS = 262_144;
+
+/** The queue to one member. */
+export class MemberChannel {
+  readonly address: string;
+  /** The latest check that was added, and that was confirmed. */
+  lastId = 0;
+  confirmedId = 0;
+  /** When the member last showed progress, or began to owe any. */
+  heardAtMs: number;
+  /** Whether it was given up for now: its messages are counted instead of queued. */
+  isLagging = false;
+  readonly #context: TopicsContext;
+  #generation: number;
+  #items: (DirectItem | Check)[] = [];
+  #sent = 0;
+  #linkId: number | undefined;
+  readonly #missed = new Map<LogId, Missed>();
+  readonly #uncheckedLogs = new Set<HeldLog>();
+
+  constructor(context: TopicsContext, address: string, generation: number, now: number) {
+    this.#context = context;
+    this.address = address;
+    this.#generation = generation;
+    this.heardAtMs = now;
+  }
+
+  get isEmpty(): boolean {
+    return this.#items.length === 0 && !this.isLagging;
+  }
+
+  /** The retained logs that the member has yet to confirm. */
+  get unconfirmedLogs(): HeldLog[] {
+    return this.#items.flatMap((item) => (item.type === "check" ? item.logs : []));
+  }
+
+  add(item: DirectItem): void {
+    if (this.isLagging) this.#miss(item);
+    else this.#items.push(item);
+  }
+
+  addCheck(id: number, logs: readonly HeldLog[]): void {
+    this.lastId = id;
+    // A lagging member keeps one check, by which it shows that it is back.
+    if (!this.isLagging || this.#items.length === 0) this.#items.push({ type: "check", id, logs });
+    else for (const held of logs) this.#uncheckedLogs.add(held);
+  }
+
+  /** A retained log no longer exists. */
+  forget(held: HeldLog): void {
+    this.#uncheckedLogs.delete(held);
+  }
+
+  /** Drops the queued messages, and counts further ones until the member confirms a check. */
+  lag(): void {
+    const items = this.#items;
+    this.isLagging = true;
+    this.#items = [];
+    this.#sent = 0;
+    for (const item of items) {
+      if (item.type !== "check") this.#miss(item);
+      else for (const held of item.logs) this.#uncheckedLogs.add(held);
+    }
+    this.#items.push({ type: "check", id: this.confirmedId + 1, logs: [] });
+    this.lastId = Math.max(this.lastId, this.confirmedId + 1);
+  }
+
+  /** Returns true if the member has stopped lagging, so that its losses need a new check. */
+  onConfirm(id: number, now: number): boolean {
+    const index = this.#items.findIndex((item) => item.type === "check" && item.id === id);
+    if (index === -1 || index >= this.#sent) return false;
+    this.#items = this.#items.slice(index + 1);
+    this.#sent -= index + 1;
+    this.heardAtMs = now;
+    if (!this.isLagging) this.confirmedId = id;
+    return this.isLagging;
+  }
+
+  /** Reports the losses to a member that is back, followed by a check that covers all that it skipped. */
+  recover(id: number): void {
+    const generation = this.#context.membership.generationOf(this.address);
+    const isSameProcess = generation === this.#generation;
+    const logs = [...this.#uncheckedLogs];
+    this.isLagging = false;
+    this.#items = [];
+    this.#sent = 0;
+    this.#generation = generation;
+    if (isSameProcess) for (const missed of this.#missed.values()) this.#items.push(missed);
+    this.#missed.clear();
+    this.#uncheckedLogs.clear();
+    this.addCheck(id, logs);
+  }
+
+  /** Sends what the link takes. Returns true if more waits for it. */
+  send(linkId: number, now: number): boolean {
+    const { send, hasRoom } = this.#context;
+    if (linkId !== this.#linkId) [this.#linkId, this.#sent] = [linkId, 0];
+    for (let budget = hasRoom(linkId) ? PUSH_BYTES : 0; budget > 0; ) {
+      const item = this.#items[this.#sent];
+      if (item === undefined) break;
+      if (item.type !== "check") {
+        budget -= this.#sendDirect(linkId, now);
+        continue;
+      }
+      // An expired log has nothing left to deliver.
+      const heads = item.logs
+        .filter(({ log }) => log.first <= log.head)
+        .map((held) => headOf(held, now));
+      const parts = inFrames(heads);
+      for (const some of parts.slice(0, -1))
+        send(linkId, { type: "topic-check", id: 0, heads: some });
+      send(linkId, { type: "topic-check", id: item.id, heads: parts.at(-1) ?? [] });
+      budget -= RUN_HEAD_BYTES * heads.length;
+      this.#sent += 1;
+    }
+    return this.#sent < this.#items.length;
+  }
+
+  /** Sends one frame, and returns its approximate bytes. */
+  #sendDirect(linkId: number, now: number): number {
+    const runs: DirectRun[] = [];
+    const queries: string[] = [];
+    let bytes = 0;
+    for (let item = this.#items[this.#sent]; item !== undefined; item = this.#items[++this.#sent]) {
+      if (item.type === "check") break;
+      const size = RUN_HEAD_BYTES + (item.type === "batch" ? item.batch.bytes.length : 0);
+      if (bytes > 0 && bytes + size > RUN_BYTES) break;
+      bytes += size;
+      if (item.type === "query") queries.push(item.topic);
+      else runs.push(runOf(item, now));
+    }
+    this.#context.send(linkId, { type: "topic-direct", runs, queries });
+    return bytes;
+  }
+
+  #miss(item: DirectItem): void {
+    if (item.type === "query") return;
+    const { log } = item;
+    const { count, publishedAtMs } = item.type === "batch" ? item.batch : item;
+    const next = item.type === "batch" ? item.batch.first + count : item.next;
+    const before = this.#missed.get(log)?.count;
+    if (item.type === "batch") this.#context.reject("undelivered", this.address, count);
+    if (before === undefined && this.#missed.size >= MAX_MISSED_LOGS) return;
+    this.#missed.set(log, {
+      type: "missed",
+      log,
+      next,
+      count: (before ?? 0) + count,
+      publishedAtMs,
+    });
+  }
+}
+
+function runOf(item: Exclude<DirectItem, { type: "query" }>, now: number): DirectRun {
+  const { topic, generation } = item.log;
+  if (item.type === "missed") {
+    const lostAgeMs = Math.max(0, now - item.publishedAtMs);
+    return { topic, generation, first: item.next, missed: item.count, lostAgeMs, batch: undefined };
+  }
+  const batch = { entries: item.batch, ageMs: Math.max(0, now - item.batch.publishedAtMs) };
+  return { topic, generation, first: item.batch.first, missed: 0, lostAgeMs: 0, batch };
+}

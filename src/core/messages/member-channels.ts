@@ -1,0 +1,146 @@
+// The channels from a publisher to other members: opens their links, and gives up members that stall or fail.
+
+import type { HeldLog } from "./log-table.js";
+import { MemberChannel } from "./member-channel.js";
+import type { RemoteSubscribers } from "./remote-subscribers.js";
+import { HEAD_KEPT_MS, PATIENT_STALL_MS, ROOM_PERIOD_MS, STALL_MS } from "./topic-timing.js";
+import type { TopicsContext } from "./topics-context.js";
+
+/** The pause between two looks for members that have stalled or come back. */
+const WATCH_PERIOD_MS = 250;
+
+/** The channels that have something to deliver. */
+export class MemberChannels {
+  readonly #context: TopicsContext;
+  readonly #subscribers: RemoteSubscribers;
+  /** Called when a channel has made progress, or is no longer waited for. */
+  readonly #onChanged: (channel: MemberChannel) => void;
+  readonly #channels = new Map<string, MemberChannel>();
+  /** Those to live members, for which a link is kept open. */
+  readonly #linked = new Set<MemberChannel>();
+  readonly #unsent = new Set<MemberChannel>();
+  #sendAtMs = Number.POSITIVE_INFINITY;
+  #watchAtMs = Number.POSITIVE_INFINITY;
+
+  constructor(
+    context: TopicsContext,
+    subscribers: RemoteSubscribers,
+    onChanged: (channel: MemberChannel) => void,
+  ) {
+    this.#context = context;
+    this.#subscribers = subscribers;
+    this.#onChanged = onChanged;
+  }
+
+  get nextAtMs(): number {
+    return this.#channels.size === 0
+      ? Number.POSITIVE_INFINITY
+      : Math.min(this.#sendAtMs, this.#watchAtMs);
+  }
+
+  /** The channels to live members. */
+  get linked(): ReadonlySet<MemberChannel> {
+    return this.#linked;
+  }
+
+  get(address: string): MemberChannel | undefined {
+    return this.#channels.get(address);
+  }
+
+  /** Returns the channel to a member for adding to it, and opens it if needed. */
+  open(address: string, now: number): MemberChannel {
+    const known = this.#channels.get(address);
+    const channel =
+      known ??
+      new MemberChannel(this.#context, address, this.#subscribers.generationOf(address), now);
+    this.#unsent.add(channel);
+    if (this.#linked.has(channel)) return channel;
+    if (this.#channels.size === 0) this.#watchAtMs = now + WATCH_PERIOD_MS;
+    this.#channels.set(address, channel);
+    if (this.#context.membership.statusOf(address) !== "failed") this.#link(channel, now);
+    else if (known === undefined) channel.lag();
+    return channel;
+  }
+
+  /** A link to that member has begun, ended, or has room again. */
+  wake(address: string): void {
+    const channel = this.#channels.get(address);
+    if (channel !== undefined) this.#unsent.add(channel);
+  }
+
+  /** Closes a channel that has delivered everything. */
+  onConfirmed(channel: MemberChannel): void {
+    if (channel.isEmpty) this.#close(channel);
+    else this.#onChanged(channel);
+  }
+
+  onMemberDead(address: string, status: "failed" | "left"): void {
+    const channel = this.#channels.get(address);
+    if (channel === undefined) return;
+    if (status === "left") return this.#close(channel);
+    channel.lag();
+    this.#unlink(channel);
+  }
+
+  forget(held: HeldLog): void {
+    for (const channel of this.#channels.values()) channel.forget(held);
+  }
+
+  /** Sends what the links take. */
+  update(now: number): void {
+    if (this.#unsent.size === 0) return;
+    const { links, knowsBatches, hasRoom } = this.#context;
+    for (const channel of this.#unsent) {
+      const link = this.#linked.has(channel) ? links.to(channel.address) : undefined;
+      // The member has restarted as an older release.
+      if (link !== undefined && !knowsBatches(link.capabilities)) this.#close(channel);
+      else if (link !== undefined && channel.send(link.linkId, now) && hasRoom(link.linkId)) {
+        this.#sendAtMs = Math.min(this.#sendAtMs, now + ROOM_PERIOD_MS);
+      }
+    }
+    this.#unsent.clear();
+  }
+
+  /** `isPressed` says that the application waits for room in the publish queue. */
+  onTimeout(isPressed: boolean, now: number): void {
+    if (now < this.nextAtMs) return;
+    this.#sendAtMs = Number.POSITIVE_INFINITY;
+    for (const channel of this.#linked) this.#unsent.add(channel);
+    if (now < this.#watchAtMs) return;
+    // While our own process stood still, confirmations may have waited unread.
+    const lateMs = now - this.#watchAtMs;
+    this.#watchAtMs = now + WATCH_PERIOD_MS;
+    for (const channel of this.#channels.values()) {
+      channel.heardAtMs = Math.min(now, channel.heardAtMs + lateMs);
+      const status = this.#context.membership.statusOf(channel.address);
+      if (status === "live") this.#link(channel, now);
+      const silentMs = now - channel.heardAtMs;
+      if (status !== "live" && (status !== "failed" || silentMs > HEAD_KEPT_MS))
+        this.#close(channel);
+      if (channel.isLagging || silentMs < (isPressed ? STALL_MS : PATIENT_STALL_MS)) continue;
+      channel.lag();
+      this.#unsent.add(channel);
+      this.#onChanged(channel);
+    }
+  }
+
+  #link(channel: MemberChannel, now: number): void {
+    if (this.#linked.has(channel)) return;
+    // A failed member is back, or has restarted. Its new subscriptions must lose nothing.
+    if (channel.isLagging) channel.recover(channel.lastId);
+    channel.heardAtMs = now;
+    this.#linked.add(channel);
+    this.#unsent.add(channel);
+    this.#context.links.want(channel.address, now);
+  }
+
+  #unlink(channel: MemberChannel): void {
+    if (this.#linked.delete(channel)) this.#context.links.release(channel.address);
+    this.#onChanged(channel);
+  }
+
+  #close(channel: MemberChannel): void {
+    this.#channels.delete(channel.address);
+    this.#unlink(channel);
+  }
+}

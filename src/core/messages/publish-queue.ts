@@ -1,0 +1,309 @@
+// The messages that this peer has published and others have not confirmed. In each round the publisher sends a
+// check to members, and their confirmations free the queue. `flush`, `send` and `leave` all wait for rounds.
+
+import type { HeldLog } from "./log-table.js";
+import type { DirectItem, MemberChannel } from "./member-channel.js";
+import { MemberChannels } from "./member-channels.js";
+import type { Batch } from "./message-batch.js";
+import type { RemoteSubscribers } from "./remote-subscribers.js";
+import type { LogId } from "./topic-frames.js";
+import { CONFIRM_DELAY_MS, JOIN_MS, STALL_MS } from "./topic-timing.js";
+import type { TopicsContext } from "./topics-context.js";
+
+/** Who confirms retained messages: all members, or the neighbours, which will pass them on. */
+export type Reach = "all" | "neighbours";
+
+/** What the queue works with. */
+export interface PublishQueueParts {
+  readonly context: TopicsContext;
+  readonly subscribers: RemoteSubscribers;
+  isJoining(now: number): boolean;
+  /** When this peer first had a link to a peer with topics; Infinity before. */
+  joinedAtMs(): number;
+  /** Whether the neighbours that cannot confirm have been sent these logs up to these heads. */
+  hasSent(heads: ReadonlyMap<HeldLog, number>): boolean;
+}
+
+/** Running totals of all that was published. */
+interface Totals {
+  readonly bytes: number;
+  readonly messages: number;
+}
+
+interface Round extends Totals {
+  readonly id: number;
+  readonly startedAtMs: number;
+  readonly heads: ReadonlyMap<HeldLog, number>;
+  readonly waiting: Set<MemberChannel>;
+}
+
+interface Flush {
+  readonly reach: Reach;
+  readonly onDone: () => void;
+  /** Its round, and the check that each channel has to confirm; undefined until the round begins. */
+  begun: { readonly id: number; readonly waiting: Map<MemberChannel, number> } | undefined;
+}
+
+/** A round begins at the latest with this share of the queue, so that confirmations arrive before it is full. */
+const ROUND_SHARE = 1 / 16;
+/** The pause between two looks at whether this peer has joined. */
+const JOIN_POLL_MS = 20;
+
+/** The publish queue of one peer. */
+export class PublishQueue {
+  /** Our retained logs with unconfirmed messages from before this peer had joined. */
+  readonly unjoinedLogs = new Set<HeldLog>();
+  /** Called after the queue has shrunk. */
+  onRoom: () => void = () => {};
+  readonly #parts: PublishQueueParts;
+  readonly #channels: MemberChannels;
+  readonly #published = { bytes: 0, messages: 0 };
+  #inRounds: Totals = { bytes: 0, messages: 0 };
+  #confirmed: Totals = this.#inRounds;
+  #lastId = 0;
+  readonly #rounds: Round[] = [];
+  readonly #flushes = new Set<Flush>();
+  /** What has grown since the last round; and the logs since the last round that reached all members. */
+  #changedLogs = new Set<HeldLog>();
+  readonly #changedChannels = new Set<string>();
+  readonly #unflushedLogs = new Set<HeldLog>();
+  #roundAtMs = Number.POSITIVE_INFINITY;
+  /** Messages without retention that wait until this peer knows the subscribers. */
+  #held: { readonly log: LogId; readonly batch: Batch }[] = [];
+  #registry: "unread" | "reading" | "read" = "unread";
+  /** Since when messages wait for the join, and when that is next looked at. */
+  #hold: { readonly sinceMs: number; pollAtMs: number } | undefined;
+
+  constructor(parts: PublishQueueParts) {
+    this.#parts = parts;
+    this.#channels = new MemberChannels(parts.context, parts.subscribers, (channel) =>
+      this.#onChannelChanged(channel),
+    );
+  }
+
+  get byteLength(): number {
+    return this.#published.bytes - this.#confirmed.bytes;
+  }
+
+  /** The number of unconfirmed messages. */
+  get length(): number {
+    return this.#published.messages - this.#confirmed.messages;
+  }
+
+  /** Whether `send` waits. The other half of the queue is left for `publish`, which cannot wait. */
+  get isPressed(): boolean {
+    return this.byteLength >= this.#parts.context.limits.maxPublishQueueBytes / 2;
+  }
+
+  /** The live members that have yet to confirm something. */
+  get awaited(): string[] {
+    return Array.from(this.#channels.linked, ({ address }) => address);
+  }
+
+  get nextAtMs(): number {
+    const stallAtMs =
+      (this.#rounds[0]?.waiting.size === 0 ? this.#rounds[0].startedAtMs : Infinity) + STALL_MS;
+    return Math.min(this.#channels.nextAtMs, this.#hold?.pollAtMs ?? this.#roundAtMs, stallAtMs);
+  }
+
+  /** Counts a message that is about to be added. */
+  reserve(bytes: number): void {
+    this.#published.bytes += bytes;
+    this.#published.messages += 1;
+  }
+
+  /** Pins the messages of a retained log from `first` on. */
+  addRetained(held: HeldLog, first: number, now: number): void {
+    held.log.pinnedFrom ??= first;
+    this.#changedLogs.add(held);
+    this.#unflushedLogs.add(held);
+    if (this.#parts.isJoining(now)) this.unjoinedLogs.add(held);
+    this.#scheduleRound(now);
+  }
+
+  /** Queues messages without retention for the members that subscribe to them. */
+  addDirect(log: LogId, batch: Batch, now: number): void {
+    if (this.#held.length > 0 || !this.#knowsSubscribers(now)) this.#held.push({ log, batch });
+    else this.#route(log, batch, now);
+    this.#scheduleRound(now);
+  }
+
+  /** Queues an item for one member. A position must not overtake held messages, and is then left out. */
+  addFor(address: string, item: DirectItem, now: number): void {
+    if (item.type === "missed" && this.#held.length > 0) return;
+    this.#channels.open(address, now).add(item);
+    this.#changedChannels.add(address);
+    this.#scheduleRound(now);
+  }
+
+  /** Calls back from {@link update} once all that was published so far is confirmed. Returns a function that cancels. */
+  flush(reach: Reach, onDone: () => void): () => void {
+    const flush: Flush = { reach, onDone, begun: undefined };
+    this.#flushes.add(flush);
+    return () => void this.#flushes.delete(flush);
+  }
+
+  onConfirm(address: string, id: number, now: number): void {
+    const channel = this.#channels.get(address);
+    if (channel === undefined) return;
+    if (channel.onConfirm(id, now)) this.#channels.open(address, now).recover(++this.#lastId);
+    this.#channels.onConfirmed(channel);
+  }
+
+  onLinkChanged(address: string): void {
+    this.#channels.wake(address);
+  }
+
+  /** A full link has taken more, so the member is slow and not stalled. */
+  onLinkRoom(address: string, now: number): void {
+    const channel = this.#channels.get(address);
+    if (channel !== undefined) channel.heardAtMs = now;
+    this.#channels.wake(address);
+  }
+
+  onMemberDead(address: string, status: "failed" | "left", now: number): void {
+    const logs = this.#channels.get(address)?.unconfirmedLogs ?? [];
+    this.#channels.onMemberDead(address, status);
+    if (logs.length === 0) return;
+    // The neighbour that takes its place has to confirm instead.
+    for (const held of logs) this.#changedLogs.add(held);
+    for (const flush of this.#flushes) if (flush.reach === "neighbours") flush.begun = undefined;
+    this.#scheduleRound(now);
+  }
+
+  /** The table has dropped one of our logs. */
+  forget(held: HeldLog): void {
+    this.#unflushedLogs.delete(held);
+    this.#channels.forget(held);
+  }
+
+  onTimeout(now: number): void {
+    this.#channels.onTimeout(this.isPressed, now);
+  }
+
+  /** To be called after each step, when all reserved messages have been added. */
+  update(now: number): void {
+    if (this.#roundAtMs < Infinity || this.#flushes.size > 0) this.#beginRound(now);
+    else this.#hold = undefined;
+    this.#channels.update(now);
+    if (this.#rounds.length > 0) this.#endRounds(now);
+    for (const flush of this.#flushes) {
+      if (flush.begun?.waiting.size !== 0 || (this.#rounds[0]?.id ?? Infinity) <= flush.begun.id)
+        continue;
+      this.#flushes.delete(flush);
+      flush.onDone();
+    }
+  }
+
+  #scheduleRound(now: number): void {
+    this.#roundAtMs = Math.min(this.#roundAtMs, now + CONFIRM_DELAY_MS);
+  }
+
+  #route(log: LogId, batch: Batch, now: number): void {
+    for (const address of this.#parts.subscribers.of(log.topic)) {
+      this.addFor(address, { type: "batch", log, batch }, now);
+    }
+  }
+
+  /** A peer that has just joined reads the registry first, but does not wait long for a silent member. */
+  #knowsSubscribers(now: number): boolean {
+    const { context, isJoining, joinedAtMs } = this.#parts;
+    if (isJoining(now)) return false;
+    if (this.#registry === "read" || now >= joinedAtMs() + JOIN_MS) return true;
+    if (context.membership.liveMembers().size === 0) return true;
+    if (this.#registry === "reading") return false;
+    this.#registry = "reading";
+    context.registry.confirm(() => {
+      this.#registry = "read";
+    }, now);
+    return false;
+  }
+
+  #beginRound(now: number): void {
+    const flushes = [...this.#flushes].filter(({ begun }) => begun === undefined);
+    const isEmpty = this.#published.bytes === this.#inRounds.bytes;
+    const isHeld =
+      this.#held.length > 0 ? !this.#knowsSubscribers(now) : !isEmpty && this.#parts.isJoining(now);
+    if (isHeld) return this.#keepHeld(now);
+    this.#hold = undefined;
+    for (const { log, batch } of this.#held.splice(0)) this.#route(log, batch, now);
+    const { maxPublishQueueBytes } = this.#parts.context.limits;
+    const isLarge =
+      this.#published.bytes - this.#inRounds.bytes >= ROUND_SHARE * maxPublishQueueBytes;
+    if (!isLarge && flushes.length === 0 && now < this.#roundAtMs) return;
+    // Under load all members confirm, so that the slowest one sets the pace and loses nothing.
+    const { id } = this.#newRound(isLarge || flushes.some(({ reach }) => reach === "all"), now);
+    for (const flush of flushes) {
+      flush.begun = {
+        id,
+        waiting: new Map(Array.from(this.#channels.linked, (each) => [each, each.lastId])),
+      };
+    }
+  }
+
+  /** A peer whose seeds do not answer keeps working: a full queue is given up, and counted. */
+  #keepHeld(now: number): void {
+    this.#hold ??= { sinceMs: now, pollAtMs: now };
+    const waitedMs = now - this.#hold.sinceMs;
+    if (this.#hold.pollAtMs <= now)
+      this.#hold.pollAtMs = now + (waitedMs < STALL_MS ? JOIN_POLL_MS : CONFIRM_DELAY_MS);
+    if (!this.isPressed || waitedMs < STALL_MS) return;
+    const count = this.#published.messages - this.#inRounds.messages;
+    this.#parts.context.reject("undelivered", "this peer has not joined", count);
+    this.#held = [];
+    this.#newRound(false, now);
+  }
+
+  #newRound(reachesAll: boolean, now: number): Round {
+    const { membership, knowsBatches } = this.#parts.context;
+    const id = ++this.#lastId;
+    const heads = new Map(Array.from(this.#changedLogs, (held) => [held, held.log.head]));
+    const logs = [
+      ...(reachesAll ? new Set([...this.#unflushedLogs, ...heads.keys()]) : heads.keys()),
+    ];
+    const reached = (): Iterable<string> =>
+      reachesAll ? membership.liveMembers().keys() : membership.neighbours();
+    const members = logs.length === 0 ? [] : reached();
+    const holders = new Set(
+      [...members].filter((address) => knowsBatches(membership.capabilitiesOf(address))),
+    );
+    const waiting = new Set<MemberChannel>();
+    for (const address of new Set([...holders, ...this.#changedChannels])) {
+      if (!holders.has(address) && this.#channels.get(address) === undefined) continue;
+      const channel = this.#channels.open(address, now);
+      channel.addCheck(id, holders.has(address) ? logs : []);
+      if (!channel.isLagging) waiting.add(channel);
+    }
+    this.#inRounds = { ...this.#published };
+    const round = { id, startedAtMs: now, heads, waiting, ...this.#inRounds };
+    this.#rounds.push(round);
+    this.#changedLogs = new Set();
+    this.#changedChannels.clear();
+    if (reachesAll) this.#unflushedLogs.clear();
+    this.#roundAtMs = Number.POSITIVE_INFINITY;
+    return round;
+  }
+
+  #endRounds(now: number): void {
+    for (let round = this.#rounds[0]; round?.waiting.size === 0; round = this.#rounds[0]) {
+      if (!this.#parts.hasSent(round.heads) && now < round.startedAtMs + STALL_MS) return;
+      this.#rounds.shift();
+      for (const [held, head] of round.heads) {
+        const { log } = held;
+        log.pinnedFrom = log.head > head && log.pinnedFrom !== undefined ? head + 1 : undefined;
+        this.unjoinedLogs.delete(held);
+      }
+      this.#confirmed = { bytes: round.bytes, messages: round.messages };
+      this.onRoom();
+    }
+  }
+
+  #onChannelChanged(channel: MemberChannel): void {
+    const confirmedId = this.#channels.linked.has(channel) ? channel.confirmedId : Infinity;
+    for (const { id, waiting } of this.#rounds)
+      if (channel.isLagging || id <= confirmedId) waiting.delete(channel);
+    for (const { begun } of this.#flushes) {
+      if ((begun?.waiting.get(channel) ?? Infinity) <= confirmedId) begun?.waiting.delete(channel);
+    }
+  }
+}

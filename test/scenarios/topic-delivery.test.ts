@@ -1,0 +1,112 @@
+// Topics without retention, patterns, headers, codecs and back-pressure, over real connections.
+
+import { getEventListeners } from "node:events";
+import type { Peer, Subscription, TopicEvent } from "gossip";
+import { describe, expect, test } from "vitest";
+import { startCluster, startPeer } from "../support/peers.js";
+
+const ONE = Uint8Array.of(1);
+const withCode = (code: string) => expect.objectContaining({ code });
+
+async function take<Value>(subscription: Subscription<Value>, count: number) {
+  const events: TopicEvent<Value>[] = [];
+  while (events.length < count) events.push((await subscription.next()).value as TopicEvent<Value>);
+  return events;
+}
+
+async function pair(options = {}) {
+  return (await startCluster(2, options)) as unknown as [Peer, Peer];
+}
+
+describe.each([true, false])("with retain: %s", (retain) => {
+  test("send waits for a small queue, and loses nothing", async () => {
+    const [publisher, reader] = await pair({ limits: { maxPublishQueueBytes: 200_000 } });
+    const subscription = reader.topic("rows").subscribe();
+    await subscription.ready();
+    const rows = publisher.topic("rows", { retain });
+    const sent = Array.from({ length: 2_000 }, (_, index) =>
+      rows.send(new Uint8Array(1_000).fill(index)),
+    );
+    const events = await take(subscription, 2_000);
+    expect(events.map(({ id }) => id)).toEqual(await Promise.all(sent));
+    expect(events.every(({ value }, index) => value?.[999] === index % 256)).toBe(true);
+  });
+
+  test("after flush the subscriber has the messages, even if the publisher crashes", async () => {
+    const [publisher, reader] = await pair();
+    const subscription = reader.subscribe("room.*");
+    expect(await subscription.ready()).toEqual({ unsupported: [] });
+    for (const name of ["room", "room.a.b", "room.a"]) {
+      publisher.topic(name, { retain }).publish(new Uint8Array(60_000), { headers: { name } });
+    }
+    expect(await publisher.flush()).toEqual({ unsupported: [] });
+    await publisher.stop();
+    const [event] = await take(subscription, 1);
+    expect({ ...event }).toMatchObject({
+      type: "message",
+      topic: "room.a",
+      headers: { name: "room.a" },
+    });
+  });
+
+  test("a job that publishes before it has joined, and leaves, is heard in full", async () => {
+    const service = await startPeer();
+    const subscription = service.topic("deploys").subscribe();
+    const job = await startPeer({ seeds: [service.address] });
+    const deploys = job.topic("deploys", { retain });
+    const ids = Array.from({ length: 1_000 }, () => deploys.publish(new Uint8Array(100)));
+    const left = job.leave();
+    expect(() => deploys.publish(ONE)).toThrow(withCode("STOPPED"));
+    await left;
+    expect((await take(subscription, 1_000)).map(({ id }) => id)).toEqual(ids);
+  });
+});
+
+test("a leave that cannot deliver says how much, and resolves", async () => {
+  const gone = await startPeer();
+  await gone.stop();
+  const warnings: string[] = [];
+  const warn = (_: unknown, message: string) => void warnings.push(message);
+  const logger = { debug() {}, info() {}, warn, error: warn };
+  const job = await startPeer({ seeds: [gone.address], leaveTimeoutMs: 100, logger });
+  job.topic("deploys").publish(ONE);
+  await expect(job.flush({ timeoutMs: 10 })).rejects.toEqual(withCode("NOT_READY"));
+  await job.leave();
+  expect(warnings.join()).toContain("left with 1 published messages");
+});
+
+test("a codec replaces JSON, and one that throws spoils only its message", async () => {
+  const peer = await startPeer();
+  const codec = {
+    encode: (date: Date) => Buffer.from(date.toISOString()),
+    decode: (bytes: Uint8Array) => new Date(new Date(Buffer.from(bytes).toString()).toISOString()),
+  };
+  const dates = peer.topic("dates", { codec });
+  const subscription = dates.subscribe();
+  expect(() => dates.publish(new Date(Number.NaN))).toThrow(withCode("INVALID_VALUE"));
+  peer.topic("dates").publish(ONE);
+  dates.publish(new Date(7));
+  expect(await take(subscription, 2)).toMatchObject([{ type: "invalid" }, { value: new Date(7) }]);
+});
+
+test("refuses malformed patterns, oversized headers and the cursor of another topic", async () => {
+  const peer = await startPeer();
+  const { cursor } = peer.topic("a").subscribe();
+  const headers = { long: "x".repeat(10_000) };
+  expect(() => peer.subscribe("a.>.b")).toThrow(withCode("INVALID_OPTION"));
+  expect(() => peer.topic("b").subscribe({ from: cursor })).toThrow("another topic");
+  await expect(peer.topic("a").send(ONE, { headers })).rejects.toEqual(withCode("INVALID_OPTION"));
+  const id = peer.topic("a").publish(ONE);
+  expect(await take(peer.topic("a").subscribe({ from: cursor }), 1)).toMatchObject([{ id }]);
+});
+
+test("many subscriptions share one listener on a signal", async () => {
+  const peer = await startPeer();
+  const stop = new AbortController();
+  const reads = Array.from({ length: 50 }, (_, room) =>
+    peer.topic(`room.${room}`).subscribe({ signal: stop.signal }).next(),
+  );
+  expect(getEventListeners(stop.signal, "abort")).toHaveLength(1);
+  stop.abort();
+  expect((await Promise.all(reads)).every(({ done }) => done)).toBe(true);
+});

@@ -1,0 +1,137 @@
+// What subscribers are told when publishers leave, fail or forget their logs, in virtual time.
+
+import type { Subscription } from "gossip";
+import { Simulator } from "gossip/simulator";
+import { expect, test } from "vitest";
+
+const MINUTE_MS = 60_000;
+const DIRECT = { retain: false } as const;
+
+function cluster() {
+  const sim = new Simulator({ seed: 3, peers: 4, start: "converged" });
+  sim.runFor(6_000);
+  return { sim, publisher: sim.peer(0), reader: sim.peer(1) };
+}
+
+/** The first byte of each message, and each gap as `reason count`, with `+` if the count is unknown. */
+function read(subscription: Subscription<Uint8Array>): unknown[] {
+  const got: unknown[] = [];
+  void (async () => {
+    for await (const event of subscription) {
+      got.push(
+        event.type === "gap"
+          ? `${event.reason} ${event.missed}${event.countUnknown ? "+" : ""}`
+          : event.value?.[0],
+      );
+    }
+  })();
+  return got;
+}
+
+test("a member without a subscriber gets no message without retention", async () => {
+  const { sim, publisher, reader } = cluster();
+  const got = read(reader.peer.topic("room").subscribe());
+  await sim.runForAsync(1_000);
+  const before = sim.peer(2).peer.stats().bytesIn.messages;
+  publisher.peer.topic("room", DIRECT).publish(Uint8Array.of(1));
+  await sim.runForAsync(2_000);
+  expect([got, sim.peer(2).peer.stats().bytesIn.messages]).toEqual([[1], before]);
+});
+
+test("a subscriber that was cut off is told how many messages without retention it missed", async () => {
+  const { sim, publisher, reader } = cluster();
+  const got = read(reader.peer.subscribe("room.*"));
+  await sim.runForAsync(1_000);
+  publisher.peer.topic("room.a", DIRECT).publish(Uint8Array.of(1));
+  await sim.runForAsync(1_000);
+  sim.partition(
+    [reader],
+    sim.peers.filter((each) => each !== reader),
+  );
+  await sim.runForAsync(30_000);
+  for (const room of ["room.a", "room.a", "room.b"])
+    publisher.peer.topic(room, DIRECT).publish(Uint8Array.of(2));
+  await sim.runForAsync(2_000);
+  sim.heal();
+  await sim.runForAsync(MINUTE_MS);
+  expect(got).toEqual([1, "not-retained 2", "not-retained 1"]);
+  expect(publisher.peer.stats().rejected.undelivered).toBe(3);
+});
+
+test("the crash of a publisher without retention is a gap of unknown count", async () => {
+  const { sim, publisher, reader } = cluster();
+  const got = read(reader.peer.topic("room").subscribe());
+  await sim.runForAsync(1_000);
+  publisher.peer.topic("room", DIRECT).publish(Uint8Array.of(1));
+  await sim.runForAsync(1_000);
+  sim.crash(publisher);
+  await sim.runForAsync(10_000);
+  expect(got).toEqual([1, "publisher-failed 0+"]);
+});
+
+test("a restarted subscriber gets no gap for the time before its start", async () => {
+  const { sim, publisher, reader } = cluster();
+  const room = publisher.peer.topic("room", DIRECT);
+  read(reader.peer.topic("room").subscribe());
+  await sim.runForAsync(1_000);
+  sim.crash(reader);
+  await sim.runForAsync(10_000);
+  room.publish(Uint8Array.of(1));
+  await sim.runForAsync(1_000);
+  sim.restart(reader);
+  const subscription = reader.peer.topic("room").subscribe();
+  const got = read(subscription);
+  void subscription.ready().then(() => room.publish(Uint8Array.of(2)));
+  await sim.runForAsync(10_000);
+  expect(got).toEqual([2]);
+});
+
+test.each([true, false])(
+  "a resumed cursor counts what it missed, until the log is forgotten (retain: %s)",
+  async (isRetained) => {
+    const { sim, publisher, reader } = cluster();
+    const topic = publisher.peer.topic("orders", { retain: isRetained && { forMs: 1_000 } });
+    const first = reader.peer.topic("orders").subscribe();
+    read(first);
+    await sim.runForAsync(1_000);
+    topic.publish(Uint8Array.of(1));
+    await sim.runForAsync(1_000);
+    await first.return?.();
+    await sim.runForAsync(1_000);
+    for (let count = 0; count < 50; count += 1) topic.publish(Uint8Array.of(2));
+    const resumedAfter = async (pauseMs: number) => {
+      await sim.runForAsync(pauseMs);
+      const subscription = sim.peer(2).peer.topic("orders").subscribe({ from: first.cursor });
+      const got = read(subscription);
+      await sim.runForAsync(5_000);
+      await subscription.return?.();
+      return got;
+    };
+    expect(await resumedAfter(MINUTE_MS)).toEqual(["not-retained 50"]);
+    expect(await resumedAfter(13 * MINUTE_MS)).toEqual(["not-retained 0+"]);
+  },
+);
+
+test.each([true, false])(
+  "a rare message brings no gap and no used id, and idle logs go (retain: %s)",
+  async (retain) => {
+    const { sim, publisher, reader } = cluster();
+    const got = [
+      read(reader.peer.topic("named").subscribe()),
+      read(reader.peer.subscribe("job.*")),
+    ];
+    const ids: string[] = [];
+    await sim.runForAsync(1_000);
+    for (const value of [1, 2]) {
+      publisher.peer.topic("named", { retain }).publish(Uint8Array.of(value));
+      ids.push(publisher.peer.topic("job.7", { retain }).publish(Uint8Array.of(value)));
+      await sim.runForAsync(14 * MINUTE_MS);
+    }
+    expect(got).toEqual([
+      [1, 2],
+      [1, 2],
+    ]);
+    expect(new Set(ids).size).toBe(2);
+    expect([...sim.peer(2).topicLogs]).toEqual([]);
+  },
+);
