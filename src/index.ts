@@ -50,6 +50,7 @@ export type {
 } from "./core/membership/member.js";
 export type { GapReason } from "./core/messages/subscriber-queue.js";
 export type { Retention } from "./core/messages/topic-frames.js";
+export type { CloseReason } from "./core/ownership/shard-claims.js";
 export type { AsyncItems } from "./peer/async-items.js";
 // These types and defaults also have the deprecated names of earlier releases.
 export {
@@ -140,5 +141,23 @@ export type { LinkCandidate } from "./peer/security/link-admission.js";
 export type { TlsOptions, TlsSource } from "./peer/security/tls-files.js";
 export type { TlsFigures } from "./peer/security/tls-reload.js";
 export type { SeedAttempt, SeedEnd } from "./peer/seeds.js";
+export type { Lease, LeaseRecord, StoredLease } from "./peer/shards/lease.js";
+export type { CloseContext, OpenContext } from "./peer/shards/open-shards.js";
+export type { HoldingOptions } from "./peer/shards/shard-groups.js";
+export type { ShardHolder, ShardMove, ShardStats } from "./peer/shards/shard-stats.js";
+export type {
+  ClosedState,
+  ShardHandler,
+  ShardRequestContext,
+  ShardRequestOptions,
+  Shards,
+  ShardsOptions,
+} from "./peer/shards/shards.js";
+export type {
+  Singleton,
+  SingletonContext,
+  SingletonFunction,
+  SingletonOptions,
+} from "./peer/shards/singleton.js";
 export type { WaitOptions } from "./peer/waits.js";
 export { TLS_REFUSAL_CAUSES, type TlsRefusalCause } from "./transport/tls-refusal.js";

@@ -116,7 +116,7 @@ export function shutDownOnSignal(peer: Peer, options: ShutdownOptions = {}): () 
 async function shutDown(peer: Peer, options: ShutdownOptions): Promise<void> {
   const { servers = [], noticeMs = 1_000, timeoutMs = 30_000, onShutdown } = options;
   try {
-    peer.cordon("it shuts down", { untilRestart: true });
+    void peer.cordon("it shuts down", { untilRestart: true });
     await pause(noticeMs);
   } catch {
     // The peer has stopped, or its protocol has no cordon. The leave informs the others.
@@ -131,6 +131,8 @@ async function shutDown(peer: Peer, options: ShutdownOptions): Promise<void> {
     void peer.callOut("closing the connections of a server", () => server.closeAllConnections?.());
   }
   await inTime(peer.handlersSettled());
+  // Before `onShutdown`, which may close the database that `close` writes to.
+  await inTime(peer.handOver());
   await inTime(peer.callOut("onShutdown", async () => await onShutdown?.()));
   await peer.leave();
 }

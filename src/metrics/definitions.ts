@@ -79,6 +79,17 @@ export const METRIC_DEFINITIONS: readonly MetricDefinition[] = [
   counter("epoch_changes", "Look-ups of an owner that found a new set of owners", "epochChanges"),
   counter("keys_moved", "Watched keys that left their owner", "keysMoved"),
   counter("owner_refusals", "Requests that this peer refused as not its own", "ownerRefusals"),
+  gauge(
+    "shards_open",
+    "Shards and singletons that are open at this peer",
+    (peer) => peer.stats().shardsOpen,
+  ),
+  counter(
+    "shard_moves",
+    "Moves of shards and singletons that this peer saw in the cluster",
+    "shardMoves",
+  ),
+  counter("shard_faults", "Errors that this peer's shards and singletons reported", "shardFaults"),
   counterBy("calls_reported", "Calls that the application reported", "outcome", (stats) => ({
     ...stats.callsReported,
   })),

@@ -4,6 +4,7 @@ import type { PeerInfo } from "../core/base/record.js";
 import { beginningOf } from "../core/discovery/snapshot.js";
 import { CAPABILITIES } from "../core/links/hello-validation.js";
 import type { MemberEvent } from "../core/membership/member.js";
+import { weightOf } from "../core/ownership/owner-candidates.js";
 import { Callbacks, kept } from "./callbacks.js";
 import type { EngineApi } from "./engine/engine.js";
 import type { EngineListener } from "./engine/engine-setup.js";
@@ -25,6 +26,7 @@ import { CallReports } from "./routing/call-reports.js";
 import { Ownership } from "./routing/ownership.js";
 import { Readiness } from "./routing/readiness.js";
 import { Seeds } from "./seeds.js";
+import { ShardGroups } from "./shards/shard-groups.js";
 import { NO_SNAPSHOTS } from "./storage/snapshot-saving.js";
 
 /** The runtime of one peer. */
@@ -41,6 +43,7 @@ export class PeerRuntime {
   readonly requests: Requests;
   readonly anyRequests: AnyRequests;
   readonly seeds: Seeds;
+  readonly shards: ShardGroups;
   readonly updateAcks: UpdateAcks;
   readonly topics: PeerTopics;
   readonly watchers: ListWatchers;
@@ -48,6 +51,7 @@ export class PeerRuntime {
   /** Whom the others do not list names no owners: its keys are theirs. */
   #isListed = true;
   #onLeaveEnded: () => void = () => {};
+  #handingOver: Promise<void> | undefined;
   #leaving: Promise<void> | undefined;
   #stopping: Promise<void> | undefined;
 
@@ -86,6 +90,7 @@ export class PeerRuntime {
         this.isEnding || this.readiness.isJoining || !this.#isListed || this.#isSeeking,
       minMembers: options.minMembers,
     });
+    this.shards = this.#newShards(address);
     this.watchers = new ListWatchers({ members, ownership: this.ownership, environment });
     this.anyRequests = new AnyRequests({
       address,
@@ -165,6 +170,7 @@ export class PeerRuntime {
       queues: { ...stats.queues, ...shared, events: this.events.fill },
       callsReported: { ...this.callReports.counts },
       ...this.ownership.figures,
+      ...this.shards.figures,
       eventsDropped: this.events.dropped,
       callbacksFailed: this.callbacks.failed,
     };
@@ -172,6 +178,14 @@ export class PeerRuntime {
 
   /** Tells the others that this peer goes, then stops. */
   leave(): Promise<void> {
+    // The peer keeps running during the hand-over, because handlers and `close` may use it.
+    if (!this.isEnding && this.shards.isInUse) {
+      this.#handingOver ??= kept(this.shards.leave().then(() => this.#beginLeaving()));
+    }
+    return this.#handingOver ?? this.#beginLeaving();
+  }
+
+  #beginLeaving(): Promise<void> {
     this.#leaving ??= kept(this.#leave());
     this.#onOwnersChanged();
     return this.#leaving;
@@ -198,6 +212,26 @@ export class PeerRuntime {
         [...this.members.live().keys()].filter(
           (member) => (this.engine.capabilitiesOf(member) & CAPABILITIES.topicBatches) === 0,
         ),
+    });
+  }
+
+  #newShards(address: string): ShardGroups {
+    const { options, environment } = this.setup;
+    const { callbacks, requests, readiness } = this;
+    return new ShardGroups({
+      address,
+      environment,
+      options,
+      callbacks,
+      requests,
+      driver: this.engine.messages,
+      onFirstHost: () => readiness.needAgreement(),
+      standing: () => ({
+        isJoined: readiness.hasAgreed,
+        mayTakeOver: this.#isListed && this.ownership.hasMinMembers,
+        id: options.ownerId,
+        weight: readiness.isTakingWork ? weightOf(this) : 0,
+      }),
     });
   }
 
@@ -290,6 +324,7 @@ export class PeerRuntime {
   #onOwnersChanged(): void {
     this.ownership.onChanged();
     this.watchers.onChanged();
+    this.shards.onStandingChanged();
   }
 
   #tellInfo(): void {
@@ -315,6 +350,7 @@ export class PeerRuntime {
   async #stop(): Promise<void> {
     const { options, network, keeper, cordonFile } = this.setup;
     const snapshotKept = keeper?.close(cordonFile?.settled());
+    this.shards.stop();
     this.requests.stop();
     this.topics.stop();
     this.readiness.stop();

@@ -22,6 +22,7 @@ import { knownOptions } from "./options/call-options.js";
 import type { PeerRuntime } from "./peer-runtime.js";
 import type { KeyMove, OwnerOptions, OwnersOptions } from "./routing/ownership.js";
 import type { SeedAttempt } from "./seeds.js";
+import type { ShardStats } from "./shards/shard-stats.js";
 import type { WaitOptions } from "./waits.js";
 
 /** The read-only methods of a {@link Peer}. Give this type to code that must not change the peer. */
@@ -173,6 +174,11 @@ export class PeerView {
   /** Figures of each topic that this peer holds, has published on or has read from, sorted by name. */
   topicStats(): readonly TopicStats[] {
     return this.#watched.topics.stats();
+  }
+
+  /** Who holds each shard and singleton of the cluster, and their moves; sorted by kind and name. */
+  shardStats(): readonly ShardStats[] {
+    return this.#watched.shards.stats();
   }
 
   /** For an application that looks. */

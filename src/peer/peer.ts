@@ -43,6 +43,13 @@ import { askOwner, type OwnerRequestOptions, type OwnerSource } from "./routing/
 import { checkRequestFilter } from "./routing/ownership.js";
 import type { CordonOptions } from "./routing/readiness.js";
 import type { TlsOptions } from "./security/tls-files.js";
+import { Shards, type ShardsOptions } from "./shards/shards.js";
+import {
+  type Singleton,
+  type SingletonFunction,
+  type SingletonOptions,
+  startSingleton,
+} from "./shards/singleton.js";
 import { startListening } from "./start.js";
 import { WAIT_OPTIONS, type WaitOptions } from "./waits.js";
 
@@ -179,13 +186,16 @@ export class Peer extends PeerView implements AsyncDisposable {
   /**
    * Stops taking new work: this peer owns no keys, and routers skip it. It stays a member, and running work
    * goes on. All members learn the reason. With a `dataDir` the cordon survives restarts, unless
-   * `untilRestart` is true.
+   * `untilRestart` is true. Resolves once its shards and singletons have moved; those that no other member
+   * can take stay. It never rejects, and need not be awaited.
    *
    * @throws {@link GossipError} INVALID_OPTION with `failureDetection: "immediate"`, which cannot announce
    * it; STOPPED.
    */
-  cordon(reason = "", options: CordonOptions = {}): void {
-    this.#running.readiness.cordon(reason, options);
+  cordon(reason = "", options: CordonOptions = {}): Promise<void> {
+    const { readiness, shards } = this.#running;
+    readiness.cordon(reason, options);
+    return shards.handedOver();
   }
 
   /** Takes work again. */
@@ -411,6 +421,41 @@ export class Peer extends PeerView implements AsyncDisposable {
   }
 
   /**
+   * A set of shards. Each is open at one of the members that pass `open`, and moves with its state when members
+   * join, leave or are cordoned. In a network split both sides may open a shard.
+   *
+   * ```ts
+   * const carts = peer.shards("carts", { count: 256, open: (shard, bytes) => load(bytes), close: (state) => save(state) });
+   * carts.handle("add", { schema }, (state, item, { key }) => state.add(key, item));
+   * await carts.request("cart-17", "add", item);
+   * ```
+   *
+   * @throws {@link GossipError} INVALID_OPTION; STOPPED.
+   */
+  shards<State = unknown>(name: string, options: ShardsOptions<State>): Shards<State> {
+    return new Shards(this.#running.shards, name, options);
+  }
+
+  /**
+   * Runs a function at one of the members that call this with the same name. It stays there until that member
+   * fails, leaves or is cordoned. Without a lease, both sides of a network split run it.
+   *
+   * @throws {@link GossipError} INVALID_OPTION; STOPPED.
+   */
+  singleton(name: string, work: SingletonFunction, options: SingletonOptions = {}): Singleton {
+    return startSingleton(this.#running.shards, name, work, options);
+  }
+
+  /**
+   * Hands over all shards and singletons, as the first step of a leave.
+   *
+   * @internal
+   */
+  handOver(): Promise<void> {
+    return this.#runtime.shards.endAll();
+  }
+
+  /**
    * Removes a failed or left member from this peer's list and, as that spreads, from all lists. A member that
    * is alive after all comes back by itself. A legacy peer is removed from this peer's list only.
    *
@@ -447,6 +492,7 @@ export class Peer extends PeerView implements AsyncDisposable {
   }
 
   /**
+   * Hands over its shards and singletons.
    * Finishes the requests that are under way, for at most `leaveTimeoutMs`. Sends what this peer published and answered, for at most half of `leaveTimeoutMs`, and tells the others that it goes,
    * for at most `leaveTimeoutMs`. Then it stops. Can be called
    * twice, and at any moment.

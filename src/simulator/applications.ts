@@ -173,7 +173,7 @@ export class Applications implements StepObserver {
     } else if (draw < 0.9) this.#subscribe(actor);
     else if (draw < 0.95) void this.#rest(actor);
     else if (draw < 0.97) void this.#askLinks(actor.sim);
-    else if (draw < 0.98) actor.sim.peer.cordon("for a while");
+    else if (draw < 0.98) void actor.sim.peer.cordon("for a while");
     else if (draw < 0.99) actor.sim.peer.uncordon();
     else void this.#askOwner(actor);
   }

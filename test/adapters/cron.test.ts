@@ -21,7 +21,7 @@ test("node-cron runs a job at the owner of its name alone, and at the next once 
   const owner = peers.find((peer) => peer.isOwner("report"));
   await eventually(() => expect(ran.length).toBeGreaterThan(1));
   expect(new Set(ran)).toEqual(new Set([owner]));
-  owner?.cordon();
+  void owner?.cordon();
   await eventually(() => expect(ran.at(-1)).not.toBe(owner));
   expect(ran.at(-1)?.isOwner("report")).toBe(true);
 });

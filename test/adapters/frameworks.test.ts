@@ -68,7 +68,7 @@ test("Express and Fastify answer /readyz beside their own routes", async () => {
   const statuses = (path: string) =>
     Promise.all(urls.map(async (url) => (await fetch(url + path)).status));
   expect(await statuses("/readyz")).toEqual([200, 200]);
-  peer.cordon();
+  void peer.cordon();
   expect(await statuses("/readyz")).toEqual([503, 503]);
   expect(await statuses("/own")).toEqual([200, 200]);
 });

@@ -73,7 +73,7 @@ test("a channel calls all members that serve in turn, and not those that are cor
   registerGossipResolver(peers[0]);
   const client = clientOf("gossip:///?port=grpc&role=api");
   await eventually(async () => expect((await namesBy(client)).size).toBe(3));
-  peers[2].cordon();
+  void peers[2].cordon();
   await eventually(async () => {
     expect(await namesBy(client)).toEqual(new Set(["peer0", "peer1"]));
   });

@@ -27,7 +27,7 @@ test("a process is live while it answers, and ready while its peer takes work", 
   };
   expect(await ask("/livez")).toEqual([200, { status: "live" }]);
   expect(await ask("/readyz?verbose")).toEqual([200, { status: "ready" }]);
-  peer.cordon("new disks");
+  void peer.cordon("new disks");
   const body = { status: "not ready", reason: "cordoned: new disks" };
   expect(await ask("/readyz")).toEqual([503, body]);
   expect(await ask("/livez")).toEqual([200, { status: "live" }]);

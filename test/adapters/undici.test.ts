@@ -50,7 +50,7 @@ test("requests go to all members in turn, or to those that are meant, and not to
   const dispatcher = dispatcherOf(peers[1]);
   await eventually(async () => expect(new Set(await ask9(dispatcher)).size).toBe(3));
   expect(new Set(await ask9(dispatcherOf(peers[1], "role=api")))).toEqual(new Set(["peer0"]));
-  peers[2].cordon();
+  void peers[2].cordon();
   await eventually(() => expect(peers[1].members({ where: "cordoned" }).size).toBe(1));
   expect(new Set(await ask9(dispatcher))).toEqual(new Set(["peer0", "peer1"]));
 });

@@ -21,7 +21,7 @@ test("all peers name the same owners; one that is cordoned owns nothing, and sta
   expect(KEYS.filter((key) => a.isOwner(key))).toEqual(
     KEYS.filter((key) => b?.owner(key)?.address === a.address),
   );
-  b?.cordon("new disks");
+  void b?.cordon("new disks");
   const address = b?.address ?? "";
   await eventually(() => expect(c?.members().get(address)?.phase).toBe("cordoned"));
   expect(c?.members().get(address)).toMatchObject({
@@ -51,7 +51,7 @@ test("a request for a key runs at its owner alone", async () => {
   await a.requestOwner(key, "put", 1);
   expect(ran).toEqual([b.address, b.address]);
   // It goes to the next owner once the first takes no more.
-  b.cordon();
+  void b.cordon();
   await a.requestOwner(key, "put", 1);
   expect(ran.at(-1)).toBe(a.address);
 });
@@ -173,7 +173,7 @@ test("an update changes what it names, and deletes what is undefined", async () 
   expect(peer.info).toEqual({ name: "a", metadata: { role: "api", zone: "b" } });
   peer.update({ name: "b", metadata: { zone: undefined } });
   expect(peer.info).toEqual({ name: "b", metadata: { role: "api" } });
-  peer.cordon();
+  void peer.cordon();
   peer.setInfo({ name: "c" });
   expect(peer.info).toEqual({ name: "c" });
   expect(peer.members().get(peer.address)?.phase).toBe("cordoned");
@@ -220,7 +220,7 @@ test("a health check that never settles is made again, and one that is always la
 test("a peer with as much metadata as it may have can be cordoned, and is still listed by newcomers", async () => {
   const metadata = Object.fromEntries(Array.from({ length: 128 }, (_, key) => [`key-${key}`, "x"]));
   const full = await startPeer({ info: { name: "full", metadata } });
-  full.cordon(`${"x".repeat(199)}😀`);
+  void full.cordon(`${"x".repeat(199)}😀`);
   const newcomer = await startPeer({ seeds: [full.address] });
   const members = await newcomer.waitFor((all) => all.get(full.address)?.phase === "cordoned", {
     timeoutMs: 10_000,
@@ -303,7 +303,7 @@ test("a key of a megabyte has an owner, and a filter that throws harms nothing",
 test("a member that ceases to own a key while the schema checks the task refuses it, with its epoch", async () => {
   const peer = await startPeer();
   const validate = async (value: unknown) => {
-    peer.cordon();
+    void peer.cordon();
     return { value };
   };
   peer.handle(
@@ -374,7 +374,7 @@ test("a request is served when the epochs differ and both sides agree about its 
 test("an idempotent request goes to the next owner when a hanging one loses the key", async () => {
   const [a, b] = (await startCluster(2)) as [Peer, Peer];
   a.handle("get", {}, () => "a");
-  b.handle("get", {}, () => new Promise(() => b.cordon()));
+  b.handle("get", {}, () => new Promise(() => void b.cordon()));
   const key = KEYS.find((each) => b.isOwner(each)) ?? "";
   expect(await a.requestOwner(key, "get", 1, { idempotent: true, timeoutMs: 3_600_000 })).toBe("a");
 });

@@ -81,11 +81,11 @@ test("a cordon lasts over restarts with a data directory, until it is taken back
     await next.stop();
     return `${own?.phase} ${own?.reason ?? ""}`;
   };
-  expect(await phaseAfter((peer) => peer.cordon("new disks"))).toBe("cordoned new disks");
+  expect(await phaseAfter((peer) => void peer.cordon("new disks"))).toBe("cordoned new disks");
   const long = "x".repeat(5_000);
-  expect(await phaseAfter((peer) => peer.cordon(long))).toBe(`cordoned ${long.slice(0, 200)}`);
+  expect(await phaseAfter((peer) => void peer.cordon(long))).toBe(`cordoned ${long.slice(0, 200)}`);
   expect(await phaseAfter((peer) => peer.uncordon())).toBe("ready ");
-  expect(await phaseAfter((peer) => peer.cordon("", { untilRestart: true }))).toBe("ready ");
+  expect(await phaseAfter((peer) => void peer.cordon("", { untilRestart: true }))).toBe("ready ");
 });
 
 test("an update resolves once those have it that are waited for", async () => {

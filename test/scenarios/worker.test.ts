@@ -57,7 +57,7 @@ test("a blocked application gets the message of a member that has left meanwhile
 test("a peer reads its own writes at once, and can be read after it has stopped", async () => {
   const peer = await startPeer({ detector });
   expect(peer.isOwner("key")).toBe(true);
-  peer.cordon();
+  void peer.cordon();
   expect(peer.owner("key")).toBeUndefined();
   await peer.leave();
   expect(peer.detail(peer.address)?.phase).toBe("cordoned");

@@ -203,7 +203,7 @@ export class AdminActions {
 
   cordon({ reason }: CordonRequest) {
     this.#checkWritable();
-    this.#peer.cordon(reason);
+    void this.#peer.cordon(reason);
     return create(CordonResponseSchema);
   }
 

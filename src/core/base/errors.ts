@@ -50,6 +50,12 @@ export const GOSSIP_ERROR_CODES = [
   "REGISTRY_FULL",
   /** Publishing outran its limit, and the message was not sent. Retry later. */
   "TOO_MANY_MESSAGES",
+  /** A shard's `open` or `close`, or a singleton's function, threw or took too long. */
+  "SHARD_FAILED",
+  /** The state of a shard reached no next holder. The message names the shards and the cause. */
+  "STATE_LOST",
+  /** A singleton's lease cannot be read or written, or was lost. The singleton keeps trying. */
+  "LEASE_FAILED",
   /** The peer has stopped or is leaving. Start a new one. */
   "STOPPED",
 ] as const;

@@ -35,7 +35,7 @@ export function hasMinMembers(members: readonly Member[], minMembers: number): b
   return workingMembers(willing(members)).length >= minMembers;
 }
 
-export function candidateOf(member: Member): OwnerCandidate {
+function candidateOf(member: Member): OwnerCandidate {
   return { address: member.address, id: member.ownerId, weight: weightOf(member) };
 }
 
@@ -48,7 +48,7 @@ function willing(members: readonly Member[]): readonly Member[] {
 }
 
 /** The metadata `weight`, clamped; 1 if it is missing, negative or not a number. */
-function weightOf({ info }: Member): number {
+export function weightOf({ info }: Pick<Member, "info">): number {
   const weight = info.metadata?.["weight"];
   const number = typeof weight === "string" && weight.trim() !== "" ? Number(weight) : Number.NaN;
   if (number === 0) return 0;

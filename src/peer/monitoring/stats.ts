@@ -66,6 +66,9 @@ export type EngineStats = Omit<
   | "queues"
   | "heldBack"
   | "callsReported"
+  | "shardsOpen"
+  | "shardMoves"
+  | "shardFaults"
   | keyof OwnershipFigures
   | "requestsSent"
   | "requestsHandled"
@@ -84,6 +87,12 @@ export interface PeerStats
   readonly requestsSent: Readonly<Record<"answered" | "cancelled" | FailureReason, number>>;
   /** Requests that got their turn at a handler of this peer, by outcome. */
   readonly requestsHandled: Readonly<Record<"answered" | "failed", number>>;
+  /** Shards and singletons that are open at this peer. */
+  readonly shardsOpen: number;
+  /** Moves of shards and singletons that this peer has seen, anywhere in the cluster. */
+  readonly shardMoves: number;
+  /** Errors that this peer's shards and singletons have reported. */
+  readonly shardFaults: number;
   /** Live members, this peer included. */
   readonly liveMembers: number;
   /** Members that failed or left and are remembered. */

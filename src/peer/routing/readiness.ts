@@ -70,6 +70,7 @@ export class Readiness {
   #ownsKeys: OwnsKeys;
   #hasChecked = false;
   #hasAgreed = false;
+  #isAgreementNeeded = false;
   /** When a member was listed last, so many exchanges had ended with two equal lists. */
   #agreementsBefore = 0;
   /** When it waits no longer for those before it; undefined where there were none. */
@@ -105,6 +106,21 @@ export class Readiness {
   /** Whether it is to agree with the others first, and does not yet. */
   get isJoining(): boolean {
     return this.#context.mode !== undefined && !this.#hasAgreed;
+  }
+
+  /** Whether its member list has been complete once. */
+  get hasAgreed(): boolean {
+    return this.#hasAgreed;
+  }
+
+  get isTakingWork(): boolean {
+    return this.#phase === "ready" && this.#healthFault === undefined;
+  }
+
+  /** Looks for agreement also without the option `ready`, and calls `onAgreed` then. */
+  needAgreement(): void {
+    this.#isAgreementNeeded = true;
+    this.#look();
   }
 
   begin(): void {
@@ -251,7 +267,8 @@ export class Readiness {
     if (this.#isOver) return;
     this.#agrees();
     this.#waits.look();
-    if (this.#waits.size === 0 && !this.isJoining) return;
+    const isAwaited = this.isJoining || (this.#isAgreementNeeded && !this.#hasAgreed);
+    if (this.#waits.size === 0 && !isAwaited) return;
     this.#nextLook.set(this.#context.environment.now() + LOOK_PERIOD_MS);
   }
 

@@ -47,7 +47,7 @@ const EVENTS: Readonly<Record<string, (cluster: Cluster) => void>> = {
   "one crashes": ({ sim }) => sim.crash(someOwner(sim)),
   "one leaves": ({ sim }) => sim.leave(someOwner(sim)),
   "one joins": ({ sim }) => sim.restart(sim.peer(NEWCOMER)),
-  "one is cordoned": ({ sim }) => someOwner(sim).peer.cordon(),
+  "one is cordoned": ({ sim }) => void someOwner(sim).peer.cordon(),
 };
 
 /** The experiment. */

@@ -1,0 +1,119 @@
+// The two registry tables behind shards and singletons, and the encoding of their entries.
+
+/** One entry for each group that a member is a candidate for. The key is the group. */
+export const CANDIDATES_TABLE = "shard-candidates";
+/** One entry for each shard that a member wants or holds. The key is the shard's number, a space and the group. */
+export const CLAIMS_TABLE = "shard-claims";
+
+export const MAX_SHARD_COUNT = 65_536;
+const MAX_FAULT_LENGTH = 200;
+
+/** A singleton is a group of one shard that stays with its holder. */
+export type GroupKind = "shards" | "singleton";
+/** The kind and the name of a group. */
+export type GroupId = `${GroupKind}/${string}`;
+
+/** What a candidate announces about itself. */
+export interface Candidacy {
+  readonly count: number;
+  readonly id?: string | undefined;
+  /** 0 while it takes no shards. */
+  readonly weight: number;
+  /** It has found that no candidate uses another count, and may claim. */
+  readonly isAdmitted: boolean;
+  /** It has woken from a stall, and has not checked its claims yet. */
+  readonly isStalled: boolean;
+}
+
+const CLAIM_STATES = ["wanted", "opening", "open", "failed", "moving"] as const;
+
+/**
+ * - `wanted`: the member waits for the shard;
+ * - `opening`, `open`: it holds the shard;
+ * - `failed`: it holds the shard, and retries an `open` that failed;
+ * - `moving`: it closes the shard, or keeps its state for the next holder.
+ */
+export type ClaimState = (typeof CLAIM_STATES)[number];
+
+/** A member's claim to one shard. */
+export interface Claim {
+  readonly state: ClaimState;
+  /** Tells this claim from the member's earlier ones: the registry may skip the deletion between two. */
+  readonly id: number;
+  /** Why `open` failed. */
+  readonly fault?: string | undefined;
+}
+
+export function isHeld({ state }: Claim): boolean {
+  return state !== "wanted" && state !== "moving";
+}
+
+export function claimKey(group: GroupId, shard: number): string {
+  return `${shard} ${group}`;
+}
+
+export function readClaimKey(key: string): { group: GroupId; shard: number } | undefined {
+  const space = key.indexOf(" ");
+  const [shard, group] = [Number(key.slice(0, space)), key.slice(space + 1)];
+  const isShard = Number.isInteger(shard) && shard >= 0 && shard < MAX_SHARD_COUNT;
+  return isShard && isGroupId(group) && key === claimKey(group, shard)
+    ? { group, shard }
+    : undefined;
+}
+
+export function isGroupId(text: string): text is GroupId {
+  return text.startsWith("shards/") || text.startsWith("singleton/");
+}
+
+export function encodeClaim({ state, id, fault }: Claim): Uint8Array {
+  return encode(fault === undefined ? [state, id] : [state, id, fault.slice(0, MAX_FAULT_LENGTH)]);
+}
+
+/** Undefined for a malformed entry. */
+export function decodeClaim(bytes: Uint8Array): Claim | undefined {
+  const [word, id, fault] = decode(bytes);
+  const state = CLAIM_STATES.find((each) => each === word);
+  if (state === undefined || typeof id !== "number") return undefined;
+  return typeof fault === "string"
+    ? { state, id, fault: fault.slice(0, MAX_FAULT_LENGTH) }
+    : { state, id };
+}
+
+export function encodeCandidacy({
+  count,
+  weight,
+  isAdmitted,
+  isStalled,
+  id,
+}: Candidacy): Uint8Array {
+  return encode([count, weight, isAdmitted, isStalled, id]);
+}
+
+/** Undefined for a malformed entry. */
+export function decodeCandidacy(bytes: Uint8Array): Candidacy | undefined {
+  const [count, weight, isAdmitted, isStalled, id] = decode(bytes);
+  if (typeof count !== "number" || typeof weight !== "number") return undefined;
+  if (!isShardCount(count) || !Number.isFinite(weight)) return undefined;
+  const flags = { isAdmitted: isAdmitted === true, isStalled: isStalled === true };
+  return { count, weight, ...flags, id: typeof id === "string" ? id : undefined };
+}
+
+export function isShardCount(count: number): boolean {
+  return Number.isInteger(count) && count >= 1 && count <= MAX_SHARD_COUNT;
+}
+
+const TO_UTF8 = new TextEncoder();
+const FROM_UTF8 = new TextDecoder();
+
+function encode(fields: readonly unknown[]): Uint8Array {
+  return TO_UTF8.encode(JSON.stringify(fields));
+}
+
+function decode(bytes: Uint8Array): readonly unknown[] {
+  try {
+    const fields: unknown = JSON.parse(FROM_UTF8.decode(bytes));
+    return Array.isArray(fields) ? fields : [];
+  } catch {
+    return [];
+  }
+}

@@ -1,0 +1,243 @@
+// Shards and singletons, over real gRPC on loopback.
+
+import type { GossipError, Peer, ShardsOptions, StoredLease } from "gossip";
+import { expect, test } from "vitest";
+import { eventually } from "../support/eventually.js";
+import { memoryLease } from "../support/memory-lease.js";
+import { errorOf, startCluster, startPeer } from "../support/peers.js";
+
+const KEYS = Array.from({ length: 64 }, (_, index) => `key-${index}`);
+
+type Counts = Record<string, number>;
+
+function counters(peer: Peer, options: Partial<ShardsOptions<Counts>> = {}) {
+  const errors: GossipError[] = [];
+  const shards = peer.shards<Counts>("counters", {
+    count: 16,
+    open: (_, bytes) => (bytes === undefined ? {} : JSON.parse(Buffer.from(bytes).toString())),
+    close: (counts) => Buffer.from(JSON.stringify(counts)),
+    onError: (error) => errors.push(error),
+    ...options,
+  });
+  shards.handle("add", {}, async (counts, _, { key }) => {
+    await new Promise(setImmediate);
+    counts[key] = (counts[key] ?? 0) + 1;
+    return counts[key];
+  });
+  return { shards, errors };
+}
+
+async function openAt(peer: Peer, count: number): Promise<void> {
+  await eventually(() => expect(peer.stats().shardsOpen).toBe(count));
+}
+
+const fault = (code: string, text: string) =>
+  expect.objectContaining({ code, message: expect.stringContaining(text) });
+
+test("no increment is lost or doubled while members join, are cordoned and leave", async () => {
+  const [client, a, b, c] = (await startCluster(4)) as [Peer, Peer, Peer, Peer];
+  const sender = client.shards("counters", { count: 16 });
+  const hosts = [counters(a)];
+  let isDone = false;
+  const load = KEYS.map(async (key) => {
+    for (let sent = 1; !isDone; sent += 1) expect(await sender.request(key, "add")).toBe(sent);
+  });
+  await openAt(a, 16);
+  hosts.push(counters(b), counters(c));
+  await eventually(() => expect(a.stats().shardsOpen).toBeLessThan(16));
+  await a.cordon();
+  expect(a.stats().shardsOpen).toBe(0);
+  await b.leave();
+  await openAt(c, 16);
+  isDone = true;
+  await Promise.all(load);
+  expect(hosts.flatMap(({ errors }) => errors)).toEqual([]);
+  await eventually(() =>
+    expect(client.shardStats()[0]?.holders.map(({ address }) => address)).toEqual(
+      Array(16).fill(c.address),
+    ),
+  );
+  expect(client.shardStats()[0]?.moves).toBeGreaterThanOrEqual(16);
+});
+
+test("after a crash open gets no state", async () => {
+  const [a, b] = (await startCluster(2)) as [Peer, Peer];
+  const { shards } = counters(a, { count: 1 });
+  await shards.request("key", "add");
+  const other = counters(b, { count: 1 }).shards;
+  await b.cordon();
+  await eventually(() => expect(other.holder("key")).toBe(a.address));
+  await other.request("key", "add");
+  await a.stop();
+  b.uncordon();
+  expect(await other.request("key", "add", undefined, { idempotent: true })).toBe(1);
+});
+
+test("large state travels in pieces, and state above the limit is reported", async () => {
+  const [a, b] = (await startCluster(2)) as [Peer, Peer];
+  const state = Buffer.alloc(1_000_003, "abcdefg");
+  const [got, errors]: [unknown[], unknown[]] = [[], []];
+  const close = (_: unknown, shard: number) =>
+    shard === 0 ? state : new Uint8Array(64 * 2 ** 20 + 1);
+  const first = a.shards("big", {
+    count: 2,
+    open: () => 0,
+    close,
+    onError: (error) => errors.push(error),
+  });
+  await openAt(a, 2);
+  b.shards("big", {
+    count: 2,
+    open: (shard, bytes) => (got[shard] = bytes && state.equals(bytes)),
+  });
+  await eventually(() => expect(a.shardStats()[0]?.candidates).toHaveLength(2));
+  await first.stop();
+  await openAt(b, 2);
+  expect(got).toEqual([true, undefined]);
+  expect(errors).toEqual([fault("SHARD_FAILED", "shard 1: close failed")]);
+});
+
+test("the last holder reports the state that it cannot hand over", async () => {
+  const peer = await startPeer();
+  const { errors } = counters(peer, { count: 2 });
+  await openAt(peer, 2);
+  await peer.cordon();
+  expect(peer.stats().shardsOpen).toBe(2);
+  await peer.leave();
+  expect(errors).toEqual([
+    fault("STATE_LOST", "shard 0, 1: the state is lost, because no other member"),
+  ]);
+});
+
+test.each([
+  ["no database", () => Promise.reject(new Error("no database"))],
+  ["longer than 20 ms", () => new Promise<never>(() => {})],
+])(
+  "an open that fails with %s is reported, named to callers and tried again",
+  async (text, broken) => {
+    const peer = await startPeer();
+    let isBroken = true;
+    const { shards, errors } = counters(peer, {
+      count: 1,
+      timeoutMs: 20,
+      open: () => (isBroken ? broken() : {}),
+    });
+    await eventually(() => expect(errors[0]).toEqual(fault("SHARD_FAILED", text)));
+    expect(await errorOf(shards.request("key", "add", 1, { timeoutMs: 10 }))).toEqual(
+      fault("NOT_OWNER", text),
+    );
+    isBroken = false;
+    expect(await shards.request("key", "add")).toBe(1);
+  },
+);
+
+test("a close that hangs is reported, and the leave goes on", async () => {
+  const peer = await startPeer();
+  const { errors } = counters(peer, {
+    count: 1,
+    timeoutMs: 200,
+    close: () => new Promise(() => {}),
+  });
+  await openAt(peer, 1);
+  await peer.leave();
+  expect(errors).toEqual([fault("SHARD_FAILED", "close failed")]);
+});
+
+test("a member with another count holds nothing until the others have gone", async () => {
+  const [a, b] = (await startCluster(2)) as [Peer, Peer];
+  counters(a);
+  await openAt(a, 16);
+  const { shards, errors } = counters(b, { count: 8 });
+  await eventually(() =>
+    expect(errors[0]).toEqual(fault("INVALID_OPTION", "count is 8 here and 16")),
+  );
+  expect(await errorOf(shards.request("key", "add"))).toEqual(
+    fault("INVALID_OPTION", "use one count"),
+  );
+  await a.leave();
+  await openAt(b, 8);
+});
+
+test("of two holders that began alone, one closes each shard with the reason conflict", async () => {
+  const [a, b] = [await startPeer(), await startPeer()];
+  const reasons: string[] = [];
+  for (const peer of [a, b])
+    counters(peer, { close: (_, __, { reason }) => void reasons.push(reason) });
+  await Promise.all([openAt(a, 16), openAt(b, 16)]);
+  await b.addSeed(a.address);
+  await eventually(() => expect(reasons).toEqual(Array(16).fill("conflict")));
+  expect(a.stats().shardsOpen + b.stats().shardsOpen).toBe(16);
+});
+
+test("bad input is refused with its cause", async () => {
+  const peer = await startPeer();
+  const client = peer.shards("none", { count: 4 });
+  expect(await errorOf(client.request("key", "add", 1, { timeoutMs: 10 }))).toEqual(
+    fault("NOT_OWNER", "no candidate"),
+  );
+  expect(() => client.handle("add", {}, () => {})).toThrow("pass open");
+  expect(() => peer.shards("none", { count: 0 })).toThrow("count is 0");
+  expect(() => peer.shards("", { count: 1 })).toThrow("the name");
+  expect(() => peer.singleton("job", () => {}, { lease: {} as never })).toThrow("read and write");
+  peer.singleton("job", () => {});
+  expect(() => peer.singleton("job", () => {})).toThrow("already runs");
+});
+
+test("a singleton stays when others join, and ends before its successor starts", async () => {
+  const peers = await startCluster(3);
+  const log: string[] = [];
+  const start = (peer: Peer) =>
+    peer.singleton("job", async ({ signal }) => {
+      log.push(`start ${peer === peers[0]}`);
+      await new Promise((resolve) =>
+        signal.addEventListener("abort", () => setTimeout(resolve, 20)),
+      );
+      log.push("end");
+    });
+  const job = start(peers[0]);
+  await eventually(() => expect(job.isRunning).toBe(true));
+  for (const peer of peers.slice(1)) start(peer);
+  await eventually(() => expect(peers[0].shardStats()[0]?.candidates).toHaveLength(3));
+  await job.stop();
+  await eventually(() => expect(log).toEqual(["start true", "end", "start false"]));
+});
+
+test("a singleton that throws is reported, and starts again with a higher token", async () => {
+  const peer = await startPeer();
+  const [tokens, errors]: [number[], unknown[]] = [[], []];
+  const options = {
+    lease: memoryLease(new Map()),
+    onError: (error: unknown) => errors.push(error),
+  };
+  peer.singleton(
+    "job",
+    ({ token }) => (tokens.push(token) < 3 ? Promise.reject(new Error("boom")) : 0),
+    options,
+  );
+  await eventually(() => expect(tokens.slice(0, 3)).toEqual([1, 2, 3]));
+  expect(errors[0]).toEqual(fault("SHARD_FAILED", "boom"));
+});
+
+test("with a lease, a runner whose renewal hangs is aborted before another cluster starts it", async () => {
+  const [a, b] = [await startPeer(), await startPeer()];
+  const records = new Map<string, StoredLease>();
+  const [log, errors]: [string[], unknown[]] = [[], []];
+  let isHanging = false;
+  const start = (peer: Peer, gate?: () => unknown) =>
+    peer.singleton(
+      "job",
+      ({ signal, token }) => {
+        log.push(`start ${token}`);
+        signal.addEventListener("abort", () => log.push(`abort ${token}`));
+      },
+      { lease: memoryLease(records, gate), onError: (error) => errors.push(error) },
+    );
+  start(a, () => isHanging && new Promise(() => {}));
+  await eventually(() => expect(log).toEqual(["start 1"]));
+  isHanging = true;
+  start(b);
+  await eventually(() => expect(log.slice(0, 3)).toEqual(["start 1", "abort 1", "start 2"]));
+  await eventually(() =>
+    expect(errors).toContainEqual(fault("LEASE_FAILED", "could not be renewed in time")),
+  );
+});
