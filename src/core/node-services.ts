@@ -165,7 +165,7 @@ export class NodeServices {
     this.dials = new DialQueue(limits, random, now);
     this.former = new FormerMembers(options.formerMembers ?? [], limits, now);
     this.purposes = new LinkPurposes(this);
-    const info = withCapabilities(options.info);
+    const info = withCapabilities(options.info, limits);
     const own = firstRecord(address, info, options.generation, options.version);
     this.table = new MembershipTable({
       own: options.base?.entries.get(address)?.record ?? own,

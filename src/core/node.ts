@@ -33,7 +33,10 @@ export class Node extends NodeView {
   updateInfo(info: PeerInfo, now: number): void {
     this.#enter(now);
     const waiting = this.#parts.rumors.waiting(this.#parts.address);
-    const { record, sent } = writeInfo(this.#parts.table.own, withCapabilities(info));
+    const { record, sent } = writeInfo(
+      this.#parts.table.own,
+      withCapabilities(info, this.#parts.limits),
+    );
     this.#parts.table.merge(record);
     const update = waiting === undefined ? sent : wholeRecord(record);
     this.#parts.rumors.add(update, undefined, false, now);

@@ -35,6 +35,9 @@ export type SeedEnd =
       readonly nextByMs: number;
     };
 
+/** How long a name must resolve only to this peer before it counts as the sole replica: others may be starting too. */
+const SOLE_REPLICA_MS = 3_000;
+
 /** Who waits for the answer of a seed. */
 interface SeedWaiter {
   resolve(): void;
@@ -45,14 +48,16 @@ interface SeedWaiter {
 export class Seeds {
   readonly #engine: Pick<EngineApi, "address" | "addSeed">;
   readonly #maxSeeds: number;
-  readonly #environment: Pick<Environment, "wallClockMs" | "setTimer">;
+  readonly #environment: Pick<Environment, "now" | "wallClockMs" | "setTimer">;
   readonly #ends = new Map<string, SeedEnd | undefined>();
+  /** Names that resolve only to this peer: since when, and whether that has lasted. */
+  readonly #ownNames = new Map<string, { readonly sinceMs: number; readonly hasLasted: boolean }>();
   readonly #waiters = new Map<string, SeedWaiter[]>();
 
   constructor(
     engine: Pick<EngineApi, "address" | "addSeed">,
     maxSeeds: number,
-    environment: Pick<Environment, "wallClockMs" | "setTimer">,
+    environment: Pick<Environment, "now" | "wallClockMs" | "setTimer">,
   ) {
     this.#engine = engine;
     this.#maxSeeds = maxSeeds;
@@ -76,7 +81,9 @@ export class Seeds {
 
   /** Whether one leads to others: a list that is the same for all peers holds our own address too. */
   get leadToOthers(): boolean {
-    return [...this.#ends.keys()].some((seed) => seed !== this.#engine.address);
+    return [...this.#ends.keys()].some(
+      (seed) => seed !== this.#engine.address && this.#ownNames.get(seed)?.hasLasted !== true,
+    );
   }
 
   /** Has a seed dialled from now on; false where there are too many. */
@@ -108,6 +115,11 @@ export class Seeds {
   onOutcome(outcome: SeedOutcome): void {
     const { seed } = outcome;
     const atMs = this.#environment.wallClockMs();
+    if (outcome.type === "seed-answered" && outcome.isSelf === true) {
+      const now = this.#environment.now();
+      const sinceMs = this.#ownNames.get(seed)?.sinceMs ?? now;
+      this.#ownNames.set(seed, { sinceMs, hasLasted: now - sinceMs >= SOLE_REPLICA_MS });
+    } else this.#ownNames.delete(seed);
     if (outcome.type === "seed-answered") {
       this.#ends.set(seed, { type: "answered", atMs });
       for (const waiter of this.#takeWaiters(seed)) waiter.resolve();

@@ -1,5 +1,6 @@
 // The start of a simulation whose peers have found their cluster long ago: each lists all.
 
+import { DEFAULT_LIMITS } from "../core/base/limits.js";
 import { startGeneration, startVersion } from "../core/base/own-record.js";
 import { MemberBase } from "../core/legacy/shared-peers.js";
 import { withCapabilities } from "../core/membership/capabilities.js";
@@ -27,7 +28,9 @@ function legacyBase(peers: readonly SimPeer[]) {
 function nativeBase(peers: readonly SimPeer[]) {
   const [generation, version] = [startGeneration(EPOCH_MS), startVersion(EPOCH_MS)];
   const records = peers.map(({ address, name }) =>
-    wholeRecord(firstRecord(address, withCapabilities({ name }), generation, version)),
+    wholeRecord(
+      firstRecord(address, withCapabilities({ name }, DEFAULT_LIMITS), generation, version),
+    ),
   );
   return { nativeBase: new NativeBase(records) };
 }

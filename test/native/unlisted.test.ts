@@ -5,17 +5,17 @@ import { Simulator } from "../../src/simulator/index.js";
 
 const KEYS = Array.from({ length: 50 }, (_, index) => `key ${index}`);
 
-test("who stood still time and again is not joined, and owns nothing, until the others list it", () => {
+test("a peer that was cut off time and again is not joined, and owns nothing, until the others list it", () => {
   const sim = new Simulator({ seed: 1, peers: 6, start: "converged", seedsOf: () => [] });
   sim.runFor(10_000);
   const [other, troubled] = [sim.peer(0), sim.peer(3)];
   const isListed = (): boolean => other.peer.members().has(troubled.address);
   for (let time = 0; time < 3; time += 1) {
     expect(sim.runUntil(isListed, { withinMs: 60_000 })).toBeDefined();
-    sim.pause(troubled);
-    sim.runFor(30_000);
-    sim.resume(troubled);
-    sim.runFor(2_000);
+    sim.partition([troubled], [...sim.peers.slice(0, 3), ...sim.peers.slice(4)]);
+    sim.runFor(15_000);
+    sim.heal();
+    sim.runFor(6_000);
   }
   expect(isListed()).toBe(false);
   expect(troubled.peer.health()).toMatchObject({ isJoined: false });

@@ -291,12 +291,24 @@ alone("returns at once when a single watcher reports it failed", (scene) => {
   }
 });
 
-alone("returns later each time that two watchers report it failed", (scene) => {
+/** The subject's own network fails: for three seconds none of its probes is answered. */
+function outage({ stage }: Scene, links: readonly ForgedLink[]): void {
+  for (const link of links) link.answers = false;
+  stage.pass(3 * SECOND_MS);
+  for (const link of links) {
+    link.answers = true;
+    link.tells([]);
+  }
+  stage.pass(SECOND_MS);
+}
+
+alone("returns later each time that two watchers report it failed after an outage", (scene) => {
   const { stage, subject, forger } = scene;
   const links = forger.members(subject, 8);
   stage.pass(2 * SECOND_MS);
   const back = (): number => {
     const before = incarnation(scene);
+    outage(scene, links);
     condemn(scene, links.slice(0, 2));
     return stage.until("it is back", () => incarnation(scene) > before, 305 * SECOND_MS);
   };
@@ -327,15 +339,17 @@ alone("a peer that is held as failed reports no other", (scene) => {
   const { stage, subject, forger } = scene;
   const links = forger.members(subject, 8);
   stage.pass(2 * SECOND_MS);
+  // After repeated failures it takes ten seconds to come back.
+  for (let time = 0; time < 6 && subject.native?.own.status === "live"; time += 1) {
+    outage(scene, links);
+    condemn(scene, links.slice(6));
+    stage.pass(LINKED_MS);
+  }
   for (const link of links) link.finds = "silent";
-  // The second time it takes ten seconds to come back.
-  condemn(scene, links.slice(6));
-  stage.pass(LINKED_MS);
-  condemn(scene, links.slice(6));
   const silent = nth(links, 0);
   silent.answers = false;
   stage.pass(6 * SECOND_MS);
-  stage.check("it is still held as failed", incarnation(scene) === 1);
+  stage.check("it is still held as failed", subject.native?.own.status === "failed");
   stage.check("it suspects the silent one", (subject.native?.counters.suspicions ?? 0) > 0);
   const said = nth(links, 7).heardOf(silent.address).at(-1)?.status ?? "live";
   stage.check("and reports nobody", said === "live");

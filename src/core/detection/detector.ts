@@ -13,6 +13,7 @@ import type { MemberEvents } from "../membership/member-events.js";
 import type { TableEntry } from "../membership/table-entry.js";
 import type { NodeEffect } from "../node-io.js";
 import type { Refutation } from "../self/refutation.js";
+import type { Warnings } from "../self/warnings.js";
 import type { Newcomers } from "../updates/newcomers.js";
 import { Isolation, type IsolationContext } from "./isolation.js";
 import { QualityChecks } from "./link-quality.js";
@@ -38,6 +39,7 @@ export interface DetectorContext extends IsolationContext {
   readonly memberEvents: MemberEvents;
   readonly refutation: Refutation;
   readonly newcomers: Newcomers;
+  readonly warnings: Warnings;
   readonly control: { openBeside(address: string, now: number): LinkState | undefined };
   readonly prober: {
     probeOver(link: LinkState, address: string, isExchange: boolean, now: number): void;
@@ -100,6 +102,10 @@ export class Detector {
       lastDeadAtMs: () => this.#deadAtMs,
       ask: (...asked) => this.#ask(...asked),
       clear: (...cleared) => this.#clear(...cleared),
+      onReachedBy: (watcher, address, now) => {
+        const message = `${table.own.address} cannot reach ${address}, though ${watcher} can: check the routes and firewalls between the two`;
+        context.warnings.raise("member-unreachable", address, message, now, "may-settle");
+      },
       declareFailed: (...declared) => this.#declareFailed(...declared),
       setOutOfReach: (address, now) => {
         context.history.add(address, { type: "out-of-reach" }, now);
@@ -128,6 +134,7 @@ export class Detector {
   onTimely(address: string, sentAtMs: number, now: number): void {
     this.#isolation.onTimely(sentAtMs);
     this.#context.health.onTimely();
+    this.#context.warnings.clear("member-unreachable", address);
     this.#qualityChecks.onResult(address, true, now);
     this.#onAnswered(address, now);
   }
@@ -224,6 +231,7 @@ export class Detector {
     if (isListed) this.#qualityChecks.onListed(address, now);
     else {
       this.#deadAtMs = now;
+      this.#context.warnings.clear("member-unreachable", address);
       this.#qualityChecks.onDead(address, now);
     }
     const { table } = this.#context;

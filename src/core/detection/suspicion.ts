@@ -43,6 +43,8 @@ export interface SuspicionContext extends Pick<IsolationContext, "table" | "timi
   ask(watcher: string, address: string, qualityCheck: number, now: number): number | undefined;
   /** Ends the suspicion: the member is there. */
   clear(address: string, reason: string, now: number): void;
+  /** A watcher reaches the member that we cannot reach. */
+  onReachedBy(watcher: string, address: string, now: number): void;
   /** Ends it with a declaration; `isAgreed`: most of the other watchers found the same. */
   declareFailed(address: string, reason: string, isAgreed: boolean, now: number): void;
   /** Ends it without one: it is we who are cut off. */
@@ -123,6 +125,7 @@ export class Suspicion {
       // Others reach it and we do not: the fault may be ours.
       isolation.onOwnFault(now);
       clear(address, `${watcher} reaches it`, now);
+      this.#context.onReachedBy(watcher, address, now);
       return true;
     }
     this.#confirmations.set(watcher, result);

@@ -6,10 +6,14 @@ import type { Prober } from "../detection/prober.js";
 import type { LinkControl } from "../links/link-control.js";
 import type { LinkTable } from "../links/link-table.js";
 import type { MembershipTable } from "../membership/membership-table.js";
+import type { PeerStatistics } from "../membership/peer-statistics.js";
 import type { NodeView } from "../node-view.js";
 import type { WallClock } from "../self/wall-clock.js";
 import type { DialQueue } from "./dial-queue.js";
 import type { FormerMembers } from "./former-members.js";
+
+/** The most recently lost members are dialled in every period: after a split they are the other side. */
+const RECENTLY_LOST = 4;
 
 /** What reconnects work on. */
 export interface ReconnectsContext {
@@ -17,6 +21,7 @@ export interface ReconnectsContext {
   readonly dials: DialQueue;
   readonly former: FormerMembers;
   readonly links: LinkTable;
+  readonly peerStatistics: PeerStatistics;
   readonly prober: Prober;
   readonly random: Random;
   readonly table: MembershipTable;
@@ -43,7 +48,7 @@ export class Reconnects {
     return table.deadCount + former.size > 0 ? Math.max(now, this.#atMs) : Number.POSITIVE_INFINITY;
   }
 
-  /** Drops expired tombstones, and may queue a dial of one failed member. */
+  /** Drops expired tombstones, and may queue dials of a random failed member and of the latest ones. */
   onTimeout(now: number): void {
     if (now < this.#atMs) return;
     const { table, wallClock, dials, random, timing, view } = this.#context;
@@ -54,7 +59,19 @@ export class Reconnects {
     const share = (RECONNECTING * failed.length) / view.liveCount;
     const address = failed[randomIndex(failed.length, random)];
     if (address !== undefined && random() < share) dials.suggest(address, now);
+    if (failed.length > RECENTLY_LOST && random() < RECONNECTING / view.liveCount) {
+      for (const recent of this.#recentlyLost(failed)) dials.suggest(recent, now);
+    }
     this.#seekFormer(now);
+  }
+
+  #recentlyLost(failed: readonly string[]): string[] {
+    const { peerStatistics } = this.#context;
+    return failed
+      .map((address) => ({ address, atMs: peerStatistics.of(address).changedAtMs }))
+      .sort((a, b) => b.atMs - a.atMs)
+      .slice(0, RECENTLY_LOST)
+      .map(({ address }) => address);
   }
 
   /** Makes the dials that the queue allows now. */

@@ -114,17 +114,17 @@ export class SeedDials {
     this.#tell(this.#failed(input.seed, input, now));
   }
 
-  /** The native protocol is not spoken there: whether the seed dialect is, {@link onTried} tells. */
+  /** The native protocol is not spoken there: whether the legacy protocol is, {@link onTried} tells. */
   onOtherDialect(seed: string, address: string): void {
     this.#untried.set(address, [...(this.#untried.get(address) ?? []), seed]);
   }
 
-  /** True while it is to be found out whether the seed dialect is spoken at that address. */
+  /** True while it is to be found out whether the legacy protocol is spoken at that address. */
   isUntried(address: string): boolean {
     return this.#untried.has(address);
   }
 
-  /** A peer of the seed dialect is there, or something else: any server of gRPC answers somehow. */
+  /** A peer of the legacy protocol is there, or something else: any server of gRPC answers somehow. */
   onTried(address: string, failure: string | undefined, now: number): void {
     const seeds = this.#untried.get(address) ?? [];
     this.#untried.delete(address);
@@ -153,7 +153,10 @@ export class SeedDials {
     const { schedule } = this.#context;
     this.#addresses.set(seed, addresses);
     const others = addresses.filter((address) => address !== this.#context.address);
-    if (others.length === 0) return this.#tell(this.#answered(seed, now));
+    if (others.length === 0) {
+      const outcome = this.#answered(seed, now);
+      return this.#tell(outcome?.type === "seed-answered" ? { ...outcome, isSelf: true } : outcome);
+    }
     schedule.onResolved(seed, others);
     this.#dial(now);
   }

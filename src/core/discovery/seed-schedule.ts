@@ -27,7 +27,12 @@ export interface SeedDial {
 
 /** How an attempt to reach a seed ended. */
 export type SeedOutcome =
-  | { readonly type: "seed-answered"; readonly seed: string }
+  | {
+      readonly type: "seed-answered";
+      readonly seed: string;
+      /** The seed leads only to this peer. */
+      readonly isSelf?: true;
+    }
   | {
       readonly type: "seed-failed";
       readonly seed: string;

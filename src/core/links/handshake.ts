@@ -2,6 +2,7 @@
 
 import type { NodeCounters } from "../base/counters.js";
 import { ECHO } from "../base/errors.js";
+import type { NativeTiming } from "../base/native-timing.js";
 import type { Detector } from "../detection/detector.js";
 import type { Probes } from "../detection/pending-probes.js";
 import type { ClusterIds } from "../discovery/cluster-ids.js";
@@ -41,6 +42,7 @@ export interface HandshakeContext {
   readonly process: number;
   readonly purposes: LinkPurposes;
   readonly table: MembershipTable;
+  readonly timing: NativeTiming;
   readonly uniqueId: () => number;
   readonly updates: Updates;
   readonly warnings: Warnings;
@@ -78,6 +80,7 @@ export class Handshake {
     if (!isFirst) return;
     if (!link.isOutbound) this.#parts.control.send(link, this.#parts.control.hello(link));
     const { process, capabilities } = hello;
+    this.#parts.links.noteBypass(link, now - this.#parts.timing.maxSuspicionMs, now);
     link.capabilities = capabilities;
     this.#parts.capabilities.onHello(address, capabilities);
     this.#parts.effects.push({
@@ -123,7 +126,7 @@ export class Handshake {
     if (process === 0) return true;
     const ids = this.#parts.clusterIds;
     if (!ids.knowsOneOf(clusterIds)) {
-      if (!isMerging && !link.isMerging) {
+      if (!isMerging && !link.isMerging && !this.#belongsHere(hello)) {
         this.#onOtherCluster(link, hello, now);
         return false;
       }
@@ -135,6 +138,16 @@ export class Handshake {
     // Those whom we are linked to hear of it before they hear of any member of the other side.
     this.#parts.control.tellHello();
     return true;
+  }
+
+  /**
+   * True for a peer that shares no id with us and is of our cluster all the same: a process that we list, as when
+   * both joined through members that know no ids; or, in a named cluster, a member that restarted without its ids.
+   */
+  #belongsHere({ address, generation, clusterIds }: Hello): boolean {
+    const { table, cluster, clusterIds: ids } = this.#parts;
+    if (table.live(address)?.record.generation === generation) return true;
+    return cluster !== "" && ids.isEmpty !== (clusterIds.length === 0);
   }
 
   /** We go on, and so do they. */

@@ -20,6 +20,7 @@ import type { Exchanges } from "../replication/exchanges.js";
 import type { AddressConflict } from "../self/address-conflict.js";
 import type { Leaving } from "../self/leaving.js";
 import type { WallClock } from "../self/wall-clock.js";
+import type { Warnings } from "../self/warnings.js";
 import type { Updates } from "../updates/updates.js";
 import type { Frame, Hello } from "./frames.js";
 import { OWN_CAPABILITIES, PROTOCOL_VERSION } from "./hello-validation.js";
@@ -60,6 +61,7 @@ export interface LinkControlContext {
   readonly wallClock: WallClock;
   readonly counters: NodeCounters;
   readonly view: NodeView;
+  readonly warnings: Warnings;
 }
 
 /** Opens links, and ends them. */
@@ -73,7 +75,7 @@ export class LinkControl {
   /** Opens a link; with an exchange where we want to know what the other side knows. */
   open(address: string, purpose: LinkPurpose, exchange: boolean, now: number): LinkState {
     const link = this.#parts.links.addOutbound(address, now);
-    link.isMerging = this.#mergesBy(purpose) || this.#parts.seeds.leadsTo(address);
+    link.isMerging = this.#mergesBy(purpose, address) || this.#parts.seeds.leadsTo(address);
     this.#parts.purposes.set(link, purpose);
     this.#parts.counters.linksOpened += 1;
     const { linkTimeoutMs, seedTimeoutMs } = this.#parts.timing;
@@ -89,9 +91,11 @@ export class LinkControl {
    * Seeds merge clusters, and so do those of whom legacy peers tell us, which know no clusters; memory does
    * not. Who has members and no id has met only peers of versions that know none.
    */
-  #mergesBy(purpose: LinkPurpose): boolean {
+  #mergesBy(purpose: LinkPurpose, address: string): boolean {
     if (purpose.type === "seed") return true;
     if (purpose.type === "dialect" && !purpose.isRemembered) return true;
+    // Groups that restart apart from a snapshot without ids each draw one.
+    if (this.#parts.isMemoryWithoutIds && this.#parts.former.has(address)) return true;
     return (
       this.#parts.clusterIds.isEmpty &&
       (this.#parts.view.liveCount > 1 || this.#parts.isMemoryWithoutIds)
@@ -168,6 +172,10 @@ export class LinkControl {
     if (address !== undefined && this.#parts.links.to(address) === undefined) {
       this.#parts.leaving.onLost(address);
     }
+    if (address !== undefined && link.heardAtMs < link.bypassedAtMs) {
+      const message = `links to ${address} keep stalling while new ones open: check the path for a limit on packet size (MTU), and for a firewall that forgets connections`;
+      this.#parts.warnings.raise("links-stall", address, message, this.#parts.now, "may-settle");
+    }
     this.#parts.purposes.delete(link, outcome, this.#parts.now);
     this.#parts.neighbourLinks.hurry(this.#parts.now);
   }
@@ -234,7 +242,7 @@ export class LinkControl {
     if (address === undefined || this.#parts.view.isLeaving) return;
     if (!isReady) this.#parts.neighbourLinks.onLinkFailed(address, now);
     if (end === "unserved") {
-      // From here on it is the seed dialect's to look for.
+      // From here on it is the legacy protocol's to look for.
       this.#parts.former.delete(address);
       this.#parts.effects.push({ type: "dialect", address, dialect: "seed" });
     }

@@ -31,6 +31,8 @@ export interface LinkState {
   heardAtMs: number;
   /** Probes in a row that were not answered on it, with nothing heard since they were sent. */
   missed: number;
+  /** When a new link to the same process became ready while this one brought no answer. */
+  bypassedAtMs: number;
   /** When we were last asked for our links on it, and told them. */
   linksToldAtMs: number;
   /** When we last asked the other side for its links on it. */
@@ -113,6 +115,13 @@ export class LinkTable {
     if (generation <= former) return;
     for (const link of this.#byAddress.get(address) ?? []) {
       if (link.generation === former) link.generation = generation;
+    }
+  }
+
+  /** Marks the member's links that have stalled since `sinceMs`, now that a new one is ready. */
+  noteBypass({ address = "" }: LinkState, sinceMs: number, now: number): void {
+    for (const link of this.#byAddress.get(address) ?? []) {
+      if (link.isReady && link.missed > 0 && link.heardAtMs > sinceMs) link.bypassedAtMs = now;
     }
   }
 
@@ -208,6 +217,7 @@ export class LinkTable {
       usedAtMs: now,
       heardAtMs: now,
       missed: 0,
+      bypassedAtMs: Number.NEGATIVE_INFINITY,
       linksToldAtMs: Number.NEGATIVE_INFINITY,
       linksAskedAtMs: Number.NEGATIVE_INFINITY,
       clockOffsetMs: undefined,

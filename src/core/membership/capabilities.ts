@@ -1,7 +1,8 @@
 // What each member supports beside membership. A peer announces its capabilities under a reserved metadata key,
 // which older releases pass on. A member without the key is classed by its hello.
 
-import type { PeerInfo } from "../base/record.js";
+import type { Limits } from "../base/limits.js";
+import type { MetadataValue, PeerInfo } from "../base/record.js";
 import { CAPABILITIES, OWN_CAPABILITIES } from "../links/hello-validation.js";
 import type { LinkTable } from "../links/link-table.js";
 import { CAPABILITIES_KEY } from "./availability.js";
@@ -25,9 +26,21 @@ export interface LiveMember {
   readonly capabilities: number;
 }
 
-/** Adds this release's capabilities to an info. */
-export function withCapabilities(info: PeerInfo): PeerInfo {
-  return { ...info, metadata: { ...info.metadata, [CAPABILITIES_KEY]: `${OWN_CAPABILITIES}` } };
+/**
+ * Adds this release's capabilities to an info. Older releases count the key against the metadata limits and would
+ * drop the record, so an info without room for it stays as it is.
+ */
+export function withCapabilities(info: PeerInfo, limits: Limits): PeerInfo {
+  const metadata = { ...info.metadata, [CAPABILITIES_KEY]: `${OWN_CAPABILITIES}` };
+  const entries = Object.entries<MetadataValue>(metadata);
+  let bytes = 0;
+  for (const [key, value] of entries) bytes += bytesOf(key) + bytesOf(value);
+  const fits = entries.length <= limits.maxMetadataKeys && bytes <= limits.maxMetadataBytes;
+  return fits ? { ...info, metadata } : info;
+}
+
+function bytesOf(value: MetadataValue): number {
+  return (typeof value === "string" ? new TextEncoder().encode(value) : value).length;
 }
 
 /** The capabilities of the members of one table. */

@@ -78,7 +78,7 @@ export class MemberViews {
   }
 
   #detailOf(entry: TableEntry, wallOffsetMs: number): MemberDetail | undefined {
-    const { address, record, isSuspected } = entry;
+    const { address, record, isSuspected, lastMetadata } = entry;
     const isSelf = address === this.#table.own.address;
     const status = isSelf ? "live" : statusOf(entry);
     if (status === undefined) return undefined;
@@ -86,7 +86,7 @@ export class MemberViews {
     // Written out: a spread costs more than all else here, and lists of thousands are asked for.
     return {
       address,
-      info: infoOf(record),
+      info: infoOf(lastMetadata === undefined ? record : { ...record, metadata: lastMetadata }),
       status,
       ...availabilityOf(record),
       version: record.version,

@@ -5,7 +5,7 @@ import type { Availability } from "./availability.js";
 
 /**
  * - `live`: it is there, as far as this peer knows (or is this peer itself);
- * - `failed`: most of those that watch it found that it does not answer, or in the seed dialect this peer did;
+ * - `failed`: most of those that watch it found that it does not answer, or in the legacy protocol this peer did;
  * - `left`: it said that it goes.
  */
 export type MemberStatus = "live" | "failed" | "left";
@@ -33,16 +33,16 @@ export interface MemberDetail extends Member {
   readonly dialect: "native" | "seed";
   /** Whether it is listed, but under suspicion. */
   readonly isSuspected: boolean;
-  /** When its process began, by its own clock; undefined where it speaks the seed dialect. */
+  /** When its process began, by its own clock; undefined where it speaks the legacy protocol. */
   readonly startedAtMs: number | undefined;
-  /** A counter that only the member raises, to refute claims about it; 0 in the seed dialect. */
+  /** A counter that only the member raises, to refute claims about it; 0 in the legacy protocol. */
   readonly incarnation: number;
   /** When this peer first learnt of the member. */
   readonly knownSinceMs: number;
   /** When this peer last learnt something new about the member. */
   readonly changedAtMs: number;
   /**
-   * The latest round-trip time: of a probe on an open link, or of a whole call in the seed dialect. Undefined
+   * The latest round-trip time: of a probe on an open link, or of a whole call in the legacy protocol. Undefined
    * before the first answer.
    */
   readonly roundTripMs: number | undefined;
@@ -128,6 +128,8 @@ export interface SelfRefuted {
  * - `address-taken`: another process uses this peer's address;
  * - `other-cluster`: at an address that this peer knows there is now a peer of another cluster.
  * - `metadata-full`: the metadata of all members takes as much as `limits.maxMetadataOfAllBytes` allows;
+ * - `member-unreachable`: this peer cannot reach a member that others reach;
+ * - `links-stall`: links to a member keep stalling while new ones open, as on a path that drops large packets;
  * - `generation-ahead`: another peer reports a boot of this peer more than an hour in the future.
  */
 export type PeerWarning =
@@ -135,6 +137,8 @@ export type PeerWarning =
   | "address-taken"
   | "other-cluster"
   | "metadata-full"
+  | "member-unreachable"
+  | "links-stall"
   | "generation-ahead";
 
 /** A problem needs an operator. The event comes once; {@link Peer.health} shows the problem while it lasts. */

@@ -12,6 +12,9 @@ import type { NativeBase } from "./shared-members.js";
 import { newEntry, type TableEntry } from "./table-entry.js";
 import { Tombstones } from "./tombstones.js";
 
+/** Larger metadata is dropped when its member dies: tombstones are kept for a day, outside the metadata budget. */
+const MAX_LAST_METADATA_BYTES = 16_384;
+
 /** A change of what is held of one member. */
 export interface TableChange {
   /** Whose record it is. */
@@ -341,6 +344,10 @@ export class MembershipTable extends ReplicatedTable<MemberRecord> {
     const wasListed = held !== undefined && isListed(held);
     const entry = held === undefined ? newEntry(record) : this.#changeable(held);
     if (held === undefined) this.#entries.set(record.address, entry);
+    if (record.status === "live") entry.lastMetadata = undefined;
+    else if (before?.status === "live" && hashOf(before).payloadBytes <= MAX_LAST_METADATA_BYTES) {
+      entry.lastMetadata = before.metadata;
+    }
     entry.record = record;
     entry.isDoubted = isDoubted;
     // What is new of it was said by someone who reached it.

@@ -19,6 +19,8 @@ export interface TableEntry {
   isDoubted: boolean;
   /** Others told of it, and it has not answered us: it may be an invention. */
   isUnproven: boolean;
+  /** The metadata that a dead member had last. It stays local: tombstones travel without. */
+  lastMetadata: MemberRecord["metadata"] | undefined;
 }
 
 /** An entry of a record that was not held before. */
@@ -31,5 +33,6 @@ export function newEntry(record: MemberRecord): TableEntry {
     isSuspected: false,
     isDoubted: false,
     isUnproven: false,
+    lastMetadata: undefined,
   };
 }

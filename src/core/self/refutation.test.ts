@@ -84,17 +84,36 @@ test("what nobody agreed on is contradicted at once", () => {
 });
 
 test.each(["passed", "exchanged"] as const)(
-  "a declaration that two watchers hold (%s) makes the next cost ten seconds, and the one after twenty",
+  "a declaration that two watchers hold (%s) after missed acks makes the next cost 10 s, then 20 s",
   (claimKind) => {
     const subject = new Subject();
+    subject.misses(1, ...WATCHERS);
     subject.hears(claimKind, FIRST, SECOND);
     expect(subject.periodsOut()).toBeLessThanOrEqual(1);
+    subject.misses(1, ...WATCHERS);
     subject.hears("passed", FIRST, SECOND);
     expect(subject.periodsOut()).toBe(11);
+    subject.misses(1, ...WATCHERS);
     subject.hears("passed", FIRST, SECOND);
     expect(subject.periodsOut()).toBe(21);
   },
 );
+
+test.each([
+  ["the peer missed no ack, as after a stall", []],
+  ["the silent members failed too, as in a split", WATCHERS.slice(1)],
+] as const)("declarations cost no time: %s", (_, silent) => {
+  const subject = new Subject();
+  for (let count = 0; count < 5; count += 1) {
+    subject.isAnswered(2, FIRST);
+    subject.misses(4, ...silent);
+    for (const address of silent) {
+      subject.table.merge({ ...nativeRecord(address), incarnation: count + 1 });
+    }
+    subject.hears("passed", FIRST, SECOND);
+    expect(subject.periodsOut()).toBeLessThanOrEqual(1);
+  }
+});
 
 test.each([
   ["one watcher", [FIRST, FIRST]],
@@ -102,6 +121,8 @@ test.each([
 ] as const)("what %s says costs no time, however often", (_, from) => {
   const subject = new Subject();
   for (let count = 0; count < 5; count += 1) {
+    subject.isAnswered(2, ...WATCHERS);
+    subject.misses(1, ...WATCHERS);
     subject.hears("passed", ...from);
     expect(subject.isOut).toBe(true);
     expect(subject.periodsOut()).toBeLessThanOrEqual(1);

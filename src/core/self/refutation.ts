@@ -44,6 +44,7 @@ export interface RefutationContext {
 /** What became of one probe of ours. */
 interface Outcome {
   readonly address: string;
+  readonly incarnation: number;
   readonly isTimely: boolean;
   readonly atMs: number;
 }
@@ -61,8 +62,8 @@ export class Refutation {
   readonly #context: RefutationContext;
   readonly #rejoinBackoff = new RejoinBackoff();
   #round: Round = { asked: new Set(), isOpen: false, timely: new Set() };
-  /** The declaration that was heard last, which of our watchers hold it, and whether it has counted. */
-  #declaration = { generation: -1, incarnation: -1, heldBy: new Set<string>(), counts: false };
+  /** The declaration that was heard last, which of our watchers hold it, and whether it may still count. */
+  #declaration = { generation: -1, incarnation: -1, heldBy: new Set<string>(), mayCount: false };
   /** What became of our latest probes. */
   readonly #outcomes: Outcome[] = [];
 
@@ -115,14 +116,33 @@ export class Refutation {
 
   /** A failure that we saw ourselves counts even if no watcher holds it. */
   #noteDeclaration({ generation, incarnation }: MemberRecord, now: number): void {
-    this.#declaration = { generation, incarnation, heldBy: new Set(), counts: false };
+    const mayCount = this.#isOwnNetworkAtFault(now);
+    this.#declaration = { generation, incarnation, heldBy: new Set(), mayCount };
     if (this.#isInTrouble(now)) this.#count(now);
+  }
+
+  /**
+   * True when several members that are still live missed our probes. A peer that stalled has seen no misses,
+   * and the other side of a split was declared failed by ours: neither is a reason to stay out.
+   */
+  #isOwnNetworkAtFault(now: number): boolean {
+    const { table } = this.#context;
+    const missed = this.#recentOutcomes(now).filter(({ address, incarnation, isTimely }) => {
+      const record = table.get(address)?.record;
+      return !isTimely && record?.status === "live" && record.incarnation === incarnation;
+    });
+    return new Set(missed.map(({ address }) => address)).size >= this.#few;
+  }
+
+  get #few(): number {
+    return Math.max(1, Math.min(FEW_SILENT, this.#context.table.neighbours().size));
   }
 
   /** Who is not listed was expected to be silent. */
   #noteOutcome(address: string, isTimely: boolean, now: number): void {
-    if (this.#context.table.live(address) === undefined) return;
-    this.#outcomes.push({ address, isTimely, atMs: now });
+    const incarnation = this.#context.table.live(address)?.record.incarnation;
+    if (incarnation === undefined) return;
+    this.#outcomes.push({ address, incarnation, isTimely, atMs: now });
     if (this.#outcomes.length > MAX_OUTCOMES) this.#outcomes.shift();
   }
 
@@ -133,8 +153,7 @@ export class Refutation {
       balances.set(address, (balances.get(address) ?? 0) + (isTimely ? 1 : -1));
     }
     const silent = [...balances.values()].filter((balance) => balance < 0).length;
-    const few = Math.max(1, Math.min(FEW_SILENT, this.#context.table.neighbours().size));
-    return silent >= few && 2 * silent > balances.size;
+    return silent >= this.#few && 2 * silent > balances.size;
   }
 
   /** True when most acks came and went. A peer that was cut off or stalled misses all of them, and then none. */
@@ -151,8 +170,8 @@ export class Refutation {
   }
 
   #count(now: number): void {
-    if (this.#declaration.counts) return;
-    this.#declaration.counts = true;
+    if (!this.#declaration.mayCount) return;
+    this.#declaration.mayCount = false;
     this.#rejoinBackoff.confirm(now);
   }
 

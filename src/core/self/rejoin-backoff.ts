@@ -1,7 +1,7 @@
 // Decides when a peer that was declared failed may rejoin. The first time it rejoins at once, unless it found
 // its own network bad. After that, most of its watchers must ack in time for a period that doubles with each
 // failure, so a peer on a bad network does not flap for ever. A claim of a single watcher is no failure:
-// otherwise one liar could keep the peer out.
+// otherwise one liar could keep the peer out. Nor is a stall or a split, in which its own network was sound.
 
 import {
   BAD_LINE_REJOIN_MS,

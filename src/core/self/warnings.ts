@@ -47,7 +47,7 @@ export class Warnings {
 
   /** It is no longer so. */
   clear(warning: PeerWarning, subject: string): void {
-    this.#warnings.delete(`${warning} ${subject}`);
+    if (this.#warnings.size > 0) this.#warnings.delete(`${warning} ${subject}`);
   }
 
   /** What is wrong now, for people. */

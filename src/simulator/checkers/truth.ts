@@ -98,6 +98,9 @@ export class TruthChecker implements StepObserver {
     const isLone = this.#lone.has(peer) || (peer.hasSeeds && !this.#last.has(peer));
     const isAlone = peer.listSize === 1 && isLone;
     if (isJoined === (isListed && !isAlone)) return;
+    // A sole replica: each seed answered, and led to nobody else.
+    const isAnswered = peer.peer.seeds().every(({ ended }) => ended?.type === "answered");
+    if (isJoined && isListed && isAnswered && !this.#lone.has(peer)) return;
     const what = isJoined
       ? "is joined, and lists nobody, or is listed by nobody"
       : "is not joined, and lists others, who list it";

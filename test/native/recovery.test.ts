@@ -1,0 +1,124 @@
+// Time to recover after a fault has ended, and the warnings for faults that last.
+
+import { expect, test } from "vitest";
+import { Simulator } from "../../src/simulator/index.js";
+import { ListWatch } from "../support/removals.js";
+
+const SEEDS = [1, 2, 3, 4, 5];
+
+function cluster(seed: number, peers: number): Simulator {
+  const sim = new Simulator({ seed, peers, start: "converged", seedsOf: () => [] });
+  sim.runFor(5_000);
+  return sim;
+}
+
+function expectWhole(sim: Simulator, withinMs: number): void {
+  const isWhole = () => sim.running.every(({ listSize }) => listSize === sim.running.length);
+  expect(sim.runUntil(isWhole, { withinMs })).toBeDefined();
+}
+
+test.each(SEEDS.flatMap((seed) => [3, 2].map((side) => [side, seed] as const)))(
+  "a repeated split of %i from the rest of 6 heals within 3 s, and no side removes its own (seed %i)",
+  (side, seed) => {
+    const sim = cluster(seed, 6);
+    const lists = new ListWatch(sim);
+    for (let split = 0; split < 3; split += 1) {
+      sim.partition(sim.peers.slice(0, side), sim.peers.slice(side));
+      sim.runFor(10_000);
+      sim.heal();
+      expectWhole(sim, 3_000);
+      sim.runFor(6_000);
+    }
+    const isLeft = (name: string) => Number(name.slice("peer-".length)) < side;
+    expect(lists.removals.filter(({ by, of }) => isLeft(by) === isLeft(of))).toEqual([]);
+  },
+);
+
+test.each(SEEDS)("a member is listed within 2 s of each of four stalls (seed %i)", (seed) => {
+  const sim = cluster(seed, 4);
+  for (let stall = 0; stall < 4; stall += 1) {
+    sim.pause(sim.peer(3));
+    sim.runFor(7_000);
+    expect(sim.peer(0).listSize).toBe(3);
+    sim.resume(sim.peer(3));
+    expectWhole(sim, 2_000);
+    sim.runFor(3_000);
+  }
+});
+
+test.each(SEEDS)("five are whole within 5 s after two had long turns (seed %i)", (seed) => {
+  const sim = cluster(seed, 5);
+  const busy = sim.peers.slice(3);
+  for (let turn = 0; turn < 20; turn += 1) {
+    for (const peer of busy) sim.pause(peer);
+    sim.runFor(2_000 + ((turn * seed * 1_700) % 7_000));
+    for (const peer of busy) sim.resume(peer);
+    sim.runFor(500);
+  }
+  expectWhole(sim, 5_000);
+});
+
+test.each(SEEDS)("two meet within 10 s of a heal among 40 dead members (seed %i)", (seed) => {
+  const sim = cluster(seed, 42);
+  for (const peer of sim.peers.slice(2)) sim.crash(peer);
+  expectWhole(sim, 60_000);
+  sim.partition([sim.peer(0)], [sim.peer(1)]);
+  sim.runFor(30_000);
+  expect(sim.peer(0).listSize).toBe(1);
+  sim.heal();
+  expectWhole(sim, 10_000);
+});
+
+test("health names a pair that cannot reach each other, until they can", () => {
+  const sim = cluster(1, 4);
+  const [one, other] = [sim.peer(0), sim.peer(1)];
+  sim.partition([one], [other]);
+  sim.runFor(25_000);
+  expect(one.peer.health().warnings).toEqual([
+    expect.stringContaining(`${one.address} cannot reach ${other.address}`),
+  ]);
+  expect(sim.peer(2).peer.health().warnings).toBeUndefined();
+  sim.heal();
+  const isClear = () => one.peer.health().warnings === undefined;
+  expect(sim.runUntil(isClear, { withinMs: 15_000 })).toBeDefined();
+});
+
+test("health points to packet size when links keep stalling, and not after one stall", () => {
+  const sim = cluster(1, 4);
+  const warnings = () => sim.peers.flatMap(({ peer }) => peer.health().warnings ?? []).join();
+  sim.forgetConnections(sim.peer(3));
+  sim.runFor(30_000);
+  expect(warnings()).toBe("");
+  for (let stall = 0; stall < 3; stall += 1) {
+    sim.forgetConnections(sim.peer(3));
+    sim.runFor(30_000);
+  }
+  expect(warnings()).toContain("packet size");
+});
+
+test("a sole replica whose seed name resolves to itself joins within 10 s, and keeps looking", () => {
+  const sim = new Simulator({ seed: 1, peers: 2, seedsOf: () => [] });
+  const [sole, later] = [sim.peer(0), sim.peer(1)];
+  sim.setDns("app", [sole.address.split(":")[0] ?? ""]);
+  void sole.peer.addSeed(`app:${sole.address.split(":")[1]}`);
+  sim.runFor(1_000);
+  expect(sole.peer.health().isJoined).toBe(false);
+  expect(sim.runUntil(() => sole.peer.health().isJoined, { withinMs: 9_000 })).toBeDefined();
+  sim.setDns(
+    "app",
+    [sole, later].map(({ address }) => address.split(":")[0] ?? ""),
+  );
+  expectWhole(sim, 10_000);
+});
+
+test("details keep the metadata of a member that failed", () => {
+  const sim = cluster(1, 3);
+  sim.peer(2).peer.update({ metadata: { role: "api", "gossip.own": "x" } });
+  sim.runFor(2_000);
+  sim.crash(sim.peer(2));
+  expectWhole(sim, 5_000);
+  expect(sim.peer(0).peer.detail(sim.peer(2).address)).toMatchObject({
+    status: "failed",
+    info: { metadata: { role: "api", "gossip.own": "x" } },
+  });
+});
