@@ -162,7 +162,13 @@ export class SimPeer {
 
   /** True once it has begun to leave. */
   get isLeaving(): boolean {
-    return this.#parts?.engine.isLeaving ?? false;
+    return this.isDraining || (this.#parts?.engine.isLeaving ?? false);
+  }
+
+  /** True while it finishes requests before it tells the others that it leaves. */
+  get isDraining(): boolean {
+    const parts = this.#parts;
+    return this.isRunning && parts?.peer.isEnding === true && !parts.engine.isLeaving;
   }
 
   /** The `Peer` of the current process, or of the last one. */

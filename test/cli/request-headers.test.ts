@@ -8,7 +8,15 @@ test("request, request-any and ask send headers", { timeout: 60_000 }, async () 
   const admin = await startAdmin(peer, { address: "127.0.0.1:0" });
   onTestFinished(() => admin.close());
   peer.handle("echo", {}, (_, { headers }) => headers);
-  const flags = ["echo", "--message-header", "a=b=c", "--message-header", "d=", "--admin", new URL(admin.url).host];
+  const flags = [
+    "echo",
+    "--message-header",
+    "a=b=c",
+    "--message-header",
+    "d=",
+    "--admin",
+    new URL(admin.url).host,
+  ];
   for (const command of [["request", peer.address], ["request-any", "--near", "zone"], ["ask"]]) {
     const { code, stdout } = await gossip([...command, ...flags]);
     expect(code).toBe(0);

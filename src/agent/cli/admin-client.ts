@@ -53,9 +53,7 @@ export function clientCommand(name: string, { timeoutMs = DEFAULT_TIMEOUT_MS } =
         .default(timeoutMs, `${timeoutMs / 1_000}s`)
         .argParser(parseDuration),
     )
-    .addOption(
-      fileFlag("--tls-ca <file>", "the trusted authorities, as PEM; connects with TLS"),
-    )
+    .addOption(fileFlag("--tls-ca <file>", "the trusted authorities, as PEM; connects with TLS"))
     .addOption(fileFlag("--tls-cert <file>", "a certificate to show the agent, as PEM"))
     .addOption(fileFlag("--tls-key <file>", "the key of that certificate"))
     .addOption(

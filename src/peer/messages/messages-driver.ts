@@ -353,7 +353,8 @@ export class MessagesDriver {
         this.#listener.onReply(effect.id, effect.reply);
         break;
       case "drained":
-        this.#listener.onDrained();
+        // Not within this step: the leave that follows has its own messages to send.
+        this.#environment.setTimer(() => this.#listener.onDrained(), 0);
         break;
       case "rejected":
         this.#links.onRejected(undefined, effect.rejection);

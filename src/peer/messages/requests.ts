@@ -262,12 +262,9 @@ export class Requests implements MessagesListener {
   }
 
   onDrained(): void {
-    // Not within the driver's step.
-    void Promise.resolve().then(() => {
-      const onDrained = this.#onDrained;
-      this.#onDrained = undefined;
-      onDrained?.();
-    });
+    const onDrained = this.#onDrained;
+    this.#onDrained = undefined;
+    onDrained?.();
   }
 
   /** False if the question has ended already. */

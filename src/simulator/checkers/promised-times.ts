@@ -64,7 +64,7 @@ export class PromisedTimesChecker implements StepObserver {
     const lives = observers.map(({ host }) => host.life);
     const withinMs = promisedMs(act, basis);
     const said = words.of(subject);
-    sim.after(withinMs, () => {
+    this.#afterDrain(act, subject, withinMs, () => {
       if (calm.count !== expected || !calm.isFor(0)) return;
       // What was said since has a time of its own.
       if (act === "update" && (subject.isLeaving || words.of(subject) !== said)) return;
@@ -74,6 +74,17 @@ export class PromisedTimesChecker implements StepObserver {
         this.#tell(act, observer, subject, withinMs);
       }
     });
+  }
+
+  /** The time of a leave counts from when the peer has finished its requests. */
+  #afterDrain(act: PromisedAct, subject: SimPeer, delayMs: number, check: () => void): void {
+    const { sim } = this.#context;
+    const look = (): void => {
+      if (subject.isDraining) sim.after(1, look);
+      else sim.after(delayMs, check);
+    };
+    if (act === "leave") sim.after(1, look);
+    else sim.after(delayMs, check);
   }
 
   /** Who has nobody to ask waits until somebody asks it. */
