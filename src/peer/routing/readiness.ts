@@ -31,7 +31,7 @@ export interface ReadinessContext {
   readonly ownerId: string | undefined;
   /** The application's own check. */
   readonly health: HealthCheckOptions | undefined;
-  /** Whether the others can be told of phase and health: the seed dialect has no place for them. */
+  /** Whether phase and health can be announced. The legacy protocol has no fields for them. */
   readonly isTelling: boolean;
   /** Whether it is to take no work from the start, and where that is kept for the next one. */
   readonly cordonFile: CordonFile | undefined;
@@ -257,7 +257,7 @@ export class Readiness {
 
   #checkIsTelling(what: string): void {
     if (this.#context.isTelling) return;
-    const message = `failureDetection "immediate" speaks the seed dialect, which cannot tell ${what}: leave it out`;
+    const message = `failureDetection "immediate" speaks the legacy protocol, which cannot announce ${what}: leave it out`;
     throw new GossipError("INVALID_OPTION", message);
   }
 
