@@ -393,7 +393,7 @@ export class Peer extends PeerView implements AsyncDisposable {
     name: string,
     options: TopicOptions<Schema, Value> = {},
   ): Topic<Schema, Value> {
-    return this.#running.topics.open(name, options);
+    return this.#runtime.topics.open(name, options);
   }
 
   /**
@@ -417,7 +417,7 @@ export class Peer extends PeerView implements AsyncDisposable {
    * @throws {@link GossipError} NOT_READY after `timeoutMs`; STOPPED. Whatever the signal was aborted with.
    */
   flush(options: WaitOptions = {}): Promise<Confirmation> {
-    return kept(this.#whileRunning(({ topics }) => topics.flush(options)));
+    return kept(this.#runtime.topics.flush(options));
   }
 
   /**

@@ -110,3 +110,15 @@ test("many subscriptions share one listener on a signal", async () => {
   stop.abort();
   expect((await Promise.all(reads)).every(({ done }) => done)).toBe(true);
 });
+
+test("a handler that a leave waits for can still open a topic and publish", async () => {
+  const [server, client] = await pair();
+  const subscription = client.topic("done").subscribe();
+  server.handle("work", {}, async () => {
+    await Promise.resolve();
+    void server.leave();
+    return await server.topic("done").send(ONE);
+  });
+  const id = await client.request(server.address, "work");
+  expect(await take(subscription, 1)).toMatchObject([{ id }]);
+});

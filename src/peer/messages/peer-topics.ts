@@ -10,7 +10,7 @@ import { knownOptions } from "../options/call-options.js";
 import { type WaitOptions, Waits } from "../waits.js";
 import type { MessagesDriver } from "./messages-driver.js";
 import { checkCodec } from "./payload-encoding.js";
-import { Publisher } from "./publisher.js";
+import { Publisher, stopped } from "./publisher.js";
 import type { StandardSchema } from "./standard-schema.js";
 import type { Confirmation, Subscription } from "./subscription.js";
 import { Subscriptions } from "./subscriptions.js";
@@ -60,6 +60,7 @@ export class PeerTopics {
   readonly #waits: Waits;
   readonly #parts: (TopicParts & { readonly driver: MessagesDriver }) | undefined;
   #isLeaving = false;
+  #isStopped = false;
   #isLooking = false;
 
   constructor(context: PeerTopicsContext) {
@@ -90,6 +91,8 @@ export class PeerTopics {
     name: string,
     options: TopicOptions<Schema, Value>,
   ): Topic<Schema, Value> {
+    // During a leave, handlers that are still running may publish.
+    if (this.#isLeaving || this.#isStopped) throw stopped();
     return new Topic(this.#supported, name, options);
   }
 
@@ -111,6 +114,7 @@ export class PeerTopics {
   }
 
   async flush(options: WaitOptions): Promise<Confirmation> {
+    if (this.#isStopped) throw stopped();
     const { driver, publisher } = this.#supported;
     const { queue } = driver.core.topics;
     const begin = (onDone: () => void): (() => void) => {
@@ -136,6 +140,7 @@ export class PeerTopics {
 
   /** No more messages come; those that wait can still be read. */
   stop(): void {
+    this.#isStopped = true;
     this.#waits.stop();
     if (this.#parts === undefined) return;
     const { driver, publisher, subscriptions } = this.#parts;

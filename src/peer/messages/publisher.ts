@@ -200,6 +200,7 @@ function tooMany(message: string): GossipError {
   return new GossipError("TOO_MANY_MESSAGES", message);
 }
 
-function stopped(): GossipError {
+/** The error for a message that comes too late. */
+export function stopped(): GossipError {
   return new GossipError("STOPPED", "the peer has stopped or is leaving: start a new one");
 }
