@@ -82,9 +82,8 @@ import type { ResolvedAdminOptions } from "./options.js";
 import { packageVersion } from "./package-version.js";
 import { processFigures } from "./process-figures.js";
 import type { RemoteHandlers } from "./remote-handlers.js";
-import { topicOfAny } from "./topic-messages.js";
 import { TopicReads } from "./topic-reads.js";
-import { isAskedBy, replyMessage, sentValue, timeoutMsOf } from "./values.js";
+import { ANY_VALUE, isAskedBy, replyMessage, sentValue, timeoutMsOf } from "./values.js";
 import type { WatcherSlots } from "./watcher-slots.js";
 
 /** How long a peer may take to be ready, where the caller does not say. */
@@ -331,10 +330,12 @@ export class AdminActions {
     return create(AnswerResponseSchema, { accepted: this.#parts.handlers.answer(answer) });
   }
 
-  publish({ topic, value }: PublishRequest) {
+  async publish({ topic, value, headers, noRetain, flush }: PublishRequest, signal: AbortSignal) {
     this.#checkWritable();
-    const id = topicOfAny(this.#peer, topic).publish(sentValue(value));
-    return create(PublishResponseSchema, { id });
+    const target = this.#peer.topic(topic, { schema: ANY_VALUE, retain: !noRetain });
+    const id = await target.send(sentValue(value), { headers, signal });
+    const unsupported = flush ? [...(await this.#peer.flush({ signal })).unsupported] : [];
+    return create(PublishResponseSchema, { id, unsupported });
   }
 
   getStats() {

@@ -103,7 +103,7 @@ export class RpcHandler {
       handle: (input, { signal }) => actions.handle(input, signal),
       pollRequests: (request, { signal }) => actions.pollRequests(request, signal),
       answer: (request) => actions.answer(request),
-      publish: (request) => actions.publish(request),
+      publish: (request, { signal }) => actions.publish(request, signal),
       subscribe: (request, { signal }) => actions.topics.subscribe(request, signal),
       pollMessages: (request, { signal }) => actions.topics.poll(request, signal),
       listTopics: () => actions.topics.list(),

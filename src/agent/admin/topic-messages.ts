@@ -1,35 +1,52 @@
 // Topics through the admin service: whatever is published, JSON or bytes, and what its subscribers are told.
 
 import type { MessageInitShape } from "@bufbuild/protobuf";
-import type { Peer, StandardSchema, Topic, TopicEvent } from "gossip/internal/peer.js";
-import type { SubscribeResponseSchema } from "../gen/gossip/admin/v1/admin_pb.js";
+import type { Peer, Subscription, TopicEvent } from "gossip/internal/peer.js";
+import type { SubscribeRequest, SubscribeResponseSchema } from "../gen/gossip/admin/v1/admin_pb.js";
+import { libraryFrom } from "./topic-cursor.js";
 import { ANY_VALUE, valueMessage } from "./values.js";
 
-/** A topic on which values of any kind are published and read. */
-export function topicOfAny(peer: Peer, name: string): Topic<StandardSchema> {
-  return peer.topic(name, { schema: ANY_VALUE });
+/** Subscribes to values of any kind, on a topic or a pattern. */
+export function subscribeToAny(
+  peer: Peer,
+  { topic, pattern, from }: Pick<SubscribeRequest, "topic" | "pattern" | "from">,
+  signal?: AbortSignal,
+): Subscription<unknown> {
+  const [schema, options] = [ANY_VALUE, { from: libraryFrom(from), signal }];
+  if (pattern) return peer.subscribe(topic, { ...options, schema });
+  return peer.topic(topic, { schema }).subscribe(options);
 }
 
 /** What a subscriber is told, as a message without a cursor. */
 export function topicMessage(
   event: TopicEvent<unknown>,
+  isPattern: boolean,
 ): MessageInitShape<typeof SubscribeResponseSchema> {
-  const { from } = event;
+  const head = { from: event.from, topic: isPattern ? event.topic : "" };
   switch (event.type) {
     case "message": {
-      const { id, clock } = event;
-      const value = { id, clock: BigInt(clock), value: valueMessage(event.value) };
-      return { from, event: { case: "message", value } };
+      const { id, clock, headers = {}, headersLost = false } = event;
+      const value = {
+        id,
+        headers,
+        headersLost,
+        clock: BigInt(clock),
+        value: valueMessage(event.value),
+      };
+      return { ...head, event: { case: "message", value } };
     }
     case "gap":
-      return { from, event: { case: "gap", value: gapOf(event.missed, event.reason) } };
+      return {
+        ...head,
+        event: { case: "gap", value: gapOf(event.missed, event.reason, event.countUnknown) },
+      };
     case "invalid":
-      return { from, event: { case: "gap", value: gapOf(1, event.reason) } };
+      return { ...head, event: { case: "gap", value: gapOf(1, event.reason) } };
     default:
       return event satisfies never;
   }
 }
 
-function gapOf(missed: number, reason: string) {
-  return { missed: BigInt(missed), reason };
+function gapOf(missed: number, reason: string, countUnknown = false) {
+  return { missed: BigInt(missed), reason, countUnknown };
 }

@@ -1,7 +1,12 @@
 // The methods of the admin service that read topics: the stream, the long poll and the figures.
 
-import { create, toBinary } from "@bufbuild/protobuf";
-import type { Peer, RetainedMessage, TopicEvent, TopicSubscription } from "gossip/internal/peer.js";
+import { create, type MessageInitShape, toBinary } from "@bufbuild/protobuf";
+import type {
+  Peer,
+  RetainedMessage,
+  Subscription,
+  TopicSubscription,
+} from "gossip/internal/peer.js";
 import {
   type GetTopicRequest,
   GetTopicResponseSchema,
@@ -20,8 +25,8 @@ import {
 } from "./limits.js";
 import { longPoll } from "./long-poll.js";
 import { timestampOf } from "./messages.js";
-import { clientCursor, libraryFrom } from "./topic-cursor.js";
-import { topicMessage, topicOfAny } from "./topic-messages.js";
+import { clientCursor } from "./topic-cursor.js";
+import { subscribeToAny, topicMessage } from "./topic-messages.js";
 import type { WatcherSlots } from "./watcher-slots.js";
 
 /** Reads the topics of one peer. */
@@ -36,10 +41,10 @@ export class TopicReads {
     this.#limits = limits;
   }
 
-  subscribe({ topic, from, omitCursors }: SubscribeRequest, signal: AbortSignal) {
+  subscribe(request: SubscribeRequest, signal: AbortSignal) {
     // Now, and not when the first answer is waited for: nothing is to be missed in between.
-    const events = topicOfAny(this.#peer, topic).subscribe({ from: libraryFrom(from), signal });
-    return this.#slots.hold(signal, this.#responses(events, omitCursors));
+    const events = subscribeToAny(this.#peer, request, signal);
+    return this.#slots.hold(signal, this.#responses(events, request, signal));
   }
 
   /** The agent keeps nothing between two polls: the cursor and the retained messages bridge the time. */
@@ -61,16 +66,23 @@ export class TopicReads {
     });
   }
 
-  async *#responses(events: AsyncIterable<TopicEvent<unknown>>, omitCursors: boolean) {
+  async *#responses(
+    events: Subscription<unknown>,
+    { omitCursors, pattern, announceReady }: SubscribeRequest,
+    signal: AbortSignal,
+  ): AsyncGenerator<MessageInitShape<typeof SubscribeResponseSchema>> {
+    if (announceReady) {
+      const { unsupported } = await events.ready({ signal });
+      yield { event: { case: "ready", value: { unsupported: [...unsupported] } } };
+    }
     for await (const event of events) {
       const cursor = omitCursors ? "" : clientCursor(event.cursor, this.#limits);
-      yield { ...topicMessage(event), cursor };
+      yield { ...topicMessage(event, pattern), cursor };
     }
   }
 
-  async #batch({ topic, from }: PollMessagesRequest, over: AbortSignal) {
-    const options = { from: libraryFrom(from) };
-    const subscription = topicOfAny(this.#peer, topic).subscribe(options) as TopicSubscription;
+  async #batch(request: PollMessagesRequest, over: AbortSignal) {
+    const subscription = subscribeToAny(this.#peer, request) as TopicSubscription;
     over.addEventListener("abort", () => subscription.end());
     const events: SubscribeResponse[] = [];
     for (let bytes = 0; bytes < POLL_BATCH_BYTES; ) {
@@ -78,7 +90,7 @@ export class TopicReads {
       // Only the first event is worth waiting for. The queued ones stay readable.
       subscription.end();
       if (next.done === true) break;
-      const event = create(SubscribeResponseSchema, topicMessage(next.value));
+      const event = create(SubscribeResponseSchema, topicMessage(next.value, request.pattern));
       events.push(event);
       bytes += toBinary(SubscribeResponseSchema, event).length;
     }

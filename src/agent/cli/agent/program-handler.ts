@@ -56,18 +56,27 @@ export async function runForEach(
 ): Promise<void> {
   let dropped = 0;
   for await (const message of messages) {
-    if (message.type === "gap" && message.missed > 0) {
-      const { from, missed } = message;
+    if (message.type === "gap" && (message.missed > 0 || message.countUnknown)) {
+      const { from, missed, countUnknown } = message;
       const kind = `messages on ${topic} were missed`;
-      logger.warn({ topic, from, missed }, `${missed} ${kind}`, kind);
+      logger.warn(
+        { topic, from, missed },
+        `${missed}${countUnknown ? " or more" : ""} ${kind}`,
+        kind,
+      );
     }
     if (message.type !== "message") continue;
     if (signal?.aborted === true) {
       dropped += 1;
       continue;
     }
-    const { from, id, value: input } = message;
-    const variables = { GOSSIP_TOPIC: topic, GOSSIP_FROM: from, GOSSIP_MESSAGE: id };
+    const { from, id, value: input, headers = {} } = message;
+    const variables = {
+      GOSSIP_TOPIC: topic,
+      GOSSIP_FROM: from,
+      GOSSIP_MESSAGE: id,
+      GOSSIP_HEADERS: JSON.stringify(headers),
+    };
     try {
       await runProgram(command, { input, variables, timeoutMs, signal });
     } catch (error) {

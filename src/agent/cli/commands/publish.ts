@@ -1,19 +1,28 @@
 // `gossip publish`: publishes a value on a topic.
 
 import type { Command } from "commander";
+import { printable } from "gossip/internal/peer.js";
 import { ask, type ClientFlags, clientCommand } from "../admin-client.js";
 import { givenValue, takingValue, type ValueFlags } from "../given-value.js";
+import { type HeaderFlags, headerOption } from "../header-flag.js";
 import { teach } from "../help.js";
 import { printAnswer } from "../output/answer-output.js";
+
+interface PublishFlags extends ClientFlags, ValueFlags, HeaderFlags {
+  readonly retain: boolean;
+  readonly flush?: true;
+}
 
 /** The command, to be added to the program. */
 export function publishCommand(): Command {
   const command = clientCommand("publish")
     .description("publish a value on a topic, for its subscribers at all members")
-    .argument("<topic>", "its name");
-  takingValue(command).action(
-    (topic: string, value: string | undefined, flags: ClientFlags & ValueFlags) =>
-      publish(topic, value, flags),
+    .argument("<topic>", "its name")
+    .option("--no-retain", "send only to members with a subscriber, and keep nothing")
+    .option("--flush", "wait until every member that should have the message has it")
+    .addOption(headerOption());
+  takingValue(command).action((topic: string, value: string | undefined, flags: PublishFlags) =>
+    publish(topic, value, flags),
   );
   return teach(command, {
     examples: [
@@ -28,9 +37,14 @@ export function publishCommand(): Command {
 async function publish(
   topic: string,
   text: string | undefined,
-  flags: ClientFlags & ValueFlags,
+  flags: PublishFlags,
 ): Promise<void> {
   const value = await givenValue(text, flags);
-  const answer = await ask(flags, (client, options) => client.publish({ topic, value }, options));
+  const { messageHeader: headers = {}, flush = false, retain } = flags;
+  const request = { topic, value, headers, flush, noRetain: !retain };
+  const answer = await ask(flags, (client, options) => client.publish(request, options));
   printAnswer("publish", answer, flags, () => console.log(answer.id));
+  if (answer.unsupported.length === 0) return;
+  const members = printable(answer.unsupported.join(", "));
+  console.error(`warning: these members run an older release, and cannot confirm: ${members}`);
 }

@@ -13,6 +13,8 @@ import { valueText } from "./request.js";
 interface SubscribeFlags extends ClientFlags {
   readonly from: string;
   readonly count?: number;
+  readonly pattern?: true;
+  readonly ready?: true;
 }
 
 /** The command, to be added to the program. */
@@ -22,6 +24,8 @@ export function subscribeCommand(): Command {
     .argument("<topic>", "its name")
     .option("--from <place>", "now, retained, or a cursor as --json prints it", "now")
     .option("--count <n>", "exit after this many messages", parseCount)
+    .option("--pattern", "the name is a pattern: * matches one token, and > the rest")
+    .option("--ready", "first print ready, once all members know of the subscription")
     .action((topic: string, flags: SubscribeFlags) => subscribe(topic, flags));
   return teach(command, {
     examples: [
@@ -36,10 +40,16 @@ export function subscribeCommand(): Command {
 
 async function subscribe(topic: string, flags: SubscribeFlags): Promise<void> {
   endOnSignal();
-  const { from, count = Number.POSITIVE_INFINITY } = flags;
+  const { from, count = Number.POSITIVE_INFINITY, pattern = false, ready = false } = flags;
   const printer = new StreamPrinter("subscribe", flags);
   let shown = 0;
-  const request = { topic, from, omitCursors: flags.format === "table" };
+  const request = {
+    topic,
+    from,
+    pattern,
+    announceReady: ready,
+    omitCursors: flags.format === "table",
+  };
   const answers = follow(flags, (client, options) => client.subscribe(request, options));
   for await (const answer of answers) {
     printer.print(answer, () => console.log(answerLine(answer)));
@@ -48,12 +58,14 @@ async function subscribe(topic: string, flags: SubscribeFlags): Promise<void> {
   }
 }
 
-function answerLine({ from, event }: SubscribeResponse): string {
+function answerLine({ from, topic, event }: SubscribeResponse): string {
+  if (event.case === "ready") return "ready";
+  const source = printable(topic === "" ? from : `${from}  ${topic}`);
   if (event.case === "message") {
     const { value } = event.value;
     const text = value === undefined ? "" : valueText(value);
-    return `${printable(from)}  ${printable(text.trimEnd())}`;
+    return `${source}  ${printable(text.trimEnd())}`;
   }
-  const { missed = 0n, reason = "" } = event.value ?? {};
-  return `${printable(from)}  ${missed} missed: ${printable(reason)}`;
+  const { missed = 0n, reason = "", countUnknown = false } = event.value ?? {};
+  return `${source}  ${missed}${countUnknown ? " or more" : ""} missed: ${printable(reason)}`;
 }
