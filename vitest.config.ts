@@ -7,6 +7,7 @@ import { defineConfig } from "vitest/config";
 /** Slow files. */
 const LONG = [
   "src/simulator/fault-plan.test.ts",
+  "test/applications/*.test.ts",
   "test/bad-input/calls.test.ts",
   "test/bad-input/floods.test.ts",
   "test/bad-input/versions.test.ts",

@@ -1028,11 +1028,15 @@ describe("seeds", () => {
     const peer = new LoneCore();
     peer.core.addSeed(peer.address, peer.now);
     peer.settle();
-    expect(peer.others).toEqual([{ type: "seed-answered", seed: peer.address }]);
+    expect(peer.others).toEqual([{ type: "seed-answered", seed: peer.address, isSelf: true }]);
     peer.core.addSeed("gossip.example:7946", peer.now);
     peer.settle();
     peer.resolve("gossip.example:7946", peer.address);
-    expect(peer.others.at(-1)).toEqual({ type: "seed-answered", seed: "gossip.example:7946" });
+    expect(peer.others.at(-1)).toEqual({
+      type: "seed-answered",
+      seed: "gossip.example:7946",
+      isSelf: true,
+    });
     expect(peer.exchanges).toEqual([]);
   });
 

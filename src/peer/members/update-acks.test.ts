@@ -10,8 +10,10 @@ test("one member has so many questions wait here, and others are answered beside
   let ask: (version: Uint8Array, by: ReturnType<typeof asker>) => Promise<void> = () =>
     Promise.reject();
   const requests = {
-    handle: (_name: string, _options: object, run: typeof ask) => {
-      ask = run;
+    handlers: {
+      add: (_name: string, _options: object, run: typeof ask) => {
+        ask = run;
+      },
     },
   };
   let version = 0;

@@ -177,7 +177,7 @@ export class Topic<Schema extends StandardSchema | undefined = undefined, Value 
     const { maxPayloadBytes } = this.#parts;
     const headers = encodeHeaders(options.headers);
     if (this.#schema === undefined && this.#codec === undefined) {
-      if (!(value instanceof Uint8Array) && !isUint8Array(value)) {
+      if (!isUint8Array(value)) {
         throw invalidValue(
           "a topic without a schema or codec takes a Uint8Array: give the topic a schema",
         );
