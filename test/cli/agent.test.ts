@@ -1,7 +1,7 @@
 // `gossip agent` as people run it: where its settings come from, what SIGHUP and SIGTERM do, and what
 // the commands find when they ask it.
 
-import { chmodSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { chmodSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { createServer } from "node:http";
 import { hostname, tmpdir } from "node:os";
 import { join } from "node:path";
@@ -178,9 +178,20 @@ describe("a running agent", () => {
 });
 
 test("an agent does not load what prints tables", async () => {
-  const { stderr } = await gossip(["agent", "--help"], { env: { NODE_DEBUG: "module" } });
-  expect(stderr).toContain("commander");
-  expect(stderr).not.toContain("cli-table3");
+  // The libraries are bundled, so V8's coverage names the loaded files, and a text of each library identifies it.
+  const loadedBy = async (command: string) => {
+    const coverage = join(folder, `coverage-${command}`);
+    await gossip([command, "--help"], { env: { NODE_V8_COVERAGE: coverage } });
+    return readdirSync(coverage)
+      .flatMap((name) => JSON.parse(readFileSync(join(coverage, name), "utf8")).result)
+      .filter(({ url }) => url.startsWith("file:"))
+      .map(({ url }) => readFileSync(new URL(url), "utf8"));
+  };
+  const isTables = (code: string) => code.includes("mid-mid");
+  const ofAgent = await loadedBy("agent");
+  expect(ofAgent.some((code) => code.includes("commander.help"))).toBe(true);
+  expect(ofAgent.some(isTables)).toBe(false);
+  expect((await loadedBy("members")).some(isTables)).toBe(true);
 });
 
 /** What it said of reloads that came to nothing. */

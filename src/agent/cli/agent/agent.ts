@@ -10,7 +10,6 @@ import {
   gatherSettings,
   mistypedVariables,
 } from "./settings-precedence.js";
-import { settingsJson, settingsTable } from "./settings-table.js";
 
 interface AgentFlags {
   readonly config?: string;
@@ -68,6 +67,7 @@ async function agent(flags: AgentFlags, texts: FlagTexts): Promise<void> {
   for (const hint of hints) console.error(`gossip: ${hint}`);
   if (flags.check === true) {
     const { withKeptInfo } = await import("./kept-info.js");
+    const { settingsJson, settingsTable } = await import("./settings-table.js");
     const shown = await withKeptInfo(given);
     console.log(flags.json === true ? settingsJson(shown) : settingsTable(shown));
     return;

@@ -2,7 +2,7 @@
 
 import { resolveOptions, shownPath, shownUrl } from "gossip/internal/peer.js";
 import { DEPRECATED_SETTINGS } from "../deprecated.js";
-import { plainTable } from "../output/output.js";
+import { plainTable } from "../output/table.js";
 import {
   type AgentSettings,
   type FullSettings,

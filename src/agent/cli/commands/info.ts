@@ -9,7 +9,7 @@ import { CommandFailed } from "../command-failed.js";
 import { teach } from "../help.js";
 import { printAnswer } from "../output/answer-output.js";
 import { valueText } from "../output/member-table.js";
-import { plainTable } from "../output/output.js";
+import { plainTable } from "../output/table.js";
 import { usage } from "../usage.js";
 
 interface SetFlags extends ClientFlags {

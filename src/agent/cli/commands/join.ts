@@ -7,7 +7,7 @@ import { parsePeerAddress } from "../arguments.js";
 import { CommandFailed } from "../command-failed.js";
 import { teach } from "../help.js";
 import { printAnswer } from "../output/answer-output.js";
-import { plainTable } from "../output/output.js";
+import { plainTable } from "../output/table.js";
 
 /** A seed that is silent takes this long to be found so. */
 const JOIN_TIMEOUT_MS = 15_000;

@@ -7,7 +7,8 @@ import { ask, type ClientFlags, clientCommand } from "../admin-client.js";
 import { teach } from "../help.js";
 import { addressOf } from "../member-argument.js";
 import { printAnswer } from "../output/answer-output.js";
-import { fitted, formatDuration, plainTable, spanMs } from "../output/output.js";
+import { fitted, formatDuration, spanMs } from "../output/output.js";
+import { plainTable } from "../output/table.js";
 
 const HEAD = ["TO", "ROUND TRIP", "SILENT FOR", "DIALLED BY", "NEIGHBOUR"];
 

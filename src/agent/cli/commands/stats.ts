@@ -5,7 +5,7 @@ import { printable } from "gossip/internal/peer.js";
 import { ask, type ClientFlags, clientCommand } from "../admin-client.js";
 import { teach } from "../help.js";
 import { printAnswer } from "../output/answer-output.js";
-import { plainTable } from "../output/output.js";
+import { plainTable } from "../output/table.js";
 
 interface StatsFlags extends ClientFlags {
   readonly filter?: string;

@@ -1,7 +1,8 @@
 // How the demo tells its story: lines and a table for people, or a line of JSON for each step.
 
 import { DEFAULT_ADMIN_ADDRESS } from "../../admin/options.js";
-import { formatDuration, plainTable } from "../output/output.js";
+import { formatDuration } from "../output/output.js";
+import { plainTable } from "../output/table.js";
 import type { DemoAgent } from "./demo-agent.js";
 
 /** What the demo tells. */

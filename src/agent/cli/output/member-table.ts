@@ -11,7 +11,8 @@ import {
   MemberStatus,
   type MetadataValue,
 } from "../../gen/gossip/admin/v1/admin_pb.js";
-import { formatDuration, plainTable, shortened, spanMs } from "./output.js";
+import { formatDuration, shortened, spanMs } from "./output.js";
+import { plainTable } from "./table.js";
 
 /** How much of a member's metadata a table shows. */
 const METADATA_WIDTH = 60;

@@ -1,5 +1,6 @@
 import { describe, expect, test } from "vitest";
-import { formatDuration, plainTable, shortened, spanMs } from "./output.js";
+import { formatDuration, shortened, spanMs } from "./output.js";
+import { plainTable } from "./table.js";
 
 describe("text of others", () => {
   test("is shortened by characters, and says so", () => {

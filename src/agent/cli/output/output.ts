@@ -1,8 +1,7 @@
-// What commands print for people: tables and times. Text of other peers goes through `printable`, so that it
+// What commands print for people: times and lines. Text of other peers goes through `printable`, so that it
 // cannot steer the terminal.
 
 import type { Duration } from "@bufbuild/protobuf/wkt";
-import Table from "cli-table3";
 
 const UNITS: readonly (readonly [unit: string, ms: number])[] = [
   ["d", 86_400_000],
@@ -40,26 +39,6 @@ export function formatTime(epochMs: number): string {
   return `${time.join(":")}.${String(date.getMilliseconds()).padStart(3, "0")}`;
 }
 
-/** Rows under a head, if it is to have one, without lines; every cell has to be printable. */
-export function plainTable(
-  head: readonly string[],
-  rows: readonly (readonly string[])[],
-  { header = true }: { readonly header?: boolean } = {},
-): string {
-  const none = Object.fromEntries(BORDERS.map((name) => [name, ""]));
-  const table = new Table({
-    head: header ? [...head] : [],
-    style: { head: [], border: [], "padding-left": 0, "padding-right": 2 },
-    chars: none,
-  });
-  for (const row of rows) table.push([...row]);
-  return table
-    .toString()
-    .split("\n")
-    .map((line) => line.trimEnd())
-    .join("\n");
-}
-
 /** The lines as far as they fit the terminal, where there is one: a table that wraps cannot be read. */
 export function fitted(text: string): string {
   const { columns, isTTY } = process.stdout;
@@ -74,24 +53,6 @@ export function fitted(text: string): string {
 export function hasColors(): boolean {
   return process.stdout.isTTY && process.stdout.hasColors();
 }
-
-const BORDERS = [
-  "top",
-  "top-mid",
-  "top-left",
-  "top-right",
-  "bottom",
-  "bottom-mid",
-  "bottom-left",
-  "bottom-right",
-  "left",
-  "left-mid",
-  "mid",
-  "mid-mid",
-  "right",
-  "right-mid",
-  "middle",
-] as const;
 
 /** Two digits, or all of those before the point. */
 function significant(value: number): string {

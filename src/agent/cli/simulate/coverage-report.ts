@@ -1,6 +1,6 @@
 // What random runs reached of the core and the wire, for people and for programs.
 
-import { plainTable } from "../output/output.js";
+import { plainTable } from "../output/table.js";
 import type { FileCoverage } from "./line-coverage.js";
 
 /** Of one file, or of all. */
