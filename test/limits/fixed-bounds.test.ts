@@ -314,7 +314,9 @@ function isBelieved(different: Partial<MemberRecord>): boolean {
 
 /** Whether requests can be handled by that name, and with those bounds. */
 function isHandled(name: string, bounds: HandlerOptions = {}): boolean {
-  return isTaken(() => new Requests(DEFAULT_LIMITS, () => undefined).handlers.add(name, bounds, NOTHING));
+  return isTaken(() =>
+    new Requests(DEFAULT_LIMITS, () => undefined).handlers.add(name, bounds, NOTHING),
+  );
 }
 
 const BOUNDS: Readonly<Record<string, readonly Row[]>> = {

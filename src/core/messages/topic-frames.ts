@@ -66,7 +66,7 @@ export interface TopicHead extends LogId, LogBase {
 }
 
 /** The sender's positions in some logs. */
-export interface TopicHeads {
+interface TopicHeads {
   readonly type: "topic-heads";
   readonly heads: readonly TopicHead[];
   /** Whether the messages wait for a request; otherwise they are probably on their way. */
@@ -106,7 +106,7 @@ export interface DirectRun {
 }
 
 /** Messages without retention, and the topics for which the sender wants the receiver's position as a publisher. */
-export interface TopicDirect {
+interface TopicDirect {
   readonly type: "topic-direct";
   readonly runs: readonly DirectRun[];
   readonly queries: readonly string[];

@@ -17,7 +17,7 @@ const MAX_RECENT_MOVES = 64;
 const NOTHING = new Map<never, never>();
 
 /** A shard that opened at another member than before. */
-export interface SeenMove {
+interface SeenMove {
   readonly shard: number;
   readonly from: string;
   readonly to: string;
