@@ -99,7 +99,7 @@ describe("docs/GUIDE.md", () => {
       "gossip members": { a: "live", b: "live", c: "live" },
       "gossip info": { a: "live", b: "live release=2", c: "live" },
       "pkill -9": { a: "live", b: "live release=2", c: "failed" },
-      "gossip leave": { a: "live", b: "left", c: "failed" },
+      "gossip leave": { a: "live", b: "left release=2", c: "failed" },
     };
     const done: string[] = [];
     for (const { machine: name, commands } of BLOCKS) {

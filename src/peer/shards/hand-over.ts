@@ -4,6 +4,7 @@
 import * as v from "valibot";
 import { GossipError } from "../../core/base/errors.js";
 import type { Parcel } from "../../core/ownership/shard-claims.js";
+import type { StandardSchema } from "../messages/standard-schema.js";
 
 /** The name of the request for a piece. */
 export const PIECE_REQUEST = "gossip/shard-state";
@@ -12,7 +13,7 @@ export const MAX_STATE_BYTES = 64 * 1_024 * 1_024;
 const HEAD_BYTES = 16;
 
 const WHOLE = v.pipe(v.number(), v.safeInteger(), v.minValue(0));
-export const PIECE_SCHEMA = v.object({
+export const PIECE_SCHEMA: StandardSchema<PieceRequest> = v.object({
   group: v.string(),
   shard: WHOLE,
   claimId: WHOLE,
@@ -20,7 +21,13 @@ export const PIECE_SCHEMA = v.object({
   maxBytes: WHOLE,
 });
 
-export type PieceRequest = v.InferOutput<typeof PIECE_SCHEMA>;
+export interface PieceRequest {
+  readonly group: string;
+  readonly shard: number;
+  readonly claimId: number;
+  readonly offset: number;
+  readonly maxBytes: number;
+}
 
 /** The answer for one piece, in at most `maxBytes`. */
 export function pieceOf({ id, state }: Parcel, offset: number, maxBytes: number) {
