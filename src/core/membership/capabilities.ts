@@ -39,8 +39,15 @@ export function withCapabilities(info: PeerInfo, limits: Limits): PeerInfo {
   return fits ? { ...info, metadata } : info;
 }
 
+/** The length in UTF-8. The core has no TextEncoder. */
 function bytesOf(value: MetadataValue): number {
-  return (typeof value === "string" ? new TextEncoder().encode(value) : value).length;
+  if (typeof value !== "string") return value.length;
+  let bytes = 0;
+  for (const character of value) {
+    const code = character.codePointAt(0) ?? 0;
+    bytes += 1 + Number(code > 0x7f) + Number(code > 0x7ff) + Number(code > 0xffff);
+  }
+  return bytes;
 }
 
 /** The capabilities of the members of one table. */

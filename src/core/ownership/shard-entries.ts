@@ -102,16 +102,18 @@ export function isShardCount(count: number): boolean {
   return Number.isInteger(count) && count >= 1 && count <= MAX_SHARD_COUNT;
 }
 
-const TO_UTF8 = new TextEncoder();
-const FROM_UTF8 = new TextDecoder();
-
+/** JSON with all but ASCII escaped, because the core has no TextEncoder. */
 function encode(fields: readonly unknown[]): Uint8Array {
-  return TO_UTF8.encode(JSON.stringify(fields));
+  const text = JSON.stringify(fields).replace(
+    /[\u0080-\uffff]/g,
+    (unit) => `\\u${unit.charCodeAt(0).toString(16).padStart(4, "0")}`,
+  );
+  return Uint8Array.from(text, (character) => character.charCodeAt(0));
 }
 
 function decode(bytes: Uint8Array): readonly unknown[] {
   try {
-    const fields: unknown = JSON.parse(FROM_UTF8.decode(bytes));
+    const fields: unknown = JSON.parse(String.fromCharCode(...bytes));
     return Array.isArray(fields) ? fields : [];
   } catch {
     return [];

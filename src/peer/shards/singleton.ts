@@ -54,7 +54,7 @@ export function startSingleton(
   const { address, environment } = groups.context;
   let runner: Runner | undefined;
   const host = groups.host<Runner>(group, 1, options, {
-    open: () => {
+    open: (): Runner => {
       const parts = { name, work, lease, address, environment };
       runner = new Runner({ ...parts, faults: host.faults, stopped: groups.stopped });
       return runner;
