@@ -4,7 +4,9 @@ import type { Peer } from "../peer/peer.js";
 
 /** An `lru-cache`, a `Map`, or any cache with these methods. */
 export interface Cache {
+  /** Removes one entry. */
   delete(key: string): unknown;
+  /** Removes all entries. */
   clear(): unknown;
 }
 

@@ -62,8 +62,11 @@ function answer(response: ServerResponse, status: number, body: object): void {
 
 /** A server of `node:http` or `node:https`, or any server with a compatible `close`. */
 export interface ClosableServer {
+  /** Stops accepting connections, and calls back once the open ones have ended. */
   close(onClosed: (error?: Error) => void): unknown;
+  /** Closes the connections without a request in flight. */
   closeIdleConnections?(): void;
+  /** Closes every connection. */
   closeAllConnections?(): void;
 }
 

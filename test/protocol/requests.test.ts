@@ -152,7 +152,7 @@ trio(
 );
 
 trio(
-  "a handler refuses requests beyond its limit, and the rest fail when its member leaves",
+  "a handler refuses requests beyond its limit, and answers the rest before its member leaves",
   async (stage, asker, server) => {
     const ran = serve(stage, server, 100, { concurrency: 2, maxWaiting: 3 });
     const replies = ask(asker, {}, 6);
@@ -163,8 +163,7 @@ trio(
     stage.equal("replies", replies, {
       "no-handler": 12,
       refused: 1,
-      answered: 2,
-      "member-left": 3,
+      answered: 5,
     });
   },
 );
@@ -205,11 +204,15 @@ relaying({ maxRequestsPerMember: 2 });
 
 crowd("a question reaches 30 members with about two frames each", {}, async (stage) => {
   const { sim } = stage;
+  const frames = () =>
+    sim.peers.reduce((sum, { peer }) => sum + peer.stats().framesOut.messages, 0);
+  // The registry first spreads the names of the handlers.
+  await sim.runForAsync(500);
+  const before = frames();
   const replies = ask(sim.peer(0), {});
   await sim.runForAsync(50);
   stage.equal("replies", replies, { answered: 30 });
-  const frames = sim.peers.reduce((sum, { peer }) => sum + peer.stats().framesOut.messages, 0);
-  stage.atMost("frames a peer", frames / 30, 2.2);
+  stage.atMost("frames a peer", (frames() - before) / 30, 2.2);
 });
 
 crowd("a question runs once at each of 30 members although links break", {}, async (stage, ran) => {
