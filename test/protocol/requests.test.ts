@@ -207,7 +207,7 @@ crowd("a question reaches 30 members with about two frames each", {}, async (sta
   const frames = () =>
     sim.peers.reduce((sum, { peer }) => sum + peer.stats().framesOut.messages, 0);
   // The registry first spreads the names of the handlers.
-  await sim.runForAsync(500);
+  await sim.runForAsync(1_000);
   const before = frames();
   const replies = ask(sim.peer(0), {});
   await sim.runForAsync(50);

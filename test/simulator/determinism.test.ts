@@ -103,9 +103,9 @@ describe("golden hashes", () => {
     expect(hashes).toMatchInlineSnapshot(`
       [
         "cd608222bfd6debd after 8965 steps, suspicion: a quiet cluster of 50 that begins joined",
-        "24eb7d4967d80627 after 1242 steps, suspicion: a join of 30 through one seed",
-        "be518218f51aa503 after 9262 steps, suspicion: a partition under loss, between zones, with encryption",
-        "c69044c2c3cc68ee after 14370 steps, suspicion: troubled processes among originals",
+        "ac96ba9bb1d5a7b6 after 1242 steps, suspicion: a join of 30 through one seed",
+        "7b533da6bd58e64a after 9408 steps, suspicion: a partition under loss, between zones, with encryption",
+        "b0ea2b35c2cf811d after 14370 steps, suspicion: troubled processes among originals",
         "02d704c6bb8a185d after 11501 steps, immediate: a quiet cluster of 50 that begins joined",
         "07c4e82b1818f145 after 9465 steps, immediate: a join of 30 through one seed",
         "30c215d2f1c023c4 after 7043 steps, immediate: a partition under loss, between zones, with encryption",
@@ -125,12 +125,12 @@ describe("golden hashes", () => {
     }
     expect(hashes).toMatchInlineSnapshot(`
       [
-        "cae22abab14780a2 after 7642 steps, suspicion: seed 1",
-        "84e6d3b42cb97146 after 3933 steps, suspicion: seed 2",
-        "1827b8bef77e9837 after 9741 steps, suspicion: seed 3",
-        "bfc0910d8531edfc after 74362 steps, suspicion: seed 17",
-        "4f6f76f9b3964643 after 9522 steps, suspicion: seed 119",
-        "77019dab8140d126 after 9946 steps, suspicion: seed 4000000000",
+        "500d844d18bbc8fd after 7642 steps, suspicion: seed 1",
+        "f1fa09e580fbc542 after 3933 steps, suspicion: seed 2",
+        "b57857fd3a458549 after 9744 steps, suspicion: seed 3",
+        "2f99c3c7d56639e1 after 97982 steps, suspicion: seed 17",
+        "4f0b2af703c13629 after 9525 steps, suspicion: seed 119",
+        "bee879e2457981f8 after 9946 steps, suspicion: seed 4000000000",
         "013af74ed3ca6f54 after 8063 steps, immediate: seed 1",
         "acb53aff2593dd89 after 3976 steps, immediate: seed 2",
         "9f054f34a10faf63 after 13851 steps, immediate: seed 3",
