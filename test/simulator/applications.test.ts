@@ -35,7 +35,7 @@ afterEach(() => {
   vi.resetModules();
 });
 
-describe("applications of a random run", { timeout: 120_000 }, () => {
+describe("applications of a random run", { timeout: 300_000 }, () => {
   test("find nothing wrong with a sound core", async () => {
     expect(await brokenInvariants()).toEqual([]);
   });

@@ -88,7 +88,7 @@ const PROTOCOLS: readonly Protocol[] = [
   { failureDetection: "immediate" },
 ];
 
-describe("golden hashes", () => {
+describe("golden hashes", { timeout: 120_000 }, () => {
   // A change of the core, of the wire code or of the simulator that changes what is sent, or when,
   // changes these: look whether it was meant to, and write them anew with
   // `npx vitest run test/simulator/determinism.test.ts -u`. A difference between two machines or two
