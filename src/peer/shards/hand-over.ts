@@ -30,7 +30,11 @@ export interface PieceRequest {
 }
 
 /** The answer for one piece, in at most `maxBytes`. */
-export function pieceOf({ id, state }: Parcel, offset: number, maxBytes: number) {
+export function pieceOf(
+  { id, state }: Parcel,
+  offset: number,
+  maxBytes: number,
+): { bytes: Uint8Array; isLast: boolean } {
   const data = state?.subarray(offset, offset + Math.max(1, maxBytes - HEAD_BYTES)) ?? [];
   const bytes = new Uint8Array(HEAD_BYTES + data.length);
   const head = new DataView(bytes.buffer);
