@@ -82,7 +82,7 @@ function builtPage(): string | undefined {
   const here = import.meta.url;
   if (!/^file:.*\/(admin|chunks)\/[^/]+$/.test(here)) return undefined;
   // Bundlers would take `new URL(path, import.meta.url)` for an import.
-  const built = join(fileURLToPath(here), "../../../dist");
+  const built = join(fileURLToPath(here), here.endsWith(".ts") ? "../../../../dist" : "../..");
   return existsSync(join(built, "admin/admin-servers.js")) ? join(built, "dashboard") : undefined;
 }
 
