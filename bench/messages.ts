@@ -48,8 +48,8 @@ async function withClients(
     await Promise.all(all.map((client) => client.call("waitFor", count)));
     await run(first, others);
   } finally {
-    for (const client of all) if (client.process.connected) client.process.disconnect();
-    await Promise.all(all.map((client) => client.ended));
+    // A process writes its profile only if it exits by itself. The call fails once it has.
+    await Promise.allSettled(all.map((client) => client.call("exit")));
     await broker?.server.stop();
   }
 }

@@ -79,6 +79,8 @@ async function natsClient(address: string): Promise<Client> {
 async function redisClient(address: string): Promise<Client> {
   const { Redis } = await import("ioredis");
   const redis = new Redis(`redis://${address}`);
+  // A subscription must not overtake the client's ready check.
+  await redis.ping();
   return {
     address,
     subscribe: (onMessage) => {

@@ -17,6 +17,7 @@ function nowMs(): number {
 }
 
 serve({
+  exit: () => process.exit(),
   async connect(address: string) {
     const connect = CLIENTS[process.argv[2] ?? ""];
     if (connect === undefined) throw new Error(`The systems are ${Object.keys(CLIENTS)}.`);
