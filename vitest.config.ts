@@ -7,7 +7,6 @@ import { defineConfig } from "vitest/config";
 /** Slow files. */
 const LONG = [
   "src/simulator/fault-plan.test.ts",
-  "test/applications/*.test.ts",
   "test/bad-input/calls.test.ts",
   "test/bad-input/floods.test.ts",
   "test/bad-input/versions.test.ts",
@@ -60,7 +59,7 @@ const NEEDS_A_PROCESS =
 const ISOLATED = ["src", "test"]
   .flatMap((folder) => readdirSync(folder, { recursive: true }).map((file) => `${folder}/${file}`))
   .filter((file) => file.endsWith(".test.ts") && NEEDS_A_PROCESS.test(readFileSync(file, "utf8")));
-const NOT_QUICK = ["test/truth/**", ...APART, ...LONG];
+const NOT_QUICK = ["test/truth/**", "test/applications/**", ...APART, ...LONG];
 
 function sourceOf(path: string): string {
   return `${fileURLToPath(new URL("src/", import.meta.url))}${path}`;
@@ -129,6 +128,16 @@ export default defineConfig({
         // It compares with what real processes take, so it has the machine to itself, at the end.
         extends: true,
         test: { name: "truth", include: ["test/truth/**/*.test.ts"], sequence: { groupOrder: 2 } },
+      },
+      {
+        // At default options a starved process is declared failed, so one application runs at a time.
+        extends: true,
+        test: {
+          name: "applications",
+          include: ["test/applications/*.test.ts"],
+          maxWorkers: 1,
+          sequence: { groupOrder: 3 },
+        },
       },
     ],
   },

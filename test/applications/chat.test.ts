@@ -1,0 +1,63 @@
+import { expect, test } from "vitest";
+import { eventually } from "../support/eventually.js";
+import { Deployment } from "./deployment.js";
+
+test("a chat server with 1,500 rooms delivers every message through a rolling restart and a crash", async () => {
+  const deployment = new Deployment(new URL("chat-server.ts", import.meta.url));
+  /** By publisher: what it had sent when it was last asked. */
+  const sent = {};
+  /** By subscriber: `sent` at the moment at which its subscriptions were ready. */
+  const sentBefore = new Map();
+  let crashed = "";
+
+  const countSent = async () => {
+    for (const server of deployment.processes) sent[server.address] = await server.call("sent");
+    return structuredClone(sent);
+  };
+  const add = async () => {
+    const server = await deployment.add(sentBefore.size);
+    sentBefore.set(server, await countSent());
+    await eventually(async () =>
+      expect((await server.call("sent")).announcements).toBeGreaterThan(20),
+    );
+  };
+  const expectAllReceived = async (server) => {
+    const due = await countSent();
+    await eventually(async () => {
+      const { topics, received, faults } = await server.call("inbox");
+      // The crash may cut off what the crashed server had not flushed.
+      expect(faults.filter(({ from }) => from !== crashed)).toEqual([]);
+      const missing = [];
+      for (const [from, counts] of Object.entries(due)) {
+        for (const topic of from === crashed ? [] : topics) {
+          const [first, last] = [
+            (sentBefore.get(server)[from]?.[topic] ?? 0) + 1,
+            counts[topic] ?? 0,
+          ];
+          const range = received[from]?.[topic];
+          const isWhole = range?.first <= first && range.last >= last;
+          if (last >= first && !isWhole) missing.push({ from, topic, first, last, range });
+        }
+      }
+      expect(missing.slice(0, 5)).toEqual([]);
+    });
+  };
+
+  for (let count = 0; count < 3; count += 1) await add();
+  for (const old of [...deployment.processes]) {
+    await add();
+    await expectAllReceived(old);
+    sent[old.address] = await deployment.remove(old);
+  }
+  for (const server of deployment.processes) await expectAllReceived(server);
+
+  crashed = deployment.processes[0].address;
+  await deployment.kill(deployment.processes[0]);
+  await add();
+  for (const server of deployment.processes) {
+    await expectAllReceived(server);
+    // Publishers report the messages that were on their way to the crashed server.
+    const reasons = Object.keys(await server.call("rejections"));
+    expect(reasons.filter((reason) => reason !== "undelivered")).toEqual([]);
+  }
+}, 120_000);
