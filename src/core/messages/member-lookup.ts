@@ -22,7 +22,7 @@ export interface Membership {
   capabilitiesOf(address: string): number;
   /** The other live native members; another map once one has joined, gone, restarted or been classed anew. */
   liveMembers(): ReadonlyMap<string, LiveMember>;
-  /** Who is linked to whom among the members with requests; made anew at each call. */
+  /** The links among the members that support requests. Each call builds a new map. */
   overlay(): Overlay;
   /** The time of day, in milliseconds since 2024. */
   wallMs(now: number): number;

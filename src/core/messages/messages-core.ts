@@ -21,7 +21,7 @@ export type MessagesInput =
   | ({ readonly type: "link-ready" } & ReadyLink)
   | { readonly type: "link-over"; readonly linkId: number }
   | { readonly type: "message"; readonly linkId: number; readonly message: Message }
-  /** So much waits for a link that no more should come; or there is room again. */
+  /** The send queue of a link has filled up, or has room again. */
   | { readonly type: "link-full"; readonly linkId: number; readonly isFull: boolean }
   | { readonly type: "member-dead"; readonly address: string; readonly status: "failed" | "left" };
 

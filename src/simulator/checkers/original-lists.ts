@@ -12,8 +12,8 @@ import type { OwnWordsChecker } from "./written-info.js";
 /** What is wrong for so many periods, while nothing happens and ours agree, does not mend itself. */
 const SETTLED_PERIODS = 10;
 /**
- * Who has nobody of its kind to ask, or goes by the legacy rule, dials once more before it tells originals
- * that one is dead: of a vanished host that takes some seconds.
+ * A peer with no native member to ask, or one that follows the legacy rule, dials once more before it reports
+ * a death to legacy peers. For a vanished host that takes some seconds.
  */
 const SECOND_DIAL_MS = 10_000;
 /** Calls on connections that hang without a word have to time out first. */
