@@ -46,7 +46,7 @@ const LONG = [
   "test/simulator/promises.test.ts",
   "test/transport/leaving-nothing.test.ts",
 ];
-const APART = ["test/browser/**", "test/faults/**", "test/packed/**"];
+const APART = ["test/browser/**", "test/engines/**", "test/faults/**", "test/packed/**"];
 
 /** What runs once more with `detector: "worker"`. */
 const WITH_WORKER = [

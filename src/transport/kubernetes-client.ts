@@ -1,0 +1,188 @@
+// Calls the Kubernetes API from inside a pod. It uses node:https, because the global fetch takes no `ca`, and
+// the official client is far larger than this whole library.
+
+import { readFile } from "node:fs/promises";
+import { Agent, type RequestOptions, request } from "node:https";
+import { isIPv6 } from "node:net";
+import { join } from "node:path";
+import { GossipError, type GossipErrorCode } from "../core/base/errors.js";
+import { thrownText } from "../core/base/thrown.js";
+import { clearTimeout, setTimeout } from "./platform-timers.js";
+
+const SERVICE_ACCOUNT_DIR = "/var/run/secrets/kubernetes.io/serviceaccount";
+const DEFAULT_TIMEOUT_MS = 10_000;
+const MAX_RESPONSE_BYTES = 64 * 1024 * 1024;
+const MAX_QUOTED_CHARACTERS = 500;
+const NAMESPACE = /^[a-z0-9]([-a-z0-9]{0,61}[a-z0-9])?$/;
+
+/** How to reach the Kubernetes API. Inside a pod the defaults are right. */
+export interface KubernetesOptions {
+  /** Default: the pod's own namespace. */
+  readonly namespace?: string | undefined;
+  /** The API server's `https://` URL. Default: from `KUBERNETES_SERVICE_HOST` and `KUBERNETES_SERVICE_PORT`. */
+  readonly server?: string | undefined;
+  /** The folder with the files `token`, `ca.crt` and `namespace`. Default: where Kubernetes mounts them. */
+  readonly serviceAccountDir?: string | undefined;
+}
+
+/** The names of {@link KubernetesOptions}, for `knownOptions`. */
+export const KUBERNETES_OPTIONS: readonly string[] = ["namespace", "server", "serviceAccountDir"];
+
+/** One call on a resource of the client's namespace. */
+export interface KubernetesCall {
+  /** Default GET. */
+  readonly method?: "GET" | "POST" | "PUT";
+  /** Such as `api/v1` or `apis/coordination.k8s.io/v1`. */
+  readonly api: string;
+  /** What follows the namespace, already escaped: `leases/billing` or `pods?labelSelector=app`. */
+  readonly resource: string;
+  readonly body?: object;
+  /** The Accept header. Default `application/json`. */
+  readonly accept?: string;
+  /** What the Role must allow, for the error of a 403: `"list" on pods`. */
+  readonly permission: string;
+  /** A status that is an answer, such as 404. The call then resolves with undefined. */
+  readonly expectedStatus?: number;
+  readonly signal?: AbortSignal | undefined;
+  /** Covers the whole call. Default 10,000. */
+  readonly timeoutMs?: number;
+}
+
+/** A client that authenticates as the pod's service account. Its idle connections keep no process alive. */
+export class KubernetesClient {
+  readonly #server: URL;
+  readonly #directory: string;
+  readonly #namespace: string | undefined;
+  readonly #agent = new Agent({ keepAlive: true, maxFreeSockets: 2 });
+
+  /** @throws GossipError INVALID_OPTION, also outside a pod without `server` */
+  constructor({ server, namespace, serviceAccountDir = SERVICE_ACCOUNT_DIR }: KubernetesOptions) {
+    if (namespace !== undefined && !(typeof namespace === "string" && NAMESPACE.test(namespace)))
+      throw new GossipError(
+        "INVALID_OPTION",
+        "namespace must be the name of a Kubernetes namespace",
+      );
+    if (typeof serviceAccountDir !== "string" || serviceAccountDir === "")
+      throw new GossipError("INVALID_OPTION", "serviceAccountDir must be the path of a folder");
+    this.#server = serverUrl(server ?? serverOfPod());
+    this.#directory = serviceAccountDir;
+    this.#namespace = namespace;
+  }
+
+  /**
+   * Resolves with the parsed response. Rejects with the signal's reason once it is aborted.
+   *
+   * @throws GossipError CALL_TIMEOUT, CALL_UNREACHABLE or CALL_FAILED
+   */
+  async call<Result>(call: KubernetesCall): Promise<Result | undefined> {
+    // The files are read for each call, because the kubelet replaces the token before it expires.
+    const [token, ca, namespace] = await Promise.all([
+      this.#read("token"),
+      this.#read("ca.crt"),
+      this.#namespace ?? this.#read("namespace"),
+    ]);
+    const prefix = this.#server.pathname.replace(/\/$/, "");
+    const { status, text } = await this.#exchange(call, {
+      method: call.method ?? "GET",
+      path: `${prefix}/${call.api}/namespaces/${encodeURIComponent(namespace)}/${call.resource}`,
+      ca,
+      headers: {
+        authorization: `Bearer ${token}`,
+        accept: call.accept ?? "application/json",
+        ...(call.body !== undefined && { "content-type": "application/json" }),
+      },
+    });
+    if (status === call.expectedStatus) return undefined;
+    const body = parseObject(text);
+    if (status >= 200 && status < 300 && body !== undefined) return body as Result;
+    const detail = String(body?.message ?? text).slice(0, MAX_QUOTED_CHARACTERS);
+    const advice: Readonly<Record<number, string>> = {
+      401: `. Check the token in ${this.#directory}`,
+      403: `. Bind the pod's service account to a Role in the namespace ${namespace} that allows ${call.permission}`,
+    };
+    throw new GossipError(
+      "CALL_FAILED",
+      `the Kubernetes API answered ${status}: ${detail}${advice[status] ?? ""}`,
+    );
+  }
+
+  async #read(file: string): Promise<string> {
+    try {
+      return (await readFile(join(this.#directory, file), "utf8")).trim();
+    } catch (cause) {
+      const message = `the service account's ${file} cannot be read (${thrownText(cause)}). Set automountServiceAccountToken: true for the pod`;
+      throw failure("CALL_FAILED", message, cause);
+    }
+  }
+
+  async #exchange(
+    { body, signal, timeoutMs = DEFAULT_TIMEOUT_MS }: KubernetesCall,
+    options: RequestOptions,
+  ): Promise<{ status: number; text: string }> {
+    signal?.throwIfAborted();
+    const api = `the Kubernetes API at ${this.#server.host}`;
+    let timer: NodeJS.Timeout | undefined;
+    try {
+      return await new Promise((resolve, reject) => {
+        const outgoing = request(this.#server, { ...options, agent: this.#agent, signal });
+        const fail = (error: Error): void => {
+          reject(error);
+          outgoing.destroy();
+        };
+        timer = setTimeout(() => {
+          fail(new GossipError("CALL_TIMEOUT", `${api} did not answer within ${timeoutMs} ms`));
+        }, timeoutMs);
+        outgoing.on("error", fail).on("response", (response) => {
+          const chunks: Buffer[] = [];
+          let bytes = 0;
+          response.on("error", fail).on("data", (chunk: Buffer) => {
+            chunks.push(chunk);
+            bytes += chunk.length;
+            if (bytes > MAX_RESPONSE_BYTES)
+              fail(
+                new GossipError("CALL_FAILED", `${api} sent more than ${MAX_RESPONSE_BYTES} bytes`),
+              );
+          });
+          response.on("end", () =>
+            resolve({ status: response.statusCode ?? 0, text: Buffer.concat(chunks).toString() }),
+          );
+        });
+        outgoing.end(body === undefined ? undefined : JSON.stringify(body));
+      });
+    } catch (cause) {
+      signal?.throwIfAborted();
+      if (cause instanceof GossipError) throw cause;
+      const message = `${api} cannot be reached: ${thrownText(cause)}`;
+      throw failure("CALL_UNREACHABLE", message, cause);
+    } finally {
+      clearTimeout(timer);
+    }
+  }
+}
+
+function failure(code: GossipErrorCode, message: string, cause: unknown): GossipError {
+  return new GossipError(code, message, { cause });
+}
+
+function serverOfPod(): string {
+  const { KUBERNETES_SERVICE_HOST: host, KUBERNETES_SERVICE_PORT: port } = process.env;
+  if (host) return `https://${isIPv6(host) ? `[${host}]` : host}:${port || 443}`;
+  const message =
+    "KUBERNETES_SERVICE_HOST is not set, so this process is not in a pod: give the options server and serviceAccountDir";
+  throw new GossipError("INVALID_OPTION", message);
+}
+
+function serverUrl(server: string): URL {
+  if (typeof server === "string" && server.startsWith("https://") && URL.canParse(server))
+    return new URL(server);
+  throw new GossipError("INVALID_OPTION", "server must be a URL such as https://10.0.0.1:6443");
+}
+
+function parseObject(text: string): { readonly message?: unknown } | undefined {
+  try {
+    const value: unknown = JSON.parse(text);
+    return typeof value === "object" && value !== null ? value : undefined;
+  } catch {
+    return undefined;
+  }
+}

@@ -1,0 +1,58 @@
+import { writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { afterAll, beforeAll, describe, expect, onTestFinished, test, vi } from "vitest";
+import { KubernetesClient } from "../../src/transport/kubernetes-client.js";
+import { TestAuthority } from "../support/certificates.js";
+import { KubernetesServer } from "./support/kubernetes-server.js";
+
+let server: KubernetesServer;
+beforeAll(async () => {
+  server = await KubernetesServer.start();
+});
+afterAll(() => server?.stop());
+
+describe("the API client", () => {
+  const rules = [{ apiGroups: [""], resources: ["pods"], verbs: ["list"] }];
+  const list = { api: "api/v1", resource: "pods", permission: '"list" on pods' };
+
+  test("finds the server by the pod's variables, and reads a replaced token", async () => {
+    const { serviceAccountDir } = await server.namespace("tokens", rules);
+    vi.stubEnv("KUBERNETES_SERVICE_HOST", "127.0.0.1");
+    vi.stubEnv("KUBERNETES_SERVICE_PORT", new URL(server.url).port);
+    onTestFinished(() => void vi.unstubAllEnvs());
+    const client = new KubernetesClient({ serviceAccountDir });
+    expect(await client.call(list)).toMatchObject({ kind: "PodList" });
+    writeFileSync(join(serviceAccountDir, "token"), "expired");
+    await expect(client.call(list)).rejects.toThrow(/answered 401.*Check the token/);
+    await server.renewToken("tokens");
+    expect(await client.call(list)).toMatchObject({ kind: "PodList" });
+  });
+
+  test("names the missing permission", async () => {
+    const client = new KubernetesClient(await server.namespace("forbidden", []));
+    await expect(client.call(list)).rejects.toThrow(
+      /403.*Role in the namespace forbidden that allows "list" on pods/,
+    );
+  });
+
+  test("refuses a server that the account's authority did not sign", async () => {
+    const options = await server.namespace("untrusted", rules);
+    writeFileSync(
+      join(options.serviceAccountDir, "ca.crt"),
+      (await TestAuthority.make()).keys.cert,
+    );
+    await expect(new KubernetesClient(options).call(list)).rejects.toThrow(/reached.*certificate/);
+  });
+
+  test("gives up on a server that hangs, at its timeout or its signal", async () => {
+    const client = new KubernetesClient(await server.namespace("hanging", rules));
+    server.hang();
+    onTestFinished(() => server.resume());
+    await expect(client.call({ ...list, timeoutMs: 100 })).rejects.toMatchObject({
+      code: "CALL_TIMEOUT",
+    });
+    await expect(client.call({ ...list, signal: AbortSignal.timeout(100) })).rejects.toMatchObject({
+      name: "TimeoutError",
+    });
+  });
+});
