@@ -1,4 +1,5 @@
-# Alert rules for Prometheus. docs/OPERATIONS.md tells what each metric is; a test checks that it exists.
+# Alert rules for Prometheus. docs/OPERATIONS.md describes the metrics.
+# Targets count as one cluster if their labels `job`, `namespace` and `cluster` are equal or absent.
 groups:
   - name: gossip
     rules:
@@ -11,20 +12,22 @@ groups:
           summary: "{{ $labels.instance }} is part of no cluster"
           action: Check that its seeds are right, that a peer listens there, and that they reach each other.
       - alert: GossipMembersFailed
-        expr: max(gossip_members{status="failed"}) > 0
+        expr: max by (job, namespace, cluster) (gossip_members{status="failed"}) > 0
         for: 10m
         labels:
           severity: warning
         annotations:
-          summary: "{{ $value }} members failed and have not come back"
+          summary: "{{ $value }} members of {{ $labels.job }} failed and have not come back"
           action: See `gossip members`; start them again, or take them off the lists with `gossip forget`.
       - alert: GossipListsDiffer
-        expr: max(gossip_members{status="live"}) != min(gossip_members{status="live"})
+        expr: >-
+          max by (job, namespace, cluster) (gossip_members{status="live"})
+          != min by (job, namespace, cluster) (gossip_members{status="live"})
         for: 5m
         labels:
           severity: critical
         annotations:
-          summary: The agents do not agree on how many members live
+          summary: "The agents of {{ $labels.job }} disagree on the number of live members"
           action: The cluster may be split; check the network between those with the shorter list and the others.
       - alert: GossipSnapshotsFail
         expr: increase(gossip_snapshots_total{outcome="failed"}[15m]) > 1
@@ -44,8 +47,8 @@ groups:
           action: Look for a one-way link, loss, or a process that stands still; see `gossip explain` elsewhere.
       - alert: GossipProbesLate
         expr: >-
-          sum by (instance) (rate(gossip_probe_outcomes_total{outcome="late"}[5m]))
-          / sum by (instance) (rate(gossip_probe_outcomes_total[5m])) > 0.05
+          sum without (outcome) (rate(gossip_probe_outcomes_total{outcome="late"}[5m]))
+          / sum without (outcome) (rate(gossip_probe_outcomes_total[5m])) > 0.05
         for: 10m
         labels:
           severity: warning
@@ -87,7 +90,7 @@ groups:
           summary: "The certificate of {{ $labels.instance }} ends in {{ humanizeDuration $value }} (below zero, it has ended)"
           action: Renew it (gossip certs renew, or your own CA), and have the agent reload it with SIGHUP.
       - alert: GossipTlsRefusals
-        expr: sum by (instance, cause) (rate(gossip_tls_refused_total[5m])) > 0
+        expr: rate(gossip_tls_refused_total[5m]) > 0
         for: 10m
         labels:
           severity: warning
@@ -95,7 +98,7 @@ groups:
           summary: "{{ $labels.instance }} keeps refusing TLS handshakes ({{ $labels.cause }})"
           action: Its log tells from whom; docs/SECURITY.md tells what the cause means.
       - alert: GossipRejections
-        expr: sum by (instance, reason) (rate(gossip_rejected_total[5m])) > 1
+        expr: rate(gossip_rejected_total[5m]) > 1
         for: 5m
         labels:
           severity: warning

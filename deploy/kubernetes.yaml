@@ -23,6 +23,7 @@ metadata:
   name: gossip
 data:
   gossip.yaml: |
+    # If pods have IPv6 addresses: "[::]:7946" here, "[::]:7980" for admin, and see GOSSIP_ADVERTISE below.
     listen: 0.0.0.0:7946
     cluster: production
     seeds:
@@ -74,7 +75,7 @@ spec:
               valueFrom:
                 fieldRef:
                   fieldPath: metadata.name
-            # Where the addresses of pods are of IPv6: "[$(POD_IP)]:7946".
+            # If pods have IPv6 addresses: "[$(POD_IP)]:7946", and see listen above.
             - name: GOSSIP_ADVERTISE
               value: $(POD_IP):7946
             - name: GOSSIP_NAME

@@ -49,17 +49,36 @@ describe("deploy/gossip-agent.service", () => {
     return new RegExp(`^${key}=(.*)$`, "m").exec(unit)?.[1] ?? "";
   };
 
-  test("starts the agent with flags that it has, after the same were checked", async () => {
+  const [command, ...words] = settingIn("ExecStart").split(" ");
+  const argvWith = (settings: string): string[] => {
     const config = join(folder, "unit.yaml");
-    writeFileSync(config, "name: a\n");
-    for (const key of ["ExecStartPre", "ExecStart"]) {
-      const [command, ...argv] = settingIn(key).split(" ");
-      expect(command).toBe("/usr/local/bin/gossip");
-      const flags = argv.filter((word) => word !== "--check");
-      const own = flags.map((word) => (word === "/etc/gossip/gossip.yaml" ? config : word));
-      expect(await settingsOf(own)).toMatchObject({ name: { value: "a" } });
-    }
-    expect(settingIn("ExecStartPre")).toMatch(/ --check$/);
+    writeFileSync(config, settings);
+    return words.map((word) => (word === "/etc/gossip/gossip.yaml" ? config : word));
+  };
+
+  test("starts the agent with flags that it has", async () => {
+    expect(command).toBe("/usr/local/bin/gossip");
+    expect(await settingsOf(argvWith("name: a\n"))).toMatchObject({ name: { value: "a" } });
+  });
+
+  test("stays down after a typo in the settings", async () => {
+    const { code, stderr } = await gossip(argvWith("sedes: [127.0.0.1:1]\n"));
+    expect(stderr).toContain("sedes");
+    expect(settingIn("RestartPreventExitStatus")).toBe(String(code));
+    // That setting applies only to ExecStart.
+    expect(settingIn("ExecStartPre")).toBe("");
+  });
+
+  test("starts an agent again that an early reload has ended", () => {
+    expect(settingIn("RestartForceExitStatus")).toBe("SIGHUP");
+  });
+
+  test("has the state directory and the credentials that the manual names", () => {
+    const manual = read("docs/OPERATIONS.md");
+    expect(manual).toContain(`dataDir: /var/lib/${settingIn("StateDirectory")}\``);
+    const names = Array.from(unit.matchAll(/^LoadCredential=(.*)$/gm), ([, name]) => name);
+    expect(names).toContain("gossip.key");
+    for (const name of names) expect(manual).toContain(`\`${name}\``);
   });
 
   test("gives it the time to leave, reloads it, and does not repeat what is wrong", () => {
@@ -85,6 +104,14 @@ describe("deploy/gossip-agent.service", () => {
     expect(complaints).toEqual([]);
     expect(isMissing ? 0 : status).toBe(0);
   });
+});
+
+test("every alert has a test for promtool, which .ci/run runs", () => {
+  const namesIn = (path: string, pattern: RegExp) =>
+    new Set(Array.from(read(path).matchAll(pattern), ([, name]) => name));
+  expect(namesIn("test/deploy/alert-tests.yaml", /alertname="(\w+)"/g)).toEqual(
+    namesIn("deploy/alerts.yaml", /alert: (\w+)/g),
+  );
 });
 
 describe("deploy/Containerfile", () => {

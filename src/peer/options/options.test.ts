@@ -149,6 +149,16 @@ describe("the advertised address", () => {
     },
   );
 
+  test("may be an IPv6 address only if the peer can accept IPv6", () => {
+    const resolve = (address: string, advertiseAddress: string) => () =>
+      resolveOptions({ address, advertiseAddress });
+    for (const address of ["0.0.0.0:7946", "10.0.0.5:7946"])
+      expect(resolve(address, "[fd00::5]:7946")).toThrow("listen on [::] instead");
+    expect(resolve("[::]:7946", "[fd00::5]:7946")).not.toThrow();
+    expect(resolve("[::]:7946", "10.0.0.5:7946")).not.toThrow();
+    expect(resolve("0.0.0.0:7946", "[::ffff:10.0.0.5]:7946")).not.toThrow();
+  });
+
   test.each(["0.0.0.0", "[::]", "[::0]", "[0::]", "[0:0:0:0:0:0:0:0]"])(
     "is needed for %s",
     (host) => {

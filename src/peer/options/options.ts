@@ -3,7 +3,7 @@
 import { resolve } from "node:path";
 import { inspect } from "node:util";
 import * as v from "valibot";
-import { addressHint, parseAddress, parseListenAddress } from "../../core/base/address.js";
+import { addressHint, bareIp, parseAddress, parseListenAddress } from "../../core/base/address.js";
 import { GossipError } from "../../core/base/errors.js";
 import type { Limits as ResolvedLimits } from "../../core/base/limits.js";
 import type { PeerInfo } from "../../core/base/record.js";
@@ -308,6 +308,11 @@ function checkAdvertiseAddress(options: PeerOptions): string | undefined {
   if (parseListenAddress(advertiseAddress) === undefined || isUnspecified(advertiseAddress)) {
     const message = `advertiseAddress ${JSON.stringify(advertiseAddress)} cannot be dialled: ${addressHint(advertiseAddress, "10.0.0.5:7946")}`;
     throw new GossipError("INVALID_ADDRESS", message);
+  }
+  const advertised = parseListenAddress(advertiseAddress)?.host ?? "";
+  if (parseListenAddress(address)?.hostType === "ipv4" && bareIp(advertised).includes(":")) {
+    const message = `advertiseAddress ${advertiseAddress} is an IPv6 address, but ${address} accepts only IPv4: listen on [::] instead`;
+    throw new GossipError("INVALID_OPTION", message);
   }
   return advertiseAddress;
 }
