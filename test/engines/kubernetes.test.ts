@@ -1,9 +1,12 @@
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
+import { kubernetesLease } from "gossip/kubernetes";
 import { afterAll, beforeAll, describe, expect, onTestFinished, test, vi } from "vitest";
 import { KubernetesClient } from "../../src/transport/kubernetes-client.js";
 import { TestAuthority } from "../support/certificates.js";
+import { eventually } from "../support/eventually.js";
 import { KubernetesServer } from "./support/kubernetes-server.js";
+import { startSingleton, testLeaseStore } from "./support/lease-suite.js";
 
 let server: KubernetesServer;
 beforeAll(async () => {
@@ -54,5 +57,48 @@ describe("the API client", () => {
     await expect(client.call({ ...list, signal: AbortSignal.timeout(100) })).rejects.toMatchObject({
       name: "TimeoutError",
     });
+  });
+});
+
+describe("kubernetesLease", () => {
+  const rules = [
+    {
+      apiGroups: ["coordination.k8s.io"],
+      resources: ["leases"],
+      verbs: ["get", "create", "update"],
+    },
+  ];
+  let account: { server: string; serviceAccountDir: string };
+  beforeAll(async () => {
+    account = await server.namespace("leases", rules);
+  });
+
+  testLeaseStore(() => ({
+    server,
+    lease: kubernetesLease(account),
+    store: { kubernetes: account },
+  }));
+
+  test("without permission it names the rule, and runs once that is granted", async () => {
+    const lease = kubernetesLease({
+      ...(await server.namespace("unbound", [])),
+      durationMs: 2_000,
+    });
+    const { tokens, errors } = await startSingleton(lease);
+    await eventually(() => expect(errors.join()).toMatch(/403.*"create" and "update" on leases/));
+    expect(tokens).toEqual([]);
+    await server.allow("unbound", rules);
+    await eventually(() => expect(tokens).not.toEqual([]));
+    const path = "/apis/coordination.k8s.io/v1/namespaces/unbound/leases/gossip-job";
+    expect((await server.admin("GET", path)).spec.leaseDurationSeconds).toBe(2);
+  });
+
+  test("continues the token of a Lease that another program made", async () => {
+    await server.admin("POST", "/apis/coordination.k8s.io/v1/namespaces/leases/leases", {
+      metadata: { name: "shop-job" },
+      spec: { holderIdentity: "other", leaseDurationSeconds: 1, leaseTransitions: 41 },
+    });
+    const { tokens } = await startSingleton(kubernetesLease({ ...account, prefix: "shop-" }));
+    await eventually(() => expect(tokens).toEqual([42]));
   });
 });

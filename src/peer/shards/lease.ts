@@ -51,7 +51,7 @@ const RENEWAL_SHARE = 0.25;
 const POLL_SHARE = 0.1;
 
 /** @throws GossipError INVALID_OPTION */
-export function checkLease(lease: Lease): void {
+export function checkedLease(lease: Lease): Lease {
   if (typeof lease?.read !== "function" || typeof lease.write !== "function") {
     const message = "lease must have the functions read and write";
     throw new GossipError("INVALID_OPTION", message);
@@ -62,7 +62,7 @@ export function checkLease(lease: Lease): void {
     durationMs >= MIN_DURATION_MS &&
     durationMs <= MAX_DURATION_MS
   )
-    return;
+    return lease;
   const message = `the lease's durationMs is ${durationMs}: give a whole number from ${MIN_DURATION_MS} to ${MAX_DURATION_MS}`;
   throw new GossipError("INVALID_OPTION", message);
 }

@@ -4,7 +4,7 @@ import { GossipError } from "../../core/base/errors.js";
 import { onAbort } from "../abort-listeners.js";
 import type { Environment } from "../environment.js";
 import { knownOptions } from "../options/call-options.js";
-import { checkLease, type Lease, Tenure } from "./lease.js";
+import { checkedLease, type Lease, Tenure } from "./lease.js";
 import type { ShardFaults } from "./shard-faults.js";
 import { checkFunction, type HoldingOptions, type ShardGroups } from "./shard-groups.js";
 import { pause } from "./timeouts.js";
@@ -50,7 +50,7 @@ export function startSingleton(
   const { lease } = knownOptions(options, ["lease", "timeoutMs", "onError"]);
   const group = groups.groupOf("singleton", name);
   checkFunction("a singleton's second argument", work);
-  if (lease !== undefined) checkLease(lease);
+  if (lease !== undefined) checkedLease(lease);
   const { address, environment } = groups.context;
   let runner: Runner | undefined;
   const host = groups.host<Runner>(group, 1, options, {

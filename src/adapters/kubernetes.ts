@@ -1,0 +1,110 @@
+// `gossip/kubernetes`: keeps the lease of each singleton in a Lease object.
+
+import { createHash } from "node:crypto";
+import { GossipError } from "../core/base/errors.js";
+import { knownOptions } from "../peer/options/call-options.js";
+import { checkedLease, type Lease } from "../peer/shards/lease.js";
+import {
+  KUBERNETES_OPTIONS,
+  KubernetesClient,
+  type KubernetesOptions,
+} from "../transport/kubernetes-client.js";
+
+export type { KubernetesOptions };
+
+/** Options of {@link kubernetesLease}. */
+export interface KubernetesLeaseOptions extends KubernetesOptions {
+  /** Precedes the singleton's name in the name of its Lease. Two clusters in one namespace need two. Default `gossip-`. */
+  readonly prefix?: string | undefined;
+  /** How long a holder may run without a renewal, and so the wait after a crash. Default 15,000; at least 100. */
+  readonly durationMs?: number | undefined;
+}
+
+interface LeaseObject {
+  readonly metadata: {
+    readonly resourceVersion: string;
+    readonly annotations?: Readonly<Record<string, string>>;
+  };
+  readonly spec?: {
+    readonly holderIdentity?: string;
+    readonly leaseTransitions?: number;
+    readonly leaseDurationSeconds?: number;
+  };
+}
+
+const LEASES = {
+  api: "apis/coordination.k8s.io/v1",
+  permission: '"get", "create" and "update" on leases in the API group coordination.k8s.io',
+};
+const PREFIX = /^([a-z0-9][-a-z0-9]{0,62})?$/;
+const PLAIN_NAME = /^[a-z0-9]([-a-z0-9]*[a-z0-9])?$/;
+/** The Lease's own field has whole seconds. */
+const DURATION = "gossip/duration-ms";
+/** Makes each write differ from the last: Kubernetes keeps the revision if an update changes nothing. */
+const REPLACES = "gossip/replaces";
+const NOT_FOUND = 404;
+const CONFLICT = 409;
+
+/**
+ * A lease store for `peer.singleton` in the Kubernetes API. It acts as the pod's service account, which needs
+ * `get`, `create` and `update` on `leases`. The token is the Lease's `leaseTransitions`.
+ *
+ * @throws `GossipError` INVALID_OPTION, also outside a pod without `server`.
+ */
+export function kubernetesLease(options: KubernetesLeaseOptions = {}): Lease {
+  const names = [...KUBERNETES_OPTIONS, "prefix", "durationMs"];
+  const { prefix = "gossip-", durationMs } = knownOptions(options, names);
+  if (typeof prefix !== "string" || !PREFIX.test(prefix)) {
+    const message =
+      "prefix must be at most 63 lower-case letters, digits and hyphens, such as shop-";
+    throw new GossipError("INVALID_OPTION", message);
+  }
+  const client = new KubernetesClient(options);
+  return checkedLease({
+    durationMs,
+    async read(name, signal) {
+      const resource = `leases/${prefix}${objectName(name)}`;
+      const call = { ...LEASES, resource, signal, expectedStatus: NOT_FOUND };
+      const lease = await client.call<LeaseObject>(call);
+      if (lease === undefined) return undefined;
+      const { metadata, spec = {} } = lease;
+      return {
+        holder: spec.holderIdentity ?? "",
+        token: spec.leaseTransitions ?? 0,
+        durationMs:
+          Number(metadata.annotations?.[DURATION]) || 1_000 * (spec.leaseDurationSeconds ?? 0),
+        revision: metadata.resourceVersion,
+      };
+    },
+    async write(name, record, revision, signal) {
+      const metadata = {
+        name: prefix + objectName(name),
+        resourceVersion: revision,
+        annotations: { [DURATION]: String(record.durationMs), [REPLACES]: revision ?? "" },
+      };
+      const spec = {
+        holderIdentity: record.holder,
+        leaseTransitions: record.token,
+        leaseDurationSeconds: Math.ceil(record.durationMs / 1_000),
+        // Only for people. The field requires microseconds.
+        renewTime: new Date().toISOString().replace("Z", "000Z"),
+      };
+      const written = await client.call<LeaseObject>({
+        ...LEASES,
+        method: revision === undefined ? "POST" : "PUT",
+        resource: revision === undefined ? "leases" : `leases/${metadata.name}`,
+        body: { apiVersion: "coordination.k8s.io/v1", kind: "Lease", metadata, spec },
+        expectedStatus: CONFLICT,
+        signal,
+      });
+      return written?.metadata.resourceVersion;
+    },
+  });
+}
+
+/** A name that Kubernetes would refuse is reduced to its letters and digits. A hash after a dot keeps it unique. */
+function objectName(name: string): string {
+  if (PLAIN_NAME.test(name)) return name;
+  const words = name.toLowerCase().match(/[a-z0-9]+/g) ?? ["lease"];
+  return `${words.join("-")}.${createHash("sha256").update(name).digest("hex").slice(0, 16)}`;
+}
