@@ -67,6 +67,9 @@ export {
   type RecordChanged,
   type TimedStep,
 } from "./peer/deprecated.js";
+export { type DnsSrvOptions, dnsSrv } from "./peer/discovery/dns-srv.js";
+export { type KubernetesPodsOptions, kubernetesPods } from "./peer/discovery/kubernetes-pods.js";
+export type { SeedSource, SourceState } from "./peer/discovery/seed-source.js";
 export type { EventsDropped, PeerEvent, TimedEvent } from "./peer/members/event-queue.js";
 export type { AskLinksOptions } from "./peer/members/link-inquiry-waiters.js";
 export type { MemberChange, MovesOptions, WatchOptions } from "./peer/members/list-watchers.js";
@@ -137,10 +140,12 @@ export type { HealthCheckOptions } from "./peer/routing/application-check.js";
 export type { OwnerRequestOptions } from "./peer/routing/owner-request.js";
 export type { KeyMove, OwnerOptions, OwnersOptions } from "./peer/routing/ownership.js";
 export type { CordonOptions, ReadyMode } from "./peer/routing/readiness.js";
+export type { TlsFigures } from "./peer/security/handshake-log.js";
 export type { LinkCandidate } from "./peer/security/link-admission.js";
+export type { SharedKeys } from "./peer/security/shared-keys.js";
 export type { TlsOptions, TlsSource } from "./peer/security/tls-files.js";
-export type { TlsFigures } from "./peer/security/tls-reload.js";
 export type { SeedAttempt, SeedEnd } from "./peer/seeds.js";
+export { optionsFromEnv } from "./peer/settings/options-from-env.js";
 export type { Lease, LeaseRecord, StoredLease } from "./peer/shards/lease.js";
 export type { CloseContext, OpenContext } from "./peer/shards/open-shards.js";
 export type { HoldingOptions } from "./peer/shards/shard-groups.js";
@@ -160,4 +165,5 @@ export type {
   SingletonOptions,
 } from "./peer/shards/singleton.js";
 export type { WaitOptions } from "./peer/waits.js";
+export type { KubernetesOptions } from "./transport/kubernetes-client.js";
 export { TLS_REFUSAL_CAUSES, type TlsRefusalCause } from "./transport/tls-refusal.js";

@@ -20,8 +20,8 @@ export function cliSections(): Sections {
         .join(" "),
     ]);
   const settings = SETTING_KEYS.map((key) => {
-    const { flag, description } = settingOf(key);
-    return [code(key), code(flag), description];
+    const { flag, description, isSecret } = settingOf(key);
+    return [code(key), isSecret ? "only as a variable" : code(flag), description];
   });
   const help = CLIENT.createHelp();
   const common = CLIENT.options.map((option) => [

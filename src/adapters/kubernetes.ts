@@ -1,4 +1,4 @@
-// `gossip/kubernetes`: keeps the lease of each singleton in a Lease object.
+// `gossip/kubernetes`: keeps the lease of each singleton in a Lease object, and finds pods as seeds.
 
 import { createHash } from "node:crypto";
 import { GossipError } from "../core/base/errors.js";
@@ -10,6 +10,7 @@ import {
   type KubernetesOptions,
 } from "../transport/kubernetes-client.js";
 
+export { type KubernetesPodsOptions, kubernetesPods } from "../peer/discovery/kubernetes-pods.js";
 export type { KubernetesOptions };
 
 /** Options of {@link kubernetesLease}. */

@@ -23,6 +23,7 @@ export type { HistoryStep } from "../core/membership/history.js";
 export type { MemberDetail } from "../core/membership/member.js";
 export { MANY_KEYS } from "../core/membership/member-record.js";
 export { Callbacks, kept } from "../peer/callbacks.js";
+export { DEPRECATED_SETTINGS } from "../peer/deprecated-settings.js";
 export type { PeerEvent } from "../peer/members/event-queue.js";
 export type { ExplainedStep } from "../peer/members/explained-step.js";
 export { type AskedMember, predicateOf } from "../peer/members/member-filter.js";
@@ -39,7 +40,7 @@ export { type KindLogger, type Logger, SILENT_LOGGER } from "../peer/monitoring/
 export { printable } from "../peer/monitoring/printable-text.js";
 export { collapsed, REPEATS_WRITTEN } from "../peer/monitoring/repeated-log-lines.js";
 export type { PeerStats } from "../peer/monitoring/stats.js";
-export { type PeerOptions, resolveOptions } from "../peer/options/options.js";
+export { isUnspecified, type PeerOptions, resolveOptions } from "../peer/options/options.js";
 export { checkedOptions } from "../peer/options/read-once.js";
 export { mostLike } from "../peer/options/typo-suggestions.js";
 export { Peer } from "../peer/peer.js";
@@ -50,9 +51,43 @@ export {
   shownValue,
   withoutPrivateKey,
 } from "../peer/security/secrets.js";
+export { KEY_BYTES } from "../peer/security/shared-keys.js";
 export { isTlsOptions, type TlsOptions } from "../peer/security/tls-files.js";
 export { PeerTls } from "../peer/security/tls-reload.js";
 export type { SeedAttempt } from "../peer/seeds.js";
+export {
+  DEFAULT_LISTEN,
+  givenVariable,
+  optionsOfSettings,
+  PEER_SETTINGS,
+  tlsOf,
+} from "../peer/settings/peer-settings.js";
+export {
+  choice,
+  duration,
+  list,
+  NOT_EMPTY,
+  pairs,
+  parseSetting,
+  record,
+  type Setting,
+  type SettingValues,
+  TEXT_SCHEMA,
+  text,
+  toggle,
+  type Variables,
+  variableOf,
+} from "../peer/settings/setting-types.js";
+export {
+  DEFAULT_PORT,
+  DURATION_RULE,
+  durationMsOf,
+  metadataHints,
+  pairOf,
+  savedText,
+  strictPem,
+  typedAddress,
+} from "../peer/settings/typed-text.js";
 export { readRegularFile, replaceRegularFile } from "../peer/storage/regular-file.js";
 export { networkOf } from "../transport/address-filter.js";
 export { connectSocket, Dial } from "../transport/dial.js";

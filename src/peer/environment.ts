@@ -35,6 +35,8 @@ export interface Environment {
   defer?: ((callback: () => void) => void) | undefined;
   /** Looks up the IP addresses of a DNS name: none, with the error, where that fails. */
   lookup(name: string, onEnd: (addresses: readonly string[], error?: GossipError) => void): void;
+  /** The addresses that each seed source suggests, by its name. A simulated peer has no sources. */
+  readonly suggested?: Map<string, readonly string[]>;
 }
 
 /** The real time, the system's randomness, and real names, which are closed with the transport. */
@@ -52,6 +54,7 @@ export function realEnvironment(
       const timer = setTimeout(onTimeout, Math.min(delayMs, MAX_TIMER_MS));
       return () => clearTimeout(timer);
     },
+    suggested: new Map(),
     callSurely,
     defer: nextTick,
     lookup(name, onEnd) {
@@ -67,12 +70,17 @@ export function realEnvironment(
 
 /** Looks up a seed for the core that asks for it: a name stands for all its addresses, each with the seed's port. */
 export function lookUpSeed(
-  environment: Pick<Environment, "lookup">,
+  environment: Pick<Environment, "lookup" | "suggested" | "setTimer">,
   seed: string,
   onEnd: (resolved: SeedResolved) => void,
 ): void {
   const parts = parseAddress(seed);
-  if (parts === undefined) return;
+  if (parts === undefined) {
+    const addresses = environment.suggested?.get(seed) ?? [];
+    const reason = "the source gave no address";
+    environment.setTimer(() => onEnd({ type: "seed-resolved", seed, addresses, reason }), 0);
+    return;
+  }
   environment.lookup(parts.host, (ips, error) => {
     const addresses = ips.map((ip) => formatAddress(ip, parts.port));
     const reason = error?.message ?? `${parts.host} has no address`;

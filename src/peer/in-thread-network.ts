@@ -21,7 +21,9 @@ import { advertisedAddress } from "./options/advertised-address.js";
 import { sourcesOf } from "./options/custom-lookup.js";
 import type { ResolvedOptions } from "./options/options.js";
 import type { NetworkFigures, PeerNetwork } from "./peer-setup.js";
-import { NO_TLS, PeerTls } from "./security/tls-reload.js";
+import { NO_TLS } from "./security/handshake-log.js";
+import { PeerKeys } from "./security/shared-keys.js";
+import { PeerTls } from "./security/tls-reload.js";
 import { refusedService, standardServices } from "./standard-services.js";
 
 /** How long a caller may take to send its records; a legacy peer is answered within 2 s whatever. */
@@ -31,7 +33,7 @@ const SEND_TIMEOUT_MS = 10_000;
 const SEED_METHODS: readonly string[] = [PING_METHOD, SHARE_DATA_METHOD];
 /** For those who call by a dialect that has no place for what this peer asks of them. */
 const SEED_DIALECT_OFF =
-  "this peer takes no calls of the legacy protocol: it has a cluster name, TLS or an allow rule";
+  "this peer takes no calls of the legacy protocol: it has a cluster name, keys, TLS or an allow rule";
 
 /** The health of a peer that is not there yet. */
 const STARTING: PeerHealth = { isJoined: false, score: 0, reason: "it is still starting" };
@@ -40,6 +42,7 @@ const STARTING: PeerHealth = { isJoined: false, score: 0, reason: "it is still s
 export class InThreadNetwork implements PeerNetwork {
   readonly environment: Environment;
   readonly tls: PeerTls | undefined;
+  readonly keys: PeerKeys | undefined;
   readonly #options: ResolvedOptions;
   readonly #filter: AddressFilter | undefined;
   readonly #accounts: CallerAccounts;
@@ -48,10 +51,11 @@ export class InThreadNetwork implements PeerNetwork {
   #engine: Engine<MessagesSide> | undefined;
   #health = (): PeerHealth => STARTING;
 
-  constructor(options: ResolvedOptions, tls?: PeerTls) {
+  constructor(options: ResolvedOptions, tls?: PeerTls, keys?: PeerKeys) {
     const { limits, logger, lookup, allowedAddresses } = options;
     this.#options = options;
     this.tls = tls;
+    this.keys = keys;
     const onRefused = (from: string): void => this.#engine?.reject("not-allowed", from);
     this.#filter = allowedAddresses && new AddressFilter(allowedAddresses, onRefused);
     this.#accounts = new CallerAccounts(limits, monotonicMs(), (caller, resource) => {
@@ -60,16 +64,23 @@ export class InThreadNetwork implements PeerNetwork {
     });
     const names = new NameResolver(lookup && sourcesOf(lookup));
     const maxLinkMessageBytes = linkMessageBytes(limits);
-    const security = { tls: tls?.transport, filter: this.#filter, accounts: this.#accounts };
+    const security = {
+      tls: tls?.transport,
+      keys: keys?.transport,
+      filter: this.#filter,
+      accounts: this.#accounts,
+    };
     const transport = new GrpcTransport({ ...limits, maxLinkMessageBytes }, security, names);
     this.barrier = new FaultBarrier(logger);
     this.#acceptance = new Acceptance(logger);
     this.environment = this.barrier.environment(realEnvironment(transport, names));
   }
 
-  /** Reads the certificates; rejects with INVALID_TLS. */
+  /** Reads the certificates or the keys; rejects with INVALID_TLS or INVALID_OPTION. */
   static async open(options: ResolvedOptions): Promise<InThreadNetwork> {
-    const { tls, logger } = options;
+    const { tls, keys, logger } = options;
+    if (keys !== undefined)
+      return new InThreadNetwork(options, undefined, await PeerKeys.open(keys, logger));
     return new InThreadNetwork(options, tls && (await PeerTls.open(tls, logger)));
   }
 
@@ -77,7 +88,12 @@ export class InThreadNetwork implements PeerNetwork {
   async listen(): Promise<number> {
     const port = await this.environment.transport.listen(this.#listenOptions());
     this.tls?.beAt(advertisedAddress(this.#options, port));
+    if (this.keys) this.keys.handshakes.address = advertisedAddress(this.#options, port);
     return port;
+  }
+
+  suggest(source: string, addresses: readonly string[]): void {
+    this.environment.suggested?.set(source, addresses);
   }
 
   /** What gRPC's health check on this port is to tell. */
@@ -117,7 +133,7 @@ export class InThreadNetwork implements PeerNetwork {
       heldBack: this.#accounts.heldBack,
       faults: this.barrier.faults,
       connectionsNotAccepted: this.#acceptance.failed,
-      ...(this.tls?.figures ?? NO_TLS),
+      ...(this.tls?.figures ?? this.keys?.handshakes.figures ?? NO_TLS),
     };
   }
 

@@ -124,6 +124,8 @@ export class PeerRuntime {
     const { options, keeper } = this.setup;
     options.logger.info({ address: this.engine.address, name: options.info.name }, "started");
     for (const seed of options.seeds) this.seeds.dial(seed);
+    for (const source of options.seedSources)
+      this.seeds.poll(source, this.setup, () => this.members.live());
     this.engine.start();
     keeper?.keep(() => this.engine.snapshot());
     this.readiness.begin();

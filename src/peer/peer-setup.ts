@@ -11,7 +11,9 @@ import type { MessagesBase, MessagesDriver } from "./messages/messages-driver.js
 import type { PeerStats } from "./monitoring/stats.js";
 import type { ResolvedOptions } from "./options/options.js";
 import type { PeerObserver } from "./peer-observer.js";
-import { NO_TLS, type PeerTls, type TlsFigures } from "./security/tls-reload.js";
+import { NO_TLS, type TlsFigures } from "./security/handshake-log.js";
+import type { PeerKeys } from "./security/shared-keys.js";
+import type { PeerTls } from "./security/tls-reload.js";
 import type { CordonFile } from "./storage/cordon-file.js";
 import type { SnapshotKeeper } from "./storage/snapshot-saving.js";
 
@@ -35,6 +37,9 @@ export interface PeerSetup {
 /** Where a peer's engine runs, with its port: in this thread, in a worker, or in the simulator. */
 export interface PeerNetwork {
   readonly tls?: Pick<PeerTls, "fault" | "reload"> | undefined;
+  readonly keys?: Pick<PeerKeys, "reload"> | undefined;
+  /** Sets the addresses that the seed source of that name stands for. */
+  suggest?(source: string, addresses: readonly string[]): void;
   newEngine(order: EngineOrder, newMessages: (base: MessagesBase) => MessagesDriver): EngineApi;
   figures(): NetworkFigures;
   close(): Promise<void>;

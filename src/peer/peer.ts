@@ -42,6 +42,7 @@ import { PeerView } from "./peer-view.js";
 import { askOwner, type OwnerRequestOptions, type OwnerSource } from "./routing/owner-request.js";
 import { checkRequestFilter } from "./routing/ownership.js";
 import type { CordonOptions } from "./routing/readiness.js";
+import { checkedKeys, type SharedKeys } from "./security/shared-keys.js";
 import type { TlsOptions } from "./security/tls-files.js";
 import { Shards, type ShardsOptions } from "./shards/shards.js";
 import {
@@ -479,6 +480,24 @@ export class Peer extends PeerView implements AsyncDisposable {
       const message =
         "tls is not among the options that this peer was started with: start it with them";
       throw new GossipError("INVALID_OPTION", message);
+    });
+    return kept(reloaded);
+  }
+
+  /**
+   * Takes other shared keys, or without an argument rereads {@link PeerOptions.keysFile}. Links made with a
+   * withdrawn key are replaced. Unusable keys change nothing.
+   *
+   * @throws {@link GossipError} INVALID_OPTION, also for a peer that was started without keys; STOPPED.
+   */
+  reloadKeys(keys?: SharedKeys): Promise<void> {
+    const reloaded = this.#whileRunning(async ({ setup: { network } }) => {
+      if (network.keys)
+        return await network.keys.reload(keys === undefined ? keys : checkedKeys(keys));
+      throw new GossipError(
+        "INVALID_OPTION",
+        "this peer has no keys: restart all members with them",
+      );
     });
     return kept(reloaded);
   }

@@ -3,17 +3,22 @@
 import { GossipError } from "../core/base/errors.js";
 import { SEED_BACKOFF } from "../core/base/shared-timing.js";
 import type { SeedOutcome } from "../core/discovery/seed-schedule.js";
+import type { SeedSource, SourceState } from "./discovery/seed-source.js";
+import { SourcePoller } from "./discovery/source-poller.js";
 import type { EngineApi } from "./engine/engine.js";
 import type { Environment } from "./environment.js";
 import { checkDialAddress } from "./options/options.js";
+import type { PeerSetup } from "./peer-setup.js";
 import type { WaitOptions } from "./waits.js";
 
 /** A seed, and how the latest attempt at it ended. */
 export interface SeedAttempt {
-  /** As it was given: `host:port`. */
+  /** As it was given: `host:port`, or the name of a source. */
   readonly seed: string;
   /** Undefined while the first attempt goes on. */
   readonly ended: SeedEnd | undefined;
+  /** For a source: its latest answer and error. */
+  readonly source?: SourceState;
 }
 
 /** How an attempt at a seed ended. */
@@ -53,6 +58,7 @@ export class Seeds {
   /** Names that resolve only to this peer: since when, and whether that has lasted. */
   readonly #ownNames = new Map<string, { readonly sinceMs: number; readonly hasLasted: boolean }>();
   readonly #waiters = new Map<string, SeedWaiter[]>();
+  readonly #pollers = new Map<string, SourcePoller>();
 
   constructor(
     engine: Pick<EngineApi, "address" | "addSeed">,
@@ -66,7 +72,10 @@ export class Seeds {
 
   /** Each seed once, in the order in which they were given. */
   get latest(): readonly SeedAttempt[] {
-    return Array.from(this.#ends, ([seed, ended]) => ({ seed, ended }));
+    return Array.from(this.#ends, ([seed, ended]) => {
+      const source = this.#pollers.get(seed)?.state;
+      return { seed, ended, ...(source && { source }) };
+    });
   }
 
   /** Why those did not answer that did not, for people. */
@@ -93,7 +102,38 @@ export class Seeds {
     return isAdded;
   }
 
-  /** Does that too, and resolves once the seed has answered: rejects when it did not this time, or cannot be added. */
+  /** Polls a source from now on, and has its answers dialled. */
+  poll(source: SeedSource, setup: PeerSetup, members: () => ReadonlyMap<string, unknown>): void {
+    const { options, environment, network } = setup;
+    const { address } = this.#engine;
+    const seed = this.#nameOf(source);
+    this.#ends.set(seed, undefined);
+    const poller = new SourcePoller(source, {
+      address,
+      environment,
+      maxAddresses: options.limits.maxAddressesPerSeed,
+      members,
+      suggest: (addresses) => {
+        network.suggest?.(seed, addresses);
+        this.dial(seed);
+      },
+      onError: (reason) => {
+        options.logger.warn({ address, seed, reason }, `seed ${seed}: ${reason}`, `source ${seed}`);
+        if (poller.state.answeredAtMs === undefined)
+          this.onOutcome({ type: "seed-failed", seed, reason });
+      },
+    });
+    this.#pollers.set(seed, poller);
+  }
+
+  /** Unique, and never a `host:port`. */
+  #nameOf({ name }: SeedSource): string {
+    const label = `source ${this.#pollers.size + 1}`;
+    if (typeof name !== "string" || name === "") return label;
+    return name.includes("://") && !this.#ends.has(name) ? name : `${label} (${name})`;
+  }
+
+  /** Dials a seed from now on, and resolves once the seed has answered: rejects when it did not this time, or cannot be added. */
   async add(seed: string, { signal, timeoutMs }: WaitOptions): Promise<void> {
     checkDialAddress(seed);
     const late = new AbortController();
@@ -133,8 +173,9 @@ export class Seeds {
     this.#fail(seed, new GossipError("SEED_UNREACHABLE", message, { cause }));
   }
 
-  /** Rejects whoever waits. */
+  /** Ends the polls, and rejects the waiting callers. */
   stop(): void {
+    for (const poller of this.#pollers.values()) poller.stop();
     if (this.#waiters.size === 0) return;
     const error = new GossipError("STOPPED", "the peer was stopped before the seed answered");
     for (const seed of [...this.#waiters.keys()]) this.#fail(seed, error);

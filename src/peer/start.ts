@@ -4,12 +4,18 @@ import { once } from "node:events";
 import { GossipError, type GossipErrorCode } from "../core/base/errors.js";
 import { monotonicMs } from "../transport/platform-timers.js";
 import { Callbacks, kept } from "./callbacks.js";
+import { findOwnAddress } from "./discovery/own-address.js";
 import type { Environment } from "./environment.js";
 import { InThreadNetwork } from "./in-thread-network.js";
 import type { PeerHealth } from "./monitoring/peer-health.js";
 import { collapsed } from "./monitoring/repeated-log-lines.js";
 import { advertisedAddress } from "./options/advertised-address.js";
-import { type PeerOptions, type ResolvedOptions, resolveOptions } from "./options/options.js";
+import {
+  isUnspecified,
+  type PeerOptions,
+  type ResolvedOptions,
+  resolveOptions,
+} from "./options/options.js";
 import type { PeerSetup } from "./peer-setup.js";
 import { CordonFile } from "./storage/cordon-file.js";
 import { SnapshotKeeper } from "./storage/snapshot-saving.js";
@@ -55,10 +61,14 @@ export async function startListening<Started extends StartablePeer>(
 }
 
 async function begin<Started extends StartablePeer>(
-  options: ResolvedOptions,
+  resolved: ResolvedOptions,
   callbacks: Callbacks,
   newPeer: (setup: PeerSetup) => Started,
 ): Promise<Started> {
+  const isUnknown = resolved.advertiseAddress === undefined && isUnspecified(resolved.address);
+  const options = isUnknown
+    ? { ...resolved, advertiseAddress: await findOwnAddress(resolved) }
+    : resolved;
   const { logger, signal, dataDir } = options;
   const network = await (options.detector === "worker"
     ? WorkerNetwork.open(options)
@@ -90,7 +100,11 @@ async function begin<Started extends StartablePeer>(
     cordonFile,
     callbacks,
   });
-  if (options.cluster === "" && options.tls === undefined && options.seeds.length > 0)
+  if (
+    options.cluster === "" &&
+    (options.tls ?? options.keys) === undefined &&
+    options.seeds.length > 0
+  )
     logger.info({}, UNNAMED);
   network.serveHealth(() => peer.health());
   if (options.waitForSeeds) await joined(peer, signal);

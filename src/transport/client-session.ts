@@ -5,6 +5,7 @@ import type { Socket } from "node:net";
 import type { TLSSocket } from "node:tls";
 import type { Connecting } from "./dial.js";
 import { WINDOW_BYTES } from "./flow-control.js";
+import { type KeyOffer, secureByKey } from "./key-dial.js";
 import { forgetOnceClosed } from "./session-end.js";
 import { holderOf, TlsDial, type TlsTarget } from "./tls-dial.js";
 import type { TlsIdentity } from "./tls-identity.js";
@@ -22,13 +23,14 @@ const SETTINGS = {
 export interface SessionSetup {
   readonly target: TlsTarget;
   readonly tls?: TransportTls | undefined;
+  readonly offer?: KeyOffer | undefined;
 }
 
 /** One session. */
 export class ClientSession {
   readonly session: ClientHttp2Session;
   readonly #socket: Socket;
-  /** Undefined in plain text. */
+  /** Undefined without certificates. */
   readonly #secure: { readonly dial: TlsDial; readonly socket: TLSSocket } | undefined;
   #failure: Error | undefined;
 
@@ -38,14 +40,16 @@ export class ClientSession {
    */
   constructor(
     connection: Socket,
-    { target, tls }: SessionSetup,
+    { target, tls, offer }: SessionSetup,
     { onConnected, onFailed }: Connecting,
   ) {
     // The first error tells why; those that follow come of it.
     const onError = (error: Error): void => {
       this.#failure ??= error;
     };
-    if (tls === undefined) {
+    if (offer !== undefined) {
+      this.#socket = secureByKey(connection, offer, target.address, onError);
+    } else if (tls === undefined) {
       this.#socket = connection;
       connection.on("error", onError);
     } else {

@@ -36,6 +36,7 @@ import type { TlsIdentity } from "./tls-identity.js";
 import { endedByOther } from "./tls-refusal.js";
 import { MAX_TOOL_REQUEST_BYTES, ToolCalls } from "./tool-calls.js";
 import type { LinkService, ListenOptions } from "./transport.js";
+import type { TransportKeys } from "./transport-keys.js";
 import type { TransportTls } from "./transport-tls.js";
 
 /** Whoever connects has something to say; who has not takes the place of others. */
@@ -57,8 +58,9 @@ export interface GrpcServerOptions {
   readonly maxMessageBytes: number;
   /** Of a message that comes over a link. */
   readonly maxLinkMessageBytes: number;
-  /** Without it connections are in plain text. */
+  /** Without it and `keys`, connections are in plain text. */
   readonly tls?: TransportTls | undefined;
+  readonly keys?: TransportKeys | undefined;
   readonly maxHandshakes: number;
   readonly filter?: AddressFilter | undefined;
   /** Somebody at that IP address opened a link. */
@@ -114,7 +116,8 @@ export class GrpcServer {
       onTooFast: (from) => listen.onTooFast?.(from),
       onUnused: (from) => tls?.onFailure({ ...endedByOther(), direction: "inbound", from }),
     };
-    if (tls !== undefined) this.#door = this.#makeDoor(tls, options.maxHandshakes);
+    const secrets = tls ?? options.keys;
+    if (secrets !== undefined) this.#door = this.#makeDoor(secrets, options.maxHandshakes);
     this.#http2 = createHttp2Server({
       settings: { maxConcurrentStreams: maxCallsPerConnection, initialWindowSize: WINDOW_BYTES },
       // What a caller may send is bounded by its windows, and what waits for it by those who send it.
@@ -160,7 +163,7 @@ export class GrpcServer {
     return this.#accounts.inboundConnections;
   }
 
-  #makeDoor(tls: TransportTls, maxHandshakes: number): TlsDoor {
+  #makeDoor(tls: TransportTls | TransportKeys, maxHandshakes: number): TlsDoor {
     return new TlsDoor({
       tls,
       maxHandshakes,

@@ -5,14 +5,17 @@ import type { ClientHttp2Stream, OutgoingHttpHeaders } from "node:http2";
 import { parseAddress } from "../core/base/address.js";
 import { ClientSession } from "./client-session.js";
 import { type Connecting, Dial, type DialSetup, type Endpoint, openSocket } from "./dial.js";
+import { KeyRefusedError } from "./key-dial.js";
 import { queueMicrotask } from "./platform-timers.js";
 import type { TlsTarget } from "./tls-dial.js";
 import type { TlsIdentity } from "./tls-identity.js";
+import type { TransportKeys } from "./transport-keys.js";
 import type { TransportTls } from "./transport-tls.js";
 
 /** How a connection is made: over plain text unless there is TLS. */
 export interface ConnectionSetup extends DialSetup {
   readonly tls?: TransportTls | undefined;
+  readonly keys?: TransportKeys | undefined;
   /**
    * True where it carries several streams: then they wait until the other side has said how many it takes.
    * Otherwise the only one begins with the connection.
@@ -27,12 +30,18 @@ export interface StreamWaiter {
   onFailure(failure: Error): void;
 }
 
+/** An attempt at one IP address. Each shared key that it offers takes a new session. */
+interface Attempt {
+  session: ClientSession;
+  destroy(): void;
+}
+
 /** One connection. */
 export class Http2Connection {
   readonly #target: TlsTarget;
   readonly #setup: ConnectionSetup;
-  readonly #dial: Dial<ClientSession> | undefined;
-  #session: ClientSession | undefined;
+  readonly #dial: Dial<Attempt> | undefined;
+  #attempt: Attempt | undefined;
   /** Where the latest attempt went. */
   #endpoint: Endpoint | undefined;
   /** True once streams may begin on the session. */
@@ -53,17 +62,22 @@ export class Http2Connection {
         (to, connecting) => this.#open(to, connecting),
         (end) => {
           if (end.type === "failed") return this.#fail(end.errors[0] ?? new Error("not found"));
-          this.#session = end.connection;
+          this.#attempt = end.connection;
           this.#begin();
         },
       );
     } else {
-      this.#session = this.#open(parts, {
+      this.#attempt = this.#open(parts, {
         onConnected: () => this.#begin(),
         onFailed: (error) => this.#fail(error),
       });
-      if (!setup.isShared) this.#begin();
+      // With keys, a stream waits until one is accepted.
+      if (!setup.isShared && setup.keys === undefined) this.#begin();
     }
+  }
+
+  get #session(): ClientSession | undefined {
+    return this.#attempt?.session;
   }
 
   /** False once it takes no further streams. */
@@ -112,14 +126,41 @@ export class Http2Connection {
     this.#waiting = [];
     this.#failure ??= new Error("the connection was closed");
     this.#dial?.cancel();
-    this.#session?.destroy();
+    this.#attempt?.destroy();
   }
 
-  #open(to: Endpoint, connecting: Connecting): ClientSession {
-    const { tls } = this.#setup;
+  #open(to: Endpoint, { onConnected, onFailed }: Connecting): Attempt {
+    const { tls, keys, filter } = this.#setup;
     this.#endpoint = to;
-    const socket = openSocket(to, this.#setup);
-    return new ClientSession(socket, { target: this.#target, tls }, connecting);
+    const offered = new Set<string>();
+    let isDestroyed = false;
+    const open = (setup: Omit<DialSetup, "names">): ClientSession => {
+      // The keys may have been reloaded since the last offer.
+      const left = keys?.all.filter(({ id }) => !offered.has(id)) ?? [];
+      const key = left[0] ?? keys?.all[0];
+      const offer = keys && key && { keys, key, isLast: left.length <= 1 };
+      if (key !== undefined) offered.add(key.id);
+      const onSessionFailed = (error: Error): void => {
+        const isRetried = error instanceof KeyRefusedError && left.length > 1 && !isDestroyed;
+        // The dial budget has paid for this address already.
+        if (isRetried) attempt.session = open({ filter });
+        else onFailed(error);
+      };
+      const connecting = { onConnected, onFailed: onSessionFailed };
+      return new ClientSession(
+        openSocket(to, setup),
+        { target: this.#target, tls, offer },
+        connecting,
+      );
+    };
+    const attempt: Attempt = {
+      session: open(this.#setup),
+      destroy: () => {
+        isDestroyed = true;
+        attempt.session.destroy();
+      },
+    };
+    return attempt;
   }
 
   #begin(): void {

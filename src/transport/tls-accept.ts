@@ -3,7 +3,7 @@
 
 import type { X509Certificate } from "node:crypto";
 import { Socket } from "node:net";
-import { createServer, type Server, type TLSSocket, type TlsOptions } from "node:tls";
+import { createServer, type Server, type TLSSocket } from "node:tls";
 import { TlsIdentity } from "./tls-identity.js";
 import {
   TLS_REFUSAL_REASONS,
@@ -11,6 +11,7 @@ import {
   type TlsFailure,
   tlsDecision,
 } from "./tls-refusal.js";
+import { KEYS_CONTEXT, MORE_KEYS, TransportKeys } from "./transport-keys.js";
 import type { TransportTls } from "./transport-tls.js";
 
 /** A sound handshake takes milliseconds; one from far away, or of a busy machine, a second. */
@@ -18,7 +19,8 @@ const HANDSHAKE_TIMEOUT_MS = 5_000;
 
 /** How a port does its handshakes. */
 export interface TlsDoorOptions {
-  readonly tls: TransportTls;
+  /** Never both: a server with a key and a certificate admits a caller that has neither. */
+  readonly tls: TransportTls | TransportKeys;
   /** How many may be under way at once; then the oldest is given up. */
   readonly maxHandshakes: number;
   readonly handshakeTimeoutMs?: number | undefined;
@@ -33,21 +35,28 @@ export interface TlsDoorOptions {
 export class TlsDoor {
   readonly #options: TlsDoorOptions;
   readonly #server: Server;
-  readonly #unfollow: () => void;
+  readonly #unfollow: () => void = () => {};
   /** Connections without an end of their handshake, the oldest first, by the name of the other side. */
   readonly #pending = new Map<string, Socket>();
   /** Whom we trusted as each of them began. */
   readonly #trusted = new WeakMap<Socket, unknown>();
+  /** The name of the shared key that each caller offered. */
+  readonly #offers = new WeakMap<TLSSocket, string>();
 
   constructor(options: TlsDoorOptions) {
     const { tls, isMutual, protocols, handshakeTimeoutMs = HANDSHAKE_TIMEOUT_MS } = options;
     this.#options = options;
-    this.#server = createServer(
-      serverOptions({ ...tls.contextOptions }, { isMutual, protocols, handshakeTimeoutMs }),
-    );
+    const common = { handshakeTimeout: handshakeTimeoutMs, ALPNProtocols: [...protocols] };
+    if (tls instanceof TransportKeys) {
+      const pskCallback = (socket: TLSSocket, offer: string) => this.#keyFor(tls, socket, offer);
+      this.#server = createServer({ ...KEYS_CONTEXT, ...common, pskCallback });
+    } else {
+      const callers = { requestCert: true, rejectUnauthorized: isMutual };
+      this.#server = createServer({ ...tls.contextOptions, ...common, ...callers });
+      this.#unfollow = tls.follow((changed) => this.#server.setSecureContext(changed));
+    }
     this.#server.on("secureConnection", (socket) => this.#onSecure(socket));
     this.#server.on("tlsClientError", (error, socket) => this.#onError(error, socket));
-    this.#unfollow = tls.follow((changed) => this.#server.setSecureContext(changed));
   }
 
   /** Does the handshake of a connection. */
@@ -55,7 +64,7 @@ export class TlsDoor {
     const name = `${socket.remoteAddress}:${socket.remotePort}`;
     if (this.#pending.size >= this.#options.maxHandshakes) this.#giveUpOldest();
     this.#pending.set(name, socket);
-    this.#trusted.set(socket, this.#options.tls.contextOptions.ca);
+    this.#trusted.set(socket, this.#authorities);
     socket.once("close", () => {
       if (this.#pending.get(name) === socket) this.#pending.delete(name);
     });
@@ -67,6 +76,23 @@ export class TlsDoor {
 
   close(): void {
     this.#unfollow();
+  }
+
+  get #authorities(): unknown {
+    const { tls } = this.#options;
+    return tls instanceof TransportKeys ? undefined : tls.contextOptions.ca;
+  }
+
+  /** Never throws: on Node before 20.20 that can end the process. */
+  #keyFor(keys: TransportKeys, socket: TLSSocket, offer: string): Uint8Array | null {
+    try {
+      this.#offers.set(socket, offer);
+      const key = keys.find(offer.endsWith(MORE_KEYS) ? offer.slice(0, -1) : offer);
+      if (key !== undefined) keys.track(socket, key);
+      return key?.bytes ?? null;
+    } catch {
+      return null;
+    }
   }
 
   #giveUpOldest(): void {
@@ -84,8 +110,9 @@ export class TlsDoor {
     const raw = this.#pending.get(name);
     this.#pending.delete(name);
     // Who drags out its handshake until its authority is trusted no more is to begin anew.
-    const isOutdated =
-      raw !== undefined && this.#trusted.get(raw) !== this.#options.tls.contextOptions.ca;
+    const isOutdated = raw !== undefined && this.#trusted.get(raw) !== this.#authorities;
+    const { tls } = this.#options;
+    if (tls instanceof TransportKeys && !tls.isProven(socket)) socket.destroy();
     const certificate = socket.authorized ? certificateOf(socket) : undefined;
     const holder = certificate === undefined ? undefined : new TlsIdentity(certificate);
     // It has just been given up, or closed.
@@ -101,7 +128,18 @@ export class TlsDoor {
     const refused = refusedFor(socket);
     // Nothing was said: a look whether the port is open.
     if (refused === undefined && raw.bytesRead === 0 && error.code === "ECONNRESET") return;
-    this.#tell(names.get(raw) ?? "a caller", tlsDecision(error, refused));
+    const decision = this.#keyDecision(error, socket) ?? tlsDecision(error, refused);
+    // A caller that has another key to offer is not refused yet.
+    if (decision.cause === "wrong-key" && this.#offers.get(socket)?.endsWith(MORE_KEYS)) return;
+    this.#tell(names.get(raw) ?? "a caller", decision);
+  }
+
+  /** Without a key in common, OpenSSL looks for a certificate of ours, and reports that there is none. */
+  #keyDecision({ code = "" }: NodeJS.ErrnoException, socket: TLSSocket): TlsDecision | undefined {
+    const isKeyFault = /NO_SUITABLE_SIGNATURE|NO_SHARED_CIPHER|BINDER/.test(code);
+    if (!isKeyFault || !(this.#options.tls instanceof TransportKeys)) return undefined;
+    const cause = this.#offers.has(socket) ? "wrong-key" : "no-key";
+    return { cause, reason: TLS_REFUSAL_REASONS[cause] };
   }
 
   #tell(from: string, decision: TlsDecision): void {
@@ -114,23 +152,6 @@ export class TlsDoor {
 const names = new WeakMap<Socket, string>();
 /** Connections that were given up, which has been told. */
 const given = new WeakSet<Socket>();
-
-function serverOptions(
-  context: TlsOptions,
-  {
-    isMutual,
-    protocols,
-    handshakeTimeoutMs,
-  }: Pick<TlsDoorOptions, "isMutual" | "protocols"> & { readonly handshakeTimeoutMs: number },
-): TlsOptions {
-  return {
-    ...context,
-    requestCert: true,
-    rejectUnauthorized: isMutual,
-    handshakeTimeout: handshakeTimeoutMs,
-    ALPNProtocols: [...protocols],
-  };
-}
 
 function certificateOf(socket: TLSSocket): X509Certificate | undefined {
   return socket.getPeerX509Certificate();

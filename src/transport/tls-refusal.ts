@@ -12,6 +12,8 @@ export const TLS_REFUSAL_CAUSES = [
   "old-version",
   "too-slow",
   "too-many",
+  "wrong-key",
+  "no-key",
 ] as const;
 
 /** One of {@link TLS_REFUSAL_CAUSES}. */
@@ -74,10 +76,13 @@ export const TLS_REFUSAL_REASONS: Readonly<Record<TlsRefusalCause, string>> = {
   "wrong-name": "its certificate does not name the host that was dialled: issue it for that host",
   "no-certificate": "it showed no certificate: give it one of the cluster's CA (option tls)",
   unsound: "its certificate cannot be used for this: reissue it",
-  "no-tls": "it does not speak TLS: give both sides the option tls, or neither",
+  "no-tls":
+    "it does not speak TLS: give both sides the option tls, or neither; the same goes for keys",
   "old-version": "it speaks no TLS 1.3: update it",
   "too-slow": "it did not finish the handshake in time",
   "too-many": "more handshakes than limits.maxHandshakes were under way, and it was the oldest",
+  "wrong-key": "it has none of our shared keys: give both sides a key in common",
+  "no-key": "it uses a certificate or plain TLS, and no shared key: give all peers the option keys",
 };
 
 const HINT =

@@ -2,11 +2,14 @@
 
 import type { CallerAccounts } from "../core/base/caller-accounts.js";
 import type { AddressFilter } from "./address-filter.js";
+import type { TransportKeys } from "./transport-keys.js";
 import type { TransportTls } from "./transport-tls.js";
 
 /** By default everyone, in plain text. */
 export interface TransportSecurity {
   readonly tls?: TransportTls | undefined;
+  /** In place of `tls`. */
+  readonly keys?: TransportKeys | undefined;
   readonly filter?: AddressFilter | undefined;
   /** By default the transport has its own. */
   readonly accounts?: CallerAccounts | undefined;

@@ -203,6 +203,7 @@ const TOLD_BY_BRAND: readonly string[] = [
   "ConnectError",
   "GossipError",
   "InvalidArgumentError",
+  "KeyRefusedError",
   "WrongNameError",
 ];
 

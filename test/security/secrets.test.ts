@@ -29,7 +29,7 @@ describe("the library", () => {
     ["base64", { tls: { ...tls, key: BASE64 } }],
     ["the lines of PEM alone", { tls: { ...tls, key: BODY.join("\n") } }],
     ["hex", { tls: { ...tls, key: DER.toString("hex") } }],
-    ["PEM on one line", { tls: { ...tls, key: tls.key.replaceAll("\n", "\\n") } }],
+    ["damaged PEM", { tls: { ...tls, key: tls.key.replaceAll("\n", "^M") } }],
     ["base64 as the certificate", { tls: { ...tls, cert: BASE64 } }],
     ["PEM as the certificate", { tls: { ...tls, cert: tls.key } }],
     ["base64 as all of tls", { tls: BASE64 }],

@@ -10,11 +10,17 @@ const NOT_FOUND = 3;
 /** What it answers to a question; undefined for nothing at all. */
 export type DnsAnswer = (name: string, family: 4 | 6) => readonly string[] | undefined;
 
+/** SRV records by name, each as `target:port`. */
+export type SrvRecords = Readonly<Record<string, readonly string[]>>;
+
 /** Starts one; gives where it is asked, as `Resolver.setServers` takes it. */
-export async function startDnsServer(answer: DnsAnswer): Promise<string> {
+export async function startDnsServer(
+  answer: DnsAnswer,
+  services: SrvRecords = {},
+): Promise<string> {
   const socket = createSocket("udp4");
   socket.on("message", (query, from) => {
-    const response = responseTo(query, answer);
+    const response = responseTo(query, answer, services);
     if (response !== undefined) socket.send(response, from.port, from.address);
   });
   await bound(socket);
@@ -27,7 +33,7 @@ async function bound(socket: Socket): Promise<void> {
   onTestFinished(() => void socket.close());
 }
 
-function responseTo(query: Buffer, answer: DnsAnswer): Buffer | undefined {
+function responseTo(query: Buffer, answer: DnsAnswer, services: SrvRecords): Buffer | undefined {
   const labels: string[] = [];
   let at = 12;
   for (let length = query[at] ?? 0; length > 0; length = query[at] ?? 0) {
@@ -36,14 +42,19 @@ function responseTo(query: Buffer, answer: DnsAnswer): Buffer | undefined {
   }
   const question = query.subarray(12, at + 5);
   const family = TYPES[query.readUInt16BE(at + 1)];
-  const addresses = family === undefined ? [] : answer(labels.join("."), family);
+  const addresses =
+    family === undefined ? (services[labels.join(".")] ?? []) : answer(labels.join("."), family);
   if (addresses === undefined) return undefined;
   const header = Buffer.alloc(12);
   query.copy(header, 0, 0, 2);
   header.writeUInt16BE(addresses.length === 0 ? 0x8180 | NOT_FOUND : 0x8180, 2);
   header.writeUInt16BE(1, 4);
   header.writeUInt16BE(addresses.length, 6);
-  return Buffer.concat([header, question, ...addresses.map(recordOf)]);
+  return Buffer.concat([
+    header,
+    question,
+    ...addresses.map(family === undefined ? srvRecordOf : recordOf),
+  ]);
 }
 
 /** A record for the name of the question, which begins at byte 12. */
@@ -51,6 +62,13 @@ function recordOf(address: string): Buffer {
   const bytes = address.includes(":") ? ipv6Bytes(address) : address.split(".").map(Number);
   const head = Buffer.from([0xc0, 12, 0, bytes.length === 4 ? 1 : 28, 0, 1, 0, 0, 0, 60, 0]);
   return Buffer.concat([head, Buffer.from([bytes.length, ...bytes])]);
+}
+
+function srvRecordOf(address: string): Buffer {
+  const [target = "", port] = address.split(":");
+  const name = target.split(".").flatMap((label) => [label.length, ...Buffer.from(label)]);
+  const data = [0, 0, 0, 0, Number(port) >> 8, Number(port) & 0xff, ...name, 0];
+  return Buffer.from([0xc0, 12, 0, 33, 0, 1, 0, 0, 0, 60, 0, data.length, ...data]);
 }
 
 /** Of an address whose zeros are in one place, such as fd00::1. */

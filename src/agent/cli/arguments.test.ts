@@ -1,5 +1,6 @@
+import { metadataHints } from "gossip/internal/peer.js";
 import { expect, test } from "vitest";
-import { metadataHints, parseDuration, parseFilter } from "./arguments.js";
+import { parseDuration, parseFilter } from "./arguments.js";
 
 test.each([
   ["100ms", 100],
@@ -9,7 +10,7 @@ test.each([
   expect(parseDuration(text)).toBe(durationMs);
 });
 
-test.each(["", "5", "-1s", "1 day", "0.0001ms", "600h"])("%j is none that a timer has", (text) => {
+test.each(["", "5", "-1s", "1 year", "0.0001ms", "600h"])("%j is none that a timer has", (text) => {
   expect(() => parseDuration(text)).toThrow("Write a duration with its unit");
 });
 

@@ -1,17 +1,6 @@
-// The flags, variables and config keys of earlier releases. They work, and the help omits them.
+// The flags of earlier releases. They work, and the help omits them.
 
 import { type Command, Option } from "commander";
-
-/** The deprecated name of a setting: its config key and its variable. */
-interface DeprecatedSetting {
-  readonly key: string;
-  readonly variable: string;
-}
-
-/** By the setting's current key. Where both variables are set, the current one wins. */
-export const DEPRECATED_SETTINGS: ReadonlyMap<string, DeprecatedSetting> = new Map([
-  ["deadRetention", { key: "goneRetention", variable: "GOSSIP_GONE_RETENTION" }],
-]);
 
 /** The deprecated name of each flag, by command and current flag. */
 const DEPRECATED_FLAGS: ReadonlyMap<string, string> = new Map([

@@ -1,6 +1,12 @@
 // The files that a command is told to read, as text: files or pipes, and never without a bound.
 
-import { readRegularFile, readSecretFile, thrownText } from "gossip/internal/peer.js";
+import {
+  readRegularFile,
+  readSecretFile,
+  savedText,
+  strictPem,
+  thrownText,
+} from "gossip/internal/peer.js";
 import { CommandFailed } from "./command-failed.js";
 import { pipeText } from "./pipe-text.js";
 
@@ -20,7 +26,7 @@ export async function fileText(path: string): Promise<FileText> {
     const rule = { maxBytes: MAX_TEXT_BYTES, followsLinks: true };
     const reading = await readRegularFile(path, rule);
     if (reading.type === "unfit") return { type: "fault", fault: reading.fault };
-    return { type: "text", text: reading.bytes.toString("utf8") };
+    return { type: "text", text: savedText(reading.bytes) };
   } catch (cause) {
     return { type: "fault", fault: `cannot be read (${thrownText(cause)})`, cause };
   }
@@ -29,9 +35,9 @@ export async function fileText(path: string): Promise<FileText> {
 /** The text of a file with a key, a certificate or a token; fails with its fault and that advice. */
 export async function readText(path: string, advice: string): Promise<string> {
   const piped = await pipeText(path, MAX_TEXT_BYTES).catch(() => undefined);
-  if (piped?.type === "text") return piped.text;
+  if (piped?.type === "text") return strictPem(piped.text);
   if (piped !== undefined) throw new CommandFailed(`${path} ${piped.fault}: ${advice}`);
   const reading = await readSecretFile(path);
-  if (reading.type === "read") return reading.bytes.toString("utf8");
+  if (reading.type === "read") return strictPem(savedText(reading.bytes));
   throw new CommandFailed(`${reading.fault}: ${advice}`, { cause: reading.cause });
 }

@@ -3,7 +3,7 @@
 import { constants } from "node:fs";
 import { open, stat } from "node:fs/promises";
 import { devNull } from "node:os";
-import { pause, thrownCode } from "gossip/internal/peer.js";
+import { pause, savedText, thrownCode } from "gossip/internal/peer.js";
 
 const POLL_MS = 10;
 /** A named pipe's writer gets two seconds to open it. After that it may take as long as it needs. */
@@ -28,7 +28,8 @@ export async function pipeText(
           if (thrownCode(error) !== "EAGAIN") throw error;
         });
       const isAtEnd = read?.bytesRead === 0;
-      if (isAtEnd && hadWriter) return { type: "text", text: buffer.toString("utf8", 0, length) };
+      if (isAtEnd && hadWriter)
+        return { type: "text", text: savedText(buffer.subarray(0, length)) };
       if (isAtEnd && ++polls > POLLS_FOR_WRITER) {
         return { type: "fault", fault: "is a pipe, and no regular file, and nothing writes to it" };
       }

@@ -11,6 +11,7 @@ import { explainCommand } from "./commands/explain.js";
 import { forgetCommand } from "./commands/forget.js";
 import { infoCommand } from "./commands/info.js";
 import { joinCommand } from "./commands/join.js";
+import { keysCommand } from "./commands/keys.js";
 import { leaveCommand } from "./commands/leave.js";
 import { membersCommand } from "./commands/members.js";
 import { ownerCommand } from "./commands/owner.js";
@@ -51,6 +52,7 @@ export function program(): Command {
     topCommand(),
     simulateCommand(),
     demoCommand(),
+    keysCommand(),
     certsCommand(),
     versionCommand(),
   ];

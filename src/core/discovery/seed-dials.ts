@@ -100,7 +100,8 @@ export class SeedDials {
   /** Begins an attempt for each seed that is due. */
   onTimeout(now: number): void {
     for (const seed of this.#context.schedule.takeDue(now)) {
-      if (parseAddress(seed)?.hostType === "name") {
+      // A seed that is not an address names a source, whose addresses the driver has.
+      if ((parseAddress(seed)?.hostType ?? "name") === "name") {
         this.#context.emit({ type: "lookup-seed", seed });
       } else this.#onAddresses(seed, [seed], now);
     }

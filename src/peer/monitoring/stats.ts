@@ -9,7 +9,7 @@ import { REJECTION_REASONS, type RejectionReason } from "../../core/base/rejecti
 import type { ExchangeOutcomes } from "../../core/detection/pending-probes.js";
 import type { CoreCounters } from "../../core/legacy/legacy-counters.js";
 import type { CallOutcome } from "../../core/membership/availability.js";
-import type { TlsFigures } from "../security/tls-reload.js";
+import type { TlsFigures } from "../security/handshake-log.js";
 import type { SnapshotFigures } from "../storage/snapshot-saving.js";
 import type { FrameCounts } from "./frame-counters.js";
 

@@ -7,9 +7,11 @@ import type { PeerInfo } from "../../core/base/record.js";
 import { networkOf } from "../../transport/address-filter.js";
 import { MAX_TIMER_MS } from "../../transport/platform-timers.js";
 import { DEFAULT_LIMITS, RENAMED_LIMITS } from "../deprecated.js";
+import type { SeedSource } from "../discovery/seed-source.js";
 import type { Logger } from "../monitoring/logger.js";
 import type { HealthCheckOptions } from "../routing/application-check.js";
 import type { LinkCandidate } from "../security/link-admission.js";
+import type { SharedKeys } from "../security/shared-keys.js";
 import { isSource, type TlsSource } from "../security/tls-files.js";
 import type { Lookup } from "./custom-lookup.js";
 import { hasMethods } from "./read-once.js";
@@ -72,6 +74,10 @@ const SOURCE = v.custom<TlsSource>(
   (value) => isSource(value) && value.length > 0,
   "must be the path of a PEM file, its text or its bytes",
 );
+const SEED = v.custom<string | SeedSource>(
+  (value) => typeof value === "string" || typeof value === "function",
+  "must be a string like 10.0.0.5:7946, or a function that returns addresses",
+);
 const RETENTION = milliseconds(1_000, MAX_TIMER_MS);
 const MEMBERS_FAULT = "must be a whole number from 1 to 1000000";
 const NETWORK_FAULT = "must be IP addresses or networks like 10.0.0.0/8";
@@ -82,7 +88,9 @@ export const OPTIONS_SCHEMA = v.strictObject({
   advertiseAddress: v.optional(v.string("must be a string like 10.0.0.5:7946")),
   pingPeriodMs: milliseconds(10, 3_600_000),
   info: v.optional(v.custom<PeerInfo>(() => true)),
-  seeds: v.optional(v.array(v.string("must be a string like 10.0.0.5:7946"), "must be an array")),
+  seeds: v.optional(v.array(SEED, "must be an array")),
+  keys: v.optional(v.custom<SharedKeys>(() => true)),
+  keysFile: v.optional(v.string("must be the path of a file")),
   cluster: v.optional(v.pipe(v.string("must be a string"), v.maxBytes(256, "must be short"))),
   tls: v.optional(
     v.strictObject({ ca: v.union([SOURCE, v.array(SOURCE)]), cert: SOURCE, key: SOURCE }),

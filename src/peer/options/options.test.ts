@@ -16,6 +16,7 @@ test("only the address has to be given", () => {
     advertiseAddress: undefined,
     info: { name: "" },
     seeds: [],
+    seedSources: [],
     timing: DEFAULT_TIMING,
     cluster: "",
     isSeedDialectOff: false,
@@ -160,12 +161,10 @@ describe("the advertised address", () => {
   });
 
   test.each(["0.0.0.0", "[::]", "[::0]", "[0::]", "[0:0:0:0:0:0:0:0]"])(
-    "is needed for %s",
+    "is left to be found for %s, and cannot be that address",
     (host) => {
       const address = `${host}:7946`;
-      expect(() => resolveOptions({ address })).toThrow(
-        expect.objectContaining({ code: "INVALID_OPTION" }),
-      );
+      expect(resolveOptions({ address }).advertiseAddress).toBeUndefined();
       expect(() => resolveOptions({ address, advertiseAddress: address })).toThrow(
         expect.objectContaining({ code: "INVALID_ADDRESS" }),
       );

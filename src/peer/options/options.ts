@@ -16,11 +16,13 @@ import {
   resolveLimits,
   withCurrentNames,
 } from "../deprecated.js";
+import type { SeedSource } from "../discovery/seed-source.js";
 import { type KindLogger, type Logger, SILENT_LOGGER } from "../monitoring/logger.js";
 import type { HealthCheckOptions } from "../routing/application-check.js";
 import type { ReadyMode } from "../routing/readiness.js";
 import type { LinkCandidate } from "../security/link-admission.js";
 import { shownValue } from "../security/secrets.js";
+import { checkedKeys, type SharedKeys } from "../security/shared-keys.js";
 import type { TlsOptions } from "../security/tls-files.js";
 import type { Lookup } from "./custom-lookup.js";
 import { checkInfo } from "./info-validation.js";
@@ -39,8 +41,9 @@ export interface PeerOptions extends DeprecatedOptions {
    */
   readonly address: string;
   /**
-   * The address that other peers dial, and this peer's identity. Default: `address`. Required when
-   * listening on 0.0.0.0 or [::]. Port 0 stands for the port that the peer listens on.
+   * The address that other peers dial, and this peer's identity. Default: `address`; on 0.0.0.0 or [::],
+   * the local address of the route to the seeds, or else the only private address.
+   * Port 0 stands for the port that the peer listens on.
    */
   readonly advertiseAddress?: string | undefined;
   /**
@@ -57,14 +60,21 @@ export interface PeerOptions extends DeprecatedOptions {
   /**
    * Addresses to join the cluster through, as `host:port`. Default none. A DNS name stands for all
    * its addresses, and is looked up at each attempt. The peer dials seeds for as long as it runs,
-   * with back-off.
+   * with back-off. A {@link SeedSource} is polled for addresses, and requires `cluster`, `keys` or `tls`.
    */
-  readonly seeds?: readonly string[] | undefined;
+  readonly seeds?: readonly (string | SeedSource)[] | undefined;
   /**
    * The cluster's name, at most 256 bytes. Default `""`. Peers with different names refuse each
    * other, so a wrong address cannot merge two clusters. A name turns the legacy protocol off.
    */
   readonly cluster?: string | undefined;
+  /**
+   * One to four shared keys, the current one first: each is 32 random bytes in base64. Default none. They encrypt
+   * links and keep outsiders out. Either all peers use keys or none does. They exclude `tls` and the legacy protocol.
+   */
+  readonly keys?: SharedKeys | undefined;
+  /** In place of `keys`: a file with one key on each line. Other users must not be able to read it. */
+  readonly keysFile?: string | undefined;
   /**
    * Mutual TLS 1.3: `{ ca, cert, key }`, each a PEM file's path, text or bytes. Default none. The
    * certificate must name the advertised host. Either all peers use TLS or none does. It turns the
@@ -188,6 +198,9 @@ export interface ResolvedOptions {
   readonly advertiseAddress: string | undefined;
   readonly info: PeerInfo;
   readonly seeds: readonly string[];
+  readonly seedSources: readonly SeedSource[];
+  /** The shared keys, or the path of their file. */
+  readonly keys: readonly Uint8Array[] | string | undefined;
   readonly timing: Timing;
   readonly cluster: string;
   readonly tls: TlsOptions | undefined;
@@ -223,12 +236,11 @@ export function resolveOptions(given: PeerOptions): ResolvedOptions {
   const times = { pingPeriodMs, exchangeTimeoutMs, pingTimeoutMs, deadRetentionMs, leaveTimeoutMs };
   const { probeTimeoutMs, ...profile } = PROFILES[options.profile ?? "lan"];
   const timing = { ...DEFAULT_TIMING, ...profile, ...defined(times) };
-  const seeds = options.seeds ?? [];
+  const seeds = options.seeds?.filter((seed) => typeof seed === "string") ?? [];
   checkListenAddress(options.address);
-  checkLimits(limits, seeds);
+  checkLimits(limits, options.seeds ?? []);
   for (const seed of seeds) checkDialAddress(seed);
-  const isSeedDialectOff =
-    (options.cluster ?? "") !== "" || options.tls !== undefined || options.allow !== undefined;
+  const isSeedDialectOff = isGuarded(options) || options.allow !== undefined;
   checkDetector(options);
   checkDialect(options, isSeedDialectOff);
   return {
@@ -236,6 +248,8 @@ export function resolveOptions(given: PeerOptions): ResolvedOptions {
     advertiseAddress: checkAdvertiseAddress(options),
     info: checkInfo(options.info ?? { name: "" }, limits),
     seeds,
+    seedSources: sourcesOf(options),
+    keys: keysOf(options),
     timing,
     cluster: options.cluster ?? "",
     tls: options.tls,
@@ -269,10 +283,36 @@ export function checkDialAddress(address: string): void {
   throw new GossipError("INVALID_ADDRESS", `${shown} is no host:port to dial: ${hint}`);
 }
 
+/** Whether the peer can tell its own cluster from another. */
+function isGuarded({ cluster = "", tls, keys, keysFile }: PeerOptions): boolean {
+  return cluster !== "" || (tls ?? keys ?? keysFile) !== undefined;
+}
+
+function sourcesOf(options: PeerOptions): SeedSource[] {
+  const sources = options.seeds?.filter((seed) => typeof seed === "function") ?? [];
+  if (sources.length === 0 || isGuarded(options)) return sources;
+  const message =
+    "seeds has a source, which requires cluster, keys or tls: one stale address could merge two unnamed clusters";
+  throw new GossipError("INVALID_OPTION", message);
+}
+
+function keysOf(options: PeerOptions): ResolvedOptions["keys"] {
+  const [first, second] = (["keys", "keysFile", "tls"] as const).filter(
+    (name) => options[name] !== undefined,
+  );
+  if (second !== undefined) {
+    throw new GossipError(
+      "INVALID_OPTION",
+      `${first} and ${second} cannot both be given: choose one`,
+    );
+  }
+  return options.keys === undefined ? options.keysFile : checkedKeys(options.keys);
+}
+
 function checkDialect(options: PeerOptions, isSeedDialectOff: boolean): void {
   if (options.failureDetection !== "immediate") return;
   if (isSeedDialectOff) {
-    const message = `failureDetection "immediate" is the legacy protocol, which a cluster name, TLS and allow turn off: leave out one or the other`;
+    const message = `failureDetection "immediate" is the legacy protocol, which a cluster name, keys, TLS and allow turn off: leave out one or the other`;
     throw new GossipError("INVALID_OPTION", message);
   }
   const untold = (["health", "ready"] as const).find((name) => options[name] !== undefined);
@@ -300,11 +340,7 @@ function checkListenAddress(address: string): void {
 
 function checkAdvertiseAddress(options: PeerOptions): string | undefined {
   const { address, advertiseAddress } = options;
-  if (advertiseAddress === undefined) {
-    if (!isUnspecified(address)) return undefined;
-    const message = `advertiseAddress is needed when listening on ${address}: give the address by which other peers reach this one`;
-    throw new GossipError("INVALID_OPTION", message);
-  }
+  if (advertiseAddress === undefined) return undefined;
   if (parseListenAddress(advertiseAddress) === undefined || isUnspecified(advertiseAddress)) {
     const message = `advertiseAddress ${JSON.stringify(advertiseAddress)} cannot be dialled: ${addressHint(advertiseAddress, "10.0.0.5:7946")}`;
     throw new GossipError("INVALID_ADDRESS", message);
@@ -318,12 +354,12 @@ function checkAdvertiseAddress(options: PeerOptions): string | undefined {
 }
 
 /** True for the addresses that mean all interfaces, however they are written. */
-function isUnspecified(address: string): boolean {
+export function isUnspecified(address: string): boolean {
   const host = parseListenAddress(address)?.host;
   return host === "0.0.0.0" || (host !== undefined && /^[0:]*:[0:]*$/.test(host));
 }
 
-function checkLimits(limits: ResolvedLimits, seeds: readonly string[]): void {
+function checkLimits(limits: ResolvedLimits, seeds: readonly unknown[]): void {
   // Calls of the rotation, of the dial queue and of the seeds have to fit in the pool: one that
   // waits for a connection in vain would look like a member that does not answer.
   const most = limits.maxExchanges + 2 * limits.maxDials;

@@ -7,7 +7,7 @@ import { readRegularFile } from "../storage/regular-file.js";
 
 const HIDDEN = "[hidden]";
 /** Options and settings that hold a secret, or can be given one by mistake. `options` is the whole object. */
-const SECRET_OPTION = /^(?:options$|tls|token|keys?\b|adminToken|checkHttp)/;
+const SECRET_OPTION = /^(?:options$|tls|token|keys?\b|keysFile|adminToken|checkHttp)/;
 const PRIVATE_KEY = /-*BEGIN [A-Z ]*PRIVATE KEY[\s\S]*/;
 /** A name with an extension, which base64, hex and a JWT lack; or an absolute path that is shorter than any token. */
 const PATH = /^(?:.{1,255}\.[a-z]{2,5}|\/.{0,14})$/;

@@ -13,11 +13,23 @@ describe("a PEM file", () => {
     const material = await (await TestAuthority.make()).issue();
     const ca = join(testFolder(), "ca.pem");
     writeFileSync(ca, material.ca.padEnd(MAX_PEM_BYTES, "\n"));
-    expect((await readTls({ ...material, ca })).ca).toHaveLength(MAX_PEM_BYTES);
+    expect((await readTls({ ...material, ca })).ca.trim()).toBe(material.ca.trim());
     writeFileSync(ca, material.ca.padEnd(MAX_PEM_BYTES + 1, "\n"));
     const error = await errorOf(readTls({ ...material, ca }));
     expect(error.code).toBe("INVALID_TLS");
     expect(error.message).toBe(`tls.ca ${ca} is larger than 1 MiB: name the right file`);
+  });
+
+  test.each<[string, (pem: string) => Buffer]>([
+    ["a byte-order mark", (pem) => Buffer.from(`\ufeff${pem}`)],
+    ["UTF-16", (pem) => Buffer.from(`\ufeff${pem}`, "utf16le")],
+    ["indented CRLF lines", (pem) => Buffer.from(pem.replaceAll("\n", "\r\n  "))],
+    ["one line", (pem) => Buffer.from(pem.replaceAll("\n", " "))],
+    ["escaped line ends", (pem) => Buffer.from(JSON.stringify(pem))],
+  ])("with %s reads like the clean one", async (_, saved) => {
+    const clean = await (await TestAuthority.make()).issue();
+    const material = { ca: saved(clean.ca), cert: saved(clean.cert), key: saved(clean.key) };
+    expect(await readTls(material)).toEqual(await readTls(clean));
   });
 
   test("that never ends is refused, and not read", async () => {

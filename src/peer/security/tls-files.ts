@@ -8,6 +8,7 @@ import { thrownText } from "../../core/base/thrown.js";
 import { isSignedBy } from "../../transport/tls-identity.js";
 import { certificatesOf, type TlsMaterial } from "../../transport/transport-tls.js";
 import { readGiven } from "../options/read-given.js";
+import { savedText, strictPem } from "../settings/typed-text.js";
 import { endedText } from "./certificate-expiry.js";
 import { readSecretFile } from "./secrets.js";
 
@@ -75,17 +76,17 @@ export function tlsWarning({ ca, cert }: TlsMaterial, now: number): string | und
 
 async function readPem(source: TlsSource, option: string): Promise<string> {
   const text = await readText(source, option);
-  if (text.includes(BEGIN)) return text;
+  if (text.includes(BEGIN)) return strictPem(text);
   throw invalid(
     `${named(source, option)} is no PEM: it must hold a line that begins with ${BEGIN.trim()}`,
   );
 }
 
 async function readText(source: TlsSource, option: string): Promise<string> {
-  if (typeof source !== "string") return Buffer.from(source).toString("latin1");
+  if (typeof source !== "string") return savedText(source);
   if (source.includes(BEGIN)) return source;
   const reading = await readSecretFile(source);
-  if (reading.type === "read") return reading.bytes.toString("latin1");
+  if (reading.type === "read") return savedText(reading.bytes);
   if (reading.type === "unfit") throw invalid(`${option} ${reading.fault}: name the right file`);
   const advice = "check the path, or give the PEM text itself, not its base64";
   throw invalid(`${option} ${reading.fault}: ${advice}`, reading.cause);

@@ -1,39 +1,12 @@
 // A peer's TLS: reloads its certificates on request, and counts and logs each failed handshake.
 
 import { GossipError } from "../../core/base/errors.js";
-import { RateLimit } from "../../core/base/rate-limit.js";
 import { thrownText } from "../../core/base/thrown.js";
-import { monotonicMs } from "../../transport/platform-timers.js";
-import {
-  TLS_REFUSAL_CAUSES,
-  type TlsFailure,
-  type TlsRefusalCause,
-} from "../../transport/tls-refusal.js";
-import { TransportTls } from "../../transport/transport-tls.js";
+import { type TlsMaterial, TransportTls } from "../../transport/transport-tls.js";
 import type { KindLogger } from "../monitoring/logger.js";
-import { hostOf } from "../monitoring/repeated-log-lines.js";
 import { CertificateEnd, endedText } from "./certificate-expiry.js";
+import { HandshakeLog, type TlsFigures } from "./handshake-log.js";
 import { readTls, type TlsOptions, tlsWarning } from "./tls-files.js";
-
-/** Lines about handshakes in a second; what is not logged is still counted. */
-const MAX_LINES_PER_SECOND = 10;
-
-/** A peer's TLS figures. */
-export interface TlsFigures {
-  /** When this peer's own certificate expires, in milliseconds since 1970; undefined without TLS. */
-  readonly certificateExpiresAt: number | undefined;
-  /** TLS handshakes that this peer refused, by cause. */
-  readonly tlsRefused: Readonly<Record<TlsRefusalCause, number>>;
-  /** TLS handshakes that others broke off: most of the time they refuse this peer's certificate. */
-  readonly tlsRefusedByOthers: number;
-}
-
-/** Those of a peer without TLS. */
-export const NO_TLS: TlsFigures = {
-  certificateExpiresAt: undefined,
-  tlsRefused: newRefusedCounts(),
-  tlsRefusedByOthers: 0,
-};
 
 /** The TLS of one peer, or of one admin service. */
 export class PeerTls {
@@ -41,24 +14,23 @@ export class PeerTls {
   readonly #logger: KindLogger;
   /** How the options are called in what is said of them. */
   readonly #option: string | undefined;
-  readonly #refused = newRefusedCounts();
-  readonly #lines = new RateLimit(MAX_LINES_PER_SECOND, monotonicMs());
+  readonly #handshakes: HandshakeLog;
   #options: TlsOptions;
   readonly #end = new CertificateEnd(() => this.#onEnd());
-  #refusedByOthers = 0;
   /** The advertised address, once it is known. */
   #address: string | undefined;
 
   private constructor(
     options: TlsOptions,
-    transport: (tls: PeerTls) => TransportTls,
+    material: TlsMaterial,
     logger: KindLogger,
     option: string | undefined,
   ) {
     this.#options = options;
     this.#logger = logger;
     this.#option = option;
-    this.transport = transport(this);
+    this.#handshakes = new HandshakeLog(logger);
+    this.transport = new TransportTls(material, this.#handshakes.onFailure);
     this.#end.follow(this.transport.own.expiresAtMs);
   }
 
@@ -67,18 +39,11 @@ export class PeerTls {
     const material = await readTls(options, option);
     const warning = tlsWarning(material, Date.now());
     if (warning !== undefined) logger.warn({}, warning);
-    const transport = (tls: PeerTls): TransportTls => {
-      return new TransportTls(material, (failure) => tls.#onFailure(failure));
-    };
-    return new PeerTls(options, transport, logger, option);
+    return new PeerTls(options, material, logger, option);
   }
 
   get figures(): TlsFigures {
-    return {
-      certificateExpiresAt: this.transport.own.expiresAtMs,
-      tlsRefused: { ...this.#refused },
-      tlsRefusedByOthers: this.#refusedByOthers,
-    };
+    return { ...this.#handshakes.figures, certificateExpiresAt: this.transport.own.expiresAtMs };
   }
 
   /** Why others refuse our certificate at that time of day; undefined where it has not ended. */
@@ -94,6 +59,7 @@ export class PeerTls {
   /** Checks that the certificate is for whoever advertises that address: others will, too. */
   beAt(address: string): void {
     this.#address = address;
+    this.#handshakes.address = address;
     const fault = this.transport.own.claimFault(address);
     if (fault !== undefined) throw claimError(fault);
   }
@@ -137,24 +103,9 @@ export class PeerTls {
     const fault = this.fault(Date.now());
     if (fault !== undefined) this.#logger.error({ address: this.#address }, fault);
   }
-
-  #onFailure({ cause, direction, from, reason }: TlsFailure): void {
-    if (cause === "by-other") this.#refusedByOthers += 1;
-    else this.#refused[cause] += 1;
-    if (!this.#lines.take(monotonicMs())) return;
-    const fields = { address: this.#address, cause, direction, from };
-    const message =
-      cause === "by-other" ? `TLS with ${from}: ${reason}` : `TLS refused ${from}: ${reason}`;
-    this.#logger.warn(fields, message, `TLS ${cause} ${direction} ${hostOf(from)}`);
-  }
 }
 
 function claimError(fault: string): GossipError {
   const message = `tls.cert cannot be this peer's: ${fault}. Issue it for the advertised address (gossip certs issue)`;
   return new GossipError("INVALID_TLS", message);
-}
-
-function newRefusedCounts(): Record<TlsRefusalCause, number> {
-  const zeros = TLS_REFUSAL_CAUSES.map((cause) => [cause, 0] as const);
-  return Object.fromEntries(zeros) as Record<TlsRefusalCause, number>;
 }

@@ -10,7 +10,7 @@ import type { ChannelHandles } from "./thread-channel.js";
 export interface WorkerSetup {
   readonly handles: ChannelHandles;
   readonly heartbeats: Int32Array;
-  readonly options: Omit<ResolvedOptions, "logger" | "health" | "signal">;
+  readonly options: Omit<ResolvedOptions, "logger" | "health" | "signal" | "seedSources">;
   readonly hasLogger: boolean;
 }
 

@@ -50,7 +50,13 @@ export class WorkerHost {
     };
     const logger = setup.hasLogger ? levels : SILENT_LOGGER;
     this.#channel = channel;
-    this.#options = { ...setup.options, logger, health: undefined, signal: undefined };
+    this.#options = {
+      ...setup.options,
+      logger,
+      health: undefined,
+      signal: undefined,
+      seedSources: [],
+    };
     this.#blocked = new BlockedThread(setup.heartbeats, monotonicMs());
   }
 
@@ -70,6 +76,14 @@ export class WorkerHost {
 
   async reloadTls(tls: TlsOptions | undefined): Promise<void> {
     await this.#network.tls?.reload(tls);
+  }
+
+  async reloadKeys(keys: readonly Uint8Array[] | undefined): Promise<void> {
+    await this.#network.keys?.reload(keys);
+  }
+
+  suggest(source: string, addresses: readonly string[]): void {
+    this.#network.suggest(source, addresses);
   }
 
   setJoined(isJoined: boolean): void {

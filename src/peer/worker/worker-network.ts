@@ -30,6 +30,7 @@ const YOUNG_GENERATION_MB = 3;
 export class WorkerNetwork implements PeerNetwork {
   readonly environment: Environment;
   readonly tls: PeerNetwork["tls"];
+  readonly keys: PeerNetwork["keys"];
   /** It never listens. It gives this thread its timers and its look-ups of names. */
   readonly #local: InThreadNetwork;
   readonly #notices: Partial<WorkerNotices>;
@@ -42,7 +43,13 @@ export class WorkerNetwork implements PeerNetwork {
   #final: NetworkFigures | undefined;
 
   private constructor(resolved: ResolvedOptions) {
-    const { logger, health: _health, signal: _signal, ...options } = resolved;
+    const {
+      logger,
+      health: _health,
+      signal: _signal,
+      seedSources: _sources,
+      ...options
+    } = resolved;
     this.#local = new InThreadNetwork(resolved);
     this.environment = this.#local.environment;
     this.#notices = { log: (level, fields, message, kind) => logger[level](fields, message, kind) };
@@ -69,6 +76,8 @@ export class WorkerNetwork implements PeerNetwork {
       this.#channel.close();
       this.#notices.onLeaveEnded?.();
     });
+    if (options.keys !== undefined)
+      this.keys = { reload: (keys) => this.#channel.ask("reloadKeys", keys) };
     this.tls = options.tls && {
       fault: (nowMs) => endedText(this.figures().certificateExpiresAt ?? 0, nowMs),
       reload: async (tls) => {
@@ -99,6 +108,10 @@ export class WorkerNetwork implements PeerNetwork {
 
   listen(): Promise<number> {
     return this.#channel.ask("listen");
+  }
+
+  suggest(source: string, addresses: readonly string[]): void {
+    this.#channel.call("suggest", source, addresses);
   }
 
   serveHealth(health: () => PeerHealth): void {

@@ -16,6 +16,7 @@ function makeReload(setup: Partial<AgentReloadSetup>) {
     updateInfo: vi.fn(),
     addSeed: () => Promise.resolve(),
     reloadTls: () => Promise.resolve(),
+    reloadKeys: () => Promise.resolve(),
   };
   const check = { change: () => Promise.resolve() };
   const parts = { peer, admin: undefined, check, logger, settings: SETTINGS, config: undefined };

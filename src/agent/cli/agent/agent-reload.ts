@@ -2,7 +2,7 @@
 // and what cannot is named.
 
 import { isDeepStrictEqual } from "node:util";
-import { type Peer, thrownText } from "gossip/internal/peer.js";
+import { type Peer, parseAddress, thrownText } from "gossip/internal/peer.js";
 import type { Logger as PinoLogger } from "pino";
 import type { Admin } from "../../admin/admin.js";
 import type { AgentCheck } from "./agent-check.js";
@@ -35,7 +35,10 @@ const RELOADABLE: ReadonlySet<SettingKey> = new Set([
 
 /** What a reload works on. */
 export interface AgentReloadSetup {
-  readonly peer: Pick<Peer, "address" | "info" | "updateInfo" | "addSeed" | "reloadTls">;
+  readonly peer: Pick<
+    Peer,
+    "address" | "info" | "updateInfo" | "addSeed" | "reloadTls" | "reloadKeys"
+  >;
   readonly admin: Pick<Admin, "reloadTls"> | undefined;
   readonly check: Pick<AgentCheck, "change">;
   readonly logger: PinoLogger;
@@ -64,7 +67,7 @@ export class AgentReload {
   }
 
   /**
-   * Reads the config file and the certificates again, one time after the other: however often it is asked
+   * Reads the config file, the keys and the certificates again, one time after the other: however often it is asked
    * for meanwhile, once more is enough. A fault in them is logged, and changes nothing; never rejects.
    */
   reload(): Promise<void> {
@@ -80,13 +83,17 @@ export class AgentReload {
     const { config, logger, peer } = this.#setup;
     const { address } = peer;
     const hasTls = this.#settings.tlsCert !== undefined;
-    if (config === undefined && !hasTls) {
-      const message = "there is nothing to reload: the agent was started without --config";
+    const hasKeysFile = this.#settings.keysFile !== undefined;
+    if (config === undefined && !hasTls && !hasKeysFile) {
+      const message =
+        "there is nothing to reload: the agent was started without --config or --keys-file";
       logger.warn({ address }, message);
       return;
     }
     await Promise.all([
       hasTls && this.#reloadTls(),
+      // The peer logs a failure.
+      hasKeysFile && peer.reloadKeys().catch(() => {}),
       config && this.#guard("not reloaded, all stays as it is", () => this.#reloadConfig(config)),
     ]);
   }
@@ -151,16 +158,20 @@ interface ReloadPlan {
 function planReload(before: FullSettings, wanted: FullSettings): ReloadPlan {
   const changed = SETTING_KEYS.filter((key) => !isDeepStrictEqual(before[key], wanted[key]));
   const removedSeeds = before.seeds.filter((seed) => !wanted.seeds.includes(seed));
-  const hasNewSeeds = wanted.seeds.some((seed) => !before.seeds.includes(seed));
+  // A running peer takes new addresses, but no new sources.
+  const applied = wanted.seeds.filter((seed) => before.seeds.includes(seed) || parseAddress(seed));
+  const hasNewSeeds = applied.some((seed) => !before.seeds.includes(seed));
   const isNow = (key: SettingKey): boolean => {
     return key === "seeds" ? hasNewSeeds : RELOADABLE.has(key);
   };
   const isLater = (key: SettingKey): boolean => {
-    return key === "seeds" ? removedSeeds.length > 0 : !RELOADABLE.has(key);
+    return key === "seeds"
+      ? removedSeeds.length > 0 || applied.length < wanted.seeds.length
+      : !RELOADABLE.has(key);
   };
   const reloaded = SETTING_KEYS.filter((key) => RELOADABLE.has(key));
   const taken = Object.fromEntries(reloaded.map((key) => [key, wanted[key]]));
-  const seeds = [...new Set([...wanted.seeds, ...removedSeeds])];
+  const seeds = [...new Set([...applied, ...removedSeeds])];
   return {
     now: changed.filter(isNow),
     later: changed.filter(isLater),

@@ -9,6 +9,7 @@ import {
   Peer,
   resolveOptions,
   thrownText,
+  tlsOf,
 } from "gossip/internal/peer.js";
 import type { Logger as PinoLogger } from "pino";
 import { Admin } from "../../admin/admin.js";
@@ -18,7 +19,7 @@ import { EXIT_FAILURE, EXIT_OK, type ExitCode } from "../exit-codes.js";
 import { formatDuration } from "../output/output.js";
 import { AgentCheck } from "./agent-check.js";
 import { AgentReload, type ConfigSource } from "./agent-reload.js";
-import { type FullSettings, peerOptionsOf, tlsOf, topicOf } from "./agent-settings.js";
+import { type FullSettings, peerOptionsOf, topicOf } from "./agent-settings.js";
 import { EndSignals } from "./end-signals.js";
 import { keepInfo, readKeptInfo } from "./kept-info.js";
 import { lazyServers } from "./lazy-admin.js";

@@ -4,39 +4,31 @@
 import { hostname } from "node:os";
 import {
   bracketsHint,
-  networkOf,
+  choice,
+  DEFAULT_LISTEN,
+  duration,
+  list,
+  NOT_EMPTY,
+  optionsOfSettings,
+  PEER_SETTINGS,
   type PeerOptions,
-  parseAddress,
+  pairs,
   parseListenAddress,
-  type TlsOptions,
+  type Setting,
+  type SettingValues,
+  TEXT_SCHEMA,
+  text,
+  toggle,
+  typedAddress,
 } from "gossip/internal/peer.js";
 import * as v from "valibot";
 import { DEFAULT_ADMIN_ADDRESS, DEFAULT_ADMIN_PORT } from "../../admin/options.js";
 import { LOG_FORMATS, LOG_LEVELS } from "./log-choices.js";
-import {
-  choice,
-  count,
-  duration,
-  list,
-  pairs,
-  type Setting,
-  TEXT_SCHEMA,
-  text,
-  toggle,
-} from "./setting-types.js";
 
-const TO_LISTEN_ON = {
-  isRight: (address: string) => parseListenAddress(address) !== undefined,
-  message: "must be a host:port to listen on, like 127.0.0.1:7946",
-  hint: bracketsHint,
-};
-const TO_DIAL = {
-  isRight: (address: string) => parseAddress(address) !== undefined,
-  message: "must be a host:port to dial, like 10.0.0.5:7946",
-  hint: bracketsHint,
-};
 const ADMIN = {
-  isRight: (address: string) => address === "none" || TO_LISTEN_ON.isRight(address),
+  clean: (address: string) =>
+    /^(none|off|false|no)$/i.test(address) ? "none" : typedAddress(address, DEFAULT_ADMIN_PORT),
+  isRight: (address: string) => address === "none" || parseListenAddress(address) !== undefined,
   message: "must be a host:port to listen on, like 127.0.0.1:7980, or none",
   hint: (address: string) => bracketsHint(address, DEFAULT_ADMIN_PORT),
 };
@@ -49,17 +41,6 @@ const GRPC_TARGET = {
     /^[^/]+:\d+(\/[\w.-]+)?$/.test(target) && URL.canParse(`grpc://${target}`),
   message: "must be host:port, or host:port/service, like 127.0.0.1:50051",
 };
-const NETWORK = {
-  isRight: (text: string) => networkOf(text) !== undefined,
-  message: "must be an IP address or a network, like 10.0.0.0/8",
-};
-const NOT_EMPTY = { isRight: (value: string) => value !== "", message: "must not be empty" };
-const LIMIT_SCHEMA = v.pipe(
-  v.number("must be a number"),
-  v.integer("must be a whole number"),
-  v.minValue(0, "must be at least 0"),
-);
-
 const PROGRAM = v.pipe(
   TEXT_SCHEMA,
   v.check((program) => program.trim() !== "", "must name a program"),
@@ -67,128 +48,11 @@ const PROGRAM = v.pipe(
 
 /** Every setting, by its key in the config file. */
 const SETTINGS = {
-  listen: text(
-    { flag: "--listen <host:port>", description: "where to listen; port 0 is any free one" },
-    TO_LISTEN_ON,
-  ),
-  advertise: text(
-    {
-      flag: "--advertise <host:port>",
-      description: "the address that other peers dial; required when listening on all interfaces",
-    },
-    TO_LISTEN_ON,
-  ),
-  name: text({ flag: "--name <name>", description: "the peer's name (default: the host's name)" }),
-  metadata: pairs(
-    { flag: "--metadata <key=value>", description: "a metadata entry of this peer" },
-    TEXT_SCHEMA,
-    (value) => value,
-  ),
-  seeds: list(
-    { flag: "--seed <host:port>", description: "an address to join the cluster through" },
-    TO_DIAL,
-  ),
-  cluster: text({
-    flag: "--cluster <name>",
-    description: "the cluster's name; peers with another name are refused",
-  }),
-  tlsCa: text(
-    {
-      flag: "--tls-ca <file>",
-      description: "the trusted certificate authorities, as PEM; turns on TLS for both ports",
-    },
-    NOT_EMPTY,
-  ),
-  tlsCert: text(
-    { flag: "--tls-cert <file>", description: "the agent's own certificate, as PEM" },
-    NOT_EMPTY,
-  ),
-  tlsKey: text({ flag: "--tls-key <file>", description: "the key of that certificate" }, NOT_EMPTY),
-  allowedAddresses: list(
-    {
-      flag: "--allow-address <network>",
-      description: "an IP address or network that the peer may talk to (default: all)",
-    },
-    NETWORK,
-  ),
-  profile: choice(
-    { flag: "--profile <profile>", description: "a timing preset for the kind of network" },
-    ["lan", "wan", "local"],
-  ),
-  pingPeriod: duration({
-    flag: "--ping-period <duration>",
-    description: "time between two exchanges",
-  }),
-  probeTimeout: duration({
-    flag: "--probe-timeout <duration>",
-    description: "how long a member may take to answer a probe",
-  }),
-  failureDetection: choice(
-    {
-      flag: "--failure-detection <rule>",
-      description:
-        "how a silent member is declared failed; immediate speaks only the legacy protocol",
-    },
-    ["suspicion", "immediate"],
-  ),
-  exchangeTimeout: duration({
-    flag: "--exchange-timeout <duration>",
-    description: "legacy protocol: how long an exchange may take",
-  }),
-  pingTimeout: duration({
-    flag: "--ping-timeout <duration>",
-    description: "legacy protocol: how long a ping may take",
-  }),
-  deadRetention: duration({
-    flag: "--dead-retention <duration>",
-    description: "how long members that failed or left are remembered",
-  }),
-  leaveTimeout: duration({
-    flag: "--leave-timeout <duration>",
-    description: "the longest time spent notifying the others of a leave",
-  }),
-  dataDir: text(
-    {
-      flag: "--data-dir <path>",
-      description: "a directory that keeps the known members for the next start",
-    },
-    NOT_EMPTY,
-  ),
+  ...PEER_SETTINGS,
   forgetInfo: toggle({
     flag: "--forget-info",
     description: "discard the changes that gossip info set saved",
   }),
-  ready: choice(
-    {
-      flag: "--ready <mode>",
-      description: "when the peer takes work: auto, once it has joined; manual, after gossip ready",
-    },
-    ["auto", "manual"],
-  ),
-  minMembers: count({
-    flag: "--min-members <number>",
-    description: "the number of members that must be ready before any owns a key",
-  }),
-  ownsKeys: choice(
-    {
-      flag: "--owns-keys <mode>",
-      description:
-        "whether it owns keys; auto: beside applications only with a handler, listener, check, weight or owner id",
-    },
-    ["always", "auto", "never"],
-  ),
-  ownerId: text(
-    {
-      flag: "--owner-id <id>",
-      description: "a stable name by which keys are placed, instead of the address",
-    },
-    NOT_EMPTY,
-  ),
-  limits: pairs(
-    { flag: "--limit <name=number>", description: "a limit, as listed in docs/API.md" },
-    LIMIT_SCHEMA,
-    Number,
-  ),
   admin: text(
     { flag: "--admin <host:port>", description: "where the admin service listens, or none" },
     ADMIN,
@@ -215,6 +79,7 @@ const SETTINGS = {
     {
       flag: "--check-command <command>",
       description: "a shell command that succeeds while the service is healthy",
+      keepsQuotes: true,
     },
     NOT_EMPTY,
   ),
@@ -247,7 +112,6 @@ const SETTINGS = {
       description: "a program that answers the requests of that name",
     },
     PROGRAM,
-    (value) => value,
   ),
   listeners: pairs(
     {
@@ -255,7 +119,6 @@ const SETTINGS = {
       description: "a program that runs for each message on that topic",
     },
     PROGRAM,
-    (value) => value,
   ),
   handleTimeout: duration({
     flag: "--handle-timeout <duration>",
@@ -268,19 +131,15 @@ const SETTINGS = {
 /** The key of a setting. */
 export type SettingKey = keyof typeof SETTINGS;
 
-type ValueOf<S> = S extends Setting<infer T> ? T : never;
-
 /** Values of settings; those that are missing have their defaults. */
-export type AgentSettings = {
-  readonly [K in SettingKey]?: ValueOf<(typeof SETTINGS)[K]> | undefined;
-};
+export type AgentSettings = SettingValues<typeof SETTINGS>;
 
 /** All keys, in the order of the help. */
 export const SETTING_KEYS = Object.keys(SETTINGS) as SettingKey[];
 
 /** What is set where nothing is given; what is missing here has the default of `PeerOptions`. */
 export const DEFAULT_SETTINGS = {
-  listen: "127.0.0.1:7946",
+  listen: DEFAULT_LISTEN,
   name: hostname(),
   metadata: {},
   seeds: [],
@@ -307,11 +166,6 @@ export function topicOf(key: string): string | undefined {
   return /^topic:(.+)$/s.exec(key)?.[1];
 }
 
-/** The name of the setting's environment variable. */
-export function variableOf(key: SettingKey): string {
-  return `GOSSIP_${key.replace(/[A-Z]/g, (letter) => `_${letter}`).toUpperCase()}`;
-}
-
 /** A setting, without the type of its value. */
 export function settingOf(key: SettingKey): Setting<unknown> {
   return SETTINGS[key] as Setting<unknown>;
@@ -319,29 +173,8 @@ export function settingOf(key: SettingKey): Setting<unknown> {
 
 /** What the peer is started with. */
 export function peerOptionsOf(settings: FullSettings): PeerOptions {
-  return {
-    address: settings.listen,
-    advertiseAddress: settings.advertise,
-    info: { name: settings.name, metadata: { ...settings.metadata } },
-    seeds: settings.seeds,
-    cluster: settings.cluster,
-    tls: tlsOf(settings),
-    allowedAddresses: settings.allowedAddresses,
-    profile: settings.profile,
-    pingPeriodMs: settings.pingPeriod,
-    probeTimeoutMs: settings.probeTimeout,
-    failureDetection: settings.failureDetection,
-    exchangeTimeoutMs: settings.exchangeTimeout,
-    pingTimeoutMs: settings.pingTimeout,
-    deadRetentionMs: settings.deadRetention,
-    leaveTimeoutMs: settings.leaveTimeout,
-    dataDir: settings.dataDir,
-    ready: settings.ready,
-    minMembers: settings.minMembers,
-    ownerId: settings.ownerId,
-    ownsKeys: settings.ownsKeys ?? (standsForService(settings) ? "always" : "auto"),
-    limits: settings.limits,
-  };
+  const ownsKeys = settings.ownsKeys ?? (standsForService(settings) ? "always" : "auto");
+  return { ...optionsOfSettings(settings), ownsKeys };
 }
 
 /** Whether the settings show that the agent does more than look. */
@@ -353,12 +186,6 @@ function standsForService(settings: FullSettings): boolean {
   return hasProgram || ready === "manual" || sign !== undefined;
 }
 
-/** The certificates of both ports; undefined without TLS. All three are given, or none: see `checkTogether`. */
-export function tlsOf({ tlsCa, tlsCert, tlsKey }: AgentSettings): TlsOptions | undefined {
-  if (tlsCa === undefined || tlsCert === undefined || tlsKey === undefined) return undefined;
-  return { ca: tlsCa, cert: tlsCert, key: tlsKey };
-}
-
 /** The setting behind an option of the peer, as the messages of `PeerOptions` begin with its name. */
 export const SETTING_OF_OPTION: Readonly<Record<string, SettingKey>> = {
   address: "listen",
@@ -366,7 +193,10 @@ export const SETTING_OF_OPTION: Readonly<Record<string, SettingKey>> = {
   info: "metadata",
   "info.name": "name",
   "info.metadata": "metadata",
+  seeds: "seeds",
   cluster: "cluster",
+  keys: "keys",
+  keysFile: "keysFile",
   allowedAddresses: "allowedAddresses",
   pingPeriodMs: "pingPeriod",
   probeTimeoutMs: "probeTimeout",

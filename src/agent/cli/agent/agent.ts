@@ -1,7 +1,7 @@
 // `gossip agent`: runs one peer until it is told to stop.
 
 import { Command } from "commander";
-import { metadataHints } from "../arguments.js";
+import { metadataHints } from "gossip/internal/peer.js";
 import { teach } from "../help.js";
 import type { FlagTexts, GivenSettings } from "./settings-precedence.js";
 import {
@@ -22,8 +22,11 @@ Settings are taken from the flags, then from the variables, then from the config
 with the names that --check prints), then from the defaults.
 
 SIGTERM and SIGINT let it tell the others that it leaves, and end it with 0; a second one ends it at
-once. SIGHUP has it read the config file and the certificates again: name, metadata, seeds, the check and
+once. SIGHUP has it read the config file, the keys file and the certificates again: name, metadata, seeds, the check and
 the log level change at once, and it says what else needs a restart.
+
+GOSSIP_KEYS or --keys-file encrypts the links between peers, but not the admin port; gossip keys generate
+makes a key.
 
 With --tls-ca, --tls-cert and --tls-key all peers have to have a certificate, and the admin port speaks
 TLS too; gossip certs makes some. Actions through an admin port that listens elsewhere than on loopback
@@ -48,7 +51,7 @@ export function agentCommand(): Command {
     examples: [
       ["gossip agent --name a", "the first peer, on this machine only"],
       ["gossip agent --listen 127.0.0.1:0 --seed 127.0.0.1:7946 --admin none", "a second one"],
-      ["gossip agent --listen 0.0.0.0:7946 --advertise 10.0.0.5:7946", "for other machines"],
+      ["gossip agent --listen 0.0.0.0:7946 --seed 10.0.0.5", "for other machines"],
       ["gossip agent --config /etc/gossip.yaml --check", "is the file right?"],
       ["gossip agent --check-http http://127.0.0.1:8080/health", "for the service beside it"],
     ],

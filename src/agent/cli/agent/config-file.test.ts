@@ -6,7 +6,7 @@ import { expect, test } from "vitest";
 import { testFolder } from "../../../../test/support/folder.js";
 import { readConfigFile } from "./config-file.js";
 
-async function configOf(text: string) {
+async function configOf(text: string | Buffer) {
   const path = join(testFolder(), "agent.yaml");
   await writeFile(path, text);
   return readConfigFile(path);
@@ -37,4 +37,32 @@ test("more aliases than anybody needs are refused with the line where they begin
 
 test.each(["constructor", "toString", "__proto__"])("%s is no setting", async (key) => {
   await expect(configOf(`${key}: x\n`)).rejects.toThrow(`${key} is no setting of an agent`);
+});
+
+test("a value keeps its digits, a scalar stands for a list, and an empty key is unset", async () => {
+  const { settings } = await configOf(
+    'metadata: { version: 1.10, zip: 007, on: True }\nseeds: a, b:1\nminMembers: "2"\nreadOnly: Yes\ncluster:\nlimits: [maxSeeds=3]\n',
+  );
+  expect(settings).toEqual({
+    metadata: { version: "1.10", zip: "007", on: "True" },
+    seeds: ["a:7946", "b:1"],
+    minMembers: 2,
+    readOnly: true,
+    limits: { maxSeeds: 3 },
+  });
+});
+
+const SAVED = "name: Müller\ncluster: prod\n";
+
+test.each([
+  ["a byte-order mark", Buffer.from(`\ufeff${SAVED}`)],
+  ["UTF-16", Buffer.from(`\ufeff${SAVED}`, "utf16le")],
+  ["big-endian UTF-16", Buffer.from(`\ufeff${SAVED}`, "utf16le").swap16()],
+  ["CR line ends", Buffer.from(SAVED.replaceAll("\n", "\r"))],
+])("a file with %s reads like a plain one", async (_, bytes) => {
+  expect((await configOf(bytes)).settings).toEqual({ name: "Müller", cluster: "prod" });
+});
+
+test("a value in Latin-1 is refused with its line", async () => {
+  await expect(configOf(Buffer.from(SAVED, "latin1"))).rejects.toThrow(":1: name must be UTF-8");
 });

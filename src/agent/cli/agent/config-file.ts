@@ -1,7 +1,7 @@
 // The config file of an agent: YAML, of which JSON is a part. Every fault is told with its line and
 // key.
 
-import { GossipError, shownValue, thrownText } from "gossip/internal/peer.js";
+import { DEPRECATED_SETTINGS, GossipError, shownValue, thrownText } from "gossip/internal/peer.js";
 import * as v from "valibot";
 import {
   type Document,
@@ -14,7 +14,6 @@ import {
   parseDocument,
   visit,
 } from "yaml";
-import { DEPRECATED_SETTINGS } from "../deprecated.js";
 import { fileText } from "../file-text.js";
 import { usage } from "../usage.js";
 import { type AgentSettings, SETTING_KEYS, type SettingKey, settingOf } from "./agent-settings.js";
@@ -35,7 +34,7 @@ type Path = readonly (string | number)[];
 /** With nothing that every object has: `constructor` is no setting. */
 const ENTRIES: Record<string, v.GenericSchema> = Object.assign(
   Object.create(null),
-  Object.fromEntries(SETTING_KEYS.map((key) => [key, v.optional(settingOf(key).schema)] as const)),
+  Object.fromEntries(SETTING_KEYS.map((key) => [key, v.optional(schemaOf(key))] as const)),
 );
 /** The entries are those of the settings, key by key. */
 const SCHEMA = v.strictObject(ENTRIES) as unknown as v.GenericSchema<unknown, AgentSettings>;
@@ -72,6 +71,7 @@ function parseConfig(path: string, text: string): ConfigFile {
     throw usage(`${path}:1: the file must hold keys with values, like name: worker-1`);
   }
   useCurrentKeys(document);
+  useWrittenText(document);
   checkUniqueKeys(document, path, lineAt);
   const result = v.safeParse(SCHEMA, plainOf(document, path, lineAt) ?? {});
   if (result.success) return { settings: result.output, lines: linesOf(document, lineAt) };
@@ -79,6 +79,33 @@ function parseConfig(path: string, text: string): ConfigFile {
   const keys: Path = (issue.path ?? []).map(({ key }) => key as string | number);
   const offset = offsetOf(document, keys);
   throw usage(`${path}:${lineAt(offset)}: ${faultText(issue, keys)}`);
+}
+
+function schemaOf(key: SettingKey): v.GenericSchema {
+  const { schema, isSecret } = settingOf(key);
+  const advice = `is a secret: put it in a file of its own, and name that with ${key}File`;
+  return isSecret ? v.custom(() => false, advice) : schema;
+}
+
+/** Settings read text, so YAML's types are undone: `1.10` and `007` keep their digits. A key without a value is unset. */
+function useWrittenText(document: Document.Parsed): void {
+  visit(document, {
+    Pair(_, { key, value }, ancestors) {
+      const isEmpty = value === null || (isScalar(value) && value.value === null);
+      // An empty keysFile must not turn encryption off.
+      const isOptional =
+        isScalar(key) &&
+        SETTING_KEYS.includes(key.value as SettingKey) &&
+        !/^(keys|tls)/.test(String(key.value));
+      return isEmpty && isOptional && ancestors.at(-1) === document.contents
+        ? visit.REMOVE
+        : undefined;
+    },
+    Scalar(_, scalar) {
+      const isTyped = typeof scalar.value === "number" || typeof scalar.value === "boolean";
+      if (isTyped) scalar.value = scalar.source ?? String(scalar.value);
+    },
+  });
 }
 
 function useCurrentKeys({ contents }: Document.Parsed): void {

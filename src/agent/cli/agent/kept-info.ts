@@ -9,6 +9,7 @@ import {
   type Peer,
   type PeerInfo,
   readRegularFile,
+  record,
   replaceRegularFile,
   resolveOptions,
   thrownCode,
@@ -18,7 +19,6 @@ import * as v from "valibot";
 import { type FullSettings, peerOptionsOf } from "./agent-settings.js";
 import { type InfoSettings, infoAfter } from "./own-info.js";
 import { HEALTH_KEY, REASON_KEY } from "./service-health.js";
-import { record } from "./setting-types.js";
 import type { GivenSettings } from "./settings-precedence.js";
 
 const FILE_MODE = 0o600;

@@ -1,10 +1,18 @@
 // Where an agent's settings come from: flags before variables before the config file before
 // defaults, and which of them each came from.
 
-import { type Command, InvalidArgumentError, Option } from "commander";
-import { GossipError, mostLike, resolveOptions, shownValue } from "gossip/internal/peer.js";
+import { type Command, Option } from "commander";
+import {
+  DEPRECATED_SETTINGS,
+  GossipError,
+  givenVariable,
+  mostLike,
+  parseSetting,
+  resolveOptions,
+  type Variables,
+  variableOf,
+} from "gossip/internal/peer.js";
 import { collect } from "../arguments.js";
-import { DEPRECATED_SETTINGS } from "../deprecated.js";
 import { usage } from "../usage.js";
 import {
   DEFAULT_SETTINGS,
@@ -15,7 +23,6 @@ import {
   type SettingKey,
   settingOf,
   topicOf,
-  variableOf,
 } from "./agent-settings.js";
 import type { ConfigFile } from "./config-file.js";
 import { HEALTH_KEY, REASON_KEY } from "./service-health.js";
@@ -25,9 +32,6 @@ export interface GivenSettings {
   readonly settings: FullSettings;
   readonly origins: ReadonlyMap<SettingKey, string>;
 }
-
-/** Variables by name. */
-export type Variables = Readonly<Record<string, string | undefined>>;
 
 /** Texts of flags by the key of their setting. */
 export type FlagTexts = ReadonlyMap<SettingKey, readonly string[]>;
@@ -42,7 +46,7 @@ export function addSettingFlags(command: Command): Command {
 }
 
 function flagOf(key: SettingKey): Option {
-  const { flag, description, isRepeatable, choices } = settingOf(key);
+  const { flag, description, isRepeatable, choices, isSecret } = settingOf(key);
   const notes = [
     isRepeatable ? "can be repeated" : "",
     defaultText(key),
@@ -53,7 +57,8 @@ function flagOf(key: SettingKey): Option {
   // Kept as text here, and parsed like a variable's: commander would have each parsed apart.
   if (flag.includes("<")) option.argParser((text, texts: string[] = []) => collect(text, texts));
   if (choices !== undefined) option.argChoices = [...choices];
-  return option;
+  // Declared, because the error for an unknown flag would repeat its value.
+  return option.hideHelp(isSecret === true);
 }
 
 function defaultText(key: SettingKey): string {
@@ -102,36 +107,23 @@ export async function gatherSettings(
   const given: Partial<Record<SettingKey, unknown>> = { ...DEFAULT_SETTINGS, ...file.settings };
   for (const [key, line] of file.lines) origins.set(key, `${configPath}:${line}`);
   for (const key of SETTING_KEYS) {
-    const current = variableOf(key);
-    const variable = variables[current]
-      ? current
-      : (DEPRECATED_SETTINGS.get(key)?.variable ?? current);
-    const text = variables[variable];
+    const setting = settingOf(key);
     const texts = flags.get(key);
-    const [flag = ""] = settingOf(key).flag.split(" ");
-    if (texts !== undefined) {
-      given[key] = parse(key, texts, flag);
-      origins.set(key, flag);
-    } else if (text !== undefined && text !== "") {
-      given[key] = parse(key, settingOf(key).split(text), variable);
-      origins.set(key, variable);
+    const [flag = ""] = setting.flag.split(" ");
+    if (texts !== undefined && setting.isSecret) {
+      throw usage(
+        `other users can read flags: give ${variableOf(key)} or ${flag}-file instead of ${flag}`,
+      );
     }
+    const typed = texts === undefined ? givenVariable(key, variables) : { name: flag, text: texts };
+    if (typed === undefined) continue;
+    given[key] = parseSetting(key, setting, typed.text, typed.name);
+    origins.set(key, typed.name);
   }
   // Each value came through the schema or the parser of its key.
   const settings = given as FullSettings;
   checkTogether(settings, origins);
   return { settings, origins };
-}
-
-function parse(key: SettingKey, texts: readonly string[], origin: string): unknown {
-  try {
-    return settingOf(key).parse(texts);
-  } catch (error) {
-    if (!(error instanceof InvalidArgumentError)) throw error;
-    const fault = error.message.replace(/^It /, "").replace(/\.$/, "");
-    const given = shownValue(key, JSON.stringify(texts.join(" ")));
-    throw usage(`${origin} ${fault} (it is ${given})`, error);
-  }
 }
 
 /** What only shows when all settings are known. */
@@ -154,10 +146,6 @@ function checkTogether(settings: FullSettings, origins: ReadonlyMap<SettingKey, 
   if (other !== undefined) {
     const advice = `it is for the messages of topics, like topic:${other}=./run.sh`;
     throw usage(`${origins.get("listeners")} names ${JSON.stringify(other)}: ${advice}`);
-  }
-  const files = [settings.tlsCa, settings.tlsCert, settings.tlsKey];
-  if (files.includes(undefined) && files.some((file) => file !== undefined)) {
-    throw usage("tlsCa, tlsCert and tlsKey go together: give all three, or none");
   }
   try {
     resolveOptions(peerOptionsOf(settings));

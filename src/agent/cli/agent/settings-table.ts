@@ -1,7 +1,12 @@
 // The settings of an agent as `gossip agent --check` shows them: each value, and where it came from.
 
-import { resolveOptions, shownPath, shownUrl } from "gossip/internal/peer.js";
-import { DEPRECATED_SETTINGS } from "../deprecated.js";
+import {
+  DEPRECATED_SETTINGS,
+  isUnspecified,
+  resolveOptions,
+  shownPath,
+  shownUrl,
+} from "gossip/internal/peer.js";
 import { plainTable } from "../output/table.js";
 import {
   type AgentSettings,
@@ -39,15 +44,17 @@ function effectiveSettings(settings: FullSettings): AgentSettings {
   const { timing, cluster, probeTimeoutMs, failureDetection } = resolveOptions(
     peerOptionsOf(settings),
   );
-  const { tlsCa, tlsCert, tlsKey, adminTokenFile, checkHttp } = settings;
+  const { tlsCa, tlsCert, tlsKey, adminTokenFile, checkHttp, keys, keysFile, listen } = settings;
   return {
     ...settings,
+    ...(keys && { keys: keys.map(() => "[hidden]") }),
+    ...(keysFile && { keysFile: shownPath(keysFile) }),
     ...(tlsCa && { tlsCa: shownPath(tlsCa) }),
     ...(tlsCert && { tlsCert: shownPath(tlsCert) }),
     ...(tlsKey && { tlsKey: shownPath(tlsKey) }),
     ...(adminTokenFile && { adminTokenFile: shownPath(adminTokenFile) }),
     ...(checkHttp && { checkHttp: shownUrl(checkHttp) }),
-    advertise: settings.advertise ?? settings.listen,
+    advertise: settings.advertise ?? (isUnspecified(listen) ? undefined : listen),
     cluster,
     profile: settings.profile ?? "lan",
     pingPeriod: timing.pingPeriodMs,

@@ -2,8 +2,9 @@
 
 import { timestampMs } from "@bufbuild/protobuf/wkt";
 import { type Command, InvalidArgumentError } from "commander";
+import { durationMsOf } from "gossip/internal/peer.js";
 import { agentNowMs, type ClientFlags, clientCommand, follow } from "../admin-client.js";
-import { durationMsOf, parseCount } from "../arguments.js";
+import { parseCount } from "../arguments.js";
 import { teach } from "../help.js";
 import { endOnSignal } from "../interrupt.js";
 import { StreamPrinter } from "../output/answer-output.js";

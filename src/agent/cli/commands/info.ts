@@ -1,10 +1,9 @@
 // `gossip info get|set|unset`: what an agent's peer says of itself.
 
 import { Command, InvalidArgumentError } from "commander";
-import { printable } from "gossip/internal/peer.js";
+import { metadataHints, pairOf, printable } from "gossip/internal/peer.js";
 import type { Info } from "../../gen/gossip/admin/v1/admin_pb.js";
 import { ask, type ClientFlags, clientCommand } from "../admin-client.js";
-import { metadataHints, pairOf } from "../arguments.js";
 import { CommandFailed } from "../command-failed.js";
 import { teach } from "../help.js";
 import { printAnswer } from "../output/answer-output.js";

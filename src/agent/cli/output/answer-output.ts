@@ -90,10 +90,15 @@ function csvOf(shape: AnswerShape, json: JsonObject, header: boolean): string {
   return stringify([...rowsOf(shape, json)], {
     header,
     columns: columnsOf(shape),
-    cast: { boolean: String },
+    cast: { boolean: String, string: inert, object: (value) => inert(JSON.stringify(value)) },
     // Other peers wrote these texts, and a spreadsheet would run them.
     escape_formulas: true,
   });
+}
+
+/** Where the list separator is a semicolon or a tab, a spreadsheet starts a cell inside our quotes. */
+function inert(text: string): string {
+  return text.replace(/(?:^(?=\s)|[;\t\r\n])(?=[\s"]{0,64}[-=+@＝＋－＠])/g, "$&'");
 }
 
 /** The columns of a row, which are the same whatever the rows hold. */

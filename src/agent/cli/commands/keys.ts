@@ -1,0 +1,26 @@
+// `gossip keys`: shared keys, which encrypt a cluster without certificates.
+
+import { randomBytes } from "node:crypto";
+import { Command } from "commander";
+import { KEY_BYTES } from "gossip/internal/peer.js";
+import { teach } from "../help.js";
+
+const EXAMPLES = [
+  ["export GOSSIP_KEYS=$(gossip keys generate)", "give every member the same value"],
+  ["(umask 077; gossip keys generate > gossip.keys)", "a file for --keys-file"],
+] as const;
+
+const TEXT = `
+To rotate, put the new key before the old one at every member and reload with SIGHUP. Then remove the
+old one everywhere, and reload again.`;
+
+/** The command, to be added to the program. */
+export function keysCommand(): Command {
+  const generate = new Command("generate")
+    .description("print a new random key")
+    .action(() => console.log(randomBytes(KEY_BYTES).toString("base64")));
+  const command = new Command("keys")
+    .description("make the shared key of a cluster")
+    .addCommand(teach(generate, { examples: EXAMPLES, text: TEXT }));
+  return teach(command, { examples: EXAMPLES, text: TEXT });
+}

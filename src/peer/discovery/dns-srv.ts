@@ -1,0 +1,49 @@
+// The seed source of DNS SRV records.
+
+import { Resolver } from "node:dns/promises";
+import { formatAddress, parseAddress } from "../../core/base/address.js";
+import { GossipError } from "../../core/base/errors.js";
+import { thrownCode } from "../../core/base/thrown.js";
+import { NameFiles } from "../../transport/hosts-and-resolv-conf.js";
+import { knownOptions } from "../options/call-options.js";
+import { namedSource, type SeedSource } from "./seed-source.js";
+
+/** Options of {@link dnsSrv}. */
+export interface DnsSrvOptions {
+  /** The name servers to ask for the records, as `ip` or `ip:port`. Default: those of the system. */
+  readonly servers?: readonly string[] | undefined;
+}
+
+/**
+ * A seed source that returns the targets of a name's SRV records, with their ports. It uses the system's search
+ * list, and ignores priorities and weights.
+ *
+ * @throws {@link GossipError} INVALID_OPTION.
+ */
+export function dnsSrv(name: string, options: DnsSrvOptions = {}): SeedSource {
+  const { servers } = knownOptions(options, ["servers"]);
+  if (typeof name !== "string" || parseAddress(`${name}:1`)?.hostType !== "name") {
+    throw new GossipError("INVALID_OPTION", "dnsSrv needs a DNS name, like _gossip._tcp.shop");
+  }
+  const files = new NameFiles();
+  return namedSource(`srv://${name}`, async (signal) => {
+    const resolver = new Resolver({ timeout: 1_000, tries: 3 });
+    if (servers !== undefined) resolver.setServers(servers);
+    signal.addEventListener("abort", () => resolver.cancel(), { once: true });
+    let fault = "ENOTFOUND";
+    for (const candidate of files.candidatesOf(name)) {
+      signal.throwIfAborted();
+      const records = await resolver.resolveSrv(candidate).catch((error: unknown) => {
+        const code = thrownCode(error) ?? fault;
+        // A server that did not answer says more than a name that does not exist.
+        if (code !== "ENOTFOUND" && code !== "ENODATA") fault = code;
+        return [];
+      });
+      // The target "." says that the service is not offered.
+      const offered = records.filter((record) => record.name !== "" && record.name !== ".");
+      if (offered.length > 0) return offered.map((each) => formatAddress(each.name, each.port));
+    }
+    const message = `DNS gave no SRV record for ${name} (${fault}): check the name and the name server`;
+    throw new GossipError("LOOKUP_FAILED", message);
+  });
+}

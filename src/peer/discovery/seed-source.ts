@@ -1,0 +1,86 @@
+// Seed sources: functions that suggest addresses to join through.
+
+import { parseAddress } from "../../core/base/address.js";
+import { thrownText } from "../../core/base/thrown.js";
+import type { Environment } from "../environment.js";
+import { typedAddress } from "../settings/typed-text.js";
+
+/**
+ * Returns addresses to join through, as `host:port`; a bare host gets this peer's port. The peer polls it for as
+ * long as it runs, and each answer replaces the last. `signal` aborts after 10 s, and when the peer stops.
+ */
+export type SeedSource = (signal: AbortSignal) => Promise<readonly string[]> | readonly string[];
+
+/** The latest result of a {@link SeedSource}. */
+export interface SourceState {
+  /** Its latest answer, which stays in use while the source fails. */
+  readonly addresses: readonly string[];
+  /** When it gave that answer, in milliseconds since 1970; undefined before the first. */
+  readonly answeredAtMs: number | undefined;
+  /** What was wrong with the latest poll; undefined if nothing was. */
+  readonly error: string | undefined;
+}
+
+/** The outcome of one poll. A partly valid answer has both fields. */
+export interface SourceAnswer {
+  readonly addresses?: readonly string[];
+  readonly error?: string;
+}
+
+const MAX_ADDRESSES = 10_000;
+const MAX_ADDRESS_LENGTH = 300;
+
+/** Gives a function the name that `peer.seeds()` and the log show. */
+export function namedSource(name: string, source: SeedSource): SeedSource {
+  return Object.defineProperty(source, "name", { value: name });
+}
+
+/** Polls a source once, and never rejects. Aborting `polling` ends the wait, even if the source ignores its signal. */
+export async function askSource(
+  source: SeedSource,
+  port: number,
+  { timeoutMs, polling }: { readonly timeoutMs: number; readonly polling: AbortController },
+  { setTimer }: Pick<Environment, "setTimer">,
+): Promise<SourceAnswer> {
+  const cancel = setTimer(
+    () => polling.abort(new Error(`it did not answer within ${timeoutMs} ms`)),
+    timeoutMs,
+  );
+  const { signal } = polling;
+  const aborted = new Promise<never>((_, reject) => {
+    signal.addEventListener("abort", () => reject(signal.reason), { once: true });
+  });
+  try {
+    return checkedAnswer(await Promise.race([aborted, (async () => await source(signal))()]), port);
+  } catch (error) {
+    return { error: thrownText(error) };
+  } finally {
+    cancel();
+  }
+}
+
+function checkedAnswer(answer: unknown, port: number): SourceAnswer {
+  if (!Array.isArray(answer)) {
+    return { error: `it returned ${described(answer)}: return an array of host:port` };
+  }
+  if (answer.length > MAX_ADDRESSES) {
+    return { error: `it returned ${answer.length} addresses: return at most ${MAX_ADDRESSES}` };
+  }
+  const addresses = new Set<string>();
+  const wrong: unknown[] = [];
+  for (const item of answer) {
+    const isText = typeof item === "string" && item.length <= MAX_ADDRESS_LENGTH;
+    if (isText && item.trim() === "") continue;
+    const address = isText ? typedAddress(item, port) : "";
+    if (parseAddress(address) === undefined) wrong.push(item);
+    else addresses.add(address);
+  }
+  if (wrong.length === 0) return { addresses: [...addresses] };
+  const error = `${wrong.length} of its ${answer.length} items are no host:port, such as ${described(wrong[0])}`;
+  return addresses.size === 0 ? { error } : { addresses: [...addresses], error };
+}
+
+function described(value: unknown): string {
+  if (typeof value === "string") return JSON.stringify(value.slice(0, 40));
+  return value === null || value === undefined ? String(value) : `a value of type ${typeof value}`;
+}

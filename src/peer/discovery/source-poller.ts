@@ -1,0 +1,93 @@
+// Polls one seed source, and hands each answer to the peer. A source only suggests addresses: it removes nobody.
+
+import { formatAddress, parseAddress } from "../../core/base/address.js";
+import { backoffMs } from "../../core/base/random.js";
+import type { Environment } from "../environment.js";
+import { askSource, type SeedSource, type SourceState } from "./seed-source.js";
+
+const TIMEOUT_MS = 10_000;
+/** Polls are frequent at first, since the other members may be starting too. */
+const JOINED = { baseMs: 500, maxMs: 30_000 };
+const ALONE = { baseMs: 500, maxMs: 5_000 };
+
+/** What a poller needs of its peer. */
+export interface SourceUser {
+  readonly address: string;
+  readonly environment: Pick<Environment, "setTimer" | "wallClockMs" | "random" | "lookup">;
+  /** How many addresses are dialled in one attempt. */
+  readonly maxAddresses: number;
+  members(): ReadonlyMap<string, unknown>;
+  /** The addresses to dial from now on. */
+  suggest(addresses: readonly string[]): void;
+  onError(error: string): void;
+}
+
+/** The polls of one source. */
+export class SourcePoller {
+  state: SourceState = { addresses: [], answeredAtMs: undefined, error: undefined };
+  readonly #source: SeedSource;
+  readonly #user: SourceUser;
+  #polls = 0;
+  #cancel: () => void = () => {};
+  #isStopped = false;
+
+  constructor(source: SeedSource, user: SourceUser) {
+    this.#source = source;
+    this.#user = user;
+    // The source may use the peer, which does not exist yet.
+    this.#cancel = user.environment.setTimer(() => void this.#poll(), 0);
+  }
+
+  stop(): void {
+    this.#isStopped = true;
+    this.#cancel();
+  }
+
+  async #poll(): Promise<void> {
+    const { environment, address, members } = this.#user;
+    const polling = new AbortController();
+    this.#cancel = () => polling.abort();
+    const port = parseAddress(address)?.port ?? 0;
+    const wait = { timeoutMs: TIMEOUT_MS, polling };
+    const { addresses, error } = await askSource(this.#source, port, wait, environment);
+    if (this.#isStopped) return;
+    const answer = addresses && { addresses, answeredAtMs: environment.wallClockMs() };
+    this.state = { ...this.state, ...answer, error };
+    this.#polls += 1;
+    try {
+      if (error !== undefined) this.#user.onError(error);
+      if (addresses !== undefined) this.#suggest(addresses);
+      const delayMs = backoffMs(
+        this.#polls,
+        members().size > 1 ? JOINED : ALONE,
+        environment.random,
+      );
+      this.#cancel = environment.setTimer(() => void this.#poll(), delayMs);
+    } catch {
+      // Only a worker that has died throws here, and the peer has stopped with it.
+    }
+  }
+
+  #suggest(addresses: readonly string[]): void {
+    const { environment, address: own, maxAddresses, suggest } = this.#user;
+    const [first = own] = addresses;
+    const only = addresses.length === 1 ? parseAddress(first) : undefined;
+    if (only?.hostType === "name" && first !== own) {
+      // A sole replica may find itself under a name, as in an SRV record.
+      environment.lookup(only.host, (ips) => {
+        const isOwn = ips.some((ip) => formatAddress(ip, only.port) === own);
+        if (!this.#isStopped) suggest([isOwn ? own : first]);
+      });
+      return;
+    }
+    // Strangers come first, because dialling them joins two groups. Each poll takes another sample.
+    const members = this.#user.members();
+    const ranked = addresses
+      .map((address) => ({ address, rank: Number(members.has(address)) + environment.random() }))
+      .sort((a, b) => a.rank - b.rank);
+    // An empty answer means that this peer is the first.
+    suggest(
+      ranked.length === 0 ? [own] : ranked.slice(0, maxAddresses).map((each) => each.address),
+    );
+  }
+}

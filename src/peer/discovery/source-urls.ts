@@ -1,0 +1,24 @@
+// Seed sources as text, for flags, variables and config files.
+
+import { dnsSrv } from "./dns-srv.js";
+import { kubernetesPods } from "./kubernetes-pods.js";
+import type { SeedSource } from "./seed-source.js";
+
+/** The source for `srv://name` or `k8s://selector?port=…&namespace=…`; undefined for any other text. */
+export function sourceAt(url: string): SeedSource | undefined {
+  const [, scheme, target = "", query] = /^(srv|k8s):\/\/([^?]+?)\/?(?:\?(.*))?$/.exec(url) ?? [];
+  if (scheme === undefined) return undefined;
+  const { port, ...others } = Object.fromEntries(new URLSearchParams(query));
+  try {
+    if (scheme === "srv") return query === undefined ? dnsSrv(target) : undefined;
+    const selector = decodeURIComponent(target);
+    return kubernetesPods({
+      ...others,
+      selector,
+      ...(port !== undefined && { port: Number(port) }),
+    });
+  } catch {
+    // The setting's message shows the right form.
+    return undefined;
+  }
+}

@@ -1,0 +1,88 @@
+import { hostname } from "node:os";
+import { describe, expect, onTestFinished, test, vi } from "vitest";
+import { optionsFromEnv } from "./options-from-env.js";
+import { durationMsOf, durationText } from "./typed-text.js";
+
+const KEY = Buffer.alloc(32, 7).toString("base64");
+const BOTH = { info: { metadata: { zone: "eu", role: "web" } } };
+const SEEDS = { seeds: ["a:7946", "b:7947"] };
+
+test("without variables it has the agent's address and name, and overrides nothing else", () => {
+  expect(optionsFromEnv({ GOSSIP_CLUSTER: " ", GOSSIP_ADMIN: "none" })).toStrictEqual({
+    address: "127.0.0.1:7946",
+    info: { name: hostname(), metadata: {} },
+  });
+});
+
+test.each([
+  ["METADATA", "zone=eu, role=web", BOTH],
+  ["METADATA", "zone = eu\r\nrole = web\r\n", BOTH],
+  ["METADATA", "zone=eu,\nrole=web,", BOTH],
+  ["METADATA", '"zone=eu,role=web"', BOTH],
+  ["METADATA", "zones=a,b,url=x?y=1", { info: { metadata: { zones: "a,b", url: "x?y=1" } } }],
+  ["CLUSTER", "prod\r", { cluster: "prod" }],
+  ["CLUSTER", "\ufeff'prod' ", { cluster: "prod" }],
+  ["SEEDS", "a, b:7947,", SEEDS],
+  ["SEEDS", "tcp://a;http://b:7947/", SEEDS],
+  ["SEEDS", '["a", "b:7947"]', SEEDS],
+  ["SEEDS", "[::1] [::2]", { seeds: ["[::1]:7946", "[::2]:7946"] }],
+  ["LISTEN", ":7000", { address: "0.0.0.0:7000" }],
+  ["LISTEN", "[::]", { address: "[::]:7946" }],
+  ["ADVERTISE", "10.0.0.5", { advertiseAddress: "10.0.0.5:0" }],
+  ["PING_PERIOD", "1.1 s", { pingPeriodMs: 1_100 }],
+  ["DEAD_RETENTION", "1h 30 Minutes", { deadRetentionMs: 5_400_000 }],
+  ["GONE_RETENTION", "1 d", { deadRetentionMs: 86_400_000 }],
+  ["PROFILE", "WAN", { profile: "wan" }],
+  ["MIN_MEMBERS", " 3", { minMembers: 3 }],
+  ["LIMITS", "maxMembers=2_000 maxSeeds=3", { limits: { maxMembers: 2_000, maxSeeds: 3 } }],
+  ["KEYS", `${KEY}, ${KEY}\n`, { keys: [KEY, KEY] }],
+])("GOSSIP_%s=%j", (name, text, options) => {
+  expect(optionsFromEnv({ [`GOSSIP_${name}`]: text })).toMatchObject(options);
+});
+
+test("a selector keeps its commas", () => {
+  const GOSSIP_SEEDS = "a,k8s://app=shop,tier!=db?port=7000,srv://_gossip._tcp.shop";
+  const { seeds = [] } = optionsFromEnv({ GOSSIP_SEEDS });
+  expect(seeds.map((seed) => (typeof seed === "string" ? seed : seed.name))).toEqual([
+    "a:7946",
+    "k8s://app=shop,tier!=db",
+    "srv://_gossip._tcp.shop",
+  ]);
+});
+
+test.each([
+  ["PING_PERIOD", "1,5 s", /duration with its unit/],
+  ["PING_PERIOD", "5", /duration with its unit/],
+  ["MIN_MEMBERS", "1.000", /plain digits/],
+  ["LIMITS", "maxMembers=", /whole number/],
+  ["SEEDS", "https://a", /host:port to dial/],
+  ["SEEDS", "fd77::1:7946", /in brackets/],
+  ["SEEDS", "k8s://app=shop?prot=1", /k8s:\/\/app=shop\?port=/],
+  ["METADATA", "zone", /key=value/],
+  ["NAME", "M\ufffdller", /UTF-8/],
+  ["KEYS", "", /is empty/],
+  ["KEYS", KEY.slice(4), /32 random bytes.*\(it is \[hidden]\)$/],
+])("GOSSIP_%s=%j is refused by name", (name, text, cause) => {
+  const read = () => optionsFromEnv({ [`GOSSIP_${name}`]: text });
+  expect(read).toThrow(cause);
+  expect(read).toThrow(`GOSSIP_${name} `);
+});
+
+describe("a probable slip causes a warning", () => {
+  test.each([
+    [{ GOSSIP_METADATA: "zone=eu role=web" }, /all after zone= is one value/],
+    [{ GOSSIP_METADATA: "zone=eu;role=web" }, /all after zone= is one value/],
+    [{ GOSSIP_KEY: KEY }, /^GOSSIP_KEY is no setting: is it GOSSIP_KEYS\?$/],
+  ])("%#", (variables, text) => {
+    const warn = vi.spyOn(process, "emitWarning").mockReturnValue();
+    onTestFinished(() => warn.mockRestore());
+    optionsFromEnv(variables);
+    expect(warn).toHaveBeenCalledExactlyOnceWith(expect.stringMatching(text), "GossipWarning");
+  });
+});
+
+test("a printed duration reads back exactly", () => {
+  for (const ms of [0, 1, 999, 1_000, 1_234, 1_500, 100_000, 5_400_000, 95_040_000, 2 ** 31 - 1]) {
+    expect(durationMsOf(durationText(ms))).toBe(ms);
+  }
+});

@@ -1,0 +1,253 @@
+// The settings that describe a peer. The agent and `optionsFromEnv` both read them from this table.
+
+import { hostname } from "node:os";
+import { bracketsHint, parseAddress, parseListenAddress } from "../../core/base/address.js";
+import { GossipError } from "../../core/base/errors.js";
+import { networkOf } from "../../transport/address-filter.js";
+import { DEPRECATED_SETTINGS } from "../deprecated-settings.js";
+import { sourceAt } from "../discovery/source-urls.js";
+import type { PeerOptions } from "../options/options.js";
+import { KEY_RULE, keyBytesOf } from "../security/shared-keys.js";
+import type { TlsOptions } from "../security/tls-files.js";
+import {
+  choice,
+  count,
+  duration,
+  list,
+  NOT_EMPTY,
+  pairs,
+  type SettingValues,
+  TEXT_SCHEMA,
+  type TextCheck,
+  text,
+  type Variables,
+  variableOf,
+  wholeNumber,
+} from "./setting-types.js";
+import { DEFAULT_PORT, itemsOf, typedAddress } from "./typed-text.js";
+
+const TO_LISTEN_ON: TextCheck = {
+  clean: (address) => typedAddress(address, DEFAULT_PORT).replace(/^(?=:\d+$)/, "0.0.0.0"),
+  isRight: (address) => parseListenAddress(address) !== undefined,
+  message: "must be a host:port to listen on, like 127.0.0.1:7946",
+  hint: bracketsHint,
+};
+const TO_ADVERTISE: TextCheck = {
+  ...TO_LISTEN_ON,
+  // Port 0 stands for the port that the peer listens on.
+  clean: (address) => typedAddress(address, 0),
+  message: "must be a host:port that other peers can dial, like 10.0.0.5:7946",
+};
+const SEED: TextCheck = {
+  clean: (seed) => typedAddress(seed, DEFAULT_PORT),
+  isRight: (seed) => (parseAddress(seed) ?? sourceAt(seed)) !== undefined,
+  message:
+    "must be a host:port to dial, like 10.0.0.5:7946, or srv://_gossip._tcp.shop, or k8s://app=shop?port=7946&namespace=prod",
+  hint: bracketsHint,
+};
+const KEY: TextCheck = { isRight: (key) => keyBytesOf(key) !== undefined, message: KEY_RULE };
+const NETWORK: TextCheck = {
+  isRight: (network) => networkOf(network) !== undefined,
+  message: "must be an IP address or a network, like 10.0.0.0/8",
+};
+
+/** Each setting, by its key in the agent's config file. */
+export const PEER_SETTINGS = {
+  listen: text(
+    { flag: "--listen <host:port>", description: "where to listen; port 0 is any free one" },
+    TO_LISTEN_ON,
+  ),
+  advertise: text(
+    {
+      flag: "--advertise <host:port>",
+      description: "the address that other peers dial (default: the listen address, or detected)",
+    },
+    TO_ADVERTISE,
+  ),
+  name: text({ flag: "--name <name>", description: "the peer's name (default: the host's name)" }),
+  metadata: pairs(
+    { flag: "--metadata <key=value>", description: "a metadata entry of this peer" },
+    TEXT_SCHEMA,
+  ),
+  seeds: list(
+    {
+      flag: "--seed <host:port>",
+      description: "an address to join the cluster through, srv://name or k8s://selector",
+    },
+    SEED,
+  ),
+  cluster: text({
+    flag: "--cluster <name>",
+    description: "the cluster's name; peers with another name are refused",
+  }),
+  keys: list(
+    {
+      flag: "--keys <keys>",
+      description: "shared keys that encrypt the links, the current one first",
+      isSecret: true,
+    },
+    KEY,
+  ),
+  keysFile: text(
+    { flag: "--keys-file <file>", description: "a file with those keys, one on each line" },
+    NOT_EMPTY,
+  ),
+  tlsCa: text(
+    {
+      flag: "--tls-ca <file>",
+      description: "the trusted certificate authorities, as PEM; turns on TLS for both ports",
+    },
+    NOT_EMPTY,
+  ),
+  tlsCert: text(
+    { flag: "--tls-cert <file>", description: "the agent's own certificate, as PEM" },
+    NOT_EMPTY,
+  ),
+  tlsKey: text({ flag: "--tls-key <file>", description: "the key of that certificate" }, NOT_EMPTY),
+  allowedAddresses: list(
+    {
+      flag: "--allow-address <network>",
+      description: "an IP address or network that the peer may talk to (default: all)",
+    },
+    NETWORK,
+  ),
+  profile: choice(
+    { flag: "--profile <profile>", description: "a timing preset for the kind of network" },
+    ["lan", "wan", "local"],
+  ),
+  pingPeriod: duration({
+    flag: "--ping-period <duration>",
+    description: "time between two exchanges",
+  }),
+  probeTimeout: duration({
+    flag: "--probe-timeout <duration>",
+    description: "how long a member may take to answer a probe",
+  }),
+  failureDetection: choice(
+    {
+      flag: "--failure-detection <rule>",
+      description:
+        "how a silent member is declared failed; immediate speaks only the legacy protocol",
+    },
+    ["suspicion", "immediate"],
+  ),
+  exchangeTimeout: duration({
+    flag: "--exchange-timeout <duration>",
+    description: "legacy protocol: how long an exchange may take",
+  }),
+  pingTimeout: duration({
+    flag: "--ping-timeout <duration>",
+    description: "legacy protocol: how long a ping may take",
+  }),
+  deadRetention: duration({
+    flag: "--dead-retention <duration>",
+    description: "how long members that failed or left are remembered",
+  }),
+  leaveTimeout: duration({
+    flag: "--leave-timeout <duration>",
+    description: "the longest time spent notifying the others of a leave",
+  }),
+  dataDir: text(
+    {
+      flag: "--data-dir <path>",
+      description: "a directory that keeps the known members for the next start",
+    },
+    NOT_EMPTY,
+  ),
+  ready: choice(
+    {
+      flag: "--ready <mode>",
+      description: "when the peer takes work: auto, once it has joined; manual, after gossip ready",
+    },
+    ["auto", "manual"],
+  ),
+  minMembers: count({
+    flag: "--min-members <number>",
+    description: "the number of members that must be ready before any owns a key",
+  }),
+  ownsKeys: choice(
+    {
+      flag: "--owns-keys <mode>",
+      description:
+        "whether it owns keys; auto: beside applications only with a handler, listener, check, weight or owner id",
+    },
+    ["always", "auto", "never"],
+  ),
+  ownerId: text(
+    {
+      flag: "--owner-id <id>",
+      description: "a stable name by which keys are placed, instead of the address",
+    },
+    NOT_EMPTY,
+  ),
+  limits: pairs(
+    { flag: "--limit <name=number>", description: "a limit, as listed in docs/API.md" },
+    wholeNumber(0),
+    itemsOf,
+  ),
+} as const;
+
+/** Values of those settings. */
+export type PeerSettings = SettingValues<typeof PEER_SETTINGS>;
+
+/** Where a peer listens unless a setting says otherwise. */
+export const DEFAULT_LISTEN = `127.0.0.1:${DEFAULT_PORT}`;
+
+/** The variable that gives a setting, with its text. An empty variable counts as unset. */
+export function givenVariable(
+  key: string,
+  variables: Variables,
+): { readonly name: string; readonly text: string } | undefined {
+  for (const name of [variableOf(key), DEPRECATED_SETTINGS.get(key)?.variable ?? []].flat()) {
+    const typed = variables[name];
+    if (typed === undefined) continue;
+    if (typed.trim() !== "") return { name, text: typed };
+    // A secret that failed to load must not turn encryption off.
+    if (key === "keys" || key === "keysFile") {
+      throw new GossipError("INVALID_OPTION", `${name} is empty: fill it, or unset it`);
+    }
+  }
+  return undefined;
+}
+
+/** The options that the settings stand for. Those that no setting gives are absent. */
+export function optionsOfSettings(settings: PeerSettings): PeerOptions {
+  const options: Omit<PeerOptions, "address"> = {
+    advertiseAddress: settings.advertise,
+    info: { name: settings.name ?? hostname(), metadata: { ...settings.metadata } },
+    seeds: settings.seeds?.map((seed) => sourceAt(seed) ?? seed),
+    cluster: settings.cluster,
+    keys: settings.keys,
+    keysFile: settings.keysFile,
+    tls: tlsOf(settings),
+    allowedAddresses: settings.allowedAddresses,
+    profile: settings.profile,
+    pingPeriodMs: settings.pingPeriod,
+    probeTimeoutMs: settings.probeTimeout,
+    failureDetection: settings.failureDetection,
+    exchangeTimeoutMs: settings.exchangeTimeout,
+    pingTimeoutMs: settings.pingTimeout,
+    deadRetentionMs: settings.deadRetention,
+    leaveTimeoutMs: settings.leaveTimeout,
+    dataDir: settings.dataDir,
+    ready: settings.ready,
+    minMembers: settings.minMembers,
+    ownerId: settings.ownerId,
+    ownsKeys: settings.ownsKeys,
+    limits: settings.limits,
+  };
+  const given = Object.entries(options).filter(([, value]) => value !== undefined);
+  return { address: settings.listen ?? DEFAULT_LISTEN, ...Object.fromEntries(given) };
+}
+
+/** The certificates; undefined without TLS. */
+export function tlsOf({
+  tlsCa: ca,
+  tlsCert: cert,
+  tlsKey: key,
+}: PeerSettings): TlsOptions | undefined {
+  if (ca !== undefined && cert !== undefined && key !== undefined) return { ca, cert, key };
+  if ((ca ?? cert ?? key) === undefined) return undefined;
+  const message = "tlsCa, tlsCert and tlsKey go together: give all three, or none";
+  throw new GossipError("INVALID_OPTION", message);
+}

@@ -1,0 +1,65 @@
+// Outbound TLS with one shared key. A handshake can offer only one, so the caller dials again for the next.
+
+import type { Socket } from "node:net";
+import { connect, type TLSSocket } from "node:tls";
+import { TLS_REFUSAL_REASONS, type TlsDecision, tlsDecision } from "./tls-refusal.js";
+import { MORE_KEYS, type SharedKey, type TransportKeys } from "./transport-keys.js";
+
+/** The key to offer, and whether another is left to try. */
+export interface KeyOffer {
+  readonly keys: TransportKeys;
+  readonly key: SharedKey;
+  readonly isLast: boolean;
+}
+
+/** The other side does not have the key that was offered. */
+export class KeyRefusedError extends Error {}
+
+const NO_KEY: TlsDecision = { cause: "no-key", reason: TLS_REFUSAL_REASONS["no-key"] };
+
+/** Speaks TLS over a connection that is being made. `onFailure` gets the reason if the handshake fails. */
+export function secureByKey(
+  socket: Socket,
+  { keys, key, isLast }: KeyOffer,
+  address: string,
+  onFailure: (error: Error) => void,
+): TLSSocket {
+  const offer = { psk: key.bytes, identity: isLast ? key.id : key.id + MORE_KEYS };
+  const secure = connect({
+    socket,
+    secureContext: keys.context,
+    rejectUnauthorized: true,
+    ALPNProtocols: ["h2"],
+    pskCallback: () => offer,
+  });
+  keys.track(secure, key);
+  let isSecured = false;
+  secure.once("secureConnect", () => {
+    isSecured = keys.isProven(secure);
+    if (!isSecured) secure.destroy(new Error("no key was used"));
+  });
+  secure.on("error", (error: NodeJS.ErrnoException) => {
+    if (isSecured) return;
+    // We gave it up ourselves, or there was no connection to begin with.
+    if (error.name === "AbortError" || socket.bytesWritten === 0) return onFailure(error);
+    const { cause, reason } = decisionOf(error);
+    if (isLast || cause !== "wrong-key") {
+      keys.onFailure({ cause, reason, direction: "outbound", from: address });
+    }
+    onFailure(new (cause === "wrong-key" ? KeyRefusedError : Error)(reason, { cause: error }));
+  });
+  return secure;
+}
+
+function decisionOf(error: NodeJS.ErrnoException): TlsDecision {
+  const { code = "" } = error;
+  if (/_ALERT_(HANDSHAKE_FAILURE|DECRYPT_ERROR|ILLEGAL_PARAMETER)$/.test(code)) {
+    return { cause: "wrong-key", reason: TLS_REFUSAL_REASONS["wrong-key"] };
+  }
+  // Node's codes for a certificate that it does not trust have no prefix.
+  if (!/^(ERR_|E[A-Z]+$)/.test(code)) return NO_KEY;
+  const decision = tlsDecision(error);
+  if (decision.cause !== "by-other") return decision;
+  const reason = `it broke off the handshake (${code}): it may have no keys, or be ending; see its log`;
+  return { cause: "by-other", reason };
+}

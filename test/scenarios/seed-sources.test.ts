@@ -1,0 +1,104 @@
+import { dnsSrv, type Peer } from "gossip";
+import { expect, test } from "vitest";
+import { askSource } from "../../src/peer/discovery/seed-source.js";
+import { startDnsServer } from "../support/dns-server.js";
+import { eventually } from "../support/eventually.js";
+import { expectAllSeeAll, startPeer } from "../support/peers.js";
+
+const cluster = "shop";
+const stateOf = (peer: Peer) => peer.seeds()[0]?.source;
+
+test.each(["main", "worker"] as const)(
+  "each answer replaces the last, and removes nobody (detector %s)",
+  async (detector) => {
+    const [a, b] = await Promise.all([startPeer({ cluster }), startPeer({ cluster })]);
+    let answer = [a.address];
+    const registry = async () => answer;
+    const peer = await startPeer({ cluster, detector, seeds: [registry] });
+    await eventually(() => expectAllSeeAll([a, peer]));
+    answer = [b.address];
+    await eventually(() => expectAllSeeAll([a, b, peer]));
+    expect(peer.seeds()).toMatchObject([
+      { seed: "source 1 (registry)", source: { addresses: [b.address], error: undefined } },
+    ]);
+  },
+);
+
+test("a source that fails keeps its last answer, and shows its error", async () => {
+  const other = await startPeer({ cluster });
+  let polls = 0;
+  const source = () => {
+    if (polls++ > 0) throw new Error("throttled");
+    return [other.address];
+  };
+  const peer = await startPeer({ cluster, seeds: [source] });
+  await eventually(() => {
+    expect(stateOf(peer)).toMatchObject({ addresses: [other.address], error: "throttled" });
+    expectAllSeeAll([other, peer]);
+  });
+});
+
+test.each([
+  [undefined, "it returned undefined: return an array of host:port"],
+  ["a:1", 'it returned "a:1": return an array of host:port'],
+  [[{}, "a b"], "2 of its 2 items are no host:port, such as a value of type object"],
+  [new Array(1_000_000).fill("a:1"), "it returned 1000000 addresses: return at most 10000"],
+])("rubbish is reported, and the peer does not count as joined: %#", async (answer, error) => {
+  const peer = await startPeer({ cluster, seeds: [async () => answer as never] });
+  await eventually(() => expect(stateOf(peer)).toMatchObject({ addresses: [], error }));
+  await expect(peer.ready({ timeoutMs: 10 })).rejects.toThrow(error);
+});
+
+test("the valid items of an answer count, and a bare host gets the peer's port", async () => {
+  const wait = { timeoutMs: 1, polling: new AbortController() };
+  const source = () => [" a\r", "", "b:1", null] as string[];
+  expect(await askSource(source, 7000, wait, { setTimer: () => () => {} })).toEqual({
+    addresses: ["a:7000", "b:1"],
+    error: "1 of its 4 items are no host:port, such as null",
+  });
+});
+
+test("a source that hangs is aborted at its timeout, and when the peer stops", async () => {
+  const signals: AbortSignal[] = [];
+  const hang = (signal: AbortSignal) => new Promise<never>(() => signals.push(signal));
+  const setTimer = (call: () => void) => {
+    queueMicrotask(call);
+    return () => {};
+  };
+  const wait = { timeoutMs: 10_000, polling: new AbortController() };
+  const { error } = await askSource(hang, 1, wait, { setTimer });
+  expect(error).toBe("it did not answer within 10000 ms");
+  const peer = await startPeer({ cluster, seeds: [hang] });
+  await eventually(() => expect(signals).toHaveLength(2));
+  await peer.stop();
+  expect(signals.map(({ aborted }) => aborted)).toEqual([true, true]);
+});
+
+test("a peer whose source finds nobody else becomes the first member", async () => {
+  const named: Peer = await startPeer({
+    cluster,
+    seeds: [() => [named.address.replace("127.0.0.1", "localhost")]],
+  });
+  const empty = await startPeer({ cluster, seeds: [() => []] });
+  expect(empty.health().isJoined).toBe(false);
+  await Promise.all([named.ready(), empty.ready()]);
+});
+
+test("a source requires a cluster name, keys or TLS", async () => {
+  await expect(startPeer({ seeds: [() => []] })).rejects.toThrow("requires cluster, keys or tls");
+});
+
+test("dnsSrv joins through the targets of the records, and names a missing record", async () => {
+  const other = await startPeer({ cluster });
+  const records = { "_gossip._tcp.shop.test": [other.address.replace("127.0.0.1", "localhost")] };
+  const servers = [await startDnsServer(() => [], records)];
+  const seeds = ["_gossip._tcp.shop.test", "none.test"].map((name) => dnsSrv(name, { servers }));
+  const peer = await startPeer({ cluster, seeds });
+  await eventually(() => {
+    expectAllSeeAll([other, peer]);
+    expect(peer.seeds()).toMatchObject([
+      { seed: "srv://_gossip._tcp.shop.test", ended: { type: "answered" } },
+      { source: { error: expect.stringContaining("no SRV record for none.test (ENOTFOUND)") } },
+    ]);
+  });
+});
