@@ -160,3 +160,19 @@ test("requestAny waits for the join, and loses nothing when a handler leaves", a
   await Promise.all(Array.from({ length: 16 }, loop));
   expect(ran).toBe(800);
 });
+
+test("a burst of answers beyond limits.maxUnsentBytesOfAll waits for the link, and none is lost", async () => {
+  const [asker, server] = await startCluster(2, { limits: { maxUnsentBytesOfAll: 4 << 20 } });
+  const running = [];
+  server.handle("file", {}, async () => {
+    await new Promise((answer) => {
+      if (running.push(answer) === 300) for (const each of running) each();
+    });
+    return new Uint8Array(60_000);
+  });
+  const files = await Promise.all(
+    Array.from({ length: 300 }, () => asker.request(server.address, "file")),
+  );
+  expect(files.every((file) => file.length === 60_000)).toBe(true);
+  expect(server.stats().requestsHandled.answered).toBe(300);
+});

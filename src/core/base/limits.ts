@@ -79,7 +79,10 @@ export interface Limits {
    * (`reader-too-slow`).
    */
   readonly maxUnsentBytes: number;
-  /** Bytes queued on all links. Default 64 MiB. The caller with the most loses its fullest link. */
+  /**
+   * Bytes queued on all links. Default 64 MiB. The caller with the most loses its fullest link. Answers to requests
+   * count for an eighth of their size.
+   */
   readonly maxUnsentBytesOfAll: number;
   /**
    * Bytes of all partly received messages, plus 4 KiB for each call and link. Default 64 MiB. The

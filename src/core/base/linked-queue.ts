@@ -31,6 +31,13 @@ export class LinkedQueue<Value> {
     return node;
   }
 
+  /** Removes the first value. */
+  shift(): Value | undefined {
+    const node = this.#first;
+    if (node !== undefined) this.remove(node);
+    return node?.value;
+  }
+
   /** The node must be in this queue. */
   remove({ previous, next }: QueueNode<Value>): void {
     if (previous === undefined) this.#first = next;

@@ -21,6 +21,7 @@ import {
 import type { EngineOrder } from "../engine/engine-setup.js";
 import { WakeUp } from "../engine/wake-up-timer.js";
 import type { Environment } from "../environment.js";
+import { MAX_ENCODED_BYTES, SendBacklog } from "./send-backlog.js";
 
 /** The most of messages that goes in one frame, and that waits before the next: probes go between them. */
 const WINDOW_BYTES = 65_536;
@@ -133,6 +134,8 @@ export function newMessagesDriver(
 interface MessageStream {
   readonly outbox: MessageOutbox;
   readonly inbox: MessageInbox;
+  /** Empty while the outbox has room. */
+  readonly backlog: SendBacklog;
   rate: RateLimit;
   /** Whether something waits that the link does not take. */
   isFull: boolean;
@@ -235,15 +238,15 @@ export class MessagesDriver {
 
   /** A piece of the other side's messages has come. */
   onData(linkId: number, data: Uint8Array): void {
-    const { inbox, outbox } = this.#streamOf(linkId);
+    const stream = this.#streamOf(linkId);
     let messages: Uint8Array[];
     try {
       if (data.length > WINDOW_BYTES) throw new Error("Too many messages came at once.");
-      messages = inbox.add(data);
+      messages = stream.inbox.add(data);
     } catch (error) {
       return this.#breakOff(linkId, thrownText(error));
     }
-    this.#links.onHeld(linkId, outbox.byteLength + inbox.byteLength);
+    this.#links.onHeld(linkId, heldBytesOf(stream));
     let unread = 0;
     for (const [index, bytes] of messages.entries()) {
       if (index > 0 && index % MESSAGES_AT_ONCE === 0) {
@@ -366,11 +369,20 @@ export class MessagesDriver {
 
   #send({ linkId, message }: Extract<MessagesEffect, { type: "send" }>): void {
     if (!this.#links.isOpen(linkId)) return;
-    const bytes = this.#codec.encode(message);
-    // The other side would end the link. Only what another made as long as can be grows on its way.
-    if (bytes.length > MAX_MESSAGE_STREAM_BYTES) return;
-    this.#streamOf(linkId).outbox.add(bytes);
+    const stream = this.#streamOf(linkId);
+    stream.backlog.add(message);
+    this.#encode(stream);
     this.#unsent.add(linkId);
+  }
+
+  #encode({ outbox, backlog }: MessageStream): void {
+    while (outbox.byteLength < MAX_ENCODED_BYTES) {
+      const message = backlog.take();
+      if (message === undefined) return;
+      const bytes = this.#codec.encode(message);
+      // The receiver would close the link. Only a relayed message of the maximum size can grow beyond it.
+      if (bytes.length <= MAX_MESSAGE_STREAM_BYTES) outbox.add(bytes);
+    }
   }
 
   #streamOf(linkId: number): MessageStream {
@@ -379,6 +391,7 @@ export class MessagesDriver {
     const stream: MessageStream = {
       outbox: new MessageOutbox(),
       inbox: new MessageInbox(),
+      backlog: new SendBacklog(),
       rate: new RateLimit(this.#framesPerSecond, this.#environment.now()),
       isFull: false,
       cancelTimer: () => {},
@@ -399,11 +412,16 @@ export class MessagesDriver {
         break;
       }
       this.#links.send(linkId, outbox.take(this.#pieceBytes));
+      this.#encode(stream);
     }
-    this.#links.onHeld(linkId, outbox.byteLength + stream.inbox.byteLength);
+    this.#links.onHeld(linkId, heldBytesOf(stream));
     const isFull = outbox.byteLength > 0;
     if (isFull === stream.isFull) return;
     stream.isFull = isFull;
     this.core.handle({ type: "link-full", linkId, isFull }, this.#environment.now());
   }
+}
+
+function heldBytesOf({ outbox, inbox, backlog }: MessageStream): number {
+  return outbox.byteLength + inbox.byteLength + backlog.countedBytes;
 }
