@@ -51,11 +51,26 @@ test("a subscriber that was cut off is told how many messages without retention 
   await sim.runForAsync(30_000);
   for (const room of ["room.a", "room.a", "room.b"])
     publisher.peer.topic(room, DIRECT).publish(Uint8Array.of(2));
-  await sim.runForAsync(2_000);
+  await sim.runForAsync(12_000);
   sim.heal();
   await sim.runForAsync(MINUTE_MS);
   expect(got).toEqual([1, "not-retained 2", "not-retained 1"]);
   expect(publisher.peer.stats().rejected.undelivered).toBe(3);
+});
+
+test("a subscriber that stalls until it is declared failed loses no message without retention", async () => {
+  const { sim, publisher, reader } = cluster();
+  const got = read(reader.peer.topic("room").subscribe());
+  await sim.runForAsync(1_000);
+  sim.pause(reader);
+  for (let second = 0; second < 9; second += 1) {
+    publisher.peer.topic("room", DIRECT).publish(Uint8Array.of(second));
+    await sim.runForAsync(1_000);
+  }
+  expect(publisher.peer.members().has(reader.peer.address)).toBe(false);
+  sim.resume(reader);
+  await sim.runForAsync(10_000);
+  expect(got).toEqual([0, 1, 2, 3, 4, 5, 6, 7, 8]);
 });
 
 test("the crash of a publisher without retention is a gap of unknown count", async () => {

@@ -2,7 +2,7 @@
 // kept until a later check is confirmed, and are sent again over a new link.
 
 import type { HeldLog } from "./log-table.js";
-import type { Batch } from "./message-batch.js";
+import { type Batch, heldBytesOf } from "./message-batch.js";
 import { type DirectRun, inFrames, type LogId } from "./topic-frames.js";
 import { headOf, RUN_HEAD_BYTES } from "./topic-runs.js";
 import { PUSH_BYTES, RUN_BYTES } from "./topic-timing.js";
@@ -42,6 +42,8 @@ export class MemberChannel {
   heardAtMs: number;
   /** Whether it was given up for now: its messages are counted instead of queued. */
   isLagging = false;
+  /** The bytes that it still queues for a failed member, which does not count against the publish queue. */
+  roomBytes = Number.POSITIVE_INFINITY;
   readonly #context: TopicsContext;
   #generation: number;
   #items: (DirectItem | Check)[] = [];
@@ -67,6 +69,8 @@ export class MemberChannel {
   }
 
   add(item: DirectItem): void {
+    this.roomBytes -= item.type === "batch" ? heldBytesOf(item.batch) : 0;
+    if (this.roomBytes < 0 && !this.isLagging) this.lag();
     if (this.isLagging) this.#miss(item);
     else this.#items.push(item);
   }

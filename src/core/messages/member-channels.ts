@@ -3,7 +3,13 @@
 import type { HeldLog } from "./log-table.js";
 import { MemberChannel } from "./member-channel.js";
 import type { RemoteSubscribers } from "./remote-subscribers.js";
-import { HEAD_KEPT_MS, PATIENT_STALL_MS, ROOM_PERIOD_MS, STALL_MS } from "./topic-timing.js";
+import {
+  HEAD_KEPT_MS,
+  PATIENT_STALL_MS,
+  RETURN_MS,
+  ROOM_PERIOD_MS,
+  STALL_MS,
+} from "./topic-timing.js";
 import type { TopicsContext } from "./topics-context.js";
 
 /** The pause between two looks for members that have stalled or come back. */
@@ -58,7 +64,7 @@ export class MemberChannels {
     if (this.#channels.size === 0) this.#watchAtMs = now + WATCH_PERIOD_MS;
     this.#channels.set(address, channel);
     if (this.#context.membership.statusOf(address) !== "failed") this.#link(channel, now);
-    else if (known === undefined) channel.lag();
+    else if (known === undefined) this.#awaitReturn(channel, now);
     return channel;
   }
 
@@ -74,11 +80,11 @@ export class MemberChannels {
     else this.#onChanged(channel);
   }
 
-  onMemberDead(address: string, status: "failed" | "left"): void {
+  onMemberDead(address: string, status: "failed" | "left", now: number): void {
     const channel = this.#channels.get(address);
     if (channel === undefined) return;
     if (status === "left") return this.#close(channel);
-    channel.lag();
+    this.#awaitReturn(channel, now);
     this.#unlink(channel);
   }
 
@@ -117,11 +123,18 @@ export class MemberChannels {
       const silentMs = now - channel.heardAtMs;
       if (status !== "live" && (status !== "failed" || silentMs > HEAD_KEPT_MS))
         this.#close(channel);
-      if (channel.isLagging || silentMs < (isPressed ? STALL_MS : PATIENT_STALL_MS)) continue;
+      const stallMs = isPressed ? STALL_MS : PATIENT_STALL_MS;
+      if (channel.isLagging || silentMs < (status === "live" ? stallMs : RETURN_MS)) continue;
       channel.lag();
       this.#unsent.add(channel);
       this.#onChanged(channel);
     }
+  }
+
+  /** A member that only stalled soon refutes its failure, and then gets what was queued meanwhile. */
+  #awaitReturn(channel: MemberChannel, now: number): void {
+    channel.heardAtMs = now;
+    channel.roomBytes = this.#context.limits.maxPublishQueueBytes / 2;
   }
 
   #link(channel: MemberChannel, now: number): void {
@@ -129,6 +142,7 @@ export class MemberChannels {
     // A failed member is back, or has restarted. Its new subscriptions must lose nothing.
     if (channel.isLagging) channel.recover(channel.lastId);
     channel.heardAtMs = now;
+    channel.roomBytes = Number.POSITIVE_INFINITY;
     this.#linked.add(channel);
     this.#unsent.add(channel);
     this.#context.links.want(channel.address, now);

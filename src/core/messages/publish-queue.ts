@@ -163,7 +163,7 @@ export class PublishQueue {
 
   onMemberDead(address: string, status: "failed" | "left", now: number): void {
     const logs = this.#channels.get(address)?.unconfirmedLogs ?? [];
-    this.#channels.onMemberDead(address, status);
+    this.#channels.onMemberDead(address, status, now);
     if (logs.length === 0) return;
     // The neighbour that takes its place has to confirm instead.
     for (const held of logs) this.#changedLogs.add(held);
@@ -272,7 +272,7 @@ export class PublishQueue {
       if (!holders.has(address) && this.#channels.get(address) === undefined) continue;
       const channel = this.#channels.open(address, now);
       channel.addCheck(id, holders.has(address) ? logs : []);
-      if (!channel.isLagging) waiting.add(channel);
+      if (!channel.isLagging && this.#channels.linked.has(channel)) waiting.add(channel);
     }
     this.#inRounds = { ...this.#published };
     const round = { id, startedAtMs: now, heads, waiting, ...this.#inRounds };

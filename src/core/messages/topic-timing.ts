@@ -10,6 +10,8 @@ export const PUSH_BYTES = 262_144;
 export const ROOM_PERIOD_MS = 5;
 /** The pause between announcements over a link that gets its messages elsewhere. */
 export const ANNOUNCE_PERIOD_MS = 40;
+/** The same during a burst, in which a neighbour waits {@link ANSWER_TIMEOUT_MS} before it asks another. */
+export const BURST_ANNOUNCE_PERIOD_MS = 400;
 /** An announced message that is on its way usually arrives within this time. Then it is requested. */
 export const GRAFT_DELAY_MS = 20;
 /** The time that a neighbour has to deliver requested messages, before another one is asked. */
@@ -64,6 +66,8 @@ export const CONFIRM_DELAY_MS = 500;
 export const STALL_MS = 5_000;
 /** The same while the queue has room. */
 export const PATIENT_STALL_MS = 60_000;
+/** Messages without retention are kept this long for a member that was declared failed. */
+export const RETURN_MS = 10_000;
 /** A member requests the messages of a check from their publisher if the overlay brings none for this long. */
 export const CHECK_STUCK_MS = 1_000;
 /** The time that the positions of a resumed cursor have to be matched by a log or a publisher. */
