@@ -1,7 +1,7 @@
 // Topics and requests beside NATS and Redis, with one client a process and payloads of 100 bytes.
 // Needs nats-server and redis-server, which it starts on loopback. Each figure is a median of the rounds.
 //   --only topics|requests   --systems gossip,gossip-unretained,nats,redis   --processes 3,8
-//   --rounds 3   --messages 200000   --profile FOLDER (writes CPU profiles of our processes)
+//   --values bytes,json   --rounds 3   --messages 200000   --profile FOLDER (writes CPU profiles of our processes)
 
 import { parseArgs } from "node:util";
 import { median } from "../src/simulator/experiments/statistics.js";
@@ -14,6 +14,7 @@ const { values: flags } = parseArgs({
     only: { type: "string" },
     systems: { type: "string", default: "gossip,gossip-unretained,nats,redis" },
     processes: { type: "string", default: "3,8" },
+    values: { type: "string", default: "bytes,json" },
     rounds: { type: "string", default: "3" },
     messages: { type: "string", default: "200000" },
     profile: { type: "string" },
@@ -32,14 +33,15 @@ function record(row: string, system: string, value: number): void {
 }
 
 async function withClients(
-  system: string,
+  [system, values]: [string, string],
   count: number,
   run: (first: Child, others: Child[]) => Promise<void>,
 ): Promise<void> {
   const broker = await startBroker(system);
   const isProfiled = flags.profile !== undefined && broker === undefined;
   const execArgv = isProfiled ? ["--cpu-prof", `--cpu-prof-dir=${flags.profile}`] : [];
-  const start = () => fork(new URL("messages/host.ts", import.meta.url), [system], { execArgv });
+  const start = () =>
+    fork(new URL("messages/host.ts", import.meta.url), [system, values], { execArgv });
   const [first, others] = [start(), Array.from({ length: count - 1 }, start)];
   const all = [first, ...others];
   try {
@@ -54,8 +56,8 @@ async function withClients(
   }
 }
 
-async function measureTopics(system: string, count: number): Promise<void> {
-  await withClients(system, count, async (publisher, subscribers) => {
+async function measureTopics(system: string, values: string, count: number): Promise<void> {
+  await withClients([system, values], count, async (publisher, subscribers) => {
     await Promise.all(subscribers.map((subscriber) => subscriber.call("subscribe")));
     const deliver = async (messages: number): Promise<number> => {
       const ends = subscribers.map((subscriber) => subscriber.call<number>("receive", messages));
@@ -67,7 +69,7 @@ async function measureTopics(system: string, count: number): Promise<void> {
     };
     await deliver(Math.ceil(MESSAGES / 4));
     record(
-      `messages a second delivered to all, ${count} processes`,
+      `messages a second delivered to all, ${count} processes, ${values}`,
       system,
       await deliver(MESSAGES),
     );
@@ -75,7 +77,7 @@ async function measureTopics(system: string, count: number): Promise<void> {
 }
 
 async function measureRequests(system: string): Promise<void> {
-  await withClients(system, 2, async (asker, [handler]) => {
+  await withClients([system, "bytes"], 2, async (asker, [handler]) => {
     const address = await handler?.call("handle");
     const ask = (count: number, inFlight: number) =>
       asker.call<{ medianUs: number; perSecond: number }>("request", address, count, inFlight);
@@ -88,7 +90,8 @@ async function measureRequests(system: string): Promise<void> {
 
 for (let round = 0; round < Number(flags.rounds); round += 1) {
   for (const count of flags.only === "requests" ? [] : flags.processes.split(",")) {
-    for (const system of SYSTEMS) await measureTopics(system, Number(count));
+    for (const values of flags.values.split(","))
+      for (const system of SYSTEMS) await measureTopics(system, values, Number(count));
   }
   for (const system of flags.only === "topics" ? [] : SYSTEMS) {
     if (system === "gossip" || system === "nats") await measureRequests(system);

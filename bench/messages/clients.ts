@@ -1,16 +1,29 @@
 // One client of each system, at default options, behind one interface.
 
+import * as v from "valibot";
+
 const TOPIC = "prices";
 const REQUEST = "echo";
 /** The brokers' clients have no back-pressure, so their publishers wait for the server after each batch. */
 const BATCH = 1_000;
 
+/** With `json`, values are objects that every subscriber parses and validates. Otherwise they are bytes. */
+const IS_JSON = process.argv[3] === "json";
+const SCHEMA = v.object({ sku: v.string(), cents: v.number() });
+export const PAYLOAD = Buffer.alloc(100, "x");
+/** 100 bytes as JSON. */
+const PRICE = { sku: "x".repeat(78), cents: 120 };
+
+function encoded(): Buffer | string {
+  return IS_JSON ? JSON.stringify(PRICE) : PAYLOAD;
+}
+
 export interface Client {
   /** Where the other clients connect. */
   readonly address: string;
   waitFor?(members: number): Promise<unknown>;
-  subscribe(onMessage: (payload: Uint8Array) => void): Promise<unknown>;
-  publish(payload: Buffer, count: number): Promise<void>;
+  subscribe(onMessage: (value: unknown) => void): Promise<unknown>;
+  publish(count: number): Promise<void>;
   handle?(): unknown;
   request?(address: string, payload: Buffer): Promise<unknown>;
 }
@@ -31,7 +44,8 @@ async function gossipClient(
     address: "127.0.0.1:0",
     seeds: seed === undefined ? [] : [seed],
   });
-  const topic = peer.topic(TOPIC, options);
+  const schema = IS_JSON ? (SCHEMA as v.GenericSchema) : undefined;
+  const topic = peer.topic(TOPIC, { ...options, schema });
   return {
     address: peer.address,
     waitFor: (count) => peer.waitFor((members) => members.size === count),
@@ -45,8 +59,8 @@ async function gossipClient(
       })();
       return subscription.ready();
     },
-    publish: async (payload, count) => {
-      for (let sent = 0; sent < count; sent += 1) await topic.send(payload);
+    publish: async (count) => {
+      for (let sent = 0; sent < count; sent += 1) await topic.send(IS_JSON ? PRICE : PAYLOAD);
     },
     handle: () => peer.handle(REQUEST, {}, (payload) => payload),
     request: (address, payload) => peer.request(address, REQUEST, payload),
@@ -59,12 +73,15 @@ async function natsClient(address: string): Promise<Client> {
   return {
     address,
     subscribe: (onMessage) => {
-      nats.subscribe(TOPIC, { callback: (_, message) => onMessage(message.data) });
+      nats.subscribe(TOPIC, {
+        callback: (_, message) =>
+          onMessage(IS_JSON ? v.parse(SCHEMA, message.json()) : message.data),
+      });
       return nats.flush();
     },
-    publish: async (payload, count) => {
+    publish: async (count) => {
       for (let sent = 1; sent <= count; sent += 1) {
-        nats.publish(TOPIC, payload);
+        nats.publish(TOPIC, encoded());
         if (sent % BATCH === 0) await nats.flush();
       }
     },
@@ -84,14 +101,16 @@ async function redisClient(address: string): Promise<Client> {
   return {
     address,
     subscribe: (onMessage) => {
-      redis.on("messageBuffer", (_, payload) => onMessage(payload));
+      redis.on("messageBuffer", (_, payload) =>
+        onMessage(IS_JSON ? v.parse(SCHEMA, JSON.parse(payload.toString())) : payload),
+      );
       return redis.subscribe(TOPIC);
     },
-    publish: async (payload, count) => {
+    publish: async (count) => {
       for (let sent = 0; sent < count; sent += BATCH) {
         const batch = redis.pipeline();
         for (let index = sent; index < Math.min(count, sent + BATCH); index += 1)
-          batch.publish(TOPIC, payload);
+          batch.publish(TOPIC, encoded());
         await batch.exec();
       }
     },

@@ -2,13 +2,11 @@
 
 import { median } from "../../src/simulator/experiments/statistics.js";
 import { serve } from "../../test/support/child.js";
-import { CLIENTS, type Client } from "./clients.js";
-
-const PAYLOAD = Buffer.alloc(100, "x");
+import { CLIENTS, type Client, PAYLOAD } from "./clients.js";
 
 let client: Client;
-let receivedBytes = 0;
-let expectedBytes = 0;
+let received = 0;
+let expected = 0;
 let onReceived = (_atMs: number): void => {};
 
 /** The monotonic clock is the same in all processes of a machine. */
@@ -28,15 +26,15 @@ serve({
     await client.waitFor?.(count);
   },
   async subscribe() {
-    await client.subscribe((payload) => {
-      receivedBytes += payload.length;
-      if (receivedBytes === expectedBytes) onReceived(nowMs());
+    await client.subscribe((value) => {
+      if (value !== undefined) received += 1;
+      if (received === expected) onReceived(nowMs());
     });
   },
   /** Resolves with the time at which `count` more messages have arrived. */
   receive(count: number) {
-    expectedBytes += count * PAYLOAD.length;
-    if (receivedBytes === expectedBytes) return nowMs();
+    expected += count;
+    if (received === expected) return nowMs();
     return new Promise((resolve) => {
       onReceived = resolve;
     });
@@ -44,7 +42,7 @@ serve({
   /** Resolves with the time of the first message. */
   async publish(count: number) {
     const startMs = nowMs();
-    await client.publish(PAYLOAD, count);
+    await client.publish(count);
     return startMs;
   },
   async handle() {

@@ -13,6 +13,7 @@ import {
   MAX_TIMER_MS,
   monotonicMs,
   nextTick,
+  nextTurn,
   setTimeout,
 } from "../transport/platform-timers.js";
 import type { Transport } from "../transport/transport.js";
@@ -33,6 +34,8 @@ export interface Environment {
   callSurely?(onTime: () => void): () => void;
   /** Calls at the end of the current tick. Without it, a timer of 0 ms is used. */
   defer?: ((callback: () => void) => void) | undefined;
+  /** Resolves in the next turn of the event loop. Without it, a timer of 0 ms is used. */
+  nextTurn?: (() => Promise<void>) | undefined;
   /** Looks up the IP addresses of a DNS name: none, with the error, where that fails. */
   lookup(name: string, onEnd: (addresses: readonly string[], error?: GossipError) => void): void;
   /** The addresses that each seed source suggests, by its name. A simulated peer has no sources. */
@@ -57,6 +60,7 @@ export function realEnvironment(
     suggested: new Map(),
     callSurely,
     defer: nextTick,
+    nextTurn,
     lookup(name, onEnd) {
       names.lookup(name, (answer) => {
         if (answer.type === "found") return onEnd(answer.addresses);

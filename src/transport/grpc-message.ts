@@ -7,6 +7,7 @@ import { thrownCode } from "../core/base/thrown.js";
 import { type GrpcStatus, STATUS } from "./grpc-status.js";
 
 const HEADER_BYTES = 5;
+const NOTHING: Buffer = Buffer.alloc(0);
 /**
  * Bytes of the first message on a link: a hello with all that there is room for in it takes no more. Before
  * it nobody knows who calls.
@@ -69,6 +70,8 @@ export class MessageReader {
   #maxBytes: number;
   /** In which the message came that is not complete. */
   #pieces = 0;
+  /** The length of that message with its header; 0 while that is not known. */
+  #wanted = 0;
 
   constructor(options: MessageReaderOptions) {
     this.#options = options;
@@ -88,7 +91,12 @@ export class MessageReader {
   /** Takes in what has come; gives why it cannot go on, if so. Then nothing more is to be pushed. */
   push(chunk: Buffer): GrpcStatus | undefined {
     if (this.isBetween) return this.#read(chunk);
-    this.#unfinished.append(chunk);
+    const missing = this.#wanted - this.#unfinished.byteLength;
+    if (missing > 0 && missing < chunk.byteLength) {
+      // The messages that follow are read in place.
+      return this.push(chunk.subarray(0, missing)) ?? this.push(chunk.subarray(missing));
+    }
+    this.#unfinished.append(chunk, this.#wanted);
     const { bytes } = this.#unfinished;
     this.#pieces += 1;
     if (this.#pieces > MAX_SHORT_PIECES && bytes.byteLength < this.#pieces * SHORT_PIECE_BYTES) {
@@ -97,7 +105,8 @@ export class MessageReader {
     if (bytes.byteLength < HEADER_BYTES) return undefined;
     const length = bytes.readUInt32BE(1);
     if (length > this.#maxBytes) return this.#tooLarge(length);
-    if (bytes.byteLength < HEADER_BYTES + length) return undefined;
+    this.#wanted = HEADER_BYTES + length;
+    if (bytes.byteLength < this.#wanted) return undefined;
     this.#unfinished.clear();
     return this.#read(bytes);
   }
@@ -105,11 +114,15 @@ export class MessageReader {
   #read(bytes: Buffer): GrpcStatus | undefined {
     const { onMessage } = this.#options;
     let offset = 0;
+    this.#wanted = 0;
     while (bytes.byteLength - offset >= HEADER_BYTES) {
       const length = bytes.readUInt32BE(offset + 1);
       if (length > this.#maxBytes) return this.#tooLarge(length);
       const end = offset + HEADER_BYTES + length;
-      if (end > bytes.byteLength) break;
+      if (end > bytes.byteLength) {
+        this.#wanted = end - offset;
+        break;
+      }
       const message = bytes.subarray(offset + HEADER_BYTES, end);
       const isCompressed = bytes[offset] !== 0;
       offset = end;
@@ -120,7 +133,7 @@ export class MessageReader {
       } else onMessage(message);
     }
     if (offset < bytes.byteLength) {
-      this.#unfinished.append(bytes.subarray(offset));
+      this.#unfinished.append(bytes.subarray(offset), this.#wanted);
       this.#pieces = 1;
     }
     return undefined;
@@ -169,7 +182,7 @@ export class MessageReader {
  * take a hundred times as much.
  */
 class GrowingBuffer {
-  #memory = Buffer.alloc(0);
+  #memory = NOTHING;
   #byteLength = 0;
 
   get byteLength(): number {
@@ -181,10 +194,11 @@ class GrowingBuffer {
     return this.#memory.subarray(0, this.#byteLength);
   }
 
-  append(piece: Buffer): void {
+  /** `expected` is the announced length of all pieces. It is believed up to a few times what has come. */
+  append(piece: Buffer, expected: number): void {
     const needed = this.#byteLength + piece.byteLength;
     if (needed > this.#memory.byteLength) {
-      const grown = Buffer.alloc(Math.max(needed, 2 * this.#memory.byteLength));
+      const grown = Buffer.allocUnsafe(Math.max(needed, Math.min(expected, 4 * needed)));
       this.#memory.copy(grown, 0, 0, this.#byteLength);
       this.#memory = grown;
     }
@@ -193,7 +207,7 @@ class GrowingBuffer {
   }
 
   clear(): void {
-    this.#memory = Buffer.alloc(0);
+    this.#memory = NOTHING;
     this.#byteLength = 0;
   }
 }

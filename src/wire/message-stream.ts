@@ -10,9 +10,13 @@ export const MAX_MESSAGE_STREAM_BYTES = 2 * 1_024 * 1_024;
 /** What takes more bytes for its length is longer than any message may be. */
 const MAX_LENGTH_BYTES = 4;
 const LENGTHS = new ByteWriter();
+const NOTHING = new Uint8Array(0);
+/** All pieces are put together here: to allocate a buffer costs more than to fill it. */
+let scratch = NOTHING;
 
 /** The side that sends. */
 export class MessageOutbox {
+  /** The length of each message, and then its bytes. */
   #chunks: Uint8Array[] = [];
   /** How much of the first one has gone. */
   #sent = 0;
@@ -28,15 +32,18 @@ export class MessageOutbox {
     this.#byteLength += length.length + message.length;
   }
 
-  /** The next piece, of so many bytes at most. */
+  /** The next piece, of at most `maxBytes`. It is valid until any outbox is asked for another. */
   take(maxBytes: number): Uint8Array {
-    const piece = new Uint8Array(Math.min(maxBytes, this.#byteLength));
+    if (scratch.length < maxBytes) scratch = new Uint8Array(maxBytes);
     let filled = 0;
     let index = 0;
-    while (filled < piece.length) {
-      const chunk = this.#chunks[index] ?? piece;
-      const some = chunk.subarray(this.#sent, this.#sent + piece.length - filled);
-      piece.set(some, filled);
+    for (let chunk = this.#chunks[0]; chunk !== undefined; chunk = this.#chunks[index]) {
+      // The receiver has to copy a message that is split, so one that fits a piece of its own waits for it.
+      const size = chunk.length + (this.#chunks[index + 1]?.length ?? 0);
+      const isLength = (this.#chunks.length - index) % 2 === 0;
+      if (isLength && size <= maxBytes && filled + size > maxBytes) break;
+      const some = chunk.subarray(this.#sent, this.#sent + maxBytes - filled);
+      scratch.set(some, filled);
       filled += some.length;
       this.#sent += some.length;
       if (this.#sent < chunk.length) break;
@@ -44,15 +51,15 @@ export class MessageOutbox {
       index += 1;
     }
     if (index > 0) this.#chunks = this.#chunks.slice(index);
-    this.#byteLength -= piece.length;
-    return piece;
+    this.#byteLength -= filled;
+    return scratch.subarray(0, filled);
   }
 }
 
 /** The side that receives. */
 export class MessageInbox {
   /** In one piece of memory, however small those are in which it comes. */
-  #memory = new Uint8Array(0);
+  #memory = NOTHING;
   #byteLength = 0;
   /** What the message that has begun takes with its length; 0 while that is not known. */
   #wanted = 0;
@@ -77,7 +84,7 @@ export class MessageInbox {
       position = start.end;
     }
     // A copy: the rest would keep all of it.
-    this.#memory = bytes.slice(position);
+    this.#memory = position === bytes.length ? NOTHING : new Uint8Array(bytes.subarray(position));
     this.#byteLength = this.#memory.length;
     return messages;
   }

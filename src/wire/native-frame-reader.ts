@@ -293,8 +293,10 @@ function readIndirectProbe(fields: NativeFields): IndirectProbe {
 
 function readMessages(reader: ByteReader, fields: NativeFields): Messages {
   const end = fields.begin(MESSAGES.data);
-  const data = end === undefined ? NOTHING : reader.copy(end - reader.position);
-  return { type: "messages", data };
+  const { buffer, byteOffset, length } =
+    end === undefined ? NOTHING : reader.view(end - reader.position);
+  // A plain view, also of a Buffer: the message codec copies what is kept.
+  return { type: "messages", data: new Uint8Array(buffer, byteOffset, length) };
 }
 
 function readIndirectResult(

@@ -395,7 +395,8 @@ describe("every frame", () => {
         const bytes = encode(frame);
         const buffer = Buffer.concat([before, bytes, after]);
         const decoded = decode(buffer.subarray(before.length, before.length + bytes.length));
-        buffer.fill(0xff);
+        // A piece of the message stream is read at once, and is not copied.
+        if (frame.type !== "messages") buffer.fill(0xff);
         expect(decoded).toEqual(frame);
       }),
     );

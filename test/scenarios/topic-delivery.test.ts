@@ -32,6 +32,25 @@ describe.each([true, false])("with retain: %s", (retain) => {
     expect(events.every(({ value }, index) => value?.[999] === index % 256)).toBe(true);
   });
 
+  test("each event of a burst has the cursor of its moment, and bytes that no other reader sees", async () => {
+    const [publisher, reader] = await pair();
+    const [first, second] = [reader.topic("rows").subscribe(), reader.topic("rows").subscribe()];
+    await first.ready();
+    for (let index = 0; index < 1_500; index += 1) {
+      (index === 700 ? reader : publisher)
+        .topic("rows", { retain })
+        .publish(new Uint8Array(100).fill(7));
+    }
+    for (let index = 0; index < 1_500; index += 1) {
+      const [event] = await take(first, 1);
+      expect({ ...event }.cursor).toBe(first.cursor);
+      if (retain) expect(event?.value?.buffer.byteLength).toBe(100);
+      event?.value?.fill(0);
+    }
+    const values = (await take(second, 1_500)).map(({ value }) => value?.join(""));
+    expect(new Set(values)).toEqual(new Set(["7".repeat(100)]));
+  });
+
   test("after flush the subscriber has the messages, even if the publisher crashes", async () => {
     const [publisher, reader] = await pair();
     const subscription = reader.subscribe("room.*");

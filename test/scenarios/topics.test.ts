@@ -79,6 +79,7 @@ describe("a topic", () => {
     const [message] = await take(subscription as Subscription<unknown>, 1);
     expect(message).toEqual({
       type: "message",
+      topic: "prices",
       value: { sku: "a", cents: 120 },
       from: publisher.address,
       id,

@@ -106,6 +106,7 @@ export class BatchReader {
   sequence: number;
   end = 0;
   readonly #bytes: Uint8Array;
+  #copy: ArrayBufferLike | undefined;
   readonly #baseClock: number;
   #clockOffset = 0;
   #flags = 0;
@@ -143,6 +144,12 @@ export class BatchReader {
 
   copyPayload(): Uint8Array {
     return this.#bytes.slice(this.#payloadStart, this.end);
+  }
+
+  /** A view of this reader's own copy of the batch. An ArrayBuffer for each message costs more than its delivery. */
+  viewOfCopy(): Uint8Array {
+    this.#copy ??= new Uint8Array(this.#bytes).buffer;
+    return new Uint8Array(this.#copy, this.#payloadStart, this.end - this.#payloadStart);
   }
 
   /** Moves to the next message; false after the last. */

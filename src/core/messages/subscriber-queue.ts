@@ -1,16 +1,11 @@
 // One subscriber's queue: each message once and in its publisher's order, or a gap with the count of those that it
 // missed. The queue is bounded, and shares its batches with the logs and with other subscribers.
 
+import { type Cursor, Trail } from "./cursor-trail.js";
 import { type Batch, BatchReader, heldBytesOf } from "./message-batch.js";
 import type { LogId } from "./topic-frames.js";
 import { isLost, type LogUpdate, type LostMessages } from "./topic-log.js";
-import {
-  type Cursor,
-  MAX_POSITIONS,
-  type Position,
-  type TopicPositions,
-  Trail,
-} from "./topic-positions.js";
+import { MAX_POSITIONS, type Position, type TopicPositions } from "./topic-positions.js";
 
 /**
  * Why a subscriber missed messages:
@@ -114,6 +109,11 @@ export class SubscriberQueue {
   /** How far the reader has read. */
   get cursor(): Cursor {
     return this.#read.cursor;
+  }
+
+  /** The same, as text if that is cheap. */
+  get place(): Cursor | string {
+    return this.#read.place;
   }
 
   /** Forgets the generations that lie in the future: they were accepted while a clock was wrong. */

@@ -4,7 +4,7 @@ import type { HeldLog, LogTable } from "./log-table.js";
 import { inFrames, type TopicFrame, type TopicHead } from "./topic-frames.js";
 import type { TopicLink } from "./topic-links.js";
 import { headOf } from "./topic-runs.js";
-import { ANNOUNCE_PERIOD_MS, ROOM_PERIOD_MS } from "./topic-timing.js";
+import { ANNOUNCE_PERIOD_MS, BURST_ANNOUNCE_PERIOD_MS, ROOM_PERIOD_MS } from "./topic-timing.js";
 
 /** Heads of the first exchange that go over a link before it is asked whether it takes more. */
 const LISTED_AT_ONCE = 2_048;
@@ -28,7 +28,9 @@ export class TopicHeads {
   later(link: TopicLink, held: HeldLog, now: number): void {
     link.toAnnounce.add(held);
     const isUrgent = link.branchOf(held).mode === "untried";
-    link.announceAtMs = isUrgent ? now : Math.min(link.announceAtMs, now + ANNOUNCE_PERIOD_MS);
+    const isInBurst = now - held.publisher.burstAtMs < ANNOUNCE_PERIOD_MS;
+    const periodMs = isInBurst ? BURST_ANNOUNCE_PERIOD_MS : ANNOUNCE_PERIOD_MS;
+    link.announceAtMs = isUrgent ? now : Math.min(link.announceAtMs, now + periodMs);
   }
 
   /** Sends the announcements that are due. */

@@ -44,10 +44,12 @@ type OnGrown = (held: HeldLog, before: number, now: number) => void;
 export class TopicIntake {
   readonly repair: TopicRepair;
   readonly #context: IntakeContext;
+  readonly #links: ReadonlyMap<number, TopicLink>;
   readonly #onGrown: OnGrown;
 
   constructor(context: IntakeContext, links: ReadonlyMap<number, TopicLink>, onGrown: OnGrown) {
     this.#context = context;
+    this.#links = links;
     this.#onGrown = onGrown;
     this.repair = new TopicRepair({
       links,
@@ -126,16 +128,19 @@ export class TopicIntake {
     if (isNew) this.#add(link, held, run, askedAtMs !== undefined, now);
     else noteLevel(link, held, last);
     const branch = link.branchOf(held);
-    const isParent = isFromOrigin || (isNew && log.head >= last && branch.prunedAtMs === undefined);
+    // A publisher sends its neighbours everything, so a relay that overtakes its burst only doubles the load.
+    const isFirst = isNew && !this.#isFedByOrigin(held, now);
+    const isParent =
+      isFromOrigin || (isFirst && log.head >= last && branch.prunedAtMs === undefined);
     if (isParent) publisher.parent = link.id;
     if (isParent && isBurst) publisher.burstAtMs = now;
-    if (isNew || run.isSpare || askedAtMs !== undefined) return false;
-    if (publisher.parent === undefined || publisher.parent === link.id) return false;
-    // Release 070bc21 has a tree for each log, so each needs its own prune.
-    const isPruned =
-      link.takesBatches && now - (branch.prunedAtMs ?? -Infinity) < ANSWER_TIMEOUT_MS;
-    if (!isPruned) branch.prunedAtMs = now;
-    return !isPruned;
+    if (isFirst || run.isSpare || askedAtMs !== undefined) return false;
+    return publisher.parent !== undefined && publisher.parent !== link.id && prune(link, held, now);
+  }
+
+  #isFedByOrigin({ id, publisher }: HeldLog, now: number): boolean {
+    const parent = publisher.parent === undefined ? undefined : this.#links.get(publisher.parent);
+    return parent?.address === id.origin && now - publisher.burstAtMs < ANSWER_TIMEOUT_MS;
   }
 
   #add(link: TopicLink, held: HeldLog, run: TopicRun, isAnswer: boolean, now: number): void {
@@ -214,6 +219,15 @@ export class TopicIntake {
     reject("sequence-out-of-range", id.origin);
     return false;
   }
+}
+
+/** Marks a link as pruned. Returns false if it was a moment ago, so that it need not be told again. */
+function prune(link: TopicLink, held: HeldLog, now: number): boolean {
+  const branch = link.branchOf(held);
+  // Release 070bc21 has a tree for each log, so each needs its own prune.
+  if (link.takesBatches && now - (branch.prunedAtMs ?? -Infinity) < ANSWER_TIMEOUT_MS) return false;
+  branch.prunedAtMs = now;
+  return true;
 }
 
 function idOf({ topic, origin, generation }: LogId): LogId {

@@ -68,8 +68,9 @@ export class TopicLog {
 
   /** The lowest sequence number that is retained for later subscribers. */
   retainedFirst(now: number): number {
-    let left = this.#payloadBytes;
-    for (const batch of this.from(this.first)) {
+    const batches = [...this.from(Math.max(this.first, this.head - this.retention.messages + 1))];
+    let left = batches.reduce((sum, { payloadBytes }) => sum + payloadBytes, 0);
+    for (const batch of batches) {
       const first = this.#firstRetainedOf(batch, left, now);
       if (first <= lastOf(batch)) return first;
       left -= batch.payloadBytes;

@@ -68,9 +68,20 @@ export class TopicPositions<Kept extends Position = Position> {
 
   /** The cursor. */
   toString(): string {
-    const parts = this.all().map(({ log, next }) => {
+    return this.#text(undefined);
+  }
+
+  /** The cursor before and after the sequence number of one log; only the first part if the log has no position. */
+  textAround(log: LogId): string[] {
+    return this.#text(this.of(log)).split("~~");
+  }
+
+  #text(open: Position | undefined): string {
+    const parts = this.all().map((position) => {
+      const { log, next } = position;
       const topic = this.selector.isPattern ? `${escapedName(log.topic)}/` : "";
-      return `${topic}${sourceOf(log)}@${log.generation.toString(36)}~${next.toString(36)}`;
+      const number = position === open ? "~" : next.toString(36);
+      return `${topic}${sourceOf(log)}@${log.generation.toString(36)}~${number}`;
     });
     parts.push(`${tagOf(this.selector)}@${this.sinceWallMs.toString(36)}~0`);
     return parts.join(",");
@@ -138,72 +149,4 @@ function unescaped(text: string): string {
   return text.replace(/%([0-9a-f]{4})/gu, (_, code: string) =>
     String.fromCharCode(Number.parseInt(code, 16)),
   );
-}
-
-/** The fewest moves after which a trail begins anew: each cursor applies the moves before it. */
-const MIN_MOVES = 256;
-
-/** A part of a trail: the positions at its start, and the moves since. */
-interface Stretch {
-  readonly from: TopicPositions;
-  readonly moves: Position[];
-}
-
-/** A reader's positions at one moment. They name every publisher, so they are worked out only on demand. */
-export class Cursor {
-  readonly #stretch: Stretch;
-  readonly #count: number;
-  readonly #log: LogId | undefined;
-  readonly #next: number;
-
-  constructor(stretch: Stretch, log: LogId | undefined, next: number) {
-    this.#stretch = stretch;
-    this.#count = stretch.moves.length;
-    this.#log = log;
-    this.#next = next;
-  }
-
-  get positions(): TopicPositions {
-    const positions = this.#stretch.from.copy();
-    for (const move of this.#stretch.moves.slice(0, this.#count)) positions.moveTo(move);
-    if (this.#log !== undefined) positions.moveTo({ log: this.#log, next: this.#next });
-    return positions;
-  }
-
-  toString(): string {
-    return this.positions.toString();
-  }
-}
-
-/** Records a reader's moves, so that the cursor of any moment can be written later. */
-export class Trail {
-  #stretch: Stretch;
-  /** The latest move. Further moves in the same log replace it. */
-  #log: LogId | undefined;
-  #next = 0;
-
-  constructor(from: TopicPositions) {
-    this.#stretch = { from, moves: [] };
-  }
-
-  get cursor(): Cursor {
-    return new Cursor(this.#stretch, this.#log, this.#next);
-  }
-
-  moveTo(log: LogId, next: number): void {
-    if (log !== this.#log && this.#log !== undefined) {
-      const { from, moves } = this.#stretch;
-      if (moves.length < Math.max(MIN_MOVES, from.size))
-        moves.push({ log: this.#log, next: this.#next });
-      else this.compact();
-    }
-    this.#log = log;
-    this.#next = next;
-  }
-
-  /** Applies the moves, which frees the positions that they removed. */
-  compact(): void {
-    this.#stretch = { from: this.cursor.positions, moves: [] };
-    this.#log = undefined;
-  }
 }

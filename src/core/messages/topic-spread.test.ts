@@ -69,6 +69,15 @@ test("a duplicate prunes its link, unless that link brings the log first", () =>
   expect(linksWith("topic-prune", lone.hear(frame, 2))).toEqual([2]);
 });
 
+test("a relay that overtakes the publisher's own burst is pruned", () => {
+  const lone = linked();
+  const messages = Array.from({ length: 5 }, () => ({ clock: 1, ageMs: 0, ...LARGE }));
+  const burst = (first: number) =>
+    ({ type: "topic-messages", runs: [runOf({ messages, first })] }) as const;
+  lone.hear(burst(1), 1);
+  expect(linksWith("topic-prune", lone.hear(burst(6), 2))).toEqual([2]);
+});
+
 test("a relay announces a large message until the neighbour asks for it", () => {
   const lone = linked();
   const effects = lone.hear({

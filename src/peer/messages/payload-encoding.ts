@@ -16,7 +16,6 @@ export interface Codec<Value = unknown> {
   decode(bytes: Uint8Array): Value;
 }
 
-const TO_UTF8 = new TextEncoder();
 const FROM_UTF8 = new TextDecoder("utf-8", { fatal: true, ignoreBOM: true });
 
 /** @throws GossipError INVALID_OPTION unless the option is a codec or undefined. */
@@ -33,21 +32,36 @@ export function checkCodec(codec: Codec | undefined, option = "codec"): void {
  * @throws GossipError INVALID_VALUE if the value cannot be encoded, or is too long.
  */
 export function payloadOf(value: unknown, maxPayloadBytes: number, codec?: Codec): Payload {
+  const { encoding, data } = borrowedPayloadOf(value, maxPayloadBytes, codec);
+  return encoding === "none" ? NO_PAYLOAD : { encoding, data: new Uint8Array(data) };
+}
+
+/** A payload with the JSON that it holds, which is quicker to parse than the bytes. */
+export interface BorrowedPayload extends Payload {
+  readonly json?: string;
+}
+
+/** The same for a caller that copies the bytes at once: they may be the value's, or part of Node's buffer pool. */
+export function borrowedPayloadOf(
+  value: unknown,
+  maxPayloadBytes: number,
+  codec?: Codec,
+): BorrowedPayload {
   if (value === undefined) return NO_PAYLOAD;
   const bytes = codec === undefined ? value : encoded(value, codec);
-  const payload: Payload = isUint8Array(bytes)
-    ? { encoding: "bytes", data: new Uint8Array(bytes) }
-    : { encoding: "json", data: TO_UTF8.encode(losslessJson(value)) };
+  const payload: BorrowedPayload = isUint8Array(bytes)
+    ? { encoding: "bytes", data: bytes }
+    : jsonPayloadOf(losslessJson(value));
   if (payload.data.length <= maxPayloadBytes) return payload;
   const message = `the value has ${payload.data.length} bytes, and ${maxPayloadBytes} can be sent: send less, or raise limits.maxPayloadBytes of all peers`;
   throw new GossipError("INVALID_VALUE", message);
 }
 
 /** Decodes a payload. Throws if it is malformed. */
-export function sentValue({ encoding, data }: Payload, codec?: Codec): unknown {
+export function sentValue({ encoding, data, json }: BorrowedPayload, codec?: Codec): unknown {
   if (encoding === "none") return undefined;
   if (codec !== undefined) return decoded(data, codec);
-  return encoding === "bytes" ? data : JSON.parse(FROM_UTF8.decode(data));
+  return encoding === "bytes" ? data : JSON.parse(json ?? FROM_UTF8.decode(data));
 }
 
 /** Decodes a payload and returns the schema's output. Rejects with the schema's issues. */
@@ -59,6 +73,10 @@ export async function checkedValue(
   const result = await schema["~standard"].validate(sentValue(payload, codec));
   if (result.issues === undefined) return result.value;
   throw new GossipError("INVALID_VALUE", issuesText(result.issues));
+}
+
+function jsonPayloadOf(json: string): BorrowedPayload {
+  return { encoding: "json", data: Buffer.from(json), json };
 }
 
 function encoded(value: unknown, codec: Codec): Uint8Array {

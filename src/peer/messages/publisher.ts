@@ -16,12 +16,14 @@ import type { TopicCounters } from "./topic-stats.js";
 
 /** A loop that awaits `send` would never let the event loop run. It pauses after this long. */
 const TURN_MS = 20;
+/** It also pauses after about as much as a link writes in one turn. Subscribers would idle otherwise. */
+const TURN_BYTES = 28_000;
 
 /** What a publisher works with. */
 export interface PublisherParts {
   readonly limits: Limits;
   readonly driver: MessagesDriver;
-  readonly environment: Pick<Environment, "now" | "setTimer">;
+  readonly environment: Pick<Environment, "now" | "setTimer" | "nextTurn">;
   readonly counters: TopicCounters;
 }
 
@@ -31,6 +33,13 @@ interface WaitingSend {
   fail(error: unknown): void;
 }
 
+/** A turn of the event loop in which messages were published. */
+interface Turn {
+  readonly startedAtMs: number;
+  readonly ended: Promise<void>;
+  bytes: number;
+}
+
 /** Publishes for all topics of one peer. */
 export class Publisher {
   readonly #parts: PublisherParts;
@@ -38,10 +47,9 @@ export class Publisher {
   /** Only if the application has set a limit. */
   readonly #rate: RateLimit | undefined;
   readonly #waiting = new Set<WaitingSend>();
-  /** When the first message of this turn of the event loop was published; undefined without one. */
-  #turnAtMs: number | undefined;
+  /** The current turn of the event loop; undefined until it has a message. */
+  #turn: Turn | undefined;
   #cancelWake: (() => void) | undefined;
-  #cancelTurn: (() => void) | undefined;
   #isClosed = false;
 
   constructor(parts: PublisherParts) {
@@ -89,12 +97,13 @@ export class Publisher {
     }
     signal?.throwIfAborted();
     const now = this.#admit(topic);
-    const mayGo =
-      this.#waiting.size === 0 &&
-      now - (this.#turnAtMs ?? now) < TURN_MS &&
-      !this.#topics.queue.isPressed;
-    if (mayGo && this.#rate?.take(now) !== false)
-      return Promise.resolve(this.#add(topic, content, retention, now));
+    const mayGo = this.#waiting.size === 0 && !this.#topics.queue.isPressed;
+    if (mayGo && this.#rate?.take(now) !== false) {
+      const id = this.#add(topic, content, retention, now);
+      const { startedAtMs, bytes, ended } = this.#turnAt(now);
+      const isOver = bytes >= TURN_BYTES || now - startedAtMs >= TURN_MS;
+      return isOver ? resolvedAfter(ended, id) : Promise.resolve(id);
+    }
     const copy = { ...content, payload: new Uint8Array(content.payload) };
     return this.#wait((at) => this.#add(topic, copy, retention, at), options);
   }
@@ -109,7 +118,6 @@ export class Publisher {
   close(): void {
     this.#isClosed = true;
     this.#cancelWake?.();
-    this.#cancelTurn?.();
     for (const waiting of this.#waiting) waiting.fail(stopped());
   }
 
@@ -117,7 +125,7 @@ export class Publisher {
   #admit(topic: string): number {
     const { limits, driver, environment } = this.#parts;
     if (this.#isClosed) throw stopped();
-    const now = this.#turnAtMs === undefined ? driver.now() : environment.now();
+    const now = this.#turn === undefined ? driver.now() : environment.now();
     if (!this.#topics.admits(topic, now)) throw tooManyTopics(limits);
     return now;
   }
@@ -135,14 +143,24 @@ export class Publisher {
   ): string {
     const { log, sequence } = this.#topics.publish(topic, content, retention, now);
     this.#parts.counters.onPublished(topic);
-    if (this.#turnAtMs === undefined) {
-      this.#turnAtMs = now;
-      this.#cancelTurn = this.#parts.environment.setTimer(() => {
-        this.#turnAtMs = undefined;
-      }, 0);
-    }
+    this.#turnAt(now).bytes += content.payload.length;
     this.#parts.driver.drainSoon();
     return messageId(log, sequence);
+  }
+
+  #turnAt(now: number): Turn {
+    if (this.#turn !== undefined) return this.#turn;
+    const { environment } = this.#parts;
+    const ended = new Promise<void>((resolve) => {
+      const end = (): void => {
+        this.#turn = undefined;
+        resolve();
+      };
+      if (environment.nextTurn === undefined) environment.setTimer(end, 0);
+      else void environment.nextTurn().then(end);
+    });
+    this.#turn = { startedAtMs: now, ended, bytes: 0 };
+    return this.#turn;
   }
 
   #wait(publish: (now: number) => string, { signal, timeoutMs }: WaitOptions): Promise<string> {
@@ -194,6 +212,11 @@ export function tooManyTopics({ maxTopics }: Limits): GossipError {
     "INVALID_OPTION",
     `${maxTopics} topics are in use already (limits.maxTopics): raise the limit`,
   );
+}
+
+async function resolvedAfter(ended: Promise<void>, id: string): Promise<string> {
+  await ended;
+  return id;
 }
 
 function tooMany(message: string): GossipError {

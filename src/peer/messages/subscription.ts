@@ -1,12 +1,12 @@
 // One subscriber, as it reads: decodes and validates each message when the application asks for it.
 
 import { thrownText } from "../../core/base/thrown.js";
+import type { Cursor } from "../../core/messages/cursor-trail.js";
 import type {
   MessagesItem,
   ReaderItem,
   SubscriberQueue,
 } from "../../core/messages/subscriber-queue.js";
-import type { Cursor } from "../../core/messages/topic-positions.js";
 import { queueMicrotask } from "../../transport/platform-timers.js";
 import type { AsyncItems } from "../async-items.js";
 import type { WaitOptions } from "../waits.js";
@@ -54,7 +54,6 @@ const DONE = { value: undefined, done: true } as const;
 /** Reads a subscriber's queue. */
 export class TopicSubscription implements Subscription<unknown> {
   readonly #parts: SubscriptionParts;
-  readonly #isOfPattern: boolean;
   /** Only its cursor is left once the application has stopped reading. */
   #reader: SubscriberQueue | undefined;
   #finalCursor: Cursor | undefined;
@@ -65,7 +64,6 @@ export class TopicSubscription implements Subscription<unknown> {
   constructor(parts: SubscriptionParts) {
     this.#parts = parts;
     this.#reader = parts.open(() => this.#wakeSoon());
-    this.#isOfPattern = this.#reader.positions.selector.isPattern;
   }
 
   get cursor(): string {
@@ -121,9 +119,8 @@ export class TopicSubscription implements Subscription<unknown> {
     const item = reader?.take();
     if (reader === undefined || item === undefined) return this.#isOver ? DONE : undefined;
     this.#parts.onRead(item);
-    if (item.type === "gap")
-      return { value: gapEvent(item, reader.cursor, this.#isOfPattern), done: false };
-    const event = openMessage(item, reader.cursor, this.#isOfPattern);
+    if (item.type === "gap") return { value: gapEvent(item, reader.cursor), done: false };
+    const event = openMessage(item, reader.place);
     try {
       return this.#complete(event, item);
     } catch (error) {
@@ -131,14 +128,17 @@ export class TopicSubscription implements Subscription<unknown> {
     }
   }
 
-  #complete(event: OpenMessage, { message }: MessagesItem): Result | Promise<Result> {
+  #complete(event: OpenMessage, { log, message }: MessagesItem): Result | Promise<Result> {
     const { schema, codec } = this.#parts;
     const { headers, encoding } = message;
     if (headers !== undefined) event.headers = decodeHeaders(headers);
     // The batch is shared, so the application gets a copy. JSON is only parsed.
-    if (schema === undefined && codec === undefined) return accepted(event, message.copyPayload());
-    const data =
-      encoding === "json" && codec === undefined ? message.payload : message.copyPayload();
+    let data: Uint8Array;
+    if (codec === undefined && schema !== undefined && encoding === "json") data = message.payload;
+    else if (codec !== undefined || log.isDirect === true) data = message.viewOfCopy();
+    // Programs of release 070bc21 may take `value.buffer` for the value.
+    else data = message.copyPayload();
+    if (schema === undefined && codec === undefined) return accepted(event, data);
     const value = sentValue({ encoding, data }, codec);
     if (schema === undefined) return accepted(event, value);
     const result = schema["~standard"].validate(value);
@@ -163,5 +163,6 @@ function accepted(event: OpenMessage, value: unknown): Result {
 function refused(event: OpenMessage, reason: string): Result {
   event.type = "invalid";
   event.reason = reason;
+  delete event.value;
   return { value: event as TopicEvent<unknown>, done: false };
 }

@@ -1,8 +1,8 @@
 // The events that a subscriber reads: messages with their values, and what it has to know instead of them.
 
+import type { Cursor } from "../../core/messages/cursor-trail.js";
 import type { GapItem, GapReason, MessagesItem } from "../../core/messages/subscriber-queue.js";
 import type { LogId } from "../../core/messages/topic-frames.js";
-import type { Cursor } from "../../core/messages/topic-positions.js";
 import type { MessageHeaders } from "./headers.js";
 
 /** What all events have. */
@@ -84,45 +84,29 @@ export function messageId(log: LogId, sequence: number): string {
   return latestPrefix + sequence;
 }
 
-/** An event of any type. The fields that vary are assigned by the functions below. */
-class Event {
-  /** A cursor names all publishers, so it is written only on demand. It is an own property, so that copies have it. */
-  static readonly #LAZY_CURSOR = {
-    enumerable: true,
-    get(this: Event): string {
-      return this.#place.toString();
-    },
-  };
+const PLACE = Symbol("place");
+/** All events share one getter: with a closure each, V8 would keep every event as a dictionary. */
+const LAZY_CURSOR = {
+  enumerable: true,
+  get(this: { readonly [PLACE]: Cursor }): string {
+    return this[PLACE].toString();
+  },
+};
 
-  type: TopicEvent<unknown>["type"];
-  readonly from: string;
-  readonly #topic: string;
-  readonly #place: Cursor;
-
-  constructor(
-    type: TopicEvent<unknown>["type"],
-    { origin, topic }: LogId,
-    place: Cursor,
-    isOfPattern: boolean,
-  ) {
-    this.type = type;
-    this.from = origin;
-    this.#topic = topic;
-    this.#place = place;
-    Object.defineProperty(this, "cursor", Event.#LAZY_CURSOR);
-    if (isOfPattern) Object.defineProperty(this, "topic", { value: topic, enumerable: true });
-  }
-
-  get topic(): string {
-    return this.#topic;
-  }
+/** A cursor names all publishers, so it is written on demand. It is an own property, so that copies have it. */
+function withCursor<Event>(event: object, place: Cursor): Event {
+  Object.defineProperty(event, PLACE, { value: place });
+  return Object.defineProperty(event, "cursor", LAZY_CURSOR) as Event;
 }
 
 /** A message whose value and headers are yet to be set. */
 export interface OpenMessage {
   type: "message" | "invalid";
-  id: string;
-  clock: number;
+  readonly topic: string;
+  readonly from: string;
+  readonly id: string;
+  readonly clock: number;
+  readonly cursor: string;
   value?: unknown;
   reason?: string;
   headers?: MessageHeaders;
@@ -132,26 +116,22 @@ export interface OpenMessage {
 /** The event of the message that was just taken, without its value and headers. */
 export function openMessage(
   { log, batch, message }: MessagesItem,
-  place: Cursor,
-  isOfPattern: boolean,
+  place: Cursor | string,
 ): OpenMessage {
-  const event = new Event("message", log, place, isOfPattern) as unknown as OpenMessage;
-  event.id = messageId(log, message.sequence);
-  event.clock = message.clock;
+  const { topic, origin: from } = log;
+  const { clock } = message;
+  const id = messageId(log, message.sequence);
+  const event: OpenMessage =
+    typeof place === "string"
+      ? { type: "message", topic, from, id, clock, value: undefined, cursor: place }
+      : withCursor({ type: "message", topic, from, id, clock, value: undefined }, place);
   // A publisher marks the presence of headers by an odd clock.
-  if (batch.isStripped && message.clock % 2 === 1) event.headersLost = true;
+  if (batch.isStripped && clock % 2 === 1) event.headersLost = true;
   return event;
 }
 
 /** The event of a gap. */
-export function gapEvent(
-  { log, missed, countUnknown, reason }: GapItem,
-  place: Cursor,
-  isOfPattern: boolean,
-): TopicGap {
-  return Object.assign(new Event("gap", log, place, isOfPattern), {
-    missed,
-    countUnknown,
-    reason,
-  }) as unknown as TopicGap;
+export function gapEvent({ log, missed, countUnknown, reason }: GapItem, place: Cursor): TopicGap {
+  const { topic, origin: from } = log;
+  return withCursor({ type: "gap", topic, from, missed, countUnknown, reason }, place);
 }

@@ -10,7 +10,7 @@ import { kept } from "../callbacks.js";
 import { knownOptions, unknownOption } from "../options/call-options.js";
 import type { WaitOptions } from "../waits.js";
 import { encodeHeaders, type MessageHeaders } from "./headers.js";
-import { type Codec, checkCodec, payloadOf, sentValue } from "./payload-encoding.js";
+import { borrowedPayloadOf, type Codec, checkCodec, sentValue } from "./payload-encoding.js";
 import type { Publisher } from "./publisher.js";
 import {
   issuesText,
@@ -184,7 +184,7 @@ export class Topic<Schema extends StandardSchema | undefined = undefined, Value 
       }
       if (value.length <= maxPayloadBytes) return { encoding: "bytes", payload: value, headers };
     }
-    const sent = payloadOf(value, maxPayloadBytes, this.#codec);
+    const sent = borrowedPayloadOf(value, maxPayloadBytes, this.#codec);
     // The schema checks what subscribers will get: JSON turns a date into a string.
     if (this.#schema !== undefined) checkValue(sentValue(sent, this.#codec), this.#schema);
     return { encoding: sent.encoding, payload: sent.data, headers };

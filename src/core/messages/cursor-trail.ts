@@ -1,0 +1,131 @@
+// The cursor of each event that a subscriber reads, written only when that is cheap or the application asks for it.
+
+import type { LogId } from "./topic-frames.js";
+import type { Position, TopicPositions } from "./topic-positions.js";
+
+/** The fewest moves after which a trail begins anew: each cursor applies the moves before it. */
+const MIN_MOVES = 256;
+
+/** The fewest moves in one log after which its cursors are written from a template. */
+const MIN_RUN = 32;
+const DIGITS = "0123456789abcdefghijklmnopqrstuvwxyz";
+
+/** Writes the cursors that differ only in one log's sequence number, by joining two strings. */
+class CursorTemplate {
+  readonly #before: string;
+  /** The last digit, with the text after it. */
+  readonly #ends: string[];
+  #high = -1;
+  #start = "";
+
+  constructor(before: string, after: string) {
+    this.#before = before;
+    this.#ends = Array.from(DIGITS, (digit) => digit + after);
+  }
+
+  textAt(next: number): string {
+    const high = Math.floor(next / DIGITS.length);
+    if (high !== this.#high) {
+      this.#high = high;
+      this.#start = `${this.#before}~${high === 0 ? "" : high.toString(36)}`;
+    }
+    return this.#start + this.#ends[next - high * DIGITS.length];
+  }
+}
+
+/** A part of a trail: the positions at its start, and the moves since. */
+interface Stretch {
+  readonly from: TopicPositions;
+  readonly moves: Position[];
+}
+
+/** A reader's positions at one moment. They name every publisher, so they are worked out only on demand. */
+export class Cursor {
+  readonly #stretch: Stretch;
+  readonly #count: number;
+  readonly #log: LogId | undefined;
+  readonly #next: number;
+
+  constructor(stretch: Stretch, log: LogId | undefined, next: number) {
+    this.#stretch = stretch;
+    this.#count = stretch.moves.length;
+    this.#log = log;
+    this.#next = next;
+  }
+
+  get positions(): TopicPositions {
+    const positions = this.#stretch.from.copy();
+    for (const move of this.#stretch.moves.slice(0, this.#count)) positions.moveTo(move);
+    if (this.#log !== undefined) positions.moveTo({ log: this.#log, next: this.#next });
+    return positions;
+  }
+
+  toString(): string {
+    return this.positions.toString();
+  }
+}
+
+/** Records a reader's moves, so that the cursor of any moment can be written later. */
+export class Trail {
+  #stretch: Stretch;
+  /** The latest move. Further moves in the same log replace it. */
+  #log: LogId | undefined;
+  #next = 0;
+  /** The moves in that log, one after the other. */
+  #run = 0;
+  #template: CursorTemplate | undefined;
+
+  constructor(from: TopicPositions) {
+    this.#stretch = { from, moves: [] };
+  }
+
+  get cursor(): Cursor {
+    return new Cursor(this.#stretch, this.#log, this.#next);
+  }
+
+  /** The cursor; as text once a run of moves in one log is long enough to pay for a template. */
+  get place(): Cursor | string {
+    const { from, moves } = this.#stretch;
+    if (this.#log !== undefined && this.#run >= MIN_RUN + from.size + moves.length) {
+      const [before = "", after] = this.cursor.positions.textAround(this.#log);
+      if (after !== undefined) this.#template = new CursorTemplate(before, after);
+      this.#run = Number.NEGATIVE_INFINITY;
+    }
+    return this.#template?.textAt(this.#next) ?? this.cursor;
+  }
+
+  moveTo(log: LogId, next: number): void {
+    const isSameLog = log === this.#log || isEqual(log, this.#log);
+    if (!isSameLog || next === 0) this.#endRun();
+    this.#run += 1;
+    if (!isSameLog && this.#log !== undefined) {
+      const { from, moves } = this.#stretch;
+      if (moves.length < Math.max(MIN_MOVES, from.size))
+        moves.push({ log: this.#log, next: this.#next });
+      else this.compact();
+    }
+    this.#log = log;
+    this.#next = next;
+  }
+
+  /** Applies the moves, which frees the positions that they removed. */
+  compact(): void {
+    this.#stretch = { from: this.cursor.positions, moves: [] };
+    this.#log = undefined;
+    this.#endRun();
+  }
+
+  #endRun(): void {
+    this.#run = 0;
+    this.#template = undefined;
+  }
+}
+
+function isEqual(a: LogId, b: LogId | undefined): boolean {
+  return (
+    a.generation === b?.generation &&
+    a.origin === b.origin &&
+    a.topic === b.topic &&
+    a.isDirect === b.isDirect
+  );
+}
