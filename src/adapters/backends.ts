@@ -7,6 +7,7 @@ import { withoutDegraded } from "../core/routing/degraded-members.js";
 import { workingMembers } from "../core/routing/working-members.js";
 import type { MemberFilter } from "../peer/members/member-filter.js";
 import type { Peer } from "../peer/peer.js";
+import { checkOption } from "./option-checks.js";
 
 /** Selects the members to call, and their port. */
 export interface BackendOptions {
@@ -51,6 +52,29 @@ export function backendsOf(peer: Peer, { port, where, near }: BackendOptions): r
     port: portOf(member, port),
     isOnTrial: !chosen.has(member),
   }));
+}
+
+/**
+ * Returns {@link backendsOf} as a function that selects again only after the member list has changed.
+ *
+ * @throws GossipError INVALID_OPTION
+ */
+export function cachedBackends(peer: Peer, options: BackendOptions): () => readonly Backend[] {
+  const { port, where, near } = options;
+  const isValid = typeof port === "string" ? port !== "" : isPort(port);
+  checkOption("port", isValid, "a port, or the metadata key that holds it");
+  checkOption("near", near === undefined || typeof near === "string", "a metadata key");
+  if (typeof where === "string") peer.members({ where });
+  let among: unknown;
+  let backends: readonly Backend[] = [];
+  return () => {
+    const members = peer.runtime.members.live();
+    // A function may depend on more than the list.
+    if (members !== among || typeof where === "function" || peer.isEnding)
+      backends = backendsOf(peer, options);
+    among = members;
+    return backends;
+  };
 }
 
 function nearest(peer: Peer, members: readonly Member[], key?: string): readonly Member[] {

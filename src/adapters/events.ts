@@ -1,6 +1,7 @@
 // `gossip/events`: invalidates a cache key at every member.
 
 import type { Peer } from "../peer/peer.js";
+import { checkOption } from "./option-checks.js";
 
 /** An `lru-cache`, a `Map`, or any cache with these methods. */
 export interface Cache {
@@ -15,6 +16,8 @@ export interface Cache {
  * that may have missed an invalidation, as after a split, is cleared.
  */
 export function invalidator(peer: Peer, name: string, cache: Cache): (key: string) => void {
+  const isCache = typeof cache?.delete === "function" && typeof cache.clear === "function";
+  checkOption("cache", isCache, "an object with the methods delete and clear");
   const topic = peer.topic(`cache/${name}`);
   // Subscribe now, so that the caller gets the error if there are too many topics.
   const events = topic.subscribe();
@@ -24,7 +27,7 @@ export function invalidator(peer: Peer, name: string, cache: Cache): (key: strin
       if (event.type === "message" && event.from === peer.address) continue;
       void peer.callOut(`the cache ${JSON.stringify(name)}`, () => {
         if (event.type !== "message") return cache.clear();
-        return cache.delete(new TextDecoder().decode(event.value));
+        return cache.delete(Buffer.from(event.value).toString());
       });
     }
   };

@@ -26,6 +26,9 @@ const FAILURES: ReadonlySet<status> = new Set([
   status.DATA_LOSS,
 ]);
 
+/** grpc-js reports a request that the caller cannot serialize as INTERNAL. */
+const UNSENDABLE = "Request message serialization failure";
+
 /** Makes the balancer known to grpc-js. */
 export function registerBalancer(): void {
   experimental.registerLoadBalancerType(BALANCER_NAME, ReportingBalancer, BalancerConfig);
@@ -79,8 +82,9 @@ class ReportingBalancer extends experimental.ChildLoadBalancerHandler {
       if (backend === undefined) return result;
       const { address } = backend.member;
       if (backend.isOnTrial && left > 0 && !trials.take(address)) continue;
-      const onCallEnded = (code: status): void => {
-        if (code !== status.CANCELLED) trials.report(address, FAILURES.has(code) ? "failed" : "ok");
+      const onCallEnded = (code: status, details: string): void => {
+        if (code === status.CANCELLED || details.startsWith(UNSENDABLE)) return;
+        trials.report(address, FAILURES.has(code) ? "failed" : "ok");
       };
       return { ...result, onCallEnded };
     }

@@ -5,10 +5,12 @@ import { thrownText } from "../core/base/thrown.js";
 import type { AsyncItems } from "../peer/async-items.js";
 import type { MemberChange } from "../peer/members/list-watchers.js";
 import type { MemberMap } from "../peer/members/member-list.js";
+import { knownOptions } from "../peer/options/call-options.js";
 import type { Peer } from "../peer/peer.js";
 import { type Backend, type BackendOptions, backendsOf, hostOf } from "./backends.js";
 import { BALANCER_NAME, ROUTES_KEY, type Routes, registerBalancer } from "./grpc-balancer.js";
 import { HostAddresses } from "./host-addresses.js";
+import { checkOption } from "./option-checks.js";
 import { TrialCalls } from "./trial-calls.js";
 
 /** Options of {@link registerGossipResolver}. */
@@ -19,6 +21,12 @@ export interface GossipResolverOptions {
 
 /** The minimum time between answers. A channel without endpoints would ask in a tight loop. */
 const REPEAT_MS = 1_000;
+/**
+ * A new channel dials the environment's proxy if its target's path could be a host. This prefix prevents that, until
+ * the channel makes its resolver. From then on the path must not change, because connections are pooled by target.
+ */
+const NO_HOST = "[";
+const RESOLVED = new WeakSet<experimental.GrpcUri>();
 
 /**
  * Lets this process's gRPC clients call members through a target. `port` is a port, or the metadata
@@ -34,22 +42,26 @@ const REPEAT_MS = 1_000;
  *
  * If you set the channel option `grpc.default_authority`, also set `"grpc.enable_http_proxy": 0`.
  * Otherwise grpc-js dials the environment's proxy instead of the members.
+ *
+ * @throws GossipError INVALID_OPTION
  */
 export function registerGossipResolver(peer: Peer, options: GossipResolverOptions = {}): void {
-  const { scheme = "gossip" } = options;
+  const { scheme = "gossip" } = knownOptions(options, ["scheme"]);
+  checkOption("scheme", /^[a-z\d+.-]+$/i.test(scheme), 'letters, digits, "+", "." or "-"');
   class GossipResolver extends PeerResolver {
     constructor(
       target: experimental.GrpcUri,
       listener: experimental.ResolverListener,
       channelOptions: ChannelOptions,
     ) {
+      if (target.path.startsWith(NO_HOST)) target.path = target.path.slice(1);
+      RESOLVED.add(target);
       super(peer, target, listener, channelOptions);
     }
 
     static getDefaultAuthority(target: experimental.GrpcUri): string {
       const { authority } = target;
-      // A proxy of the environment is asked for every target whose path may be a host. This one may not.
-      target.path = `[${target.path.replaceAll("]", "%5D")}`;
+      if (!RESOLVED.has(target)) target.path = NO_HOST + target.path.replaceAll("]", "%5D");
       return authority === undefined || authority === "" ? scheme : authority;
     }
   }
@@ -138,12 +150,23 @@ class PeerResolver implements experimental.Resolver {
     if (!isAsked && text === this.#told) return;
     this.#cancelTimer?.();
     this.#cancelTimer = undefined;
+    // The list of a peer that is leaving is the best that its last calls can have.
+    const hasLostLast = !result.ok && this.#told.length > "[]".length && !this.#peer.isEnding;
     this.#told = text;
     this.#toldAtMs = this.#peer.environment.now();
     const config = { loadBalancingConfig: [{ [BALANCER_NAME]: {} }], methodConfig: [] };
-    const serviceConfig = this.#hasOwnConfig ? null : experimental.statusOrFromValue(config);
-    const routes: Routes = { backends, trials: this.#trials };
-    this.#listener(result, { [ROUTES_KEY]: routes }, serviceConfig, "");
+    const ourConfig = experimental.statusOrFromValue(config);
+    const attributes = { [ROUTES_KEY]: { backends, trials: this.#trials } satisfies Routes };
+    // After an error every balancer keeps its endpoints. An empty list drops them, but then `round_robin` queues
+    // calls and `pick_first` keeps its connection. So our balancer gets the empty list, and the error follows.
+    if (hasLostLast)
+      this.#listener(
+        experimental.statusOrFromValue([]),
+        attributes,
+        ourConfig,
+        result.error.details,
+      );
+    this.#listener(result, attributes, this.#hasOwnConfig ? null : ourConfig, "");
   }
 
   /** Whom to call; undefined while the names of all of them are looked up. */

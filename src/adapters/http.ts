@@ -2,8 +2,10 @@
 
 import type { IncomingMessage, ServerResponse } from "node:http";
 import { isTakingWork } from "../core/routing/working-members.js";
+import { knownOptions } from "../peer/options/call-options.js";
 import type { Peer } from "../peer/peer.js";
-import { clearInterval, pause, setInterval } from "../transport/platform-timers.js";
+
+export { type ClosableServer, type ShutdownOptions, shutDownOnSignal } from "./shutdown.js";
 
 /** The paths of {@link healthHandler}. */
 export interface HealthHandlerOptions {
@@ -19,8 +21,6 @@ export interface Readiness {
   /** Why the peer takes no work; undefined if it is ready. */
   readonly reason?: string | undefined;
 }
-
-const CLOSE_IDLE_MS = 50;
 
 /** A handler for `node:http`, and middleware for Express and compatible frameworks. */
 export type HealthHandler = (
@@ -43,7 +43,10 @@ export function readinessOf(peer: Peer): Readiness {
 
 /** Answers `/livez` and `/readyz`. Other requests go to `next`, or get 404 if there is none. */
 export function healthHandler(peer: Peer, options: HealthHandlerOptions = {}): HealthHandler {
-  const { livePath = "/livez", readyPath = "/readyz" } = options;
+  const { livePath = "/livez", readyPath = "/readyz" } = knownOptions(options, [
+    "livePath",
+    "readyPath",
+  ]);
   return (request, response, next) => {
     const [path] = (request.url ?? "").split("?");
     if (path === livePath) answer(response, 200, { status: "live" });
@@ -58,96 +61,4 @@ export function healthHandler(peer: Peer, options: HealthHandlerOptions = {}): H
 function answer(response: ServerResponse, status: number, body: object): void {
   response.writeHead(status, { "content-type": "application/json", "cache-control": "no-store" });
   response.end(JSON.stringify(body));
-}
-
-/** A server of `node:http` or `node:https`, or any server with a compatible `close`. */
-export interface ClosableServer {
-  /** Stops accepting connections, and calls back once the open ones have ended. */
-  close(onClosed: (error?: Error) => void): unknown;
-  /** Closes the connections without a request in flight. */
-  closeIdleConnections?(): void;
-  /** Closes every connection. */
-  closeAllConnections?(): void;
-}
-
-/** Options of {@link shutDownOnSignal}. */
-export interface ShutdownOptions {
-  /** Servers to close after `noticeMs`. Their running requests finish first. */
-  readonly servers?: readonly ClosableServer[] | undefined;
-  /** The signals that start the shutdown. Default SIGTERM. */
-  readonly signals?: readonly NodeJS.Signals[] | undefined;
-  /**
-   * The time callers get to notice that this peer takes no work, in milliseconds. Default 1,000.
-   * Behind a load balancer, set it above the time the balancer needs to act on a failing `/readyz`.
-   */
-  readonly noticeMs?: number | undefined;
-  /**
-   * The timeout of each step, in milliseconds: closing the servers, finishing the request handlers,
-   * and `onShutdown`. Default 30,000.
-   */
-  readonly timeoutMs?: number | undefined;
-  /** The application's clean-up, which runs before the peer leaves. */
-  readonly onShutdown?: (() => void | Promise<void>) | undefined;
-}
-
-/** The shutdowns of all peers of this process: the last one ends it. */
-const underWay = new Set<Promise<void>>();
-
-/**
- * Shuts down gracefully on a signal. It cordons the peer, waits `noticeMs`, closes the servers,
- * waits for running request handlers, leaves the cluster, and ends the process with that signal. A
- * second signal ends the process at once. Returns a function that removes the signal listeners.
- */
-export function shutDownOnSignal(peer: Peer, options: ShutdownOptions = {}): () => void {
-  const { signals = ["SIGTERM"] } = options;
-  const remove = (): void => {
-    for (const signal of signals) process.removeListener(signal, onSignal);
-  };
-  const onSignal = (signal: NodeJS.Signals): void => {
-    // Restore the default action, so that a second signal ends the process at once.
-    remove();
-    const ending = shutDown(peer, options).then(() => {
-      underWay.delete(ending);
-      if (underWay.size === 0) process.kill(process.pid, signal);
-    });
-    underWay.add(ending);
-  };
-  for (const signal of signals) process.on(signal, onSignal);
-  return remove;
-}
-
-async function shutDown(peer: Peer, options: ShutdownOptions): Promise<void> {
-  const { servers = [], noticeMs = 1_000, timeoutMs = 30_000, onShutdown } = options;
-  try {
-    void peer.cordon("it shuts down", { untilRestart: true });
-    await pause(noticeMs);
-  } catch {
-    // The peer has stopped, or its protocol has no cordon. The leave informs the others.
-  }
-  const inTime = async (work: Promise<unknown>): Promise<void> => {
-    const over = new AbortController();
-    await Promise.race([work, pause(timeoutMs, over.signal)]);
-    over.abort();
-  };
-  await inTime(Promise.all(servers.map((server) => closed(peer, server))));
-  for (const server of servers) {
-    void peer.callOut("closing the connections of a server", () => server.closeAllConnections?.());
-  }
-  await inTime(peer.handlersSettled());
-  // Before `onShutdown`, which may close the database that `close` writes to.
-  await inTime(peer.handOver());
-  await inTime(peer.callOut("onShutdown", async () => await onShutdown?.()));
-  await peer.leave();
-}
-
-/** Keep-alive connections outlast their last response, so close idle ones repeatedly. */
-async function closed(peer: Peer, server: ClosableServer): Promise<void> {
-  const closeIdle = setInterval(() => {
-    void peer.callOut("closing idle connections", () => server.closeIdleConnections?.());
-  }, CLOSE_IDLE_MS);
-  closeIdle.unref();
-  await peer.callOut("closing a server", async () => {
-    await new Promise<void>((resolve) => server.close(() => resolve()));
-  });
-  clearInterval(closeIdle);
 }

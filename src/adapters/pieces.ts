@@ -4,22 +4,28 @@
 const HEAD_BYTES = 8;
 const MOST_PIECES = 65_535;
 /** What is held of messages that are not whole yet; the oldest go first. */
-const MAX_HELD_BYTES = 64 * 1_048_576;
+const MAX_HELD_BYTES = 512 * 1_048_576;
+/** The sender refuses a message that a receiver might not hold. */
+const MAX_MESSAGE_BYTES = MAX_HELD_BYTES / 2;
 
 /** The bytes in pieces of at most `maxBytes`; `id` tells the messages of one sender apart. */
 export function piecesOf(bytes: Uint8Array, id: number, maxBytes: number): Uint8Array[] {
   const size = maxBytes - HEAD_BYTES;
   const count = Math.max(1, Math.ceil(bytes.length / size));
-  if (size < 1 || count > MOST_PIECES) {
+  if (size < 1 || count > MOST_PIECES || bytes.length > MAX_MESSAGE_BYTES) {
     throw new RangeError(`${bytes.length} bytes do not fit into payloads of ${maxBytes}`);
   }
-  return Array.from({ length: count }, (_, index) => {
-    const head = Buffer.alloc(HEAD_BYTES);
-    head.writeUInt32LE(id >>> 0, 0);
-    head.writeUInt16LE(index, 4);
-    head.writeUInt16LE(count, 6);
-    return Buffer.concat([head, bytes.subarray(index * size, (index + 1) * size)]);
-  });
+  const pieces: Uint8Array[] = [];
+  for (let index = 0; index < count; index += 1) {
+    const part = count === 1 ? bytes : bytes.subarray(index * size, (index + 1) * size);
+    const piece = Buffer.allocUnsafe(HEAD_BYTES + part.length);
+    piece.writeUInt32LE(id >>> 0, 0);
+    piece.writeUInt16LE(index, 4);
+    piece.writeUInt16LE(count, 6);
+    piece.set(part, HEAD_BYTES);
+    pieces.push(piece);
+  }
+  return pieces;
 }
 
 /** What a piece takes beside its bytes, about. */

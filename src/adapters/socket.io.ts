@@ -1,30 +1,22 @@
 // `gossip/socket.io`: joins the socket.io servers of all members, without a broker.
 
-import { isUint8Array } from "node:util/types";
 import {
+  Adapter,
+  type BroadcastOptions,
   ClusterAdapter,
   type ClusterMessage,
   type ClusterResponse,
   MessageType,
+  SessionAwareAdapter,
 } from "socket.io-adapter";
-import { setLatest } from "../core/base/latest-entries.js";
-import type { ReceivedMessage, Subscription } from "../peer/messages/subscription.js";
-import type { Topic } from "../peer/messages/topic.js";
+import { knownOptions } from "../peer/options/call-options.js";
 import type { Peer } from "../peer/peer.js";
-import { Assembly, piecesOf } from "./pieces.js";
+import { clearTimeout, setTimeout } from "../transport/platform-timers.js";
+import { checkDuration } from "./option-checks.js";
+import { type Receiver, SocketServers } from "./socket-servers.js";
 
-/** Of the names that adapters draw for themselves. */
-const MAX_UID_LENGTH = 64;
-/** Members with a server. */
-const MAX_SPEAKERS = 10_000;
-/** Requests for the sockets of others that are remembered: those that are over, too. */
-const MAX_UNTOLD = 1_024;
-/** What a namespace tells its application by itself. */
+/** A namespace emits these itself. socket.io refuses them only at the sender, and any member can send. */
 const RESERVED_EVENTS: ReadonlySet<unknown> = new Set(["connect", "connection", "new_namespace"]);
-
-const TOPIC = "socket.io";
-const HAS_NAMESPACE = "socket.io has namespace";
-const RESPONSE = "socket.io response";
 
 /** The part of a socket.io namespace that the adapter uses. */
 export interface SocketNamespace {
@@ -34,246 +26,270 @@ export interface SocketNamespace {
 /** Makes the adapter of each namespace of a socket.io server. */
 export type AdapterFactory = (namespace: SocketNamespace) => ClusterAdapter;
 
+/** Options of {@link createAdapter}. */
+export interface AdapterOptions {
+  /** How long `fetchSockets` and `serverSideEmitWithAck` wait for the other servers. Default 5,000. */
+  readonly requestsTimeoutMs?: number | undefined;
+}
+
 /**
  * A socket.io adapter: an event emitted at one server reaches the clients of all servers, and
- * `fetchSockets` lists all sockets. It does not wait for dead servers.
+ * `fetchSockets` lists all sockets. It does not wait for dead servers. Each peer can have one server.
  *
  * ```ts
  * const io = new Server({ adapter: createAdapter(peer) });
  * ```
  *
- * Large messages are split. Each peer can have one server.
- *
- * @throws GossipError INVALID_OPTION for a peer that has a server already, or no topics; STOPPED.
+ * @throws GossipError INVALID_OPTION, also for a peer that has a server already, or no topics; STOPPED.
  */
-export function createAdapter(peer: Peer): AdapterFactory {
-  const servers = new Servers(peer);
+export function createAdapter(peer: Peer, options: AdapterOptions = {}): AdapterFactory {
+  const { requestsTimeoutMs = 5_000 } = knownOptions(options, ["requestsTimeoutMs"]);
+  checkDuration("requestsTimeoutMs", requestsTimeoutMs);
+  const servers = new SocketServers(peer);
   // biome-ignore lint/complexity/useArrowFunction: socket.io calls it with `new`, which an arrow does not take.
   return function (namespace) {
-    return new GossipAdapter(servers, namespace);
+    return new GossipAdapter(namespace, servers, requestsTimeoutMs);
   };
 }
 
-/** The adapters of one server by their namespace, and its way to those of the others. */
-class Servers {
-  readonly #peer: Peer;
-  readonly #topic: Topic;
-  /** Clients may open namespaces, so that they share one topic: there is no end to their names. */
-  readonly #adapters = new Map<string, GossipAdapter>();
-  readonly #assembly = new Assembly();
-  #lastId = 0;
-  /** Ends what the others reach this server by; undefined once it is closed. */
-  #end: (() => void) | undefined;
-
-  constructor(peer: Peer) {
-    this.#peer = peer;
-    this.#topic = peer.topic(TOPIC);
-    // Whoever calls is told of another server at this peer, or of a topic too many.
-    this.#begin();
-  }
-
-  #begin(): void {
-    const handlers = [
-      this.#peer.handle(HAS_NAMESPACE, {}, (name) => {
-        return Uint8Array.of(this.#adapters.has(Buffer.from(name).toString()) ? 1 : 0);
-      }),
-      this.#peer.handle(RESPONSE, {}, (piece, { from }) => {
-        const bytes = this.#assembly.add(`${from} responds`, piece);
-        if (bytes === undefined) return;
-        const response = decoded(bytes) as ClusterResponse & { readonly nsp: string };
-        this.#adapters.get(response.nsp)?.takeResponse(response, from);
-      }),
-    ];
-    const ended = new AbortController();
-    const { signal } = ended;
-    const events = this.#topic.subscribe({ signal });
-    this.#end = () => {
-      for (const remove of handlers) remove();
-      ended.abort();
-    };
-    void this.#follow(events);
-    void this.#watch(signal);
-  }
-
-  add(name: string, adapter: GossipAdapter): void {
-    // Without the others, as once the peer has left, the server goes on by itself.
-    if (this.#end === undefined) {
-      void this.#peer.callOut("opening a server of socket.io again", () => this.#begin());
-    }
-    this.#adapters.set(name, adapter);
-  }
-
-  /** With its last namespace a server is closed, and another may take its place. */
-  remove(name: string): void {
-    this.#adapters.delete(name);
-    if (this.#adapters.size > 0) return;
-    this.#end?.();
-    this.#end = undefined;
-  }
-
-  /** The addresses of those that have that namespace: each says so itself, or is known to be dead. */
-  async having(name: string): Promise<Set<string>> {
-    const having = new Set<string>();
-    for await (const reply of this.#peer.ask(HAS_NAMESPACE, Buffer.from(name))) {
-      if (reply.type === "answered" && isUint8Array(reply.value) && reply.value[0] === 1)
-        having.add(reply.from);
-    }
-    return having;
-  }
-
-  isThere(address: string): boolean {
-    return this.#peer.members().has(address);
-  }
-
-  get address(): string {
-    return this.#peer.address;
-  }
-
-  /** socket.io itself says nothing of what cannot be sent. */
-  async publish(message: ClusterMessage): Promise<string> {
-    const id = await this.#peer.callOut("telling the other servers of socket.io", () => {
-      return this.#piecesOf(message)
-        .map((piece) => this.#topic.publish(piece))
-        .at(-1);
-    });
-    return id ?? "";
-  }
-
-  async respond(address: string, response: ClusterResponse): Promise<void> {
-    await this.#peer.callOut("answering another server of socket.io", async () => {
-      for (const piece of this.#piecesOf(response)) {
-        await this.#peer.request(address, RESPONSE, piece);
-      }
-    });
-  }
-
-  #piecesOf(message: ClusterMessage | ClusterResponse): Uint8Array[] {
-    this.#lastId += 1;
-    return piecesOf(encoded(message), this.#lastId, this.#peer.limits.maxPayloadBytes);
-  }
-
-  /** Whoever goes answers no more. */
-  async #watch(signal: AbortSignal): Promise<void> {
-    for await (const event of this.#peer.events({ signal })) {
-      if (event.type !== "member-left" && event.type !== "member-failed") continue;
-      for (const adapter of this.#adapters.values()) adapter.onDead(event.member.address);
-    }
-  }
-
-  async #follow(events: Subscription<Uint8Array>): Promise<void> {
-    for await (const event of events) {
-      if (event.type === "message") this.#take(event);
-    }
-  }
-
-  /** What no server of socket.io would say is passed over: any member can publish here. */
-  #take({ from, id, value }: ReceivedMessage<Uint8Array>): void {
-    const bytes = this.#assembly.add(from, value);
-    if (bytes === undefined) return;
-    void this.#peer.callOut("taking in what another server of socket.io said", () => {
-      const message = decoded(bytes) as ClusterMessage;
-      this.#adapters.get(message.nsp)?.take(message, from, id);
-    });
-  }
+/** A message that other servers answer. */
+interface Call {
+  /** The servers that had the namespace when the message was sent. */
+  readonly asked: Promise<ReadonlySet<string>>;
+  /** Without a response, that server is gone. */
+  onResponse(from: string, response: ClusterResponse | undefined, askedCount: number): void;
 }
 
-class GossipAdapter extends ClusterAdapter {
-  readonly #servers: Servers;
-  readonly #name: string;
-  /** The adapter that spoke last at each member, by the member's address. */
-  readonly #speakers = new Map<string, string>();
-  /** The other members that had this namespace when it was last asked for. */
-  #others: ReadonlySet<string> = new Set();
-  /** Who has not told its sockets yet, by the request. */
-  readonly #untold = new Map<string, Set<string>>();
+/**
+ * `ClusterAdapter` handles the incoming messages. Its sending side is replaced: it acts on local sockets only after a
+ * delay, which reorders events, and it counts responses without knowing who owes one.
+ */
+class GossipAdapter extends ClusterAdapter implements Receiver {
+  readonly #servers: SocketServers;
+  readonly #timeoutMs: number;
+  /** socket.io's own store for `connectionStateRecovery`, on our rooms. */
+  readonly #sessions: SessionAwareAdapter | undefined;
+  readonly #calls = new Map<string, Call>();
+  #lastCallId = 0;
+  /** socket.io calls `serverCount` right after `broadcastWithAck`, and the two have to agree. */
+  #justAsked: Call["asked"] | undefined;
 
-  constructor(servers: Servers, namespace: SocketNamespace) {
+  constructor(namespace: SocketNamespace, servers: SocketServers, timeoutMs: number) {
     super(namespace);
     this.#servers = servers;
-    this.#name = namespace.name;
-    servers.add(this.#name, this);
-  }
-
-  /** Another server said that. */
-  take(message: ClusterMessage, from: string, id: string): void {
-    if (typeof message.uid !== "string" || message.uid.length > MAX_UID_LENGTH) return;
-    if (isForged(message)) return;
-    // The one that spoke last is the last; of those who are dead the oldest go first.
-    this.#speakers.delete(from);
-    this.#speakers.set(from, message.uid);
-    const [oldest] = this.#speakers.keys();
-    if (this.#speakers.size > MAX_SPEAKERS && oldest !== undefined) this.#speakers.delete(oldest);
-    this.onMessage(message, id);
-  }
-
-  takeResponse(response: ClusterResponse, from: string): void {
-    if (response.type === MessageType.FETCH_SOCKETS_RESPONSE)
-      this.#untold.get(response.data.requestId)?.delete(from);
-    this.onResponse(response);
-  }
-
-  /** That member is dead, and its sockets with it. */
-  onDead(address: string): void {
-    for (const [requestId, untold] of this.#untold) {
-      if (!untold.delete(address)) continue;
-      const data = { requestId, sockets: [] };
-      const none = { type: MessageType.FETCH_SOCKETS_RESPONSE, data, uid: "", nsp: this.#name };
-      this.onResponse(none as ClusterResponse);
+    this.#timeoutMs = timeoutMs;
+    if (this.nsp.server.opts.connectionStateRecovery) {
+      const { rooms, sids } = this;
+      this.#sessions = Object.assign(new SessionAwareAdapter(namespace), { rooms, sids });
     }
+    servers.add(namespace.name, this);
+    // A client would miss the emits of servers that do not know this one yet.
+    if (servers.starting !== undefined)
+      this.nsp.use((_socket: unknown, next: () => void) => this.#onceStarted(() => next()));
   }
 
-  /** socket.io waits for so many answers. Without the others, as once the peer has left, this one is all there is. */
+  receive(message: ClusterMessage): void {
+    if (message.type === MessageType.SERVER_SIDE_EMIT) {
+      const { packet } = message.data;
+      if (!Array.isArray(packet) || RESERVED_EVENTS.has(packet[0])) return;
+    }
+    if (message.type !== MessageType.BROADCAST || message.data.requestId !== undefined)
+      return this.onMessage(message);
+    const { rooms, except, flags } = message.data.opts;
+    this.#broadcastHere(message.data.packet, {
+      rooms: new Set(rooms),
+      except: new Set(except),
+      flags,
+    });
+  }
+
+  receiveResponse(from: string, response: ClusterResponse): void {
+    const call = this.#calls.get(response.data.requestId);
+    if (call !== undefined) passOn(call, from, response);
+  }
+
+  onGone(address: string): void {
+    for (const call of this.#calls.values()) passOn(call, address, undefined);
+  }
+
+  override broadcast(packet: unknown, opts: BroadcastOptions): Promise<void> {
+    this.#tell(MessageType.BROADCAST, opts, { packet });
+    return Promise.resolve(this.#broadcastHere(packet, opts));
+  }
+
+  override addSockets(opts: BroadcastOptions, rooms: string[]): Promise<void> {
+    this.#tell(MessageType.SOCKETS_JOIN, opts, { rooms });
+    return super.addSockets(onlyHere(opts), rooms);
+  }
+
+  override delSockets(opts: BroadcastOptions, rooms: string[]): Promise<void> {
+    this.#tell(MessageType.SOCKETS_LEAVE, opts, { rooms });
+    return super.delSockets(onlyHere(opts), rooms);
+  }
+
+  override disconnectSockets(opts: BroadcastOptions, close: boolean): Promise<void> {
+    this.#tell(MessageType.DISCONNECT_SOCKETS, opts, { close });
+    return super.disconnectSockets(onlyHere(opts), close);
+  }
+
+  override broadcastWithAck(
+    packet: unknown,
+    opts: BroadcastOptions,
+    onClientCount: (count: number) => void,
+    ack: (value: unknown) => void,
+  ): void {
+    let asked: Call["asked"] = Promise.resolve(new Set());
+    if (opts.flags?.local !== true) {
+      const counted = new Set<string>();
+      const data = { packet, opts: listsOf(opts) };
+      const call = this.#call(MessageType.BROADCAST, data, (from, response) => {
+        if (response?.type === MessageType.BROADCAST_ACK) return ack(response.data.packet);
+        if (counted.has(from)) return;
+        counted.add(from);
+        onClientCount(
+          response?.type === MessageType.BROADCAST_CLIENT_COUNT ? response.data.clientCount : 0,
+        );
+      });
+      asked = call.asked;
+      setTimeout(call.end, opts.flags?.timeout ?? 0).unref();
+    }
+    super.broadcastWithAck(packet, onlyHere(opts), onClientCount, ack);
+    this.#justAsked = asked;
+  }
+
   override async serverCount(): Promise<number> {
-    const having = await this.#servers.having(this.#name).catch(() => new Set<string>());
-    having.delete(this.#servers.address);
-    this.#others = having;
-    return 1 + having.size;
+    const asked = this.#justAsked ?? this.#onceStarted(() => this.#servers.having(this.nsp.name));
+    this.#justAsked = undefined;
+    return 1 + (await asked).size;
+  }
+
+  override async fetchSockets(opts: BroadcastOptions): Promise<unknown[]> {
+    const here = Adapter.prototype.fetchSockets.call(this, opts);
+    if (opts.flags?.local === true) return await here;
+    const [error, answers] = await this.#gather(
+      MessageType.FETCH_SOCKETS,
+      { opts: listsOf(opts) },
+      opts.flags?.timeout,
+    );
+    if (error !== null) throw error;
+    return [await here, ...answers.map(({ sockets }) => sockets)].flat();
+  }
+
+  override serverSideEmit(packet: unknown[]): Promise<void> {
+    const ack = packet.at(-1);
+    if (typeof ack !== "function")
+      return Promise.resolve(
+        this.#servers.prepare(this.nsp.name, MessageType.SERVER_SIDE_EMIT, { packet })(),
+      );
+    return this.#gather(MessageType.SERVER_SIDE_EMIT, { packet: packet.slice(0, -1) }).then(
+      ([error, answers]) =>
+        ack(
+          error,
+          answers.map((answer) => answer.packet),
+        ),
+    );
+  }
+
+  /** The rooms of all servers, as in the Redis adapter. */
+  async allRooms(): Promise<Set<string>> {
+    const sockets = (await this.fetchSockets({ rooms: new Set() })) as {
+      rooms: Iterable<string>;
+    }[];
+    return new Set(sockets.flatMap(({ rooms }) => [...rooms]));
+  }
+
+  override persistSession(...session: Parameters<Adapter["persistSession"]>): void {
+    this.#sessions?.persistSession(
+      ...(session as Parameters<SessionAwareAdapter["persistSession"]>),
+    );
+  }
+
+  override restoreSession(pid: string, offset: string): ReturnType<Adapter["restoreSession"]> {
+    return (this.#sessions ?? Adapter.prototype).restoreSession(pid, offset);
   }
 
   override close(): void {
-    this.#servers.remove(this.#name);
+    this.#servers.remove(this.nsp.name);
   }
 
-  protected override doPublish(message: ClusterMessage): Promise<string> {
-    const published = this.#servers.publish(message);
-    if (message.type === MessageType.FETCH_SOCKETS) {
-      setLatest(this.#untold, message.data.requestId, new Set(this.#others), MAX_UNTOLD);
-      for (const address of this.#others) if (!this.#servers.isThere(address)) this.onDead(address);
-    }
-    return published;
+  protected override async doPublish({ type, ...message }: ClusterMessage): Promise<string> {
+    this.#servers.prepare(this.nsp.name, type, "data" in message ? message.data : {})();
+    return "";
   }
 
-  protected override async doPublishResponse(
-    requester: string,
-    response: ClusterResponse,
-  ): Promise<void> {
-    const [address] = Array.from(this.#speakers).find(([, uid]) => uid === requester) ?? [];
-    if (address !== undefined) await this.#servers.respond(address, response);
+  protected override doPublishResponse(address: string, response: ClusterResponse): Promise<void> {
+    return this.#servers.respond(address, response);
+  }
+
+  #broadcastHere(packet: unknown, opts: BroadcastOptions): void {
+    if (this.#sessions === undefined) Adapter.prototype.broadcast.call(this, packet, opts);
+    else this.#sessions.broadcast(packet, opts);
+  }
+
+  #tell(type: MessageType, opts: BroadcastOptions, data: object): void {
+    if (opts.flags?.local === true) return;
+    this.#servers.prepare(this.nsp.name, type, { ...data, opts: listsOf(opts) })();
+  }
+
+  #onceStarted<T>(act: () => T | Promise<T>): T | Promise<T> {
+    return this.#servers.starting?.then(act) ?? act();
+  }
+
+  #call(
+    type: MessageType,
+    data: object,
+    onResponse: Call["onResponse"],
+  ): Pick<Call, "asked"> & { end(): void } {
+    const requestId = `${this.uid}-${++this.#lastCallId}`;
+    const send = this.#servers.prepare(this.nsp.name, type, { ...data, requestId });
+    const ask = (): Call["asked"] => {
+      send();
+      return this.#servers.having(this.nsp.name);
+    };
+    const asked = Promise.resolve(this.#onceStarted(ask));
+    this.#calls.set(requestId, { asked, onResponse });
+    return { asked, end: () => void this.#calls.delete(requestId) };
+  }
+
+  /** One answer of each server that stays. After the timeout: an error, and the answers so far. */
+  #gather(
+    type: MessageType,
+    data: object,
+    timeoutMs = this.#timeoutMs,
+  ): Promise<[Error | null, Answer[]]> {
+    const answers = new Map<string, Answer | undefined>();
+    let finish: (error: Error | null) => void;
+    const call = this.#call(type, data, (from, response, askedCount) => {
+      if (!answers.has(from)) answers.set(from, response?.data as Answer | undefined);
+      if (answers.size === askedCount) finish(null);
+    });
+    return new Promise((resolve) => {
+      const onTimeout = (): void =>
+        finish(new Error(`timeout reached: only ${answers.size} responses received`));
+      const timer = setTimeout(onTimeout, timeoutMs);
+      finish = (error) => {
+        clearTimeout(timer);
+        call.end();
+        resolve([error, [...answers.values()].filter((answer) => answer !== undefined)]);
+      };
+      void call.asked.then(({ size }) => size === 0 && finish(null));
+    });
   }
 }
 
-/** socket.io looks at the names of events where they are sent, and nobody has to send them by it. */
-function isForged(message: ClusterMessage): boolean {
-  if (message.type !== MessageType.SERVER_SIDE_EMIT) return false;
-  const { packet } = message.data as { readonly packet?: unknown };
-  return !Array.isArray(packet) || RESERVED_EVENTS.has(packet[0]);
+interface Answer {
+  readonly sockets?: unknown[];
+  readonly packet?: unknown;
 }
 
-/** Under this name JSON has the bytes that packets may hold. */
-const BYTES = "$base64";
-
-function encoded(value: ClusterMessage | ClusterResponse): Buffer {
-  const text = JSON.stringify(value, function (this: Record<string, unknown>, key, json: unknown) {
-    // Buffers have become lists of numbers by now.
-    const given = this[key];
-    return isUint8Array(given) ? { [BYTES]: Buffer.from(given).toString("base64") } : json;
-  });
-  return Buffer.from(text);
+function passOn(call: Call, from: string, response: ClusterResponse | undefined): void {
+  void call.asked.then((asked) => asked.has(from) && call.onResponse(from, response, asked.size));
 }
 
-function decoded(bytes: Uint8Array): unknown {
-  return JSON.parse(Buffer.from(bytes).toString(), (_key, json: unknown) => {
-    if (typeof json !== "object" || json === null || !Object.hasOwn(json, BYTES)) return json;
-    return Buffer.from(String(Reflect.get(json, BYTES)), "base64");
-  });
+function onlyHere(opts: BroadcastOptions): BroadcastOptions {
+  return { ...opts, flags: { ...opts.flags, local: true } };
+}
+
+function listsOf({ rooms, except = new Set(), flags }: BroadcastOptions): object {
+  return { rooms: [...rooms], except: [...except], flags };
 }

@@ -1,33 +1,31 @@
 // `gossip/undici`: a dispatcher that spreads the requests of fetch and undici over the members.
 
 import { isIP, type LookupFunction } from "node:net";
-import { Agent, DecoratorHandler, type Dispatcher } from "undici";
+import { Agent, type Dispatcher } from "undici";
 import { formatAddress } from "../core/base/address.js";
 import { GossipError } from "../core/base/errors.js";
-import { thrownCode } from "../core/base/thrown.js";
-import type { CallOutcome } from "../core/membership/availability.js";
+import { knownOptions } from "../peer/options/call-options.js";
 import type { Peer } from "../peer/peer.js";
-import { type Backend, type BackendOptions, backendsOf, hostOf } from "./backends.js";
+import { type Backend, type BackendOptions, cachedBackends, hostOf } from "./backends.js";
+import { checkOption } from "./option-checks.js";
 import { TrialCalls } from "./trial-calls.js";
+import { RoutedRequest, supportedHandler } from "./undici-request.js";
 
 /** Options of {@link gossipDispatcher}. */
 export interface GossipDispatcherOptions extends BackendOptions {
-  /** Options for undici's `Agent`, which makes the connections. */
+  /**
+   * The origin that stands for the members, such as `http://api`. Other requests go to the host in
+   * their URL, as a redirect to a file store should. Default: every request goes to a member.
+   */
+  readonly origin?: string | URL | undefined;
+  /** Options for undici's `Agent`, which makes the connections. `connectTimeout` defaults to 3,000. */
   readonly agent?: Agent.Options | undefined;
 }
 
-/** A member that cannot be connected to for so long is passed over, if there are others. */
+/** A member that accepts no connection in this time is passed over, if there are others. */
 const CONNECT_TIMEOUT_MS = 3_000;
 /** How long one of several addresses of a member may take before the next one is tried. */
 const ADDRESS_TIMEOUT_MS = 1_000;
-/** Statuses that speak against the server. All others speak of the request. */
-const FAILURES: ReadonlySet<number> = new Set([500, 502, 503, 504]);
-const CALLERS_CODES: ReadonlySet<string | undefined> = new Set([
-  "UND_ERR_INVALID_ARG",
-  "UND_ERR_REQ_CONTENT_LENGTH_MISMATCH",
-  "UND_ERR_CLOSED",
-  "UND_ERR_DESTROYED",
-]);
 
 /**
  * Sends each request to a member, round robin. It replaces the URL's host, and keeps the scheme and
@@ -35,60 +33,86 @@ const CALLERS_CODES: ReadonlySet<string | undefined> = new Set([
  * again. Each outcome goes to {@link Peer.report}.
  *
  * ```ts
- * const dispatcher = gossipDispatcher(peer, { port: "http", where: "role=api" });
+ * const dispatcher = gossipDispatcher(peer, { origin: "http://api", port: "http", where: "role=api" });
  * const response = await request("http://api/users", { dispatcher });
  * ```
  *
  * A request rejects with a {@link GossipError} CALL_UNREACHABLE while no member serves.
+ *
+ * @throws GossipError INVALID_OPTION
  */
 export function gossipDispatcher(peer: Peer, options: GossipDispatcherOptions): Dispatcher {
-  const { agent, ...backends } = options;
+  const { agent, origin } = knownOptions(options, ["port", "where", "near", "origin", "agent"]);
+  const routedOrigin = origin === undefined ? undefined : checkOrigin(origin);
+  const backends = cachedBackends(peer, options);
   const trials = new TrialCalls(peer);
+  const dispatcher = new Agent({ ...agent, connect: connectorOf(peer, agent) });
+  const send = dispatcher.dispatch.bind(dispatcher);
   let turn = 0;
-  return new Agent({ ...agent, connect: connectorOf(peer, agent) }).compose(
-    (dispatch) => (request, handler) => {
-      const scheme = new URL(request.origin ?? "http://members").protocol;
+  let url = { text: "", origin: "", protocol: "" };
+
+  // Not `compose`: it converts handlers to another interface, and merges repeated headers on the way.
+  dispatcher.dispatch = (given, givenHandler) => {
+    const [request, handler] = supportedHandler(given, givenHandler);
+    const routed = new RoutedRequest(request, handler, send, trials);
+    try {
+      const text = String(request.origin ?? routedOrigin ?? "http://members");
+      if (text !== url.text) url = { text, ...partsOf(text) };
+      if (routedOrigin !== undefined && url.origin !== routedOrigin) return send(request, handler);
+      const { protocol } = url;
       turn += 1;
-      const found = inOrder(backendsOf(peer, backends), turn, trials);
-      const sendTo = (tried: number): boolean => {
-        const backend = found[tried];
-        if (backend === undefined) throw unserved(options);
-        const origin = `${scheme}//${formatAddress(hostOf(backend), backend.port)}`;
-        const isLast = tried + 1 >= found.length || !isRepeatable(request.body);
-        const next = isLast ? undefined : (): void => void sendTo(tried + 1);
-        const report = (outcome: CallOutcome): void =>
-          trials.report(backend.member.address, outcome);
-        return dispatch({ ...request, origin }, watched(handler, report, next));
-      };
-      return sendTo(0);
-    },
-  );
+      const targets = inOrder(backends(), turn, trials);
+      if (targets.length === 0) throw unserved(options);
+      return routed.start(targets, (backend) => `${protocol}//${authorityOf(backend)}`);
+    } catch (error) {
+      return routed.refuse(error as Error);
+    }
+  };
+  return dispatcher;
+}
+
+function partsOf(text: string): Pick<URL, "origin" | "protocol"> {
+  const { origin, protocol } = new URL(text);
+  return { origin, protocol };
+}
+
+function checkOrigin(given: string | URL): string {
+  const url = URL.canParse(String(given)) ? new URL(given) : undefined;
+  const isValid = /^https?:$/.test(url?.protocol ?? "") && url?.pathname === "/";
+  checkOption("origin", isValid, "a scheme and a host without a path, like http://api");
+  return new URL(given).origin;
+}
+
+const AUTHORITIES = new WeakMap<Backend, string>();
+
+function authorityOf(backend: Backend): string {
+  const known = AUTHORITIES.get(backend);
+  if (known !== undefined) return known;
+  const authority = formatAddress(hostOf(backend), backend.port);
+  AUTHORITIES.set(backend, authority);
+  return authority;
 }
 
 /** The members that one request tries: a degraded one whose trial is due, then the others from that turn on. */
 function inOrder(backends: readonly Backend[], turn: number, trials: TrialCalls): Backend[] {
   const trial = backends.find(({ isOnTrial, member }) => isOnTrial && trials.take(member.address));
-  const others = backends.filter(({ isOnTrial }) => !isOnTrial);
-  const first = turn % others.length;
-  return [
-    ...(trial === undefined ? [] : [trial]),
-    ...others.slice(first),
-    ...others.slice(0, first),
-  ];
+  const targets = backends.filter(({ isOnTrial }) => !isOnTrial);
+  targets.push(...targets.splice(0, turn % targets.length));
+  if (trial !== undefined) targets.unshift(trial);
+  return targets;
 }
 
-/** What the options say is so whatever the environment says, and whatever Node does for a name with several addresses. */
-function connectorOf(
-  peer: Peer,
-  agent: Agent.Options | undefined,
-): NonNullable<Agent.Options["connect"]> {
-  const { connect } = agent ?? {};
+/** undici lets `connect` override the agent's other options, so our defaults there have to yield to those. */
+function connectorOf(peer: Peer, agent: Agent.Options = {}): NonNullable<Agent.Options["connect"]> {
+  const { connect, connectTimeout, autoSelectFamilyAttemptTimeout } = agent;
   if (typeof connect === "function") return connect;
   return {
+    // Whatever NODE_TLS_REJECT_UNAUTHORIZED says.
     rejectUnauthorized: true,
-    timeout: CONNECT_TIMEOUT_MS,
-    autoSelectFamilyAttemptTimeout: ADDRESS_TIMEOUT_MS,
     lookup: lookupOf(peer),
+    ...(Reflect.get(agent, "tls") as object | undefined),
+    timeout: connectTimeout ?? CONNECT_TIMEOUT_MS,
+    autoSelectFamilyAttemptTimeout: autoSelectFamilyAttemptTimeout ?? ADDRESS_TIMEOUT_MS,
     ...connect,
   };
 }
@@ -115,54 +139,4 @@ function unknownHost(host: string): GossipError {
 function unserved({ port }: BackendOptions): GossipError {
   const message = `no member serves this: none that takes work tells a port in ${port}`;
   return new GossipError("CALL_UNREACHABLE", message);
-}
-
-/** A stream ends with the connection that it was for. What `fetch` sends begins only once there is one. */
-function isRepeatable(body: Dispatcher.DispatchOptions["body"]): boolean {
-  return typeof body !== "object" || body === null || !("pipe" in body);
-}
-
-/** Whether the caller ended the request, or made it wrong. A time-out of its own counts against the member. */
-function isCallersDoing(
-  error: Error,
-  controller: Dispatcher.DispatchController | undefined,
-): boolean {
-  if (controller?.aborted === true) return error?.name !== "TimeoutError";
-  return CALLERS_CODES.has(thrownCode(error));
-}
-
-/** Reports how a request ends, and goes on with the next member where nothing was sent to this one. */
-function watched(
-  handler: Dispatcher.DispatchHandler,
-  report: (outcome: CallOutcome) => void,
-  next: (() => void) | undefined,
-): Dispatcher.DispatchHandler {
-  const inner: Dispatcher.DispatchHandler = new DecoratorHandler(handler);
-  let hasBegun = false;
-  /** What its status says. */
-  let outcome: CallOutcome | undefined;
-  return {
-    onRequestStart: (controller, context) => {
-      hasBegun = true;
-      inner.onRequestStart?.(controller, context);
-    },
-    onRequestUpgrade: (...received) => inner.onRequestUpgrade?.(...received),
-    onResponseStart: (controller, status, ...rest) => {
-      if (status >= 200) outcome = FAILURES.has(status) ? "failed" : "ok";
-      // Its body may never end.
-      if (outcome === "failed") report(outcome);
-      inner.onResponseStart?.(controller, status, ...rest);
-    },
-    onResponseData: (...received) => inner.onResponseData?.(...received),
-    onResponseEnd: (...received) => {
-      if (outcome === "ok") report(outcome);
-      inner.onResponseEnd?.(...received);
-    },
-    onResponseError: (controller, error) => {
-      const last = isCallersDoing(error, controller) ? outcome : "failed";
-      if (outcome !== "failed" && last !== undefined) report(last);
-      if (hasBegun || next === undefined) inner.onResponseError?.(controller, error);
-      else next();
-    },
-  };
 }

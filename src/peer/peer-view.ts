@@ -34,6 +34,15 @@ export class PeerView {
     this.#runtime = runtime;
   }
 
+  /**
+   * For the adapters.
+   *
+   * @internal
+   */
+  get runtime(): PeerRuntime {
+    return this.#runtime;
+  }
+
   /** The advertised address, `host:port`: what others dial, and this peer's identity. */
   get address(): string {
     return this.#runtime.engine.address;

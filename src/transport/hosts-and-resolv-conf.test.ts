@@ -12,7 +12,7 @@ beforeEach(() => {
   const folder = testFolder();
   hosts = join(folder, "hosts");
   resolvConf = join(folder, "resolv.conf");
-  files = new NameFiles({ hosts, resolvConf });
+  files = new NameFiles({ hosts, resolvConf }, { env: {}, hostname: () => "host" });
 });
 
 describe("the hosts file", () => {
@@ -69,6 +69,37 @@ describe("the names that DNS is asked for", () => {
       "a.b.one.pods.example",
       "a.b.one.example",
     ]);
+  });
+
+  test.each([
+    ["", {}, "host.corp.example", ["one.corp.example", "one"]],
+    ["search .", {}, "host.corp.example", ["one"]],
+    ["search a . b", {}, "host", ["one.a", "one", "one.b"]],
+    ["search a\nsearch \n search b\n#search c\n;search d", {}, "host", ["one.a", "one"]],
+    ["search a\ndomain b c\r", {}, "host", ["one.b", "one"]],
+    ["search a", { LOCALDOMAIN: "b c" }, "host", ["one.b", "one.c", "one"]],
+    ["search a\noptions ndots:5", { RES_OPTIONS: "ndots:0" }, "host", ["one", "one.a"]],
+    ["search a\noptions no-tld-query", {}, "host", ["one.a"]],
+    ["options no-tld-query", {}, "host", ["one"]],
+  ])("follow the C library for %j with %j on %s", (text, env, name, expected) => {
+    writeFileSync(resolvConf, text);
+    expect(
+      new NameFiles({ hosts, resolvConf }, { env, hostname: () => name }).candidatesOf("one"),
+    ).toEqual(expected);
+  });
+
+  test("are the alias that the file in HOSTALIASES gives", () => {
+    writeFileSync(hosts, "ONE one.example\none other.example\n");
+    const system = { env: { HOSTALIASES: hosts }, hostname: () => "host" };
+    expect(new NameFiles({ hosts, resolvConf }, system).candidatesOf("one")).toEqual([
+      "one.example",
+    ]);
+  });
+
+  test("are asked for without IPv6 under the option no-aaaa", () => {
+    expect(files.families).toEqual([4, 6]);
+    writeFileSync(resolvConf, "options no-aaaa\n");
+    expect(files.families).toEqual([4]);
   });
 
   test("are the name alone where it ends with a dot", () => {

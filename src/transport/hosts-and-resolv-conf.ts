@@ -1,14 +1,15 @@
-// What the files of the system say about names: /etc/hosts, and the search list of /etc/resolv.conf.
+// What the system says about names: /etc/hosts, /etc/resolv.conf, and the variables LOCALDOMAIN, RES_OPTIONS and HOSTALIASES.
 
 import { readFileSync, statSync } from "node:fs";
 import { isIP } from "node:net";
+import { hostname } from "node:os";
 import { thrownCode } from "../core/base/thrown.js";
 
 /** Larger than any such file that is meant to be looked things up in. */
 const MAX_FILE_BYTES = 16 * 1_024 * 1_024;
 /** As the C library has it where nothing else is said. */
 const DEFAULT_MIN_DOTS = 1;
-const MAX_SEARCH_DOMAINS = 32;
+const MAX_MIN_DOTS = 15;
 
 /** Where the files are. */
 export interface NameFilePaths {
@@ -25,11 +26,11 @@ const SYSTEM_NAME_FILES: NameFilePaths =
       }
     : { hosts: "/etc/hosts", resolvConf: "/etc/resolv.conf" };
 
-/** In which order the domains of the search list are tried. */
-export interface SearchList {
-  readonly domains: readonly string[];
-  /** A name with fewer dots is tried with the domains first. */
-  readonly minDots: number;
+/** The parts of resolv.conf(5) that decide which names are asked for. Node's resolver reads the name servers itself. */
+interface ResolvConf {
+  /** Undefined if the file has no search list. */
+  readonly domains: readonly string[] | undefined;
+  readonly options: readonly string[];
 }
 
 /**
@@ -38,11 +39,18 @@ export interface SearchList {
  */
 export class NameFiles {
   readonly #hosts: WatchedFile<ReadonlyMap<string, readonly string[]>>;
-  readonly #resolvConf: WatchedFile<SearchList>;
+  readonly #resolvConf: WatchedFile<ResolvConf>;
+  readonly #aliases: WatchedFile<ReadonlyMap<string, string>>;
+  readonly #system: { readonly env: NodeJS.ProcessEnv; hostname(): string };
 
-  constructor(paths: NameFilePaths = SYSTEM_NAME_FILES) {
+  constructor(
+    paths: NameFilePaths = SYSTEM_NAME_FILES,
+    system: { env: NodeJS.ProcessEnv; hostname(): string } = { env: process.env, hostname },
+  ) {
+    this.#system = system;
+    this.#aliases = new WatchedFile(system.env["HOSTALIASES"] ?? "", readAliases);
     this.#hosts = new WatchedFile(paths.hosts, readHosts);
-    this.#resolvConf = new WatchedFile(paths.resolvConf, readSearchList);
+    this.#resolvConf = new WatchedFile(paths.resolvConf, readResolvConf);
   }
 
   /** Why one of them does not count, where that is no matter of the moment; undefined where both do. */
@@ -55,13 +63,44 @@ export class NameFiles {
     return this.#hosts.read().get(canonical(name)) ?? [];
   }
 
+  /** The address families to ask DNS for. */
+  get families(): readonly (4 | 6)[] {
+    return this.#options.includes("no-aaaa") ? [4] : [4, 6];
+  }
+
   /** The names to ask DNS for, in this order, where a user says `name`. */
   candidatesOf(name: string): readonly string[] {
     if (name.endsWith(".")) return [name];
-    const { domains, minDots } = this.#resolvConf.read();
-    const searched = domains.map((domain) => `${name}.${domain}`);
     const dots = name.split(".").length - 1;
-    return dots >= minDots ? [name, ...searched] : [...searched, name];
+    const alias = dots === 0 ? this.#aliases.read().get(canonical(name)) : undefined;
+    if (alias !== undefined) return [alias];
+    const options = this.#options;
+    const given = options.flatMap((option) => /^ndots:(\d+)/.exec(option)?.[1] ?? []).at(-1);
+    const minDots = Math.min(Number(given ?? DEFAULT_MIN_DOTS), MAX_MIN_DOTS);
+    // The domain "." is the root, and stands for the name itself.
+    const searched = this.#domains.map((domain) =>
+      `${name}.${domain.replace(/^\./, "")}`.replace(/\.$/, ""),
+    );
+    const skipsBare =
+      dots === 0 &&
+      searched.length > 0 &&
+      options.some((option) => /^no[-_]tld[-_]query/.test(option));
+    return [
+      ...new Set(
+        dots >= minDots ? [name, ...searched] : [...searched, ...(skipsBare ? [] : [name])],
+      ),
+    ];
+  }
+
+  get #options(): readonly string[] {
+    return [...this.#resolvConf.read().options, ...wordsOf(this.#system.env["RES_OPTIONS"] ?? "")];
+  }
+
+  /** Without a search list, the domain of this machine's own name is searched. */
+  get #domains(): readonly string[] {
+    const { env, hostname } = this.#system;
+    if (env["LOCALDOMAIN"] !== undefined) return wordsOf(env["LOCALDOMAIN"]);
+    return this.#resolvConf.read().domains ?? /\.(.+)/.exec(hostname())?.slice(1) ?? [];
   }
 }
 
@@ -83,6 +122,7 @@ class WatchedFile<T> {
   }
 
   read(): T {
+    if (this.#path === "") return this.#content;
     try {
       const stats = statSync(this.#path, { throwIfNoEntry: false });
       const { ino, size, mtimeMs, ctimeMs } = stats ?? NO_FILE;
@@ -104,8 +144,8 @@ class WatchedFile<T> {
 
 function readHosts(text: string): ReadonlyMap<string, readonly string[]> {
   const addresses = new Map<string, string[]>();
-  for (const line of linesOf(text)) {
-    const [address = "", ...names] = line.split(/\s+/);
+  for (const line of text.split("\n")) {
+    const [address = "", ...names] = wordsOf(line.replace(/#.*/, ""));
     if (isIP(address.split("%", 1)[0] ?? "") === 0) continue;
     for (const name of names) {
       const known = addresses.get(canonical(name)) ?? [];
@@ -116,25 +156,26 @@ function readHosts(text: string): ReadonlyMap<string, readonly string[]> {
   return addresses;
 }
 
-function readSearchList(text: string): SearchList {
-  let domains: string[] = [];
-  let minDots = DEFAULT_MIN_DOTS;
-  for (const line of linesOf(text)) {
-    const [keyword, ...words] = line.split(/\s+/);
-    // Of several, the last one counts.
-    if (keyword === "search") domains = words;
-    if (keyword === "domain") domains = words.slice(0, 1);
-    if (keyword !== "options") continue;
-    const dots = words.flatMap((word) => /^ndots:(\d{1,2})$/.exec(word)?.[1] ?? []).at(-1);
-    if (dots !== undefined) minDots = Number(dots);
+function readResolvConf(text: string): ResolvConf {
+  let domains: string[] | undefined;
+  const options: string[] = [];
+  // As in the C library, a keyword begins its line, and there are no comments after it.
+  for (const [, keyword, rest = ""] of text.matchAll(/^(\w+)[ \t]+(\S.*)/gm)) {
+    if (keyword === "search") domains = wordsOf(rest);
+    if (keyword === "domain") domains = wordsOf(rest).slice(0, 1);
+    if (keyword === "options") options.push(...wordsOf(rest));
   }
-  const named = domains.map((domain) => domain.replace(/\.$/, "")).filter((name) => name !== "");
-  return { domains: named.slice(0, MAX_SEARCH_DOMAINS), minDots };
+  return { domains, options };
 }
 
-function linesOf(text: string): string[] {
-  const lines = text.split(/\r?\n/).map((line) => line.replace(/[#;].*$/, "").trim());
-  return lines.filter((line) => line !== "");
+/** The file of hostname(7): an alias and a full name on each line. The first line of an alias counts. */
+function readAliases(text: string): ReadonlyMap<string, string> {
+  const lines = Array.from(text.matchAll(/^(\S+)[ \t]+(\S+)/gm));
+  return new Map(lines.reverse().map(([, alias = "", name = ""]) => [canonical(alias), name]));
+}
+
+function wordsOf(text: string): string[] {
+  return text.match(/\S+/g) ?? [];
 }
 
 function canonical(name: string): string {

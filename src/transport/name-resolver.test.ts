@@ -1,4 +1,6 @@
-import { describe, expect, test, vi } from "vitest";
+import { createSocket } from "node:dgram";
+import { once } from "node:events";
+import { describe, expect, onTestFinished, test, vi } from "vitest";
 import { startDnsServer } from "../../test/support/dns-server.js";
 import { eventually } from "../../test/support/eventually.js";
 import { takeSharedThreads } from "../../test/support/shared-threads.js";
@@ -13,12 +15,41 @@ function answerOf(resolver: NameResolver, name: string): Promise<NameAnswer> {
 }
 
 /** Real DNS at that server, and files that have these names to ask for. */
-function resolverAt(server: string, candidates = (name: string) => [name]): NameResolver {
+function resolverAt(
+  server: string | string[],
+  candidates = (name: string) => [name],
+): NameResolver {
   return new NameResolver({
     files: { addressesOf: () => [], candidatesOf: candidates },
-    newQueries: () => new DnsQueries([server]),
+    newQueries: () => new DnsQueries([server].flat()),
   });
 }
+
+/** A name server that answers every query with that response code. */
+async function decliningServer(code: number): Promise<string> {
+  const socket = createSocket("udp4").on("message", (query, from) => {
+    query.writeUInt16BE(0x8180 | code, 2);
+    socket.send(query, from.port, from.address);
+  });
+  await once(socket.bind(0, "127.0.0.1"), "listening");
+  onTestFinished(() => void socket.close());
+  return `127.0.0.1:${socket.address().port}`;
+}
+
+test.each([
+  ["ESERVFAIL", 2],
+  ["ENOTIMP", 4],
+  ["EREFUSED", 5],
+])("after %s the next name servers are asked", async (code, number) => {
+  const declining = [await decliningServer(number), await decliningServer(number)];
+  const last = await startDnsServer((name, family) =>
+    name === "one" && family === 4 ? ["10.0.0.1"] : [],
+  );
+  const resolver = resolverAt([...declining, last]);
+  expect(await answerOf(resolver, "one")).toMatchObject({ addresses: ["10.0.0.1"] });
+  expect(await answerOf(resolver, "two")).toMatchObject({ error: { code: "ENOTFOUND" } });
+  expect(await answerOf(resolverAt(declining), "one")).toMatchObject({ error: { code } });
+});
 
 describe("a name", () => {
   test("that the hosts file has is not asked for", async () => {

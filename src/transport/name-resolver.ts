@@ -15,6 +15,8 @@ const LOOKUP_TIMEOUT_MS = 10_000;
  * the first server is dead the second one answers after that, while an exchange still has time (`exchangeTimeoutMs`).
  */
 const QUERY = { timeout: 1_000, tries: 3 };
+/** The same for one server alone, after another has declined. */
+const FALLBACK_QUERY = { ...QUERY, tries: 2 };
 /** How much longer the addresses of one family are waited for when those of the other are there. */
 const OTHER_FAMILY_WAIT_MS = 500;
 
@@ -36,7 +38,7 @@ interface NameQueries {
 /** From where a resolver has what it tells. */
 export interface NameSources {
   readonly files: Pick<NameFiles, "addressesOf" | "candidatesOf"> &
-    Partial<Pick<NameFiles, "fault">>;
+    Partial<Pick<NameFiles, "fault" | "families">>;
   newQueries(): NameQueries;
 }
 
@@ -139,14 +141,15 @@ class Lookup {
     this.#askBoth(candidate, (addresses, failure) => {
       if (addresses.length > 0) return this.#end({ type: "found", addresses: inOrder(addresses) });
       // A name that is not there says less than a server that did not answer.
-      this.#ask(rest, failure === "ENOTFOUND" || failure === "ENODATA" ? code : failure);
+      this.#ask(rest, ABSENT.has(failure) ? code : failure);
     });
   }
 
   #askBoth(name: string, onEnd: (addresses: readonly string[], code: string) => void): void {
     const found: string[] = [];
     let code = "ENOTFOUND";
-    let pending = 2;
+    const families = this.#sources.files.families ?? ([4, 6] as const);
+    let pending: number = families.length;
     let wait: NodeJS.Timeout | undefined;
     const end = (): void => {
       if (pending < 0) return;
@@ -154,7 +157,7 @@ class Lookup {
       clearTimeout(wait);
       onEnd(found, code);
     };
-    for (const family of [4, 6] as const) {
+    for (const family of families) {
       this.#queries?.query(name, family, (addresses, failure) => {
         if (this.#isEnded || pending < 0) return;
         pending -= 1;
@@ -186,14 +189,21 @@ const REASONS: Readonly<Record<string, string>> = {
   ETIMEOUT: "no name server answered in time (ETIMEOUT)",
   ECONNREFUSED: "no name server can be reached (ECONNREFUSED)",
   ESERVFAIL: "the name server cannot answer (ESERVFAIL)",
+  EREFUSED: "the name server refuses to answer (EREFUSED)",
 };
+
+/** With these codes a name server declines to answer. Node's resolver then gives up; the C library asks the next one. */
+const DECLINED: ReadonlySet<string | undefined> = new Set(["ESERVFAIL", "EREFUSED", "ENOTIMP"]);
+/** With these codes DNS has answered that the name has no address. */
+const ABSENT: ReadonlySet<string | undefined> = new Set(["ENOTFOUND", "ENODATA", "EBADNAME"]);
 
 /** Real DNS, by the name servers that the system names at that time, or by those that are given. */
 export class DnsQueries implements NameQueries {
-  readonly #resolver = new Resolver(QUERY);
+  readonly #first = new Resolver(QUERY);
+  readonly #resolvers = [this.#first];
 
   constructor(servers?: readonly string[]) {
-    if (servers !== undefined) this.#resolver.setServers(servers);
+    if (servers !== undefined) this.#first.setServers(servers);
   }
 
   query(
@@ -201,15 +211,43 @@ export class DnsQueries implements NameQueries {
     family: 4 | 6,
     onEnd: (addresses: readonly string[], code: string | undefined) => void,
   ): void {
-    const onAnswer = (error: NodeJS.ErrnoException | null, addresses?: string[]): void => {
-      onEnd(addresses ?? [], error === null ? undefined : (error.code ?? error.message));
-    };
-    if (family === 4) this.#resolver.resolve4(name, onAnswer);
-    else this.#resolver.resolve6(name, onAnswer);
+    this.ask<string>(
+      (resolver, onAnswer) => resolver[family === 4 ? "resolve4" : "resolve6"](name, onAnswer),
+      onEnd,
+    );
+  }
+
+  /** Runs a query of any type. If a name server declines it, each server is asked on its own. */
+  ask<Found>(
+    run: (
+      resolver: Resolver,
+      onAnswer: (error: NodeJS.ErrnoException | null, found?: Found[]) => void,
+    ) => void,
+    onEnd: (found: readonly Found[], code: string | undefined) => void,
+  ): void {
+    const attempt = (resolver: Resolver, untried?: readonly string[]): void =>
+      run(resolver, (error, found = []) => {
+        const code = error === null ? undefined : (error.code ?? error.message);
+        const isFinal = code === undefined || code === "ECANCELLED" || ABSENT.has(code);
+        if (isFinal || (untried === undefined && !DECLINED.has(code))) return onEnd(found, code);
+        const [server, ...rest] = untried ?? this.#fallbacks();
+        if (server === undefined || this.#resolvers.length === 0) return onEnd(found, code);
+        const next = new Resolver(FALLBACK_QUERY);
+        next.setServers([server]);
+        this.#resolvers.push(next);
+        attempt(next, rest);
+      });
+    attempt(this.#first);
   }
 
   cancel(): void {
-    this.#resolver.cancel();
+    for (const resolver of this.#resolvers.splice(0)) resolver.cancel();
+  }
+
+  /** The first server comes last: it is usually the one that declined, but not with `options rotate`. */
+  #fallbacks(): string[] {
+    const servers = this.#first.getServers();
+    return servers.length < 2 ? [] : [...servers.slice(1), ...servers.slice(0, 1)];
   }
 }
 

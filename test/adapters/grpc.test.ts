@@ -2,7 +2,7 @@
 
 import { once } from "node:events";
 import { type AddressInfo, createServer } from "node:net";
-import { Client, credentials, Server, ServerCredentials } from "@grpc/grpc-js";
+import { Client, credentials, Server, ServerCredentials, status } from "@grpc/grpc-js";
 import type { Peer } from "gossip";
 import { registerGossipResolver } from "gossip/grpc";
 import { expect, onTestFinished, test, vi } from "vitest";
@@ -12,6 +12,9 @@ import { expectPassedOverAndBack, isSick } from "./sick-member.js";
 
 const PATH = "/test.Names/Get";
 const same = (bytes: Buffer): Buffer => bytes;
+
+/** By peer: the addresses from which its server was called. */
+const CALLERS = new WeakMap<Peer, Set<string>>();
 
 /** Each peer serves its own name. */
 async function serveNames(peers: readonly Peer[], zone = ""): Promise<Server[]> {
@@ -28,8 +31,10 @@ async function serveNames(peers: readonly Peer[], zone = ""): Promise<Server[]> 
       server.addService(
         { get: { ...method, ...codec } },
         {
-          get: (_call: unknown, done: (error: Error | null, answer: Buffer) => void) =>
-            done(isSick(peer) ? new Error("sick") : null, Buffer.from(peer.info.name)),
+          get: (call, done) => {
+            CALLERS.set(peer, (CALLERS.get(peer) ?? new Set()).add(call.getPeer()));
+            done(isSick(peer) ? new Error("sick") : null, Buffer.from(peer.info.name));
+          },
         },
       );
       const port = await new Promise<number>((resolve, reject) => {
@@ -45,8 +50,8 @@ async function serveNames(peers: readonly Peer[], zone = ""): Promise<Server[]> 
   );
 }
 
-function clientOf(target: string): Client {
-  const client = new Client(target, credentials.createInsecure());
+function clientOf(target: string, options = {}): Client {
+  const client = new Client(target, credentials.createInsecure(), options);
   onTestFinished(() => client.close());
   return client;
 }
@@ -140,4 +145,60 @@ test("a hundred channels share one peer, and a channel of a peer that has stoppe
   expect(new Set(await Promise.all(Array.from({ length: 100 }, call)))).toEqual(new Set(["one"]));
   await peer.stop();
   await expect(call()).rejects.toThrow("the peer has stopped");
+});
+
+test.each([undefined, "pick_first", "round_robin", "gossip_round_robin"])(
+  "with the balancer %s, the last member gets no calls once it is cordoned, changes role or leaves",
+  async (balancer) => {
+    const [caller, member] = (await startCluster(2)) as [Peer, Peer];
+    await serveNames([member]);
+    registerGossipResolver(caller, { scheme: "last" });
+    const config = JSON.stringify({ loadBalancingConfig: [{ [`${balancer}`]: {} }] });
+    const client = clientOf(
+      "last:///?port=grpc&role=api",
+      balancer && { "grpc.service_config": config },
+    );
+    for (const end of [
+      () => member.cordon(),
+      () => member.update({ metadata: { role: "job" } }),
+      () => member.leave(),
+    ]) {
+      member.uncordon();
+      member.update({ metadata: { role: "api" } });
+      await eventually(async () => expect(await nameBy(client)).toBe("peer1"));
+      await end();
+      const refusal = { code: status.UNAVAILABLE, details: expect.stringContaining("none of") };
+      await eventually(() => expect(nameBy(client)).rejects.toMatchObject(refusal));
+    }
+  },
+);
+
+test("a change of one member leaves the connections to the others open", async () => {
+  const peers = (await startCluster(2)) as [Peer, Peer];
+  await serveNames(peers);
+  registerGossipResolver(peers[0], { scheme: "kept" });
+  const client = clientOf("kept:///?port=grpc");
+  for (let round = 0; round < 3; round += 1) {
+    peers[1].uncordon();
+    await eventually(async () => expect((await namesBy(client)).size).toBe(2));
+    void peers[1].cordon();
+    await eventually(async () => expect((await namesBy(client)).size).toBe(1));
+  }
+  expect(CALLERS.get(peers[0])?.size).toBe(1);
+  expect(client.getChannel().getTarget()).toBe("kept:///?port=grpc");
+});
+
+test("a request that the caller cannot serialize does not count against the member", async () => {
+  const peer = await startPeer();
+  await serveNames([peer]);
+  registerGossipResolver(peer, { scheme: "unsent" });
+  const client = clientOf("unsent:///?port=grpc");
+  await nameBy(client);
+  const report = vi.spyOn(peer, "report");
+  const broken = () => expect.fail("no such field");
+  const error = await new Promise((resolve) =>
+    client.makeUnaryRequest(PATH, broken, same, {}, resolve),
+  );
+  expect(error).toMatchObject({ code: status.INTERNAL });
+  expect(report).not.toHaveBeenCalled();
 });

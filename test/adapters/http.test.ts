@@ -2,7 +2,7 @@
 
 import { once } from "node:events";
 import { createServer } from "node:http";
-import type { AddressInfo } from "node:net";
+import { type AddressInfo, connect } from "node:net";
 import { fileURLToPath } from "node:url";
 import { healthHandler, readinessOf } from "gossip/http";
 import { expect, onTestFinished, test } from "vitest";
@@ -96,6 +96,42 @@ test("of two peers in one process each has its time to end", async () => {
   const argv = ["--no-warnings", "--input-type=module", "--eval", TWO_PEERS];
   await using child = startNode(argv, { cwd: PACKAGE });
   expect((await child.ended).stdout).toBe("1\n300\n");
+});
+
+const STAYING = `
+  import { createServer } from "node:http";
+  import { Peer } from "gossip";
+  import { shutDownOnSignal } from "gossip/http";
+  const peer = await Peer.start({ address: "127.0.0.1:0" });
+  const server = createServer().on("upgrade", (_, socket) => socket.write("open"));
+  const onShutdown = () => console.log("onShutdown");
+  shutDownOnSignal(peer, { servers: [server], noticeMs: 1, timeoutMs: 600_000, onShutdown });
+  process.on("SIGTERM", () => console.log("listeners", process.listenerCount("SIGTERM")));
+  process.on("exit", () => console.log("exit"));
+  if (process.argv[1] === "first") {
+    // The kernel drops a signal to process 1 that has no handler.
+    const { kill } = process;
+    process.kill = (pid, signal) => process.listenerCount(signal) > 0 && kill(pid, signal);
+  }
+  setInterval(() => {}, 1_000);
+  server.listen(0, "127.0.0.1", () => console.log(server.address().port));
+`;
+
+test.each([
+  ["ordinary", { code: null, signal: "SIGTERM" }],
+  ["first", { code: 143, signal: null }],
+])("the %s process ends beside another listener and an idle WebSocket", async (kind, end) => {
+  const argv = ["--no-warnings", "--input-type=module", "--eval", STAYING, kind];
+  await using child = startNode(argv, { cwd: PACKAGE });
+  const port = await child.lines.next();
+  const socket = connect(Number(port), "127.0.0.1").on("error", () => {});
+  socket.write("GET / HTTP/1.1\r\nhost: a\r\nconnection: upgrade\r\nupgrade: websocket\r\n\r\n");
+  await once(socket, "data");
+  child.kill("SIGTERM");
+  expect(await child.ended).toMatchObject({
+    ...end,
+    stdout: `${port}\nlisteners 2\nonShutdown\nexit\n`,
+  });
 });
 
 const SERVER = `

@@ -7,10 +7,11 @@ import type { Peer } from "gossip";
 import { createAdapter } from "gossip/socket.io";
 import { Server, type Socket } from "socket.io";
 import { type Socket as ClientSocket, io as connect } from "socket.io-client";
-import { beforeEach, expect, onTestFinished, test } from "vitest";
+import { beforeEach, expect, onTestFinished, test, vi } from "vitest";
 import { piecesOf } from "../../src/adapters/pieces.js";
 import { eventually } from "../support/eventually.js";
 import { startCluster, startPeer } from "../support/peers.js";
+import { heardBy, startServer } from "./socket-servers.js";
 
 let peers: readonly Peer[];
 let servers: Server[];
@@ -37,10 +38,6 @@ beforeEach(async () => {
   }
   await eventually(async () => expect(await servers[0]?.of("/").adapter.serverCount()).toBe(3));
 });
-
-function heardBy(client: ClientSocket | undefined, event: string): Promise<unknown[]> {
-  return new Promise((resolve) => client?.once(event, (...values) => resolve(values)));
-}
 
 test("what one server emits reaches the clients of all, bytes included", async () => {
   const heard = Promise.all(clients.map((client) => heardBy(client, "news")));
@@ -119,16 +116,60 @@ test("a server that dies without a word is not waited for", async () => {
   );
 });
 
-test("a server that goes while it is asked for its sockets is not waited for", async () => {
-  const adapter = servers[0]?.of("/").adapter as { serverCount(): Promise<number> };
-  const count = adapter.serverCount.bind(adapter);
-  adapter.serverCount = async () => {
-    const counted = await count();
-    await peers[2]?.stop();
-    return counted;
-  };
-  const found = (await servers[0]?.fetchSockets()) ?? [];
-  expect(found.map(({ id }) => id).sort()).toEqual([sockets[0]?.id, sockets[1]?.id].sort());
+test.each(["leaves", "crashes", "closes"])(
+  "a server that %s while it is asked is not waited for",
+  async (how) => {
+    servers[1]?.on("count", (reply) => reply(1));
+    const ends = {
+      leaves: () => peers[2]?.leave(),
+      crashes: () => peers[2]?.stop(),
+      closes: () => servers[2]?.close(),
+    };
+    servers[2]?.on("count", ends[how]);
+    expect(await servers[0]?.serverSideEmitWithAck("count")).toEqual([1]);
+  },
+);
+
+test("a broadcast does not wait for the clients of a server that has crashed", async () => {
+  for (const client of clients) client.on("who", (reply) => reply("me"));
+  const stopped = peers[2]?.stop();
+  expect(await servers[0]?.timeout(20_000).emitWithAck("who")).toEqual(["me", "me"]);
+  await stopped;
+});
+
+test("fetchSockets rejects if a living server cannot answer", async () => {
+  Object.assign(sockets[2]?.data, { unsendable: 1n });
+  await expect(servers[0]?.timeout(100).fetchSockets()).rejects.toThrow("timeout reached");
+});
+
+test("a member without a server is asked nothing", async () => {
+  const bystander = await startPeer({ seeds: [peers[0]?.address] });
+  await peers[0]?.waitFor((members) => members.size === 4);
+  const asked = vi.fn();
+  bystander.handle("socket.io has namespace", {}, asked);
+  expect(await servers[0]?.fetchSockets()).toHaveLength(3);
+  expect([asked.mock.calls, bystander.topic("socket.io").inspect().publishers]).toEqual([[], []]);
+});
+
+test("a new server knows all sockets at once, and its first client misses nothing", async () => {
+  const peer = await startPeer({ seeds: [peers[0]?.address] });
+  const server = await startServer({ adapter: createAdapter(peer) });
+  server.on("connection", () => servers[1]?.emit("news", "first"));
+  const found = server.fetchSockets();
+  const url = `http://127.0.0.1:${server.httpServer.address().port}`;
+  const client = connect(url, { transports: ["websocket"] });
+  onTestFinished(() => void client.close());
+  expect(await heardBy(client, "news")).toEqual(["first"]);
+  expect((await found).length).toBeGreaterThanOrEqual(3);
+});
+
+test("local calls stay at their server, and allRooms spans all", async () => {
+  expect(await servers[0]?.local.fetchSockets()).toHaveLength(1);
+  clients[0]?.on("who", (reply) => reply(0));
+  expect(await servers[0]?.local.timeout(20_000).emitWithAck("who")).toEqual([0]);
+  expect(await servers[0]?.of("/").adapter.allRooms()).toEqual(
+    new Set(sockets.map(({ id }) => id)),
+  );
 });
 
 test("clients may open any number of namespaces, with names of any length", async () => {

@@ -3,6 +3,7 @@
 import { once } from "node:events";
 import { createServer, type Server } from "node:http";
 import type { AddressInfo } from "node:net";
+import { PassThrough, Readable } from "node:stream";
 import type { Peer } from "gossip";
 import { gossipDispatcher } from "gossip/undici";
 import { type Dispatcher, fetch, request } from "undici";
@@ -154,4 +155,52 @@ test("a response that begins well and then breaks is reported once, as failed", 
   server?.closeAllConnections();
   await expect(body.text()).rejects.toThrow();
   expect(report.mock.calls).toEqual([[peer.address, "failed"]]);
+});
+
+test.each([
+  ["its source fails", (body) => body.destroy(new Error("broke")), 0],
+  [
+    "its source is reset",
+    (body) => body.destroy(Object.assign(new Error("aborted"), { code: "ECONNRESET" })),
+    0,
+  ],
+  ["its source closes early", (body) => body.destroy(), 0],
+  ["the member hangs up", (_, incoming) => incoming.socket.resetAndDestroy(), 1],
+])("an upload that ends because %s counts only if the member broke it", async (_, end, failed) => {
+  const [caller, member] = (await startCluster(2)) as [Peer, Peer];
+  const [server] = await serveNames([member]);
+  const body = new PassThrough();
+  body.write("a");
+  server?.removeAllListeners("request").on("request", (incoming) => end(body, incoming));
+  await caller.waitFor(() => caller.members({ where: "http" }).size === 1);
+  const options = { dispatcher: dispatcherOf(caller), method: "POST", body } as const;
+  await expect(request("http://members/", options)).rejects.toThrow();
+  expect(caller.stats().callsReported).toEqual({ ok: 0, failed });
+});
+
+test("a stream goes to the next member where the first cannot be reached", async () => {
+  const peers = (await startCluster(2)) as [Peer, Peer];
+  const [gone, server] = await serveNames(peers);
+  gone?.close();
+  server?.removeAllListeners("request").on("request", (asked, answer) => asked.pipe(answer));
+  await peers[1].waitFor(() => peers[1].members({ where: "http" }).size === 2);
+  const dispatcher = dispatcherOf(peers[1]);
+  for (let count = 0; count < 2; count += 1) {
+    const options = { dispatcher, method: "POST", body: Readable.from(["a", "b"]) } as const;
+    expect(await (await request("http://members/", options)).body.text()).toBe("ab");
+  }
+});
+
+test("a request to another origin needs no member, and is not reported", async () => {
+  const peer = await startPeer();
+  await serveNames([peer]);
+  const report = vi.spyOn(peer, "report");
+  const dispatcher = gossipDispatcher(peer, { port: "none", origin: "HTTP://Members:80/" });
+  onTestFinished(() => dispatcher.destroy());
+  const { body } = await request(`http://127.0.0.1:${peer.info.metadata?.["http"]}`, {
+    dispatcher,
+  });
+  await body.dump();
+  expect(report).not.toHaveBeenCalled();
+  await expect(ask(dispatcher)).rejects.toMatchObject({ code: "CALL_UNREACHABLE" });
 });

@@ -1,0 +1,15 @@
+// Checks of the adapters' option values. A wrong one should fail at the start, not during a shutdown or a call.
+
+import { GossipError } from "../core/base/errors.js";
+import { MAX_TIMER_MS } from "../transport/platform-timers.js";
+
+/** @throws GossipError INVALID_OPTION */
+export function checkOption(name: string, isValid: boolean, advice: string): void {
+  if (!isValid) throw new GossipError("INVALID_OPTION", `${name} is invalid: give ${advice}`);
+}
+
+/** @throws GossipError INVALID_OPTION */
+export function checkDuration(name: string, ms: number | undefined): void {
+  const isValid = ms === undefined || (typeof ms === "number" && ms >= 0 && ms <= MAX_TIMER_MS);
+  checkOption(name, isValid, `milliseconds from 0 to ${MAX_TIMER_MS}`);
+}

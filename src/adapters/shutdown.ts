@@ -1,0 +1,184 @@
+// Graceful shutdown on a signal, for `gossip/http`.
+
+import type { Server, Socket } from "node:net";
+import { constants } from "node:os";
+import { knownOptions } from "../peer/options/call-options.js";
+import type { Peer } from "../peer/peer.js";
+import { clearInterval, pause, setInterval } from "../transport/platform-timers.js";
+import { checkDuration, checkOption } from "./option-checks.js";
+
+const CLOSE_IDLE_MS = 50;
+/** When each step ends by default, counted from the end of the notice. Kubernetes kills a pod after 30 s. */
+const DEADLINES_MS = { requests: 13_000, handOver: 17_000, onShutdown: 21_000, leave: 28_000 };
+
+/** A server of `node:http` or `node:https`, or any server with a compatible `close`. */
+export interface ClosableServer {
+  /** Stops accepting connections, and calls back once the open ones have ended. */
+  close(onClosed: (error?: Error) => void): unknown;
+  /** Closes the connections without a request in flight. */
+  closeIdleConnections?(): void;
+  /** Closes every connection. */
+  closeAllConnections?(): void;
+}
+
+/** Options of {@link shutDownOnSignal}. */
+export interface ShutdownOptions {
+  /** Servers to close after `noticeMs`. Their running requests finish first. WebSockets stay open for `onShutdown`. */
+  readonly servers?: readonly ClosableServer[] | undefined;
+  /** The signals that start the shutdown. Default SIGTERM. */
+  readonly signals?: readonly NodeJS.Signals[] | undefined;
+  /**
+   * The time callers get to notice that this peer takes no work, in milliseconds. Default 1,000.
+   * Behind a load balancer, set it above the time the balancer needs to act on a failing `/readyz`.
+   */
+  readonly noticeMs?: number | undefined;
+  /**
+   * The timeout of each step, in milliseconds: closing the servers, finishing the request handlers,
+   * handing over shards, and `onShutdown`. By default the steps and the leave share 28 s, of which
+   * running requests get 13 s.
+   */
+  readonly timeoutMs?: number | undefined;
+  /** The application's clean-up, which runs before the peer leaves. */
+  readonly onShutdown?: (() => void | Promise<void>) | undefined;
+}
+
+/** The shutdowns of all peers of this process: the last one ends it. */
+const underWay = new Set<Promise<void>>();
+
+/**
+ * Shuts down gracefully on a signal. It cordons the peer, waits `noticeMs`, closes the servers,
+ * waits for running request handlers, leaves the cluster, and ends the process with that signal. A
+ * second signal ends the process at once. Returns a function that removes the signal listeners.
+ *
+ * @throws GossipError INVALID_OPTION
+ */
+export function shutDownOnSignal(peer: Peer, options: ShutdownOptions = {}): () => void {
+  checkOptions(options);
+  const { signals = ["SIGTERM"], servers = [] } = options;
+  const closers = servers.map((server) => new ServerCloser(peer, server));
+  let hasBegun = false;
+  // The listener stays. Process 1 ignores a signal without one, and libraries such as signal-exit
+  // end the process when theirs is the only one.
+  const onSignal = (signal: NodeJS.Signals): void => {
+    if (hasBegun) endBy(signal);
+    hasBegun = true;
+    const ending = shutDown(peer, closers, options).finally(() => {
+      underWay.delete(ending);
+      if (underWay.size === 0) endBy(signal);
+    });
+    underWay.add(ending);
+  };
+  for (const signal of new Set(signals)) process.on(signal, onSignal);
+  return () => {
+    for (const signal of signals) process.removeListener(signal, onSignal);
+  };
+}
+
+function checkOptions(options: ShutdownOptions): void {
+  knownOptions(options, ["servers", "signals", "noticeMs", "timeoutMs", "onShutdown"]);
+  const { servers = [], signals = [], noticeMs, timeoutMs, onShutdown = () => {} } = options;
+  const areServers =
+    Array.isArray(servers) && servers.every((each) => typeof each?.close === "function");
+  const areSignals = Array.isArray(signals) && signals.every((each) => each in constants.signals);
+  checkOption("servers", areServers, "an array of servers with a method close");
+  checkOption("signals", areSignals, 'an array of names such as "SIGTERM"');
+  checkOption("onShutdown", typeof onShutdown === "function", "a function");
+  checkDuration("noticeMs", noticeMs);
+  checkDuration("timeoutMs", timeoutMs === Infinity ? undefined : timeoutMs);
+}
+
+/** Runs the `exit` listeners, and dies by the signal. Process 1 cannot, and exits with the shell's code for it. */
+function endBy(signal: NodeJS.Signals): never {
+  process.once("exit", () => {
+    process.removeAllListeners(signal);
+    process.kill(process.pid, signal);
+  });
+  process.exit(128 + constants.signals[signal]);
+}
+
+async function shutDown(
+  peer: Peer,
+  closers: readonly ServerCloser[],
+  options: ShutdownOptions,
+): Promise<void> {
+  const { noticeMs = 1_000, timeoutMs, onShutdown } = options;
+  try {
+    void peer.cordon("it shuts down", { untilRestart: true });
+  } catch {
+    // The peer has stopped, or its protocol has no cordon. The leave informs the others.
+  }
+  await pause(noticeMs);
+  const { now } = peer.environment;
+  const startMs = now();
+  const inTime = async (work: Promise<unknown>, deadlineMs: number): Promise<void> => {
+    if (timeoutMs === Infinity) return void (await work);
+    const over = new AbortController();
+    await Promise.race([
+      work,
+      pause(timeoutMs ?? Math.max(0, startMs + deadlineMs - now()), over.signal),
+    ]);
+    over.abort();
+  };
+  await inTime(Promise.all(closers.map((closer) => closer.drain())), DEADLINES_MS.requests);
+  for (const closer of closers) closer.cutRequests();
+  await inTime(peer.handlersSettled(), DEADLINES_MS.requests);
+  // Before `onShutdown`, which may close the database that `close` writes to.
+  await inTime(peer.handOver(), DEADLINES_MS.handOver);
+  await inTime(
+    peer.callOut("onShutdown", async () => await onShutdown?.()),
+    DEADLINES_MS.onShutdown,
+  );
+  await (timeoutMs === undefined ? inTime(peer.leave(), DEADLINES_MS.leave) : peer.leave());
+}
+
+/** Closes a server without waiting for its WebSockets, which never end by themselves. */
+class ServerCloser {
+  readonly #peer: Peer;
+  readonly #server: ClosableServer & Partial<Pick<Server, "on" | "getConnections">>;
+  readonly #sockets = new Set<Socket>();
+
+  constructor(peer: Peer, server: ClosableServer) {
+    this.#peer = peer;
+    this.#server = server;
+    if (this.#server.getConnections === undefined) return;
+    // Not the event `upgrade`: a listener for it changes how the server treats such requests.
+    this.#server.on?.(
+      "setSecureContext" in server ? "secureConnection" : "connection",
+      (socket: Socket) => {
+        this.#sockets.add(socket);
+        socket.once("close", () => this.#sockets.delete(socket));
+      },
+    );
+  }
+
+  /** Stops accepting connections, and resolves once no request is running. */
+  async drain(): Promise<void> {
+    const server = this.#server;
+    let timer: NodeJS.Timeout | undefined;
+    const close = (onDone: () => void): void => {
+      // Keep-alive connections outlast their last response, so close idle ones repeatedly.
+      timer = setInterval(() => {
+        void this.#peer.callOut("closing idle connections", () => {
+          server.closeIdleConnections?.();
+          server.getConnections?.((error, count) => {
+            if (!error && count > 0 && count <= this.#upgradedCount) onDone();
+          });
+        });
+      }, CLOSE_IDLE_MS);
+      server.close(() => onDone());
+    };
+    await this.#peer.callOut("closing a server", () => new Promise<void>(close));
+    clearInterval(timer);
+  }
+
+  cutRequests(): void {
+    void this.#peer.callOut("closing the connections of a server", () =>
+      this.#server.closeAllConnections?.(),
+    );
+  }
+
+  /** Node takes the HTTP parser off a socket that it hands over. */
+  get #upgradedCount(): number {
+    return [...this.#sockets].filter((socket) => Reflect.get(socket, "parser") === null).length;
+  }
+}

@@ -1,0 +1,55 @@
+// The encoding of messages between socket.io servers: JSON, with binary values in base64. Release 070bc21 reads it too.
+
+import { isAnyArrayBuffer } from "node:util/types";
+
+/** The only key of an object that stands for bytes. The application's own keys of this form get another `$`. */
+const BYTES = "$base64";
+const OWN_KEY = /^\$+base64$/;
+
+/** Encodes what socket.io's parser would send. */
+export function encodeMessage(message: object): string {
+  return JSON.stringify(isPlain(message) ? message : escaped(message));
+}
+
+/** Binary values become Buffers, as they do at a socket.io client. */
+export function decodeMessage(bytes: Uint8Array): unknown {
+  const text = Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length).toString();
+  return text.includes(BYTES) ? JSON.parse(text, revived) : JSON.parse(text);
+}
+
+/** Most messages need no copy. */
+function isPlain(value: unknown): boolean {
+  if (typeof value !== "object" || value === null) return true;
+  if (Array.isArray(value)) return value.every(isPlain);
+  if (ArrayBuffer.isView(value) || "toJSON" in value || "byteLength" in value) return false;
+  for (const key in value) {
+    if (key.endsWith(BYTES) || !isPlain(Reflect.get(value, key))) return false;
+  }
+  return true;
+}
+
+function escaped(value: unknown, isConverted = false): unknown {
+  if (typeof value !== "object" || value === null) return value;
+  if (isAnyArrayBuffer(value)) return escaped(new Uint8Array(value));
+  if (ArrayBuffer.isView(value))
+    return {
+      [BYTES]: Buffer.from(value.buffer, value.byteOffset, value.byteLength).toString("base64"),
+    };
+  if (!isConverted && "toJSON" in value && typeof value.toJSON === "function")
+    return escaped(value.toJSON(), true);
+  if (Array.isArray(value)) return value.map((item) => escaped(item));
+  return Object.fromEntries(
+    Object.entries(value).map(([key, item]) => [
+      OWN_KEY.test(key) ? `$${key}` : key,
+      escaped(item),
+    ]),
+  );
+}
+
+function revived(_key: string, value: unknown): unknown {
+  if (typeof value !== "object" || value === null || Array.isArray(value)) return value;
+  if (Object.hasOwn(value, BYTES)) return Buffer.from(String(Reflect.get(value, BYTES)), "base64");
+  return Object.fromEntries(
+    Object.entries(value).map(([key, item]) => [OWN_KEY.test(key) ? key.slice(1) : key, item]),
+  );
+}

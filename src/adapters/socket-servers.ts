@@ -1,0 +1,252 @@
+// How one socket.io server reaches the others. The registry says which members have a namespace, messages travel on a
+// topic without retention, and responses as requests. Members of release 070bc21 have no registry and no such topics.
+
+import { createHash } from "node:crypto";
+import type { ClusterMessage, ClusterResponse } from "socket.io-adapter";
+import { CAPABILITIES } from "../core/links/hello-validation.js";
+import type { MessagesDriver } from "../peer/messages/messages-driver.js";
+import type { Subscription } from "../peer/messages/subscription.js";
+import type { Topic } from "../peer/messages/topic.js";
+import type { Peer } from "../peer/peer.js";
+import { queueMicrotask } from "../transport/platform-timers.js";
+import { Assembly, piecesOf } from "./pieces.js";
+import { decodeMessage, encodeMessage } from "./socket-json.js";
+
+const TABLE = "socket.io";
+const TOPIC = "socket.io/direct";
+const RESPONSE = "socket.io response";
+/** Servers of release 070bc21 use this retained topic, and find each other by this question. */
+const OLDER_TOPIC = "socket.io";
+const HAS_NAMESPACE = "socket.io has namespace";
+/** Our uid in messages. Current servers know each other by address, and skip the copies for older ones by this. */
+const UID = "gossip";
+
+const NOTHING = new Uint8Array(0);
+/** How long a new server waits until all members know of it. A busy member must not keep it from working. */
+const START_TIMEOUT_MS = 2_000;
+const RESPONSE_TIMEOUT_MS = 60_000;
+/** Responses that wait for one member travel together, up to this count. */
+const MAX_BATCH = 256;
+/** `emit` cannot wait, so messages queue up to this size. */
+const MAX_QUEUED_BYTES = 512 * 1_048_576;
+
+/** The adapter of one namespace. */
+export interface Receiver {
+  /** The message's `uid` is its sender's address. */
+  receive(message: ClusterMessage): void;
+  receiveResponse(from: string, response: ClusterResponse): void;
+  /** That server will answer no more. */
+  onGone(address: string): void;
+}
+
+/** The other servers, as one server sees them. */
+export class SocketServers {
+  /** Resolves once this server and the others know of each other; undefined from then on. */
+  starting: Promise<void> | undefined;
+  readonly #peer: Peer;
+  /** Clients may open any number of namespaces, so all share one topic. */
+  readonly #topic: Topic;
+  readonly #olderTopic: Topic;
+  readonly #driver: MessagesDriver;
+  readonly #receivers = new Map<string, Receiver>();
+  readonly #assembly = new Assembly();
+  /** By member: the encoded responses that wait for the request in flight. */
+  readonly #responses = new Map<string, string[]>();
+  #older: { readonly among: unknown; readonly addresses: ReadonlySet<string> } | undefined;
+  #lastId = 0;
+  #queuedBytes = 0;
+  #hasGreeted = false;
+  /** Undefined while the server is closed. */
+  #open: AbortController | undefined;
+
+  constructor(peer: Peer) {
+    this.#peer = peer;
+    this.#topic = peer.topic(TOPIC, { retain: false });
+    this.#olderTopic = peer.topic(OLDER_TOPIC);
+    this.#driver = peer.runtime.engine.messages as MessagesDriver;
+    this.#begin();
+  }
+
+  add(name: string, receiver: Receiver): void {
+    this.#receivers.set(keyOf(name), receiver);
+    // After its peer has left, the server goes on by itself.
+    void this.#peer.callOut("announcing a socket.io namespace", () => {
+      if (this.#open === undefined) this.#begin();
+      this.#announce(keyOf(name), true);
+    });
+  }
+
+  /** With its last namespace a server is closed, and another may take its place. */
+  remove(name: string): void {
+    this.#receivers.delete(keyOf(name));
+    this.#announce(keyOf(name), false);
+    if (this.#receivers.size > 0) return;
+    this.#open?.abort();
+    this.#open = undefined;
+  }
+
+  /** The addresses of the other servers with that namespace. */
+  async having(name: string): Promise<Set<string>> {
+    const peer = this.#peer;
+    if (peer.isEnding) return new Set();
+    const having = new Set(this.#driver.core.registry.ownersOf(TABLE, keyOf(name)).keys());
+    having.delete(peer.address);
+    const older = this.#olderMembers();
+    if (older.size === 0) return having;
+    await peer.callOut("asking older members for socket.io servers", async () => {
+      const where = ({ address }: { address: string }): boolean => older.has(address);
+      for await (const reply of peer.ask(HAS_NAMESPACE, Buffer.from(name), { where })) {
+        if (reply.type === "answered" && (reply.value as Uint8Array)?.[0] === 1)
+          having.add(reply.from);
+      }
+    });
+    return having;
+  }
+
+  /** Encodes a message now, because the application may change its values. Returns a function that sends it. */
+  prepare(nsp: string, type: number, data: object): () => void {
+    const text = encodeMessage({ uid: UID, nsp, type, data });
+    return () => {
+      void this.#peer.callOut("sending to the other socket.io servers", () => this.#send(text));
+    };
+  }
+
+  /** One request at a time keeps the order, and no number of acknowledgements reaches the limit of requests. */
+  async respond(address: string, response: ClusterResponse): Promise<void> {
+    const what = "answering another socket.io server";
+    const isSending = this.#responses.has(address);
+    const waiting = this.#responses.get(address) ?? [];
+    void this.#peer.callOut(what, () => waiting.push(encodeMessage(response)));
+    if (isSending) return;
+    this.#responses.set(address, waiting);
+    const options = { timeoutMs: RESPONSE_TIMEOUT_MS };
+    while (waiting.length > 0) {
+      const batch = waiting.splice(0, MAX_BATCH);
+      await this.#peer.callOut(what, () => {
+        const texts = this.#olderMembers().has(address) ? batch : [`[${batch.join()}]`];
+        const pieces = texts.flatMap((text) => this.#piecesOf(text));
+        return Promise.all(
+          pieces.map((piece) => this.#peer.request(address, RESPONSE, piece, options)),
+        );
+      });
+    }
+    this.#responses.delete(address);
+  }
+
+  #send(text: string): Promise<unknown> {
+    if (this.#queuedBytes > MAX_QUEUED_BYTES)
+      throw new Error(`${MAX_QUEUED_BYTES} bytes are waiting already: emit less`);
+    const hasOlder = this.#olderMembers().size > 0;
+    const sends: Promise<string>[] = [];
+    for (const piece of this.#piecesOf(text)) {
+      sends.push(this.#topic.send(piece));
+      if (hasOlder) sends.push(this.#olderTopic.send(piece));
+    }
+    const { length } = text;
+    this.#queuedBytes += length;
+    return Promise.all(sends).finally(() => {
+      this.#queuedBytes -= length;
+    });
+  }
+
+  #piecesOf(text: string): Uint8Array[] {
+    this.#lastId += 1;
+    return piecesOf(Buffer.from(text), this.#lastId, this.#peer.limits.maxPayloadBytes);
+  }
+
+  #olderMembers(): ReadonlySet<string> {
+    const { engine, members } = this.#peer.runtime;
+    const among = members.live();
+    if (this.#older?.among !== among) {
+      const isOlder = (address: string): boolean =>
+        (engine.capabilitiesOf(address) & (CAPABILITIES.topics | CAPABILITIES.registry)) ===
+        CAPABILITIES.topics;
+      this.#older = { among, addresses: new Set([...among.keys()].filter(isOlder)) };
+    }
+    return this.#older.addresses;
+  }
+
+  #announce(key: string, isPresent: boolean): void {
+    if (this.#peer.isEnding) return;
+    const driver = this.#driver;
+    if (isPresent) driver.core.registry.set(TABLE, key, NOTHING, driver.now());
+    else driver.core.registry.delete(TABLE, key, driver.now());
+    driver.drainSoon();
+  }
+
+  #begin(): void {
+    const peer = this.#peer;
+    const { registry } = this.#driver.core;
+    const removals = [
+      peer.handle(HAS_NAMESPACE, {}, (name) => {
+        return Uint8Array.of(this.#receivers.has(keyOf(Buffer.from(name).toString())) ? 1 : 0);
+      }),
+      peer.handle(RESPONSE, {}, (piece, { from }) => this.#onResponses(from, piece)),
+      registry.observe(TABLE, (key, owner, value) => {
+        if (value === undefined) this.#receivers.get(key)?.onGone(owner);
+        else if (owner !== peer.address) this.#greet();
+      }),
+    ];
+    if (registry.entries(TABLE).size > 0) this.#greet();
+    this.#open = new AbortController();
+    const { signal } = this.#open;
+    signal.addEventListener("abort", () => {
+      for (const remove of removals) remove();
+    });
+    const subscription = this.#topic.subscribe({ signal });
+    void this.#follow(subscription, false);
+    void this.#follow(this.#olderTopic.subscribe({ signal }), true);
+    void this.#watch(signal);
+    const onStarted = (): void => {
+      this.starting = undefined;
+    };
+    this.starting = subscription
+      .ready({ signal, timeoutMs: START_TIMEOUT_MS })
+      .then(onStarted, onStarted);
+  }
+
+  /** A new peer's first message waits until all members have confirmed. An empty one spares the first emit that wait. */
+  #greet(): void {
+    if (this.#hasGreeted) return;
+    this.#hasGreeted = true;
+    queueMicrotask(() => void this.#topic.send(NOTHING).catch(() => {}));
+  }
+
+  async #watch(signal: AbortSignal): Promise<void> {
+    for await (const event of this.#peer.events({ signal })) {
+      if (event.type !== "member-left" && event.type !== "member-failed") continue;
+      for (const receiver of this.#receivers.values()) receiver.onGone(event.member.address);
+    }
+  }
+
+  async #follow(events: Subscription<Uint8Array>, isOlderTopic: boolean): Promise<void> {
+    const what = "receiving from another socket.io server";
+    for await (const event of events) {
+      const { from } = event;
+      if (from === this.#peer.address) continue;
+      void this.#peer.callOut(what, () => {
+        if (event.type === "gap" && event.missed > 0)
+          throw new Error(`${event.missed} messages of ${from} were lost (${event.reason})`);
+        if (event.type !== "message") return;
+        const bytes = this.#assembly.add(isOlderTopic ? `${from} older` : from, event.value);
+        if (bytes === undefined) return;
+        const message = decodeMessage(bytes) as ClusterMessage;
+        if (isOlderTopic && message.uid === UID) return;
+        message.uid = from;
+        this.#receivers.get(keyOf(message.nsp))?.receive(message);
+      });
+    }
+  }
+
+  #onResponses(from: string, piece: Uint8Array): void {
+    const bytes = this.#assembly.add(`${from} responds`, piece);
+    if (bytes === undefined) return;
+    for (const response of [decodeMessage(bytes)].flat() as ClusterResponse[])
+      this.#receivers.get(keyOf(response.nsp))?.receiveResponse(from, response);
+  }
+}
+
+/** Clients choose the names of dynamic namespaces, and must not fill the registry with long ones. */
+function keyOf(name: string): string {
+  return name.length <= 64 ? name : createHash("sha256").update(name).digest("base64");
+}
