@@ -102,6 +102,7 @@ async function shutDown(
   options: ShutdownOptions,
 ): Promise<void> {
   const { noticeMs = 1_000, timeoutMs, onShutdown } = options;
+  peer.runtime.announceShutdown();
   try {
     void peer.cordon("it shuts down", { untilRestart: true });
   } catch {

@@ -5,7 +5,7 @@ import { linkMessageBytes } from "../core/membership/record-size.js";
 import { AddressFilter } from "../transport/address-filter.js";
 import { GrpcTransport } from "../transport/grpc.js";
 import { NameResolver } from "../transport/name-resolver.js";
-import { monotonicMs } from "../transport/platform-timers.js";
+import { monotonicMs, nextTurn } from "../transport/platform-timers.js";
 import type { ListenOptions } from "../transport/transport.js";
 import { PING_METHOD, SHARE_DATA_METHOD } from "../wire/legacy-dialect.js";
 import { LegacyRecordCache } from "../wire/legacy-record-cache.js";
@@ -24,7 +24,7 @@ import type { NetworkFigures, PeerNetwork } from "./peer-setup.js";
 import { NO_TLS } from "./security/handshake-log.js";
 import { PeerKeys } from "./security/shared-keys.js";
 import { PeerTls } from "./security/tls-reload.js";
-import { refusedService, standardServices } from "./standard-services.js";
+import { healthChecksOf, refusedService, standardServices } from "./standard-services.js";
 
 /** How long a caller may take to send its records; a legacy peer is answered within 2 s whatever. */
 const RECEIVE_TIMEOUT_MS = 1_500;
@@ -50,6 +50,10 @@ export class InThreadNetwork implements PeerNetwork {
   readonly #acceptance: Acceptance;
   #engine: Engine<MessagesSide> | undefined;
   #health = (): PeerHealth => STARTING;
+  readonly #shutdown = new AbortController();
+  readonly #checks = healthChecksOf(() => this.#health(), this.#shutdown.signal);
+  /** Resolves once HTTP/2 has written the last status to the health watchers. */
+  #announced: Promise<void> | undefined;
 
   constructor(options: ResolvedOptions, tls?: PeerTls, keys?: PeerKeys) {
     const { limits, logger, lookup, allowedAddresses } = options;
@@ -101,6 +105,11 @@ export class InThreadNetwork implements PeerNetwork {
     this.#health = health;
   }
 
+  announceShutdown(): void {
+    this.#shutdown.abort();
+    if (this.#checks.watchers > 0) this.#announced = nextTurn().then(nextTurn);
+  }
+
   /** Where members may be; undefined for anywhere. We hear in any case what is said of our own address. */
   allowedBeside(own: string): ((address: string) => boolean) | undefined {
     const filter = this.#filter;
@@ -137,9 +146,10 @@ export class InThreadNetwork implements PeerNetwork {
     };
   }
 
-  close(): Promise<void> {
+  async close(): Promise<void> {
     this.tls?.close();
-    return this.environment.transport.close();
+    if (this.#announced !== undefined) await this.#announced;
+    await this.environment.transport.close();
   }
 
   #listenOptions(): ListenOptions {
@@ -159,7 +169,7 @@ export class InThreadNetwork implements PeerNetwork {
       sendTimeoutMs: SEND_TIMEOUT_MS,
       links: failureDetection === "immediate" ? undefined : { method: LINK_METHOD, onLink },
       streams: [
-        ...standardServices(() => this.#health()),
+        ...standardServices(this.#checks),
         ...(isSeedDialectOff ? SEED_METHODS : []).map((method) => {
           return refusedService(method, SEED_DIALECT_OFF, () =>
             this.#engine?.reject("dialect-off", method),

@@ -47,6 +47,7 @@ export class PeerRuntime {
   readonly updateAcks: UpdateAcks;
   readonly topics: PeerTopics;
   readonly watchers: ListWatchers;
+  readonly #shutdown = new AbortController();
   #info: PeerInfo;
   /** Whom the others do not list names no owners: its keys are theirs. */
   #isListed = true;
@@ -178,8 +179,21 @@ export class PeerRuntime {
     };
   }
 
+  /** Aborted when a leave or a graceful shutdown begins. */
+  get shutdown(): AbortSignal {
+    return this.#shutdown.signal;
+  }
+
+  /** Lets gRPC health watchers know before any work is refused. */
+  announceShutdown(): void {
+    if (this.isStopping || this.shutdown.aborted) return;
+    this.#shutdown.abort();
+    this.setup.network.announceShutdown?.();
+  }
+
   /** Tells the others that this peer goes, then stops. */
   leave(): Promise<void> {
+    this.announceShutdown();
     // The peer keeps running during the hand-over, because handlers and `close` may use it.
     if (!this.isEnding && this.shards.isInUse) {
       this.#handingOver ??= kept(this.shards.leave().then(() => this.#beginLeaving()));

@@ -42,6 +42,8 @@ export interface PeerNetwork {
   suggest?(source: string, addresses: readonly string[]): void;
   newEngine(order: EngineOrder, newMessages: (base: MessagesBase) => MessagesDriver): EngineApi;
   figures(): NetworkFigures;
+  /** gRPC's health check answers NOT_SERVING from now on. */
+  announceShutdown?(): void;
   close(): Promise<void>;
 }
 

@@ -16,9 +16,13 @@ import type { PeerHealth } from "./monitoring/peer-health.js";
 
 const MALFORMED: StreamRefusal = { type: "malformed", reason: "the request cannot be read" };
 
-/** The services of a peer whose health is asked for at each question. */
-export function standardServices(health: () => PeerHealth): readonly StreamService[] {
-  const checks = new HealthChecks([SEED_SERVICE, NATIVE_SERVICE], health);
+/** The health checks of a peer's own port. */
+export function healthChecksOf(health: () => PeerHealth, shutdown: AbortSignal): HealthChecks {
+  return new HealthChecks([SEED_SERVICE, NATIVE_SERVICE], health, shutdown);
+}
+
+/** The health check and reflection. */
+export function standardServices(checks: HealthChecks): readonly StreamService[] {
   return [checkService(checks), watchService(checks), ...reflectionServices()];
 }
 

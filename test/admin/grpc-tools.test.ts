@@ -113,6 +113,28 @@ describe.each([
   });
 });
 
+test.each(["main", "worker"] as const)(
+  "a health watcher learns of a leave before the port closes, with the detector in %s",
+  async (detector) => {
+    const peer = await startPeer({ detector });
+    const told: string[] = [];
+    watchHealth(peer.address, "", (next) => told.push(next));
+    await eventually(() => expect(told.at(-1)).toBe("SERVING"));
+    await peer.leave();
+    await eventually(() => expect(told.at(-1)).toBe("NOT_SERVING"));
+  },
+);
+
+test("a health watcher learns of a graceful shutdown while the peer still runs", async () => {
+  const peer = await startPeer();
+  const told: string[] = [];
+  watchHealth(peer.address, "", (next) => told.push(next));
+  await eventually(() => expect(told).toEqual(["SERVING"]));
+  peer.runtime.announceShutdown();
+  await eventually(() => expect(told).toEqual(["SERVING", "NOT_SERVING"]));
+  expect(peer.health().isJoined).toBe(true);
+});
+
 test("a method is called by what reflection tells of it, and nothing else", async () => {
   const address = await addressOfAdmin({ name: "described" });
   const files = await filesOf(address, "grpc.reflection.v1", "gossip.admin.v1.AdminService");

@@ -78,7 +78,11 @@ function healthResponse(status: ServingStatus): HealthCheckResponse {
 }
 
 function addHealth(router: ConnectRouter, peer: Peer, slots: WatcherSlots): void {
-  const checks = new HealthChecks([AdminService.typeName], () => peer.health());
+  const checks = new HealthChecks(
+    [AdminService.typeName],
+    () => peer.health(),
+    peer.runtime.shutdown,
+  );
   async function* responses(service: string, signal: AbortSignal) {
     for await (const status of checks.watch(service, signal)) yield healthResponse(status);
   }

@@ -1,10 +1,10 @@
 // The seed source of DNS SRV records.
 
-import { Resolver } from "node:dns/promises";
+import type { SrvRecord } from "node:dns";
 import { formatAddress, parseAddress } from "../../core/base/address.js";
 import { GossipError } from "../../core/base/errors.js";
-import { thrownCode } from "../../core/base/thrown.js";
 import { NameFiles } from "../../transport/hosts-and-resolv-conf.js";
+import { DnsQueries } from "../../transport/name-resolver.js";
 import { knownOptions } from "../options/call-options.js";
 import { namedSource, type SeedSource } from "./seed-source.js";
 
@@ -27,17 +27,20 @@ export function dnsSrv(name: string, options: DnsSrvOptions = {}): SeedSource {
   }
   const files = new NameFiles();
   return namedSource(`srv://${name}`, async (signal) => {
-    const resolver = new Resolver({ timeout: 1_000, tries: 3 });
-    if (servers !== undefined) resolver.setServers(servers);
-    signal.addEventListener("abort", () => resolver.cancel(), { once: true });
+    const queries = new DnsQueries(servers);
+    signal.addEventListener("abort", () => queries.cancel(), { once: true });
     let fault = "ENOTFOUND";
     for (const candidate of files.candidatesOf(name)) {
       signal.throwIfAborted();
-      const records = await resolver.resolveSrv(candidate).catch((error: unknown) => {
-        const code = thrownCode(error) ?? fault;
-        // A server that did not answer says more than a name that does not exist.
-        if (code !== "ENOTFOUND" && code !== "ENODATA") fault = code;
-        return [];
+      const records = await new Promise<readonly SrvRecord[]>((resolve) => {
+        queries.ask<SrvRecord>(
+          (resolver, onAnswer) => resolver.resolveSrv(candidate, onAnswer),
+          (found, code = fault) => {
+            // A server that did not answer says more than a name that does not exist.
+            if (code !== "ENOTFOUND" && code !== "ENODATA") fault = code;
+            resolve(found);
+          },
+        );
       });
       // The target "." says that the service is not offered.
       const offered = records.filter((record) => record.name !== "" && record.name !== ".");

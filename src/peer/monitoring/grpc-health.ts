@@ -2,6 +2,7 @@
 
 import { pause } from "../../transport/platform-timers.js";
 import type { ServingStatus } from "../../wire/health-check.js";
+import { onAbort } from "../abort-listeners.js";
 import type { PeerHealth } from "./peer-health.js";
 
 /** How often a status that is watched is looked at; nobody watches it more closely than that. */
@@ -9,11 +10,15 @@ const LOOK_PERIOD_MS = 250;
 
 /** Tells whether a peer is of use: once it is part of a cluster, and until it leaves. */
 export class HealthChecks {
+  /** The number of running watches. */
+  watchers = 0;
   readonly #services: ReadonlySet<string>;
   readonly #health: () => PeerHealth;
+  readonly #shutdown: AbortSignal;
 
   /** Knows these services, and the whole, whose name is empty. */
-  constructor(services: readonly string[], health: () => PeerHealth) {
+  constructor(services: readonly string[], health: () => PeerHealth, shutdown: AbortSignal) {
+    this.#shutdown = shutdown;
     this.#services = new Set(["", ...services]);
     this.#health = health;
   }
@@ -21,18 +26,31 @@ export class HealthChecks {
   /** The present status. */
   status(service: string): ServingStatus {
     if (!this.#services.has(service)) return "unknown-service";
-    return this.#health().isJoined ? "serving" : "not-serving";
+    return !this.#shutdown.aborted && this.#health().isJoined ? "serving" : "not-serving";
   }
 
   /** The present status, and then each change, until the signal. */
   async *watch(service: string, signal: AbortSignal): AsyncGenerator<ServingStatus> {
     let told: ServingStatus | undefined;
-    while (!signal.aborted) {
-      const status = this.status(service);
-      if (status !== told) yield status;
-      told = status;
-      // The end of the wait by the signal is the end of the loop.
-      await pause(LOOK_PERIOD_MS, signal);
+    this.watchers += 1;
+    try {
+      while (!signal.aborted) {
+        const status = this.status(service);
+        if (status === told) await this.#pause(signal);
+        else yield status;
+        told = status;
+      }
+    } finally {
+      this.watchers -= 1;
     }
+  }
+
+  /** A shutdown ends the pause, because the port may close before the next look. */
+  async #pause(signal: AbortSignal): Promise<void> {
+    const wake = new AbortController();
+    const sources = this.#shutdown.aborted ? [signal] : [signal, this.#shutdown];
+    const removals = sources.map((source) => onAbort(source, () => wake.abort()));
+    await pause(LOOK_PERIOD_MS, wake.signal);
+    for (const remove of removals) remove();
   }
 }

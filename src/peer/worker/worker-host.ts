@@ -93,6 +93,10 @@ export class WorkerHost {
     });
   }
 
+  announceShutdown(): void {
+    this.#network.announceShutdown();
+  }
+
   close(): Promise<void> {
     return this.#network.close();
   }

@@ -119,6 +119,10 @@ export class WorkerNetwork implements PeerNetwork {
     this.#tellHealthSoon();
   }
 
+  announceShutdown(): void {
+    if (!this.#channel.isClosed) this.#channel.post("announceShutdown");
+  }
+
   newEngine(order: EngineOrder, newMessages: (base: MessagesBase) => MessagesDriver): WorkerEngine {
     const isAllowed = this.#local.allowedBeside(order.address);
     const engine = new WorkerEngine(this.#channel, order, (base) =>
