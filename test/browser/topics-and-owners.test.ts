@@ -83,16 +83,31 @@ test.each(SCREENS)(
 );
 
 test.each(SCREENS)(
-  "Owners finds a key's owner, and follows health and cordon, in $colorScheme",
+  "Owners finds a key's owner, shows shards, and follows health and cordon, in $colorScheme",
   async (screen) => {
-    const [peer, sick] = await startCluster(5);
+    const [peer, sick, successor = expect.fail()] = await startCluster(5);
     sick?.setHealth("disk is full");
     const { page, faults } = await openPage(browser, (await serve(peer)).url, screen);
     await goToView(page, "Owners");
     await rowIn(page, "Not ready", /peer1.*Not serving.*disk is full/).waitFor();
     await page.getByRole("img", { name: "over 4 members" }).waitFor();
 
+    const hold = (member: typeof peer) => {
+      for (const name of ["carts", "<b>rooms</b>"])
+        member.shards(name, { count: 64, open: () => 0 });
+      member.singleton("billing", () => {});
+    };
+    hold(peer);
+    await rowIn(page, "Shards and singletons", /billing.*peer0/).waitFor();
+    await page.getByRole("button", { name: "carts" }).click();
+    await rowIn(page, "Holders of carts", /peer0.*64.*0, 1, 2/).waitFor();
+    hold(successor);
+
     await act(page, "Cordon", { Reason: "new disks" });
+    await rowIn(page, "Shards and singletons", /<b>rooms<\/b>.*64 of 64.*peer2/).waitFor();
+    await rowIn(page, "Latest moves", /peer0.*peer2/)
+      .first()
+      .waitFor();
     await rowIn(page, "Not ready", /peer0.*Cordoned.*new disks/).waitFor();
     await page.getByRole("img", { name: "over 3 members" }).waitFor();
     await page.getByLabel("Key", { exact: true }).fill("cart-17");

@@ -39,6 +39,7 @@ import {
   ListLinksResponseSchema,
   type ListMembersRequest,
   ListMembersResponseSchema,
+  type ListShardsRequest,
   type MeasureRoundTripRequest,
   MeasureRoundTripResponseSchema,
   type PollRequestsRequest,
@@ -82,6 +83,7 @@ import type { ResolvedAdminOptions } from "./options.js";
 import { packageVersion } from "./package-version.js";
 import { processFigures } from "./process-figures.js";
 import type { RemoteHandlers } from "./remote-handlers.js";
+import { listShards } from "./shard-list.js";
 import { TopicReads } from "./topic-reads.js";
 import { ANY_VALUE, isAskedBy, replyMessage, sentValue, timeoutMsOf } from "./values.js";
 import type { WatcherSlots } from "./watcher-slots.js";
@@ -234,6 +236,10 @@ export class AdminActions {
 
   getKeySpread() {
     return this.#keySpread.of(this.#peer);
+  }
+
+  listShards({ name }: ListShardsRequest) {
+    return listShards(this.#peer.shardStats(), name);
   }
 
   explain({ address }: ExplainRequest) {

@@ -19,6 +19,7 @@ export function plainRoutes(actions: AdminActions): readonly PlainRoute[] {
     unaryRoute("/v1/explain", method.explain, (request) => actions.explain(request)),
     unaryRoute("/v1/owners", method.getOwners, (request) => actions.getOwners(request)),
     unaryRoute("/v1/owners/spread", method.getKeySpread, () => actions.getKeySpread()),
+    unaryRoute("/v1/shards", method.listShards, (request) => actions.listShards(request)),
     unaryRoute("/v1/topics", method.listTopics, () => actions.topics.list()),
     unaryRoute("/v1/topic", method.getTopic, (request) => actions.topics.get(request)),
     unaryRoute("/v1/messages", method.pollMessages, (request, signal) =>

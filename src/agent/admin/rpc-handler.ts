@@ -92,6 +92,7 @@ export class RpcHandler {
       setReady: (request, { signal }) => actions.setReady(request, signal),
       getOwners: (request) => actions.getOwners(request),
       getKeySpread: () => actions.getKeySpread(),
+      listShards: (request) => actions.listShards(request),
       explain: (request) => actions.explain(request),
       listLinks: (request) => actions.listLinks(request),
       measureRoundTrip: (request) => actions.measureRoundTrip(request),

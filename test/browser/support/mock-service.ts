@@ -43,6 +43,7 @@ type NotAsked =
   | "setReady"
   | "getOwners"
   | "getKeySpread"
+  | "listShards"
   | "askAll"
   | "handle"
   | "pollRequests"

@@ -13,6 +13,7 @@ import { TableCard } from "../parts/table-card.js";
 import { usePolled } from "../parts/use-polled.js";
 import { Empty, View } from "../parts/view.js";
 import { KeySpread } from "./key-spread.js";
+import { ShardCards } from "./shard-cards.js";
 
 interface KeyQuery {
   readonly key: string;
@@ -24,9 +25,10 @@ export function OwnersView() {
   return (
     <View
       title="Owners"
-      about="Which member owns which key, as this agent sees it."
+      about="Which member holds which shard and owns which key, as this agent sees it."
       tools={<CordonButton />}
     >
+      <ShardCards />
       <KeyLookup />
       <KeySpread />
       <Conditions />

@@ -1,0 +1,49 @@
+// The answer of ListShards: who holds the cluster's shards and singletons, and their latest moves.
+
+import { create } from "@bufbuild/protobuf";
+import { timestampFromMs } from "@bufbuild/protobuf/wkt";
+import type { ShardStats } from "gossip";
+import {
+  type ListShardsResponse,
+  ListShardsResponseSchema,
+} from "../gen/gossip/admin/v1/admin_pb.js";
+
+const MAX_MOVES = 64;
+/** A failing database fails every shard, and all those texts would exceed a gRPC message. */
+const MAX_FAULTS = 1_024;
+
+/** Lists each shard's holder only for a `name`, because a set may have 65,536 shards. */
+export function listShards(all: readonly ShardStats[], name: string): ListShardsResponse {
+  const groups = all.filter((group) => name === "" || group.name === name);
+  const moves = groups
+    .flatMap((group) =>
+      group.recentMoves.map((move) => ({ ...move, kind: group.kind, name: group.name })),
+    )
+    .sort((a, b) => a.at - b.at)
+    .slice(-MAX_MOVES);
+  const holders = (name === "" ? [] : groups).flatMap(({ kind, holders: each }) =>
+    each.map((holder) => ({ ...holder, kind, fault: holder.fault ?? "" })),
+  );
+  for (const holder of holders.filter(({ fault }) => fault !== "").slice(MAX_FAULTS))
+    holder.fault = "";
+  return create(ListShardsResponseSchema, {
+    groups: groups.map(summaryOf),
+    holders,
+    moves: moves.map((move) => ({ ...move, at: timestampFromMs(move.at) })),
+  });
+}
+
+function summaryOf({ kind, name, count, candidates, holders, moves }: ShardStats) {
+  const open = holders.filter(({ state }) => state === "open");
+  const shares = new Map(candidates.map((address) => [address, 0]));
+  for (const { address } of open) shares.set(address, (shares.get(address) ?? 0) + 1);
+  return {
+    kind,
+    name,
+    count,
+    moves,
+    open: new Set(open.map(({ shard }) => shard)).size,
+    candidates: [...shares].map(([address, held]) => ({ address, open: held })),
+    fault: holders.find(({ fault }) => fault !== undefined)?.fault ?? "",
+  };
+}

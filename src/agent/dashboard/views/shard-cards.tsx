@@ -1,0 +1,105 @@
+// The cluster's shards and singletons: their holders and their latest moves.
+
+import type { CallOptions } from "@connectrpc/connect";
+import { useCallback, useState } from "preact/hooks";
+import type { ShardGroup, ShardHolder } from "../../gen/gossip/admin/v1/admin_pb.js";
+import { admin } from "../model/admin-client.js";
+import { count, timeOfDay, UNKNOWN } from "../model/format.js";
+import { epochMs } from "../model/member-view.js";
+import { MemberLink } from "../parts/member-link.js";
+import { TableCard } from "../parts/table-card.js";
+import { usePolled } from "../parts/use-polled.js";
+
+const MAX_LISTED_SHARDS = 256;
+
+/** Shows nothing in a cluster without shards and singletons. */
+export function ShardCards() {
+  const { answer } = usePolled(readShards);
+  const [picked, setPicked] = useState<string>();
+  if (answer === undefined || answer.groups.length === 0) return null;
+  const sets = answer.groups.filter(({ kind }) => kind === "shards");
+  const chosen = sets.find(({ name }) => name === picked) ?? sets[0];
+  return (
+    <>
+      <TableCard
+        title="Shards and singletons"
+        empty=""
+        rows={answer.groups}
+        columns={{
+          Name: (group) =>
+            group.kind === "shards" && sets.length > 1 ? (
+              <button
+                type="button"
+                class={group === chosen ? "button is-primary" : "button"}
+                aria-pressed={group === chosen}
+                onClick={() => setPicked(group.name)}
+              >
+                {group.name}
+              </button>
+            ) : (
+              group.name
+            ),
+          Kind: ({ kind }) => kind,
+          Open: (group) => `${count(group.open)} of ${count(group.count)}`,
+          "Held by": (group) => <HeldBy group={group} />,
+          Candidates: ({ candidates }) => count(candidates.length),
+          Moves: ({ moves }) => count(moves),
+        }}
+      />
+      <div class="card-pair">
+        {chosen !== undefined && <Holders group={chosen} />}
+        <TableCard
+          title="Latest moves"
+          empty="This agent has seen no move."
+          rows={answer.moves.slice(-10).reverse()}
+          columns={{
+            Time: ({ at }) => timeOfDay(epochMs(at) ?? 0),
+            What: ({ kind, name, shard }) => (kind === "singleton" ? name : `${name} ${shard}`),
+            From: ({ from }) => <MemberLink address={from} />,
+            To: ({ to }) => <MemberLink address={to} />,
+          }}
+        />
+      </div>
+    </>
+  );
+}
+
+function readShards(options: CallOptions) {
+  return admin.listShards({}, options);
+}
+
+function HeldBy({ group: { candidates, fault } }: { readonly group: ShardGroup }) {
+  if (fault !== "") return <span class="wrapped">open failed: {fault}</span>;
+  const [first, ...others] = candidates.filter(({ open }) => open > 0);
+  if (first === undefined) return <>{UNKNOWN}</>;
+  if (others.length > 0) return <>{count(others.length + 1)} members</>;
+  return <MemberLink address={first.address} />;
+}
+
+function Holders({ group: { name, candidates } }: { readonly group: ShardGroup }) {
+  const { answer } = usePolled(
+    useCallback((options: CallOptions) => admin.listShards({ name }, options), [name]),
+  );
+  const heldBy = (member: string): readonly ShardHolder[] =>
+    answer?.holders.filter(({ kind, address }) => kind === "shards" && address === member) ?? [];
+  return (
+    <TableCard
+      title={`Holders of ${name}`}
+      empty=""
+      rows={candidates}
+      columns={{
+        Member: ({ address }) => <MemberLink address={address} />,
+        Open: ({ open }) => count(open),
+        Shards: ({ address }) => <span class="wrapped small">{shardsText(heldBy(address))}</span>,
+      }}
+    />
+  );
+}
+
+function shardsText(holders: readonly ShardHolder[]): string {
+  const listed = holders
+    .slice(0, MAX_LISTED_SHARDS)
+    .map(({ shard, state }) => (state === "open" ? shard : `${shard} (${state})`));
+  if (holders.length > listed.length) listed.push(`${count(holders.length - listed.length)} more`);
+  return listed.join(", ") || UNKNOWN;
+}
