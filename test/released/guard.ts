@@ -5,6 +5,7 @@ import { readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { parseArgs } from "node:util";
 import { buildRevision } from "../../scripts/revision.js";
 import { packCheckout } from "./build.js";
+import { shareOwnership } from "./ownership.js";
 import { runPrograms } from "./programs.js";
 import { openStored } from "./stored.js";
 import { freeze, missingFrom, namesOf } from "./surface.js";
@@ -39,6 +40,7 @@ async function checkReleases(): Promise<void> {
       },
       "README programs and examples": () => runPrograms(release, build),
       "snapshot, config file and certificates": () => openStored(release, build),
+      "shards and owners beside it": () => shareOwnership(release, build),
       "upgrade in place": () => upgrade(release, build, true),
       "upgrade at new addresses": () => upgrade(release, build, false),
     };

@@ -1,38 +1,13 @@
 // Shards and singletons, over real gRPC on loopback.
 
-import type { GossipError, Peer, ShardsOptions, StoredLease } from "gossip";
+import type { Peer, StoredLease } from "gossip";
 import { expect, test } from "vitest";
+import { counters, fault, openAt } from "../support/counters.js";
 import { eventually } from "../support/eventually.js";
 import { memoryLease } from "../support/memory-lease.js";
 import { errorOf, startCluster, startPeer } from "../support/peers.js";
 
 const KEYS = Array.from({ length: 64 }, (_, index) => `key-${index}`);
-
-type Counts = Record<string, number>;
-
-function counters(peer: Peer, options: Partial<ShardsOptions<Counts>> = {}) {
-  const errors: GossipError[] = [];
-  const shards = peer.shards<Counts>("counters", {
-    count: 16,
-    open: (_, bytes) => (bytes === undefined ? {} : JSON.parse(Buffer.from(bytes).toString())),
-    close: (counts) => Buffer.from(JSON.stringify(counts)),
-    onError: (error) => errors.push(error),
-    ...options,
-  });
-  shards.handle("add", {}, async (counts, _, { key }) => {
-    await new Promise(setImmediate);
-    counts[key] = (counts[key] ?? 0) + 1;
-    return counts[key];
-  });
-  return { shards, errors };
-}
-
-async function openAt(peer: Peer, count: number): Promise<void> {
-  await eventually(() => expect(peer.stats().shardsOpen).toBe(count));
-}
-
-const fault = (code: string, text: string) =>
-  expect.objectContaining({ code, message: expect.stringContaining(text) });
 
 test("no increment is lost or doubled while members join, are cordoned and leave", async () => {
   const [client, a, b, c] = (await startCluster(4)) as [Peer, Peer, Peer, Peer];
@@ -88,13 +63,19 @@ test("large state travels in pieces, and state above the limit is reported", asy
   await openAt(a, 2);
   b.shards("big", {
     count: 2,
+    onError: (error) => errors.push(error),
     open: (shard, bytes) => (got[shard] = bytes && state.equals(bytes)),
   });
   await eventually(() => expect(a.shardStats()[0]?.candidates).toHaveLength(2));
   await first.stop();
   await openAt(b, 2);
   expect(got).toEqual([true, undefined]);
-  expect(errors).toEqual([fault("SHARD_FAILED", "shard 1: close failed")]);
+  expect(errors).toEqual([
+    fault(
+      "SHARD_FAILED",
+      "shard 1: close failed, so nothing is handed over: it returned 67108865 bytes",
+    ),
+  ]);
 });
 
 test("the last holder reports the state that it cannot hand over", async () => {

@@ -8,6 +8,7 @@
 
 import { type CandidateContext, ShardCandidate, type Standing } from "./shard-candidate.js";
 import {
+  CANDIDATES_TABLE,
   CLAIMS_TABLE,
   type Claim,
   type ClaimState,
@@ -145,6 +146,13 @@ export class ShardClaims {
     for (const slot of this.#fetching) this.#endFetch(slot);
   }
 
+  /** After `stop`, at a peer that keeps running: lets others take over. */
+  withdraw(now: number): void {
+    for (const slot of this.#slots.values()) this.#release(slot, now, "this member has withdrawn");
+    this.#candidate.stop();
+    this.#context.registry.delete(CANDIDATES_TABLE, this.#context.group, now);
+  }
+
   onOpened(shard: number, now: number): void {
     const slot = this.#slotOf(shard);
     slot.parcel = undefined;
@@ -215,10 +223,12 @@ export class ShardClaims {
       this.#endRound === undefined ? standing : { ...standing, isJoined: false, weight: 0 };
     candidate.update(this.#standing, this.#slots.size > 0, now);
     this.#markDue(now);
-    // Our own writes mark their shards again, and iteration visits those too.
-    for (const shard of this.#dirty) {
-      this.#dirty.delete(shard);
-      this.#reconcile(shard, now);
+    this.#reconcileDirty(now);
+    for (const slot of this.#awaitingFetch) {
+      if (this.#fetching.size === MAX_FETCHES) break;
+      this.#awaitingFetch.delete(slot);
+      this.#dirty.add(slot.shard);
+      this.#reconcileDirty(now);
     }
     if (this.#slots.size === 0) candidate.update(this.#standing, false, now);
     candidate.startRound(now);
@@ -236,9 +246,14 @@ export class ShardClaims {
     for (const [shard, atMs] of this.#retryAtMs) {
       if (atMs <= now && this.#retryAtMs.delete(shard)) this.#dirty.add(shard);
     }
-    if (this.#fetching.size === MAX_FETCHES) return;
-    for (const { shard } of this.#awaitingFetch) this.#dirty.add(shard);
-    this.#awaitingFetch.clear();
+  }
+
+  /** Our own writes mark their shards again, and iteration visits those too. */
+  #reconcileDirty(now: number): void {
+    for (const shard of this.#dirty) {
+      this.#dirty.delete(shard);
+      this.#reconcile(shard, now);
+    }
   }
 
   #reconcile(shard: number, now: number): void {
@@ -352,6 +367,7 @@ export class ShardClaims {
     const rivals = this.#othersOf(slot.shard)
       .filter(([address, claim]) => isHeld(claim) && this.#candidate.hasSameCount(address))
       .map(([address]) => address);
+    if (rivals.length === 0) slot.rivalRound = undefined;
     if (rivals.length === 0 || this.#wasStalled) return rivals;
     slot.rivalRound ??= this.#candidate.nextRound();
     return slot.rivalRound <= this.#candidate.confirmedRound && !this.isStalled ? rivals : [];

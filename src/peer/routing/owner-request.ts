@@ -47,8 +47,10 @@ export async function askOwner<Answer>(
   for (let pauseMs = FIRST_PAUSE_MS; ; pauseMs = Math.min(2 * pauseMs, MAX_PAUSE_MS)) {
     signal?.throwIfAborted();
     const leftMs = Math.ceil(endsAtMs - source.now());
-    if (leftMs < 1) throw fault ?? new GossipError("NOT_OWNER", source.whyNoOwner());
     const owner = source.owner();
+    // The refusal of a former owner does not explain why there is none now.
+    if (owner === undefined && fault?.code === "NOT_OWNER") fault = undefined;
+    if (leftMs < 1) throw fault ?? new GossipError("NOT_OWNER", source.whyNoOwner());
     if (owner !== undefined) {
       try {
         if (!idempotent) return await ask(owner, leftMs, signal);

@@ -132,6 +132,7 @@ export class Tenure {
         this.#durationMs * (this.#isFailing ? POLL_SHARE : RENEWAL_SHARE),
         signal,
       );
+      if (signal.aborted) break;
       await this.#attempt("the lease cannot be renewed", signal, async (each) => {
         isTaken = !(await this.#rewrite(holder, each));
       });

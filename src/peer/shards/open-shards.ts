@@ -5,6 +5,7 @@ import { GossipError } from "../../core/base/errors.js";
 import type { CloseReason } from "../../core/ownership/shard-claims.js";
 import type { Environment } from "../environment.js";
 import { MAX_STATE_BYTES } from "./hand-over.js";
+import type { ShardFaults } from "./shard-faults.js";
 import { withTimeout } from "./timeouts.js";
 
 /** What `open` gets beside the shard and its state. */
@@ -42,19 +43,19 @@ export class OpenShards<State> {
   readonly #lifecycle: ShardLifecycle<State>;
   readonly #environment: Environment;
   readonly #stopped: AbortSignal;
-  readonly #onFault: (shard: number, what: string, cause: unknown) => void;
+  readonly #faults: ShardFaults;
   readonly #shards = new Map<number, OpenShard<State>>();
 
   constructor(
     lifecycle: ShardLifecycle<State>,
     environment: Environment,
     stopped: AbortSignal,
-    onFault: (shard: number, what: string, cause: unknown) => void,
+    faults: ShardFaults,
   ) {
     this.#lifecycle = lifecycle;
     this.#environment = environment;
     this.#stopped = stopped;
-    this.#onFault = onFault;
+    this.#faults = faults;
   }
 
   get size(): number {
@@ -66,7 +67,7 @@ export class OpenShards<State> {
     await this.#inTime(async (signal) => {
       // A copy, because a failed `open` gets the same bytes again.
       const state = await this.#lifecycle.open(shard, handedOver?.slice(), { signal });
-      if (signal.aborted) this.#discard(shard, state);
+      if (signal.aborted) void this.#discard(shard, state);
       else this.#shards.set(shard, { state, running: 0, isClosed: false });
     });
   }
@@ -80,7 +81,7 @@ export class OpenShards<State> {
         open.onIdle = resolve;
       });
       await this.#inTime(() => idle).catch((cause) =>
-        this.#onFault(shard, "a handler did not finish", cause),
+        this.#faults.add("SHARD_FAILED", "a handler did not finish", shard, cause),
       );
     }
     if (open.isClosed) return undefined;
@@ -91,7 +92,10 @@ export class OpenShards<State> {
         await this.#inTime(() => this.#lifecycle.close(open.state, shard, { reason })),
       );
     } catch (cause) {
-      this.#onFault(shard, "close failed, so nothing is handed over", cause);
+      const what = this.#faults.isSingleton
+        ? "the function did not end after its signal"
+        : "close failed, so nothing is handed over";
+      this.#faults.add("SHARD_FAILED", what, shard, cause);
       return undefined;
     }
   }
@@ -116,15 +120,24 @@ export class OpenShards<State> {
   stop(): void {
     for (const [shard, open] of this.#shards) {
       open.isClosed = true;
-      this.#discard(shard, open.state);
+      void this.#discard(shard, open.state).then((bytes) => {
+        if (bytes !== undefined)
+          this.#faults.add(
+            "STATE_LOST",
+            "the state is lost, because the peer stopped without a hand-over",
+            shard,
+          );
+      });
     }
     this.#shards.clear();
   }
 
-  #discard(shard: number, state: State): void {
-    const close = async (): Promise<unknown> =>
-      await this.#lifecycle.close(state, shard, { reason: "stop" });
-    close().catch((cause) => this.#onFault(shard, "close failed", cause));
+  async #discard(shard: number, state: State): Promise<unknown> {
+    try {
+      return await this.#lifecycle.close(state, shard, { reason: "stop" });
+    } catch (cause) {
+      return this.#faults.add("SHARD_FAILED", "close failed", shard, cause);
+    }
   }
 
   #inTime<T>(work: (signal: AbortSignal) => T | Promise<T>): Promise<T> {

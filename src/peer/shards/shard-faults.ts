@@ -39,18 +39,23 @@ export class ShardFaults {
     this.#report = report;
   }
 
+  get isSingleton(): boolean {
+    return this.#group.startsWith("singleton/");
+  }
+
   add(code: GossipErrorCode, what: string, shard?: number, cause?: unknown): void {
-    if (this.#faults.size === 0 && !this.#isStopped) {
-      this.#cancel = this.#environment.setTimer(() => this.#flush(), GATHER_MS);
+    if (this.#faults.size === 0) {
+      // A stopped peer must leave no timer behind.
+      if (this.#isStopped) void Promise.resolve().then(() => this.#flush());
+      else this.#cancel = this.#environment.setTimer(() => this.#flush(), GATHER_MS);
     }
     const text = cause === undefined ? what : `${what}: ${thrownText(cause)}`;
     const fault = this.#faults.get(text) ?? { code, cause, shards: [] };
-    if (shard !== undefined && this.#group.startsWith("shards/")) fault.shards.push(shard);
+    if (shard !== undefined && !this.isSingleton) fault.shards.push(shard);
     this.#faults.set(text, fault);
-    if (this.#isStopped) this.#flush();
   }
 
-  /** Reports what waits, and each later fault at once. */
+  /** Reports what waits, and later faults without a delay. */
   stop(): void {
     this.#isStopped = true;
     this.#flush();

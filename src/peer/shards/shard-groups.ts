@@ -162,7 +162,10 @@ export class ShardGroups {
    * @throws GossipError STOPPED
    */
   onRequestStart(): void {
-    if (this.#hasLeft || this.#stopped.signal.aborted) throw stopped();
+    // A handler that the leave waits for may still need a shard.
+    const { requests } = this.context;
+    if ((this.#hasLeft && !requests.handlers.isWorking) || this.#stopped.signal.aborted)
+      throw stopped();
     this.#requestCount += 1;
   }
 

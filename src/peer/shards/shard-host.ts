@@ -4,7 +4,7 @@
 import type { GossipError } from "../../core/base/errors.js";
 import { thrownText } from "../../core/base/thrown.js";
 import type { Standing } from "../../core/ownership/shard-candidate.js";
-import { type Parcel, ShardClaims } from "../../core/ownership/shard-claims.js";
+import { type CloseReason, type Parcel, ShardClaims } from "../../core/ownership/shard-claims.js";
 import type { ShardDirectory } from "../../core/ownership/shard-directory.js";
 import type { GroupId } from "../../core/ownership/shard-entries.js";
 import { WakeUp } from "../engine/wake-up-timer.js";
@@ -50,6 +50,7 @@ export class ShardHost<State = unknown> {
   readonly #waits: Waits;
   readonly #wakeUp: WakeUp;
   readonly #stopped = new AbortController();
+  readonly #closes = { started: 0, ended: 0 };
   #isStepDue = false;
   /** Both clocks at the last step: the monotonic one stands still while the machine sleeps. */
   #steppedAt = { now: 0, wallMs: 0 };
@@ -58,28 +59,27 @@ export class ShardHost<State = unknown> {
   constructor(context: HostContext, hosted: HostedGroup<State>) {
     const { address, environment, driver, directory } = context;
     const { group, count } = hosted;
+    const { registry } = driver.core;
     this.#context = context;
     this.#group = group;
     this.#timeoutMs = hosted.timeoutMs;
     this.#waits = new Waits(environment);
     this.#wakeUp = new WakeUp(environment, () => this.#step());
     this.faults = new ShardFaults(group, environment, hosted.report);
-    this.shards = new OpenShards(hosted, environment, this.#stopped.signal, (shard, what, cause) =>
-      this.faults.add("SHARD_FAILED", what, shard, cause),
-    );
+    this.shards = new OpenShards(hosted, environment, this.#stopped.signal, this.faults);
     this.#claims = new ShardClaims({
       address,
       group,
       count,
       directory,
-      registry: driver.core.registry,
+      registry: {
+        set: (...entry) => this.#announce(() => registry.set(...entry)),
+        delete: (...entry) => registry.delete(...entry),
+        confirm: (onDone, now) => registry.confirm(onDone, now),
+      },
       wake: () => this.wake(),
       open: (shard, state) => this.#later(() => this.#open(shard, state)),
-      close: (shard, reason) =>
-        this.#later(async () => {
-          const state = await this.shards.close(shard, reason);
-          this.#input((now) => this.#claims.onClosed(shard, state, now));
-        }),
+      close: (shard, reason) => this.#later(() => this.#close(shard, reason)),
       fetch: (shard, from, claimId) => {
         const controller = new AbortController();
         this.#later(() => this.#fetch(from, { shard, claimId }, controller.signal));
@@ -173,16 +173,35 @@ export class ShardHost<State = unknown> {
     await this.#until(isEmpty).catch(() => {});
   }
 
-  /** Waits for the condition, but gives up after `timeoutMs` in which no shard has gone. */
+  /** Waits for the condition, but gives up after `timeoutMs` in which no shard was closing and none has gone. */
   async #whileProgressing(isDone: () => boolean): Promise<void> {
-    try {
-      while (!isDone()) {
-        const { size } = this.#claims;
-        const hasProgressed = (): boolean => this.#claims.size < size || isDone();
+    const closes = this.#closes;
+    while (!isDone()) {
+      const [{ size }, { ended }] = [this.#claims, closes];
+      const hasProgressed = (): boolean =>
+        this.#claims.size < size || closes.ended > ended || isDone();
+      try {
         await this.#waits.until(hasProgressed, { timeoutMs: this.#timeoutMs }, () => "");
+      } catch {
+        // The running handlers and `close` each have a timeout of their own.
+        if (closes.started === closes.ended || this.#stopped.signal.aborted) return;
       }
-    } catch {
-      // The time is over, or the peer has stopped.
+    }
+  }
+
+  /** A claim that others cannot see would break the promise, so a full registry ends the candidacy. */
+  #announce(write: () => void): void {
+    if (this.#stopped.signal.aborted) return;
+    try {
+      write();
+    } catch (cause) {
+      this.faults.add("REGISTRY_FULL", "this member is no candidate any more", undefined, cause);
+      this.stop(cause);
+      this.#later(() => {
+        const { driver } = this.#context;
+        this.#claims.withdraw(driver.now());
+        driver.drain();
+      });
     }
   }
 
@@ -226,6 +245,13 @@ export class ShardHost<State = unknown> {
       });
     }
     this.#input((now) => this.#claims.onOpened(shard, now));
+  }
+
+  async #close(shard: number, reason: CloseReason): Promise<void> {
+    this.#closes.started += 1;
+    const state = await this.shards.close(shard, reason);
+    this.#closes.ended += 1;
+    this.#input((now) => this.#claims.onClosed(shard, state, now));
   }
 
   /** Only a refusal ends the attempts: after any other failure the holder may have given the shard to this claim. */

@@ -249,7 +249,7 @@ export class Shards<State = unknown> implements AsyncDisposable {
         if (fault !== undefined) return `${subject}: open failed: ${fault}`;
         const candidates = [...directory.candidatesOf(this.#group).values()];
         if (candidates.length === 0)
-          return `${subject}: there is no candidate; pass open at one member or more`;
+          return `${subject}: there is no candidate; pass open at one member or more, of a release that has shards`;
         if (candidates.some(({ weight }) => weight > 0))
           return `${subject}: it is moving, or too few members answer`;
         return `${subject}: every candidate is cordoned, not ready or not serving`;

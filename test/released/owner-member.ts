@@ -1,0 +1,39 @@
+// A member of a cluster in which only some releases have shards. It uses as much as its build offers.
+
+import type * as Gossip from "gossip";
+import { serve } from "../support/child.js";
+
+const [url = "", ...seeds] = process.argv.slice(2);
+const { Peer }: typeof Gossip = await import(url);
+const peer = await Peer.start({ address: "127.0.0.1:0", seeds, probeTimeoutMs: 2_000 });
+const KEYS = Array.from({ length: 64 }, (_, index) => `key-${index}`);
+const errors: string[] = [];
+let shards: Gossip.Shards<Record<string, number>>;
+if (typeof peer.handle === "function") peer.handle("who", {}, () => peer.address);
+
+serve({
+  address: () => peer.address,
+  view: () => ({
+    members: peer.members().size,
+    epoch: peer.epoch,
+    open: peer.stats().shardsOpen,
+    errors,
+  }),
+  askOwners: () => Promise.all(KEYS.map((key) => peer.requestOwner(key, "who"))),
+  askWhere: (to: string) => peer.request(to, "who", 1, { key: "key", where: "role=api" }),
+  askNobody: () => peer.shards("none", { count: 1 }).request("key", "add", 1, { timeoutMs: 50 }),
+  hold() {
+    shards = peer.shards("counters", {
+      count: 32,
+      open: (_, bytes) => (bytes ? JSON.parse(Buffer.from(bytes).toString()) : {}),
+      close: (counts) => Buffer.from(JSON.stringify(counts)),
+      onError: ({ message }) => errors.push(message),
+    });
+    shards.handle("add", {}, (counts, _, { key }) => {
+      counts[key] = (counts[key] ?? 0) + 1;
+      return counts[key];
+    });
+  },
+  add: async () => [...new Set(await Promise.all(KEYS.map((key) => shards.request(key, "add"))))],
+  leave: () => peer.leave(),
+});

@@ -1,0 +1,53 @@
+// Shards move with their state, and key owners agree, while a member of a release is in the cluster.
+
+import { deepEqual, equal, ok, rejects } from "node:assert/strict";
+import type { BuiltRevision } from "../../scripts/revision.js";
+import { type Child, fork } from "../support/child.js";
+import { entriesOf, settle } from "./build.js";
+
+interface View {
+  readonly members: number;
+  /** Undefined in a release without owners. */
+  readonly epoch?: string;
+  /** Undefined in a release without shards. */
+  readonly open?: number;
+  readonly errors: readonly string[];
+}
+
+export async function shareOwnership(release: BuiltRevision, build: BuiltRevision): Promise<void> {
+  const start = (of: BuiltRevision, ...seeds: string[]): Child =>
+    fork(new URL("owner-member.ts", import.meta.url), [
+      entriesOf(of).get("gossip")?.url ?? "",
+      ...seeds,
+    ]);
+  const viewOf = (member: Child): Promise<View> => member.call("view");
+  await using old = start(release);
+  const address = await old.call<string>("address");
+  await using first = start(build, address);
+  await using second = start(build, address);
+  await settle(async () => {
+    const views = await Promise.all([old, first, second].map(viewOf));
+    const epochs = new Set(views.flatMap(({ epoch }) => epoch ?? []));
+    const isAgreed = views.every(({ members }) => members === 3) && epochs.size === 1;
+    return isAgreed ? [] : [`the members disagree: ${JSON.stringify(views)}`];
+  });
+
+  const { epoch, open } = await viewOf(old);
+  if (epoch !== undefined) {
+    const owners = await old.call<string[]>("askOwners");
+    ok(owners.includes(address));
+    deepEqual(await first.call("askOwners"), owners);
+    if (open === undefined) await rejects(first.call("askWhere", address), /cannot check where/);
+  }
+  await rejects(first.call("askNobody"), /no candidate.*of a release that has shards/);
+
+  await first.call("hold");
+  deepEqual(await first.call("add"), [1]);
+  await second.call("hold");
+  await settle(async () => ((await viewOf(second)).open === 0 ? ["no shard has moved"] : []));
+  deepEqual(await second.call("add"), [2]);
+  await first.call("leave");
+  deepEqual(await second.call("add"), [3]);
+  equal((await viewOf(second)).open, 32);
+  for (const member of [first, second]) deepEqual((await viewOf(member)).errors, []);
+}
