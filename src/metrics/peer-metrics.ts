@@ -3,6 +3,7 @@
 
 import { Counter, Gauge, Histogram, Registry } from "prom-client";
 import type { HistogramFigures } from "../core/base/histogram.js";
+import { knownOptions } from "../peer/options/call-options.js";
 import type { Peer } from "../peer/peer.js";
 import { queueMicrotask } from "../transport/platform-timers.js";
 import {
@@ -36,7 +37,7 @@ export function peerMetrics(peer: Peer, sources: MetricSources = {}): Registry {
   for (const { name, help, read } of HISTOGRAM_DEFINITIONS) {
     registry.registerMetric(new ReadHistogram(name, help, () => read(measured.stats())));
   }
-  const { eventLoopDelayMs } = sources;
+  const { eventLoopDelayMs } = knownOptions(sources, ["eventLoopDelayMs"]);
   if (eventLoopDelayMs !== undefined) {
     const read = () => [[{}, eventLoopDelayMs() / MS_PER_SECOND]] as const;
     register(registry, { ...EVENT_LOOP_DELAY, read }, measured);

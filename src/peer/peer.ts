@@ -334,7 +334,8 @@ export class Peer extends PeerView implements AsyncDisposable {
     value?: ResultOf<Task>,
     options: OwnerRequestOptions<Result> = {},
   ): Promise<AnswerOf<Result>> {
-    const answer = this.#whileRunning(({ ownership, watchers }) => {
+    const send = async (): Promise<AnswerOf<Result>> => {
+      const { ownership, watchers } = this.#asking;
       const { idempotent, ...rest } = knownOptions(options, OWNER_REQUEST_OPTIONS);
       checkRequestFilter(rest.where);
       const source: OwnerSource = {
@@ -343,11 +344,11 @@ export class Peer extends PeerView implements AsyncDisposable {
         waitFor: (isReached, wait) => watchers.waitFor(isReached, wait),
         now: () => this.environment.now(),
       };
-      return askOwner(source, options, (address, timeoutMs, signal) =>
+      return await askOwner(source, options, (address, timeoutMs, signal) =>
         this.request(address, name, value, { ...rest, timeoutMs, signal, key }),
       );
-    });
-    return kept(answer);
+    };
+    return kept(send());
   }
 
   /**
@@ -476,6 +477,7 @@ export class Peer extends PeerView implements AsyncDisposable {
    */
   reloadTls(tls?: TlsOptions): Promise<void> {
     const reloaded = this.#whileRunning(async ({ setup }) => {
+      if (typeof tls === "object") knownOptions(tls, ["ca", "cert", "key"]);
       if (setup.network.tls !== undefined) return await setup.network.tls.reload(tls);
       const message =
         "tls is not among the options that this peer was started with: start it with them";

@@ -75,7 +75,7 @@ export function memberPredicateOf(filter: MemberFilter | undefined): (member: Me
  */
 export function withWhere<Options extends object>(
   options: Options,
-  names?: readonly string[],
+  names: readonly string[],
 ): Options {
   if (typeof options === "object") return knownOptions(options, names);
   throw new GossipError("INVALID_OPTION", 'a filter is passed as { where: "role=api" }');

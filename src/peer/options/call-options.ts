@@ -4,31 +4,6 @@
 import { GossipError } from "../../core/base/errors.js";
 import { mostLike } from "./typo-suggestions.js";
 
-/** Of all methods together: a call has few, and none is to take time for them. */
-const KNOWN: readonly string[] = [
-  "where",
-  "signal",
-  "timeoutMs",
-  "answer",
-  "schema",
-  "codec",
-  "answerCodec",
-  "headers",
-  "near",
-  "key",
-  "epoch",
-  "idempotent",
-  "count",
-  "spread",
-  "keys",
-  "from",
-  "retain",
-  "concurrency",
-  "maxWaiting",
-  "seenBy",
-  "untilRestart",
-];
-
 /**
  * Returns the options if each is among the `names` that this call takes.
  *
@@ -36,7 +11,7 @@ const KNOWN: readonly string[] = [
  */
 export function knownOptions<Options extends object>(
   options: Options,
-  names: readonly string[] = KNOWN,
+  names: readonly string[],
 ): Options {
   for (const name in options) {
     if (!names.includes(name) && options[name] !== undefined) throw unknownOption(name, names);

@@ -5,6 +5,7 @@ import type { PeerInfo } from "../../core/base/record.js";
 import type { MemberEvent } from "../../core/membership/member.js";
 import type { TableChange } from "../../core/membership/membership-table.js";
 import { type HistoryStep, type Limits, resolveLimits } from "../../peer/deprecated.js";
+import { knownOptions } from "../../peer/options/call-options.js";
 import type { RecordChange } from "../deprecated.js";
 import type { FaultKind, StepObserver } from "../observers.js";
 import type { SimOriginal } from "../original.js";
@@ -68,6 +69,7 @@ export class CheckerSet implements StepObserver {
   #isDeceived = false;
 
   constructor(sim: Simulator, options: CheckerSetOptions = {}) {
+    knownOptions(options, ["pingPeriodMs", "probeTimeoutMs", "limits", "clusterOf"]);
     const { pingPeriodMs = 1_000, probeTimeoutMs = 500, clusterOf = () => 0 } = options;
     const limits = resolveLimits(options.limits ?? {});
     const { violate } = this;
