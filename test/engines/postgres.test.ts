@@ -1,7 +1,10 @@
 import { postgresLease } from "gossip/postgres";
 import pg from "pg";
 import { afterAll, beforeAll, expect, onTestFinished, test } from "vitest";
+import { startNode } from "../support/child.js";
 import { eventually } from "../support/eventually.js";
+import { blocksOf } from "../support/markdown.js";
+import { runnable } from "../support/runnable.js";
 import { startSingleton, testLeaseStore } from "./support/lease-suite.js";
 import { PostgresServer } from "./support/postgres-server.js";
 
@@ -48,4 +51,19 @@ test("a statement that hangs gives its place in the pool back when it is aborted
 
 test("a client in place of a pool is refused", () => {
   expect(() => postgresLease(new pg.Client(server.connection()) as never)).toThrow("needs a pool");
+});
+
+test("the program of docs/OWNERSHIP.md writes with its token", async () => {
+  await server.sql("create table billing as select now() as ran_at, 0 as token");
+  const program = blocksOf("docs/OWNERSHIP.md", "ts").find((text) =>
+    text.includes("postgresLease"),
+  );
+  const { host, port, user, database } = server.connection();
+  const env = { PGHOST: host, PGPORT: String(port), PGUSER: user, PGDATABASE: database };
+  await using child = startNode(runnable(program ?? ""), { env });
+  await eventually(async () =>
+    expect(await server.sql("select token from billing"), child.stdout + child.stderr).not.toEqual([
+      { token: 0 },
+    ]),
+  );
 });

@@ -18,6 +18,7 @@ import { ownerCommand } from "./commands/owner.js";
 import { publishCommand } from "./commands/publish.js";
 import { requestAnyCommand, requestCommand } from "./commands/request.js";
 import { rttCommand } from "./commands/rtt.js";
+import { shardsCommand } from "./commands/shards.js";
 import { statsCommand } from "./commands/stats.js";
 import { subscribeCommand } from "./commands/subscribe.js";
 import { topCommand } from "./commands/top.js";
@@ -40,6 +41,7 @@ export function program(): Command {
     uncordonCommand(),
     readyCommand(),
     ownerCommand(),
+    shardsCommand(),
     explainCommand(),
     rttCommand(),
     requestCommand(),
