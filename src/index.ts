@@ -164,6 +164,11 @@ export type {
   SingletonFunction,
   SingletonOptions,
 } from "./peer/shards/singleton.js";
+export type { Presence, PresenceEntry, PresenceEvent } from "./peer/state/presence.js";
+export type { MapEvent, MapOptions, MapWriteOptions, SharedMap } from "./peer/state/shared-map.js";
+export type { StateFigures, StateStats } from "./peer/state/state-stats.js";
+export type { KeyFilter } from "./peer/state/state-values.js";
+export type { StateWatchOptions } from "./peer/state/state-watcher.js";
 export type { WaitOptions } from "./peer/waits.js";
 export type { KubernetesOptions } from "./transport/kubernetes-client.js";
 export { TLS_REFUSAL_CAUSES, type TlsRefusalCause } from "./transport/tls-refusal.js";

@@ -27,6 +27,7 @@ import { Ownership } from "./routing/ownership.js";
 import { Readiness } from "./routing/readiness.js";
 import { Seeds } from "./seeds.js";
 import { ShardGroups } from "./shards/shard-groups.js";
+import { PeerState } from "./state/peer-state.js";
 import { NO_SNAPSHOTS } from "./storage/snapshot-saving.js";
 
 /** The runtime of one peer. */
@@ -44,6 +45,7 @@ export class PeerRuntime {
   readonly anyRequests: AnyRequests;
   readonly seeds: Seeds;
   readonly shards: ShardGroups;
+  readonly state: PeerState;
   readonly updateAcks: UpdateAcks;
   readonly topics: PeerTopics;
   readonly watchers: ListWatchers;
@@ -92,6 +94,7 @@ export class PeerRuntime {
       minMembers: options.minMembers,
     });
     this.shards = this.#newShards(address);
+    this.state = this.#newState();
     this.watchers = new ListWatchers({ members, ownership: this.ownership, environment });
     this.anyRequests = new AnyRequests({
       address,
@@ -174,6 +177,7 @@ export class PeerRuntime {
       callsReported: { ...this.callReports.counts },
       ...this.ownership.figures,
       ...this.shards.figures,
+      ...this.state.figures,
       eventsDropped: this.events.dropped,
       callbacksFailed: this.callbacks.failed,
     };
@@ -229,6 +233,18 @@ export class PeerRuntime {
           (member) => (this.engine.capabilitiesOf(member) & CAPABILITIES.topicBatches) === 0,
         ),
     });
+  }
+
+  #newState(): PeerState {
+    const { options, environment, mapFile: file } = this.setup;
+    const { requests, readiness } = this;
+    const hasJoined = (): boolean => {
+      if (!readiness.hasAgreed) readiness.needAgreement();
+      return readiness.hasAgreed;
+    };
+    const { limits, logger } = options;
+    const driver = this.engine.messages;
+    return new PeerState({ limits, logger, environment, driver, requests, file, hasJoined });
   }
 
   #newShards(address: string): ShardGroups {
@@ -356,7 +372,9 @@ export class PeerRuntime {
       // Handlers that are still running may publish.
       this.requests.drain(this.setup.options.timing.leaveTimeoutMs, () => {
         this.topics.onLeave();
-        this.engine.leave();
+        this.state.handOver(this.setup.options.timing.leaveTimeoutMs / 2, () =>
+          this.engine.leave(),
+        );
       });
       await ended;
     }
@@ -364,8 +382,9 @@ export class PeerRuntime {
   }
 
   async #stop(): Promise<void> {
-    const { options, network, keeper, cordonFile } = this.setup;
-    const snapshotKept = keeper?.close(cordonFile?.settled());
+    const { options, network, keeper, cordonFile, mapFile } = this.setup;
+    const snapshotKept = keeper?.close(Promise.all([cordonFile?.settled(), mapFile?.close()]));
+    this.state.stop();
     this.shards.stop();
     this.requests.stop();
     this.topics.stop();
@@ -379,6 +398,7 @@ export class PeerRuntime {
     this.linkRequests.stop();
     await network.close();
     await snapshotKept;
+    mapFile?.giveUp();
     this.events.close();
     options.logger.info({ address: this.engine.address }, "stopped");
     options.logger.tellRepeats?.();

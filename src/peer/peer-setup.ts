@@ -15,6 +15,7 @@ import { NO_TLS, type TlsFigures } from "./security/handshake-log.js";
 import type { PeerKeys } from "./security/shared-keys.js";
 import type { PeerTls } from "./security/tls-reload.js";
 import type { CordonFile } from "./storage/cordon-file.js";
+import type { MapFile } from "./storage/map-file.js";
 import type { SnapshotKeeper } from "./storage/snapshot-saving.js";
 
 /** What a peer is made from, once it is known at which port calls come. */
@@ -29,6 +30,7 @@ export interface PeerSetup {
   readonly keeper?: SnapshotKeeper | undefined;
   /** Whether it is to take no work, as an earlier boot left it, and where that is kept. */
   readonly cordonFile?: CordonFile | undefined;
+  readonly mapFile?: MapFile | undefined;
   readonly callbacks?: Callbacks | undefined;
   /** Told of each step; the simulator's checkers listen. */
   readonly observer?: PeerObserver | undefined;

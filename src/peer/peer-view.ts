@@ -23,6 +23,7 @@ import type { PeerRuntime } from "./peer-runtime.js";
 import type { KeyMove, OwnerOptions, OwnersOptions } from "./routing/ownership.js";
 import type { SeedAttempt } from "./seeds.js";
 import type { ShardStats } from "./shards/shard-stats.js";
+import type { StateStats } from "./state/state-stats.js";
 import type { WaitOptions } from "./waits.js";
 
 /** The read-only methods of a {@link Peer}. Give this type to code that must not change the peer. */
@@ -188,6 +189,11 @@ export class PeerView {
   /** Who holds each shard and singleton of the cluster, and their moves; sorted by kind and name. */
   shardStats(): readonly ShardStats[] {
     return this.#watched.shards.stats();
+  }
+
+  /** The maps and presence sets of the cluster, sorted by kind and name. */
+  stateStats(): readonly StateStats[] {
+    return this.#watched.state.stats();
   }
 
   /** For an application that looks. */

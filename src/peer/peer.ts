@@ -32,7 +32,7 @@ import {
 } from "./messages/requests.js";
 import type { StandardSchema } from "./messages/standard-schema.js";
 import type { Confirmation, Subscription } from "./messages/subscription.js";
-import type { ReceivedValue, Topic, TopicOptions } from "./messages/topic.js";
+import type { ReceivedValue, Topic, TopicOptions, ValueOptions } from "./messages/topic.js";
 import { knownOptions } from "./options/call-options.js";
 import { changedInfo, type InfoChange } from "./options/info-validation.js";
 import type { PeerOptions } from "./options/options.js";
@@ -52,6 +52,8 @@ import {
   startSingleton,
 } from "./shards/singleton.js";
 import { startListening } from "./start.js";
+import type { Presence } from "./state/presence.js";
+import type { MapOptions, SharedMap } from "./state/shared-map.js";
 import { WAIT_OPTIONS, type WaitOptions } from "./waits.js";
 
 const REQUEST_OPTIONS = [...SEND_OPTIONS, "key", "epoch", "where"];
@@ -446,6 +448,30 @@ export class Peer extends PeerView implements AsyncDisposable {
    */
   singleton(name: string, work: SingletonFunction, options: SingletonOptions = {}): Singleton {
     return startSingleton(this.#running.shards, name, work, options);
+  }
+
+  /**
+   * Entries that each member sets for itself and all members read. They vanish when their member fails, leaves or restarts.
+   *
+   * @throws {@link GossipError} INVALID_OPTION; STOPPED.
+   */
+  presence<Schema extends StandardSchema | undefined = undefined, Value = Uint8Array>(
+    name: string,
+    options: ValueOptions<Schema, Value> = {},
+  ): Presence<Schema, Value> {
+    return this.#asking.state.presence(name, options);
+  }
+
+  /**
+   * A map that any member writes and every member holds whole. Of concurrent writes to a key, only one is kept.
+   *
+   * @throws {@link GossipError} INVALID_OPTION; STOPPED.
+   */
+  map<Schema extends StandardSchema | undefined = undefined, Value = Uint8Array>(
+    name: string,
+    options: MapOptions<Schema, Value> = {},
+  ): SharedMap<Schema, Value> {
+    return this.#asking.state.map(name, options);
   }
 
   /**

@@ -18,6 +18,7 @@ import {
 } from "./options/options.js";
 import type { PeerSetup } from "./peer-setup.js";
 import { CordonFile } from "./storage/cordon-file.js";
+import { MapFile } from "./storage/map-file.js";
 import { SnapshotKeeper } from "./storage/snapshot-saving.js";
 import type { WaitOptions } from "./waits.js";
 import { WorkerNetwork } from "./worker/worker-network.js";
@@ -76,12 +77,14 @@ async function begin<Started extends StartablePeer>(
   const { environment } = network;
   const keeper = keeperOf(options, environment);
   const cordonFile = dataDir === undefined ? undefined : new CordonFile(dataDir, logger);
+  const mapFile = dataDir === undefined ? undefined : new MapFile(dataDir, options);
   const whenFree = retrying(options, environment);
   let port: number;
   let beginning: PeerSetup["beginning"];
   try {
     beginning = await whenFree("DATA_DIR_IN_USE", async () => await keeper?.open());
     await cordonFile?.read();
+    await mapFile?.read();
     port = await whenFree("ADDRESS_IN_USE", () => network.listen());
     if (beginning !== undefined) await keeper?.begin(advertisedAddress(options, port), beginning);
     signal?.throwIfAborted();
@@ -98,6 +101,7 @@ async function begin<Started extends StartablePeer>(
     beginning,
     keeper,
     cordonFile,
+    mapFile,
     callbacks,
   });
   if (

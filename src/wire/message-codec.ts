@@ -4,10 +4,16 @@
 import type { Limits } from "../core/base/limits.js";
 import type { RejectionCounter } from "../core/base/rejection.js";
 import { thrownText } from "../core/base/thrown.js";
-import { isAboutRegistry, isAboutTopics, type Message } from "../core/messages/message.js";
+import {
+  isAboutMaps,
+  isAboutRegistry,
+  isAboutTopics,
+  type Message,
+} from "../core/messages/message.js";
 import { ByteReader } from "./byte-reader.js";
 import { ByteWriter } from "./byte-writer.js";
 import type { RecordLimits } from "./legacy-dialect.js";
+import { MAP_TAG, readMapFrame, writeMapFrame } from "./map-codec.js";
 import { MESSAGE } from "./message-tags.js";
 import { NativeFields } from "./native-fields.js";
 import { REGISTRY_TAG, readRegistryFrame, writeRegistryFrame } from "./registry-codec.js";
@@ -43,6 +49,7 @@ export class MessageCodec {
       return writer.taken();
     }
     if (isAboutRegistry(message)) writeRegistryFrame(writer, message);
+    else if (isAboutMaps(message)) writeMapFrame(writer, message);
     else writeRequestMessage(writer, message);
     return writer.taken();
   }
@@ -73,6 +80,8 @@ export class MessageCodec {
     }
     const end = kinds.begin(REGISTRY_TAG);
     if (end !== undefined) return readRegistryFrame(reader, end, this.#limits, rejections);
+    const mapEnd = kinds.begin(MAP_TAG);
+    if (mapEnd !== undefined) return readMapFrame(reader, mapEnd);
     rejections.add("frame-unknown", "no kind of message that is known here");
     return undefined;
   }

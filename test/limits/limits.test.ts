@@ -357,6 +357,10 @@ const LIMITS = {
     "test/scenarios/topic-delivery.test.ts",
     "send waits for a small queue, and loses nothing",
   ),
+  maxMapBytes: elsewhere(
+    "test/scenarios/maps.test.ts",
+    "a full map refuses new keys, and still takes overwrites and deletes",
+  ),
 } satisfies Readonly<Record<keyof Limits, Row>>;
 
 test("every limit has a row", () => {

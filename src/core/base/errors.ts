@@ -46,8 +46,10 @@ export const GOSSIP_ERROR_CODES = [
   "NOT_READY",
   /** A value is too large, cannot be encoded, or does not match its schema. */
   "INVALID_VALUE",
-  /** This peer's subscriptions, handlers and shards exceed their limit in bytes. */
+  /** This peer's subscriptions, handlers, shards and presence exceed their limit in bytes. */
   "REGISTRY_FULL",
+  /** A map exceeds `limits.maxMapBytes`. Raise the limit, or use a new name. */
+  "MAP_FULL",
   /** Publishing outran its limit, and the message was not sent. Retry later. */
   "TOO_MANY_MESSAGES",
   /** A shard's `open` or `close`, or a singleton's function, threw or took too long. */

@@ -191,6 +191,11 @@ export interface Limits {
    * half of it on, and `publish` throws `TOO_MANY_MESSAGES` beyond it.
    */
   readonly maxPublishQueueBytes: number;
+  /**
+   * Bytes of one map: keys and values, plus 128 for each key, deleted keys included. Default 32 MiB.
+   * A new key beyond it throws `MAP_FULL`. All maps together may take eight times as much.
+   */
+  readonly maxMapBytes: number;
 }
 
 /** The highest value of {@link Limits.maxPayloadBytes}. */
@@ -244,4 +249,5 @@ export const DEFAULT_LIMITS: Limits = {
   maxQueuedMessages: 1_048_576,
   maxPublishedPerSecond: 1_000_000_000,
   maxPublishQueueBytes: 32 * 1_024 * 1_024,
+  maxMapBytes: 32 * 1_024 * 1_024,
 };

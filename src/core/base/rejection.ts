@@ -91,6 +91,8 @@ export const REJECTION_REASONS = [
   "payload-too-long",
   /** A message of this peer was dropped for a member that failed or stalled, or because this peer never joined. */
   "undelivered",
+  /** Maps of other members exceed sixteen times `maxMapBytes`. The peer asks again after a minute. */
+  "maps-full",
 ] as const;
 
 /** One of {@link REJECTION_REASONS}. */

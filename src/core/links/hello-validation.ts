@@ -13,6 +13,7 @@ export const CAPABILITIES = {
   /** Batches, headers, topics without retention, and confirmations. */
   topicBatches: 8,
   registry: 4,
+  maps: 16,
   requestHeaders: 32,
   /** Shards and singletons, and the owner rules that came with them. */
   shards: 64,

@@ -3,6 +3,7 @@
 
 import type { Random } from "../base/random.js";
 import type { RegistryFrame } from "../registry/registry-frames.js";
+import type { MapFrame } from "../state/map-frames.js";
 import { REQUEST_TIMEOUT_MS } from "./message-timing.js";
 import type { Encoding, TopicFrame } from "./topic-frames.js";
 
@@ -113,7 +114,7 @@ interface Cancel extends QuestionId {
 }
 
 /** One message. */
-export type Message = RequestMessage | TopicFrame | RegistryFrame;
+export type Message = RequestMessage | TopicFrame | RegistryFrame | MapFrame;
 
 /** What is said about questions. */
 export type RequestMessage = Request | Answers | Cancel;
@@ -121,6 +122,11 @@ export type RequestMessage = Request | Answers | Cancel;
 /** True for a message of the registry. */
 export function isAboutRegistry(message: Message): message is RegistryFrame {
   return message.type.startsWith("registry");
+}
+
+/** True for a message about a map. */
+export function isAboutMaps(message: Message): message is MapFrame {
+  return message.type.startsWith("map");
 }
 
 /** True for a message about topics. */

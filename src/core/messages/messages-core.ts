@@ -8,8 +8,9 @@ import type { Rejection } from "../base/rejection.js";
 import { CAPABILITIES } from "../links/hello-validation.js";
 import { Registry } from "../registry/registry.js";
 import { RegistryMembers } from "../registry/registry-members.js";
+import { Maps } from "../state/maps.js";
 import type { Membership } from "./member-lookup.js";
-import { isAboutRegistry, isAboutTopics, type Message } from "./message.js";
+import { isAboutMaps, isAboutRegistry, isAboutTopics, type Message } from "./message.js";
 import { ANSWER_KEPT_MS } from "./message-timing.js";
 import { type ReadyLink, ReadyLinks } from "./ready-links.js";
 import { RequestsCore, type RequestsEffect } from "./requests-core.js";
@@ -53,6 +54,7 @@ export interface MessagesCoreOptions {
 export class MessagesCore {
   readonly #links: ReadyLinks;
   readonly registry: Registry;
+  readonly maps: Maps;
   readonly requests: RequestsCore;
   /** What is published to everyone. */
   readonly topics: Topics;
@@ -65,6 +67,7 @@ export class MessagesCore {
     this.#knowsTopics = options.knowsTopics;
     this.#links = new ReadyLinks((address) => this.#effects.push({ type: "use-link", address }));
     this.registry = this.#makeRegistry(options);
+    this.maps = this.#makeMaps(options);
     this.topics = this.#makeTopics(options);
     this.requests = new RequestsCore({
       membership,
@@ -105,6 +108,8 @@ export class MessagesCore {
         this.requests.onLinkReady(input, now);
         if ((input.capabilities & CAPABILITIES.registry) !== 0)
           this.registry.onLinkReady(input.linkId, input.address);
+        if ((input.capabilities & CAPABILITIES.maps) !== 0)
+          this.maps.onLinkReady(input.linkId, input.address);
         break;
       case "link-full": {
         if (input.isFull) this.#fullLinks.add(input.linkId);
@@ -116,6 +121,7 @@ export class MessagesCore {
       case "link-over": {
         this.#fullLinks.delete(input.linkId);
         this.registry.onLinkOver(input.linkId);
+        this.maps.onLinkOver(input.linkId);
         const link = this.#links.delete(input.linkId, now);
         if (link === undefined) break;
         this.topics.onLinkOver(link, now);
@@ -127,6 +133,7 @@ export class MessagesCore {
         const { message } = input;
         if (isAboutTopics(message)) this.#onTopicFrame(link, message, now);
         else if (isAboutRegistry(message)) this.registry.onFrame(input.linkId, message, now);
+        else if (isAboutMaps(message)) this.maps.onFrame(input.linkId, message, now);
         else if (link !== undefined) this.requests.onMessage(link, message, now);
         break;
       }
@@ -149,6 +156,7 @@ export class MessagesCore {
   /** To be called after each step: members may have changed. */
   update(now: number): void {
     this.registry.update(now);
+    this.maps.update(now);
     this.requests.update(now);
     this.topics.update(now);
   }
@@ -159,6 +167,7 @@ export class MessagesCore {
       this.#links.nextAtMs(),
       this.requests.nextAtMs(),
       this.registry.nextAtMs(),
+      this.maps.nextAtMs(),
       this.topics.nextTimeoutAtMs,
     );
     return atMs === Number.POSITIVE_INFINITY ? undefined : atMs;
@@ -175,19 +184,36 @@ export class MessagesCore {
     return new Registry({
       address: membership.address,
       maxMembers: limits.maxMembers,
-      members: new RegistryMembers({
-        address: membership.address,
-        links: this.#links,
-        hasRegistry: (capabilities) => (capabilities & CAPABILITIES.registry) !== 0,
-        liveMembers: () => membership.liveMembers(),
-        neighbours: () => membership.neighbours(),
-      }),
+      members: this.#membersWith(CAPABILITIES.registry, membership),
       generation: () => membership.generation(),
       wallMs: (now) => membership.wallMs(now),
       hasRoom: (linkId) => !this.#fullLinks.has(linkId),
       send: (linkId, frame) => this.#send(linkId, frame),
       reject: (reason, example) =>
         this.#effects.push({ type: "rejected", rejection: { reason, count: 1, example } }),
+    });
+  }
+
+  #makeMaps({ membership, limits, process }: MessagesCoreOptions): Maps {
+    return new Maps({
+      process,
+      maxMapBytes: limits.maxMapBytes,
+      members: this.#membersWith(CAPABILITIES.maps, membership),
+      wallMs: (now) => membership.wallMs(now),
+      hasRoom: (linkId) => !this.#fullLinks.has(linkId),
+      send: (linkId, frame) => this.#send(linkId, frame),
+      reject: (reason, example) =>
+        this.#effects.push({ type: "rejected", rejection: { reason, count: 1, example } }),
+    });
+  }
+
+  #membersWith(capability: number, membership: Membership): RegistryMembers {
+    return new RegistryMembers({
+      address: membership.address,
+      links: this.#links,
+      hasRegistry: (capabilities) => (capabilities & capability) !== 0,
+      liveMembers: () => membership.liveMembers(),
+      neighbours: () => membership.neighbours(),
     });
   }
 

@@ -20,6 +20,10 @@ export class RegistryIndex {
   readonly #tables = new Map<string, Map<string, Map<string, Uint8Array>>>();
   readonly #observers = new Map<string, Set<RegistryObserver>>();
 
+  tables(): Iterable<string> {
+    return this.#tables.keys();
+  }
+
   entries(table: string): ReadonlyMap<string, Owners> {
     return this.#tables.get(table) ?? NOTHING;
   }

@@ -55,6 +55,11 @@ export class Registry {
     return this.#index.ownersOf(table, key);
   }
 
+  /** The names of the tables that have entries. */
+  tables(): Iterable<string> {
+    return this.#index.tables();
+  }
+
   /** All keys of a table. The map is live: copy it to keep it. */
   entries(table: string): ReadonlyMap<string, Owners> {
     return this.#index.entries(table);
@@ -73,7 +78,7 @@ export class Registry {
       throw new GossipError("REGISTRY_FULL", message);
     }
     if (this.#own.byteLength + this.#own.growthBy(change) > MAX_OWNER_BYTES) {
-      const message = `This peer's subscriptions, handlers and shards have reached their limit of ${MAX_OWNER_BYTES} bytes. Close some, or subscribe to a pattern instead of many names.`;
+      const message = `This peer's subscriptions, handlers, shards and presence entries have reached their limit of ${MAX_OWNER_BYTES} bytes. Close or delete some, or subscribe to a pattern instead of many names.`;
       throw new GossipError("REGISTRY_FULL", message);
     }
     this.#write(change, now);

@@ -10,6 +10,7 @@ import type { ExchangeOutcomes } from "../../core/detection/pending-probes.js";
 import type { CoreCounters } from "../../core/legacy/legacy-counters.js";
 import type { CallOutcome } from "../../core/membership/availability.js";
 import type { TlsFigures } from "../security/handshake-log.js";
+import type { StateFigures } from "../state/state-stats.js";
 import type { SnapshotFigures } from "../storage/snapshot-saving.js";
 import type { FrameCounts } from "./frame-counters.js";
 
@@ -73,6 +74,7 @@ export type EngineStats = Omit<
   | "requestsSent"
   | "requestsHandled"
   | keyof SnapshotFigures
+  | keyof StateFigures
   | keyof TlsFigures
 > & {
   readonly queues: Readonly<Record<Exclude<QueueName, "events" | SharedResource>, QueueFill>>;
@@ -82,6 +84,7 @@ export type EngineStats = Omit<
 export interface PeerStats
   extends Readonly<CoreCounters & NodeCounters & OwnershipFigures>,
     SnapshotFigures,
+    StateFigures,
     TlsFigures {
   /** This peer's own requests that ended, by outcome. A question counts once for each member that it asks. */
   readonly requestsSent: Readonly<Record<"answered" | "cancelled" | FailureReason, number>>;

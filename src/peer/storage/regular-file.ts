@@ -3,7 +3,7 @@
 
 import { randomBytes } from "node:crypto";
 import { constants, type Stats } from "node:fs";
-import { type FileHandle, lstat, open, rename, stat, unlink } from "node:fs/promises";
+import { type FileHandle, lstat, open, rename, stat, unlink, writeFile } from "node:fs/promises";
 import { thrownCode } from "../../core/base/thrown.js";
 
 const MIB = 1_048_576;
@@ -68,7 +68,7 @@ async function readUpTo(file: FileHandle, maxBytes: number): Promise<FileReading
  */
 export async function replaceRegularFile(
   path: string,
-  text: string,
+  content: string | Iterable<Uint8Array>,
   mode: number,
   beforeReplacing: () => void = () => {},
 ): Promise<boolean> {
@@ -77,7 +77,7 @@ export async function replaceRegularFile(
   const flags = constants.O_WRONLY | constants.O_CREAT | constants.O_EXCL | constants.O_NOFOLLOW;
   const file = await open(temporary, flags, mode);
   try {
-    const isFlushed = await written(file, text);
+    const isFlushed = await written(file, content);
     beforeReplacing();
     await rename(temporary, path);
     return isFlushed;
@@ -87,9 +87,9 @@ export async function replaceRegularFile(
   }
 }
 
-async function written(file: FileHandle, text: string): Promise<boolean> {
+async function written(file: FileHandle, content: string | Iterable<Uint8Array>): Promise<boolean> {
   try {
-    await file.writeFile(text);
+    await writeFile(file, content);
     return await flushed(file);
   } finally {
     await file.close();

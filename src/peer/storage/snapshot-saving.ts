@@ -128,7 +128,7 @@ export class SnapshotKeeper {
   }
 
   /** Writes a last time, if that can be done soon, and lets the directory go once `others` have written there, too. */
-  async close(others?: Promise<void>): Promise<void> {
+  async close(others?: Promise<unknown>): Promise<void> {
     this.#isClosed = true;
     this.#wakeUp.cancel();
     let stopWaiting = (): void => {};

@@ -13,7 +13,7 @@ import type { Message as Message$1 } from "@bufbuild/protobuf";
  * Describes the file gossip/v1/gossip.proto.
  */
 export const file_gossip_v1_gossip: GenFile = /*@__PURE__*/
-  fileDesc("ChZnb3NzaXAvdjEvZ29zc2lwLnByb3RvEglnb3NzaXAudjEiqQUKBUZyYW1lEiEKBWhlbGxvGAEgASgLMhAuZ29zc2lwLnYxLkhlbGxvSAASIQoFcHJvYmUYAiABKAsyEC5nb3NzaXAudjEuUHJvYmVIABIuCgxwcm9iZV9hbnN3ZXIYAyABKAsyFi5nb3NzaXAudjEuUHJvYmVBbnN3ZXJIABI0Cg9zeW1ib2xzX3JlcXVlc3QYBCABKAsyGS5nb3NzaXAudjEuU3ltYm9sc1JlcXVlc3RIABIlCgdzeW1ib2xzGAUgASgLMhIuZ29zc2lwLnYxLlN5bWJvbHNIABI0Cg9yZWNvcmRzX3JlcXVlc3QYBiABKAsyGS5nb3NzaXAudjEuUmVjb3Jkc1JlcXVlc3RIABIlCgdyZWNvcmRzGAcgASgLMhIuZ29zc2lwLnYxLlJlY29yZHNIABIjCgZydW1vcnMYCCABKAsyES5nb3NzaXAudjEuUnVtb3JzSAASMgoOaW5kaXJlY3RfcHJvYmUYCSABKAsyGC5nb3NzaXAudjEuSW5kaXJlY3RQcm9iZUgAEjQKD2luZGlyZWN0X3Jlc3VsdBgKIAEoCzIZLmdvc3NpcC52MS5JbmRpcmVjdFJlc3VsdEgAEiUKB2dvb2RieWUYCyABKAsyEi5nb3NzaXAudjEuR29vZGJ5ZUgAEjAKDWxpbmtzX3JlcXVlc3QYDCABKAsyFy5nb3NzaXAudjEuTGlua3NSZXF1ZXN0SAASIQoFbGlua3MYDSABKAsyEC5nb3NzaXAudjEuTGlua3NIABI0Cg9zaWxlbnRfb3JpZ2luYWwYDiABKAsyGS5nb3NzaXAudjEuU2lsZW50T3JpZ2luYWxIABInCghtZXNzYWdlcxgUIAEoCzITLmdvc3NpcC52MS5NZXNzYWdlc0gAQgYKBGtpbmQiGAoITWVzc2FnZXMSDAoEZGF0YRgBIAEoDCKtBAoHTWVzc2FnZRIlCgdyZXF1ZXN0GAEgASgLMhIuZ29zc2lwLnYxLlJlcXVlc3RIABIlCgdhbnN3ZXJzGAIgASgLMhIuZ29zc2lwLnYxLkFuc3dlcnNIABIjCgZjYW5jZWwYAyABKAsyES5nb3NzaXAudjEuQ2FuY2VsSAASJwoIcmVnaXN0cnkYBCABKAsyEy5nb3NzaXAudjEuUmVnaXN0cnlIABIyCg50b3BpY19tZXNzYWdlcxgIIAEoCzIYLmdvc3NpcC52MS5Ub3BpY01lc3NhZ2VzSAASLAoLdG9waWNfaGVhZHMYCSABKAsyFS5nb3NzaXAudjEuVG9waWNIZWFkc0gAEiwKC3RvcGljc19oYXNoGAogASgLMhUuZ29zc2lwLnYxLlRvcGljc0hhc2hIABIwCg10b3BpY19yZXF1ZXN0GAsgASgLMhcuZ29zc2lwLnYxLlRvcGljUmVxdWVzdEgAEiwKC3RvcGljX3BydW5lGAwgASgLMhUuZ29zc2lwLnYxLlRvcGljUHJ1bmVIABIuCgx0b3BpY19kaXJlY3QYDSABKAsyFi5nb3NzaXAudjEuVG9waWNEaXJlY3RIABIsCgt0b3BpY19jaGVjaxgOIAEoCzIVLmdvc3NpcC52MS5Ub3BpY0NoZWNrSAASMAoNdG9waWNfY29uZmlybRgPIAEoCzIXLmdvc3NpcC52MS5Ub3BpY0NvbmZpcm1IAEIGCgRraW5kIjIKDVRvcGljTWVzc2FnZXMSIQoEcnVucxgBIAMoCzITLmdvc3NpcC52MS5Ub3BpY1J1biKuAgoIVG9waWNSdW4SDQoFdG9waWMYASABKAkSDgoGb3JpZ2luGAIgASgJEhIKCmdlbmVyYXRpb24YAyABKAQSDQoFZmlyc3QYBCABKAQSDAoEYmFzZRgFIAEoBBITCgtsb3N0X2FnZV9tcxgGIAEoBBITCgtib3JuX2FnZV9tcxgHIAEoBBIZChFyZXRhaW5lZF9tZXNzYWdlcxgIIAEoBBIWCg5yZXRhaW5lZF9ieXRlcxgJIAEoBBITCgtyZXRhaW5lZF9tcxgKIAEoBBINCgVzcGFyZRgLIAEoCBIpCghtZXNzYWdlcxgMIAMoCzIXLmdvc3NpcC52MS5Ub3BpY01lc3NhZ2USJgoHYmF0Y2hlcxgNIAMoCzIVLmdvc3NpcC52MS5Ub3BpY0JhdGNoIk4KClRvcGljQmF0Y2gSDQoFY2xvY2sYASABKAQSDgoGYWdlX21zGAIgASgEEhAKCHN0cmlwcGVkGAMgASgIEg8KB2VudHJpZXMYBCABKAwiQgoLVG9waWNEaXJlY3QSIgoEcnVucxgBIAMoCzIULmdvc3NpcC52MS5EaXJlY3RSdW4SDwoHcXVlcmllcxgCIAMoCSKIAQoJRGlyZWN0UnVuEg0KBXRvcGljGAEgASgJEhIKCmdlbmVyYXRpb24YAyABKAQSDQoFZmlyc3QYBCABKAQSDgoGbWlzc2VkGAUgASgEEhMKC2xvc3RfYWdlX21zGAYgASgEEiQKBWJhdGNoGA0gASgLMhUuZ29zc2lwLnYxLlRvcGljQmF0Y2giPQoKVG9waWNDaGVjaxIjCgVoZWFkcxgBIAMoCzIULmdvc3NpcC52MS5Ub3BpY0hlYWQSCgoCaWQYAiABKAQiGgoMVG9waWNDb25maXJtEgoKAmlkGAEgASgEImoKDFRvcGljTWVzc2FnZRINCgVjbG9jaxgBIAEoBBIOCgZhZ2VfbXMYAiABKAQSLQoIZW5jb2RpbmcYAyABKA4yGy5nb3NzaXAudjEuUGF5bG9hZC5FbmNvZGluZxIMCgRkYXRhGAQgASgMIlEKClRvcGljSGVhZHMSIwoFaGVhZHMYASADKAsyFC5nb3NzaXAudjEuVG9waWNIZWFkEg4KBnVyZ2VudBgCIAEoCBIOCgZhc2tpbmcYAyABKAgihAEKCVRvcGljSGVhZBINCgV0b3BpYxgBIAEoCRIOCgZvcmlnaW4YAiABKAkSEgoKZ2VuZXJhdGlvbhgDIAEoBBIMCgRoZWFkGAQgASgEEgwKBGJhc2UYBSABKAQSEwoLbG9zdF9hZ2VfbXMYBiABKAQSEwoLYm9ybl9hZ2VfbXMYByABKAQiGgoKVG9waWNzSGFzaBIMCgRoYXNoGAEgASgNIjQKDFRvcGljUmVxdWVzdBIkCgZ3YW50ZWQYASADKAsyFC5nb3NzaXAudjEuV2FudGVkTG9nIkwKCVdhbnRlZExvZxINCgV0b3BpYxgBIAEoCRIOCgZvcmlnaW4YAiABKAkSEgoKZ2VuZXJhdGlvbhgDIAEoBBIMCgRmcm9tGAQgASgEIiwKClRvcGljUHJ1bmUSHgoEbG9ncxgBIAMoCzIQLmdvc3NpcC52MS5Mb2dJZCI6CgVMb2dJZBINCgV0b3BpYxgBIAEoCRIOCgZvcmlnaW4YAiABKAkSEgoKZ2VuZXJhdGlvbhgDIAEoBCLjAwoIUmVnaXN0cnkSJgoEa2luZBgBIAEoDjIYLmdvc3NpcC52MS5SZWdpc3RyeS5LaW5kEicKBWhlYWRzGAIgAygLMhguZ29zc2lwLnYxLlJlZ2lzdHJ5LkhlYWQSKwoHY2hhbmdlcxgDIAMoCzIaLmdvc3NpcC52MS5SZWdpc3RyeS5DaGFuZ2USDAoEZnJvbRgEIAEoBBIOCgZvZmZzZXQYBSABKA0SEAoIaGFzX21vcmUYBiABKAgSDQoFYXNrZXIYByABKAkSDQoFcm91bmQYCCABKAQSDwoHcmVsYXllZBgJIAEoCBo2CgRIZWFkEg0KBW93bmVyGAEgASgJEhIKCmdlbmVyYXRpb24YAiABKAQSCwoDc2VxGAMgASgEGlEKBkNoYW5nZRISCgV0YWJsZRgBIAEoCUgAiAEBEgsKA2tleRgCIAEoCRISCgV2YWx1ZRgDIAEoDEgBiAEBQggKBl90YWJsZUIICgZfdmFsdWUibwoES2luZBIUChBLSU5EX1VOU1BFQ0lGSUVEEAASDgoKS0lORF9IRUFEUxABEg4KCktJTkRfRkVUQ0gQAhIQCgxLSU5EX0NIQU5HRVMQAxIQCgxLSU5EX0NPTkZJUk0QBBINCglLSU5EX0FDS1MQBSKOAgoHUmVxdWVzdBIPCgdwcm9jZXNzGAEgASgEEgoKAmlkGAIgASgEEg0KBWFza2VyGAMgASgJEgwKBG5hbWUYBCABKAkSIwoHcGF5bG9hZBgFIAEoCzISLmdvc3NpcC52MS5QYXlsb2FkEhIKCnRpbWVvdXRfbXMYBiABKA0SDQoFZW5kZWQYByADKAQSHQoFcm91dGUYCCADKAsyDi5nb3NzaXAudjEuSG9wEg0KBWVwb2NoGAkgASgJEhAKCGtleV9oYXNoGAogASgNEg0KBXdoZXJlGAsgASgJEhQKDGlzX2FueV9lcG9jaBgMIAEoCBILCgNrZXkYDSABKAkSDwoHaGVhZGVycxgOIAEoDCJOCgNIb3ASDwoHYWRkcmVzcxgBIAEoCRINCgViZWxvdxgCIAEoDRITCgtyZWxheXNfb25seRgDIAEoCBISCgpnZW5lcmF0aW9uGAQgASgEIpMBCgdQYXlsb2FkEi0KCGVuY29kaW5nGAEgASgOMhsuZ29zc2lwLnYxLlBheWxvYWQuRW5jb2RpbmcSDAoEZGF0YRgCIAEoDCJLCghFbmNvZGluZxIYChRFTkNPRElOR19VTlNQRUNJRklFRBAAEhIKDkVOQ09ESU5HX0JZVEVTEAESEQoNRU5DT0RJTkdfSlNPThACIkoKB0Fuc3dlcnMSDwoHcHJvY2VzcxgBIAEoBBIKCgJpZBgCIAEoBBIiCgdhbnN3ZXJzGAMgAygLMhEuZ29zc2lwLnYxLkFuc3dlciK1AgoGQW5zd2VyEg8KB2FkZHJlc3MYASABKAkSKgoHb3V0Y29tZRgCIAEoDjIZLmdvc3NpcC52MS5BbnN3ZXIuT3V0Y29tZRIjCgdwYXlsb2FkGAMgASgLMhIuZ29zc2lwLnYxLlBheWxvYWQSDAoEY29kZRgEIAEoCRIOCgZyZWFzb24YBSABKAkiqgEKB091dGNvbWUSFwoTT1VUQ09NRV9VTlNQRUNJRklFRBAAEhQKEE9VVENPTUVfQU5TV0VSRUQQARIWChJPVVRDT01FX05PX0hBTkRMRVIQAhITCg9PVVRDT01FX1JFRlVTRUQQAxIaChZPVVRDT01FX0hBTkRMRVJfRkFJTEVEEAQSEAoMT1VUQ09NRV9MT1NUEAUSFQoRT1VUQ09NRV9SRVNUQVJURUQQBiIlCgZDYW5jZWwSDwoHcHJvY2VzcxgBIAEoBBIKCgJpZBgCIAEoBCLWAQoFSGVsbG8SDwoHY2x1c3RlchgBIAEoCRIPCgdhZGRyZXNzGAIgASgJEhIKCmdlbmVyYXRpb24YAyABKAQSEwoLbWluX3ZlcnNpb24YBCABKA0SEwoLbWF4X3ZlcnNpb24YBSABKA0SEQoJb3JpZ2luYWxzGAYgAygJEg0KBWNsb2NrGAcgASgEEg8KB3Byb2Nlc3MYCCABKAQSEwoLY2x1c3Rlcl9pZHMYCSADKAQSDwoHbWVyZ2luZxgKIAEoCBIUCgxjYXBhYmlsaXRpZXMYCyABKA0iKwoLRmluZ2VycHJpbnQSDQoFbGFuZXMYASABKAwSDQoFY291bnQYAiABKA0iQQoFUHJvYmUSCwoDc2VxGAEgASgNEisKC2ZpbmdlcnByaW50GAIgASgLMhYuZ29zc2lwLnYxLkZpbmdlcnByaW50IukBCgtQcm9iZUFuc3dlchILCgNzZXEYASABKA0SNQoKY29tcGFyaXNvbhgCIAEoDjIhLmdvc3NpcC52MS5Qcm9iZUFuc3dlci5Db21wYXJpc29uEg8KB3N5bWJvbHMYAyABKAwSEQoJYWRkcmVzc2VzGAQgAygJInIKCkNvbXBhcmlzb24SGgoWQ09NUEFSSVNPTl9VTlNQRUNJRklFRBAAEhgKFENPTVBBUklTT05fRElGRkVSRU5UEAESGQoVQ09NUEFSSVNPTl9XSE9MRV9MSVNUEAISEwoPQ09NUEFSSVNPTl9CVVNZEAMiOgoOU3ltYm9sc1JlcXVlc3QSCwoDc2VxGAEgASgNEgwKBGZyb20YAiABKA0SDQoFY291bnQYAyABKA0iNQoHU3ltYm9scxILCgNzZXEYASABKA0SDAoEZnJvbRgCIAEoDRIPCgdzeW1ib2xzGAMgASgMIjoKDlJlY29yZHNSZXF1ZXN0EgsKA3NlcRgBIAEoDRIOCgZoYXNoZXMYAiABKAwSCwoDYWxsGAMgASgIImAKB1JlY29yZHMSCwoDc2VxGAEgASgNEigKB3JlY29yZHMYAiADKAsyFy5nb3NzaXAudjEuTWVtYmVyUmVjb3JkEhAKCGRlZmxhdGVkGAMgASgMEgwKBGxhc3QYBCABKAgiZwoGUnVtb3JzEigKB3JlY29yZHMYASADKAsyFy5nb3NzaXAudjEuTWVtYmVyUmVjb3JkEg0KBWZpcnN0GAIgASgIEhMKC3VuY29uZmlybWVkGAMgASgIEg8KB2FnZXNfdXMYBCADKA0i2wIKDE1lbWJlclJlY29yZBIPCgdhZGRyZXNzGAEgASgJEhIKCmdlbmVyYXRpb24YAiABKAQSEwoLaW5jYXJuYXRpb24YAyABKA0SDwoHdmVyc2lvbhgEIAEoDRIuCgZzdGF0dXMYBSABKA4yHi5nb3NzaXAudjEuTWVtYmVyUmVjb3JkLlN0YXR1cxIMCgRuYW1lGAYgASgJEioKCG1ldGFkYXRhGAcgAygLMhguZ29zc2lwLnYxLk1ldGFkYXRhRW50cnkSEgoKZXhwaXJlc19hdBgIIAEoDRIVCg1zaW5jZV92ZXJzaW9uGAkgASgNImsKBlN0YXR1cxIWChJTVEFUVVNfVU5TUEVDSUZJRUQQABIPCgtTVEFUVVNfTElWRRABEg8KC1NUQVRVU19MRUZUEAISEQoNU1RBVFVTX0ZBSUxFRBADEhQKEFNUQVRVU19GT1JHT1RURU4QBCJpCg1NZXRhZGF0YUVudHJ5EgsKA2tleRgBIAEoCRIOCgR0ZXh0GAIgASgJSAASDgoEZGF0YRgDIAEoDEgAEhEKB2RlbGV0ZWQYBCABKAhIABIPCgd2ZXJzaW9uGAUgASgNQgcKBXZhbHVlIlgKDUluZGlyZWN0UHJvYmUSCwoDc2VxGAEgASgNEg8KB2FkZHJlc3MYAiABKAkSEgoKZ2VuZXJhdGlvbhgDIAEoBBIVCg1xdWFsaXR5X2NoZWNrGAQgASgNIrwBCg5JbmRpcmVjdFJlc3VsdBILCgNzZXEYASABKA0SMAoGcmVzdWx0GAIgASgOMiAuZ29zc2lwLnYxLkluZGlyZWN0UmVzdWx0LlJlc3VsdBIMCgRsYXRlGAMgASgNIl0KBlJlc3VsdBIWChJSRVNVTFRfVU5TUEVDSUZJRUQQABIUChBSRVNVTFRfUkVBQ0hBQkxFEAESEQoNUkVTVUxUX1NJTEVOVBACEhIKDlJFU1VMVF9SRUZVU0VEEAMiGQoHR29vZGJ5ZRIOCgZyZWFzb24YASABKAkiGwoMTGlua3NSZXF1ZXN0EgsKA3NlcRgBIAEoDSIhCg5TaWxlbnRPcmlnaW5hbBIPCgdhZGRyZXNzGAEgASgJIjoKBUxpbmtzEgsKA3NlcRgBIAEoDRIkCgVsaW5rcxgCIAMoCzIVLmdvc3NpcC52MS5MaW5rUmVwb3J0It4BCgpMaW5rUmVwb3J0Eg8KB2FkZHJlc3MYASABKAkSEAoIb3V0Ym91bmQYAiABKAgSEQoJbmVpZ2hib3VyGAMgASgIEhUKDXJvdW5kX3RyaXBfdXMYBCABKA0SFQoNc2lsZW50X2Zvcl9tcxgFIAEoDRIqCgVwcm9iZRgGIAEoDjIbLmdvc3NpcC52MS5MaW5rUmVwb3J0LlByb2JlIkAKBVByb2JlEhUKEVBST0JFX1VOU1BFQ0lGSUVEEAASEAoMUFJPQkVfVElNRUxZEAESDgoKUFJPQkVfTEFURRACMjgKBkdvc3NpcBIuCgRMaW5rEhAuZ29zc2lwLnYxLkZyYW1lGhAuZ29zc2lwLnYxLkZyYW1lKAEwAWIGcHJvdG8z");
+  fileDesc("ChZnb3NzaXAvdjEvZ29zc2lwLnByb3RvEglnb3NzaXAudjEiqQUKBUZyYW1lEiEKBWhlbGxvGAEgASgLMhAuZ29zc2lwLnYxLkhlbGxvSAASIQoFcHJvYmUYAiABKAsyEC5nb3NzaXAudjEuUHJvYmVIABIuCgxwcm9iZV9hbnN3ZXIYAyABKAsyFi5nb3NzaXAudjEuUHJvYmVBbnN3ZXJIABI0Cg9zeW1ib2xzX3JlcXVlc3QYBCABKAsyGS5nb3NzaXAudjEuU3ltYm9sc1JlcXVlc3RIABIlCgdzeW1ib2xzGAUgASgLMhIuZ29zc2lwLnYxLlN5bWJvbHNIABI0Cg9yZWNvcmRzX3JlcXVlc3QYBiABKAsyGS5nb3NzaXAudjEuUmVjb3Jkc1JlcXVlc3RIABIlCgdyZWNvcmRzGAcgASgLMhIuZ29zc2lwLnYxLlJlY29yZHNIABIjCgZydW1vcnMYCCABKAsyES5nb3NzaXAudjEuUnVtb3JzSAASMgoOaW5kaXJlY3RfcHJvYmUYCSABKAsyGC5nb3NzaXAudjEuSW5kaXJlY3RQcm9iZUgAEjQKD2luZGlyZWN0X3Jlc3VsdBgKIAEoCzIZLmdvc3NpcC52MS5JbmRpcmVjdFJlc3VsdEgAEiUKB2dvb2RieWUYCyABKAsyEi5nb3NzaXAudjEuR29vZGJ5ZUgAEjAKDWxpbmtzX3JlcXVlc3QYDCABKAsyFy5nb3NzaXAudjEuTGlua3NSZXF1ZXN0SAASIQoFbGlua3MYDSABKAsyEC5nb3NzaXAudjEuTGlua3NIABI0Cg9zaWxlbnRfb3JpZ2luYWwYDiABKAsyGS5nb3NzaXAudjEuU2lsZW50T3JpZ2luYWxIABInCghtZXNzYWdlcxgUIAEoCzITLmdvc3NpcC52MS5NZXNzYWdlc0gAQgYKBGtpbmQiGAoITWVzc2FnZXMSDAoEZGF0YRgBIAEoDCLZBAoHTWVzc2FnZRIlCgdyZXF1ZXN0GAEgASgLMhIuZ29zc2lwLnYxLlJlcXVlc3RIABIlCgdhbnN3ZXJzGAIgASgLMhIuZ29zc2lwLnYxLkFuc3dlcnNIABIjCgZjYW5jZWwYAyABKAsyES5nb3NzaXAudjEuQ2FuY2VsSAASJwoIcmVnaXN0cnkYBCABKAsyEy5nb3NzaXAudjEuUmVnaXN0cnlIABIqCgpzaGFyZWRfbWFwGAUgASgLMhQuZ29zc2lwLnYxLlNoYXJlZE1hcEgAEjIKDnRvcGljX21lc3NhZ2VzGAggASgLMhguZ29zc2lwLnYxLlRvcGljTWVzc2FnZXNIABIsCgt0b3BpY19oZWFkcxgJIAEoCzIVLmdvc3NpcC52MS5Ub3BpY0hlYWRzSAASLAoLdG9waWNzX2hhc2gYCiABKAsyFS5nb3NzaXAudjEuVG9waWNzSGFzaEgAEjAKDXRvcGljX3JlcXVlc3QYCyABKAsyFy5nb3NzaXAudjEuVG9waWNSZXF1ZXN0SAASLAoLdG9waWNfcHJ1bmUYDCABKAsyFS5nb3NzaXAudjEuVG9waWNQcnVuZUgAEi4KDHRvcGljX2RpcmVjdBgNIAEoCzIWLmdvc3NpcC52MS5Ub3BpY0RpcmVjdEgAEiwKC3RvcGljX2NoZWNrGA4gASgLMhUuZ29zc2lwLnYxLlRvcGljQ2hlY2tIABIwCg10b3BpY19jb25maXJtGA8gASgLMhcuZ29zc2lwLnYxLlRvcGljQ29uZmlybUgAQgYKBGtpbmQiMgoNVG9waWNNZXNzYWdlcxIhCgRydW5zGAEgAygLMhMuZ29zc2lwLnYxLlRvcGljUnVuIq4CCghUb3BpY1J1bhINCgV0b3BpYxgBIAEoCRIOCgZvcmlnaW4YAiABKAkSEgoKZ2VuZXJhdGlvbhgDIAEoBBINCgVmaXJzdBgEIAEoBBIMCgRiYXNlGAUgASgEEhMKC2xvc3RfYWdlX21zGAYgASgEEhMKC2Jvcm5fYWdlX21zGAcgASgEEhkKEXJldGFpbmVkX21lc3NhZ2VzGAggASgEEhYKDnJldGFpbmVkX2J5dGVzGAkgASgEEhMKC3JldGFpbmVkX21zGAogASgEEg0KBXNwYXJlGAsgASgIEikKCG1lc3NhZ2VzGAwgAygLMhcuZ29zc2lwLnYxLlRvcGljTWVzc2FnZRImCgdiYXRjaGVzGA0gAygLMhUuZ29zc2lwLnYxLlRvcGljQmF0Y2giTgoKVG9waWNCYXRjaBINCgVjbG9jaxgBIAEoBBIOCgZhZ2VfbXMYAiABKAQSEAoIc3RyaXBwZWQYAyABKAgSDwoHZW50cmllcxgEIAEoDCJCCgtUb3BpY0RpcmVjdBIiCgRydW5zGAEgAygLMhQuZ29zc2lwLnYxLkRpcmVjdFJ1bhIPCgdxdWVyaWVzGAIgAygJIogBCglEaXJlY3RSdW4SDQoFdG9waWMYASABKAkSEgoKZ2VuZXJhdGlvbhgDIAEoBBINCgVmaXJzdBgEIAEoBBIOCgZtaXNzZWQYBSABKAQSEwoLbG9zdF9hZ2VfbXMYBiABKAQSJAoFYmF0Y2gYDSABKAsyFS5nb3NzaXAudjEuVG9waWNCYXRjaCI9CgpUb3BpY0NoZWNrEiMKBWhlYWRzGAEgAygLMhQuZ29zc2lwLnYxLlRvcGljSGVhZBIKCgJpZBgCIAEoBCIaCgxUb3BpY0NvbmZpcm0SCgoCaWQYASABKAQiagoMVG9waWNNZXNzYWdlEg0KBWNsb2NrGAEgASgEEg4KBmFnZV9tcxgCIAEoBBItCghlbmNvZGluZxgDIAEoDjIbLmdvc3NpcC52MS5QYXlsb2FkLkVuY29kaW5nEgwKBGRhdGEYBCABKAwiUQoKVG9waWNIZWFkcxIjCgVoZWFkcxgBIAMoCzIULmdvc3NpcC52MS5Ub3BpY0hlYWQSDgoGdXJnZW50GAIgASgIEg4KBmFza2luZxgDIAEoCCKEAQoJVG9waWNIZWFkEg0KBXRvcGljGAEgASgJEg4KBm9yaWdpbhgCIAEoCRISCgpnZW5lcmF0aW9uGAMgASgEEgwKBGhlYWQYBCABKAQSDAoEYmFzZRgFIAEoBBITCgtsb3N0X2FnZV9tcxgGIAEoBBITCgtib3JuX2FnZV9tcxgHIAEoBCIaCgpUb3BpY3NIYXNoEgwKBGhhc2gYASABKA0iNAoMVG9waWNSZXF1ZXN0EiQKBndhbnRlZBgBIAMoCzIULmdvc3NpcC52MS5XYW50ZWRMb2ciTAoJV2FudGVkTG9nEg0KBXRvcGljGAEgASgJEg4KBm9yaWdpbhgCIAEoCRISCgpnZW5lcmF0aW9uGAMgASgEEgwKBGZyb20YBCABKAQiLAoKVG9waWNQcnVuZRIeCgRsb2dzGAEgAygLMhAuZ29zc2lwLnYxLkxvZ0lkIjoKBUxvZ0lkEg0KBXRvcGljGAEgASgJEg4KBm9yaWdpbhgCIAEoCRISCgpnZW5lcmF0aW9uGAMgASgEIuMDCghSZWdpc3RyeRImCgRraW5kGAEgASgOMhguZ29zc2lwLnYxLlJlZ2lzdHJ5LktpbmQSJwoFaGVhZHMYAiADKAsyGC5nb3NzaXAudjEuUmVnaXN0cnkuSGVhZBIrCgdjaGFuZ2VzGAMgAygLMhouZ29zc2lwLnYxLlJlZ2lzdHJ5LkNoYW5nZRIMCgRmcm9tGAQgASgEEg4KBm9mZnNldBgFIAEoDRIQCghoYXNfbW9yZRgGIAEoCBINCgVhc2tlchgHIAEoCRINCgVyb3VuZBgIIAEoBBIPCgdyZWxheWVkGAkgASgIGjYKBEhlYWQSDQoFb3duZXIYASABKAkSEgoKZ2VuZXJhdGlvbhgCIAEoBBILCgNzZXEYAyABKAQaUQoGQ2hhbmdlEhIKBXRhYmxlGAEgASgJSACIAQESCwoDa2V5GAIgASgJEhIKBXZhbHVlGAMgASgMSAGIAQFCCAoGX3RhYmxlQggKBl92YWx1ZSJvCgRLaW5kEhQKEEtJTkRfVU5TUEVDSUZJRUQQABIOCgpLSU5EX0hFQURTEAESDgoKS0lORF9GRVRDSBACEhAKDEtJTkRfQ0hBTkdFUxADEhAKDEtJTkRfQ09ORklSTRAEEg0KCUtJTkRfQUNLUxAFIt0DCglTaGFyZWRNYXASJwoEa2luZBgBIAEoDjIZLmdvc3NpcC52MS5TaGFyZWRNYXAuS2luZBIMCgRuYW1lGAIgASgJEhMKC2xpZmV0aW1lX21zGAMgASgEEigKBWhlYWRzGAQgAygLMhkuZ29zc2lwLnYxLlNoYXJlZE1hcC5IZWFkEisKB2VudHJpZXMYBSADKAsyGi5nb3NzaXAudjEuU2hhcmVkTWFwLkVudHJ5EgwKBGZyb20YBiABKAQSEAoIaGFzX21vcmUYByABKAgaNAoESGVhZBIOCgZ3cml0ZXIYASABKAQSCwoDc2VxGAIgASgEEg8KB2tlcHRfbXMYAyABKA0abAoFRW50cnkSCwoDa2V5GAEgASgJEhIKBXZhbHVlGAIgASgMSACIAQESCgoCbXMYAyABKAQSDwoHY291bnRlchgEIAEoBBIOCgZ3cml0ZXIYBSABKAQSCwoDc2VxGAYgASgEQggKBl92YWx1ZSJpCgRLaW5kEhQKEEtJTkRfVU5TUEVDSUZJRUQQABIOCgpLSU5EX0hFQURTEAESDQoJS0lORF9QVVNIEAISDgoKS0lORF9GRVRDSBADEg0KCUtJTkRfUEFHRRAEEg0KCUtJTkRfTkVYVBAFIo4CCgdSZXF1ZXN0Eg8KB3Byb2Nlc3MYASABKAQSCgoCaWQYAiABKAQSDQoFYXNrZXIYAyABKAkSDAoEbmFtZRgEIAEoCRIjCgdwYXlsb2FkGAUgASgLMhIuZ29zc2lwLnYxLlBheWxvYWQSEgoKdGltZW91dF9tcxgGIAEoDRINCgVlbmRlZBgHIAMoBBIdCgVyb3V0ZRgIIAMoCzIOLmdvc3NpcC52MS5Ib3ASDQoFZXBvY2gYCSABKAkSEAoIa2V5X2hhc2gYCiABKA0SDQoFd2hlcmUYCyABKAkSFAoMaXNfYW55X2Vwb2NoGAwgASgIEgsKA2tleRgNIAEoCRIPCgdoZWFkZXJzGA4gASgMIk4KA0hvcBIPCgdhZGRyZXNzGAEgASgJEg0KBWJlbG93GAIgASgNEhMKC3JlbGF5c19vbmx5GAMgASgIEhIKCmdlbmVyYXRpb24YBCABKAQikwEKB1BheWxvYWQSLQoIZW5jb2RpbmcYASABKA4yGy5nb3NzaXAudjEuUGF5bG9hZC5FbmNvZGluZxIMCgRkYXRhGAIgASgMIksKCEVuY29kaW5nEhgKFEVOQ09ESU5HX1VOU1BFQ0lGSUVEEAASEgoORU5DT0RJTkdfQllURVMQARIRCg1FTkNPRElOR19KU09OEAIiSgoHQW5zd2VycxIPCgdwcm9jZXNzGAEgASgEEgoKAmlkGAIgASgEEiIKB2Fuc3dlcnMYAyADKAsyES5nb3NzaXAudjEuQW5zd2VyIrUCCgZBbnN3ZXISDwoHYWRkcmVzcxgBIAEoCRIqCgdvdXRjb21lGAIgASgOMhkuZ29zc2lwLnYxLkFuc3dlci5PdXRjb21lEiMKB3BheWxvYWQYAyABKAsyEi5nb3NzaXAudjEuUGF5bG9hZBIMCgRjb2RlGAQgASgJEg4KBnJlYXNvbhgFIAEoCSKqAQoHT3V0Y29tZRIXChNPVVRDT01FX1VOU1BFQ0lGSUVEEAASFAoQT1VUQ09NRV9BTlNXRVJFRBABEhYKEk9VVENPTUVfTk9fSEFORExFUhACEhMKD09VVENPTUVfUkVGVVNFRBADEhoKFk9VVENPTUVfSEFORExFUl9GQUlMRUQQBBIQCgxPVVRDT01FX0xPU1QQBRIVChFPVVRDT01FX1JFU1RBUlRFRBAGIiUKBkNhbmNlbBIPCgdwcm9jZXNzGAEgASgEEgoKAmlkGAIgASgEItYBCgVIZWxsbxIPCgdjbHVzdGVyGAEgASgJEg8KB2FkZHJlc3MYAiABKAkSEgoKZ2VuZXJhdGlvbhgDIAEoBBITCgttaW5fdmVyc2lvbhgEIAEoDRITCgttYXhfdmVyc2lvbhgFIAEoDRIRCglvcmlnaW5hbHMYBiADKAkSDQoFY2xvY2sYByABKAQSDwoHcHJvY2VzcxgIIAEoBBITCgtjbHVzdGVyX2lkcxgJIAMoBBIPCgdtZXJnaW5nGAogASgIEhQKDGNhcGFiaWxpdGllcxgLIAEoDSIrCgtGaW5nZXJwcmludBINCgVsYW5lcxgBIAEoDBINCgVjb3VudBgCIAEoDSJBCgVQcm9iZRILCgNzZXEYASABKA0SKwoLZmluZ2VycHJpbnQYAiABKAsyFi5nb3NzaXAudjEuRmluZ2VycHJpbnQi6QEKC1Byb2JlQW5zd2VyEgsKA3NlcRgBIAEoDRI1Cgpjb21wYXJpc29uGAIgASgOMiEuZ29zc2lwLnYxLlByb2JlQW5zd2VyLkNvbXBhcmlzb24SDwoHc3ltYm9scxgDIAEoDBIRCglhZGRyZXNzZXMYBCADKAkicgoKQ29tcGFyaXNvbhIaChZDT01QQVJJU09OX1VOU1BFQ0lGSUVEEAASGAoUQ09NUEFSSVNPTl9ESUZGRVJFTlQQARIZChVDT01QQVJJU09OX1dIT0xFX0xJU1QQAhITCg9DT01QQVJJU09OX0JVU1kQAyI6Cg5TeW1ib2xzUmVxdWVzdBILCgNzZXEYASABKA0SDAoEZnJvbRgCIAEoDRINCgVjb3VudBgDIAEoDSI1CgdTeW1ib2xzEgsKA3NlcRgBIAEoDRIMCgRmcm9tGAIgASgNEg8KB3N5bWJvbHMYAyABKAwiOgoOUmVjb3Jkc1JlcXVlc3QSCwoDc2VxGAEgASgNEg4KBmhhc2hlcxgCIAEoDBILCgNhbGwYAyABKAgiYAoHUmVjb3JkcxILCgNzZXEYASABKA0SKAoHcmVjb3JkcxgCIAMoCzIXLmdvc3NpcC52MS5NZW1iZXJSZWNvcmQSEAoIZGVmbGF0ZWQYAyABKAwSDAoEbGFzdBgEIAEoCCJnCgZSdW1vcnMSKAoHcmVjb3JkcxgBIAMoCzIXLmdvc3NpcC52MS5NZW1iZXJSZWNvcmQSDQoFZmlyc3QYAiABKAgSEwoLdW5jb25maXJtZWQYAyABKAgSDwoHYWdlc191cxgEIAMoDSLbAgoMTWVtYmVyUmVjb3JkEg8KB2FkZHJlc3MYASABKAkSEgoKZ2VuZXJhdGlvbhgCIAEoBBITCgtpbmNhcm5hdGlvbhgDIAEoDRIPCgd2ZXJzaW9uGAQgASgNEi4KBnN0YXR1cxgFIAEoDjIeLmdvc3NpcC52MS5NZW1iZXJSZWNvcmQuU3RhdHVzEgwKBG5hbWUYBiABKAkSKgoIbWV0YWRhdGEYByADKAsyGC5nb3NzaXAudjEuTWV0YWRhdGFFbnRyeRISCgpleHBpcmVzX2F0GAggASgNEhUKDXNpbmNlX3ZlcnNpb24YCSABKA0iawoGU3RhdHVzEhYKElNUQVRVU19VTlNQRUNJRklFRBAAEg8KC1NUQVRVU19MSVZFEAESDwoLU1RBVFVTX0xFRlQQAhIRCg1TVEFUVVNfRkFJTEVEEAMSFAoQU1RBVFVTX0ZPUkdPVFRFThAEImkKDU1ldGFkYXRhRW50cnkSCwoDa2V5GAEgASgJEg4KBHRleHQYAiABKAlIABIOCgRkYXRhGAMgASgMSAASEQoHZGVsZXRlZBgEIAEoCEgAEg8KB3ZlcnNpb24YBSABKA1CBwoFdmFsdWUiWAoNSW5kaXJlY3RQcm9iZRILCgNzZXEYASABKA0SDwoHYWRkcmVzcxgCIAEoCRISCgpnZW5lcmF0aW9uGAMgASgEEhUKDXF1YWxpdHlfY2hlY2sYBCABKA0ivAEKDkluZGlyZWN0UmVzdWx0EgsKA3NlcRgBIAEoDRIwCgZyZXN1bHQYAiABKA4yIC5nb3NzaXAudjEuSW5kaXJlY3RSZXN1bHQuUmVzdWx0EgwKBGxhdGUYAyABKA0iXQoGUmVzdWx0EhYKElJFU1VMVF9VTlNQRUNJRklFRBAAEhQKEFJFU1VMVF9SRUFDSEFCTEUQARIRCg1SRVNVTFRfU0lMRU5UEAISEgoOUkVTVUxUX1JFRlVTRUQQAyIZCgdHb29kYnllEg4KBnJlYXNvbhgBIAEoCSIbCgxMaW5rc1JlcXVlc3QSCwoDc2VxGAEgASgNIiEKDlNpbGVudE9yaWdpbmFsEg8KB2FkZHJlc3MYASABKAkiOgoFTGlua3MSCwoDc2VxGAEgASgNEiQKBWxpbmtzGAIgAygLMhUuZ29zc2lwLnYxLkxpbmtSZXBvcnQi3gEKCkxpbmtSZXBvcnQSDwoHYWRkcmVzcxgBIAEoCRIQCghvdXRib3VuZBgCIAEoCBIRCgluZWlnaGJvdXIYAyABKAgSFQoNcm91bmRfdHJpcF91cxgEIAEoDRIVCg1zaWxlbnRfZm9yX21zGAUgASgNEioKBXByb2JlGAYgASgOMhsuZ29zc2lwLnYxLkxpbmtSZXBvcnQuUHJvYmUiQAoFUHJvYmUSFQoRUFJPQkVfVU5TUEVDSUZJRUQQABIQCgxQUk9CRV9USU1FTFkQARIOCgpQUk9CRV9MQVRFEAIyOAoGR29zc2lwEi4KBExpbmsSEC5nb3NzaXAudjEuRnJhbWUaEC5nb3NzaXAudjEuRnJhbWUoATABYgZwcm90bzM");
 
 /**
  * One message on a link.
@@ -179,6 +179,14 @@ export type Message = Message$1<"gossip.v1.Message"> & {
      */
     value: Registry;
     case: "registry";
+  } | {
+    /**
+     * Needs the capability 16.
+     *
+     * @generated from field: gossip.v1.SharedMap shared_map = 5;
+     */
+    value: SharedMap;
+    case: "sharedMap";
   } | {
     /**
      * @generated from field: gossip.v1.TopicMessages topic_messages = 8;
@@ -926,6 +934,189 @@ export const Registry_KindSchema: GenEnum<Registry_Kind> = /*@__PURE__*/
   enumDesc(file_gossip_v1_gossip, 18, 0);
 
 /**
+ * A message about one map: a table of last-writer-wins registers that every member holds whole.
+ *
+ * @generated from message gossip.v1.SharedMap
+ */
+export type SharedMap = Message$1<"gossip.v1.SharedMap"> & {
+  /**
+   * @generated from field: gossip.v1.SharedMap.Kind kind = 1;
+   */
+  kind: SharedMap_Kind;
+
+  /**
+   * The name and the lifetime identify the map. A lifetime of 0 means that keys never expire.
+   *
+   * @generated from field: string name = 2;
+   */
+  name: string;
+
+  /**
+   * @generated from field: uint64 lifetime_ms = 3;
+   */
+  lifetimeMs: bigint;
+
+  /**
+   * @generated from field: repeated gossip.v1.SharedMap.Head heads = 4;
+   */
+  heads: SharedMap_Head[];
+
+  /**
+   * @generated from field: repeated gossip.v1.SharedMap.Entry entries = 5;
+   */
+  entries: SharedMap_Entry[];
+
+  /**
+   * @generated from field: uint64 from = 6;
+   */
+  from: bigint;
+
+  /**
+   * @generated from field: bool has_more = 7;
+   */
+  hasMore: boolean;
+};
+
+/**
+ * Describes the message gossip.v1.SharedMap.
+ * Use `create(SharedMapSchema)` to create a new message.
+ */
+export const SharedMapSchema: GenMessage<SharedMap> = /*@__PURE__*/
+  messageDesc(file_gossip_v1_gossip, 19);
+
+/**
+ * Each write of the writer up to `seq` is held, has been replaced by one that is held, or has expired.
+ *
+ * @generated from message gossip.v1.SharedMap.Head
+ */
+export type SharedMap_Head = Message$1<"gossip.v1.SharedMap.Head"> & {
+  /**
+   * @generated from field: uint64 writer = 1;
+   */
+  writer: bigint;
+
+  /**
+   * @generated from field: uint64 seq = 2;
+   */
+  seq: bigint;
+
+  /**
+   * How much longer the head is kept even without an entry.
+   *
+   * @generated from field: uint32 kept_ms = 3;
+   */
+  keptMs: number;
+};
+
+/**
+ * Describes the message gossip.v1.SharedMap.Head.
+ * Use `create(SharedMap_HeadSchema)` to create a new message.
+ */
+export const SharedMap_HeadSchema: GenMessage<SharedMap_Head> = /*@__PURE__*/
+  messageDesc(file_gossip_v1_gossip, 19, 0);
+
+/**
+ * Of two entries of a key, the one with the greater (ms, counter, writer, seq) wins.
+ *
+ * @generated from message gossip.v1.SharedMap.Entry
+ */
+export type SharedMap_Entry = Message$1<"gossip.v1.SharedMap.Entry"> & {
+  /**
+   * @generated from field: string key = 1;
+   */
+  key: string;
+
+  /**
+   * The encoding (1 for bytes, 2 for JSON), then the data. If absent, the key is deleted.
+   *
+   * @generated from field: optional bytes value = 2;
+   */
+  value?: Uint8Array | undefined;
+
+  /**
+   * Milliseconds since 2024-01-01T00:00:00Z.
+   *
+   * @generated from field: uint64 ms = 3;
+   */
+  ms: bigint;
+
+  /**
+   * @generated from field: uint64 counter = 4;
+   */
+  counter: bigint;
+
+  /**
+   * If 0, the writer of the entry before.
+   *
+   * @generated from field: uint64 writer = 5;
+   */
+  writer: bigint;
+
+  /**
+   * @generated from field: uint64 seq = 6;
+   */
+  seq: bigint;
+};
+
+/**
+ * Describes the message gossip.v1.SharedMap.Entry.
+ * Use `create(SharedMap_EntrySchema)` to create a new message.
+ */
+export const SharedMap_EntrySchema: GenMessage<SharedMap_Entry> = /*@__PURE__*/
+  messageDesc(file_gossip_v1_gossip, 19, 1);
+
+/**
+ * @generated from enum gossip.v1.SharedMap.Kind
+ */
+export enum SharedMap_Kind {
+  /**
+   * @generated from enum value: KIND_UNSPECIFIED = 0;
+   */
+  UNSPECIFIED = 0,
+
+  /**
+   * The heads that the sender holds, or those that have changed.
+   *
+   * @generated from enum value: KIND_HEADS = 1;
+   */
+  HEADS = 1,
+
+  /**
+   * All writes of one writer after `from`, up to the one head.
+   *
+   * @generated from enum value: KIND_PUSH = 2;
+   */
+  PUSH = 2,
+
+  /**
+   * Asks for everything beyond the sender's heads. The answer begins with two pages.
+   *
+   * @generated from enum value: KIND_FETCH = 3;
+   */
+  FETCH = 3,
+
+  /**
+   * One page of the answer. All pages take effect together, with the last.
+   *
+   * @generated from enum value: KIND_PAGE = 4;
+   */
+  PAGE = 4,
+
+  /**
+   * Asks for one more page.
+   *
+   * @generated from enum value: KIND_NEXT = 5;
+   */
+  NEXT = 5,
+}
+
+/**
+ * Describes the enum gossip.v1.SharedMap.Kind.
+ */
+export const SharedMap_KindSchema: GenEnum<SharedMap_Kind> = /*@__PURE__*/
+  enumDesc(file_gossip_v1_gossip, 19, 0);
+
+/**
  * Asks the handlers of that name at members, each of which answers once.
  *
  * @generated from message gossip.v1.Request
@@ -1030,7 +1221,7 @@ export type Request = Message$1<"gossip.v1.Request"> & {
  * Use `create(RequestSchema)` to create a new message.
  */
 export const RequestSchema: GenMessage<Request> = /*@__PURE__*/
-  messageDesc(file_gossip_v1_gossip, 19);
+  messageDesc(file_gossip_v1_gossip, 20);
 
 /**
  * @generated from message gossip.v1.Hop
@@ -1069,7 +1260,7 @@ export type Hop = Message$1<"gossip.v1.Hop"> & {
  * Use `create(HopSchema)` to create a new message.
  */
 export const HopSchema: GenMessage<Hop> = /*@__PURE__*/
-  messageDesc(file_gossip_v1_gossip, 20);
+  messageDesc(file_gossip_v1_gossip, 21);
 
 /**
  * What an application sends, as bytes.
@@ -1093,7 +1284,7 @@ export type Payload = Message$1<"gossip.v1.Payload"> & {
  * Use `create(PayloadSchema)` to create a new message.
  */
 export const PayloadSchema: GenMessage<Payload> = /*@__PURE__*/
-  messageDesc(file_gossip_v1_gossip, 21);
+  messageDesc(file_gossip_v1_gossip, 22);
 
 /**
  * @generated from enum gossip.v1.Payload.Encoding
@@ -1123,7 +1314,7 @@ export enum Payload_Encoding {
  * Describes the enum gossip.v1.Payload.Encoding.
  */
 export const Payload_EncodingSchema: GenEnum<Payload_Encoding> = /*@__PURE__*/
-  enumDesc(file_gossip_v1_gossip, 21, 0);
+  enumDesc(file_gossip_v1_gossip, 22, 0);
 
 /**
  * What came of a question at some of those who were asked, on its way back.
@@ -1152,7 +1343,7 @@ export type Answers = Message$1<"gossip.v1.Answers"> & {
  * Use `create(AnswersSchema)` to create a new message.
  */
 export const AnswersSchema: GenMessage<Answers> = /*@__PURE__*/
-  messageDesc(file_gossip_v1_gossip, 22);
+  messageDesc(file_gossip_v1_gossip, 23);
 
 /**
  * @generated from message gossip.v1.Answer
@@ -1193,7 +1384,7 @@ export type Answer = Message$1<"gossip.v1.Answer"> & {
  * Use `create(AnswerSchema)` to create a new message.
  */
 export const AnswerSchema: GenMessage<Answer> = /*@__PURE__*/
-  messageDesc(file_gossip_v1_gossip, 23);
+  messageDesc(file_gossip_v1_gossip, 24);
 
 /**
  * @generated from enum gossip.v1.Answer.Outcome
@@ -1249,7 +1440,7 @@ export enum Answer_Outcome {
  * Describes the enum gossip.v1.Answer.Outcome.
  */
 export const Answer_OutcomeSchema: GenEnum<Answer_Outcome> = /*@__PURE__*/
-  enumDesc(file_gossip_v1_gossip, 23, 0);
+  enumDesc(file_gossip_v1_gossip, 24, 0);
 
 /**
  * The asker waits no longer.
@@ -1273,7 +1464,7 @@ export type Cancel = Message$1<"gossip.v1.Cancel"> & {
  * Use `create(CancelSchema)` to create a new message.
  */
 export const CancelSchema: GenMessage<Cancel> = /*@__PURE__*/
-  messageDesc(file_gossip_v1_gossip, 24);
+  messageDesc(file_gossip_v1_gossip, 25);
 
 /**
  * Who speaks, first thing on a link.
@@ -1365,7 +1556,7 @@ export type Hello = Message$1<"gossip.v1.Hello"> & {
  * Use `create(HelloSchema)` to create a new message.
  */
 export const HelloSchema: GenMessage<Hello> = /*@__PURE__*/
-  messageDesc(file_gossip_v1_gossip, 25);
+  messageDesc(file_gossip_v1_gossip, 26);
 
 /**
  * A fingerprint of everything a peer knows: the sum of its records' hashes, and their count.
@@ -1391,7 +1582,7 @@ export type Fingerprint = Message$1<"gossip.v1.Fingerprint"> & {
  * Use `create(FingerprintSchema)` to create a new message.
  */
 export const FingerprintSchema: GenMessage<Fingerprint> = /*@__PURE__*/
-  messageDesc(file_gossip_v1_gossip, 26);
+  messageDesc(file_gossip_v1_gossip, 27);
 
 /**
  * The begin of an exchange, which is also the probe of the other side.
@@ -1417,7 +1608,7 @@ export type Probe = Message$1<"gossip.v1.Probe"> & {
  * Use `create(ProbeSchema)` to create a new message.
  */
 export const ProbeSchema: GenMessage<Probe> = /*@__PURE__*/
-  messageDesc(file_gossip_v1_gossip, 27);
+  messageDesc(file_gossip_v1_gossip, 28);
 
 /**
  * @generated from message gossip.v1.ProbeAnswer
@@ -1451,7 +1642,7 @@ export type ProbeAnswer = Message$1<"gossip.v1.ProbeAnswer"> & {
  * Use `create(ProbeAnswerSchema)` to create a new message.
  */
 export const ProbeAnswerSchema: GenMessage<ProbeAnswer> = /*@__PURE__*/
-  messageDesc(file_gossip_v1_gossip, 28);
+  messageDesc(file_gossip_v1_gossip, 29);
 
 /**
  * @generated from enum gossip.v1.ProbeAnswer.Comparison
@@ -1490,7 +1681,7 @@ export enum ProbeAnswer_Comparison {
  * Describes the enum gossip.v1.ProbeAnswer.Comparison.
  */
 export const ProbeAnswer_ComparisonSchema: GenEnum<ProbeAnswer_Comparison> = /*@__PURE__*/
-  enumDesc(file_gossip_v1_gossip, 28, 0);
+  enumDesc(file_gossip_v1_gossip, 29, 0);
 
 /**
  * Asks for more coded symbols, from an index on.
@@ -1519,7 +1710,7 @@ export type SymbolsRequest = Message$1<"gossip.v1.SymbolsRequest"> & {
  * Use `create(SymbolsRequestSchema)` to create a new message.
  */
 export const SymbolsRequestSchema: GenMessage<SymbolsRequest> = /*@__PURE__*/
-  messageDesc(file_gossip_v1_gossip, 29);
+  messageDesc(file_gossip_v1_gossip, 30);
 
 /**
  * @generated from message gossip.v1.Symbols
@@ -1546,7 +1737,7 @@ export type Symbols = Message$1<"gossip.v1.Symbols"> & {
  * Use `create(SymbolsSchema)` to create a new message.
  */
 export const SymbolsSchema: GenMessage<Symbols> = /*@__PURE__*/
-  messageDesc(file_gossip_v1_gossip, 30);
+  messageDesc(file_gossip_v1_gossip, 31);
 
 /**
  * Asks for the records with these hashes (8 bytes each), or with `all` for the whole list.
@@ -1575,7 +1766,7 @@ export type RecordsRequest = Message$1<"gossip.v1.RecordsRequest"> & {
  * Use `create(RecordsRequestSchema)` to create a new message.
  */
 export const RecordsRequestSchema: GenMessage<RecordsRequest> = /*@__PURE__*/
-  messageDesc(file_gossip_v1_gossip, 31);
+  messageDesc(file_gossip_v1_gossip, 32);
 
 /**
  * Records that answer a request, or that the other side lacks.
@@ -1613,7 +1804,7 @@ export type Records = Message$1<"gossip.v1.Records"> & {
  * Use `create(RecordsSchema)` to create a new message.
  */
 export const RecordsSchema: GenMessage<Records> = /*@__PURE__*/
-  messageDesc(file_gossip_v1_gossip, 32);
+  messageDesc(file_gossip_v1_gossip, 33);
 
 /**
  * Changes on their way through the cluster.
@@ -1656,7 +1847,7 @@ export type Rumors = Message$1<"gossip.v1.Rumors"> & {
  * Use `create(RumorsSchema)` to create a new message.
  */
 export const RumorsSchema: GenMessage<Rumors> = /*@__PURE__*/
-  messageDesc(file_gossip_v1_gossip, 33);
+  messageDesc(file_gossip_v1_gossip, 34);
 
 /**
  * What is known of one peer.
@@ -1723,7 +1914,7 @@ export type MemberRecord = Message$1<"gossip.v1.MemberRecord"> & {
  * Use `create(MemberRecordSchema)` to create a new message.
  */
 export const MemberRecordSchema: GenMessage<MemberRecord> = /*@__PURE__*/
-  messageDesc(file_gossip_v1_gossip, 34);
+  messageDesc(file_gossip_v1_gossip, 35);
 
 /**
  * @generated from enum gossip.v1.MemberRecord.Status
@@ -1761,7 +1952,7 @@ export enum MemberRecord_Status {
  * Describes the enum gossip.v1.MemberRecord.Status.
  */
 export const MemberRecord_StatusSchema: GenEnum<MemberRecord_Status> = /*@__PURE__*/
-  enumDesc(file_gossip_v1_gossip, 34, 0);
+  enumDesc(file_gossip_v1_gossip, 35, 0);
 
 /**
  * @generated from message gossip.v1.MetadataEntry
@@ -1810,7 +2001,7 @@ export type MetadataEntry = Message$1<"gossip.v1.MetadataEntry"> & {
  * Use `create(MetadataEntrySchema)` to create a new message.
  */
 export const MetadataEntrySchema: GenMessage<MetadataEntry> = /*@__PURE__*/
-  messageDesc(file_gossip_v1_gossip, 35);
+  messageDesc(file_gossip_v1_gossip, 36);
 
 /**
  * Asks a watcher what it knows of a member that did not answer the asker.
@@ -1846,7 +2037,7 @@ export type IndirectProbe = Message$1<"gossip.v1.IndirectProbe"> & {
  * Use `create(IndirectProbeSchema)` to create a new message.
  */
 export const IndirectProbeSchema: GenMessage<IndirectProbe> = /*@__PURE__*/
-  messageDesc(file_gossip_v1_gossip, 36);
+  messageDesc(file_gossip_v1_gossip, 37);
 
 /**
  * What a watcher knows.
@@ -1877,7 +2068,7 @@ export type IndirectResult = Message$1<"gossip.v1.IndirectResult"> & {
  * Use `create(IndirectResultSchema)` to create a new message.
  */
 export const IndirectResultSchema: GenMessage<IndirectResult> = /*@__PURE__*/
-  messageDesc(file_gossip_v1_gossip, 37);
+  messageDesc(file_gossip_v1_gossip, 38);
 
 /**
  * @generated from enum gossip.v1.IndirectResult.Result
@@ -1914,7 +2105,7 @@ export enum IndirectResult_Result {
  * Describes the enum gossip.v1.IndirectResult.Result.
  */
 export const IndirectResult_ResultSchema: GenEnum<IndirectResult_Result> = /*@__PURE__*/
-  enumDesc(file_gossip_v1_gossip, 37, 0);
+  enumDesc(file_gossip_v1_gossip, 38, 0);
 
 /**
  * The last frame on a link.
@@ -1933,7 +2124,7 @@ export type Goodbye = Message$1<"gossip.v1.Goodbye"> & {
  * Use `create(GoodbyeSchema)` to create a new message.
  */
 export const GoodbyeSchema: GenMessage<Goodbye> = /*@__PURE__*/
-  messageDesc(file_gossip_v1_gossip, 38);
+  messageDesc(file_gossip_v1_gossip, 39);
 
 /**
  * Asks the other side for its own links: for a person who looks. A peer that does not know this kind
@@ -1953,7 +2144,7 @@ export type LinksRequest = Message$1<"gossip.v1.LinksRequest"> & {
  * Use `create(LinksRequestSchema)` to create a new message.
  */
 export const LinksRequestSchema: GenMessage<LinksRequest> = /*@__PURE__*/
-  messageDesc(file_gossip_v1_gossip, 39);
+  messageDesc(file_gossip_v1_gossip, 40);
 
 /**
  * A member that speaks the legacy protocol only did not answer the sender: who is told asks it at once. A
@@ -1973,7 +2164,7 @@ export type SilentOriginal = Message$1<"gossip.v1.SilentOriginal"> & {
  * Use `create(SilentOriginalSchema)` to create a new message.
  */
 export const SilentOriginalSchema: GenMessage<SilentOriginal> = /*@__PURE__*/
-  messageDesc(file_gossip_v1_gossip, 40);
+  messageDesc(file_gossip_v1_gossip, 41);
 
 /**
  * The links of the peer that sends it; those to its neighbours first where there are too many.
@@ -1997,7 +2188,7 @@ export type Links = Message$1<"gossip.v1.Links"> & {
  * Use `create(LinksSchema)` to create a new message.
  */
 export const LinksSchema: GenMessage<Links> = /*@__PURE__*/
-  messageDesc(file_gossip_v1_gossip, 41);
+  messageDesc(file_gossip_v1_gossip, 42);
 
 /**
  * One link, as the peer at one end of it tells.
@@ -2053,7 +2244,7 @@ export type LinkReport = Message$1<"gossip.v1.LinkReport"> & {
  * Use `create(LinkReportSchema)` to create a new message.
  */
 export const LinkReportSchema: GenMessage<LinkReport> = /*@__PURE__*/
-  messageDesc(file_gossip_v1_gossip, 42);
+  messageDesc(file_gossip_v1_gossip, 43);
 
 /**
  * @generated from enum gossip.v1.LinkReport.Probe
@@ -2083,7 +2274,7 @@ export enum LinkReport_Probe {
  * Describes the enum gossip.v1.LinkReport.Probe.
  */
 export const LinkReport_ProbeSchema: GenEnum<LinkReport_Probe> = /*@__PURE__*/
-  enumDesc(file_gossip_v1_gossip, 42, 0);
+  enumDesc(file_gossip_v1_gossip, 43, 0);
 
 /**
  * Served by every peer beside the seed contract of gossip.proto, on the same port.

@@ -1,0 +1,175 @@
+// Maps, over real gRPC on loopback. src/core/state tests their replication under faults.
+
+import { copyFileSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import * as v from "valibot";
+import { expect, test } from "vitest";
+import { eventually } from "../support/eventually.js";
+import { testFolder } from "../support/folder.js";
+import { errorCodeOf, errorOf, startCluster, startPeer } from "../support/peers.js";
+import { RecordingLogger } from "../support/recording-logger.js";
+
+const ALL = { seenBy: "all" } as const;
+const SAMPLE = new URL("../released/maps-1.bin", import.meta.url);
+const flags = (peer, options = {}) => peer.map("flags", { schema: v.string(), ...options });
+const code = (expected) => expect.objectContaining({ code: expected });
+
+test("a member reads its own write at once, and all have it after seenBy", async () => {
+  const [a, b, c] = await startCluster(3);
+  flags(a).set("__proto__", "1");
+  expect(flags(a).get("__proto__")).toBe("1");
+  await flags(a).set("größe", "zwölf", ALL);
+  for (const peer of [b, c]) {
+    expect(flags(peer).entries()).toEqual([
+      ["__proto__", "1"],
+      ["größe", "zwölf"],
+    ]);
+  }
+  await flags(b).delete("__proto__", ALL);
+  expect([flags(c).size, flags(c).has("__proto__")]).toEqual([1, false]);
+  expect(c.stateStats()).toMatchObject([{ kind: "map", name: "flags", size: 1, tombstones: 1 }]);
+});
+
+test("thousands of confirmed writes at once, and a burst beyond a link's queue, reach all", async () => {
+  const [a, b] = await startCluster(2);
+  await Promise.all(Array.from({ length: 3_000 }, (_, at) => flags(a).set(`k${at}`, "v", ALL)));
+  expect(flags(b).size).toBe(3_000);
+  const blobs = a.map("blobs");
+  for (let at = 0; at < 200; at += 1) blobs.set(`k${at}`, new Uint8Array(60_000).fill(at));
+  const newcomer = (await startPeer({ seeds: [b.address] })).map("blobs");
+  await newcomer.ready();
+  expect(newcomer.size).toBe(200);
+  expect(new Set(newcomer.get("k199"))).toEqual(new Set([199]));
+  expect(Object.values(a.stats().rejected).filter(Boolean)).toEqual([]);
+});
+
+test("watch yields the present keys, then changes and expiries", async () => {
+  const [a, b] = await startCluster(2);
+  await flags(a).set("one", "1", ALL);
+  const events = flags(b).watch();
+  expect((await events.next()).value).toEqual({ type: "set", key: "one", value: "1" });
+  flags(a).delete("one");
+  expect((await events.next()).value).toEqual({ type: "delete", key: "one" });
+
+  const sessions = a.map("sessions", { expireAfterMs: 100 });
+  const expiries = sessions.watch();
+  sessions.set("s", Uint8Array.of(1));
+  expect((await expiries.next()).value).toMatchObject({ type: "set" });
+  expect((await expiries.next()).value).toEqual({ type: "delete", key: "s" });
+  await eventually(() => expect(b.stats().mapKeys + a.stats().mapKeys).toBe(0));
+});
+
+test("leave() hands over the writes that nobody else has, also before the peer has joined", async () => {
+  const stayer = await startPeer();
+  const leaver = await startPeer({ seeds: [stayer.address], leaveTimeoutMs: 30_000 });
+  const map = flags(leaver);
+  for (let at = 0; at < 5_000; at += 1) map.set(`k${at}`, "v".repeat(100));
+  await leaver.leave();
+  expect(flags(stayer).size).toBe(5_000);
+  expect(() => map.set("late", "")).toThrow(code("STOPPED"));
+});
+
+test("a value of a newer schema is kept, passed on and reported", async () => {
+  const logger = new RecordingLogger();
+  const [newer, older] = await startCluster(2, { logger });
+  await flags(newer, { schema: v.number() }).set("k", 2, ALL);
+  await newer.leave();
+  expect([flags(older).get("k"), flags(older).has("k")]).toEqual([undefined, true]);
+  expect(logger.messages).toContainEqual(expect.stringContaining('"k" in the map "flags" is kept'));
+  expect((await flags(older).watch().next()).value).toMatchObject({ type: "invalid", key: "k" });
+  const next = flags(await startPeer({ seeds: [older.address] }), { schema: v.number() });
+  await next.ready();
+  expect(next.get("k")).toBe(2);
+});
+
+test("one name with two lifetimes is an error in one peer, and a warning between two", async () => {
+  const logger = new RecordingLogger();
+  const [a, b] = await startCluster(2, { logger });
+  await flags(a).set("k", "kept", ALL);
+  expect(() => flags(a, { expireAfterMs: 60_000 })).toThrow(code("INVALID_OPTION"));
+  await flags(b, { expireAfterMs: 60_000 }).set("k", "other", ALL);
+  expect(logger.messages).toContainEqual(expect.stringContaining("These are two maps"));
+  expect(flags(a).get("k")).toBe("kept");
+});
+
+test("a full map refuses new keys, and still takes overwrites and deletes", async () => {
+  const map = flags(await startPeer({ limits: { maxMapBytes: 2 * (128 + 1 + 4) } }));
+  map.set("a", "1");
+  map.set("b", "1");
+  expect(() => map.set("c", "1")).toThrow(code("MAP_FULL"));
+  map.set("a", "longer");
+  map.delete("b");
+  map.delete("unknown");
+  expect(() => map.set("c", "1")).toThrow(/raise limits.maxMapBytes of all peers, or use a new/);
+  expect(map.entries()).toEqual([["a", "longer"]]);
+});
+
+test("bad keys, values and options change nothing", async () => {
+  const peer = await startPeer();
+  const map = flags(peer);
+  for (const key of ["", "k".repeat(1_025), "\ud800", 1]) {
+    expect(() => map.set(key, "")).toThrow(code("INVALID_OPTION"));
+  }
+  for (const value of [1, undefined, "v".repeat(70_000)]) {
+    expect(() => map.set("k", value)).toThrow(code("INVALID_VALUE"));
+  }
+  expect(() => peer.map("bytes").set("k", "text" as never)).toThrow(code("INVALID_VALUE"));
+  expect(() => peer.map("m", { expireAfterMs: 0 })).toThrow(code("INVALID_OPTION"));
+  expect(() => map.entries("k")).toThrow(code("INVALID_OPTION"));
+  expect(await errorCodeOf(map.set("k", "", { seenBy: 2 }))).toBe("INVALID_OPTION");
+  expect(peer.stateStats()).toEqual([]);
+});
+
+test("seenBy fails while the peer has not joined, and the write stays", async () => {
+  const gone = await startPeer();
+  await gone.stop();
+  const map = flags(await startPeer({ seeds: [gone.address] }));
+  const error = await errorOf(map.set("k", "v", { ...ALL, timeoutMs: 100 }));
+  expect(error).toMatchObject({ code: "NOT_READY", message: expect.stringContaining("joined") });
+  expect(map.get("k")).toBe("v");
+});
+
+test("a cluster that was stopped whole gets its maps back, and deletes stay", async () => {
+  const [stale, fresh] = [testFolder(), testFolder()];
+  const a = await startPeer({ dataDir: stale });
+  const b = await startPeer({ dataDir: fresh, seeds: [a.address] });
+  flags(b).set("kept", "1");
+  await flags(b).set("deleted", "1", ALL);
+  await a.stop();
+  flags(b).delete("deleted");
+  await b.stop();
+
+  const first = await startPeer({ dataDir: stale });
+  expect(flags(first).keys()).toEqual(["deleted", "kept"]);
+  await startPeer({ dataDir: fresh, seeds: [first.address] });
+  await eventually(() => expect(flags(first).entries()).toEqual([["kept", "1"]]));
+});
+
+test("a map file of format 1 opens whole", async () => {
+  const dataDir = testFolder();
+  copyFileSync(SAMPLE, join(dataDir, "maps.bin"));
+  const peer = await startPeer({ dataDir, cluster: "sample" });
+  expect(flags(peer).entries()).toEqual([
+    ["checkout", "new"],
+    ["größe", "zwölf"],
+  ]);
+  expect([...peer.map("bytes", { expireAfterMs: 2 ** 50 }).get("all")]).toEqual([0, 127, 128, 255]);
+  expect(peer.stateStats().map(({ tombstones }) => tombstones)).toEqual([0, 1]);
+});
+
+test.each([
+  ["cut in half", (bytes) => bytes.subarray(0, bytes.length / 2), "checksum"],
+  ["with a changed byte", (bytes) => bytes.fill(0, 60, 61), "checksum"],
+  ["that is empty", (bytes) => bytes.subarray(0, 0), "not a map file"],
+  ["of a later format", (bytes) => bytes.fill(2, 10, 11), "has format 2"],
+  ["of another cluster", (bytes) => bytes, 'the cluster "sample"'],
+])("a map file %s is set aside and reported", async (_, damage, fault) => {
+  const [dataDir, logger] = [testFolder(), new RecordingLogger()];
+  const bytes = damage(readFileSync(SAMPLE));
+  writeFileSync(join(dataDir, "maps.bin"), bytes);
+  const peer = await startPeer({ dataDir, logger });
+  expect(peer.stats()).toMatchObject({ mapKeys: 0, mapFileFaults: 1 });
+  expect(logger.messages).toContainEqual(expect.stringContaining(fault));
+  const aside = readdirSync(dataDir).find((name) => name.startsWith("maps.bin.aside-"));
+  expect(readFileSync(join(dataDir, aside))).toEqual(bytes);
+});
