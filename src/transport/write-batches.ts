@@ -4,8 +4,11 @@
 import { queueMicrotask } from "./platform-timers.js";
 /** How long the rest of a link may take once one side has closed it. */
 export const LINGER_MS = 1_000;
-/** Each write costs a turn of the event loop. This still fits HTTP/2's initial window, so a slow reader's progress shows. */
-const BATCH_BYTES = 61_440;
+/**
+ * A write is closed at this size. Each costs a turn of the event loop, but it should fit HTTP/2's initial window, so
+ * that a slow reader's progress shows.
+ */
+const BATCH_BYTES = 32_000;
 
 /** Writes some frames as one; `onSent` is called once the network has taken them. */
 export type WriteFrames = (frames: readonly Uint8Array[], onSent: () => void) => void;

@@ -17,7 +17,7 @@ import type { TopicCounters } from "./topic-stats.js";
 /** A loop that awaits `send` would never let the event loop run. It pauses after this long. */
 const TURN_MS = 20;
 /** It also pauses after about as much as a link writes in one turn. Subscribers would idle otherwise. */
-const TURN_BYTES = 80_000;
+const TURN_BYTES = 110_000;
 
 /** What a publisher works with. */
 export interface PublisherParts {
