@@ -17,6 +17,33 @@ spec:
       port: 7946
       targetPort: peer
 ---
+# All that the seed k8s:// needs. With the service above as the only seed, these three and serviceAccountName can go.
+apiVersion: v1
+kind: ServiceAccount
+metadata:
+  name: gossip
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: Role
+metadata:
+  name: gossip
+rules:
+  - apiGroups: [""]
+    resources: [pods]
+    verbs: [list]
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: RoleBinding
+metadata:
+  name: gossip
+roleRef:
+  apiGroup: rbac.authorization.k8s.io
+  kind: Role
+  name: gossip
+subjects:
+  - kind: ServiceAccount
+    name: gossip
+---
 apiVersion: v1
 kind: ConfigMap
 metadata:
@@ -28,6 +55,7 @@ data:
     cluster: production
     seeds:
       - gossip:7946
+      - k8s://app.kubernetes.io/name=gossip
     # Read by Prometheus and by people; whoever reaches a pod could act otherwise.
     admin: 0.0.0.0:7980
     readOnly: true
@@ -55,6 +83,7 @@ spec:
         prometheus.io/port: "7980"
         prometheus.io/path: /metrics
     spec:
+      serviceAccountName: gossip
       # Longer than an agent takes to tell the others that it leaves, and to end.
       terminationGracePeriodSeconds: 20
       securityContext:

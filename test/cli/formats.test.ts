@@ -39,6 +39,17 @@ test("CSV has a row for each member, and no text that a spreadsheet would run", 
   expect(await linesOf("stats", "--format", "csv")).toEqual(["name,value", "links,2"]);
 });
 
+test("CSV starts no formula where a semicolon, a tab or a line end separates cells", async () => {
+  const metadata = { note: { kind: { case: "text", value: "a;@SUM(1)" } } } as const;
+  const members = ["a;=1+1", 'a;"+1', "a\t-1", "a\n=1", " =1"].map((name) => ({
+    info: { name, metadata },
+  }));
+  await using other = await serveAdmin({ listMembers: () => ({ members }) });
+  const { stdout } = await gossip(["members", "--format", "csv", "--admin", other.address]);
+  expect(stdout).toContain("a;'=1+1");
+  expect(stdout.split(/[,;\t\n]/).filter((cell) => /^[\s"]*[-=+@]/.test(cell))).toEqual([]);
+});
+
 test("a stream of CSV has one head", async () => {
   const lines = await linesOf("events", "--format", "csv", "--count", "2");
   expect(lines.map((line) => line.split(",").at(-1))).toEqual(["cursor", "1", "2"]);

@@ -210,7 +210,14 @@ describe("deploy/kubernetes.yaml", () => {
 
   test("is YAML without faults", () => {
     expect(documents.flatMap(({ errors }) => errors)).toEqual([]);
-    expect(manifests.map(({ kind }) => kind)).toEqual(["Service", "ConfigMap", "Deployment"]);
+    expect(manifests.map(({ kind }) => kind)).toEqual([
+      "Service",
+      "ServiceAccount",
+      "Role",
+      "RoleBinding",
+      "ConfigMap",
+      "Deployment",
+    ]);
   });
 
   test("starts the agent with settings that are right, on the ports that it declares", async () => {
@@ -232,7 +239,9 @@ describe("deploy/kubernetes.yaml", () => {
       listen: { value: `0.0.0.0:${ports["peer"]}` },
       advertise: { value: `10.1.2.3:${ports["peer"]}` },
       name: { value: "gossip-1" },
-      seeds: { value: [`${service.metadata.name}:${ports["peer"]}`] },
+      seeds: {
+        value: [`${service.metadata.name}:${ports["peer"]}`, "k8s://app.kubernetes.io/name=gossip"],
+      },
       admin: { value: `0.0.0.0:${ports["admin"]}` },
       readOnly: { value: true },
     });

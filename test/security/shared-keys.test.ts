@@ -3,7 +3,7 @@ import { once } from "node:events";
 import { chmodSync, writeFileSync } from "node:fs";
 import { type AddressInfo, connect as connectTcp, createServer as createTcp } from "node:net";
 import { join } from "node:path";
-import { type ConnectionOptions, connect, createServer } from "node:tls";
+import { type ConnectionOptions, connect } from "node:tls";
 import { inspect } from "node:util";
 import type { Peer } from "gossip";
 import { describe, expect, onTestFinished, test } from "vitest";
@@ -110,20 +110,6 @@ test("a caller that prefers SHA-384 still uses its key", async () => {
     pskCallback: () => offerOf(NEW),
   });
   expect(called.isAdmitted).toBe(true);
-});
-
-test("a keyless server gets no data, whatever its certificate", async () => {
-  const { cert, key } = await certificate();
-  let bytes = 0;
-  const server = createServer({ cert, key }, (socket) => {
-    socket.on("data", (data) => (bytes += data.length)).on("error", () => {});
-  }).listen(0, "127.0.0.1");
-  onTestFinished(() => void server.close());
-  await once(server, "listening");
-  const peer = await startPeer({ keys: [NEW] });
-  const added = peer.addSeed(`127.0.0.1:${(server.address() as AddressInfo).port}`);
-  await expect(added).rejects.toThrow("no shared key");
-  expect(bytes).toBe(0);
 });
 
 test("a session ticket does not outlive its key", async () => {

@@ -6,9 +6,10 @@ import type { Environment } from "../environment.js";
 import { askSource, type SeedSource, type SourceState } from "./seed-source.js";
 
 const TIMEOUT_MS = 10_000;
-/** Polls are frequent at first, since the other members may be starting too. */
-const JOINED = { baseMs: 500, maxMs: 30_000 };
-const ALONE = { baseMs: 500, maxMs: 5_000 };
+/** Polls are frequent while the peer is alone, and at first, when other members may be starting too. */
+const FREQUENT = { baseMs: 500, maxMs: 5_000 };
+const FREQUENT_POLLS = 10;
+const SETTLED = { baseMs: 500, maxMs: 30_000 };
 
 /** What a poller needs of its peer. */
 export interface SourceUser {
@@ -57,11 +58,8 @@ export class SourcePoller {
     try {
       if (error !== undefined) this.#user.onError(error);
       if (addresses !== undefined) this.#suggest(addresses);
-      const delayMs = backoffMs(
-        this.#polls,
-        members().size > 1 ? JOINED : ALONE,
-        environment.random,
-      );
+      const isSettled = this.#polls > FREQUENT_POLLS && members().size > 1;
+      const delayMs = backoffMs(this.#polls, isSettled ? SETTLED : FREQUENT, environment.random);
       this.#cancel = environment.setTimer(() => void this.#poll(), delayMs);
     } catch {
       // Only a worker that has died throws here, and the peer has stopped with it.

@@ -1,0 +1,88 @@
+import { kubernetesPods, optionsFromEnv, type Peer } from "gossip";
+import { afterAll, beforeAll, expect, onTestFinished, test } from "vitest";
+import { parseAllDocuments } from "yaml";
+import { eventually } from "../support/eventually.js";
+import { freePorts } from "../support/hosts.js";
+import { read } from "../support/markdown.js";
+import { expectAllSeeAll, startPeer } from "../support/peers.js";
+import { seededRandom } from "../support/seeded-random.js";
+import { KubernetesServer } from "./support/kubernetes-server.js";
+
+const MANIFESTS = parseAllDocuments(read("deploy/kubernetes.yaml")).map((each) => each.toJS());
+const { rules } = MANIFESTS.find(({ kind }) => kind === "Role");
+const { signal } = new AbortController();
+
+let server: KubernetesServer;
+beforeAll(async () => {
+  server = await KubernetesServer.start();
+});
+afterAll(() => server?.stop());
+
+async function addPod(namespace: string, name: string, status: object, app = "shop") {
+  const pods = `/api/v1/namespaces/${namespace}/pods`;
+  const spec = { containers: [{ name: "app", image: "shop" }] };
+  await server.admin("POST", pods, { metadata: { name, labels: { app } }, spec });
+  await server.admin("PATCH", `${pods}/${name}/status`, { status });
+}
+
+test("pods that are not ready count, and those that ended or have no address do not", async () => {
+  const options = await server.namespace("listed", rules);
+  await addPod("listed", "starting", { phase: "Pending", podIP: "127.0.0.2" });
+  await addPod("listed", "six", { phase: "Running", podIP: "::1" });
+  await addPod("listed", "evicted", { phase: "Failed", podIP: "127.0.0.3" });
+  await addPod("listed", "unscheduled", { phase: "Pending" });
+  await addPod("listed", "other", { phase: "Running", podIP: "127.0.0.4" }, "other");
+  const source = kubernetesPods({ ...options, selector: "app in (shop, cart)", port: 7000 });
+  await eventually(async () => {
+    expect([...(await source(signal))].sort()).toEqual(["127.0.0.2:7000", "[::1]:7000"]);
+  });
+  const mistyped = kubernetesPods({ ...options, selector: "app=shpo" });
+  await expect(mistyped(signal)).rejects.toThrow("check the selector");
+});
+
+test("a cold start of 20 forms one cluster, which survives a failing API server", async () => {
+  const options = await server.namespace("cold", rules);
+  const [port] = await freePorts(1);
+  const random = seededRandom(1);
+  const order = Array.from({ length: 20 }, (_, index) => ({ index, at: random() }));
+  const peers: Peer[] = [];
+  for (const { index } of order.sort((a, b) => a.at - b.at)) {
+    const podIP = `127.0.0.${index + 2}`;
+    const GOSSIP_SEEDS = `k8s://app=shop?${new URLSearchParams(options)}`;
+    const given = optionsFromEnv({
+      GOSSIP_SEEDS,
+      GOSSIP_LISTEN: `${podIP}:${port}`,
+      GOSSIP_CLUSTER: "shop",
+    });
+    // The kubelet may report a pod's address before or after its process starts.
+    const listed = addPod("cold", `shop-${index}`, { podIP });
+    if (random() < 0.5) await listed;
+    peers.push(await startPeer({ ...given, pingPeriodMs: 1_000 }));
+    await listed;
+  }
+  const lastStartMs = performance.now();
+  await eventually(() => expectAllSeeAll(peers));
+  console.log(`one cluster ${Math.round(performance.now() - lastStartMs)} ms after the last start`);
+  const seeds = [kubernetesPods({ ...options, selector: "app=shop" })];
+  const removals: string[] = [];
+  const watch = async (peer: Peer) => {
+    for await (const { type } of peer.events()) if (/failed|left/.test(type)) removals.push(type);
+  };
+  for (const peer of peers) void watch(peer);
+
+  await server.admin("DELETE", "/apis/rbac.authorization.k8s.io/v1/namespaces/cold/roles");
+  await eventually(() => {
+    const errors = peers.map((peer) => peer.seeds()[0].source?.error);
+    expect(errors).toContainEqual(expect.stringMatching(/403.*"list" on pods/));
+  }, 40_000);
+  await server.allow("cold", rules);
+
+  server.hang();
+  onTestFinished(() => server.resume());
+  const address = `127.0.0.100:${port}`;
+  const late = await startPeer({ address, cluster: "shop", seeds, pingPeriodMs: 1_000 });
+  await eventually(() => expect(late.seeds()[0].source?.error).toMatch(/did not answer within/));
+  await server.restart();
+  await eventually(() => expectAllSeeAll([...peers, late]));
+  expect(removals).toEqual([]);
+}, 120_000);
