@@ -10,7 +10,7 @@ const mayImport = {
   adapters: ["core", "transport", "peer"],
   simulator: ["core", "wire", "transport", "peer"],
   metrics: ["core", "wire", "transport", "peer", "simulator"],
-  internal: ["core", "wire", "transport", "peer", "simulator", "metrics"],
+  internal: ["core", "gen", "wire", "transport", "peer", "simulator", "metrics"],
   admin: ["gen", "internal"],
   dashboard: ["gen"],
   cli: ["gen", "internal", "admin"],

@@ -19,6 +19,14 @@ groups:
         annotations:
           summary: "{{ $value }} members of {{ $labels.job }} failed and have not come back"
           action: See `gossip members`; start them again, or take them off the lists with `gossip forget`.
+      - alert: GossipMembersNotServing
+        expr: max by (job, namespace, cluster) (gossip_members_unavailable{state="not-serving"}) > 0
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: "{{ $value }} members of {{ $labels.job }} run but do not serve"
+          action: "`gossip doctor` names each member and its reason."
       - alert: GossipListsDiffer
         expr: >-
           max by (job, namespace, cluster) (gossip_members{status="live"})

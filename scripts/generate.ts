@@ -1,4 +1,4 @@
-// `npm run generate`: writes the code of the contracts, the agent's version and the documents' tables,
+// `npm run generate`: writes the code of the contracts, the package's version and the documents' tables,
 // offline. With `--check` it changes nothing, and fails if what is checked in differs.
 import { spawnSync } from "node:child_process";
 import { mkdir, mkdtemp, readdir, readFile, rm, writeFile } from "node:fs/promises";
@@ -15,7 +15,7 @@ const FOLDERS = ["src/agent/gen", "src/gen", "test/gen", SCHEMAS];
 /** What peers serve: their own protocols, and the tools of gRPC. */
 const CONTRACTS = "proto";
 const CONTRACTS_FILE = "src/gen/contracts.ts";
-const VERSION_FILE = "src/agent/gen/version.ts";
+const VERSION_FILE = "src/gen/version.ts";
 
 function buf(...argv: readonly string[]): Uint8Array {
   const run = spawnSync(join("node_modules", ".bin", "buf"), argv, {

@@ -1,6 +1,6 @@
 // `npx tsx scripts/screenshots.ts`, after a build: makes the pictures of docs/images anew, of a made-up cluster in which
 // something happens. With `--all` it makes sheets to look through instead, in .cache/screenshots: each view at
-// 1, 5, 60 and 1,000 members, light and dark, wide and narrow. Each of those has to pass axe.
+// 1, 5, 30, 200 and 1,000 members, light and dark, wide and narrow. Each of those has to pass axe.
 
 import { setTimeout as sleep } from "node:timers/promises";
 import type { Browser, Page } from "playwright-core";
@@ -11,10 +11,10 @@ import { addressOf, type MockCluster } from "../test/browser/support/mock-cluste
 
 const FOLDER = "docs/images";
 const SHEETS = ".cache/screenshots";
-const SHEET_SIZES = [1, 5, 60, 1_000];
+const SHEET_SIZES = [1, 5, 30, 200, 1_000];
 /** For a view to fill, and a graph to come to rest. */
 const SETTLE_MS = 2_500;
-const SIZE = 20;
+const SIZE = 30;
 const WIDTH = 1_200;
 const HEIGHT = 750;
 const PHONE = { width: 390, height: 780 };
@@ -32,11 +32,16 @@ interface Picture {
   stage?(page: Page, cluster: MockCluster): Promise<void>;
 }
 
+function release(cluster: MockCluster, index: number): void {
+  const address = addressOf(index);
+  cluster.update(address, cluster.members.get(address)?.info?.name ?? "", { release: "2026.11" });
+}
+
 async function letSpread(page: Page, cluster: MockCluster): Promise<void> {
-  await page.getByText(/[1-9]\d links/).waitFor();
+  await page.getByText(/[1-9]\d+ links/).waitFor();
   // The members have to have come to rest at their places.
   await sleep(2_000);
-  cluster.update(addressOf(7), "search-7", { release: "2026.11" });
+  release(cluster, 7);
   await sleep(SPARK_MS);
 }
 
@@ -57,16 +62,16 @@ const PICTURES: readonly Picture[] = [
 /** What happened before the pictures: enough for each status and each kind of event to be seen. */
 async function play(cluster: MockCluster): Promise<void> {
   const steps: (() => void)[] = [
-    () => cluster.update(addressOf(2), "web-2", { release: "2026.11" }),
+    () => release(cluster, 2),
     () => cluster.suspect(addressOf(9)),
     () => cluster.clear(addressOf(9)),
     () => cluster.suspect(addressOf(4)),
     () => cluster.fail(addressOf(4)),
     () => cluster.leave(addressOf(12)),
-    () => cluster.update(addressOf(5), "store-5", { release: "2026.11" }),
+    () => release(cluster, 5),
     () => cluster.fail(addressOf(16)),
     () => cluster.rejoin(addressOf(16)),
-    () => cluster.update(addressOf(11), "queue-11", { release: "2026.11" }),
+    () => cluster.sicken(addressOf(11), "the database refuses connections"),
     () => cluster.suspect(addressOf(14)),
   ];
   for (const step of steps) {
@@ -132,7 +137,9 @@ async function takeSheet(
 async function takeSheets(browser: Browser, size: number): Promise<void> {
   const admin = await startMockAdmin(size);
   try {
+    admin.cluster.namePods();
     if (size > 1) {
+      admin.cluster.sicken(addressOf(1), "the database refuses connections");
       admin.cluster.suspect(addressOf(2));
       admin.cluster.fail(addressOf(3));
     }
@@ -147,6 +154,7 @@ async function takeSheets(browser: Browser, size: number): Promise<void> {
 async function takePictures(browser: Browser): Promise<void> {
   const admin = await startMockAdmin(SIZE);
   try {
+    admin.cluster.namePods();
     const from = addressOf(1);
     const to = admin.cluster.neighboursOf(from).at(-1) ?? "";
     admin.cluster.cuts.add(`${from} ${to}`);

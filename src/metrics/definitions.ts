@@ -31,6 +31,13 @@ export const METRIC_DEFINITIONS: readonly MetricDefinition[] = [
     labels: ["status"],
     read: readMembers,
   },
+  {
+    name: "gossip_members_unavailable",
+    type: "gauge",
+    help: "Live members that are joining, cordoned or not-serving",
+    labels: ["state"],
+    read: readUnavailable,
+  },
   gauge("joined", "1 when this peer is part of a cluster, or was given no seeds", (peer) =>
     peer.health().isJoined ? 1 : 0,
   ),
@@ -335,6 +342,16 @@ function samplesBy(
 function readSnapshotAge(peer: MeasuredPeer): Sample[] {
   const { snapshotAgeMs } = peer.stats();
   return snapshotAgeMs === undefined ? [] : [[{}, snapshotAgeMs / 1_000]];
+}
+
+function readUnavailable(peer: MeasuredPeer): Sample[] {
+  const counts = { joining: 0, cordoned: 0, "not-serving": 0 };
+  for (const { status, phase, health } of peer.details()) {
+    if (status !== "live") continue;
+    if (phase !== "ready") counts[phase] += 1;
+    if (health === "not-serving") counts[health] += 1;
+  }
+  return samplesBy("state", counts);
 }
 
 function readMembers(peer: MeasuredPeer): Sample[] {

@@ -18,6 +18,7 @@ import { newMessagesDriver } from "./messages/messages-driver.js";
 import { PeerTopics } from "./messages/peer-topics.js";
 import { Requests } from "./messages/requests.js";
 import { whyNotJoined } from "./monitoring/peer-health.js";
+import { serveSelfReport } from "./monitoring/self-report.js";
 import type { PeerStats } from "./monitoring/stats.js";
 import { advertisedAddress } from "./options/advertised-address.js";
 import { checkInfo } from "./options/info-validation.js";
@@ -130,6 +131,7 @@ export class PeerRuntime {
     for (const seed of options.seeds) this.seeds.dial(seed);
     for (const source of options.seedSources)
       this.seeds.poll(source, this.setup, () => this.members.live());
+    serveSelfReport(this);
     this.engine.start();
     keeper?.keep(() => this.engine.snapshot());
     this.readiness.begin();

@@ -188,6 +188,21 @@ tests:
               value: 1,
             },
           ]
+  - name: GossipMembersNotServing
+    interval: 1m
+    input_series:
+      - {
+          series: 'gossip_members_unavailable{job="sick",instance="a",state="not-serving"}',
+          values: 1x40,
+        }
+      - {
+          series: 'gossip_members_unavailable{job="well",instance="a",state="cordoned"}',
+          values: 1x40,
+        }
+    promql_expr_test:
+      - expr: count without (alertstate, severity) (ALERTS{alertstate="firing"})
+        eval_time: 35m
+        exp_samples: [{ labels: '{alertname="GossipMembersNotServing",job="sick"}', value: 1 }]
   - name: GossipCertificateExpiring
     interval: 1m
     input_series:

@@ -59,6 +59,7 @@ import {
   type WatchReachRequest,
 } from "../gen/gossip/admin/v1/admin_pb.js";
 import { deprecatedFigures } from "./deprecated.js";
+import { Diagnosis } from "./diagnosis.js";
 import type { EventLoopDelay } from "./event-loop-delay.js";
 import type { Feeds } from "./feeds.js";
 import type { FigureHistory } from "./figure-history.js";
@@ -108,6 +109,7 @@ export interface AdminServiceParts {
 /** The methods of `gossip.admin.v1.AdminService`. */
 export class AdminActions {
   readonly topics: TopicReads;
+  readonly diagnosis: Diagnosis;
   readonly #peer: Peer;
   readonly #parts: AdminServiceParts;
   readonly #slots: WatcherSlots;
@@ -119,6 +121,7 @@ export class AdminActions {
     this.#peer = parts.peer;
     this.#parts = parts;
     this.#slots = parts.slots;
+    this.diagnosis = new Diagnosis(parts.peer);
     this.topics = new TopicReads(parts.peer, parts.slots, parts.options.limits);
   }
 

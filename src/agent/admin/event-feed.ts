@@ -67,9 +67,9 @@ export class EventFeed {
 
 type EventFields = Pick<Event, "type"> & Partial<Pick<Event, "reason" | "dropped">>;
 
-function messageOf({ at, member, event }: LoggedEvent): Event {
+function messageOf({ at, member, event, change }: LoggedEvent): Event {
   const told = member === undefined ? {} : { member: memberMessage(member) };
-  return create(EventSchema, { at: timestampOf(at), ...told, ...fieldsOf(event) });
+  return create(EventSchema, { at: timestampOf(at), ...told, ...fieldsOf(event), ...change });
 }
 
 function fieldsOf(event: PeerEvent): EventFields {

@@ -1,6 +1,7 @@
 // The latest events of a peer, kept from the start for clients that come later.
 
 import { randomBytes } from "node:crypto";
+import type { Availability } from "gossip";
 import {
   type Logger,
   type MemberDetail,
@@ -15,6 +16,24 @@ export interface LoggedEvent {
   readonly event: PeerEvent;
   readonly at: number;
   readonly member: MemberDetail | undefined;
+  /** The member's new state, if the event changes whether or why it takes no work. */
+  readonly change?: WorkState | undefined;
+}
+
+/** Whether a member takes work, and if not, why. */
+interface WorkState {
+  readonly state: string;
+  readonly reason: string;
+}
+
+const SERVING: WorkState = { state: "serving", reason: "" };
+
+function workStateOf({ phase, health, reason = "" }: Availability): WorkState {
+  if (health === "not-serving") return { state: health, reason };
+  if (phase === "cordoned") return { state: phase, reason };
+  return health === "degraded"
+    ? { state: health, reason: "most of its callers find it failing" }
+    : SERVING;
 }
 
 /** Reads the peer's events, once for all watchers. */
@@ -26,10 +45,13 @@ export class EventLog {
   readonly ended: Promise<void>;
   onEvent: (event: PeerEvent) => void = () => {};
   readonly #source: ReturnType<Peer["events"]>;
+  /** Of each live member. */
+  readonly #states = new Map<string, WorkState>();
 
   constructor(peer: Peer, maxEvents: number, logger: Logger) {
     this.changes = new WatchBuffer(this.epoch, maxEvents);
     this.#source = peer.events();
+    for (const [address, member] of peer.members()) this.#states.set(address, workStateOf(member));
     this.ended = this.#follow(peer, logger);
   }
 
@@ -38,11 +60,26 @@ export class EventLog {
     await this.#source.return?.();
   }
 
+  #changeBy(event: PeerEvent): WorkState | undefined {
+    if (event.type === "member-failed" || event.type === "member-left")
+      this.#states.delete(event.member.address);
+    if (event.type !== "member-joined" && event.type !== "member-updated") return undefined;
+    const { address } = event.member;
+    const [before, after] = [this.#states.get(address) ?? SERVING, workStateOf(event.member)];
+    this.#states.set(address, after);
+    return before.state === after.state && before.reason === after.reason ? undefined : after;
+  }
+
   async #follow(peer: Peer, logger: Logger): Promise<void> {
     for await (const event of this.#source) {
       try {
         const member = "member" in event ? peer.detail(event.member.address) : undefined;
-        this.changes.append({ event, at: "at" in event ? event.at : Date.now(), member });
+        this.changes.append({
+          event,
+          at: "at" in event ? event.at : Date.now(),
+          member,
+          change: this.#changeBy(event),
+        });
         this.onEvent(event);
       } catch (error) {
         // That is no reason to tell none after it.

@@ -1,6 +1,6 @@
 // The version of this package, as package.json has it.
 
-import { VERSION } from "../gen/version.js";
+import { VERSION } from "gossip/internal/peer.js";
 
 /** Such as `1.2.3`. */
 export function packageVersion(): string {

@@ -35,6 +35,7 @@ export function plainRoutes(actions: AdminActions): readonly PlainRoute[] {
     streamRoute("/v1/events", method.watchEvents, (request, signal) =>
       actions.watchEvents(request, signal),
     ),
+    unaryRoute("/v1/diagnosis", method.diagnose, () => actions.diagnosis.run()),
     unaryRoute("/v1/stats", method.getStats, () => actions.getStats()),
     unaryRoute("/v1/stats/history", method.getStatsHistory, (request) =>
       actions.getStatsHistory(request),

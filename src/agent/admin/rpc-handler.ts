@@ -111,6 +111,7 @@ export class RpcHandler {
       getTopic: (request) => actions.topics.get(request),
       getStats: () => actions.getStats(),
       getStatsHistory: (request) => actions.getStatsHistory(request),
+      diagnose: () => actions.diagnosis.run(),
       getHealth: () => actions.getHealth(),
     };
     router.service(AdminService, methods);

@@ -10,6 +10,8 @@ export const EXIT_USAGE = 2;
 export const EXIT_NO_AGENT = 3;
 /** The agent answered, and refused. */
 export const EXIT_REFUSED = 4;
+/** `gossip doctor` found a critical fault. */
+export const EXIT_CRITICAL = 5;
 
 /** One of the exit codes. */
 export type ExitCode =
@@ -17,7 +19,8 @@ export type ExitCode =
   | typeof EXIT_FAILURE
   | typeof EXIT_USAGE
   | typeof EXIT_NO_AGENT
-  | typeof EXIT_REFUSED;
+  | typeof EXIT_REFUSED
+  | typeof EXIT_CRITICAL;
 
 /** What each means; docs/CLI.md has the same table. */
 export const EXIT_MEANINGS: Readonly<Record<ExitCode, string>> = {
@@ -26,4 +29,5 @@ export const EXIT_MEANINGS: Readonly<Record<ExitCode, string>> = {
   [EXIT_USAGE]: "a flag, an argument, a variable or the config file is wrong",
   [EXIT_NO_AGENT]: "no agent answers at the address of --admin",
   [EXIT_REFUSED]: "the agent refused: an unknown member, a read-only agent, a value over a limit",
+  [EXIT_CRITICAL]: "doctor found a critical fault",
 };

@@ -6,6 +6,7 @@ import { agentCommand } from "./agent/agent.js";
 import { certsCommand } from "./certs/certs.js";
 import { askCommand } from "./commands/ask.js";
 import { cordonCommand, readyCommand, uncordonCommand } from "./commands/cordon.js";
+import { doctorCommand } from "./commands/doctor.js";
 import { eventsCommand } from "./commands/events.js";
 import { explainCommand } from "./commands/explain.js";
 import { forgetCommand } from "./commands/forget.js";
@@ -52,6 +53,7 @@ export function program(): Command {
     eventsCommand(),
     statsCommand(),
     topCommand(),
+    doctorCommand(),
     simulateCommand(),
     demoCommand(),
     keysCommand(),

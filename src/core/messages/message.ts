@@ -148,6 +148,8 @@ export const NO_PAYLOAD: Payload = { encoding: "none", data: new Uint8Array(0) }
 
 /** The request by which a peer learns who has its update. Every peer handles it. */
 export const SEEN_QUESTION = "gossip/seen";
+/** The request that every peer answers with a report on itself, for `gossip doctor`. */
+export const DIAGNOSIS_QUESTION = "gossip/diagnosis";
 
 /** A request of the protocol itself, without a value. */
 export function emptyRequest(question: QuestionId, name: string, route: readonly Hop[]): Request {

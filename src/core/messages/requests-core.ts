@@ -6,6 +6,7 @@ import { type HandlerBounds, IncomingRequests, type ServedRequest } from "./inco
 import { LEAVE_NOTICE, LeaveNotices } from "./leave-notices.js";
 import type { Membership } from "./member-lookup.js";
 import {
+  DIAGNOSIS_QUESTION,
   type Outcome,
   type QuestionId,
   type Request,
@@ -103,7 +104,7 @@ export class RequestsCore {
 
   /** Begins to answer requests of that name with `serve` effects; false if it already has a handler. */
   addHandler(name: string, bounds: HandlerBounds): boolean {
-    this.#isServing ||= name !== SEEN_QUESTION;
+    this.#isServing ||= name !== SEEN_QUESTION && name !== DIAGNOSIS_QUESTION;
     return this.#incoming.addHandler(name, bounds);
   }
 

@@ -20,6 +20,12 @@ const RINGS = 4;
 const EVENTS_KEPT = 500;
 const ZONES = ["oslo", "porto", "riga"] as const;
 const ROLES = ["web", "queue", "store", "search"] as const;
+const DEPLOYMENTS: Readonly<Record<string, string>> = {
+  web: "checkout-api-7d9f8b6c54",
+  queue: "checkout-worker-5c8d7f9b6",
+  store: "inventory-6f4b9c7d88",
+  search: "product-search-84c6d5b7f9",
+};
 const SEED = 7;
 
 /** A change, as those who watch are told of it. */
@@ -108,6 +114,29 @@ export class MockCluster {
     this.#change(address, EventType.UPDATED, "its own word", { phase: "cordoned" });
   }
 
+  /** Lets a member stop serving. */
+  sicken(address: string, reason: string): void {
+    this.#change(
+      address,
+      EventType.UPDATED,
+      reason,
+      { health: "not-serving", reason },
+      "not-serving",
+    );
+  }
+
+  /** Renames every member like a pod of its role's deployment, without an event. */
+  namePods(): void {
+    const random = seededRandom(SEED);
+    for (const { info } of this.members.values()) {
+      const role = String(info?.metadata["role"]?.kind.value);
+      const suffix = Array.from({ length: 5 }, () => Math.floor(random() * 36).toString(36)).join(
+        "",
+      );
+      if (info !== undefined) info.name = `${DEPLOYMENTS[role]}-${suffix}`;
+    }
+  }
+
   /** Lets the agent know no round trip to a member, as where it has no link to it. */
   loseRoundTrip(address: string): void {
     this.#change(address, EventType.UPDATED, "", { roundTrip: undefined });
@@ -130,11 +159,17 @@ export class MockCluster {
     return member;
   }
 
-  #change(address: string, type: EventType, reason: string, part: Partial<Member>): void {
+  #change(
+    address: string,
+    type: EventType,
+    reason: string,
+    part: Partial<Member>,
+    state = "",
+  ): void {
     const at = timestampFromMs(Date.now());
     const member = create(MemberSchema, { ...this.#member(address), ...part, changedAt: at });
     this.members.set(address, member);
-    const event = create(EventSchema, { type, at, member, reason });
+    const event = create(EventSchema, { type, at, member, reason, state });
     this.events.push(event);
     if (this.events.length > EVENTS_KEPT) this.events.shift();
     for (const tell of [...this.#watchers]) tell({ member, event });

@@ -4,6 +4,7 @@ import type { DescMessage } from "@bufbuild/protobuf";
 import {
   AskResponseSchema,
   CordonResponseSchema,
+  DiagnoseResponseSchema,
   ExplainResponseSchema,
   ForgetResponseSchema,
   GetInfoResponseSchema,
@@ -55,6 +56,7 @@ export const ANSWER_SHAPES = {
   publish: { schema: PublishResponseSchema },
   subscribe: { schema: SubscribeResponseSchema },
   events: { schema: WatchEventsResponseSchema },
+  doctor: { schema: DiagnoseResponseSchema, rows: "findings" },
   stats: { schema: GetStatsResponseSchema, rows: "figures" },
 } as const satisfies Readonly<Record<string, AnswerShape>>;
 

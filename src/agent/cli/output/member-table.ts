@@ -17,6 +17,7 @@ import { plainTable } from "./table.js";
 /** How much of a member's metadata a table shows. */
 const METADATA_WIDTH = 60;
 const NAME_WIDTH = 32;
+const NAME_END = 8;
 
 const STATUS_WORDS: Readonly<Record<MemberStatus, string>> = {
   [MemberStatus.UNSPECIFIED]: "unknown",
@@ -77,12 +78,19 @@ function memberRow(member: Member, nowMs: number): string[] {
   const isDead = status === MemberStatus.FAILED || status === MemberStatus.LEFT;
   return [
     printable(address) + (isSelf ? " *" : ""),
-    shortened(printable(info?.name ?? ""), NAME_WIDTH),
+    nameText(printable(info?.name ?? "")),
     [statusText(status), ...unavailable(member)].join(", "),
     roundTrip === undefined || isDead ? "-" : formatDuration(spanMs(roundTrip)),
     knownSince === undefined ? "-" : formatDuration(Math.max(0, nowMs - timestampMs(knownSince))),
     shortened(metadataText(info), METADATA_WIDTH),
   ];
+}
+
+/** A long name loses its middle, because pods differ at the end and hosts at the beginning. */
+function nameText(name: string): string {
+  const characters = Array.from(name);
+  if (characters.length <= NAME_WIDTH) return name;
+  return shortened(name, NAME_WIDTH - NAME_END) + characters.slice(-NAME_END).join("");
 }
 
 /** Why a member that lives takes no work. */
@@ -123,7 +131,7 @@ export function valueText({ kind }: MetadataValue): string {
 }
 
 /** What happened to a member, as the end of a line that begins with the time. */
-export function eventLine({ type, member, reason, dropped }: Event): string {
+export function eventLine({ type, member, reason, dropped, state }: Event): string {
   if (type === EventType.DROPPED) {
     return `dropped    ${dropped} events, since they came faster than they were read`;
   }
@@ -131,8 +139,10 @@ export function eventLine({ type, member, reason, dropped }: Event): string {
   const who = [member?.address ?? "", name === "" ? "" : `(${name})`].map(printable);
   const parts = [
     ...who,
-    type === EventType.UPDATED ? metadataText(member?.info) : "",
+    type === EventType.UPDATED && state === "" ? metadataText(member?.info) : "",
+    type === EventType.UPDATED ? "" : printable(state),
     printable(reason),
   ];
-  return `${eventText(type).padEnd(10)} ${parts.filter((part) => part !== "").join(" ")}`;
+  const word = type === EventType.UPDATED && state !== "" ? printable(state) : eventText(type);
+  return `${word.padEnd(10)} ${parts.filter((part) => part !== "").join(" ")}`;
 }

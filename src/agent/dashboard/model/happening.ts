@@ -6,11 +6,13 @@ import { EventType, type WatchEventsResponse } from "../../gen/gossip/admin/v1/a
 import { agentNowMs } from "./clock.js";
 import { EVENTS_KEPT, FLUSH_PERIOD_MS, SPREADING_MS } from "./limits.js";
 import { epochMs, memberView } from "./member-view.js";
+import { healthName, PHASE_NAMES } from "./status.js";
 
 /** The kinds of events that are shown. */
 export type HappeningType =
   | "joined"
   | "updated"
+  | "unavailable"
   | "suspected"
   | "cleared"
   | "refuted"
@@ -27,12 +29,15 @@ export interface Happening {
   readonly address: string;
   readonly title: string;
   readonly reason: string;
+  /** What happened, in a word or two. */
+  readonly label: string;
 }
 
 /** All kinds, in the order in which the timeline has them. */
 export const HAPPENING_TYPES: readonly HappeningType[] = [
   "joined",
   "updated",
+  "unavailable",
   "suspected",
   "cleared",
   "refuted",
@@ -46,6 +51,7 @@ export const HAPPENING_TYPES: readonly HappeningType[] = [
 export const HAPPENING_NAMES: Readonly<Record<HappeningType, string>> = {
   joined: "Joined",
   updated: "Updated",
+  unavailable: "No work",
   suspected: "Suspected",
   cleared: "Cleared",
   refuted: "Refuted",
@@ -85,13 +91,16 @@ function happeningFrom(answer: WatchEventsResponse, nowMs: number): Happening | 
     type === "dropped"
       ? `${event.dropped} events are missing: the page was too slow`
       : event.reason;
+  const state = event.state === "cordoned" ? PHASE_NAMES.cordoned : healthName(event.state);
+  const isChange = type === "updated" && state !== "";
   return {
     id: nextId++,
-    type,
+    type: isChange && event.state !== "serving" ? "unavailable" : type,
+    label: isChange ? state : HAPPENING_NAMES[type],
     atMs: epochMs(event.at) ?? nowMs,
     address: member?.address ?? "",
     title: member?.title ?? "",
-    reason,
+    reason: isChange ? reason : [state, reason].filter((part) => part !== "").join(": "),
   };
 }
 

@@ -5,6 +5,7 @@ import { computed, signal } from "@preact/signals";
 import type { WatchMembersResponse } from "../../gen/gossip/admin/v1/admin_pb.js";
 import { FLUSH_PERIOD_MS } from "./limits.js";
 import { type MemberView, memberView } from "./member-view.js";
+import { namePartsOf } from "./name-parts.js";
 import { STATUSES, type Status } from "./status.js";
 
 /** Members by their address. */
@@ -18,6 +19,11 @@ export const self = computed(() => {
   for (const member of table.value?.values() ?? []) if (member.isSelf) return member;
   return undefined;
 });
+
+/** The parts of each member's title. */
+export const nameParts = computed(() =>
+  namePartsOf(Array.from(table.value?.values() ?? [], ({ title }) => title)),
+);
 
 /** How many members there are of each status. */
 export type StatusCounts = Readonly<Record<Status, number>>;

@@ -1,6 +1,6 @@
 // How a member or an event is marked: by a word, a shape and a colour, so that no one of them has to do.
 
-import { HAPPENING_NAMES, type HappeningType } from "../model/happening.js";
+import type { Happening } from "../model/happening.js";
 import { STATUS_NAMES, type Status } from "../model/status.js";
 
 /** The status of a member. */
@@ -14,11 +14,11 @@ export function StatusBadge({ status }: { readonly status: Status }) {
 }
 
 /** The kind of an event. */
-export function HappeningBadge({ type }: { readonly type: HappeningType }) {
+export function HappeningBadge({ type, label }: Pick<Happening, "type" | "label">) {
   return (
     <span class={`badge is-${type}`}>
       <span class="badge-mark" aria-hidden="true" />
-      {HAPPENING_NAMES[type]}
+      {label}
     </span>
   );
 }

@@ -2,6 +2,7 @@
 
 import { table } from "../model/member-snapshot.js";
 import { hrefTo } from "../model/route.js";
+import { MemberName } from "./member-name.js";
 
 /** A link to the page of a member, by its name where it is known. */
 export function MemberLink({ address }: { readonly address: string }) {
@@ -9,7 +10,7 @@ export function MemberLink({ address }: { readonly address: string }) {
   const title = member?.title ?? address;
   return (
     <a class={title === address ? "address" : undefined} href={hrefTo({ type: "member", address })}>
-      {title}
+      <MemberName title={title} />
     </a>
   );
 }

@@ -6,14 +6,18 @@ import { askForHealth, connection } from "../model/connection.js";
 import { type GraphModel, isOneWay } from "../model/graph-model.js";
 import { type Happening, latestHappening } from "../model/happening.js";
 import { RETRY_MAX_MS, SPREADS_AT_ONCE } from "../model/limits.js";
-import { table } from "../model/member-snapshot.js";
+import { nameParts, table } from "../model/member-snapshot.js";
+import { shortName } from "../model/name-parts.js";
 import { pause } from "../model/pause.js";
 import { goTo } from "../model/route.js";
 import { Spread } from "../model/spread.js";
+import { conditionOf } from "../model/status.js";
 import { Icon, type IconName } from "../parts/icon.js";
 import { palette } from "../parts/palette.js";
 import type * as SceneModule from "./graph-scene.js";
 
+/** A label falls back to the next length where the longer one has no room. */
+const LABEL_LENGTHS = [22, 10];
 const ZOOM_STEP = 1.4;
 const REDUCED_MOTION = "(prefers-reduced-motion: reduce)";
 
@@ -136,12 +140,15 @@ function keepUp(
 }
 
 function show(scene: SceneModule.GraphScene, { links, places }: GraphModel): void {
-  const nodes = [...(table.peek()?.values() ?? [])].map(({ address, title, status, isSelf }) => ({
-    id: address,
-    title,
-    status,
-    isSelf,
-  }));
+  const nodes = Array.from(table.peek()?.values() ?? [], (member) => {
+    const { address, title, status, isSelf } = member;
+    const parts = nameParts.peek().get(title) ?? { head: "", key: title, rest: "" };
+    const names = LABEL_LENGTHS.map((length) => shortName(parts, length));
+    const condition = conditionOf(member);
+    const labels =
+      condition === "" ? names : [...names.map((name) => `${name} · ${condition}`), ...names];
+    return { id: address, labels, status, isUnavailable: condition !== "", isSelf };
+  });
   const shown = links.map((pair) => ({ from: pair.from, to: pair.to, isOneWay: isOneWay(pair) }));
   scene.show(nodes, places, shown);
 }

@@ -1,6 +1,6 @@
 // How members, and what spreads between them, are drawn on the canvas of the graph.
 
-import { LARGE_CLUSTER } from "../model/limits.js";
+import { LABEL_PX, placeLabels } from "../model/label-layout.js";
 import type { Spread } from "../model/spread.js";
 import type { Status } from "../model/status.js";
 import type { Palette } from "../parts/palette.js";
@@ -8,8 +8,11 @@ import type { Palette } from "../parts/palette.js";
 /** A member in the graph. */
 export interface GraphNode {
   readonly id: string;
-  readonly title: string;
+  /** Its possible labels, the best first. */
+  readonly labels: readonly string[];
   readonly status: Status;
+  /** Whether it is there, but takes no work. */
+  readonly isUnavailable: boolean;
   readonly isSelf: boolean;
   x?: number;
   y?: number;
@@ -32,8 +35,8 @@ const LEAST_PX = 4;
 const SPARK_RADIUS = 3.4;
 const GLOW_RADIUS = 16;
 const TITLE_PX = 12;
-/** In a large cluster, titles are drawn from this scale on. */
-const TITLE_SCALE = 1.6;
+/** With more members in sight, only those that need attention get a label. */
+const MAX_LABELLED = 250;
 
 function radiusOf(node: GraphNode): number {
   return node.isSelf ? SELF_RADIUS : RADIUS;
@@ -79,9 +82,10 @@ export function linkLooks(among: number, { failed, link }: Palette): LinkLooks {
  */
 function outline(
   context: CanvasRenderingContext2D,
-  { x = 0, y = 0, status }: GraphNode,
+  { x = 0, y = 0, status, isUnavailable }: GraphNode,
   radius: number,
 ): void {
+  if (status === "live" && isUnavailable) return triangle(context, x, y, radius * 1.4);
   switch (status) {
     case "live":
     case "left":
@@ -108,28 +112,38 @@ function diamond(context: CanvasRenderingContext2D, x: number, y: number, arm: n
   context.closePath();
 }
 
+function triangle(context: CanvasRenderingContext2D, x: number, y: number, arm: number): void {
+  context.beginPath();
+  context.moveTo(x, y - arm);
+  context.lineTo(x + arm, y + arm * 0.75);
+  context.lineTo(x - arm, y + arm * 0.75);
+  context.closePath();
+}
+
+function isWell({ status, isUnavailable }: GraphNode): boolean {
+  return status === "live" && !isUnavailable;
+}
+
 /** Draws a member: filled, but for an empty ring where it has left. */
 export function drawNode(
   node: GraphNode,
   context: CanvasRenderingContext2D,
   scale: number,
   palette: Palette,
-  among: number,
 ): void {
   const { x = 0, y = 0, status } = node;
   // However many there are, those that do not just live are to be found.
-  const radius = Math.max(radiusOf(node), status === "live" ? 0 : LEAST_PX / scale);
+  const radius = Math.max(radiusOf(node), isWell(node) ? 0 : LEAST_PX / scale);
   const hasLeft = status === "left";
   outline(context, node, radius);
-  context.fillStyle = hasLeft ? palette.surface : palette[status];
+  context.fillStyle = hasLeft
+    ? palette.surface
+    : palette[status === "live" && !isWell(node) ? "suspected" : status];
   context.fill();
   context.lineWidth = hasLeft ? 2 : 1.5;
   context.strokeStyle = hasLeft ? palette.left : palette.surface;
   context.stroke();
   if (node.isSelf) drawSelfRing(context, x, y, radius, palette);
-  if (among <= LARGE_CLUSTER || scale >= TITLE_SCALE || (node.isSelf && scale > TITLE_SCALE / 2)) {
-    drawTitle(node, { context, scale, palette });
-  }
 }
 
 function drawSelfRing(
@@ -145,20 +159,46 @@ function drawSelfRing(
   context.stroke();
 }
 
-function drawTitle(node: GraphNode, { context, scale, palette }: Brush): void {
-  const { x = 0, y = 0 } = node;
-  const sizePx = TITLE_PX / Math.max(scale, 0.5);
-  const top = y + radiusOf(node) + (node.isSelf ? 6 : 3);
-  context.font = `500 ${sizePx}px system-ui, sans-serif`;
+/** Draws the labels that have room. Members that need attention choose first. */
+export function drawLabels(nodes: Iterable<GraphNode>, { context, scale, palette }: Brush): void {
+  const { clientWidth: width, clientHeight: height } = context.canvas;
+  const { a, e, f } = context.getTransform();
+  const pixelRatio = a / scale;
+  const origin = { x: e / pixelRatio, y: f / pixelRatio };
+  const rankOf = (node: GraphNode): number => (isWell(node) ? 2 - Number(node.isSelf) : 0);
+  const seen = [...nodes]
+    .map((node) => ({
+      node,
+      x: origin.x + (node.x ?? 0) * scale,
+      y: origin.y + (node.y ?? 0) * scale,
+    }))
+    .filter(({ x, y }) => x >= 0 && y >= 0 && x <= width && y <= height)
+    .sort((one, other) => rankOf(one.node) - rankOf(other.node));
+  const members = seen.map(({ node, x, y }) => {
+    const radius = (radiusOf(node) + (node.isSelf ? 5 : 0)) * scale * (isWell(node) ? 1 : 1.3);
+    return {
+      x,
+      y,
+      radius,
+      texts: seen.length > MAX_LABELLED && rankOf(node) === 2 ? [] : node.labels,
+    };
+  });
+  context.save();
+  context.setTransform(pixelRatio, 0, 0, pixelRatio, 0, 0);
+  context.font = `500 ${TITLE_PX}px system-ui, sans-serif`;
   context.textAlign = "center";
-  context.textBaseline = "top";
-  // A border in the colour of the ground keeps the title legible where links pass under it.
+  context.textBaseline = "middle";
+  // A border in the colour of the ground keeps a label legible where links pass under it.
   context.lineJoin = "round";
-  context.lineWidth = sizePx / 3;
+  context.lineWidth = TITLE_PX / 3;
   context.strokeStyle = palette.surface;
-  context.strokeText(node.title, x, top);
   context.fillStyle = palette.text;
-  context.fillText(node.title, x, top);
+  const widthOf = (text: string): number => context.measureText(text).width;
+  for (const label of placeLabels(members, { x: 0, y: 0, width, height }, origin, widthOf)) {
+    context.strokeText(label.text, label.x + label.width / 2, label.y + LABEL_PX / 2);
+    context.fillText(label.text, label.x + label.width / 2, label.y + LABEL_PX / 2);
+  }
+  context.restore();
 }
 
 /** Draws where the pointer hits a member: somewhat larger than it is seen. */
@@ -207,6 +247,7 @@ function colorOf(type: string, palette: Palette): string {
     case "left":
       return palette.left;
     case "suspected":
+    case "unavailable":
       return palette.suspected;
     case "joined":
     case "cleared":

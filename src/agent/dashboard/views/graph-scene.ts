@@ -7,6 +7,7 @@ import type { Place } from "../model/radial-layout.js";
 import type { Spread } from "../model/spread.js";
 import type { Palette } from "../parts/palette.js";
 import {
+  drawLabels,
   drawNode,
   drawSpread,
   type GraphNode,
@@ -69,12 +70,13 @@ export class GraphScene {
       .linkWidth((link) => this.#lookOf(link).widthPx)
       .linkLineDash((link) => (link.isOneWay ? [5, 4] : null))
       .linkPointerAreaPaint(() => {})
-      .nodeCanvasObject((node, context, scale) =>
-        drawNode(node, context, scale, this.#palette, this.#nodes.size),
-      )
+      .nodeCanvasObject((node, context, scale) => drawNode(node, context, scale, this.#palette))
       .nodePointerAreaPaint(hitNode)
       .onRenderFramePre(() => this.#move())
-      .onRenderFramePost((context, scale) => this.#drawSpreads(context, scale))
+      .onRenderFramePost((context, scale) => {
+        this.#drawSpreads(context, scale);
+        drawLabels(this.#nodes.values(), { context, scale, palette: this.#palette });
+      })
       .onNodeHover((node) => events.onHover(node?.id))
       .onNodeClick((node) => events.onOpen(node.id));
     const letGo = (): void => {

@@ -6,6 +6,7 @@ import { graphModel, isOneWay } from "../model/graph-model.js";
 import { lookAtLinks, lookAtReach } from "../model/looking.js";
 import { self, table } from "../model/member-snapshot.js";
 import { reachMap } from "../model/reach.js";
+import { conditionOf } from "../model/status.js";
 import { StatusBadge } from "../parts/badge.js";
 import { MetadataChips } from "../parts/metadata-chips.js";
 import { useLooking } from "../parts/use-looking.js";
@@ -57,6 +58,11 @@ function HoverCard({ address }: { readonly address: string | undefined }) {
           <span class="muted">round trip {milliseconds(member.roundTripMs)}</span>
         )}
       </p>
+      {conditionOf(member) === "" ? null : (
+        <p class="condition">
+          {[conditionOf(member), member.reason].filter((part) => part !== "").join(": ")}
+        </p>
+      )}
       <MetadataChips entries={member.metadata} />
     </div>
   );
@@ -67,6 +73,9 @@ function Legend() {
     <div class="legend">
       <span class="badge is-live">
         <span class="badge-mark" /> Live
+      </span>
+      <span class="badge is-unavailable">
+        <span class="badge-mark" /> No work
       </span>
       <span class="badge is-suspected">
         <span class="badge-mark" /> Suspected

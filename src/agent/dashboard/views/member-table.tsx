@@ -20,6 +20,7 @@ import { total } from "../model/member-snapshot.js";
 import type { MemberView } from "../model/member-view.js";
 import { hrefTo } from "../model/route.js";
 import { STATUS_NAMES, STATUSES } from "../model/status.js";
+import { MemberName } from "../parts/member-name.js";
 import { SpacerBody } from "../parts/spacer-body.js";
 import { useRoundTrips } from "../parts/use-round-trips.js";
 import { useVirtualRows } from "../parts/use-virtual-rows.js";
@@ -167,7 +168,9 @@ const MemberRow = memo(function MemberRow({ member, columns, index }: RowProps) 
     >
       <th scope="row" class="column-name">
         <a class="member-name" href={hrefTo({ type: "member", address: member.address })}>
-          <span class="member-title">{member.title}</span>
+          <span class="member-title">
+            <MemberName title={member.title} />
+          </span>
           {member.isSelf ? <span class="tag">this agent</span> : null}
           {member.isOriginal ? <span class="tag">original</span> : null}
         </a>

@@ -9,6 +9,7 @@ import type { MemberView } from "../model/member-view.js";
 import { reachMap } from "../model/reach.js";
 import { reachText } from "../model/reach-text.js";
 import { goTo } from "../model/route.js";
+import { MemberName } from "../parts/member-name.js";
 import { palette } from "../parts/palette.js";
 import { drawMatrix } from "./reach-drawing.js";
 
@@ -68,7 +69,11 @@ export function ReachCanvas({ members }: ReachCanvasProps) {
 
 /** Screen readers are told what is wrong by name, above the matrix. */
 function Names({ members }: ReachCanvasProps) {
-  const names = members.map(({ address, title }) => <span key={address}>{title}</span>);
+  const names = members.map(({ address, title }) => (
+    <span key={address}>
+      <MemberName title={title} />
+    </span>
+  ));
   return (
     <>
       <div class="reach-columns" aria-hidden="true">

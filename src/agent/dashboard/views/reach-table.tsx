@@ -4,6 +4,7 @@ import type { MemberView } from "../model/member-view.js";
 import { type ReachState, reachMap, reachState } from "../model/reach.js";
 import { REACH_WORDS, reachText, reachTime } from "../model/reach-text.js";
 import { hrefTo } from "../model/route.js";
+import { MemberName } from "../parts/member-name.js";
 
 const SIGNS: Readonly<Record<ReachState, string>> = {
   ok: "",
@@ -26,7 +27,9 @@ export function ReachTable({ members }: { readonly members: readonly MemberView[
             </th>
             {sorted.map(({ address, title }) => (
               <th key={address} scope="col">
-                <span class="matrix-title">{title}</span>
+                <span class="matrix-title">
+                  <MemberName title={title} />
+                </span>
               </th>
             ))}
           </tr>
@@ -35,7 +38,9 @@ export function ReachTable({ members }: { readonly members: readonly MemberView[
           {sorted.map((from) => (
             <tr key={from.address}>
               <th scope="row">
-                <a href={hrefTo({ type: "member", address: from.address })}>{from.title}</a>
+                <a href={hrefTo({ type: "member", address: from.address })}>
+                  <MemberName title={from.title} />
+                </a>
               </th>
               {sorted.map((to) => (
                 <MatrixCell key={to.address} from={from} to={to} />

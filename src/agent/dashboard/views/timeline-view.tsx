@@ -113,7 +113,7 @@ function EventRow({ event, index }: EventRowProps) {
         <time>{timeOfDay(event.atMs)}</time>
       </td>
       <td>
-        <HappeningBadge type={event.type} />
+        <HappeningBadge type={event.type} label={event.label} />
       </td>
       <td class="column-member">
         {event.address === "" ? null : <MemberLink address={event.address} />}

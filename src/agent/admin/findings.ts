@@ -1,0 +1,205 @@
+// Turns the members' self-reports into findings, each with its member and its remedy.
+
+import { BLOCKED_REASON, type MemberDetail, type SelfReport } from "gossip/internal/peer.js";
+
+const SKEW_MS = 1_000;
+/** Beyond this, the hybrid clock ignores a member's stamps. */
+const CRITICAL_SKEW_MS = 60_000;
+/** The default probe timeout. */
+const BLOCKED_MS = 500;
+const DAY_MS = 86_400_000;
+const EXPIRY_MS = 7 * DAY_MS;
+const NEARLY_FULL = 0.8;
+const BLOCKED_REMEDY =
+  'move long work off the event loop, give it more CPU, or use detector: "worker"';
+
+/** What came of asking one member. Times are by the agent's clock. */
+export type Examination =
+  | {
+      readonly type: "reported";
+      readonly report: SelfReport;
+      readonly sentAt: number;
+      readonly receivedAt: number;
+    }
+  | { readonly type: "older" }
+  | { readonly type: "silent"; readonly reason: string };
+
+type Reported = Extract<Examination, { type: "reported" }>;
+type Severity = "warning" | "critical";
+type Problem = readonly [check: string, severity: Severity, problem: string, remedy: string];
+
+/** One fault. */
+export interface Finding {
+  readonly severity: Severity;
+  readonly check: string;
+  readonly address: string;
+  readonly name: string;
+  readonly problem: string;
+  readonly remedy: string;
+}
+
+/** All findings, the critical ones first. `notJoined` is why the agent's own peer is in no cluster. */
+export function findingsOf(
+  members: readonly MemberDetail[],
+  examined: ReadonlyMap<string, Examination>,
+  notJoined?: string,
+): Finding[] {
+  const reports = new Map<string, Reported>();
+  for (const [address, each] of examined) if (each.type === "reported") reports.set(address, each);
+  const live = new Map(
+    members.filter(({ status }) => status === "live").map((m) => [m.address, m]),
+  );
+  const clock = medianClock([...reports.values()]);
+  const version = commonest(Array.from(reports.values(), ({ report }) => report.version));
+  const findings = members.flatMap((member) => {
+    const { address, info, isSelf } = member;
+    const examination = live.has(address) ? examined.get(address) : undefined;
+    const problems = [...listedProblems(member)];
+    if (isSelf && notJoined !== undefined) {
+      problems.push(["joined", "critical", notJoined, "see gossip members for each seed's answer"]);
+    }
+    if (examination?.type === "reported") {
+      problems.push(
+        ...reachProblems(address, reports, live),
+        ...clockProblems(examination, clock),
+        ...ownProblems(examination.report),
+      );
+    }
+    if (examination !== undefined) problems.push(...answerProblems(examination, version));
+    return problems.map(([check, severity, problem, remedy]) => {
+      return { severity, check, address, name: info.name, problem, remedy };
+    });
+  });
+  return findings.sort((a, b) => a.severity.localeCompare(b.severity));
+}
+
+function* listedProblems({ address, status, health, reason }: MemberDetail): Generator<Problem> {
+  if (status === "failed") {
+    yield ["failed", "warning", "it has failed", `start it again, or run gossip forget ${address}`];
+  }
+  if (status !== "live" || health === "serving") return;
+  if (reason === BLOCKED_REASON)
+    yield ["event-loop", "critical", reason, "move long work off the event loop"];
+  else {
+    const problem = reason === undefined ? `it is ${health}` : `it is ${health}: ${reason}`;
+    yield ["health", "warning", problem, "repair its service; it gets no work until then"];
+  }
+}
+
+function* answerProblems(examination: Examination, usual: string | undefined): Generator<Problem> {
+  if (examination.type === "silent") {
+    const remedy = "check for a blocked event loop, and the network between it and this agent";
+    yield ["no-answer", "critical", `it gave no report: ${examination.reason}`, remedy];
+  } else if (examination.type === "older") {
+    const problem = "it runs an older release or the legacy protocol, and cannot be examined";
+    yield ["version", "warning", problem, "upgrade it"];
+  } else if (examination.report.version !== usual) {
+    const problem = `it runs ${examination.report.version}, and most members run ${usual}`;
+    yield ["version", "warning", problem, "finish the upgrade"];
+  }
+}
+
+/** A pair that is cut both ways is reported once, at its smaller address. */
+function* reachProblems(
+  address: string,
+  reports: ReadonlyMap<string, Reported>,
+  live: ReadonlyMap<string, MemberDetail>,
+): Generator<Problem> {
+  for (const other of reports.get(address)?.report.unreachable ?? []) {
+    const name = live.get(other)?.info.name;
+    if (name === undefined) continue;
+    const who = name === "" ? other : `${other} (${name})`;
+    const isMutual = reports.get(other)?.report.unreachable.includes(address);
+    const remedy = `open the firewall and the route, and check that ${other} is the right address to advertise`;
+    if (isMutual !== true) {
+      const back = isMutual === false ? ", which can connect to it" : "";
+      yield ["one-way", "warning", `it cannot connect to ${who}${back}`, remedy];
+    } else if (address < other) {
+      yield ["cut", "critical", `it and ${who} cannot connect to each other`, remedy];
+    }
+  }
+}
+
+interface ClockReading {
+  readonly offsetMs: number;
+  readonly errorMs: number;
+}
+
+/** As in NTP: the time in transit bounds the error. */
+function clockOf({ report, sentAt, receivedAt }: Reported): ClockReading {
+  const [there, back] = [report.askedAt - sentAt, receivedAt - report.answeredAt];
+  return { offsetMs: (there - back) / 2, errorMs: Math.abs(there + back) / 2 };
+}
+
+/** Of two middle clocks, the one nearer to the agent's. */
+function medianClock(reports: readonly Reported[]): ClockReading | undefined {
+  const clocks = reports.map(clockOf).sort((a, b) => a.offsetMs - b.offsetMs);
+  const middle = clocks.slice((clocks.length - 1) >> 1, (clocks.length >> 1) + 1);
+  return middle.sort((a, b) => Math.abs(a.offsetMs) - Math.abs(b.offsetMs))[0];
+}
+
+function* clockProblems(reported: Reported, median: ClockReading | undefined): Generator<Problem> {
+  if (median === undefined) return;
+  const { offsetMs, errorMs } = clockOf(reported);
+  const skewMs = offsetMs - median.offsetMs;
+  const certainMs = Math.abs(skewMs) - errorMs - median.errorMs;
+  if (certainMs < SKEW_MS) return;
+  const problem = `its clock is ${(Math.abs(skewMs) / 1_000).toFixed(1)} s ${skewMs > 0 ? "ahead of" : "behind"} the others`;
+  yield [
+    "clock",
+    certainMs < CRITICAL_SKEW_MS ? "warning" : "critical",
+    problem,
+    "run NTP on its machine",
+  ];
+}
+
+function* ownProblems(report: SelfReport): Generator<Problem> {
+  const { blockedMs, certificateExpiresAt = Infinity, answeredAt, queues, exposedAt } = report;
+  if (blockedMs >= BLOCKED_MS) {
+    yield [
+      "event-loop",
+      "warning",
+      `its event loop was blocked for ${blockedMs} ms`,
+      BLOCKED_REMEDY,
+    ];
+  }
+  const leftMs = certificateExpiresAt - answeredAt;
+  if (leftMs < EXPIRY_MS) {
+    const problem = `its certificate ${leftMs > 0 ? "expires" : "expired"} at ${new Date(certificateExpiresAt).toISOString()}`;
+    const remedy = "renew it (gossip certs renew), and reload with SIGHUP or reloadTls";
+    yield ["certificate", leftMs < DAY_MS ? "critical" : "warning", problem, remedy];
+  }
+  for (const [queue, { length, limit }] of Object.entries(queues)) {
+    // The oldest dead members give way, which does no harm.
+    if (queue === "deadMembers" || limit === 0 || length < NEARLY_FULL * limit) continue;
+    const remedy = "raise that limit (option limits, or --limit), or find what fills it";
+    yield [
+      "limit",
+      length < limit ? "warning" : "critical",
+      `${queue} is at ${length} of ${limit}`,
+      remedy,
+    ];
+  }
+  if (exposedAt !== undefined) {
+    const problem = `its links are not encrypted, and ${exposedAt} is a public address`;
+    yield [
+      "encryption",
+      "critical",
+      problem,
+      "give all members keys (gossip keys generate) or tls",
+    ];
+  }
+  for (const warning of report.warnings) {
+    // A peer's warning is its problem and its remedy, separated by the last colon.
+    const [, problem = warning, remedy = "see its log"] = /^(.*): (.*)$/s.exec(warning) ?? [];
+    yield ["warning", "warning", problem, remedy];
+  }
+}
+
+function commonest(values: readonly string[]): string | undefined {
+  const counts = new Map<string, number>();
+  for (const value of values) counts.set(value, (counts.get(value) ?? 0) + 1);
+  return [...counts].sort(
+    ([a, m], [b, n]) => n - m || b.localeCompare(a, "en", { numeric: true }),
+  )[0]?.[0];
+}

@@ -1,0 +1,48 @@
+// Finds the part of each name that tells it from the others, such as the suffix of a pod's name.
+
+/** A name in three parts. Whoever shortens it keeps `key`. */
+export interface NameParts {
+  readonly head: string;
+  readonly key: string;
+  readonly rest: string;
+}
+
+const MAX_KEY_CHARACTERS = 12;
+
+/** The parts of each name. Its key is the word in which it first differs from the most similar name. */
+export function namePartsOf(names: Iterable<string>): Map<string, NameParts> {
+  const sorted = [...new Set(names)].sort();
+  return new Map(
+    sorted.map((name, index) => {
+      const shared = [sorted[index - 1], sorted[index + 1]].map((other) =>
+        sharedLength(name, other),
+      );
+      return [name, partsAt(name, Math.min(Math.max(...shared), name.length - 1))];
+    }),
+  );
+}
+
+function sharedLength(name: string, other = ""): number {
+  let length = 0;
+  while (length < name.length && name[length] === other[length]) length += 1;
+  return length;
+}
+
+function partsAt(name: string, at: number): NameParts {
+  const before = /[^-_.:/ ]{0,8}$/u.exec(name.slice(0, at))?.[0] ?? "";
+  const start = at - before.length;
+  const [key = ""] = /^.[^-_.:/ ]*/su.exec(name.slice(start)) ?? [];
+  const end = start + Array.from(key).slice(0, MAX_KEY_CHARACTERS).join("").length;
+  return { head: name.slice(0, start), key: name.slice(start, end), rest: name.slice(end) };
+}
+
+/** The name in about that many characters: its key, and as much of its beginning as fits. */
+export function shortName({ head, key, rest }: NameParts, length: number): string {
+  const whole = head + key + rest;
+  if (whole.length <= length) return whole;
+  const begin = (text: string, count: number): string => Array.from(text).slice(0, count).join("");
+  if (head.length + key.length < length) return `${begin(whole, length - 1)}…`;
+  const kept = begin(head, Math.max(0, length - key.length - 1));
+  // A cut between two words reads better than one within a word.
+  return `${kept.replace(/[-_.:/ ][^-_.:/ ]*$/, "")}…${key}${rest === "" ? "" : "…"}`;
+}
