@@ -1,7 +1,7 @@
 // How one socket.io server reaches the others. The registry says which members have a namespace, messages travel on a
 // topic without retention, and responses as requests. Members of release 070bc21 have no registry and no such topics.
 
-import { createHash } from "node:crypto";
+import { createHash, randomBytes } from "node:crypto";
 import type { ClusterMessage, ClusterResponse } from "socket.io-adapter";
 import { CAPABILITIES } from "../core/links/hello-validation.js";
 import type { MessagesDriver } from "../peer/messages/messages-driver.js";
@@ -18,8 +18,8 @@ const RESPONSE = "socket.io response";
 /** Servers of release 070bc21 use this retained topic, and find each other by this question. */
 const OLDER_TOPIC = "socket.io";
 const HAS_NAMESPACE = "socket.io has namespace";
-/** Our uid in messages. Current servers know each other by address, and skip the copies for older ones by this. */
-const UID = "gossip";
+/** Begins the uid of a current server. Its messages on the older topic are copies, which other current servers skip. */
+const UID_PREFIX = "gossip ";
 
 const NOTHING = new Uint8Array(0);
 /** How long a new server waits until all members know of it. A busy member must not keep it from working. */
@@ -49,6 +49,7 @@ export class SocketServers {
   readonly #olderTopic: Topic;
   readonly #driver: MessagesDriver;
   readonly #receivers = new Map<string, Receiver>();
+  readonly #uid = UID_PREFIX + randomBytes(6).toString("base64");
   readonly #assembly = new Assembly();
   /** By member: the encoded responses that wait for the request in flight. */
   readonly #responses = new Map<string, string[]>();
@@ -105,7 +106,7 @@ export class SocketServers {
 
   /** Encodes a message now, because the application may change its values. Returns a function that sends it. */
   prepare(nsp: string, type: number, data: object): () => void {
-    const text = encodeMessage({ uid: UID, nsp, type, data });
+    const text = encodeMessage({ uid: this.#uid, nsp, type, data });
     return () => {
       void this.#peer.callOut("sending to the other socket.io servers", () => this.#send(text));
     };
@@ -231,7 +232,7 @@ export class SocketServers {
         const bytes = this.#assembly.add(isOlderTopic ? `${from} older` : from, event.value);
         if (bytes === undefined) return;
         const message = decodeMessage(bytes) as ClusterMessage;
-        if (isOlderTopic && message.uid === UID) return;
+        if (isOlderTopic && message.uid.startsWith(UID_PREFIX)) return;
         message.uid = from;
         this.#receivers.get(keyOf(message.nsp))?.receive(message);
       });

@@ -2,6 +2,7 @@
 
 import { once } from "node:events";
 import { createServer } from "node:http";
+import { createRequire } from "node:module";
 import { createServer as createTcpServer } from "node:net";
 import { PassThrough, Readable } from "node:stream";
 import { buffer, text } from "node:stream/consumers";
@@ -17,6 +18,10 @@ async function portOf(server) {
   onTestFinished(() => void server.close());
   return server.address().port;
 }
+
+test("runs on the version of undici that test/packed/hosts.test.ts has chosen, if any", () => {
+  expect(Agent).toBe(createRequire(import.meta.url)(process.env["UNDICI_PATH"] ?? "undici").Agent);
+});
 
 describe.each(["undici's Agent", "gossipDispatcher"])("with %s", (kind) => {
   async function setUp(handler, agent = {}, server = createServer(handler)) {

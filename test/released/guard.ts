@@ -4,9 +4,10 @@
 import { readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { parseArgs } from "node:util";
 import { buildRevision } from "../../scripts/revision.js";
-import { packCheckout } from "./build.js";
+import { entriesOf, packCheckout } from "./build.js";
 import { shareOwnership } from "./ownership.js";
 import { runPrograms } from "./programs.js";
+import { mixSocketServers } from "./socket-io.js";
 import { openStored } from "./stored.js";
 import { freeze, missingFrom, namesOf } from "./surface.js";
 import { upgrade } from "./upgrade.js";
@@ -43,6 +44,9 @@ async function checkReleases(): Promise<void> {
       "shards and owners beside it": () => shareOwnership(release, build),
       "upgrade in place": () => upgrade(release, build, true),
       "upgrade at new addresses": () => upgrade(release, build, false),
+      ...(entriesOf(release).has("gossip/socket.io") && {
+        "socket.io servers of both": () => mixSocketServers(release, build),
+      }),
     };
     for (const [title, check] of Object.entries(checks)) {
       if (!`${release.name}: ${title}`.includes(only)) continue;

@@ -1,0 +1,53 @@
+// The adapters' tests, on the lowest and the newest version of each library that they plug into.
+
+import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { createRequire } from "node:module";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { minVersion } from "semver";
+import { expect, test } from "vitest";
+import { findRelease, install } from "../../scripts/other-node.js";
+import { GOSSIP, ROOT } from "../package/packages.js";
+import { npmInstall, run } from "./projects.js";
+
+const HOSTS = ["@grpc/grpc-js", "socket.io-adapter", "undici"];
+const [LOWEST, NEWEST] = [
+  (range) => minVersion(range),
+  // The last alternative, or npm would prefer one that runs on this Node.
+  (range) => range.split(" || ").at(-1),
+].map((pick) => HOSTS.map((name) => `${name}@${pick(GOSSIP.peerDependencies[name])}`));
+
+test.concurrent.for([
+  ["lowest", ["socket.io@4.7.5", ...LOWEST]],
+  ["newest", ["socket.io@4", ...NEWEST]],
+])("the adapters work with the %s hosts", async ([age, specs], { onTestFinished }) => {
+  const folder = mkdtempSync(join(tmpdir(), "gossip-hosts-"));
+  onTestFinished(() => rmSync(folder, { recursive: true }));
+  writeFileSync(join(folder, "package.json"), "{}");
+  await npmInstall(folder, "--ignore-scripts", ...specs);
+  const { resolve } = createRequire(join(folder, "package.json"));
+  const config = join(folder, "vitest.config.mjs");
+  const paths = Object.fromEntries([...HOSTS, "socket.io"].map((name) => [name, resolve(name)]));
+  writeFileSync(
+    config,
+    `import base from ${JSON.stringify(`${ROOT}vitest.config.ts`)};
+    const hosts = Object.entries(${JSON.stringify(paths)}).map(([name, replacement]) => ({ find: new RegExp("^" + name + "$"), replacement }));
+    export default {
+      resolve: { alias: [...base.resolve.alias, ...hosts] },
+      test: { env: { UNDICI_PATH: ${JSON.stringify(paths["undici"])} }, include: ["test/adapters/{grpc,socket.io,undici}*.test.ts"], isolate: false, maxWorkers: 1, testTimeout: 60_000 },
+    };`,
+  );
+  // The global fetch of Node 22 has undici's older handler interface, which undici 8 has dropped.
+  const program = age === "newest" ? await install(await findRelease("22")) : process.execPath;
+  const output = await run(
+    program,
+    ROOT,
+    "node_modules/vitest/vitest.mjs",
+    "run",
+    "--root",
+    ROOT,
+    "--config",
+    config,
+  );
+  expect(output).toMatch(/Test Files.*6 passed/);
+});
