@@ -8,6 +8,7 @@ import { setFlagsFromString } from "node:v8";
 import { runInNewContext } from "node:vm";
 import { Peer, type Subscription } from "gossip";
 import { Simulator } from "gossip/simulator";
+import { median } from "../src/simulator/experiments/statistics.js";
 import { printColumns } from "./support/report.js";
 
 const { values: flags } = parseArgs({
@@ -119,6 +120,7 @@ async function names(retain: boolean) {
   };
 }
 
+/** Returns a function that measures the next ten minutes. */
 function idle(subscriptions: number) {
   const sim = new Simulator({ seed: 1, peers: 8, start: "converged" });
   for (const { peer } of sim.peers) {
@@ -127,10 +129,13 @@ function idle(subscriptions: number) {
   const bytesOut = (): number =>
     sim.peers.flatMap(({ peer }) => Object.values(peer.stats().bytesOut)).reduce((a, b) => a + b);
   sim.runFor(5 * MINUTE_MS);
-  const [bytes, cpu] = [bytesOut(), process.cpuUsage()];
-  sim.runFor(10 * MINUTE_MS);
-  const { user, system } = process.cpuUsage(cpu);
-  return { "bytes in 10 minutes": bytesOut() - bytes, "CPU ms": (user + system) / 1_000 };
+  collect();
+  return () => {
+    const [bytes, cpu] = [bytesOut(), process.cpuUsage()];
+    sim.runFor(10 * MINUTE_MS);
+    const { user, system } = process.cpuUsage(cpu);
+    return { bytes: bytesOut() - bytes, cpuMs: (user + system) / 1_000 };
+  };
 }
 
 const isWanted = (name: string): boolean => (flags.only ?? name) === name;
@@ -139,7 +144,12 @@ if (isWanted("retained")) printColumns({ retained: await retained() });
 if (isWanted("names"))
   printColumns({ retained: await names(true), unretained: await names(false) });
 if (isWanted("idle")) {
-  // The first run warms the compiler up.
-  idle(0);
-  printColumns({ "no subscription": idle(0), "1,000 a peer": idle(1_000) });
+  // The two clusters take turns, so that the compiler and the machine treat them alike.
+  const [without, subscribed] = [idle(0), idle(1_000)];
+  const rounds = Array.from({ length: 31 }, () => [without(), subscribed()] as const);
+  const mediansOf = (index: 0 | 1) => ({
+    "bytes in 10 minutes": median(rounds.map((round) => round[index].bytes)),
+    "CPU ms": median(rounds.map((round) => round[index].cpuMs)),
+  });
+  printColumns({ "no subscription": mediansOf(0), "1,000 a peer": mediansOf(1) });
 }

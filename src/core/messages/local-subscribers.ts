@@ -133,10 +133,13 @@ export class LocalSubscribers {
     }
   }
 
-  /** Removes the positions in logs that their publishers are about to forget. */
-  sweep(now: number): void {
+  /** Removes the positions in logs that their publishers are about to forget. False if no subscriber had a position. */
+  sweep(now: number): boolean {
     const { membership } = this.#parts.context;
+    let hasPositions = false;
     for (const reader of this.#readers) {
+      if (reader.positions.size === 0) continue;
+      hasPositions = true;
       const isExact = !reader.positions.selector.isPattern;
       reader.expire(({ log, atMs }) => {
         if (now - atMs < HEAD_KEPT_MS || this.#isHeld(log)) return false;
@@ -144,6 +147,7 @@ export class LocalSubscribers {
         return !(isExact && isLatest && membership.statusOf(log.origin) === "live");
       });
     }
+    return hasPositions;
   }
 
   #isHeld(log: LogId): boolean {

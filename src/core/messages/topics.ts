@@ -163,8 +163,9 @@ export class Topics {
    */
   subscribe(selector: Selector, from: ReadFrom, onItem: () => void, now: number): SubscriberQueue {
     this.commit(now);
-    if (from !== "now" || selector.isPattern) this.#scheduleSweep(now);
-    return this.#local.add(selector, from, onItem, now);
+    const reader = this.#local.add(selector, from, onItem, now);
+    if (reader.positions.size > 0) this.#scheduleSweep(now);
+    return reader;
   }
 
   unsubscribe(reader: SubscriberQueue, now: number): void {
@@ -242,9 +243,9 @@ export class Topics {
     if (now < this.#sweepAtMs) return;
     this.#sweepAtMs = Number.POSITIVE_INFINITY;
     this.#remote.sweep(now);
-    this.#local.sweep(now);
+    const hasPositions = this.#local.sweep(now);
     this.#own.sweep((topic) => this.#remote.isNamed(topic), now);
-    if (this.#own.hasDirect || this.#local.size > 0) this.#scheduleSweep(now);
+    if (this.#own.hasDirect || hasPositions) this.#scheduleSweep(now);
   }
 
   /** To be called after each step: members, or the time of day, may have changed. */
