@@ -5,7 +5,7 @@ import { bareIp, parseAddress } from "../core/base/address.js";
 
 /** A list of addresses and networks. */
 export class AddressFilter {
-  /** Told of each connection that is not let in, by whom it came from. */
+  /** Called with the remote address of each refused connection. */
   readonly onRefused: (from: string) => void;
   readonly #allowed = new BlockList();
 
@@ -19,13 +19,13 @@ export class AddressFilter {
     }
   }
 
-  /** Whether that IP address is one of them. */
+  /** Whether the IP address is allowed. */
   allows(ip: string): boolean {
     const bare = bareIp(ip);
     return isIP(bare) !== 0 && this.#allowed.check(bare, familyOf(bare));
   }
 
-  /** Whether a member may be at that `host:port`: what a name stands for is known only once it is dialled. */
+  /** Whether a member may have this `host:port`. Names pass, because their addresses are checked when dialled. */
   allowsMember(address: string): boolean {
     const { host = "", hostType } = parseAddress(address) ?? {};
     return hostType === "name" || this.allows(host);
@@ -39,7 +39,7 @@ interface Network {
   readonly family: "ipv4" | "ipv6";
 }
 
-/** Reads `10.0.0.0/8`, `fd00::/8` or one address; undefined for what is none of them. */
+/** Parses `10.0.0.0/8`, `fd00::/8` or a single address. Returns undefined for anything else. */
 export function networkOf(text: string): Network | undefined {
   const [, ip = "", digits] = /^([\da-f:.]+)(?:\/(\d{1,3}))?$/i.exec(text) ?? [];
   if (isIP(ip) === 0) return undefined;

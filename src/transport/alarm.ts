@@ -3,10 +3,10 @@
 
 import { clearTimeout, setTimeout } from "./platform-timers.js";
 
-/** How often the clock is looked at. */
+/** How often the clock is checked. */
 const LOOK_PERIOD_MS = 60_000;
 
-/** Calls `onTime` once when the clock shows `atMs` or more; the returned function prevents it. */
+/** Calls `onTime` once, when the clock reaches `atMs`. The returned function cancels the alarm. */
 export function setAlarm(atMs: number, onTime: () => void): () => void {
   let timer: NodeJS.Timeout;
   const look = (): void => {

@@ -1,14 +1,11 @@
 // Collects the incoming messages of one call, up to a count and a size, and counts the rest.
 
-/**
- * The bytes that are kept of one call: room for far more than the records of a whole list, and an
- * end to what a caller can make us hold.
- */
+/** Bytes kept per call: far more than a whole member list needs, but a bound on the memory a caller can use. */
 const MAX_CALL_BYTES = 64 * 1_024 * 1_024;
-/** What a message takes beside its bytes, about: an empty one is not free. */
+/** Approximate overhead per message, so that empty messages count too. */
 const MESSAGE_COST_BYTES = 256;
 
-/** Takes in messages until it is full, and counts those that come after. */
+/** Keeps messages until it is full, then only counts them. */
 export class Inbox {
   readonly messages: Uint8Array[] = [];
   readonly #maxMessages: number;
@@ -21,17 +18,17 @@ export class Inbox {
     this.#maxBytes = maxBytes;
   }
 
-  /** What the messages take that were kept, about. */
+  /** Approximate memory used by the kept messages. */
   get byteLength(): number {
     return this.#byteLength;
   }
 
-  /** How many messages came that were not kept. */
+  /** The number of dropped messages. */
   get dropped(): number {
     return this.#dropped;
   }
 
-  /** Keeps a message, or drops it. After the first that is dropped none is kept. */
+  /** Keeps or drops a message. Once one is dropped, all later ones are too. */
   add(message: Uint8Array): void {
     const isFull = this.messages.length >= this.#maxMessages;
     const cost = message.byteLength + MESSAGE_COST_BYTES;

@@ -1,4 +1,4 @@
-// A session of HTTP/2 on a connection of its own, in plain text or over TLS.
+// An HTTP/2 session on its own connection, in plain text or over TLS.
 
 import { type ClientHttp2Session, connect as connectHttp2 } from "node:http2";
 import type { Socket } from "node:net";
@@ -11,22 +11,22 @@ import { holderOf, TlsDial, type TlsTarget } from "./tls-dial.js";
 import type { TlsIdentity } from "./tls-identity.js";
 import type { TransportTls } from "./transport-tls.js";
 
-/** Only its scheme counts: whom we dial is the socket's affair, and whom we name the request's. */
+/** Only the scheme matters: the socket decides where we connect, and each request sets its own authority. */
 const ORIGIN = "http://peer";
 const SETTINGS = {
   settings: { enablePush: false, initialWindowSize: WINDOW_BYTES },
-  // What waits is counted, and bounded, by those who send it.
+  // The senders count and limit their own queued data.
   maxSessionMemory: Number.MAX_SAFE_INTEGER,
 } as const;
 
-/** Whom we speak to, and whether over TLS. */
+/** The session's target and its TLS settings. */
 export interface SessionSetup {
   readonly target: TlsTarget;
   readonly tls?: TransportTls | undefined;
   readonly offer?: KeyOffer | undefined;
 }
 
-/** One session. */
+/** An outbound HTTP/2 session. */
 export class ClientSession {
   readonly session: ClientHttp2Session;
   readonly #socket: Socket;
@@ -35,15 +35,15 @@ export class ClientSession {
   #failure: Error | undefined;
 
   /**
-   * Speaks over a connection that is being made. `onConnected` is called once the other side has said how
-   * many streams it takes: then it does speak HTTP/2.
+   * Starts a session on a connecting socket. `onConnected` is called when the other side's settings arrive, which give
+   * its stream limit and prove that it speaks HTTP/2.
    */
   constructor(
     connection: Socket,
     { target, tls, offer }: SessionSetup,
     { onConnected, onFailed }: Connecting,
   ) {
-    // The first error tells why; those that follow come of it.
+    // The first error is the cause; later ones are its consequences.
     const onError = (error: Error): void => {
       this.#failure ??= error;
     };
@@ -59,7 +59,7 @@ export class ClientSession {
     }
     this.session = connectHttp2(ORIGIN, { ...SETTINGS, createConnection: () => this.#socket });
     this.session.on("error", onError);
-    // It may have been closed while it was being made.
+    // The session may have been closed while it was connecting.
     this.session.once("connect", () => {
       if (!this.session.destroyed) this.session.setLocalWindowSize(WINDOW_BYTES);
     });
@@ -68,27 +68,27 @@ export class ClientSession {
     forgetOnceClosed(this.session);
   }
 
-  /** True until it has ended, or the other side said that it takes no further stream. */
+  /** True until the session ends or the other side stops accepting streams. */
   get isUsable(): boolean {
     return !(this.session.closed || this.session.destroyed);
   }
 
-  /** True once no bytes go over it any more. */
+  /** True when the socket is not open. */
   get isBroken(): boolean {
     return this.#socket.readyState !== "open";
   }
 
-  /** Why it could not be made, or broke. */
+  /** Why the connection failed or broke. */
   get failure(): Error {
     return this.#failure ?? new Error("the connection was closed");
   }
 
-  /** Who is at the other end by its certificate, once something came from there. */
+  /** The identity in the other side's certificate, available once it has sent data. */
   get holder(): TlsIdentity | undefined {
     return this.#secure === undefined ? undefined : holderOf(this.#secure.socket);
   }
 
-  /** The IP address that it leads to, while there is a connection. */
+  /** The remote IP address, while connected. */
   get remoteIp(): string | undefined {
     return this.#socket.remoteAddress;
   }
@@ -98,10 +98,7 @@ export class ClientSession {
     return this.#secure?.dial.tellEnded();
   }
 
-  /**
-   * Cuts the connection at once, without a word: to the other side a stream that is ended first would look
-   * like one that was closed.
-   */
+  /** Destroys the socket at once. If streams were ended first, the other side would see a clean close. */
   destroy(): void {
     this.#socket.destroy();
   }

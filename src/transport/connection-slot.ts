@@ -5,7 +5,7 @@ import { callerAt } from "../core/base/caller-accounts.js";
 import type { CallerShares, Holder } from "../core/base/caller-shares.js";
 import type { InboundConnection } from "./inbound-connection.js";
 
-/** The place of one connection, from before its handshake until it has closed. */
+/** One connection's slot, held from before its handshake until it closes. */
 export class InboundPlace implements Holder {
   readonly #socket: Socket;
   readonly #places: CallerShares;
@@ -20,12 +20,12 @@ export class InboundPlace implements Holder {
     socket.once("close", () => places.hold(this, this.#caller, 0));
   }
 
-  /** Who only holds a connection open keeps nobody out that has something to say, and can come again. */
+  /** An idle connection must not keep out a caller that has work to do, and it can reconnect. */
   get isSpare(): boolean {
     return this.#connection?.isBusy !== true;
   }
 
-  /** Calls may come on it; by its certificate it may be known who makes them. */
+  /** Called when the connection is ready for calls. Its certificate may now identify the caller. */
   serve(connection: InboundConnection): void {
     this.#connection = connection;
     if (this.#socket.destroyed) return;

@@ -1,6 +1,5 @@
-// Limits connections on which no peer answered: how many per second, in all and to one IP address, and how soon
-// again to one port. Peers dial the addresses that they hear of, so without it a liar could turn them against a
-// third party.
+// Limits dials that no peer answers: their rate, in total and per IP address, and how soon a port is retried. Peers
+// dial the addresses that they hear of, so without this a malicious member could aim them at a third party.
 
 import type { HostAndPort } from "../core/base/address.js";
 import { callerAt } from "../core/base/caller-accounts.js";
@@ -9,23 +8,23 @@ import { RateLimit } from "../core/base/rate-limit.js";
 
 type Endpoint = Pick<HostAndPort, "host" | "port">;
 
-/** Connections in vain, in a second and as a burst: in all, and to one IP address. */
+/** Rate and burst of unanswered dials: in total, and per IP address. */
 const IN_VAIN_PER_SECOND = 100;
 const TO_ONE_IP_PER_SECOND = 50;
-/** To a machine from which a peer has linked to us, at first: there may be a hundred more, which died with it. */
+/** The burst for a machine from which a peer has linked to us: a hundred more peers may have died with it. */
 const TO_LINKER_AT_ONCE = 2_000;
-/** So often a port is tried in a row before it rests. */
+/** Consecutive attempts at a port before backoff starts. */
 const FREE_ATTEMPTS = 8;
 /**
- * And one that led to a peer before, or on a machine from which a peer has linked to us. That counts for nothing
- * else: whoever is left of a host that died has to look at all others there again and again, before it may give
- * them up.
+ * The same for a port that had a peer before, or is on a machine from which a peer has linked to us. These attempts are
+ * not charged to the general rates: the survivor of a host failure must check the other peers there repeatedly before
+ * it may give up on them.
  */
 const FREE_ATTEMPTS_AT_PEER = 48;
 const FIRST_REST_MS = 250;
-/** As often at least the failed are looked for, who may be back. */
+/** Failed members may come back, so they are retried at least this often. */
 const LONGEST_REST_MS = 5_000;
-/** IP addresses, and ports, that are remembered. */
+/** Maximum number of IP addresses, and of ports, to remember. */
 const MAX_REMEMBERED = 4_096;
 
 /** Why a port is not dialled. */
@@ -33,9 +32,9 @@ export const TOO_OFTEN = "too many dials went unanswered";
 
 interface Attempts {
   readonly count: number;
-  /** So many of them counted among those to its IP address and in all. */
+  /** How many of the attempts were charged to the per-IP and total rates. */
   readonly charged: number;
-  /** Until then the port rests. */
+  /** The end of the port's backoff. */
   readonly untilMs: number;
   /** Whether it ever led to a peer. */
   readonly isPeer: boolean;
@@ -43,12 +42,12 @@ interface Attempts {
 
 const UNTRIED: Attempts = { count: 0, charged: 0, untilMs: 0, isPeer: false };
 
-/** What a peer may spend on connections until somebody answers on them. */
+/** A peer's budget for dials that have not been answered yet. */
 export class DialBudget {
   readonly #now: () => number;
   readonly #all: RateLimit;
   readonly #ofHosts = new Map<string, RateLimit>();
-  /** By IP address and port, since it last led to a peer. */
+  /** Attempts since the last answer, by IP address and port. */
   readonly #attempts = new Map<string, Attempts>();
   /** Machines from which others have linked to us. */
   readonly #linkers = new Map<string, RateLimit>();
@@ -58,7 +57,7 @@ export class DialBudget {
     this.#all = new RateLimit(IN_VAIN_PER_SECOND, now());
   }
 
-  /** Whether a connection may be made there now. If so, it counts. */
+  /** Whether the endpoint may be dialled now. If so, charges the attempt. */
   take({ host, port }: Endpoint): boolean {
     const now = this.#now();
     const endpoint = `${host} ${port}`;
@@ -77,13 +76,13 @@ export class DialBudget {
     return true;
   }
 
-  /** Somebody at that IP address has linked to us, which nobody can do from where it is not. */
+  /** Records an inbound link from this IP address, which cannot be spoofed. */
   onLinkFrom(ip: string): void {
     const now = this.#now();
     setLatest(this.#linkers, callerAt(ip), this.#linkerRate(ip, now), MAX_REMEMBERED);
   }
 
-  /** Somebody who speaks gRPC is there: what was spent on it was not in vain. */
+  /** Refunds the attempts, because a gRPC server answered at the endpoint. */
   onAnswered({ host, port }: Endpoint): void {
     const endpoint = `${host} ${port}`;
     const { charged } = this.#attempts.get(endpoint) ?? UNTRIED;
@@ -114,7 +113,7 @@ export class DialBudget {
   }
 }
 
-/** How long a port rests after so many attempts in a row. */
+/** A port's backoff after this number of consecutive attempts. */
 function restMs(attempts: number, free: number): number {
   if (attempts < free) return 0;
   return Math.min(LONGEST_REST_MS, FIRST_REST_MS * 2 ** (attempts - free));

@@ -95,7 +95,7 @@ describe("a dial", () => {
     const slow = await startSlowHost();
     const names = new TestNames({ peer: ["127.0.0.1", "127.0.0.2", "127.0.0.3"] });
     const dial = new TestDial(`peer:${portOf(slow.address)}`, { names: names.resolver });
-    // The system asks it again a second after the first time: the others have refused by then.
+    // The kernel retries a second after the first attempt, and by then the other addresses have refused.
     slow.open();
     expect(await dial.connectedTo()).toBe("127.0.0.1");
   });

@@ -9,29 +9,29 @@ import { type DialBudget, TOO_OFTEN } from "./dial-budget.js";
 import type { NameResolver } from "./name-resolver.js";
 import { clearTimeout, queueMicrotask, setTimeout } from "./platform-timers.js";
 
-/** How long an address may take before the next one is tried beside it. */
+/** Delay before the next address is tried in parallel. */
 const NEXT_ATTEMPT_MS = 250;
-/** Addresses of one name that are tried. */
+/** Maximum number of addresses tried for one name. */
 const MAX_ATTEMPTS = 16;
 
-/** Who only listens learns by the system's own probes that the other machine has vanished. */
+/** TCP keepalive lets a side that only receives notice that the other machine has vanished. */
 const SOCKET_OPTIONS = { noDelay: true, keepAlive: true, keepAliveInitialDelay: 60_000 } as const;
 
-/** With what connections are made. */
+/** What a dial needs to make connections. */
 export interface DialSetup {
   readonly names: Pick<NameResolver, "lookup">;
   /** Without it all addresses are allowed. */
   readonly filter?: AddressFilter | undefined;
-  /** Without it connections are made as often as wanted. */
+  /** Without it dials are not rate limited. */
   readonly budget?: DialBudget | undefined;
 }
 
-/** What came of it: a connection, or why each attempt failed, at least one. */
+/** The result of a dial: a connection, or the error of each attempt (at least one). */
 export type DialEnd<Connection> =
   | { readonly type: "connected"; readonly connection: Connection }
   | { readonly type: "failed"; readonly errors: readonly Error[] };
 
-/** Told how an attempt went; what is said after the first word counts no more. */
+/** Callbacks for the result of an attempt. Only the first call counts. */
 export interface Connecting {
   onConnected(): void;
   onFailed(error: Error): void;
@@ -43,10 +43,10 @@ export type Endpoint = Pick<HostAndPort, "host" | "port">;
 /** Begins an attempt at one IP address. */
 type Connect<Connection> = (to: Endpoint, connecting: Connecting) => Connection;
 
-/** A socket on its way. Every connection to others begins here, and none where it may not go. */
+/** Opens a socket. Every outbound connection starts here, so the filter and the budget apply to all of them. */
 export function openSocket(to: Endpoint, { filter, budget }: Omit<DialSetup, "names">): Socket {
   const socket = connect({ ...to, ...SOCKET_OPTIONS });
-  // Before anything is sent: the system is asked to connect on the next turn.
+  // Nothing has been sent yet: Node connects on the next tick.
   if (filter?.allows(to.host) === false) socket.destroy(new Error(NOT_ALLOWED));
   else if (budget?.take(to) === false) socket.destroy(new Error(TOO_OFTEN));
   return socket;
@@ -60,19 +60,19 @@ export function connectSocket(
 ): Socket {
   const socket = openSocket(to, setup);
   socket.once("connect", onConnected);
-  // Stays on: an error may come after the end.
+  // Stays attached, because an error may come after the attempt has ended.
   socket.on("error", onFailed);
   return socket;
 }
 
-/** One connection on its way. It takes what time it may; who has waited long enough calls it off. */
+/** A connection in progress. It has no timeout: the caller cancels it. */
 export class Dial<Connection extends { destroy(): void }> {
   readonly #port: number;
   readonly #filter: AddressFilter | undefined;
   readonly #connect: Connect<Connection>;
   readonly #onEnd: (end: DialEnd<Connection>) => void;
   readonly #stopLookup: () => void;
-  /** Those that have not failed. */
+  /** The attempts that have not failed. */
   readonly #attempts = new Set<Connection>();
   readonly #errors: Error[] = [];
   #left: string[] = [];
@@ -101,7 +101,7 @@ export class Dial<Connection extends { destroy(): void }> {
     });
   }
 
-  /** Ends it without a word. */
+  /** Cancels the dial without calling `onEnd`. */
   cancel(): void {
     if (this.#isEnded) return;
     this.#isEnded = true;

@@ -5,7 +5,7 @@ import { GossipError, type GossipErrorCode } from "../core/base/errors.js";
 import { type GrpcStatus, STATUS, statusName } from "./grpc-status.js";
 import type { LinkEnd } from "./transport.js";
 
-/** What the other side, or gRPC, says at length is cut here. */
+/** Longer reasons from the other side, or from gRPC, are truncated. */
 const MAX_REASON_LENGTH = 200;
 
 /** The error of a call that ended with a gRPC status other than OK. */
@@ -16,7 +16,7 @@ export function callError(address: string, cause: GrpcStatus): GossipError {
 
 /** The end of a link that ended with a gRPC status other than OK. */
 export function linkEnd(address: string, cause: GrpcStatus): LinkEnd {
-  // A web server that knows no such page says so, too, but not as gRPC does: it is no peer of any kind.
+  // A web server's 404 also maps to UNIMPLEMENTED, but such a server is not a peer of any kind.
   if (cause.code === STATUS.UNIMPLEMENTED && cause.isOfHttp !== true) return { type: "unserved" };
   if (cause.code === STATUS.FAILED_PRECONDITION) {
     return { type: "refused", reason: shortReason(address, cause.details) };
@@ -38,7 +38,7 @@ function callFailure(address: string, cause: GrpcStatus): string {
   return cause.code === STATUS.UNAVAILABLE ? reason : `${name}: ${reason}`;
 }
 
-/** What is worth reading of the details, which may be anything at all where the other side wrote them. */
+/** Cleans and truncates the details, which are arbitrary text if the other side wrote them. */
 function shortReason(address: string, details: string): string {
   const text = details.replace(/[\s\p{Cc}]+/gu, " ").trim();
   const reason = withoutAddress(text, address);
@@ -46,7 +46,7 @@ function shortReason(address: string, details: string): string {
   return `${reason.slice(0, MAX_REASON_LENGTH).toWellFormed()}…`;
 }
 
-/** The address stands in front already. Node writes it without brackets. */
+/** The message already starts with the address. Node writes it without brackets. */
 function withoutAddress(text: string, address: string): string {
   const parts = parseAddress(address);
   if (parts === undefined) return text;
@@ -54,7 +54,7 @@ function withoutAddress(text: string, address: string): string {
   return text.endsWith(suffix) ? text.slice(0, -suffix.length) : text;
 }
 
-/** The error of a link whose other side has a certificate that is over. */
+/** The error of a link whose remote certificate is no longer valid. */
 export function expiredError(from: string): GossipError {
   const message = `${from}: the link ends with its certificate, which counts no more: renew it there`;
   return new GossipError("CALL_UNREACHABLE", message);

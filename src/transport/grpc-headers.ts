@@ -1,4 +1,4 @@
-// What gRPC says in HTTP/2 headers: statuses, their details, and the time that a call may take.
+// gRPC's HTTP/2 headers: statuses, their details, and call timeouts.
 
 import { type GrpcStatus, isStatusCode, STATUS, type StatusCode } from "./grpc-status.js";
 import { MAX_TIMER_MS } from "./platform-timers.js";
@@ -12,7 +12,7 @@ const UNIT_MS: Readonly<Record<string, number>> = {
   n: 0.000_001,
 };
 
-/** What gRPC makes of an answer that is none of its own. */
+/** The gRPC status for a plain HTTP response. */
 const STATUS_OF_HTTP: Readonly<Record<number, StatusCode>> = {
   400: STATUS.INTERNAL,
   401: STATUS.UNAUTHENTICATED,
@@ -24,7 +24,7 @@ const STATUS_OF_HTTP: Readonly<Record<number, StatusCode>> = {
   504: STATUS.UNAVAILABLE,
 };
 
-/** A `grpc-timeout` in milliseconds; undefined when it is none. */
+/** A `grpc-timeout` in milliseconds, or undefined if it is malformed. */
 export function deadlineMs(text: string): number | undefined {
   const [, digits = "", unit = ""] = /^(\d{1,8})\s*([HMSmun])$/.exec(text) ?? [];
   const unitMs = UNIT_MS[unit];
@@ -32,13 +32,13 @@ export function deadlineMs(text: string): number | undefined {
   return Math.min(Number(digits) * unitMs, MAX_TIMER_MS);
 }
 
-/** The header that tells a server how long a call may take; none without a time, or beyond gRPC's eight digits. */
+/** The `grpc-timeout` header. Omitted if there is no timeout, or if it exceeds gRPC's eight digits. */
 export function deadlineHeader(timeoutMs: number | undefined): Record<string, string> {
   const digits = `${Math.ceil(timeoutMs ?? Number.POSITIVE_INFINITY)}`;
   return /^\d{1,8}$/.test(digits) ? { "grpc-timeout": `${digits}m` } : {};
 }
 
-/** Details as they go into a header: all but printable ASCII percent-encoded, byte by byte. */
+/** Encodes status details for a header: every byte but printable ASCII is percent-encoded. */
 export function encodeDetails(details: string): string {
   // A lone surrogate would throw.
   return details
@@ -51,7 +51,7 @@ export function encodeDetails(details: string): string {
     );
 }
 
-/** The status that headers or trailers carry, if they do. */
+/** The status in headers or trailers, if any. */
 export function statusOf(headers: NodeJS.Dict<string | string[] | number>): GrpcStatus | undefined {
   const code = headers["grpc-status"];
   if (code === undefined) {

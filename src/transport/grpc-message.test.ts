@@ -100,6 +100,6 @@ test("messages are decompressed only where they may be, and what came of them is
   };
   expect(read(true, "identity")).toEqual({ fault: STATUS.INTERNAL, inflated: [] });
   expect(read(false)).toEqual({ fault: STATUS.RESOURCE_EXHAUSTED, inflated: [] });
-  // To decompress anything costs as much.
+  // Even the smallest message is charged this minimum.
   expect(read(true)).toEqual({ fault: undefined, inflated: [16_384] });
 });

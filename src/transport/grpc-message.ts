@@ -8,26 +8,23 @@ import { type GrpcStatus, STATUS } from "./grpc-status.js";
 
 const HEADER_BYTES = 5;
 const NOTHING: Buffer = Buffer.alloc(0);
-/**
- * Bytes of the first message on a link: a hello with all that there is room for in it takes no more. Before
- * it nobody knows who calls.
- */
+/** Size limit of a link's first message, which comes before the caller is known. The largest hello fits. */
 export const MAX_HELLO_BYTES = 32_768;
 /**
- * A message may come in so many pieces of any length; where there are more, they have to be longer on average: each
- * costs as much as a whole message.
+ * A message may arrive in this many pieces of any size. Beyond that, pieces must average `SHORT_PIECE_BYTES`, because
+ * each costs as much as a whole message.
  */
 const MAX_SHORT_PIECES = 1_000;
 const SHORT_PIECE_BYTES = 64;
-/** To decompress anything takes the time and the memory of so many bytes. */
+/** The minimum cost of a decompression, in time and memory, expressed in bytes. */
 const LEAST_INFLATED_BYTES = 16_384;
-/** What is done with a message whose flag says that it is compressed, by the name of the encoding. */
+/** Decompressors by encoding name. */
 const DECODERS: ReadonlyMap<string, typeof gunzipSync> = new Map([
   ["gzip", gunzipSync],
   ["deflate", inflateSync],
 ]);
 
-/** The encodings of messages that are read. */
+/** The message encodings that we accept. */
 export const ACCEPTED_ENCODINGS = ["identity", ...DECODERS.keys()].join(",");
 
 /** True when messages of that encoding can be read. */
@@ -35,7 +32,7 @@ export function isKnownEncoding(encoding: string | undefined): boolean {
   return encoding === undefined || encoding === "identity" || DECODERS.has(encoding);
 }
 
-/** Messages, each with its header. */
+/** Concatenates messages, each with its gRPC header. */
 export function framed(messages: readonly Uint8Array[]): Buffer {
   const length = messages.reduce((sum, { byteLength }) => sum + HEADER_BYTES + byteLength, 0);
   const bytes = Buffer.allocUnsafe(length);
@@ -49,26 +46,26 @@ export function framed(messages: readonly Uint8Array[]): Buffer {
   return bytes;
 }
 
-/** What a reader is made from. */
+/** The options of a {@link MessageReader}. */
 export interface MessageReaderOptions {
-  /** Of a message, decompressed. */
+  /** Size limit of a message after decompression. */
   readonly maxBytes: number;
-  /** Of the first message, where that has to be short. */
+  /** A lower size limit for the first message. */
   readonly maxFirstBytes?: number | undefined;
   /** By default anything may be decompressed. */
   readonly inflation?: Inflation | undefined;
-  /** The encoding of the messages that are compressed. */
+  /** The encoding of compressed messages. */
   readonly encoding: string | undefined;
   onMessage(message: Buffer): void;
 }
 
-/** Puts messages together again. */
+/** Reassembles messages from chunks. */
 export class MessageReader {
   readonly #options: MessageReaderOptions;
-  /** What has come of a message that is not complete, one piece after the other. */
+  /** The bytes received of the incomplete message. */
   readonly #unfinished = new GrowingBuffer();
   #maxBytes: number;
-  /** In which the message came that is not complete. */
+  /** The number of chunks in the incomplete message so far. */
   #pieces = 0;
   /** The length of that message with its header; 0 while that is not known. */
   #wanted = 0;
@@ -78,17 +75,17 @@ export class MessageReader {
     this.#maxBytes = options.maxFirstBytes ?? options.maxBytes;
   }
 
-  /** Bytes that are held of a message that is not complete. */
+  /** Bytes buffered for the incomplete message. */
   get unfinishedBytes(): number {
     return this.#unfinished.byteLength;
   }
 
-  /** True when the stream may end here: no message has begun that is not complete. */
+  /** True between messages, where the stream may end. */
   get isBetween(): boolean {
     return this.#unfinished.byteLength === 0;
   }
 
-  /** Takes in what has come; gives why it cannot go on, if so. Then nothing more is to be pushed. */
+  /** Reads a chunk. Returns a status on error, after which nothing more may be pushed. */
   push(chunk: Buffer): GrpcStatus | undefined {
     if (this.isBetween) return this.#read(chunk);
     const missing = this.#wanted - this.#unfinished.byteLength;
@@ -159,7 +156,7 @@ export class MessageReader {
       decompressed = decode(message, { maxOutputLength: maxBytes });
     } catch (error) {
       const isTooLong = thrownCode(error) === "ERR_BUFFER_TOO_LARGE";
-      // It was as much work as if it had fitted.
+      // An oversized message costs as much work as one of the maximum size.
       inflation.onInflated(isTooLong ? maxBytes : message.byteLength);
       return isTooLong
         ? {
@@ -169,7 +166,7 @@ export class MessageReader {
         : { code: STATUS.INTERNAL, details: `Failed to decompress a message of ${encoding}` };
     }
     inflation.onInflated(Math.max(decompressed.byteLength, LEAST_INFLATED_BYTES));
-    // What is short would keep the memory that it was decompressed in.
+    // Copy a short message, or it would keep the whole decompression buffer alive.
     onMessage(
       decompressed.byteLength < LEAST_INFLATED_BYTES ? Buffer.from(decompressed) : decompressed,
     );
@@ -177,10 +174,7 @@ export class MessageReader {
   }
 }
 
-/**
- * Bytes in one piece of memory, however small the pieces are in which they come: a buffer for each byte would
- * take a hundred times as much.
- */
+/** Collects small pieces in one contiguous buffer. A buffer per byte would use a hundred times the memory. */
 class GrowingBuffer {
   #memory = NOTHING;
   #byteLength = 0;
@@ -189,12 +183,12 @@ class GrowingBuffer {
     return this.#byteLength;
   }
 
-  /** All of them. What was given stays as it is after {@link clear}, too. */
+  /** All bytes so far. The returned view stays valid after {@link clear}. */
   get bytes(): Buffer {
     return this.#memory.subarray(0, this.#byteLength);
   }
 
-  /** `expected` is the announced length of all pieces. It is believed up to a few times what has come. */
+  /** `expected` is the announced total length. It is trusted only up to four times the bytes received. */
   append(piece: Buffer, expected: number): void {
     const needed = this.#byteLength + piece.byteLength;
     if (needed > this.#memory.byteLength) {

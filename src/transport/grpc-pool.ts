@@ -26,9 +26,9 @@ interface Waiter {
 
 type PoolLimits = Pick<Limits, "maxConnections" | "maxMessageBytes">;
 
-/** The connections to others. */
+/** The pool of outbound connections. */
 export class GrpcPool {
-  /** The longest message that is taken from others. */
+  /** The size limit of a received message. */
   readonly maxMessageBytes: number;
   readonly #maxConnections: number;
   readonly #setup: ConnectionSetup;
@@ -48,7 +48,7 @@ export class GrpcPool {
     return this.#entries.size + this.#retired.size;
   }
 
-  /** Whether there is a connection that the next call to that address takes. */
+  /** Whether the pool has a usable connection to the address. */
   isConnectedTo(address: string): boolean {
     return this.#entries.get(address)?.connection.isUsable === true;
   }
@@ -71,16 +71,14 @@ export class GrpcPool {
     this.#onCallEnded(entry);
   }
 
-  /**
-   * Takes a connection back that may be broken. It is not lent again: the next call makes a new one.
-   */
+  /** Takes back a connection that may be broken. It is not lent again: the next call opens a new one. */
   giveBackBroken(pooled: PooledConnection): void {
     const entry = pooled as Entry;
     if (!entry.isRetired && !this.#isClosed) this.#retire(entry);
     this.#onCallEnded(entry);
   }
 
-  /** Closes all connections, and lends none any more. */
+  /** Closes all connections and stops lending. */
   close(): void {
     this.#isClosed = true;
     this.#waiters.clear();
@@ -94,7 +92,7 @@ export class GrpcPool {
     if (entry.isRetired && entry.calls === 0 && this.#retired.delete(entry)) {
       entry.connection.close();
     }
-    // Those behind one that has to wait on may be for an address that is connected by now.
+    // Try every waiter: one behind a blocked waiter may want an address that is now connected.
     for (const waiter of this.#waiters) this.#serve(waiter);
   }
 
@@ -122,7 +120,7 @@ export class GrpcPool {
     return entry;
   }
 
-  /** Lends it no more; it closes with its last call. */
+  /** Stops lending the connection, and closes it when its last call ends. */
   #retire(entry: Entry): void {
     entry.isRetired = true;
     this.#entries.delete(entry.address);
@@ -130,7 +128,7 @@ export class GrpcPool {
     else entry.connection.close();
   }
 
-  /** Closes the idle connection that was unused for longest; false when none is idle. */
+  /** Closes the least recently used idle connection. Returns false if none is idle. */
   #closeIdle(): boolean {
     for (const entry of this.#entries.values()) {
       if (entry.calls > 0) continue;

@@ -1,7 +1,6 @@
-// The listening side on gRPC: every method is served as a stream of bytes, which on the wire a
-// unary call is too. The sockets are ours, so that stopping leaves nothing behind, and a caller
-// that misbehaves can be cut off. HTTP/2 is Node's own, without the server of grpc-js between: that
-// costs as much again for each frame of a link, and twice as much for each link.
+// The gRPC server. Every method is served as a stream of bytes, since a unary call is one on the wire too. We own the
+// sockets, so that stopping leaves nothing behind and a misbehaving caller can be cut off. It uses node:http2 directly:
+// the grpc-js server doubles the cost of each frame of a link, and triples that of each link.
 
 import {
   createServer as createHttp2Server,
@@ -39,33 +38,33 @@ import type { LinkService, ListenOptions } from "./transport.js";
 import type { TransportKeys } from "./transport-keys.js";
 import type { TransportTls } from "./transport-tls.js";
 
-/** Whoever connects has something to say; who has not takes the place of others. */
+/** A connection that makes no call only takes a slot from others. */
 const FIRST_CALL_TIMEOUT_MS = 60_000;
-/** A caller in a large cluster has its turn rarely, and keeps its connection meanwhile. */
+/** In a large cluster a caller calls rarely, and keeps its connection in between. */
 const IDLE_TIMEOUT_MS = 60 * 60 * 1_000;
-/** The system's own probes: they find the connections whose other side has vanished. */
+/** TCP keepalive finds connections whose other side has vanished. */
 const TCP_KEEPALIVE_MS = 60_000;
 
-/** What a server is made from. */
+/** The options of a {@link GrpcServer}. */
 export interface GrpcServerOptions {
   readonly listen: ListenOptions;
-  /** What callers may cost, all together. */
+  /** The resource limits shared by all callers. */
   readonly accounts: CallerAccounts;
-  /** Of one connection. */
+  /** Per connection. */
   readonly maxCallsPerSecond: number;
-  /** At once. */
+  /** Concurrent calls. */
   readonly maxCallsPerConnection: number;
   readonly maxMessageBytes: number;
-  /** Of a message that comes over a link. */
+  /** The size limit of a message on a link. */
   readonly maxLinkMessageBytes: number;
   /** Without it and `keys`, connections are in plain text. */
   readonly tls?: TransportTls | undefined;
   readonly keys?: TransportKeys | undefined;
   readonly maxHandshakes: number;
   readonly filter?: AddressFilter | undefined;
-  /** Somebody at that IP address opened a link. */
+  /** Called with the remote IP address of each inbound link. */
   readonly onLinkFrom: (ip: string) => void;
-  /** Who looks up where to listen, if that is a name. */
+  /** Resolves the listen address if it is a name. */
   readonly names: Pick<NameResolver, "lookup">;
 }
 
@@ -89,7 +88,7 @@ export class GrpcServer {
   readonly #names: GrpcServerOptions["names"];
   readonly #onLinkFrom: GrpcServerOptions["onLinkFrom"];
   readonly #listener: NetServer;
-  /** By the address of the other end: a socket of TLS is another than the one under it. */
+  /** Keyed by remote address, because a TLS socket is a different object from its TCP socket. */
   readonly #sockets = new Map<string, { readonly socket: Socket; readonly place: InboundPlace }>();
   readonly #accounts: CallerAccounts;
   readonly #links = new Set<InboundLink>();
@@ -120,7 +119,7 @@ export class GrpcServer {
     if (secrets !== undefined) this.#door = this.#makeDoor(secrets, options.maxHandshakes);
     this.#http2 = createHttp2Server({
       settings: { maxConcurrentStreams: maxCallsPerConnection, initialWindowSize: WINDOW_BYTES },
-      // What a caller may send is bounded by its windows, and what waits for it by those who send it.
+      // Flow control limits what a caller sends, and our senders limit their own queued data.
       maxSessionMemory: Number.MAX_SAFE_INTEGER,
     });
     this.#addMethods(listen);
@@ -130,18 +129,18 @@ export class GrpcServer {
       keepAliveInitialDelay: TCP_KEEPALIVE_MS,
     };
     this.#listener = createServer(socketOptions, (socket) => this.#onConnection(socket));
-    // A connection that could not be accepted is no reason to end.
+    // A failed accept must not end the process.
     this.#listener.on("error", (error) => this.#onNotAccepted(acceptFailure(error)));
   }
 
-  /** Begins to listen, and gives the port. */
+  /** Starts listening, and resolves with the port. */
   listen(): Promise<number> {
     const listening = listenAt(this.#listener, this.#options.address, this.#names);
     this.#onClose = listening.cancel;
     return listening.port;
   }
 
-  /** What fails before it listens is told to who waits for that. */
+  /** Errors before the server is listening reject `listen()` instead. */
   #onNotAccepted(reason: string): void {
     if (this.#listener.listening) this.#options.onNotAccepted?.(reason);
   }
@@ -175,7 +174,7 @@ export class GrpcServer {
 
   #onConnection(socket: Socket): void {
     const { remoteAddress } = socket;
-    // It is gone already when it has no other end any more.
+    // A socket without a remote address has already closed.
     if (this.#isClosed || remoteAddress === undefined) {
       socket.destroy();
       return;
@@ -212,7 +211,7 @@ export class GrpcServer {
     }
     const connection = new InboundConnection(socket, this.#patience, holder);
     this.#sockets.get(nameOf(socket))?.place.serve(connection);
-    // Told of within the call that hands the socket over.
+    // Emitted synchronously, during the `emit` below.
     this.#http2.once("session", (session: ServerHttp2Session) => {
       connection.onSession(session);
       session.setLocalWindowSize(WINDOW_BYTES);
@@ -227,7 +226,7 @@ export class GrpcServer {
     headers: IncomingHttpHeaders,
   ): void {
     stream.on("error", () => {});
-    // Node still tells of all streams that came in one piece with the one that had the connection cut.
+    // Node still emits the streams that arrived in the same chunk as the one that got the connection cut.
     if (connection.isCut) return;
     const call = acceptStream(stream, headers);
     if (call === undefined) return;
@@ -290,7 +289,7 @@ export class GrpcServer {
     const link = new InboundLink(stream, connection, () => this.#links.delete(link));
     this.#links.add(link);
     if (connection.remoteIp !== undefined) this.#onLinkFrom(connection.remoteIp);
-    // Whoever takes the link may send at once.
+    // Start the stream first, because the service may send at once.
     stream.start(link, timeoutMs);
     link.start(service);
   }

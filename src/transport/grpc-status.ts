@@ -38,10 +38,10 @@ export function statusName(code: StatusCode): string {
   return NAMES.get(code) ?? `gRPC status ${code}`;
 }
 
-/** How gRPC says how a call ended. */
+/** The status with which a gRPC call ended. */
 export interface GrpcStatus {
   readonly code: StatusCode;
   readonly details: string;
-  /** HTTP alone says so: the other side may know nothing of gRPC. */
+  /** The status was derived from an HTTP status: the other side may not speak gRPC at all. */
   readonly isOfHttp?: boolean;
 }

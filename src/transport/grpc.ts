@@ -25,7 +25,7 @@ import {
 } from "./transport.js";
 import type { TransportSecurity } from "./transport-security.js";
 
-/** The limits that the transport keeps. */
+/** The limits that the transport enforces. */
 export type TransportLimits = Pick<
   Limits,
   | "maxConnections"
@@ -36,7 +36,7 @@ export type TransportLimits = Pick<
   | "maxHandshakes"
 > &
   SharedLimits & {
-    /** How long a message may be that comes over a link; as `maxMessageBytes` unless given. */
+    /** The size limit of a message on a link. Defaults to `maxMessageBytes`. */
     readonly maxLinkMessageBytes?: number;
   };
 
@@ -53,7 +53,7 @@ export class GrpcTransport implements Transport {
   #server: GrpcServer | undefined;
   #closing: Promise<void> | undefined;
 
-  /** Looks names up by `names`, and closes them with itself. */
+  /** The transport owns the resolver `names`, and closes it. */
   constructor(
     limits: TransportLimits,
     security: TransportSecurity = {},
@@ -67,7 +67,7 @@ export class GrpcTransport implements Transport {
     this.#pool = new GrpcPool(limits, { ...this.#dialSetup, isShared: true });
   }
 
-  /** With what all connections to others are made. */
+  /** The settings of all outbound connections. */
   get #dialSetup() {
     return { ...this.#security, names: this.#names, budget: this.#budget };
   }

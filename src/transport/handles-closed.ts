@@ -3,8 +3,8 @@
 import { nextTurn } from "./platform-timers.js";
 
 /**
- * Resolves when the event loop has closed what was closed before. It does so at the end of a turn,
- * after that turn's immediates: the first of ours may run before, the second cannot.
+ * Resolves once the event loop has released the handles closed so far. It does that at the end of a turn, after the
+ * turn's immediates, so our first immediate may run too early but the second cannot.
  */
 export async function handlesClosed(): Promise<void> {
   for (let turn = 0; turn < 2; turn += 1) await nextTurn();

@@ -1,13 +1,14 @@
-// What the system says about names: /etc/hosts, /etc/resolv.conf, and the variables LOCALDOMAIN, RES_OPTIONS and HOSTALIASES.
+// The system's resolver configuration: /etc/hosts, /etc/resolv.conf, and the variables LOCALDOMAIN, RES_OPTIONS and
+// HOSTALIASES.
 
 import { readFileSync, statSync } from "node:fs";
 import { isIP } from "node:net";
 import { hostname } from "node:os";
 import { thrownCode } from "../core/base/thrown.js";
 
-/** Larger than any such file that is meant to be looked things up in. */
+/** Larger than any realistic file of this kind. */
 const MAX_FILE_BYTES = 16 * 1_024 * 1_024;
-/** As the C library has it where nothing else is said. */
+/** The C library's default. */
 const DEFAULT_MIN_DOTS = 1;
 const MAX_MIN_DOTS = 15;
 
@@ -17,7 +18,7 @@ export interface NameFilePaths {
   readonly resolvConf: string;
 }
 
-/** Those of the system; Windows has its own for names, and no search list in a file. */
+/** The system's files. Windows keeps its hosts file elsewhere, and has no file for the search list. */
 const SYSTEM_NAME_FILES: NameFilePaths =
   process.platform === "win32"
     ? {
@@ -34,8 +35,8 @@ interface ResolvConf {
 }
 
 /**
- * Reads the files, each again only once it has changed. In place, since they are small and near, and a
- * thread of the pool, which the application may have taken, would have to be waited for.
+ * Reads the files, and rereads each only when it changes. Reads are synchronous: the files are small and local, and the
+ * application may be occupying the thread pool.
  */
 export class NameFiles {
   readonly #hosts: WatchedFile<ReadonlyMap<string, readonly string[]>>;
@@ -53,12 +54,12 @@ export class NameFiles {
     this.#resolvConf = new WatchedFile(paths.resolvConf, readResolvConf);
   }
 
-  /** Why one of them does not count, where that is no matter of the moment; undefined where both do. */
+  /** Why one of the files is permanently unreadable, if it is. */
   get fault(): string | undefined {
     return this.#hosts.fault ?? this.#resolvConf.fault;
   }
 
-  /** The addresses that the hosts file has for a name, in its order. */
+  /** The addresses of a name in the hosts file, in file order. */
   addressesOf(name: string): readonly string[] {
     return this.#hosts.read().get(canonical(name)) ?? [];
   }
@@ -68,7 +69,7 @@ export class NameFiles {
     return this.#options.includes("no-aaaa") ? [4] : [4, 6];
   }
 
-  /** The names to ask DNS for, in this order, where a user says `name`. */
+  /** The names to query in DNS for `name`, in order. */
   candidatesOf(name: string): readonly string[] {
     if (name.endsWith(".")) return [name];
     const dots = name.split(".").length - 1;
@@ -106,7 +107,7 @@ export class NameFiles {
 
 const NO_FILE = { ino: 0, size: 0, mtimeMs: 0, ctimeMs: 0 };
 
-/** A file whose content is kept until it changes; one that cannot be read is as one that is empty. */
+/** Caches a file's parsed content until it changes. A file that was never readable counts as empty. */
 class WatchedFile<T> {
   readonly #path: string;
   readonly #parse: (text: string) => T;
@@ -128,7 +129,7 @@ class WatchedFile<T> {
       const { ino, size, mtimeMs, ctimeMs } = stats ?? NO_FILE;
       const version = [ino, size, mtimeMs, ctimeMs].join();
       if (version === this.#version) return this.#content;
-      // A pipe would hold up the whole process.
+      // Reading a pipe would block the whole process.
       const isRead = stats?.isFile() === true && size <= MAX_FILE_BYTES;
       this.#content = this.#parse(isRead ? readFileSync(this.#path, "utf8") : "");
       this.#version = version;
@@ -136,7 +137,7 @@ class WatchedFile<T> {
       if (thrownCode(error) === "ERR_ACCESS_DENIED") {
         this.fault = `${this.#path} may not be read: allow it with --allow-fs-read=${this.#path}`;
       }
-      // What was read before is better than nothing, as where no file descriptor is left.
+      // Keep the previous content, for example when file descriptors have run out.
     }
     return this.#content;
   }

@@ -1,5 +1,5 @@
-// A connection of HTTP/2 that we open to an IP address or a name. Links and calls of gRPC open their streams
-// on it. Closing it leaves no socket behind, whatever stage it is at.
+// An outbound HTTP/2 connection to an IP address or a name. Links and gRPC calls open their streams on it. Closing it
+// at any stage leaves no socket behind.
 
 import type { ClientHttp2Stream, OutgoingHttpHeaders } from "node:http2";
 import { parseAddress } from "../core/base/address.js";
@@ -12,18 +12,18 @@ import type { TlsIdentity } from "./tls-identity.js";
 import type { TransportKeys } from "./transport-keys.js";
 import type { TransportTls } from "./transport-tls.js";
 
-/** How a connection is made: over plain text unless there is TLS. */
+/** The settings of a connection. It uses plain text unless `tls` or `keys` is set. */
 export interface ConnectionSetup extends DialSetup {
   readonly tls?: TransportTls | undefined;
   readonly keys?: TransportKeys | undefined;
   /**
-   * True where it carries several streams: then they wait until the other side has said how many it takes.
-   * Otherwise the only one begins with the connection.
+   * True if the connection carries several streams, which then wait for the other side's stream limit. Otherwise its
+   * only stream starts with the connection.
    */
   readonly isShared: boolean;
 }
 
-/** Who wants a stream: one of the two is called, once. */
+/** A request for a stream. Exactly one of the callbacks is called, once. */
 export interface StreamWaiter {
   readonly headers: OutgoingHttpHeaders;
   onStream(stream: ClientHttp2Stream): void;
@@ -36,7 +36,7 @@ interface Attempt {
   destroy(): void;
 }
 
-/** One connection. */
+/** An outbound connection. */
 export class Http2Connection {
   readonly #target: TlsTarget;
   readonly #setup: ConnectionSetup;
@@ -80,27 +80,27 @@ export class Http2Connection {
     return this.#attempt?.session;
   }
 
-  /** False once it takes no further streams. */
+  /** False once the connection accepts no more streams. */
   get isUsable(): boolean {
     return this.#failure === undefined && this.#session?.isUsable !== false;
   }
 
-  /** Why it could not be made, or broke; undefined while bytes go over it. */
+  /** Why the connection failed or broke; undefined while it works. */
   get failure(): Error | undefined {
     return this.#session?.isBroken === true ? this.#session.failure : this.#failure;
   }
 
-  /** Who is at the other end by its certificate, once something came from there. */
+  /** The identity in the other side's certificate, available once it has sent data. */
   get holder(): TlsIdentity | undefined {
     return this.#session?.holder;
   }
 
-  /** The IP address that it leads to, while it is there. */
+  /** The remote IP address, while connected. */
   get remoteIp(): string | undefined {
     return this.#session?.remoteIp;
   }
 
-  /** Begins a stream: at once, or when the connection is there. */
+  /** Opens a stream as soon as the connection is ready. */
   request(waiter: StreamWaiter): void {
     if (!this.isUsable) {
       queueMicrotask(() => waiter.onFailure(this.failure ?? new Error("the connection closes")));
@@ -110,7 +110,7 @@ export class Http2Connection {
     if (this.#isReady) this.#begin();
   }
 
-  /** Somebody who speaks gRPC is at the other end. */
+  /** Records that the other side answered in gRPC. */
   onAnswered(): void {
     if (this.#endpoint !== undefined) this.#setup.budget?.onAnswered(this.#endpoint);
     this.#endpoint = undefined;
@@ -121,7 +121,7 @@ export class Http2Connection {
     return this.#session?.tellEnded();
   }
 
-  /** Cuts it at once; nobody who waits is told. */
+  /** Closes at once, without notifying the waiters. */
   close(): void {
     this.#waiting = [];
     this.#failure ??= new Error("the connection was closed");
@@ -178,7 +178,7 @@ export class Http2Connection {
   }
 }
 
-/** A zone, which means something on this machine only, stays out. */
+/** Strips the IPv6 zone, which has a meaning only on this machine. */
 function authorityOf(address: string): string {
   return address.replace(/%[^\]]*\]/, "]");
 }

@@ -8,15 +8,12 @@ import { clearTimeout, monotonicMs, setTimeout } from "./platform-timers.js";
 import type { ReadingTurns } from "./reading-turns.js";
 import type { ListenOptions } from "./transport.js";
 
-/**
- * A timer that comes so late tells that this process stood still: what was sent meanwhile has yet to be
- * read.
- */
+/** A timer this late means that the process stalled, and has not yet read what arrived meanwhile. */
 const STALL_MS = 200;
-/** So many messages of an answer go in one write, which costs far more than a message. */
+/** Messages per write of an answer. A write costs far more than a message. */
 const MESSAGES_A_WRITE = 32;
 
-/** One call to us. */
+/** An inbound call. */
 export class InboundCall implements InboundStreamListener {
   readonly #method: string;
   readonly #stream: InboundStream;
@@ -27,7 +24,7 @@ export class InboundCall implements InboundStreamListener {
   #phase: "receiving" | "handling" | "sending" | "ended" = "receiving";
   #hasCallerFinished = false;
   #hasStalled = false;
-  /** Of the receiving, then of the sending. */
+  /** The receive timeout, then the send timeout. */
   #timer: NodeJS.Timeout;
 
   constructor(
@@ -64,8 +61,8 @@ export class InboundCall implements InboundStreamListener {
   }
 
   /**
-   * An original takes an answer that comes before it has sent all for an error. So a time in which we
-   * read nothing does not count, once.
+   * A legacy peer treats an answer as an error if it arrives before the peer has finished sending. So after a stall of
+   * this process the timeout restarts, once.
    */
   #onReceiveTimeout(dueAtMs: number): void {
     if (this.#hasStalled || monotonicMs() < dueAtMs + STALL_MS) return this.#onReceived();
@@ -111,7 +108,7 @@ export class InboundCall implements InboundStreamListener {
     clearTimeout(this.#timer);
     this.#turns.cancel(this.#handle);
     this.#connection.onCallEnded();
-    // The stream of a caller that does not close its side would stay for as long as its connection.
+    // If the caller never closes its side, the stream would last as long as the connection.
     if (!this.#hasCallerFinished) this.#connection.drain();
   }
 }

@@ -10,28 +10,28 @@ import { forgetOnceClosed } from "./session-end.js";
 import type { TlsIdentity } from "./tls-identity.js";
 import type { TransportTls } from "./transport-tls.js";
 
-/** A call that is reset at once costs us its start and its end, and passes any bound on the calls under way. */
+/** A call that is reset at once still costs its setup and teardown, and evades the limit on concurrent calls. */
 const MAX_RESETS_PER_SECOND = 200;
 
-/** How long to bear with the other side. */
+/** The timeouts and limits of an inbound connection. */
 export interface InboundPatience {
   /** How long a new connection may be without a call. */
   readonly firstCallTimeoutMs: number;
   /** How long it may be without a call after that. */
   readonly idleTimeoutMs: number;
-  /** How long its calls may take to end once the other side is told that it closes. */
+  /** How long running calls may take to finish once the connection starts draining. */
   readonly drainTimeoutMs: number;
   /** How many calls it may begin in a second. */
   readonly maxCallsPerSecond: number;
-  /** Tells when the certificate of the other side counts no more. */
+  /** Reports when the other side's certificate stops being valid. */
   readonly tls: TransportTls | undefined;
-  /** It began more, and was cut. */
+  /** The connection exceeded its rate of calls or resets, and was cut. */
   onTooFast(from: string): void;
-  /** It was secure, and ended without a call: the other side may have refused our certificate. */
+  /** The handshake succeeded but no call followed: the other side may have refused our certificate. */
   onUnused(from: string): void;
 }
 
-/** One connection to us. */
+/** An inbound connection. */
 export class InboundConnection {
   readonly #socket: Socket;
   readonly #patience: InboundPatience;
@@ -42,9 +42,9 @@ export class InboundConnection {
   #calls = 0;
   #isUsed = false;
   readonly remoteIp: string | undefined;
-  /** Who is at the other end, by its certificate; undefined in plain text. */
+  /** The identity in the other side's certificate; undefined without one. */
   readonly holder: TlsIdentity | undefined;
-  /** Who is charged for what it costs. */
+  /** The account that is charged for this connection. */
   readonly caller: string;
   /** Runs while there is no call, and while it drains. */
   #timer: NodeJS.Timeout | undefined;
@@ -67,14 +67,14 @@ export class InboundConnection {
       this.#state = "closed";
       clearTimeout(this.#timer);
     });
-    // A connection that breaks is the other side's affair; its calls end by themselves.
+    // Socket errors need no handling: the connection's calls end by themselves.
     socket.on("error", () => {});
   }
 
-  /** HTTP/2 is spoken on it from here on. */
+  /** Attaches the HTTP/2 session. */
   onSession(session: ServerHttp2Session): void {
     this.#session = session;
-    // Nonsense is the other side's affair too; the connection ends by it.
+    // Nor do protocol errors, which end the connection.
     session.on("error", () => {});
     forgetOnceClosed(session);
   }
@@ -84,17 +84,16 @@ export class InboundConnection {
     return this.#calls > 0;
   }
 
-  /** Whether it was closed without a word. */
+  /** Whether the socket has been destroyed. */
   get isCut(): boolean {
     return this.#socket.destroyed;
   }
 
-  /** The address of its other end. */
+  /** The remote `host:port`. */
   get name(): string {
     return `${this.#socket.remoteAddress}:${this.#socket.remotePort}`;
   }
 
-  /** A call began. */
   onCallStarted(): void {
     this.#calls += 1;
     this.#isUsed = true;
@@ -102,13 +101,13 @@ export class InboundConnection {
     if (!this.#rate.take(monotonicMs())) this.#onTooFast();
   }
 
-  /** The caller broke a call off. */
+  /** The caller reset a call. */
   onCallReset(): void {
     this.#resets ??= new RateLimit(MAX_RESETS_PER_SECOND, monotonicMs());
     if (!this.#resets.take(monotonicMs())) this.#onTooFast();
   }
 
-  /** A call ended; where the connection broke, after it has closed. */
+  /** If the connection broke, this is called after it has closed. */
   onCallEnded(): void {
     this.#calls -= 1;
     if (this.#calls > 0 || this.#state !== "open") return;
@@ -116,25 +115,25 @@ export class InboundConnection {
   }
 
   /**
-   * Tells the other side to make no more calls here (it makes them on a new connection, and none
-   * fails), and closes once those under way have ended, or took too long.
+   * Tells the other side to make no more calls here (it makes them on a new connection, so none fails). Closes once the
+   * running calls have ended or timed out.
    */
   drain(): void {
     if (this.#state !== "open") return;
     this.#state = "draining";
     clearTimeout(this.#timer);
     this.#timer = setTimeout(() => this.cut(), this.#patience.drainTimeoutMs);
-    // On a turn of its own: some versions of Node abort the process when a session ends in the
-    // middle of what it reads (nodejs/node#64850).
+    // Deferred, because some versions of Node abort the process if a session ends in the middle of a read
+    // (nodejs/node#64850).
     setImmediate(() => this.#session?.close());
   }
 
-  /** Closes at once, without a word. */
+  /** Closes at once, without notice. */
   cut(): void {
     this.#socket.destroy();
   }
 
-  /** What it has sent already is read no further: a call costs us far more than it costs the caller. */
+  /** Also discards calls that were already sent: a call costs us far more than it costs the caller. */
   #onTooFast(): void {
     if (this.isCut) return;
     this.#patience.onTooFast(this.name);

@@ -1,4 +1,4 @@
-// A link that another opens to us: one stream of frames, for as long as both sides want it.
+// An inbound link: one stream of frames that lasts until either side closes it.
 
 import { GossipError } from "../core/base/errors.js";
 import { STATUS } from "./grpc-status.js";
@@ -9,19 +9,17 @@ import type { TlsIdentity } from "./tls-identity.js";
 import type { Link, LinkEnd, LinkListener, LinkService } from "./transport.js";
 import { LINGER_MS, WriteBatches } from "./write-batches.js";
 
-/** What was on its way when we closed a link is passed over; who goes on after that is cut off. */
+/** Frames in flight when we close a link are ignored. A caller that keeps sending is cut off. */
 const MAX_LATE_FRAMES = 1_000;
 
-/** Where its frames go. */
 type LinkStream = Pick<InboundStream, "send" | "end">;
 
-/** What it came over. */
 type LinkConnection = Pick<
   InboundConnection,
   "name" | "caller" | "holder" | "remoteIp" | "cut" | "drain" | "onCallStarted" | "onCallEnded"
 >;
 
-/** A link from another. */
+/** A link that another peer opened. */
 export class InboundLink implements Link, InboundStreamListener {
   readonly #stream: LinkStream;
   readonly #connection: LinkConnection;
@@ -30,12 +28,12 @@ export class InboundLink implements Link, InboundStreamListener {
   #listener: LinkListener | undefined;
   #state: "open" | "closing" | "ended" = "open";
   #hasCallerFinished = false;
-  /** That came after we closed it. */
+  /** Frames received after we closed the link. */
   #lateFrames = 0;
-  /** Of the close. */
+  /** The close timeout. */
   #timer: NodeJS.Timeout | undefined;
 
-  /** `onGone` is called once the stream has ended, whoever ended it. */
+  /** `onGone` is called once the stream has ended, from either side. */
   constructor(stream: LinkStream, connection: LinkConnection, onGone: () => void) {
     this.#stream = stream;
     this.#connection = connection;
@@ -65,7 +63,7 @@ export class InboundLink implements Link, InboundStreamListener {
     return this.#connection.remoteIp;
   }
 
-  /** Hands it to those who take links. */
+  /** Hands the link to the service. */
   start(service: LinkService): void {
     this.#listener = service.onLink(this);
   }
@@ -91,13 +89,13 @@ export class InboundLink implements Link, InboundStreamListener {
     if (this.#lateFrames > MAX_LATE_FRAMES) this.#connection.cut();
   }
 
-  /** Says nothing more, to anyone. The connection is not closed by it. */
+  /** Stops sending and reporting. Leaves the connection open. */
   abandon(): void {
     this.#state = "ended";
     clearTimeout(this.#timer);
   }
 
-  /** Sends what waits for a bounded time; false when it is closing already. */
+  /** Starts the time limit for sending queued frames. Returns false if the link is already closing. */
   #beginClose(): boolean {
     if (this.#state !== "open") return false;
     this.#state = "closing";
@@ -105,16 +103,13 @@ export class InboundLink implements Link, InboundStreamListener {
     return true;
   }
 
-  /** Tells of the end, and ends our side. */
+  /** Closes our side and reports the end. */
   #tell(end: LinkEnd): void {
     this.close();
     this.#listener?.onEnd(end);
   }
 
-  /**
-   * It comes of a stream that was cut as well, with the end of the stream right after it: that it
-   * was closed is true only when nothing follows.
-   */
+  /** A stream that was cut also reports this, right before its end. It is a clean close only if no end follows. */
   onCallerFinished(): void {
     this.#hasCallerFinished = true;
     void nextTurn().then(() => {
@@ -129,7 +124,7 @@ export class InboundLink implements Link, InboundStreamListener {
     }
     this.abandon();
     this.#connection.onCallEnded();
-    // The stream of a caller that does not close its side would stay for as long as its connection.
+    // If the caller never closes its side, the stream would last as long as the connection.
     if (!this.#hasCallerFinished) this.#connection.drain();
     this.#onGone();
   }

@@ -22,31 +22,30 @@ const RESPONSE = {
   "grpc-accept-encoding": ACCEPTED_ENCODINGS,
 } as const;
 
-/** Who is told what comes over a stream. */
+/** Receives the events of an inbound stream. */
 export interface InboundStreamListener {
   onMessage(message: Buffer): void;
-  /** The caller has closed its side. It comes of a stream that was cut as well, with the end after it. */
+  /** The caller has closed its side. Also called for a stream that was cut, followed by `onEnded`. */
   onCallerFinished(): void;
   /** Once, at the end of every call: our side is closed, or the stream is gone. */
   onEnded(): void;
 }
 
-/** What a call counts for beside its bytes: about what it takes until it has ended. */
+/** The approximate memory that a running call uses, apart from its messages. */
 const CALL_COST_BYTES = 4_096;
 
-/** What was on its way when a call was refused is let pass; who goes on after that is cut off. */
+/** Chunks in flight when a call is refused are ignored. A caller that keeps sending is cut off. */
 const MAX_LATE_PIECES = 1_000;
 
-/** What a stream is read by. */
+/** How a stream is read. */
 export interface ReadingOptions
   extends Pick<MessageReaderOptions, "maxBytes" | "maxFirstBytes" | "inflation"> {
-  /** Where it is counted what is not complete. */
+  /** Accounts for the memory of unfinished calls and messages. */
   readonly unfinished: CallerShares;
-  /** Where much comes on one stream, so that others have their turn. */
+  /** Keeps a busy stream from starving the others. */
   readonly turns: ReadingTurns;
 }
 
-/** What it came over. */
 type StreamConnection = Pick<InboundConnection, "caller" | "cut" | "onCallReset">;
 
 /** A call's stream. */
@@ -59,7 +58,7 @@ export class InboundStream implements Holder {
   #keptBytes = 0;
   #listener: InboundStreamListener | undefined;
   #timer: NodeJS.Timeout | undefined;
-  /** With which status it ends, once that is settled. */
+  /** The final status, once it is decided. */
   #status: GrpcStatus | undefined;
   #isUnreadable = false;
   #latePieces = 0;
@@ -75,7 +74,7 @@ export class InboundStream implements Holder {
     this.#connection = connection;
     this.#unfinished = unfinished;
     this.#turns = turns;
-    // Where nothing may be decompressed, no encoding is known.
+    // Ignore the encoding if decompression is not allowed.
     const encoding = reading.inflation === undefined ? undefined : headers["grpc-encoding"];
     this.#reader = new MessageReader({
       ...reading,
@@ -84,18 +83,18 @@ export class InboundStream implements Holder {
     });
   }
 
-  /** Others need what it holds. */
+  /** Evicts this call because other callers need its memory. */
   letGo(): void {
     this.#connection.cut();
   }
 
-  /** Whoever listens keeps so many bytes of what came, until the call has ended. */
+  /** Sets the number of received bytes that the listener keeps until the call ends. */
   keep(bytes: number): void {
     this.#keptBytes = bytes;
     this.#count();
   }
 
-  /** Begins to read, and to answer. */
+  /** Starts reading, and sends the response headers. */
   start(listener: InboundStreamListener, timeoutMs: number | undefined): void {
     this.#listener = listener;
     this.#count();
@@ -114,27 +113,24 @@ export class InboundStream implements Holder {
     if (!stream.destroyed) stream.respond(RESPONSE, { waitForTrailers: true });
   }
 
-  /**
-   * Sends messages, and calls back once the network has taken them. Returns false when more is
-   * waiting than should.
-   */
+  /** Sends messages, and calls back once the network has taken them. Returns false if the write buffer is full. */
   send(messages: readonly Uint8Array[], onSent?: () => void): boolean {
     if (this.#status !== undefined || this.#stream.destroyed) return true;
     return this.#stream.write(framed(messages), onSent);
   }
 
-  /** Calls back when no more is waiting than should. */
+  /** Calls back when the write buffer has drained. */
   onceDrained(callback: () => void): void {
     this.#stream.once("drain", callback);
   }
 
-  /** Ends our side, after what was sent; with OK where nothing else is given. */
+  /** Ends our side after the messages already sent. The status defaults to OK. */
   end(reason: GrpcStatus = { code: STATUS.OK, details: "OK" }): void {
     if (this.#status !== undefined || this.#stream.destroyed) return;
     this.#status = reason;
     clearTimeout(this.#timer);
     this.#stream.end();
-    // What is still on its way is let pass, so that the caller can get to its end.
+    // Drain what is still in flight, so that the caller can finish.
     this.#stream.resume();
   }
 
@@ -150,7 +146,7 @@ export class InboundStream implements Holder {
     this.end(fault);
   }
 
-  /** The caller has been told that it is read no further. */
+  /** The caller has already been told that we stopped reading. */
   #onLate(): void {
     this.#latePieces += 1;
     if (this.#latePieces > MAX_LATE_PIECES) this.#connection.cut();
@@ -185,7 +181,7 @@ export class InboundStream implements Holder {
   }
 }
 
-/** A call, or why there is none: then it has been answered. */
+/** Validates a call's headers. If they are invalid, refuses the call and returns undefined. */
 export function acceptStream(
   stream: ServerHttp2Stream,
   headers: IncomingHttpHeaders,

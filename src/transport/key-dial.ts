@@ -40,7 +40,7 @@ export function secureByKey(
   });
   secure.on("error", (error: NodeJS.ErrnoException) => {
     if (isSecured) return;
-    // We gave it up ourselves, or there was no connection to begin with.
+    // We aborted the handshake, or the connection was never established.
     if (error.name === "AbortError" || socket.bytesWritten === 0) return onFailure(error);
     const { cause, reason } = decisionOf(error);
     if (isLast || cause !== "wrong-key") {

@@ -1,4 +1,4 @@
-// Listening at an address that may be a name: the first of its addresses that this machine has.
+// Listens on an address that may be a name, using the first of its IP addresses that this machine has.
 
 import type { AddressInfo, Server } from "node:net";
 import { addressHint, parseListenAddress } from "../core/base/address.js";
@@ -8,16 +8,16 @@ import type { NameResolver } from "./name-resolver.js";
 import { stoppedError } from "./transport.js";
 
 /**
- * Connections that the system takes before we do: as many as may be open. Node's 511 are too few for a
- * cluster that starts at once through one seed: who finds them taken tries again after a second.
+ * The accept backlog, as large as the connection limit. Node's 511 is too small for a cluster that starts all at once
+ * through one seed: a caller that finds it full retries only after a second.
  */
 const BACKLOG = 4_096;
 
-/** A port on its way to be listened on. */
+/** A pending `listen`. */
 export interface Listening {
   /** The port. Rejects with INVALID_ADDRESS, ADDRESS_IN_USE, LISTEN_FAILED, or STOPPED. */
   readonly port: Promise<number>;
-  /** Gives it up, while it is on its way. */
+  /** Cancels the attempt if it is still pending. */
   cancel(): void;
 }
 
@@ -41,7 +41,7 @@ export function listenAt(
         else reject(listenError(address, cause));
       };
       server.once("error", onError);
-      // Exclusive: processes of a cluster would otherwise share the port, and the calls.
+      // Without `exclusive`, node:cluster workers would share the port and its calls.
       server.listen({ host, port: parts.port, exclusive: true, backlog: BACKLOG }, () => {
         server.off("error", onError);
         resolve((server.address() as AddressInfo).port);

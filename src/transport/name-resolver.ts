@@ -6,26 +6,26 @@ import { Resolver } from "node:dns";
 import { NameFiles } from "./hosts-and-resolv-conf.js";
 import { clearTimeout, queueMicrotask, setTimeout } from "./platform-timers.js";
 
-/** How many look-ups are under way at once; further ones wait. */
+/** Maximum number of concurrent look-ups. Further ones wait. */
 const MAX_LOOKUPS = 64;
-/** How long one may take, with all names of the search list. */
+/** The timeout of one look-up, including the whole search list. */
 const LOOKUP_TIMEOUT_MS = 10_000;
 /**
- * How long a name server has for its first answer, and how often it is asked; each next time it has longer. Where
- * the first server is dead the second one answers after that, while an exchange still has time (`exchangeTimeoutMs`).
+ * The timeout of a name server's first try, and the number of tries; each later try waits longer. If the first server
+ * is dead, the second one still answers within an exchange's timeout (`exchangeTimeoutMs`).
  */
 const QUERY = { timeout: 1_000, tries: 3 };
 /** The same for one server alone, after another has declined. */
 const FALLBACK_QUERY = { ...QUERY, tries: 2 };
-/** How much longer the addresses of one family are waited for when those of the other are there. */
+/** How long to wait for the second address family once the first has answered. */
 const OTHER_FAMILY_WAIT_MS = 500;
 
-/** What came of a look-up: the addresses, the best first, or why there are none. */
+/** The result of a look-up: the addresses, best first, or the error. */
 export type NameAnswer =
   | { readonly type: "found"; readonly addresses: readonly string[] }
   | { readonly type: "failed"; readonly error: Error };
 
-/** Looks up the addresses that DNS has for a name, of one family; the returned function calls it off. */
+/** Queries DNS for a name's addresses of one family. */
 interface NameQueries {
   query(
     name: string,
@@ -35,7 +35,7 @@ interface NameQueries {
   cancel(): void;
 }
 
-/** From where a resolver has what it tells. */
+/** A resolver's sources of addresses. */
 export interface NameSources {
   readonly files: Pick<NameFiles, "addressesOf" | "candidatesOf"> &
     Partial<Pick<NameFiles, "fault" | "families">>;
@@ -46,7 +46,7 @@ export interface NameSources {
 export class NameResolver {
   readonly #sources: NameSources;
   readonly #running = new Set<Lookup>();
-  /** In the order in which they were asked for. */
+  /** Oldest first. */
   readonly #waiting = new Set<Lookup>();
 
   constructor(
@@ -56,8 +56,8 @@ export class NameResolver {
   }
 
   /**
-   * Looks a name up. `onEnd` is called once, and never before this returns; the returned function calls it
-   * off, and then it is not called.
+   * Looks up a name. `onEnd` is called once, and never before this returns. The returned function cancels the look-up,
+   * and then `onEnd` is not called.
    */
   lookup(name: string, onEnd: (answer: NameAnswer) => void): () => void {
     const lookup = new Lookup(name, this.#sources, (answer) => {
@@ -72,7 +72,7 @@ export class NameResolver {
     };
   }
 
-  /** Calls off all that is under way. */
+  /** Cancels all look-ups. */
   close(): void {
     for (const lookup of [...this.#running, ...this.#waiting]) lookup.cancel();
     this.#running.clear();
@@ -87,7 +87,7 @@ export class NameResolver {
 
   #startNext(): void {
     for (const lookup of this.#waiting) {
-      // What the files answer waits for nobody.
+      // A name that needs no DNS query does not wait for a slot.
       if (this.#running.size >= MAX_LOOKUPS && !lookup.isLocal) continue;
       this.#waiting.delete(lookup);
       this.#running.add(lookup);
@@ -96,7 +96,6 @@ export class NameResolver {
   }
 }
 
-/** One look-up. */
 class Lookup {
   readonly #name: string;
   readonly #sources: NameSources;
@@ -134,13 +133,13 @@ class Lookup {
     this.#queries?.cancel();
   }
 
-  /** Asks for one name after the other until one has an address; `code` is why those before have none. */
+  /** Queries the candidates in order until one has an address. `code` is why the earlier ones had none. */
   #ask([candidate, ...rest]: readonly string[], code: string): void {
     if (this.#isEnded) return;
     if (candidate === undefined) return this.#fail(code);
     this.#askBoth(candidate, (addresses, failure) => {
       if (addresses.length > 0) return this.#end({ type: "found", addresses: inOrder(addresses) });
-      // A name that is not there says less than a server that did not answer.
+      // A server failure is a more useful error than a missing name.
       this.#ask(rest, ABSENT.has(failure) ? code : failure);
     });
   }
@@ -183,7 +182,7 @@ class Lookup {
   }
 }
 
-/** What the codes of c-ares come down to. */
+/** Messages for the error codes of c-ares. */
 const REASONS: Readonly<Record<string, string>> = {
   ENOTFOUND: "neither DNS nor the hosts file has the name (ENOTFOUND)",
   ETIMEOUT: "no name server answered in time (ETIMEOUT)",
@@ -197,7 +196,7 @@ const DECLINED: ReadonlySet<string | undefined> = new Set(["ESERVFAIL", "EREFUSE
 /** With these codes DNS has answered that the name has no address. */
 const ABSENT: ReadonlySet<string | undefined> = new Set(["ENOTFOUND", "ENODATA", "EBADNAME"]);
 
-/** Real DNS, by the name servers that the system names at that time, or by those that are given. */
+/** Real DNS queries, sent to the given name servers or else to the system's current ones. */
 export class DnsQueries implements NameQueries {
   readonly #first = new Resolver(QUERY);
   readonly #resolvers = [this.#first];
@@ -251,15 +250,15 @@ export class DnsQueries implements NameQueries {
   }
 }
 
-/** The hosts file first; `localhost`, and what is under it, is this machine without it too (RFC 6761). */
+/** The hosts file comes first. Without an entry, `localhost` and its subdomains are still loopback (RFC 6761). */
 function localAddresses(name: string, listed: readonly string[]): readonly string[] {
   if (listed.length > 0) return inOrder(listed);
   return /(^|\.)localhost\.?$/i.test(name) ? ["127.0.0.1", "::1"] : [];
 }
 
 /**
- * The families in turn, so that one which leads nowhere costs one attempt. IPv4 first: a network that has
- * but half of IPv6 is far more common than the reverse.
+ * Alternates the families, so that a broken family costs one attempt. IPv4 comes first, because half-working IPv6 is
+ * far more common than the reverse.
  */
 function inOrder(addresses: readonly string[]): readonly string[] {
   const v4 = addresses.filter((ip) => !ip.includes(":"));

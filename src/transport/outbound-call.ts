@@ -1,4 +1,4 @@
-// One call of ours on gRPC, from the wait for a connection to its end.
+// An outbound gRPC call, from the wait for a connection to its end.
 
 import { GossipError } from "../core/base/errors.js";
 import { Inbox } from "./call-inbox.js";
@@ -10,7 +10,9 @@ import { clearTimeout, queueMicrotask, setImmediate, setTimeout } from "./platfo
 import type { CallOutcome, CallRequest } from "./transport.js";
 import { WriteBatches } from "./write-batches.js";
 
-/** The server's deadline is so much later than ours. Servers end a late call in different ways, so our timer decides. */
+/**
+ * The server's deadline is this much later than ours. Servers end a late call in different ways, so our timer decides.
+ */
 const SERVER_SLACK_MS = 100;
 
 /** How an attempt left its connection. */
@@ -22,7 +24,7 @@ interface Attempt {
   readonly stream: OutboundStream;
 }
 
-/** Makes one call and tells `onEnd` its outcome, once. */
+/** Makes one call and reports its outcome to `onEnd`, once. */
 export class OutboundCall {
   readonly #request: CallRequest;
   readonly #pool: GrpcPool;
@@ -36,8 +38,7 @@ export class OutboundCall {
     this.#request = request;
     this.#pool = pool;
     this.#onEnd = onEnd;
-    // After a stall of this process the timer comes before answers that have long been there: they
-    // are read before it counts.
+    // After a stall of this process, timers fire before waiting answers are read. Read those first.
     this.#timer = setTimeout(() => {
       setImmediate(() => this.fail(this.#timeoutError()));
     }, request.timeoutMs);
@@ -81,8 +82,8 @@ export class OutboundCall {
       return this.#end({ type: "answered", messages, dropped }, "sound");
     }
     const { pooled } = this.#attempt;
-    // A connection that carried calls before may have been closed while it was idle, with nobody
-    // at fault. Once, because the next one is new.
+    // A reused connection may simply have been closed while idle. Retry, which happens only once because the next
+    // connection is new.
     if (status.code === STATUS.UNAVAILABLE && pooled.hasAnswered && messages.length === 0) {
       this.#attempt = undefined;
       this.#pool.giveBackBroken(pooled);
@@ -100,7 +101,7 @@ export class OutboundCall {
     const attempt = this.#attempt;
     this.#attempt = undefined;
     if (attempt !== undefined) {
-      // An answer may have come before all was sent.
+      // The answer may have arrived before we finished sending.
       attempt.stream.cancel();
       if (connection === "sound") this.#pool.giveBack(attempt.pooled);
       else this.#pool.giveBackBroken(attempt.pooled);
@@ -119,7 +120,7 @@ export class OutboundCall {
   }
 }
 
-/** True for what the other side says of the call alone; the rest may be the connection's fault. */
+/** True for statuses that concern only the call. Any other may be the connection's fault. */
 function leavesConnectionSound({ code }: GrpcStatus): boolean {
   return code === STATUS.UNIMPLEMENTED || code === STATUS.RESOURCE_EXHAUSTED;
 }

@@ -1,4 +1,4 @@
-// A link that we open on gRPC: one stream of frames, on a connection that carries nothing else.
+// An outbound gRPC link: one stream of frames on a dedicated connection.
 
 import { parseAddress } from "../core/base/address.js";
 import { type CallerAccounts, callerAt } from "../core/base/caller-accounts.js";
@@ -16,19 +16,19 @@ import type { TransportTls } from "./transport-tls.js";
 import { LINGER_MS, WriteBatches } from "./write-batches.js";
 
 /**
- * A timer that comes so late tells that this process stood still, or is far behind: it has read too
- * little for the silence to be the other side's. Then the time is given anew, a few times at most. A
- * process that ends its links sooner than it can make them never gets anywhere.
+ * A timer this late means that the process stalled or is overloaded, so the silence may not be the other side's fault.
+ * The timeout then restarts, a few times at most. Otherwise a slow process would time out its links faster than it can
+ * open them.
  */
 const STALL_MS = 100;
 const MAX_STALLS = 4;
 
-/** How a link is made, and where it is counted what comes on it. */
+/** The connection settings of a link, and the accounts charged for its input. */
 export interface LinkSetup extends ConnectionSetup {
   readonly accounts: CallerAccounts;
 }
 
-/** A link to another. */
+/** A link that we opened. */
 export class OutboundLink implements Link, Holder {
   readonly caller: string;
   readonly #request: LinkRequest;
@@ -42,13 +42,13 @@ export class OutboundLink implements Link, Holder {
   #state: "open" | "closing" | "ended" = "open";
   #hasHeard = false;
   #stalls = 0;
-  /** Of the wait for the first frame, then of the close. */
+  /** The timeout for the first frame, then for the close. */
   #timer: NodeJS.Timeout | undefined;
   #holder: TlsIdentity | undefined;
   #unwatch: () => void = () => {};
   #tls: TransportTls | undefined;
 
-  /** `onGone` is called once nothing is left of it, whoever ended it. */
+  /** `onGone` is called once the link is fully released, whichever side ended it. */
   constructor(
     request: LinkRequest,
     listener: LinkListener,
@@ -112,20 +112,18 @@ export class OutboundLink implements Link, Holder {
     this.#timer = setTimeout(() => this.abandon(), LINGER_MS);
   }
 
-  /** Others need what its unfinished frame takes. */
+  /** Evicts this link because others need the memory of its unfinished frame. */
   letGo(): void {
     const details = "it sent too much that is not complete";
     this.#end(this.#endBy({ code: STATUS.RESOURCE_EXHAUSTED, details }));
   }
 
-  /** There is nothing to refuse in a link of our own. */
+  /** Only inbound links can be refused, so this just closes. */
   refuse(): void {
     this.close();
   }
 
-  /**
-   * Ends it at once, without a word to anyone.
-   */
+  /** Ends the link at once, without notifying the listener or the other side. */
   abandon(): void {
     if (this.#state === "ended") return;
     this.#state = "ended";
@@ -152,7 +150,7 @@ export class OutboundLink implements Link, Holder {
         this.#waitForFirst();
         return;
       }
-      // The timer comes before frames that may have been there for a while: they are read first.
+      // Timers fire before waiting frames are read. Read those first.
       setImmediate(() => this.#onSilence());
     }, timeoutMs);
   }

@@ -1,5 +1,4 @@
-// A stream of gRPC that we open: messages both ways, and with which status it ended. Links and calls are
-// made on it.
+// An outbound gRPC stream: messages both ways, and a final status. Both links and calls use it.
 
 import { type ClientHttp2Stream, constants } from "node:http2";
 import { deadlineHeader, statusOf } from "./grpc-headers.js";
@@ -14,7 +13,7 @@ const REQUEST = {
   "grpc-accept-encoding": "identity",
 } as const;
 
-/** What a reset stream means, by the code of HTTP/2; anything else is an internal error. */
+/** The status of a reset stream, by HTTP/2 error code. Any other code is an internal error. */
 const STATUS_OF_RESET: ReadonlyMap<number, StatusCode> = new Map([
   [constants.NGHTTP2_REFUSED_STREAM, STATUS.UNAVAILABLE],
   [constants.NGHTTP2_CANCEL, STATUS.CANCELLED],
@@ -22,33 +21,33 @@ const STATUS_OF_RESET: ReadonlyMap<number, StatusCode> = new Map([
   [constants.NGHTTP2_INADEQUATE_SECURITY, STATUS.PERMISSION_DENIED],
 ]);
 
-/** What is asked for. */
+/** The parameters of an outbound stream. */
 export interface StreamRequest {
   /** The gRPC path. */
   readonly method: string;
   readonly maxMessageBytes: number;
-  /** Of the first message, where that has to be short. */
+  /** A lower size limit for the first message. */
   readonly maxFirstBytes?: number | undefined;
-  /** After so long the server may give the call up. A link has no deadline. */
+  /** The server may abandon the call after this time. A link has no deadline. */
   readonly timeoutMs?: number | undefined;
 }
 
-/** Who is told what comes. */
+/** Receives the events of an outbound stream. */
 export interface StreamListener {
   onMessage(message: Buffer): void;
-  /** So many bytes are held now of a message that is not complete. */
+  /** Reports the bytes now buffered for an incomplete message. */
   onUnfinished?(bytes: number): void;
   /** Called once, unless {@link OutboundStream.cancel} came first. */
   onEnd(status: GrpcStatus): void;
 }
 
-/** One stream. */
+/** An outbound stream. */
 export class OutboundStream {
   readonly #connection: Http2Connection;
   readonly #listener: StreamListener;
   readonly #reader: MessageReader;
   #stream: ClientHttp2Stream | undefined;
-  /** What is to be done once there is a stream, in this order. */
+  /** Operations queued until the stream opens. */
   #held: ((stream: ClientHttp2Stream) => void)[] = [];
   #status: GrpcStatus | undefined;
   #failure: Error | undefined;
@@ -82,12 +81,12 @@ export class OutboundStream {
     this.#onStream((stream) => stream.write(framed(messages), onSent));
   }
 
-  /** Says that nothing more is sent. */
+  /** Closes our side of the stream. */
   end(): void {
     this.#onStream((stream) => stream.end());
   }
 
-  /** Gives the stream up; the connection stays. */
+  /** Cancels the stream and leaves the connection open. */
   cancel(): void {
     this.#isEnded = true;
     this.#held = [];
@@ -105,7 +104,7 @@ export class OutboundStream {
     stream.on("response", (headers) => this.#onHeaders(headers));
     stream.on("trailers", (headers) => this.#onHeaders(headers));
     stream.on("data", (chunk: Buffer) => this.#onData(chunk));
-    // The first one tells why; those that follow come of it.
+    // The first error is the cause; later ones are its consequences.
     stream.on("error", (error) => {
       this.#failure ??= error;
     });
@@ -133,7 +132,7 @@ export class OutboundStream {
     if (unfinishedBytes !== before) this.#listener.onUnfinished?.(unfinishedBytes);
   }
 
-  /** What the end of the stream means, however it came. */
+  /** The status of a closed stream, however it was closed. */
   #endOf({ rstCode }: ClientHttp2Stream): GrpcStatus {
     if (this.#status !== undefined) return this.#status;
     const { failure } = this.#connection;
@@ -143,7 +142,7 @@ export class OutboundStream {
   }
 
   #brokenBy(failure: Error): GrpcStatus {
-    // Until it has said something, the other side may have refused our certificate.
+    // If the other side has sent nothing yet, it may have refused our certificate.
     const refusal = this.#hasHeard ? undefined : this.#connection.tellEnded();
     return { code: STATUS.UNAVAILABLE, details: refusal ?? failure.message };
   }
@@ -155,7 +154,7 @@ export class OutboundStream {
   }
 }
 
-/** Trailers have no type, and follow headers that had one. */
+/** Trailers have no content type, but they follow headers that had one. */
 function isGrpc({ "content-type": type }: NodeJS.Dict<string | string[] | number>): boolean {
   return typeof type === "string" && type.startsWith("application/grpc");
 }

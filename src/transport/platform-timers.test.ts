@@ -8,7 +8,7 @@ afterEach(() => {
   renewTimers();
 });
 
-/** The timers that were taken become doubles, and the platform's are there again. */
+/** Captures fake timers, then restores the real global ones. */
 function takeDoubles(): void {
   vi.useFakeTimers({ toFake: ["setTimeout", "clearTimeout", "setImmediate"] });
   renewTimers();

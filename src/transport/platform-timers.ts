@@ -6,7 +6,7 @@ import { performance } from "node:perf_hooks";
 import * as timers from "node:timers";
 
 export let { setTimeout, clearTimeout, setInterval, clearInterval, setImmediate } = timers;
-/** By a promise, in whose place no test puts a double: others may be there before this file is loaded. */
+/** Uses a promise, which tests do not fake. The global function may be faked before this file loads. */
 export function queueMicrotask(callback: () => void): void {
   void SOON.then(callback);
 }
@@ -15,17 +15,17 @@ const SOON = Promise.resolve();
 /** Calls after the pending promise callbacks, and before any I/O. */
 export const nextTick: (callback: () => void) => void = process.nextTick.bind(process);
 
-/** Milliseconds on a clock that never jumps; where it begins does not matter. */
+/** Milliseconds on a monotonic clock with an arbitrary origin. */
 export const monotonicMs: () => number = performance.now.bind(performance);
 
-/** Takes the timers that are there now: those of before have been found not to call back any more. */
+/** Captures the current global timers, after the earlier ones were found to have stopped firing. */
 export function renewTimers(): void {
   ({ setTimeout, clearTimeout, setInterval, clearInterval, setImmediate } = globalThis);
 }
 
 /**
- * Calls soon, and once: by the timers that were taken, or where these do not call any more by those that
- * are there now, which are taken then. The returned function prevents it.
+ * Calls `onTime` soon, once. Uses the captured timers or, if they no longer fire, captures and uses the current global
+ * ones. The returned function cancels the call.
  */
 export function callSurely(onTime: () => void): () => void {
   const first = setTimeout(call, 0);
@@ -44,7 +44,7 @@ export function callSurely(onTime: () => void): () => void {
   return cancel;
 }
 
-/** The next turn of the event loop, also where the timers that were taken do not call any more. */
+/** Resolves on the next turn of the event loop, even if the captured timers no longer fire. */
 export function nextTurn(): Promise<void> {
   return new Promise((resolve) => {
     setImmediate(resolve);
@@ -52,10 +52,10 @@ export function nextTurn(): Promise<void> {
   });
 }
 
-/** A timer cannot be set for longer: Node would call at once. */
+/** The longest delay of a timer. Node fires a longer one at once. */
 export const MAX_TIMER_MS = 2 ** 31 - 1;
 
-/** Resolves after that time, or when the signal is given before; never by itself where no timer is as long. */
+/** Resolves after the duration or when the signal aborts. Beyond `MAX_TIMER_MS`, only the signal resolves it. */
 export function pause(durationMs: number, signal?: AbortSignal): Promise<void> {
   return new Promise((resolve) => {
     if (signal?.aborted === true) return resolve();

@@ -34,11 +34,11 @@ export class PortProbe {
         this.#end(outcomeOf(end));
       },
     );
-    // After a stall of this process the timer comes before an answer that has long been there.
+    // After a stall of this process, timers fire before a waiting answer is read. Read it first.
     this.#timer = setTimeout(() => setImmediate(() => this.#end("silent")), timeoutMs);
   }
 
-  /** Ends it without a word to anyone. */
+  /** Cancels the probe without calling `onEnd`. */
   cancel(): void {
     if (this.#isEnded) return;
     this.#isEnded = true;
@@ -53,7 +53,7 @@ export class PortProbe {
   }
 }
 
-/** A name may have several addresses: refused is what one refuses and none leaves open. */
+/** A name may have several addresses. It counts as refused if one refused and none timed out. */
 function outcomeOf(end: DialEnd<Socket>): PortProbeOutcome {
   if (end.type === "connected") return "accepted";
   const codes = end.errors.map(thrownCode);

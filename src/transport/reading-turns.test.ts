@@ -17,7 +17,7 @@ class Stream {
   }
 }
 
-/** Reads something of that stream that takes so long. */
+/** Simulates a read from the stream that takes `durationMs`. */
 function read(turns: ReadingTurns, stream: Stream, durationMs: number): void {
   turns.begin();
   const endsAtMs = monotonicMs() + durationMs;

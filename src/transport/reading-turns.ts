@@ -3,12 +3,11 @@
 
 import { monotonicMs, nextTurn } from "./platform-timers.js";
 
-/** Of one turn, for all streams together. */
+/** The time budget of one turn, shared by all streams. */
 const READING_TURN_MS = 10;
-/** Streams that wait at once. What comes for them meanwhile is held in the pieces in which it comes. */
+/** Maximum number of paused streams. Their input is buffered in the chunks in which it arrives. */
 const MAX_WAITING_STREAMS = 4;
 
-/** What waits. */
 interface Stream {
   pause(): unknown;
   resume(): unknown;
@@ -17,22 +16,23 @@ interface Stream {
 /** The turns of one server. */
 export class ReadingTurns {
   readonly #waiting = new Set<Stream>();
-  /** The oldest first. Each is of a call that counts among the unfinished bytes, which bounds them. */
+  /** Oldest first. Each job belongs to a call that is charged to the unfinished bytes, which bounds the set. */
   readonly #jobs = new Set<() => void>();
   #isNextAsked = false;
   #spentMs = 0;
-  /** When reading began, or ended. */
+  /** When reading last began or ended. */
   #atMs = 0;
 
-  /** To be called before what came is read. */
+  /** Call before reading a chunk. */
   begin(): void {
     const now = monotonicMs();
-    // As long as this others had their turn: who sends little never waits, and costs no look at the next turn.
+    // Time between reads was available to others, so refund it. A light sender then never waits, and costs no extra
+    // turn.
     if (!this.#isNextAsked) this.#spentMs = Math.max(0, this.#spentMs - (now - this.#atMs));
     this.#atMs = now;
   }
 
-  /** To be called after it: its stream may have to wait. */
+  /** Call after reading a chunk. Pauses the stream if the turn's budget is spent. */
   end(stream: Stream): void {
     this.#charge();
     if (!this.#isSpent || this.#waiting.size >= MAX_WAITING_STREAMS) return;
@@ -41,13 +41,13 @@ export class ReadingTurns {
     this.#askForNext();
   }
 
-  /** Does a job in this turn if there is time, else in a later one, after those that wait. */
+  /** Runs a job in this turn if there is time, or else later, after the jobs already queued. */
   run(job: () => void): void {
     this.#jobs.add(job);
     this.#work();
   }
 
-  /** Drops a job that waits. */
+  /** Removes a queued job. */
   cancel(job: () => void): void {
     this.#jobs.delete(job);
   }

@@ -1,17 +1,17 @@
-// What has to be done at the end of a session of HTTP/2, so that Node frees it.
+// Cleans up after an HTTP/2 session so that Node can free it.
 
 import type { Http2Session } from "node:http2";
 
 /**
- * Takes all listeners off a session once it has closed. Node keeps a session that ended before the other side
- * acknowledged its settings for as long as its own memory of it can be reached from it, and the stack of the error by
- * which it ended leads there. Listeners lead to what knows that error: without this, whoever connects, sends
- * nonsense and goes leaves some 20 KB behind each time.
+ * Removes all listeners from a session once it has closed. If a session ends before the other side acknowledges its
+ * settings, Node keeps it as long as its native handle is reachable from it. The stack of the session's error reaches
+ * that handle, and the listeners reach the error. Without this, each caller that connects, sends garbage and leaves
+ * would leak about 20 KB.
  */
 export function forgetOnceClosed(session: Http2Session): void {
   session.once("close", () => {
     session.removeAllListeners();
-    // Nothing is told after the close; if it ever is, it is no reason to end the process.
+    // No error is expected after the close, but one must not end the process.
     session.on("error", ignore);
   });
 }

@@ -14,31 +14,31 @@ import {
 import { KEYS_CONTEXT, MORE_KEYS, TransportKeys } from "./transport-keys.js";
 import type { TransportTls } from "./transport-tls.js";
 
-/** A sound handshake takes milliseconds; one from far away, or of a busy machine, a second. */
+/** A normal handshake takes milliseconds, or a second from a distant or busy machine. */
 const HANDSHAKE_TIMEOUT_MS = 5_000;
 
-/** How a port does its handshakes. */
+/** The handshake settings of a listening port. */
 export interface TlsDoorOptions {
   /** Never both: a server with a key and a certificate admits a caller that has neither. */
   readonly tls: TransportTls | TransportKeys;
-  /** How many may be under way at once; then the oldest is given up. */
+  /** Maximum number of concurrent handshakes. Beyond it, the oldest is aborted. */
   readonly maxHandshakes: number;
   readonly handshakeTimeoutMs?: number | undefined;
-  /** Whether a caller has to show a certificate; otherwise it may. */
+  /** Whether a client certificate is required or optional. */
   readonly isMutual: boolean;
   readonly protocols: readonly string[];
-  /** `holder` is undefined for a caller that showed no certificate, or none that counts. */
+  /** `holder` is undefined if the caller presented no valid certificate. */
   onSecure(socket: TLSSocket, holder: TlsIdentity | undefined): void;
 }
 
-/** Lets connections in. */
+/** Runs the TLS handshakes of inbound connections. */
 export class TlsDoor {
   readonly #options: TlsDoorOptions;
   readonly #server: Server;
   readonly #unfollow: () => void = () => {};
-  /** Connections without an end of their handshake, the oldest first, by the name of the other side. */
+  /** Connections still in their handshake, oldest first, by remote address. */
   readonly #pending = new Map<string, Socket>();
-  /** Whom we trusted as each of them began. */
+  /** The authorities that were trusted when each handshake began. */
   readonly #trusted = new WeakMap<Socket, unknown>();
   /** The name of the shared key that each caller offered. */
   readonly #offers = new WeakMap<TLSSocket, string>();
@@ -68,7 +68,7 @@ export class TlsDoor {
     socket.once("close", () => {
       if (this.#pending.get(name) === socket) this.#pending.delete(name);
     });
-    // What breaks within the handshake is told by the server.
+    // The TLS server reports handshake errors.
     socket.on("error", () => {});
     names.set(socket, name);
     this.#server.emit("connection", socket);
@@ -109,24 +109,24 @@ export class TlsDoor {
     const name = `${socket.remoteAddress}:${socket.remotePort}`;
     const raw = this.#pending.get(name);
     this.#pending.delete(name);
-    // Who drags out its handshake until its authority is trusted no more is to begin anew.
+    // If the authorities changed during the handshake, the caller must start again: its own may have been removed.
     const isOutdated = raw !== undefined && this.#trusted.get(raw) !== this.#authorities;
     const { tls } = this.#options;
     if (tls instanceof TransportKeys && !tls.isProven(socket)) socket.destroy();
     const certificate = socket.authorized ? certificateOf(socket) : undefined;
     const holder = certificate === undefined ? undefined : new TlsIdentity(certificate);
-    // It has just been given up, or closed.
+    // The socket may also have just been aborted or closed.
     if (isOutdated || socket.destroyed || socket.remoteAddress === undefined) socket.destroy();
     else this.#options.onSecure(socket, holder);
   }
 
   #onError(error: NodeJS.ErrnoException, socket: TLSSocket): void {
-    // Node leaves one that was too slow open.
+    // Node leaves the socket open after a handshake timeout.
     socket.destroy();
     const raw = rawSocketOf(socket);
     if (raw === undefined || given.has(raw)) return;
     const refused = refusedFor(socket);
-    // Nothing was said: a look whether the port is open.
+    // The caller sent nothing, so it only checked whether the port is open.
     if (refused === undefined && raw.bytesRead === 0 && error.code === "ECONNRESET") return;
     const decision = this.#keyDecision(error, socket) ?? tlsDecision(error, refused);
     // A caller that has another key to offer is not refused yet.
@@ -148,22 +148,22 @@ export class TlsDoor {
   }
 }
 
-/** The other side of a connection: a socket that is closed no longer knows it. */
+/** The remote address of each connection, which a closed socket no longer knows. */
 const names = new WeakMap<Socket, string>();
-/** Connections that were given up, which has been told. */
+/** Connections whose handshake we aborted and already reported. */
 const given = new WeakSet<Socket>();
 
 function certificateOf(socket: TLSSocket): X509Certificate | undefined {
   return socket.getPeerX509Certificate();
 }
 
-/** The connection under it. Node keeps it there for its own use, and has no other way to it. */
+/** The underlying TCP socket. Node exposes it only through an internal property. */
 function rawSocketOf(socket: TLSSocket): Socket | undefined {
   const parent: unknown = Reflect.get(socket, "_parent");
   return parent instanceof Socket ? parent : undefined;
 }
 
-/** The fault that Node found in the certificate; its type says that there always is one. */
+/** The fault that Node found in the certificate, if any. Node's type wrongly says that there always is one. */
 function refusedFor(socket: TLSSocket): string | undefined {
   const fault: unknown = socket.authorizationError;
   return fault === null || fault === undefined ? undefined : String(fault);

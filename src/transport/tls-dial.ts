@@ -8,21 +8,21 @@ import { TlsIdentity } from "./tls-identity.js";
 import { endedByOther, TLS_REFUSAL_REASONS, type TlsDecision, tlsDecision } from "./tls-refusal.js";
 import type { TransportTls } from "./transport-tls.js";
 
-/** Whom we dial. */
+/** The address to dial. */
 export interface TlsTarget {
   readonly address: string;
-  /** The host by which that address was found, where it was looked up: a certificate may name either. */
+  /** The host name that resolved to the address, if any. The certificate may name either. */
   readonly foundBy?: string | undefined;
 }
 
-/** The certificate does not name whom we dialled. */
+/** The certificate does not name the host that we dialled. */
 class WrongNameError extends Error {}
 
 /** The handshakes with one address. */
 export class TlsDial {
   readonly #tls: TransportTls;
   readonly #target: TlsTarget;
-  /** What the other side said of our certificate, which it sees after the handshake is over for us. */
+  /** The other side's alert about our certificate, which it checks after our handshake has finished. */
   #said: TlsDecision | undefined;
   #isSecured = false;
 
@@ -31,15 +31,12 @@ export class TlsDial {
     this.#target = target;
   }
 
-  /**
-   * Speaks TLS over a connection that is there, or is being made. `onFailure` is given the reason where
-   * the handshake fails.
-   */
+  /** Starts TLS on a connected or connecting socket. `onFailure` gets the reason if the handshake fails. */
   secure(socket: Socket, onFailure: (error: Error) => void): TLSSocket {
     const secure = connect({
       socket,
       secureContext: this.#tls.context,
-      // Said, so that NODE_TLS_REJECT_UNAUTHORIZED of the environment says nothing.
+      // Explicit, so that NODE_TLS_REJECT_UNAUTHORIZED cannot turn verification off.
       rejectUnauthorized: true,
       ALPNProtocols: ["h2"],
       checkServerIdentity: (_, certificate) => this.#nameFault(certificate),
@@ -48,7 +45,7 @@ export class TlsDial {
     secure.once("secureConnect", () => {
       this.#isSecured = true;
     });
-    // Stays on: an error may come after the end.
+    // Stays attached, because an error may come after the handshake.
     secure.on("error", (error: NodeJS.ErrnoException) => {
       if (this.#isSecured) this.#onLateError(error);
       else onFailure(this.#refuse(error, socket));
@@ -57,8 +54,8 @@ export class TlsDial {
   }
 
   /**
-   * The other side ended the connection before anything came over it: counts that, and gives the
-   * words for it; undefined when there was no handshake, or when it failed, which was told then.
+   * Reports that the other side closed the connection before sending anything, and returns the reason. Returns
+   * undefined if there was no handshake, or if it failed and was already reported.
    */
   tellEnded(): string | undefined {
     if (!this.#isSecured) return undefined;
@@ -67,7 +64,7 @@ export class TlsDial {
     return decision.reason;
   }
 
-  /** In place of Node's own check, so that it has to be the whole of it. */
+  /** Replaces Node's own host name check, so it must be complete. */
   #nameFault({ raw }: PeerCertificate): Error | undefined {
     const { address, foundBy } = this.#target;
     const identity = new TlsIdentity(new X509Certificate(raw));
@@ -77,13 +74,13 @@ export class TlsDial {
     return new WrongNameError(`${TLS_REFUSAL_REASONS["wrong-name"]} (it names ${names})`);
   }
 
-  /** In TLS 1.3 the other side looks at our certificate when we have done with its own. */
+  /** In TLS 1.3 the server checks our certificate after we have finished checking its own. */
   #onLateError(error: NodeJS.ErrnoException): void {
     if (error.code?.includes("_ALERT_") === true) this.#said = tlsDecision(error);
   }
 
   #refuse(error: NodeJS.ErrnoException, socket: Socket): Error {
-    // We gave it up ourselves, or there was no connection to begin with.
+    // We aborted the handshake, or the connection was never established.
     if (error.name === "AbortError" || socket.bytesWritten === 0) return error;
     const decision: TlsDecision =
       error instanceof WrongNameError
@@ -98,16 +95,16 @@ export class TlsDial {
   }
 }
 
-/** Node gives what OpenSSL says of a certificate as the code of the error: those have no prefix. */
+/** Node passes on OpenSSL's certificate errors as error codes without a prefix. */
 function faultOf({ code }: NodeJS.ErrnoException): string | undefined {
   if (code === undefined || /^(ERR_|E[A-Z]+$|ABORT)/.test(code)) return undefined;
   return code;
 }
 
-/** The authorities that were trusted as the handshake of a connection began. */
+/** The authorities that were trusted when each connection's handshake began. */
 const trusted = new WeakMap<TLSSocket, string>();
 
-/** Who is at the other end of a connection, by its certificate. */
+/** The identity in the other side's verified certificate. */
 export function holderOf(socket: TLSSocket): TlsIdentity | undefined {
   const certificate = socket.authorized ? socket.getPeerX509Certificate() : undefined;
   return certificate === undefined ? undefined : new TlsIdentity(certificate, trusted.get(socket));

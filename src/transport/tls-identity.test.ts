@@ -1,4 +1,4 @@
-// What a certificate is read as whose names are there, are not, or cannot be read.
+// Reads certificates whose alternative names are present, absent or malformed.
 
 import "reflect-metadata";
 import { webcrypto, X509Certificate } from "node:crypto";

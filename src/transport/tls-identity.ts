@@ -4,22 +4,22 @@ import type { X509Certificate } from "node:crypto";
 import { isIP } from "node:net";
 import { parseAddress } from "../core/base/address.js";
 
-/** In front of an advertised address, it makes the URI by which a certificate names one peer. */
+/** A certificate names one peer by a URI made of this prefix and the advertised address. */
 export const PEER_ID_PREFIX = "gossip://";
-/** One entry of the alternative names, as Node writes them: what holds a comma is in quotes. */
+/** One alternative name as Node formats it. A value that contains a comma is quoted. */
 const NAME = /(DNS|IP Address|URI):("(?:[^"\\]|\\.)*"|[^,]*)/g;
-/** Names that a message lists. */
+/** Maximum number of names listed in a message. */
 const NAMES_TOLD = 5;
 
 /** The holder of a certificate. */
 export class TlsIdentity {
   /** The advertised addresses that the certificate names in full; none where it names only hosts. */
   readonly peerIds: readonly string[];
-  /** For people: its DNS names and IP addresses. */
+  /** The certificate's DNS names and IP addresses, for display. */
   readonly hosts: readonly string[];
   readonly notBeforeMs: number;
   readonly expiresAtMs: number;
-  /** The authorities, as PEM, that were trusted as it was shown; undefined for those of now. */
+  /** The authorities (PEM) that were trusted when the certificate was presented; undefined for the current ones. */
   readonly trustedBy: string | undefined;
   readonly #certificate: X509Certificate;
 
@@ -35,17 +35,17 @@ export class TlsIdentity {
       .map(({ value }) => value.slice(PEER_ID_PREFIX.length));
   }
 
-  /** Who it is, in short: the same after its certificate was renewed. */
+  /** A short name for the holder that survives certificate renewal. */
   get name(): string {
     return (this.peerIds.length > 0 ? this.peerIds : this.hosts).join();
   }
 
-  /** Whether one of those authorities has signed the certificate itself. */
+  /** Whether one of the authorities signed the certificate directly. */
   isSignedByOneOf(authorities: readonly X509Certificate[]): boolean {
     return authorities.some((authority) => isSignedBy(this.#certificate, authority));
   }
 
-  /** Whether it is for that DNS name or IP address. The common name counts for nothing. */
+  /** Whether the certificate covers this DNS name or IP address. The common name is ignored. */
   namesHost(host: string): boolean {
     const certificate = this.#certificate;
     const [bare = ""] = host.split("%");
@@ -54,7 +54,7 @@ export class TlsIdentity {
     return certificate.checkHost(host, options) !== undefined;
   }
 
-  /** Why its holder may not speak as the peer of that address; undefined when it may. */
+  /** Why the holder may not act as the peer at this address; undefined if it may. */
   claimFault(address: string): string | undefined {
     const host = parseAddress(address)?.host;
     if (host === undefined || !this.namesHost(host)) {
@@ -70,7 +70,7 @@ export function isSignedBy(certificate: X509Certificate, authority: X509Certific
   return certificate.checkIssued(authority) && certificate.verify(authority.publicKey);
 }
 
-/** Alternative names that cannot be read are none: some versions of Node throw, where others give "". */
+/** Treats unreadable alternative names as empty: some versions of Node throw, and others return "". */
 function alternativeNames(certificate: X509Certificate): string {
   try {
     return certificate.subjectAltName ?? "";
@@ -90,7 +90,7 @@ function unquoted(text: string): string {
   try {
     return String(JSON.parse(text));
   } catch {
-    // A name that cannot be read is nobody's.
+    // An unreadable name matches nothing.
     return "";
   }
 }

@@ -19,25 +19,25 @@ export const TLS_REFUSAL_CAUSES = [
 /** One of {@link TLS_REFUSAL_CAUSES}. */
 export type TlsRefusalCause = (typeof TLS_REFUSAL_CAUSES)[number];
 
-/** A handshake that came to nothing. */
+/** A failed handshake. */
 export interface TlsFailure {
-  /** Who refused: this side for that cause, or the other side. */
+  /** Why this side refused, or `by-other` if the other side did. */
   readonly cause: TlsRefusalCause | "by-other";
-  /** Which side began the connection: `inbound` for another that called us. */
+  /** `inbound` if the other side opened the connection. */
   readonly direction: "inbound" | "outbound";
   /** The other side, `host:port` where it is known. */
   readonly from: string;
-  /** What is wrong and what to do, for people. */
+  /** A human-readable description of what is wrong and what to do. */
   readonly reason: string;
 }
 
-/** What was refused, and the words for it. */
+/** The cause of a refusal, and its message. */
 export interface TlsDecision {
   readonly cause: TlsFailure["cause"];
   readonly reason: string;
 }
 
-/** OpenSSL's words about a certificate, as Node gives them, by what they come down to. */
+/** Refusal causes by OpenSSL certificate error, as Node reports it. */
 const CERTIFICATE_CAUSES: Readonly<Record<string, TlsRefusalCause>> = {
   CERT_HAS_EXPIRED: "expired",
   CERT_NOT_YET_VALID: "not-yet-valid",
@@ -62,7 +62,7 @@ const PROTOCOL_CAUSES: Readonly<Record<string, TlsRefusalCause>> = {
   ERR_SSL_HTTP_REQUEST: "no-tls",
   ERR_SSL_PACKET_LENGTH_TOO_LONG: "no-tls",
   ERR_SSL_UNSUPPORTED_PROTOCOL: "old-version",
-  // The other side says so, but ours is the higher demand.
+  // The other side sends this alert, but the cause is that we require a newer version.
   ERR_SSL_TLSV1_ALERT_PROTOCOL_VERSION: "old-version",
   ERR_TLS_HANDSHAKE_TIMEOUT: "too-slow",
 };
@@ -88,7 +88,7 @@ export const TLS_REFUSAL_REASONS: Readonly<Record<TlsRefusalCause, string>> = {
 const HINT =
   "it may not trust our certificate, or not find its own name in ours; its log and the metric gossip_tls_refused_total there say why";
 
-/** What to make of an error of a handshake; `refused` is the fault that Node found in a certificate. */
+/** Classifies a handshake error. `refused` is the fault that Node found in the certificate. */
 export function tlsDecision(
   error: Error & { code?: string | undefined },
   refused?: string | undefined,
@@ -103,7 +103,7 @@ export function tlsDecision(
   return { cause: "by-other", reason: `it broke off the handshake (${told(error)}): ${HINT}` };
 }
 
-/** What TLS tells of a connection that the other side ended right after the handshake. */
+/** The result for a connection that the other side closed right after the handshake. */
 export function endedByOther(): TlsDecision {
   return {
     cause: "by-other",
@@ -111,7 +111,7 @@ export function endedByOther(): TlsDecision {
   };
 }
 
-/** Node's words for an alert are those of OpenSSL with its files and lines; the code says the same. */
+/** Uses the error code, because Node's message for an alert includes OpenSSL's file names and line numbers. */
 function told({ code, message }: NodeJS.ErrnoException): string {
   const alert = /^ERR_SSL_(?:SSLV3|TLSV1|TLSV13)_ALERT_(\w+)$/.exec(code ?? "")?.[1];
   if (alert !== undefined) return `it says: ${alert.toLowerCase().replaceAll("_", " ")}`;

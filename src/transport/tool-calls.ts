@@ -7,11 +7,11 @@ import type { InboundConnection } from "./inbound-connection.js";
 import type { InboundStream } from "./inbound-stream.js";
 import type { StreamRefusal, StreamService } from "./transport.js";
 
-/** Calls at once, over all connections: tools are few, and some of them stay. */
+/** Concurrent calls across all connections. Tools are few, but some keep their calls open. */
 const MAX_STREAMS = 64;
-/** Requests of one call that wait for their answers: tools ask one after the other. */
+/** Unanswered requests per call. Tools send one request at a time. */
 const MAX_WAITING_REQUESTS = 64;
-/** Of one request: a name, and little else. */
+/** The size limit of a request, which holds little more than a name. */
 export const MAX_TOOL_REQUEST_BYTES = 4_096;
 
 const STATUSES: Readonly<Record<StreamRefusal["type"], StatusCode>> = {
@@ -26,8 +26,8 @@ export class ToolCalls {
   readonly #open = new Set<InboundStream>();
 
   /**
-   * Answers a call. Of too many the oldest ends: calls that stay keep nobody out who only asks whether this
-   * peer is well, and whose answer has the process started anew where it does not come.
+   * Serves a call. If there are too many, the oldest is ended: long-lived calls must not keep out a health check,
+   * because a failed check gets the process restarted.
    */
   serve(
     service: StreamService,
@@ -48,8 +48,7 @@ export class ToolCalls {
     const listener = {
       onMessage: (message: Buffer): void => {
         if (isFlooded || requests.push(message)) return;
-        // Not to be read until there is room again: what came in tiny pieces would be held in these, at a hundred
-        // times its size.
+        // End the call instead of pausing it: a paused stream would buffer tiny chunks at a hundred times their size.
         isFlooded = true;
         const details = `more than ${MAX_WAITING_REQUESTS} requests wait for their answers`;
         stream.end({ code: STATUS.RESOURCE_EXHAUSTED, details });
@@ -63,7 +62,7 @@ export class ToolCalls {
         gone.abort();
         this.#open.delete(stream);
         connection.onCallEnded();
-        // The stream of a caller that does not close its side would stay for as long as its connection.
+        // If the caller never closes its side, the stream would last as long as the connection.
         if (!hasCallerFinished) connection.drain();
       },
     };
@@ -84,7 +83,7 @@ async function answer(
   signal: AbortSignal,
 ): Promise<void> {
   try {
-    // Who has read enough of the requests still has to answer.
+    // A service that stops reading requests must still be able to answer.
     const answers = service.serve(requests.iterator({ destroyOnReturn: false }), signal);
     let next = await answers.next();
     for (; next.done !== true; next = await answers.next()) {
@@ -93,7 +92,7 @@ async function answer(
     if (next.value === undefined) stream.end();
     else stream.end({ code: STATUSES[next.value.type], details: next.value.reason });
   } catch {
-    // The caller is gone in the midst of it, and is told nothing more.
+    // The caller went away in mid-call, and will not see this status.
     stream.end({ code: STATUS.CANCELLED, details: "the call broke off" });
   }
 }

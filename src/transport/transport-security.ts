@@ -1,11 +1,11 @@
-// A transport's security settings: who may connect or be dialled, how, and at what cost.
+// A transport's security settings: allowed addresses, TLS, and the resource limits of callers.
 
 import type { CallerAccounts } from "../core/base/caller-accounts.js";
 import type { AddressFilter } from "./address-filter.js";
 import type { TransportKeys } from "./transport-keys.js";
 import type { TransportTls } from "./transport-tls.js";
 
-/** By default everyone, in plain text. */
+/** By default all addresses are allowed, in plain text. */
 export interface TransportSecurity {
   readonly tls?: TransportTls | undefined;
   /** In place of `tls`. */

@@ -12,14 +12,14 @@ import type { TlsFailure } from "./tls-refusal.js";
 export interface TlsMaterial {
   /** The authorities that are trusted, one after another. */
   readonly ca: string;
-  /** Our own certificate, with those between it and the authority after it. */
+  /** Our own certificate, followed by any intermediate certificates. */
   readonly cert: string;
   readonly key: string;
 }
 
 /**
- * Said in full: a default of the process, which an application may have changed for other connections, would
- * leave no version or no cipher that both sides have.
+ * Explicit, because an application may have changed the process defaults for its other connections, which could leave
+ * the two sides without a common version or cipher.
  */
 const PROTOCOL = {
   minVersion: "TLSv1.3",
@@ -44,7 +44,7 @@ export class TransportTls {
     this.#own = new TlsIdentity(new X509Certificate(material.cert));
   }
 
-  /** Who we are, by our own certificate. @internal */
+  /** The identity in our own certificate. @internal */
   get own(): TlsIdentity {
     return this.#own;
   }
@@ -58,7 +58,7 @@ export class TransportTls {
     return this.#options;
   }
 
-  /** Takes other certificates for the handshakes to come; throws, and changes nothing, if they are none. */
+  /** Uses new certificates for future handshakes. Throws, and changes nothing, if they are invalid. */
   change(material: TlsMaterial): void {
     const options = contextOptions(material);
     const context = createSecureContext(options);
@@ -69,8 +69,8 @@ export class TransportTls {
   }
 
   /**
-   * Calls `onInvalid` once the certificate of the other side of a connection counts no more: it ends, or the
-   * authority that signed it is trusted no longer. The returned function ends the watch.
+   * Calls `onInvalid` when the other side's certificate expires, or when its authority is no longer trusted. The
+   * returned function ends the watch.
    * @internal
    */
   watch(holder: TlsIdentity, onInvalid: () => void): () => void {
@@ -79,11 +79,11 @@ export class TransportTls {
     const check = (changed: ContextOptions): void => {
       if (changed.ca === ca) return;
       ca = String(changed.ca);
-      // One that another certificate stands between is shown anew: that tells whether it is still trusted.
+      // A certificate signed by an intermediate fails this check. The next handshake shows whether it is still trusted.
       if (!holder.isSignedByOneOf(certificatesOf(ca))) onInvalid();
     };
     const unfollow = this.follow(check);
-    // They may have changed since it was shown. Not before whoever watches can end it.
+    // The authorities may have changed since the handshake. Deferred so that the caller can cancel the watch.
     queueMicrotask(() => check(this.#options));
     return () => {
       stopAlarm();
@@ -91,14 +91,14 @@ export class TransportTls {
     };
   }
 
-  /** Calls `onChange` at each change; the returned function ends that. */
+  /** Calls `onChange` at each change. The returned function unsubscribes. */
   follow(onChange: (options: ContextOptions) => void): () => void {
     this.#onChange.add(onChange);
     return () => this.#onChange.delete(onChange);
   }
 }
 
-/** The certificates in a text of PEM. @internal */
+/** Parses the certificates in PEM text. @internal */
 export function certificatesOf(pem: string): X509Certificate[] {
   const blocks = pem.match(/-----BEGIN CERTIFICATE-----[^-]+-----END CERTIFICATE-----/g) ?? [];
   return blocks.map((block) => new X509Certificate(block));
@@ -110,8 +110,7 @@ function contextOptions({ ca, cert, key }: TlsMaterial): ContextOptions {
     cert,
     key,
     ...PROTOCOL,
-    // A session that is taken up again shows no certificate, so one of an authority that is no longer
-    // trusted would still count.
+    // A resumed session presents no certificate, so it would outlive the removal of its authority.
     secureOptions: constants.SSL_OP_NO_TICKET,
   };
 }

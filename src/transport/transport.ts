@@ -5,18 +5,15 @@ import { GossipError } from "../core/base/errors.js";
 
 /** One call to make. */
 export interface CallRequest {
-  /** Whom to call, `host:port`. */
+  /** The `host:port` to call. */
   readonly address: string;
   /** The gRPC path, such as `/GossipService/Ping`. */
   readonly method: string;
-  /** What to send; then our side of the call is closed. Not to be changed before the call's end. */
+  /** The messages to send before our side closes. Do not modify them until the call ends. */
   readonly messages: readonly Uint8Array[];
   /** How long the whole call may take, including the time for a connection to be made. */
   readonly timeoutMs: number;
-  /**
-   * How many messages of the answer are kept (and of how many bytes, see Inbox); the rest
-   * is dropped and counted.
-   */
+  /** Maximum number of answer messages to keep (Inbox also limits their bytes). The rest are dropped and counted. */
   readonly maxMessages: number;
 }
 
@@ -25,18 +22,18 @@ export type CallOutcome =
   | {
       readonly type: "answered";
       readonly messages: readonly Uint8Array[];
-      /** How many messages came that were not kept. */
+      /** The number of dropped messages. */
       readonly dropped: number;
     }
   /** The error's code is one of the CALL_ codes, or STOPPED. */
   | { readonly type: "failed"; readonly error: GossipError };
 
-/** A call that another made to us. */
+/** An inbound call. */
 export interface IncomingCall {
   readonly method: string;
-  /** What the caller sent before it closed its side, was gone, or took too long to close it. */
+  /** The messages received before the caller closed its side, went away or timed out. */
   readonly messages: readonly Uint8Array[];
-  /** How many messages came that were not kept. */
+  /** The number of dropped messages. */
   readonly dropped: number;
 }
 
@@ -46,7 +43,7 @@ export interface IncomingCall {
  */
 export type Respond = (messages: readonly Uint8Array[]) => void;
 
-/** Takes the calls that others make to us. */
+/** Handles inbound calls. */
 export type CallHandler = (call: IncomingCall, respond: Respond) => void;
 
 /** Where and how to listen. */
@@ -56,25 +53,22 @@ export interface ListenOptions {
   /** The paths that are served; a call of any other is answered with UNIMPLEMENTED. */
   readonly methods: readonly string[];
   readonly handler: CallHandler;
-  /**
-   * How many messages of one call are kept (and of how many bytes, see Inbox); the rest is
-   * dropped and counted.
-   */
+  /** Maximum number of messages to keep per call (Inbox also limits their bytes). The rest are dropped and counted. */
   readonly maxMessages: number;
   /**
-   * How long a caller may take to send its messages. Then what has come is handed to the handler:
-   * a caller that is slow, or says nothing, is answered all the same.
+   * How long a caller may take to send its messages. After that the handler gets what has arrived, so a slow or silent
+   * caller is still answered.
    */
   readonly receiveTimeoutMs: number;
   /** How long a caller may take to read the answer. Then its connection is closed. */
   readonly sendTimeoutMs: number;
-  /** A caller that began too many calls in too short a time was cut off. */
+  /** Called when a caller is cut off for exceeding its call rate. */
   readonly onTooFast?: ((from: string) => void) | undefined;
   /** The system could not accept a connection, or too many were open. */
   readonly onNotAccepted?: ((reason: string) => void) | undefined;
-  /** Where links are served, and who takes them; without it they are not. */
+  /** The service that accepts links. Without it, links are not served. */
   readonly links?: LinkService | undefined;
-  /** What is served besides, for the tools of gRPC. Only the gRPC transport does. */
+  /** Extra services for gRPC tools. Only the gRPC transport serves them. */
   readonly streams?: readonly StreamService[] | undefined;
 }
 
@@ -83,8 +77,8 @@ export interface StreamService {
   /** The gRPC path. */
   readonly method: string;
   /**
-   * Answers until it returns, or the signal says that the caller is gone. What it returns is why the
-   * call ends otherwise than well.
+   * Yields answers until it returns, or until the signal reports that the caller is gone. Returns a refusal to end the
+   * call with an error.
    */
   serve(
     requests: AsyncIterable<Uint8Array>,
@@ -92,14 +86,14 @@ export interface StreamService {
   ): AsyncGenerator<Uint8Array, StreamRefusal | undefined, undefined>;
 }
 
-/** Why a call of a {@link StreamService} ends otherwise than well. */
+/** Why a call of a {@link StreamService} ends with an error. */
 export interface StreamRefusal {
   readonly type: "malformed" | "not-found" | "refused";
-  /** For people. */
+  /** Human-readable. */
   readonly reason: string;
 }
 
-/** Takes the links that others open. */
+/** Accepts inbound links. */
 export interface LinkService {
   /** The gRPC path. */
   readonly method: string;
@@ -110,35 +104,32 @@ export interface LinkService {
 export type LinkEnd =
   /** The other side closed it. */
   | { readonly type: "closed" }
-  /** The other side does not want it, for this reason. */
+  /** The other side refused the link. */
   | { readonly type: "refused"; readonly reason: string }
-  /** Whoever answers there does not serve links. */
+  /** The server at that address does not serve links. */
   | { readonly type: "unserved" }
   /** There was no connection, or it broke. */
   | { readonly type: "broken"; readonly error: GossipError }
-  /** The other side sent nothing within the time for it. */
+  /** The other side sent nothing before the timeout. */
   | { readonly type: "timed-out"; readonly error: GossipError };
 
 /** A long-lived stream of frames between two peers, both ways. */
 export interface Link {
-  /**
-   * Sends a frame, after those before it. It is not to be changed afterwards. After the link's end
-   * this does nothing.
-   */
+  /** Sends a frame, in order. Do not modify the frame afterwards. Does nothing once the link has ended. */
   send(frame: Uint8Array): void;
   /** Bytes of frames that wait for the network, or for a slow reader. */
   readonly unsentBytes: number;
-  /** Who is at the other end by its certificate, once a frame came; undefined without TLS. */
+  /** The identity in the other side's certificate, once a frame has arrived; undefined without TLS. */
   readonly holder?: CertificateHolder | undefined;
-  /** Who is charged for what it costs, where there are real addresses. */
+  /** The account that is charged for this link. Set only on a real network. */
   readonly caller?: string | undefined;
-  /** The IP address at the other end, once a frame came, where there are real addresses. */
+  /** The remote IP address, once a frame has arrived. Set only on a real network. */
   readonly remoteIp?: string | undefined;
   /**
    * Ends it once all frames were handed to the network, or after a second; `onEnd` is not called.
    */
   close(): void;
-  /** Refuses a link that another opened, with a reason that it is told; `onEnd` is not called. */
+  /** Refuses an inbound link and sends the reason to the other side; `onEnd` is not called. */
   refuse(reason: string): void;
 }
 
@@ -146,14 +137,14 @@ export interface Link {
 export interface CertificateHolder {
   /** The advertised addresses that it names in full; none where it names only hosts. */
   readonly peerIds: readonly string[];
-  /** Why its holder may not speak as the peer of that address; undefined when it may. */
+  /** Why the holder may not act as the peer at this address; undefined if it may. */
   claimFault(address: string): string | undefined;
 }
 
-/** What is told of a link. Nothing before the call that gives it has returned. */
+/** Receives a link's events. None is delivered before the call that supplies the listener has returned. */
 export interface LinkListener {
   onFrame(frame: Uint8Array): void;
-  /** Called each time that the network has taken frames: less waits than before. */
+  /** Called each time the network takes frames from the queue. */
   onDrained(): void;
   /** Called once, and nothing after it. */
   onEnd(end: LinkEnd): void;
@@ -161,13 +152,13 @@ export interface LinkListener {
 
 /** A link to open. */
 export interface LinkRequest {
-  /** Whom to link to, `host:port`. */
+  /** The `host:port` to link to. */
   readonly address: string;
-  /** The host by which that address was found, where it was looked up: a certificate may name either. */
+  /** The host name that resolved to the address, if any. The certificate may name either. */
   readonly foundBy?: string | undefined;
   /** The gRPC path. */
   readonly method: string;
-  /** How long it may take until the first frame of the other side is here. */
+  /** How long to wait for the other side's first frame. */
   readonly timeoutMs: number;
 }
 
@@ -177,36 +168,35 @@ export type PortProbeOutcome = "accepted" | "refused" | "silent";
 /** A network endpoint: it can call others, and listen for calls. */
 export interface Transport {
   /**
-   * Begins to listen, at one address, and gives the port. Rejects with INVALID_ADDRESS,
-   * ADDRESS_IN_USE, LISTEN_FAILED or STOPPED.
+   * Starts listening on one address, and resolves with the port. Rejects with INVALID_ADDRESS, ADDRESS_IN_USE,
+   * LISTEN_FAILED or STOPPED.
    */
   listen(options: ListenOptions): Promise<number>;
   /**
-   * Makes a call. `onEnd` is called exactly once, and never before `call` returns: when the answer
-   * is complete, at the first error, or when the time is over. A call that found its connection
-   * broken may be made twice, so the other side may have taken in a call that failed, or one of
-   * these twice.
+   * Makes a call. `onEnd` is called exactly once, and never before `call` returns: when the answer is complete, at the
+   * first error, or at the timeout. A call that finds its connection broken may be retried, so the other side may have
+   * processed a failed call, or a retried call twice.
    */
   call(request: CallRequest, onEnd: (outcome: CallOutcome) => void): void;
   /**
-   * Opens a link on a connection of its own. Its frames can be sent at once: they wait until it is
-   * there. After the transport's close nothing is told of it.
+   * Opens a link on its own connection. Frames can be sent at once, and are queued until it connects. The listener is
+   * not called after the transport closes.
    */
   openLink(request: LinkRequest, listener: LinkListener): Link;
   /**
-   * Tries whether the port at that address is open, without a word. `onEnd` is called exactly once,
-   * and never before `port probe` returns; after the transport's close it is not.
+   * Checks whether the port is open, without sending data. `onEnd` is called once, never before `probePort` returns,
+   * and not at all after the transport closes.
    */
   probePort(address: string, timeoutMs: number, onEnd: (outcome: PortProbeOutcome) => void): void;
-  /** Whether the connection stands, or is being made, that the next call to that address takes. */
+  /** Whether the next call to this address would use a connection that is already open or opening. */
   isConnectedTo(address: string): boolean;
   /** How many connections to others are open, or being made. */
   readonly connectionCount: number;
-  /** Ends all calls and connections without a word, and stops listening. Can be called twice. */
+  /** Ends all calls and connections without notice, and stops listening. Safe to call twice. */
   close(): Promise<void>;
 }
 
-/** The error of whatever is asked of a transport after its close, or was under way by then. */
+/** The error of an operation that was started after the transport closed, or was still running then. */
 export function stoppedError(address: string): GossipError {
   return new GossipError("STOPPED", `${address}: the peer has stopped`);
 }

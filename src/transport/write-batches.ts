@@ -2,11 +2,11 @@
 // network can take soon, and counts the bytes that wait.
 
 import { queueMicrotask } from "./platform-timers.js";
-/** How long the rest of a link may take once one side has closed it. */
+/** How long a link may take to finish once one side has closed it. */
 export const LINGER_MS = 1_000;
 /**
- * A write is closed at this size. Each costs a turn of the event loop, but it should fit HTTP/2's initial window, so
- * that a slow reader's progress shows.
+ * A batch ends at this size. Each write costs a turn of the event loop, but a batch should fit HTTP/2's initial window,
+ * so that a slow reader's progress shows.
  */
 const BATCH_BYTES = 32_000;
 
@@ -19,7 +19,7 @@ export class WriteBatches {
   readonly #onDrained: () => void;
   #waiting: Uint8Array[] = [];
   #unsentBytes = 0;
-  /** Of the batch that is being written; undefined while there is none. */
+  /** The size of the batch being written; undefined if there is none. */
   #batchBytes: number | undefined;
   #onEnd: (() => void) | undefined;
 
@@ -39,11 +39,11 @@ export class WriteBatches {
     this.#waiting.push(frame);
     if (this.#batchBytes !== undefined) return;
     this.#batchBytes = 0;
-    // What else is sent on this turn comes with it.
+    // Deferred, so that other frames sent in this turn join the batch.
     queueMicrotask(this.#writeNext);
   }
 
-  /** Calls back once all frames were handed over; none are to be sent after that. */
+  /** Calls back once all frames have been written. Send no frames after this. */
   end(onEnd: () => void): void {
     if (this.#batchBytes !== undefined) this.#onEnd = onEnd;
     else onEnd();
@@ -55,13 +55,13 @@ export class WriteBatches {
     for (const { byteLength } of batch) bytes += byteLength;
     this.#batchBytes = bytes;
     this.#write(batch, this.#onSent);
-    // The last of them need not be taken for the end to follow.
+    // The end can follow the last batch without waiting for the network to take it.
     if (this.#waiting.length === 0) this.#finish();
   };
 
   readonly #onSent = (): void => {
     this.#unsentBytes -= this.#batchBytes ?? 0;
-    // What is sent in answer waits like all else, as long as this batch counts as under way.
+    // The batch still counts as in progress, so frames sent from the callback are queued as usual.
     this.#onDrained();
     if (this.#waiting.length > 0) return this.#writeNext();
     this.#batchBytes = undefined;

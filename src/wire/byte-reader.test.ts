@@ -1,4 +1,4 @@
-// What is no protobuf is not read.
+// Malformed protobuf is rejected.
 
 import { expect, test } from "vitest";
 import { ByteReader } from "./byte-reader.js";

@@ -1,7 +1,7 @@
 // Reads protobuf. Malformed input throws, and the caller catches: it is rare, and checks at every field would
 // cost more than they are worth.
 
-/** Up to that length a loop over the bytes is faster than a call of the decoder. */
+/** Up to this length, a loop over the bytes is faster than calling the decoder. */
 const MAX_SHORT_TEXT = 64;
 const MAX_VARINT_BYTES = 10;
 const MAX_UINT32 = 2 ** 32 - 1;
@@ -9,7 +9,7 @@ const MAX_UINT32 = 2 ** 32 - 1;
 // Without `ignoreBOM`, a first character of U+FEFF would be lost.
 const UTF8 = new TextDecoder("utf-8", { fatal: true, ignoreBOM: true });
 
-/** One message. Reading goes on from {@link position}, which may be set. */
+/** Reads one message, starting at {@link position}, which the caller may set. */
 export class ByteReader {
   position = 0;
   readonly bytes: Uint8Array;
@@ -20,7 +20,7 @@ export class ByteReader {
     this.#length = bytes.length;
   }
 
-  /** A whole number. Above 2^53 it is not exact, but still above 2^53. */
+  /** A varint. A value above 2^53 loses precision, but stays above 2^53. */
   number(): number {
     const first = this.#next();
     if (first < 0x80) return first;
@@ -35,7 +35,7 @@ export class ByteReader {
     throw new Error("A number does not end.");
   }
 
-  /** A number of 32 bits with a sign, written as protobuf's int32: what is above them is cut off. */
+  /** A protobuf int32. Bits beyond the low 32 are discarded. */
   int32(): number {
     let value = 0;
     for (let count = 0; count < MAX_VARINT_BYTES; count += 1) {
@@ -58,7 +58,7 @@ export class ByteReader {
     return (value >>> 1) ^ -(value & 1);
   }
 
-  /** Four bytes, the lowest first, as a number with a sign. */
+  /** A signed little-endian 32-bit integer. */
   fixed32(): number {
     const at = this.position;
     this.#advance(4);
@@ -71,7 +71,7 @@ export class ByteReader {
     );
   }
 
-  /** The length of what follows, which the message is long enough for. */
+  /** A length prefix. Throws if it exceeds the rest of the message. */
   size(): number {
     const size = this.number();
     if (size > this.#length - this.position) throw new Error("A field is cut off.");
@@ -86,7 +86,7 @@ export class ByteReader {
     return short ?? UTF8.decode(this.bytes.subarray(start, start + size));
   }
 
-  /** A view of `size` bytes, for a short life. */
+  /** A view of `size` bytes, for short-term use. */
   view(size: number): Uint8Array {
     const start = this.position;
     this.#advance(size);
@@ -98,7 +98,7 @@ export class ByteReader {
     return new Uint8Array(this.view(size));
   }
 
-  /** Passes over the content of a field that is not known here. */
+  /** Skips the content of an unknown field. */
   skip(tag: number): void {
     const wireType = tag & 7;
     if (tag < 8) throw new Error("A field has the number 0.");
@@ -106,16 +106,16 @@ export class ByteReader {
     else if (wireType === 1) this.#advance(8);
     else if (wireType === 2) this.#advance(this.size());
     else if (wireType === 5) this.#advance(4);
-    // Groups are of an older protobuf.
+    // Groups are deprecated, and not supported here.
     else throw new Error("A field has a type that does not exist.");
   }
 
-  /** To be called when all fields are read: the last one may have gone beyond its message. */
+  /** Call after the last field, which may have overrun its message. */
   expectEnd(end: number): void {
     if (this.position !== end) throw new Error("A field goes beyond its message.");
   }
 
-  /** Text of ASCII alone; undefined for any other. */
+  /** Decodes ASCII text. Returns undefined for any other text. */
   #shortAscii(start: number, size: number): string | undefined {
     const codes: number[] = [];
     for (let index = start; index < start + size; index += 1) {

@@ -1,14 +1,14 @@
-// Writes protobuf into one buffer that is used again and again. Nested messages are written in
-// place, without a buffer of their own: that is what makes it faster than protobuf-es.
+// Writes protobuf into one reused buffer. Nested messages are written in place, without their own buffers, which makes
+// it faster than protobuf-es.
 
 import { utf8Length } from "./utf8.js";
 
 const FIRST_BYTES = 1_024;
 /** A larger buffer, grown for one large message, is not kept. */
 const MAX_KEPT_BYTES = 65_536;
-/** Up to that length a loop over the characters is faster than a call of the encoder. */
+/** Up to this length, a loop over the characters is faster than calling the encoder. */
 const MAX_SHORT_TEXT = 64;
-/** Up to that length a loop over the bytes is faster than a view of them, which is an object. */
+/** Up to this length, a loop over the bytes is faster than allocating a view. */
 const MAX_SHORT_BYTES = 64;
 /** A tag and a length. */
 const MAX_HEAD_BYTES = 10;
@@ -30,7 +30,7 @@ export class ByteWriter {
     if (this.#buffer.length > MAX_KEPT_BYTES) this.#buffer = new Uint8Array(FIRST_BYTES);
   }
 
-  /** What was written, for a short life: many such arrays share a buffer of Node's pool. */
+  /** A copy of the written bytes for short-term use: it shares a buffer of Node's pool. */
   taken(): Uint8Array {
     const length = this.#position;
     const buffer = this.#buffer;
@@ -40,22 +40,22 @@ export class ByteWriter {
     return bytes;
   }
 
-  /** What was written, in memory of its own. */
+  /** A copy of the written bytes in its own buffer. */
   kept(): Uint8Array {
     return this.#buffer.slice(0, this.#position);
   }
 
-  /** What was written from a position on; to be used before anything else is written. */
+  /** A view of the bytes written since `position`, valid until the next write. */
   since(position: number): Uint8Array {
     return this.#buffer.subarray(position, this.#position);
   }
 
-  /** Takes back all that was written from a position on. */
+  /** Discards the bytes written since `position`. */
   rewind(position: number): void {
     this.#position = position;
   }
 
-  /** A field of a whole number, up to 2^53; nothing when it is 0, as proto3 wants it. */
+  /** An integer field, up to 2^53. Zero is omitted, as in proto3. */
   number(tag: number, value: number): void {
     if (value === 0) return;
     this.#reserve(2 * MAX_HEAD_BYTES);
@@ -67,14 +67,14 @@ export class ByteWriter {
     this.number(tag, value ? 1 : 0);
   }
 
-  /** A field of text; nothing when it is empty. */
+  /** A string field, omitted if empty. */
   text(tag: number, value: string): void {
     if (value !== "") this.presentText(tag, value);
   }
 
-  /** A field of text that is there also when it is empty. */
+  /** A string field, written even if empty. */
   presentText(tag: number, value: string): void {
-    // No character of UTF-16 takes more than three bytes.
+    // A UTF-16 unit takes at most three bytes.
     this.#reserve(MAX_HEAD_BYTES + 3 * value.length);
     this.#varint(tag);
     if (value.length <= MAX_SHORT_TEXT && this.#shortAscii(value)) return;
@@ -84,7 +84,7 @@ export class ByteWriter {
     this.#position += length;
   }
 
-  /** A field of bytes, or of a message that was encoded before; there also when it is empty. */
+  /** A field of bytes or an encoded message, written even if empty. */
   bytes(tag: number, value: Uint8Array): void {
     this.#reserve(MAX_HEAD_BYTES + value.length);
     this.#varint(tag);
@@ -93,7 +93,7 @@ export class ByteWriter {
     this.#position += value.length;
   }
 
-  /** What is written already: whole fields, with their tags. */
+  /** Appends fields that are already encoded, with their tags. */
   fields(encoded: Uint8Array): void {
     this.#reserve(encoded.length);
     this.#buffer.set(encoded, this.#position);
@@ -108,7 +108,7 @@ export class ByteWriter {
     return this.#position;
   }
 
-  /** Ends the field that {@link open} began, which gave `start`. */
+  /** Ends a field. `start` is the value that {@link open} returned. */
   close(start: number): void {
     const length = this.#position - start;
     const more = varintSize(length) - 1;
@@ -121,7 +121,7 @@ export class ByteWriter {
     this.#position += length;
   }
 
-  /** A whole number of 32 bits in four bytes, the lowest first; without a tag. */
+  /** A little-endian 32-bit integer, without a tag. */
   fixed32(value: number): void {
     this.#reserve(4);
     const at = this.#position;
@@ -132,19 +132,19 @@ export class ByteWriter {
     this.#position = at + 4;
   }
 
-  /** A whole number, up to 2^53; without a tag. */
+  /** An integer up to 2^53, without a tag. */
   varint(value: number): void {
     this.#reserve(MAX_HEAD_BYTES);
     this.#varint(value);
   }
 
-  /** A number of 32 bits with a sign, so that small ones take one byte; without a tag. */
+  /** A signed 32-bit integer in zigzag encoding, so that small values take one byte. Without a tag. */
   zigzag(value: number): void {
     this.#reserve(MAX_HEAD_BYTES);
     this.#varint(((value << 1) ^ (value >> 31)) >>> 0);
   }
 
-  /** A short text and its length, if it is ASCII. */
+  /** Writes a short string and its length. Returns false if it is not ASCII. */
   #shortAscii(value: string): boolean {
     const start = this.#position + 1;
     for (let index = 0; index < value.length; index += 1) {

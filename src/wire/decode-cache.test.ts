@@ -1,4 +1,4 @@
-// The memory's bounds; that it mistakes nothing for another is tested with the codecs.
+// The cache's bounds. The codec tests check that it never returns a wrong value.
 
 import { expect, test } from "vitest";
 import { DecodeCache } from "./decode-cache.js";
@@ -42,7 +42,7 @@ test("it grows with what is put in", () => {
   const memory = new DecodeCache<number>({ maxBytesEach: 100, maxBytes: 100_000 });
   for (let index = 0; index < 5_000; index += 1) remember(memory, bytesOf(index, 4), index);
   const held = Array.from({ length: 5_000 }, (_, index) => isHeld(memory, bytesOf(index, 4)));
-  // What hashes to a slot that is taken makes the one there give way.
+  // A hash collision evicts the older value.
   expect(held.filter(Boolean).length).toBeGreaterThan(4_500);
 });
 
@@ -50,7 +50,7 @@ test("no more is held than there are slots at most", () => {
   const [most, put] = [2 ** 15, 200_000];
   const memory = new DecodeCache<number>({ maxBytesEach: 100, maxBytes: 10_000_000 });
   for (let index = 0; index < put; index += 1) remember(memory, bytesOf(index, 4), index);
-  // Of a sample, since each question forgets a little.
+  // Only a sample, because each look-up also evicts a little.
   const sample = Array.from({ length: 1_000 }, (_, index) => (index * put) / 1_000);
   const held = sample.filter((index) => isHeld(memory, bytesOf(index, 4))).length / sample.length;
   expect(held).toBeGreaterThan((0.8 * most) / put);

@@ -2,56 +2,53 @@
 // decoding and lets others keep what they computed from the object.
 
 /**
- * Slots of the memory at first and at most, powers of two. A value can be in one of two neighbouring
- * slots. Few at first: a process may run many peers, and most clusters are small.
+ * The initial and maximum number of slots, both powers of two. A value can be in one of two neighbouring slots. The
+ * cache starts small, because a process may run many peers and most clusters are small.
  */
 const FIRST_SLOTS = 2 ** 6;
 const MAX_SLOTS = 2 ** 15;
-/** So many slots for each value, so that hardly ever three contend for two slots. */
+/** Slots per value, so that three values rarely contend for two slots. */
 const SLOTS_EACH = 16;
 
-/** What was not asked for in so many questions, or in twice as many, is forgotten. */
+/** A value is evicted after going unused for between this many look-ups and twice as many. */
 const FORGOTTEN_AFTER = 2 ** 12;
 
-/** What one memory holds at most. */
+/** The size limits of a cache. */
 export interface MemoryBounds {
   /** Longer messages are decoded each time. */
   readonly maxBytesEach: number;
-  /** Of all messages together. */
+  /** The total size of all cached messages. */
   readonly maxBytes: number;
 }
 
 /** A value and the bytes it was decoded from. */
 export interface Remembered<Value> {
-  /** A character for each byte: a typed array would take 200 bytes more. */
+  /** One character per byte, because a typed array would take 200 bytes more. */
   readonly bytes: string;
   readonly hash: number;
   readonly value: Value;
-  /** Where the value was that came after this one last time; most lists keep their order. */
+  /** The slot of the value that followed this one last time. Most lists keep their order. */
   nextSlot: number;
-  /** Whether it was asked for since the hand last came by. */
+  /** Whether the value was used since the clock hand last passed. */
   isInUse: boolean;
 }
 
-/** A memory with bounds; what is in the way of something new is forgotten. */
+/** A bounded cache. A new value evicts the one in its slot. */
 export class DecodeCache<Value> {
   readonly #bounds: MemoryBounds;
   #slots: (Remembered<Value> | undefined)[] = newSlots(FIRST_SLOTS);
   #heldCount = 0;
   #heldBytes = 0;
-  /** The slot that is looked at next for what is no longer in use, or is too much. */
+  /** The clock hand: the next slot to consider for eviction. */
   #hand = 0;
-  /** How far the hand is behind the questions, in slots times {@link FORGOTTEN_AFTER}. */
+  /** How far the hand lags behind the look-ups, in slots times {@link FORGOTTEN_AFTER}. */
   #handDue = 0;
 
   constructor(bounds: MemoryBounds) {
     this.#bounds = bounds;
   }
 
-  /**
-   * What is remembered of the bytes from `start` to `end`; looked for first where it was last time,
-   * after the one before it.
-   */
+  /** Looks up the bytes from `start` to `end`. First tries the slot that followed `previous` last time. */
   recall(
     source: Uint8Array,
     start: number,
@@ -99,7 +96,7 @@ export class DecodeCache<Value> {
     return remembered;
   }
 
-  /** Goes round once in {@link FORGOTTEN_AFTER} questions: a rumor is asked for by a few, and never again. */
+  /** Sweeps all slots once per {@link FORGOTTEN_AFTER} look-ups: a rumor is looked up a few times, then never. */
   #forgetUnused(): void {
     this.#handDue += this.#slots.length;
     while (this.#handDue >= FORGOTTEN_AFTER) {
@@ -146,7 +143,7 @@ export class DecodeCache<Value> {
     this.#slots[slot] = undefined;
   }
 
-  /** Where bytes are remembered; undefined where they are not. */
+  /** The slot that holds these bytes, if any. */
   #heldSlot(source: Uint8Array, start: number, end: number): number | undefined {
     const slot = hashBytes(source, start, end) & (this.#slots.length - 1);
     const first = this.#slots[slot];

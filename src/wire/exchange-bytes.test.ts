@@ -1,5 +1,4 @@
-// What exchanges take on the wire: bytes that grow with the difference of two lists and not with the
-// lists.
+// The size of an exchange on the wire grows with the difference between two lists, not with their length.
 
 import { describe, expect, test } from "vitest";
 import { ExchangePair, ExchangeSide } from "../../test/support/exchange-pair.js";
@@ -14,10 +13,10 @@ import { NativeCodec } from "./native-dialect.js";
 const NOW = 1_000;
 const SIZES = [100, 1_000, 5_000] as const;
 
-/** Holds an exchange of two peers whose lists differ in so many records; returns its bytes. */
+/** Runs an exchange between two peers whose lists differ in `changed` records, and returns its size in bytes. */
 function bytesOf(members: number, changed: number): number {
   const random = seededRandom(members);
-  // Started at any time of a month: what is all the same compresses to nothing.
+  // Random start times within a month, because identical values would compress to nothing.
   const records = Array.from({ length: members }, (_, index) => {
     const generation = 90_000_000_000 + Math.floor(random() * 2_592_000_000);
     const version = Math.floor(generation / 1_000);

@@ -4,14 +4,13 @@ import { ByteReader } from "./byte-reader.js";
 import { ByteWriter } from "./byte-writer.js";
 import { NativeFields } from "./native-fields.js";
 
-/** The service. */
 const HEALTH_SERVICE = "grpc.health.v1.Health";
-/** The gRPC path of one question. */
+/** The gRPC path of a single check. */
 export const HEALTH_CHECK_METHOD: string = `/${HEALTH_SERVICE}/Check`;
 /** The gRPC path of a stream of answers. */
 export const HEALTH_WATCH_METHOD: string = `/${HEALTH_SERVICE}/Watch`;
 
-/** What is told of a service. */
+/** The health status of a service. */
 export type ServingStatus = "serving" | "not-serving" | "unknown-service";
 
 /** As `HealthCheckResponse.ServingStatus` numbers them. */
@@ -25,7 +24,7 @@ export const SERVING_STATUSES: Readonly<Record<ServingStatus, number>> = {
 const SERVICE_TAG = 0x0a;
 const STATUS_TAG = 0x08;
 
-/** The service that a request is about, empty for the whole; undefined when it is no request. */
+/** The service that a request names, or "" for the whole server. Undefined if the request is malformed. */
 export function readHealthRequest(message: Uint8Array): string | undefined {
   try {
     return new NativeFields(new ByteReader(message), message.length).text(SERVICE_TAG);
@@ -34,7 +33,7 @@ export function readHealthRequest(message: Uint8Array): string | undefined {
   }
 }
 
-/** An answer as bytes. */
+/** Encodes a `HealthCheckResponse`. */
 export function writeHealthResponse(status: ServingStatus): Uint8Array {
   const writer = new ByteWriter();
   writer.number(STATUS_TAG, SERVING_STATUSES[status]);

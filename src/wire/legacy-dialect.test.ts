@@ -1,5 +1,4 @@
-// Records to bytes and back, and everything that others may send in place of a record: dropped one
-// by one, each with its reason, and never with an exception.
+// Round trips of records, and malformed input: each bad record is dropped with its reason, and nothing throws.
 
 import { create, toBinary } from "@bufbuild/protobuf";
 import fc from "fast-check";
@@ -31,7 +30,7 @@ function decode(message: Uint8Array): {
   return { record, rejections: rejections.take() };
 }
 
-/** A message that a well-behaved encoder makes, whatever it says. */
+/** Encodes valid protobuf with arbitrary field values. */
 function message(fields: Partial<Omit<PeerData, "$typeName" | "$unknown">>): Uint8Array {
   return toBinary(PeerDataSchema, create(PeerDataSchema, { addr: ADDRESS, ...fields }));
 }

@@ -1,5 +1,5 @@
-// The legacy protocol: the methods and messages of proto/gossip.proto, to and from the core's records.
-// What comes in is checked here, record by record; behind this file a record is trusted.
+// The legacy protocol: the methods and messages of proto/gossip.proto, to and from the core's records. Input is
+// validated here, record by record. Code behind this file trusts a record.
 
 import { parseAddress } from "../core/base/address.js";
 import type { Limits } from "../core/base/limits.js";
@@ -12,14 +12,14 @@ import { utf8Length } from "./utf8.js";
 
 /** The service of the legacy protocol. */
 export const SEED_SERVICE = "GossipService";
-/** The gRPC path by which a peer is asked whether it is there. */
+/** The gRPC path of a liveness check. */
 export const PING_METHOD: string = `/${SEED_SERVICE}/Ping`;
-/** The gRPC path of an exchange: all that one peer knows against all that the other does. */
+/** The gRPC path of an exchange, in which two peers swap their whole lists. */
 export const SHARE_DATA_METHOD: string = `/${SEED_SERVICE}/ShareData`;
 
 /** The tags of `PeerData`: a field's number times 8, and its wire type. */
 const PEER_DATA = { address: 0x0a, version: 0x10, deleted: 0x18, name: 0x22 } as const;
-/** Wire types of the beginning and the end of a group, which protobuf has given up and may still be met. */
+/** The wire types that start and end a group. Protobuf has deprecated groups, but they may still occur. */
 const GROUP = 3;
 const GROUP_END = 4;
 const MAX_GROUPS_WITHIN = 100;
@@ -27,13 +27,13 @@ const MAX_GROUPS_WITHIN = 100;
 /** `PingMessage` and `PongMessage` have no fields. */
 export const EMPTY_MESSAGE: Uint8Array = new Uint8Array(0);
 
-/** What addresses are taken in. */
+/** Which addresses are accepted. */
 export interface AddressLimits extends Pick<Limits, "maxAddressLength"> {
-  /** Whether this peer has to do with that address; with all where it is not given. */
+  /** Whether this peer may talk to the address. By default all addresses are allowed. */
   readonly isAllowed?: ((address: string) => boolean) | undefined;
 }
 
-/** The limits on what is taken in. */
+/** The limits on incoming records. */
 export type RecordLimits = AddressLimits & Pick<Limits, "maxNameBytes">;
 
 const WRITER = new ByteWriter();
@@ -69,21 +69,21 @@ export function decodeRecord(
     return undefined;
   }
   if (unknownFields.length === 0) return record;
-  // In memory of their own: they are kept with the record.
+  // Copied, because they are kept with the record.
   const joined = new Uint8Array(Buffer.concat(unknownFields));
-  // What fields of a later version take: no more than a name may.
+  // Fields of a later version have the same size limit as a name.
   if (joined.length <= limits.maxNameBytes) return { ...record, unknownFields: joined };
   rejections.add("metadata-too-large", record.address);
   return record;
 }
 
-/** What a message says, and the fields in it that are not known here. */
+/** A decoded message and its unknown fields. */
 interface PeerData {
   readonly record: PeerRecord;
   readonly unknownFields: readonly Uint8Array[];
 }
 
-/** Whatever a message says. An exception when it is no protobuf. */
+/** Decodes without validating. Throws if the bytes are not protobuf. */
 function readPeerData(message: Uint8Array): PeerData {
   const reader = new ByteReader(message);
   const record = { address: "", version: 0, deleted: false, name: "" };
@@ -112,7 +112,7 @@ function readPeerData(message: Uint8Array): PeerData {
   return { record, unknownFields };
 }
 
-/** Passes over a field, which may be a group. */
+/** Skips a field, which may be a group. */
 function skipField(reader: ByteReader, tag: number, groupsAround: number): void {
   if ((tag & 7) !== GROUP) {
     reader.skip(tag);
@@ -135,7 +135,7 @@ function rejectionOf(record: PeerRecord, limits: RecordLimits): RejectionReason 
   return undefined;
 }
 
-/** Why an address is not taken in, if so. */
+/** Why an address is rejected, if it is. */
 export function addressRejection(
   address: string,
   { maxAddressLength, isAllowed }: AddressLimits,

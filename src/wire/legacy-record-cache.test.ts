@@ -1,5 +1,5 @@
-// The codec that remembers: it gives what the plain functions give, also when the memory is in the
-// way of others, and what is bad is bad each time that it comes.
+// The caching codec gives the same results as the plain functions, even under cache collisions, and rejects bad input
+// every time.
 
 import fc from "fast-check";
 import { describe, expect, test } from "vitest";
@@ -80,7 +80,7 @@ describe("the memory", () => {
   test("keeps no hold of the buffer that a message came in", () => {
     const codec = new LegacyRecordCache(DEFAULT_LIMITS);
     const buffer = Buffer.alloc(1_024);
-    // All come in the same place; were that place remembered, it would change under the memory.
+    // All messages arrive in one buffer. If the cache kept a view of it, its keys would change.
     for (let index = 0; index < 5_000; index += 1) {
       const bytes = encodeRecord(record(index));
       buffer.set(bytes);

@@ -1,12 +1,12 @@
-// Encodes and decodes records, and remembers both: in a cluster at rest nearly every record that
-// goes out was sent before, and nearly every one that comes in is byte for byte one that came before.
+// Encodes and decodes records, and caches both results. In a cluster at rest, nearly every outgoing record was sent
+// before, and nearly every incoming one repeats earlier bytes.
 
 import type { PeerRecord } from "../core/base/record.js";
 import type { RejectionCounter } from "../core/base/rejection.js";
 import { DecodeCache, type Remembered } from "./decode-cache.js";
 import { decodeRecord, encodeRecord, type RecordLimits } from "./legacy-dialect.js";
 
-/** Room for all slots of the memory. */
+/** Enough to fill every slot of the cache. */
 const MEMORY_BOUNDS = { maxBytesEach: 256, maxBytes: 2 ** 23 };
 
 /** A codec for one set of limits. Several peers of one process can share it. */
@@ -24,7 +24,7 @@ export class LegacyRecordCache {
     return records.map((record) => this.#encodeOne(record));
   }
 
-  /** The records in `messages`; what is malformed is left out and added to `rejections`. */
+  /** Decodes the records in `messages`. Malformed ones are left out and added to `rejections`. */
   decode(messages: readonly Uint8Array[], rejections: RejectionCounter): PeerRecord[] {
     const records: PeerRecord[] = [];
     const memory = this.#decoded;

@@ -1,4 +1,4 @@
-// The codec of messages by hand against the generated one: the same bytes for the same messages, both ways.
+// The hand-written message codec must agree with the generated one, in both directions.
 
 import { create, fromBinary, type MessageInitShape, toBinary } from "@bufbuild/protobuf";
 import fc from "fast-check";

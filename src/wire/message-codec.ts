@@ -21,7 +21,7 @@ import { RequestReader, writeRequestMessage } from "./request-codec.js";
 import { TopicFrameReader, writeTopicFrame } from "./topic-codec.js";
 import { TOPIC_KIND } from "./topic-tags.js";
 
-/** Those of {@link Limits} that the codec sees to, and whom it takes in. */
+/** The {@link Limits} that the codec enforces, and the addresses that it accepts. */
 export type MessageLimits = RecordLimits & Pick<Limits, "maxMembers">;
 
 const TOPIC_KINDS = Object.keys(TOPIC_KIND) as (keyof typeof TOPIC_KIND)[];
@@ -54,7 +54,7 @@ export class MessageCodec {
     return writer.taken();
   }
 
-  /** The message in those bytes; undefined, with a rejection, when it is malformed or not known here. */
+  /** Decodes a message. Returns undefined, and adds a rejection, if it is malformed or of an unknown kind. */
   decode(bytes: Uint8Array, rejections: RejectionCounter): Message | undefined {
     try {
       const reader = new ByteReader(bytes);

@@ -4,24 +4,24 @@
 import { ByteReader } from "./byte-reader.js";
 import { ByteWriter } from "./byte-writer.js";
 
-/** A message of an application may be 1 MiB, and what is said about it comes on top. */
+/** An application's payload may be 1 MiB, and the envelope adds to that. */
 export const MAX_MESSAGE_STREAM_BYTES = 2 * 1_024 * 1_024;
 
-/** What takes more bytes for its length is longer than any message may be. */
+/** A longer length prefix would exceed the message size limit. */
 const MAX_LENGTH_BYTES = 4;
 const LENGTHS = new ByteWriter();
 const NOTHING = new Uint8Array(0);
 /** All pieces are put together here: to allocate a buffer costs more than to fill it. */
 let scratch = NOTHING;
 
-/** The side that sends. */
+/** The sending side. */
 export class MessageOutbox {
   /** The length of each message, and then its bytes. */
   #chunks: Uint8Array[] = [];
-  /** How much of the first one has gone. */
+  /** Bytes of the first chunk that have been sent. */
   #sent = 0;
   #byteLength = 0;
-  /** Bytes that wait. */
+  /** Queued bytes. */
   get byteLength(): number {
     return this.#byteLength;
   }
@@ -56,12 +56,12 @@ export class MessageOutbox {
   }
 }
 
-/** The side that receives. */
+/** The receiving side. */
 export class MessageInbox {
-  /** In one piece of memory, however small those are in which it comes. */
+  /** One contiguous buffer, however small the incoming pieces are. */
   #memory = NOTHING;
   #byteLength = 0;
-  /** What the message that has begun takes with its length; 0 while that is not known. */
+  /** The size of the incomplete message with its length prefix; 0 while that is unknown. */
   #wanted = 0;
 
   /** Bytes of a message that is not complete. */
@@ -69,7 +69,7 @@ export class MessageInbox {
     return this.#byteLength;
   }
 
-  /** Takes the next piece, and gives the messages that it completes. Throws at one that is too long. */
+  /** Adds the next piece, and returns the messages that it completes. Throws if a message is too long. */
   add(piece: Uint8Array): Uint8Array[] {
     const bytes = this.#joined(piece);
     if (bytes.length < this.#wanted) return [];
@@ -83,7 +83,7 @@ export class MessageInbox {
       messages.push(bytes.subarray(start.begin, start.end));
       position = start.end;
     }
-    // A copy: the rest would keep all of it.
+    // Copy the remainder, because a view would keep the whole buffer alive.
     this.#memory = position === bytes.length ? NOTHING : new Uint8Array(bytes.subarray(position));
     this.#byteLength = this.#memory.length;
     return messages;
@@ -103,14 +103,14 @@ export class MessageInbox {
   }
 }
 
-/** How long a message is, as a varint. */
+/** Encodes a message's length as a varint. */
 function lengthOf({ length }: Uint8Array): Uint8Array {
   LENGTHS.reset();
   LENGTHS.varint(length);
   return LENGTHS.kept();
 }
 
-/** Where the message begins and ends whose length is at that position; undefined while it is cut off. */
+/** The bounds of the message whose length prefix is at `position`; undefined while the prefix is incomplete. */
 function startOfMessage(
   bytes: Uint8Array,
   position: number,

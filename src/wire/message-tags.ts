@@ -4,7 +4,7 @@
 /** The kinds of messages. */
 export const MESSAGE = { request: 0x0a, answers: 0x12, cancel: 0x1a } as const;
 
-/** Those of a question have it in the same place, whatever they say of it. */
+/** All messages about a request have its id in the same fields. */
 export const QUESTION_ID = { process: 0x08, id: 0x10 } as const;
 export const REQUEST = {
   asker: 0x1a,
@@ -31,9 +31,9 @@ export const ANSWER = {
   reason: 0x2a,
 } as const;
 
-/** How a value is written, by its number. */
+/** Payload encodings, by wire number. */
 export const ENCODINGS = ["none", "bytes", "json"] as const;
-/** What came of a question, by its number. */
+/** Request outcomes, by wire number. */
 export const OUTCOMES = [
   undefined,
   "answered",

@@ -35,9 +35,9 @@ export function writeDeleted(writer: ByteWriter, tag: number, key: string): void
   writer.close(start);
 }
 
-/** What one MetadataEntry says. */
+/** A decoded MetadataEntry. */
 export interface ReadEntry {
-  /** Empty, which no key may be, when it is no UTF-8. */
+  /** Empty, and therefore invalid, if the key is not UTF-8. */
   key: string;
   keyBytes: number;
   value: MetadataValue | undefined;
@@ -90,7 +90,7 @@ function readField(reader: ByteReader, entry: ReadEntry): void {
   }
 }
 
-/** A key; empty when it is no UTF-8. */
+/** Returns "" if the key is not UTF-8. */
 function readKey(reader: ByteReader, size: number): string {
   try {
     return reader.text(size);

@@ -5,12 +5,12 @@ import { ANY_INFLATION, type Inflation } from "../core/base/caller-accounts.js";
 import type { RejectionCounter } from "../core/base/rejection.js";
 import { thrownCode } from "../core/base/thrown.js";
 
-/** Up to that length it is not worth the time. */
+/** Shorter input is not worth compressing. */
 const MIN_BYTES = 1_024;
-/** The higher ones take much longer for little. */
+/** Higher levels take much longer and gain little. */
 const LEVEL = 6;
 
-/** The bytes compressed; undefined when that makes them no smaller. */
+/** Compresses the bytes. Returns undefined if they are short or would not shrink. */
 export function deflated(bytes: Uint8Array): Uint8Array | undefined {
   if (bytes.length <= MIN_BYTES) return undefined;
   const smaller = deflateRawSync(bytes, { level: LEVEL });
@@ -18,8 +18,8 @@ export function deflated(bytes: Uint8Array): Uint8Array | undefined {
 }
 
 /**
- * What the bytes were before; undefined, with a rejection, when that is more than `maxBytes`. An
- * exception when they were not made by a compression.
+ * Decompresses the bytes. Returns undefined, and adds a rejection, if the result exceeds `maxBytes` or the sender has
+ * used up its share. Throws if the bytes are not valid deflate data.
  */
 export function inflated(
   bytes: Uint8Array,
@@ -32,12 +32,12 @@ export function inflated(
     return undefined;
   }
   try {
-    // It stops at the bound: a few bytes can stand for very many.
+    // Stop at the limit, because a few bytes can expand enormously.
     const before = inflateRawSync(bytes, { maxOutputLength: maxBytes });
     inflation.onInflated(before.length);
     return before;
   } catch (error) {
-    // It may have been as much work as if it had fitted.
+    // A failure may cost as much work as output of the maximum size.
     inflation.onInflated(maxBytes);
     if (!isTooLarge(error)) throw error;
     rejections.add("inflated-too-long", `${bytes.length} compressed bytes`);

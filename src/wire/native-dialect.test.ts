@@ -1,5 +1,4 @@
-// What others may send in place of a frame, and of a record in a frame: dropped one by one, each
-// with its reason, and never with an exception.
+// Malformed frames and records: each is dropped with its reason, and nothing throws.
 
 import { deflateRawSync } from "node:zlib";
 import { create, fromBinary, type MessageInitShape, toBinary } from "@bufbuild/protobuf";
@@ -34,7 +33,7 @@ function decode(message: Uint8Array, limits: Partial<Limits> = {}) {
   return decodeWith(new NativeCodec({ ...DEFAULT_LIMITS, ...limits }), message);
 }
 
-/** A message that a well-behaved encoder makes, whatever it says. */
+/** Encodes valid protobuf with arbitrary field values. */
 function message(kind: TheirKind): Uint8Array {
   return toBinary(FrameSchema, create(FrameSchema, { kind }));
 }

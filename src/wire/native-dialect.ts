@@ -33,10 +33,7 @@ export class NativeCodec {
     return this.#writer.write(frame);
   }
 
-  /**
-   * The frame in a message. What is malformed in it is left out and added to `rejections`;
-   * undefined when nothing is left of it.
-   */
+  /** Decodes a frame. Malformed parts are left out and added to `rejections`. Returns undefined if nothing is left. */
   decode(
     message: Uint8Array,
     rejections: RejectionCounter,

@@ -1,17 +1,17 @@
-// Durations as whole microseconds of 32 bits, in which 0 says that there is none.
+// Durations as 32-bit microsecond counts, where 0 means absent.
 
 import type { ByteReader } from "./byte-reader.js";
 import type { ByteWriter } from "./byte-writer.js";
 
 const MAX_UINT32 = 2 ** 32 - 1;
 
-/** A duration as it is sent: one that was measured as nothing is one all the same. */
+/** Encodes a duration. A measured zero becomes 1, so that it is not read as absent. */
 export function microsecondsOf(durationMs: number | undefined): number {
   if (durationMs === undefined) return 0;
   return Math.min(MAX_UINT32, Math.max(1, Math.round(durationMs * 1_000)));
 }
 
-/** A duration that was sent. */
+/** Decodes a duration. */
 export function millisecondsOf(microseconds: number): number | undefined {
   return microseconds === 0 ? undefined : microseconds / 1_000;
 }
@@ -28,7 +28,7 @@ export function writeDurations(
   writer.close(start);
 }
 
-/** Reads such a field. */
+/** Reads a field written by {@link writeDurations}. */
 export function readDurations(reader: ByteReader): (number | undefined)[] {
   const size = reader.size();
   const end = reader.position + size;

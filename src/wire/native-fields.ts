@@ -2,17 +2,17 @@
 
 import type { ByteReader } from "./byte-reader.js";
 
-/** Fields with higher numbers are of later versions. */
+/** Higher field numbers belong to later versions. */
 const MAX_FIELD = 15;
 const NO_FIELDS: readonly number[] = new Array<number>(MAX_FIELD + 1).fill(0);
 const MAX_UINT32 = 2 ** 32 - 1;
 
-/** What one message holds up to its end; the last of those that come twice. */
+/** The fields of one message. If a field occurs twice, the last one wins. */
 export class NativeFields {
   readonly #reader: ByteReader;
   readonly #numbers = NO_FIELDS.slice();
   readonly #starts = NO_FIELDS.slice();
-  /** 0, which nothing ends at, where there is none. */
+  /** 0 for an absent field, since no field can end there. */
   readonly #ends = NO_FIELDS.slice();
 
   constructor(reader: ByteReader, end: number) {

@@ -58,10 +58,7 @@ export class NativeFrameReader {
     this.#records = records;
   }
 
-  /**
-   * The frame in a message; undefined, with a rejection, when it is malformed. An exception when it
-   * is no protobuf.
-   */
+  /** Decodes a frame. Returns undefined, and adds a rejection, if it is malformed. Throws if it is not protobuf. */
   read(message: Uint8Array, rejections: RejectionCounter, inflation: Inflation): Frame | undefined {
     const reader = new ByteReader(message);
     let kind = 0;
@@ -146,13 +143,13 @@ export class NativeFrameReader {
     return this.#readAddresses(HELLO.originals, reader, end, rejections);
   }
 
-  /** A frame that says who it is about; undefined, with a rejection, when that is malformed. */
+  /** Validates the address and generation in a frame. Returns undefined, and adds a rejection, if either is bad. */
   #checked<Kind extends Hello | IndirectProbe>(
     frame: Kind,
     rejections: RejectionCounter,
   ): Kind | undefined {
     const { address, generation } = frame;
-    // Who says an address in a hello that is not allowed is refused, and told so.
+    // Skip the allow list here: a hello from a disallowed address is refused later, with a reason.
     const { maxAddressLength } = this.#limits;
     const reason = addressRejection(address, { maxAddressLength });
     if (reason === undefined && Number.isSafeInteger(generation)) return frame;
@@ -194,7 +191,7 @@ export class NativeFrameReader {
     return undefined;
   }
 
-  /** The addresses in a field; what is malformed is left out and added to `rejections`. */
+  /** Reads the addresses in a field. Malformed ones are left out and added to `rejections`. */
   #readAddresses(
     wanted: number,
     reader: ByteReader,
@@ -268,7 +265,7 @@ function readSymbolsFrame(reader: ByteReader, fields: NativeFields): Symbols {
   return { type: "symbols", seq: fields.uint32(SEQ), from, symbols: symbolsIn(reader, fields) };
 }
 
-/** The symbols of an answer, and of a frame of their own: both have them in the same field. */
+/** Probe answers and symbols frames both carry their symbols in the same field. */
 function symbolsIn(reader: ByteReader, fields: NativeFields): Symbols["symbols"] {
   const end = fields.begin(SYMBOLS.symbols);
   return end === undefined ? [] : readSymbols(reader, end);

@@ -1,4 +1,4 @@
-// Frames of the native protocol to bytes, as proto/gossip/v1/gossip.proto has them.
+// Encodes frames of the native protocol, as proto/gossip/v1/gossip.proto defines them.
 
 import type { Frame, Hello, Rumors } from "../core/links/frames.js";
 import type { MemberRecord } from "../core/membership/member-record.js";

@@ -1,9 +1,9 @@
-// The limits on what the native protocol takes in.
+// The limits on the native protocol's input.
 
 import type { Limits } from "../core/base/limits.js";
 import type { RecordLimits } from "./legacy-dialect.js";
 
-/** Those of {@link Limits} that the codec sees to, and whom it takes in. */
+/** The {@link Limits} that the codec enforces, and the addresses that it accepts. */
 export type NativeLimits = RecordLimits &
   Pick<
     Limits,

@@ -12,7 +12,7 @@ import type { NativeLimits } from "./native-limits.js";
 import { LINK_REPORT, LINKS } from "./native-tags.js";
 
 const MAX_UINT32 = 2 ** 32 - 1;
-/** How the latest probe went, by its number; what a later version adds is as if there was none. */
+/** The result of the latest probe, by wire number. Unknown values read as no probe. */
 const PROBES = [undefined, true, false] as const;
 
 /** Writes the links of a frame. */
@@ -29,7 +29,7 @@ export function writeLinks(writer: ByteWriter, links: readonly LinkDetail[]): vo
   }
 }
 
-/** Reads the links of a frame; what is malformed is left out and added to `rejections`. */
+/** Reads the links of a frame. Malformed ones are left out and added to `rejections`. */
 export function readLinks(
   reader: ByteReader,
   seq: number,

@@ -1,4 +1,4 @@
-// The metadata of a record that comes in: its entries are collected, and each is checked.
+// Collects and validates the metadata entries of an incoming record.
 
 import type { RejectionReason } from "../core/base/rejection.js";
 import { MAX_OWN_VALUE_BYTES, OWN_KEYS } from "../core/membership/availability.js";
@@ -39,7 +39,7 @@ export class MetadataReader {
     return this.#highestVersion;
   }
 
-  /** Why the record is not to be taken in, if so. */
+  /** Why the record must be rejected, if it must. */
   get rejection(): RejectionReason | undefined {
     return this.#rejection;
   }
@@ -59,12 +59,12 @@ export class MetadataReader {
     }
     if (this.#entries?.has(key) || this.#deletedKeys?.includes(key)) return "key-malformed";
     if (entry.isDeleted) return this.#addDeleted(key);
-    // Of a kind that a later version has.
+    // A value type from a later version.
     if (value === undefined) return undefined;
     this.#entries ??= new Map();
     this.#entries.set(key, { value, version });
     if (isOwn) this.#ownKeys += 1;
-    // What the package says beside has a little room of its own.
+    // The package's own keys have a small separate allowance.
     if (!isOwn || entry.valueBytes > MAX_OWN_VALUE_BYTES)
       this.#bytes += keyBytes + entry.valueBytes;
     this.#highestVersion = Math.max(this.#highestVersion, version);

@@ -1,5 +1,5 @@
-// What the native protocol packs into fields of bytes, because a field of its own for each would
-// cost more: coded symbols, hashes, and the lanes of a fingerprint.
+// Values that the native protocol packs into byte fields, because separate fields would cost more: coded symbols,
+// hashes, and the lanes of a fingerprint.
 
 import type { Fingerprint } from "../core/base/fingerprint.js";
 import { MAX_FORMER_IDS } from "../core/discovery/cluster-ids.js";
@@ -49,7 +49,7 @@ export function writeHashes(writer: ByteWriter, tag: number, hashes: readonly Re
   writer.close(start);
 }
 
-/** The hashes up to `end`; with a sign, as in a sketch. */
+/** The hashes up to `end`, signed as in a sketch. */
 export function readHashes(reader: ByteReader, end: number): RecordHash[] {
   const hashes: RecordHash[] = [];
   while (reader.position < end) {
@@ -83,7 +83,7 @@ export function writeIds(writer: ByteWriter, tag: number, ids: readonly number[]
   writer.close(start);
 }
 
-/** The ids up to `end`, none where that is undefined: no more than a peer remembers, and what can be one. */
+/** Reads the ids up to `end`, or none if it is undefined. Skips invalid ids, and any more than a peer remembers. */
 export function readIds(reader: ByteReader, end: number | undefined): number[] {
   const ids: number[] = [];
   if (end === undefined) return ids;

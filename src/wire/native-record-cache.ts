@@ -1,6 +1,6 @@
-// Encodes and decodes the records within frames, and remembers both: a record is sent to many, and
-// the same rumor comes from many. The same bytes give the same object, and with it all that was
-// computed from it, such as its hash.
+// Encodes and decodes the records in frames, and caches both results: a record is sent to many peers, and the same
+// rumor arrives from many. The same bytes give the same object, along with everything computed from it, such as its
+// hash.
 
 import type { RejectionCounter } from "../core/base/rejection.js";
 import { thrownText } from "../core/base/thrown.js";
@@ -11,19 +11,19 @@ import { DecodeCache, type Remembered } from "./decode-cache.js";
 import type { NativeLimits } from "./native-limits.js";
 import { readRecord, writeSent, writeWhole } from "./native-record-codec.js";
 
-/** Records without metadata take some fifty bytes: of these it holds as many as it has slots. */
+/** A record without metadata takes about fifty bytes, so such records can fill every slot. */
 const MEMORY_BOUNDS = { maxBytesEach: 4_096, maxBytes: 2 ** 24 };
 
 /** The records that are read from one frame. */
 export interface ReadRecords {
   readonly records: SentRecord[];
-  /** Of all that came, the malformed ones too. */
+  /** All records seen, including malformed ones. */
   count: number;
-  /** What the next record is looked for by. */
+  /** The cache's hint for finding the next record. */
   previous: Remembered<SentRecord> | undefined;
 }
 
-/** Where a frame's records begin. */
+/** The initial state for reading a frame's records. */
 export function noRecords(): ReadRecords {
   return { records: [], count: 0, previous: undefined };
 }
@@ -42,7 +42,7 @@ export class NativeRecordCache {
   /** A whole record as a field with `tag`. */
   write(writer: ByteWriter, tag: number, record: MemberRecord): void {
     if (record.metadata.size === 0) {
-      // Written as quickly as it is looked up.
+      // Writing such a record is as fast as looking it up.
       const start = writer.open(tag);
       writeWhole(writer, record);
       return writer.close(start);
@@ -52,13 +52,13 @@ export class NativeRecordCache {
       this.#writer.reset();
       writeWhole(this.#writer, record);
       bytes = this.#writer.kept();
-      // What is long would be held twice, and is quickly written again.
+      // A long record would be held twice, and is quick to encode again.
       if (bytes.length <= MEMORY_BOUNDS.maxBytesEach) this.#encoded.set(record, bytes);
     }
     writer.bytes(tag, bytes);
   }
 
-  /** A record as it travels, as a field with `tag`. */
+  /** Writes a whole record or a delta as a field with `tag`. */
   writeSent(writer: ByteWriter, tag: number, record: SentRecord): void {
     if (record.sinceVersion === 0) {
       this.write(writer, tag, record);
@@ -70,8 +70,7 @@ export class NativeRecordCache {
   }
 
   /**
-   * Reads one record of `size` bytes to those of its frame; what is malformed, and what is too much,
-   * is left out and added to `rejections`.
+   * Reads one record of `size` bytes into `into`. Malformed and excess records are left out and added to `rejections`.
    */
   read(reader: ByteReader, size: number, into: ReadRecords, rejections: RejectionCounter): void {
     const start = reader.position;

@@ -47,7 +47,7 @@ export function writeWhole(writer: ByteWriter, record: MemberRecord): void {
   writeFields(writer, record, 0, []);
 }
 
-/** The fields of a record as it travels, without a tag. */
+/** The fields of a whole record or a delta, without a tag. */
 export function writeSent(writer: ByteWriter, record: SentRecord): void {
   writeFields(writer, record, record.sinceVersion, record.deletedKeys);
 }
@@ -70,7 +70,7 @@ function writeFields(
   writer.number(SINCE_VERSION, sinceVersion);
 }
 
-/** What one MemberRecord says, before the check. */
+/** A decoded MemberRecord, before validation. */
 interface ReadRecord {
   address: string;
   generation: number;
@@ -84,8 +84,8 @@ interface ReadRecord {
 }
 
 /**
- * The record that ends at `end`; undefined, with a rejection, when it is malformed. An exception
- * when it is no protobuf.
+ * Reads the record that ends at `end`. Returns undefined, and adds a rejection, if it is malformed. Throws if it is not
+ * protobuf.
  */
 export function readRecord(
   reader: ByteReader,
@@ -113,10 +113,10 @@ export function readRecord(
   return undefined;
 }
 
-/** Field by field: to spread an object takes several times as long, and a join reads very many. */
+/** Copies field by field: an object spread takes several times as long, and a join reads many records. */
 function recordOf(read: ReadRecord, status: RecordStatus): SentRecord {
   const { address, generation, incarnation, version, name, expiresAt, sinceVersion } = read;
-  // Peers of earlier versions send metadata of those that are dead too, or what changed of it.
+  // Earlier versions also send metadata, or metadata changes, for dead members.
   const isLive = status === "live";
   return {
     address,
@@ -126,7 +126,7 @@ function recordOf(read: ReadRecord, status: RecordStatus): SentRecord {
     status,
     name,
     metadata: isLive ? read.metadata.entries : NO_METADATA,
-    // Another minute than all others use would have some forget it before the rest, and learn it again.
+    // Round to the shared expiry, or some peers would drop the record before the rest and then learn it again.
     expiresAt: isLive ? 0 : sharedExpiry(expiresAt),
     sinceVersion: isLive ? sinceVersion : 0,
     deletedKeys: isLive ? read.metadata.deletedKeys : [],
@@ -175,12 +175,12 @@ function rejectionOf(read: ReadRecord, limits: NativeLimits): RejectionReason | 
   if (!areVersionsInRange(read, limits)) return "version-out-of-range";
   if (isTooLong(read.name, limits.maxNameBytes)) return "name-too-long";
   if (read.metadata.rejection !== undefined) return read.metadata.rejection;
-  // A whole record tells of a deleted key by not having it.
+  // A whole record expresses a deleted key by omitting it.
   const isWhole = read.sinceVersion === 0;
   return isWhole && read.metadata.deletedKeys.length > 0 ? "key-malformed" : undefined;
 }
 
-/** No part of a record is of a later version than the record. */
+/** No part of a record may have a higher version than the record. */
 function areVersionsInRange(read: ReadRecord, { maxVersion }: NativeLimits): boolean {
   const { version, incarnation, sinceVersion, metadata } = read;
   if (version > maxVersion || incarnation > maxVersion) return false;
@@ -188,6 +188,6 @@ function areVersionsInRange(read: ReadRecord, { maxVersion }: NativeLimits): boo
 }
 
 function isTooLong(text: string, maxBytes: number): boolean {
-  // No character of UTF-16 takes more than three bytes, so that most names need not be measured.
+  // A UTF-16 unit takes at most three bytes, so most names need not be measured.
   return text.length * 3 > maxBytes && utf8Length(text) > maxBytes;
 }

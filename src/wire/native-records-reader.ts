@@ -1,4 +1,4 @@
-// The two frames that hold records, Records and Rumors, from bytes.
+// Decodes the two frames that hold records: Records and Rumors.
 
 import type { Inflation } from "../core/base/caller-accounts.js";
 import type { RejectionCounter } from "../core/base/rejection.js";
@@ -12,11 +12,11 @@ import type { NativeLimits } from "./native-limits.js";
 import { type NativeRecordCache, noRecords, type ReadRecords } from "./native-record-cache.js";
 import { RECORDS, RUMORS, SEQ } from "./native-tags.js";
 
-/** What a Records frame says, before its compressed part is read. */
+/** The fields of a Records frame, before its compressed part is read. */
 interface RecordsFields {
   seq: number;
   last: boolean;
-  /** Where the compressed part is, the last one if there are several: each may be long. */
+  /** The position of the compressed part. If there are several, only the last is read, because each may be long. */
   deflatedStart: number;
   deflatedEnd: number;
 }
@@ -31,7 +31,7 @@ export class NativeRecordsReader {
     this.#codec = codec;
   }
 
-  /** The Records up to `end`; undefined, with a rejection, when too much is compressed in it. */
+  /** Reads a Records frame up to `end`. Returns undefined, and adds a rejection, if it inflates beyond the limit. */
   readRecords(
     reader: ByteReader,
     end: number,
@@ -73,7 +73,7 @@ export class NativeRecordsReader {
     }
     reader.expectEnd(end);
     const { records } = read;
-    // Where one was left out, nobody can tell whose they are.
+    // If a record was left out, the ages can no longer be matched to the records.
     const isAgeOfEach = agesMs.length > 0 && agesMs.length === records.length;
     return isAgeOfEach
       ? { type: "rumors", records, first, unconfirmed, agesMs }
@@ -109,7 +109,7 @@ export class NativeRecordsReader {
     }
   }
 
-  /** The records in what was compressed; nothing within is compressed once more. */
+  /** Reads the records in the decompressed bytes. Nested compression is ignored. */
   #readInflated(bytes: Uint8Array, read: ReadRecords, rejections: RejectionCounter): void {
     const reader = new ByteReader(bytes);
     while (reader.position < bytes.length) {

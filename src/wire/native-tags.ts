@@ -1,5 +1,5 @@
-// The tags of the frames in proto/gossip/v1/gossip.proto: a field's number times 8, and its wire
-// type, 0 for numbers and 2 for what has a length. The tests compare them with the generated code.
+// The tags of the frames in proto/gossip/v1/gossip.proto: a field's number times 8, plus its wire type (0 for varints,
+// 2 for length-delimited fields). The tests compare them with the generated code.
 
 /** The frame's kinds. All are messages. */
 export const FRAME = {
@@ -20,7 +20,7 @@ export const FRAME = {
   messages: 0xa2,
 } as const;
 
-/** Those of messages with a seq have it in the same place. */
+/** Every frame that has a seq keeps it in this field. */
 export const SEQ = 0x08;
 
 export const HELLO = {
@@ -60,7 +60,7 @@ export const LINK_REPORT = {
   probe: 0x30,
 } as const;
 
-/** How an answerer's list compares, by its number. */
+/** Results of comparing two lists, by wire number. */
 export const COMPARISONS = ["same", "different", "whole-list", "busy"] as const;
-/** What a watcher found, by its number. */
+/** Results of an indirect probe, by wire number. */
 export const PROBE_RESULTS = [undefined, "reachable", "silent", "refused"] as const;

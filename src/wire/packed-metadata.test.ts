@@ -1,4 +1,4 @@
-// Metadata of many keys is held as bytes, and read as if it was the map that it was made from.
+// Metadata with many keys is stored as bytes, and reads like the map that it was made from.
 
 import fc from "fast-check";
 import { expect, test } from "vitest";

@@ -11,7 +11,7 @@ const ENTRY = 0x0a;
 
 const WRITER = new ByteWriter();
 
-/** That metadata, in little memory; fewer keys take little as they are, and are read faster. */
+/** Packs metadata that has many keys. A small map is returned as is, because it is compact and faster to read. */
 export function packed(
   entries: ReadonlyMap<string, MetadataEntry>,
 ): ReadonlyMap<string, MetadataEntry> {

@@ -143,7 +143,7 @@ export class RequestReader {
 function checkRequest(request: Request): void {
   const { asker, route } = request;
   if (asker !== "" && isToOne(request)) throw new Error("A request came over another.");
-  // It would go in circles, or many times to one member.
+  // Such a route would loop, or deliver to one member many times.
   if (route.length > 1 && new Set(route.map(({ address }) => address)).size < route.length) {
     throw new Error("A question goes to a member twice.");
   }

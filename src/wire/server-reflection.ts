@@ -1,5 +1,5 @@
-// Server reflection: which services there are, and the descriptors by which tools such as grpcurl
-// call them. Both versions of its protocol differ in nothing but their name.
+// Server reflection: lists the services, and serves the descriptors that tools such as grpcurl need. The two versions
+// of its protocol differ only in name.
 
 import { ByteReader } from "./byte-reader.js";
 import { ByteWriter } from "./byte-writer.js";
@@ -11,20 +11,20 @@ export const REFLECTION_METHODS: readonly string[] = [
   "/grpc.reflection.v1alpha.ServerReflection/ServerReflectionInfo",
 ];
 
-/** A file of contracts, as reflection tells of it. */
+/** A proto file, as reflection describes it. */
 export interface ReflectedFile {
   readonly name: string;
   /** The names of the files that it imports. */
   readonly imports: readonly string[];
   /** The services in it, with their package. */
   readonly services: readonly string[];
-  /** All that is named in it, with its package: services, methods, messages, fields and enums. */
+  /** Its fully qualified symbols: services, methods, messages, fields and enums. */
   readonly symbols: readonly string[];
   /** Its `FileDescriptorProto`, in base64. */
   readonly descriptor: string;
 }
 
-/** What is asked: the tags of `ServerReflectionRequest`. */
+/** The tags of `ServerReflectionRequest`. */
 const REQUEST = {
   fileByName: 0x1a,
   fileBySymbol: 0x22,
@@ -48,10 +48,10 @@ const FIRST_NUMBER = 0x08;
 const NOT_FOUND = 5;
 const INVALID_ARGUMENT = 3;
 
-/** What one request asks for: the last of what it names, as protobuf wants it. */
+/** What one request asks for. If it sets several fields, the last wins, as in any protobuf oneof. */
 interface Question {
   readonly tag: number;
-  /** A name; that of the extended message where it is about an extension. */
+  /** A file or symbol name. For an extension, the name of the extended message. */
   readonly name: string;
 }
 
@@ -61,7 +61,7 @@ export class ServerReflection {
   readonly #filesByName = new Map<string, ReflectedFile>();
   readonly #filesBySymbol = new Map<string, ReflectedFile>();
 
-  /** Knows these files, which bring all that they import. */
+  /** `files` must include everything that they import. */
   constructor(files: readonly ReflectedFile[]) {
     this.#services = files.flatMap(({ services }) => services).sort();
     for (const file of files) {
@@ -70,7 +70,7 @@ export class ServerReflection {
     }
   }
 
-  /** The answer to a message, a failure too; undefined when it is none. */
+  /** Answers a request, possibly with an error response. Returns undefined if the request is malformed. */
   answer(message: Uint8Array): Uint8Array | undefined {
     let question: Question | undefined;
     try {
@@ -122,7 +122,7 @@ export class ServerReflection {
       return;
     }
     const files = new Set<ReflectedFile>([file]);
-    // What is added on the way is gone through too.
+    // The loop also visits the files added during it.
     for (const { imports } of files) {
       for (const imported of imports) {
         const next = this.#filesByName.get(imported);
@@ -135,7 +135,7 @@ export class ServerReflection {
   }
 }
 
-/** An exception when it is no protobuf. */
+/** Throws if the bytes are not protobuf. */
 function readQuestion(message: Uint8Array): Question | undefined {
   const reader = new ByteReader(message);
   let question: Question | undefined;

@@ -1,4 +1,4 @@
-// What is said about topics, by hand and by the generated code: the same bytes for the same frames, both ways.
+// The hand-written topic codec must agree with the generated one, in both directions.
 
 import { create, fromBinary, type MessageInitShape, toBinary } from "@bufbuild/protobuf";
 import fc from "fast-check";

@@ -1,5 +1,5 @@
-// The tags of what is said about topics in proto/gossip/v1/gossip.proto; see native-tags.ts. The tests compare
-// them with the generated code.
+// The tags of the topic frames in proto/gossip/v1/gossip.proto; see native-tags.ts. The tests compare them with the
+// generated code.
 
 /** The kinds of messages about topics. */
 export const TOPIC_KIND = {
@@ -13,7 +13,7 @@ export const TOPIC_KIND = {
   "topic-confirm": 0x7a,
 } as const;
 
-/** A log is named in the same way wherever something is said of it. */
+/** Every message about a log identifies it with these fields. */
 export const LOG_ID = { topic: 0x0a, origin: 0x12, generation: 0x18 } as const;
 export const TOPIC_MESSAGES = { runs: 0x0a } as const;
 export const TOPIC_RUN = {
@@ -31,7 +31,7 @@ export const TOPIC_RUN = {
 export const TOPIC_BATCH = { clock: 0x08, ageMs: 0x10, stripped: 0x18, entries: 0x22 } as const;
 export const TOPIC_MESSAGE = { clock: 0x08, ageMs: 0x10, encoding: 0x18, data: 0x22 } as const;
 export const TOPIC_HEADS = { heads: 0x0a, urgent: 0x10, asking: 0x18 } as const;
-/** Of a head; the base as in a run. */
+/** The fields of a head. `base` has the same tag as in a run. */
 export const TOPIC_HEAD = { head: 0x20, base: 0x28, lostAgeMs: 0x30, bornAgeMs: 0x38 } as const;
 export const TOPICS_HASH = { hash: 0x08 } as const;
 export const TOPIC_REQUEST = { wanted: 0x0a } as const;

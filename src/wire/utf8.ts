@@ -1,4 +1,4 @@
-// How long text is on the wire.
+// The size of text on the wire.
 
 /** How many bytes `text` takes in UTF-8. */
 export function utf8Length(text: string): number {
