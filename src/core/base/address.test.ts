@@ -1,5 +1,4 @@
-// Which addresses can be dialled and which cannot, in a table, and against Node's own idea of what
-// an IP address is.
+// A table of valid and invalid addresses, and a comparison with Node's own IP address parser.
 
 import { isIP } from "node:net";
 import fc from "fast-check";

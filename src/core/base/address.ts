@@ -11,7 +11,7 @@ export interface HostAndPort {
 
 const LABEL = /^[A-Za-z0-9_](?:[A-Za-z0-9_-]{0,61}[A-Za-z0-9_])?$/;
 const MAX_NAME_LENGTH = 253;
-/** No part begins with a zero: to some readers that is octal, to others it is no IP address. */
+/** No leading zeros: some parsers read them as octal, and others reject them. */
 const IPV4 = /^(0|[1-9]\d{0,2})\.(0|[1-9]\d{0,2})\.(0|[1-9]\d{0,2})\.(0|[1-9]\d{0,2})$/;
 const ZONE = /^[A-Za-z0-9_.-]{1,32}$/;
 
@@ -21,10 +21,10 @@ export function parseAddress(address: string): HostAndPort | undefined {
   return parts === undefined || parts.port === 0 ? undefined : parts;
 }
 
-/** Hosts that lead each machine to itself. */
+/** Hosts that mean "this machine" on every machine. */
 const OWN_HOSTS = ["localhost", "127.0.0.1", "::1", "0.0.0.0", "::"];
 
-/** True for a host that leads each machine to itself. */
+/** True for a host that means "this machine" on every machine. */
 export function isOwnHost(host: string): boolean {
   return OWN_HOSTS.includes(host);
 }
@@ -35,13 +35,13 @@ export function isLoopback(host: string): boolean {
   return /^127\.\d{1,3}\.\d{1,3}\.\d{1,3}$/.test(host);
 }
 
-/** An IP address without its zone; one of IPv4 as such, and not as a socket that listens on IPv6 writes it. */
+/** Strips the zone of an IP address, and unwraps an IPv4-mapped address as an IPv6 socket reports it. */
 export function bareIp(ip: string): string {
   const [bare = ""] = ip.split("%");
   return /^::ffff:(\d+\.\d+\.\d+\.\d+)$/i.exec(bare)?.[1] ?? bare;
 }
 
-/** The other ways to write an address of this machine, as 127.0.0.1 for localhost; none of all others. */
+/** The aliases of a local address, such as 127.0.0.1 for localhost. Other addresses have none. */
 export function otherNamesOf(address: string): string[] {
   const parts = parseAddress(address);
   if (parts === undefined || !isOwnHost(parts.host)) return [];
@@ -69,7 +69,7 @@ export function formatAddress(host: string, port: number): string {
   return host.includes(":") ? `[${host}]:${port}` : `${host}:${port}`;
 }
 
-/** How to write an address that cannot be read, for an error: mostly like the example. */
+/** Advice on how to write an unparsable address, for an error message. It usually shows the example. */
 export function addressHint(address: string, example: string, usualPort = 7946): string {
   return bracketsHint(address, usualPort) ?? `write it like ${example}`;
 }

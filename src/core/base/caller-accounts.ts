@@ -30,7 +30,7 @@ const SHARED_RESOURCES: readonly SharedResource[] = [
   "requests",
 ];
 
-/** The limits of them. */
+/** The limits of the shared resources. */
 export type SharedLimits = Pick<
   Limits,
   | "maxInboundConnections"
@@ -41,18 +41,18 @@ export type SharedLimits = Pick<
   | "maxRequestsOfAllPerSecond"
 >;
 
-/** Decompression costs far more than what is decompressed: whoever wants it asks here. */
+/** Decompression costs far more than receiving the input, so it must be authorised here first. */
 export interface Inflation {
-  /** Whether there may be some now. */
+  /** Whether decompression is allowed now. */
   isOpen(): boolean;
-  /** So many bytes came of it. */
+  /** Charges the size of the decompressed output. */
   onInflated(bytes: number): void;
 }
 
-/** Nobody is held back. */
+/** Allows all decompression. */
 export const ANY_INFLATION: Inflation = { isOpen: () => true, onInflated: () => {} };
 
-/** How many of all links others may open: the rest is for those to our neighbours and seeds. */
+/** The share of all links that may be inbound. The rest is reserved for links to our neighbours and seeds. */
 const INBOUND_LINKS = 7 / 8;
 
 /** The accounts of one peer. */
@@ -68,7 +68,7 @@ export class CallerAccounts {
     SHARED_RESOURCES.map((resource) => [resource, 0] as const),
   ) as Record<SharedResource, number>;
 
-  /** `onHeldBack` is told each time that a caller does not get what it wants, or loses what it has. */
+  /** `onHeldBack` is called each time a caller is refused or evicted. */
   constructor(
     limits: SharedLimits,
     now: number,
@@ -88,14 +88,14 @@ export class CallerAccounts {
     };
   }
 
-  /** Takes in a question of a caller that costs so much; false when it is not to be answered. */
+  /** Charges a caller for a request. Returns false if the request must not be answered. */
   takeRequest(caller: string, cost: number, now: number): boolean {
     const isTaken = this.#rates.requests.take(caller, cost, now);
     if (!isTaken) this.#note(caller, "requests");
     return isTaken;
   }
 
-  /** What a caller may have decompressed; `now` tells the time. */
+  /** A caller's decompression budget; `now` is the clock. */
   inflationOf(caller: string, now: () => number): Inflation {
     const { inflatedBytes } = this.#rates;
     return {
@@ -108,7 +108,7 @@ export class CallerAccounts {
     };
   }
 
-  /** How much of each is taken, and how much there is. */
+  /** The current use and the limit of each resource. */
   queues(now: number) {
     const held = ({ total, limit }: CallerShares) => ({ length: total, limit });
     const { inflatedBytes, requests } = this.#rates;
@@ -125,7 +125,7 @@ export class CallerAccounts {
     } satisfies Record<SharedResource, unknown>;
   }
 
-  /** How often callers were held back, by what they wanted. */
+  /** How often callers were throttled, by resource. */
   get heldBack(): Readonly<Record<SharedResource, number>> {
     return { ...this.#heldBack };
   }
@@ -136,9 +136,7 @@ export class CallerAccounts {
   }
 }
 
-/**
- * The name of a caller without a certificate. Who has one address of IPv6 has the 2^64 beside it as well.
- */
+/** The name of a caller without a certificate. IPv6 callers are grouped by /64, since one host may own all of it. */
 export function callerAt(ip: string): string {
   const bare = bareIp(ip);
   if (!bare.includes(":")) return bare;

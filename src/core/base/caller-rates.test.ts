@@ -1,4 +1,4 @@
-// Plenty for everybody, and shares once half is used up.
+// No caller is limited until half of the budget is used; then each gets a share.
 
 import { expect, test } from "vitest";
 import { MAX_CALLERS, SharedRate } from "./caller-rates.js";

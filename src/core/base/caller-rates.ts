@@ -3,9 +3,9 @@
 
 import { RateLimit } from "./rate-limit.js";
 
-/** How much of all one caller may use while it is scarce. */
+/** The fraction of the budget that one caller may use while it is scarce. */
 const SHARE = 1 / 4;
-/** Callers whose use is remembered; the one that came first is forgotten first. */
+/** Maximum number of callers tracked. The oldest is evicted first. */
 export const MAX_CALLERS = 1_024;
 
 /** The rate of all callers together. */
@@ -19,7 +19,7 @@ export class SharedRate {
     this.#all = new RateLimit(perSecond, now);
   }
 
-  /** Takes so much for a caller; returns whether it may have it. More than there is is owed. */
+  /** Charges a caller, and returns whether it may proceed. An amount beyond the balance becomes a debt. */
   take(caller: string, amount: number, now: number): boolean {
     if (!this.isOpenTo(caller, now)) return false;
     this.use(caller, amount, now);
@@ -33,13 +33,13 @@ export class SharedRate {
     return left > 0 && this.#rateOf(caller, now).left(now) > 0;
   }
 
-  /** A caller that was open to it has used so much. */
+  /** Charges a caller that {@link isOpenTo} admitted. */
   use(caller: string, amount: number, now: number): void {
     this.#all.use(amount, now);
     this.#rateOf(caller, now).use(amount, now);
   }
 
-  /** How much of a second's was used lately. */
+  /** How much of one second's budget is in use. */
   used(now: number): number {
     return Math.round(this.#perSecond - this.#all.left(now));
   }

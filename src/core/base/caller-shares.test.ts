@@ -1,4 +1,4 @@
-// While it is plenty nobody is held back; when it is over, whoever holds the most lets go.
+// No caller is throttled while there is plenty. When the resource runs out, the largest holder is evicted.
 
 import { expect, test } from "vitest";
 import { CallerShares, type Holder } from "./caller-shares.js";
@@ -61,6 +61,6 @@ test("where all are busy, one of a caller with more goes, and else the newcomer 
   shares.hold(holder("newcomer"), "new", 1);
   expect(released).toEqual(["third"]);
   expect(heldBack).toEqual(["many"]);
-  // Two and one: another would only change sides.
+  // With two against one, an eviction would only swap the callers' positions.
   expect(shares.makeRoomFor("new")).toBe("none");
 });

@@ -1,11 +1,11 @@
 // Tracks how much of a limited resource each caller holds. No caller is throttled while there is plenty; when
 // it runs out, the caller that holds the most must release some.
 
-/** One that holds a part of it: a connection, a call, a link. */
+/** Something that holds part of the resource: a connection, a call or a link. */
 export interface Holder {
-  /** True for one that can let go of it at no loss. */
+  /** True if it can be evicted at no loss. */
   readonly isSpare?: boolean;
-  /** Gives all of it back, since others need it more. */
+  /** Releases all that it holds, because others need it more. */
   letGo(): void;
 }
 
@@ -22,18 +22,18 @@ export class CallerShares {
   readonly #callers = new Map<string, Caller>();
   #total = 0;
 
-  /** `onHeldBack` is told who had to let go of something. */
+  /** `onHeldBack` is called with the caller of each evicted holder. */
   constructor(limit: number, onHeldBack: (caller: string) => void) {
     this.limit = limit;
     this.#onHeldBack = onHeldBack;
   }
 
-  /** What all of them hold. */
+  /** The amount held by all callers. */
   get total(): number {
     return this.#total;
   }
 
-  /** From now on that one holds so much, for a caller that stays the same; 0 is nothing. */
+  /** Sets the amount that a holder holds; 0 releases it. A holder's caller must stay the same. */
   hold(holder: Holder, caller: string, amount: number): void {
     const held = this.#callers.get(caller) ?? { amount: 0, holders: new Map<Holder, number>() };
     const growth = amount - (held.holders.get(holder) ?? 0);
@@ -48,8 +48,8 @@ export class CallerShares {
   }
 
   /**
-   * Makes room for one more of a caller. Where all is taken, one that is spare lets go, of the caller with the
-   * most; else the newest of a caller that has more than the newcomer's. There may be none.
+   * Makes room for one more holder of a caller. At the limit it evicts a spare holder, largest caller first, or else
+   * the newest holder of a caller that has more than this one. There may be nothing to evict.
    */
   makeRoomFor(caller: string): "free" | "made" | "none" {
     if (this.#total < this.limit) return "free";
@@ -65,7 +65,7 @@ export class CallerShares {
     return this.#letGo(name, newest);
   }
 
-  /** The caller with the most lets go of the most that one of its holders has. */
+  /** Evicts the largest holder of the largest caller until the total is within the limit. */
   #takeBack(): void {
     while (this.#total > this.limit) {
       const [name, caller] = largest(this.#callers, ({ amount }) => amount);
@@ -82,7 +82,7 @@ export class CallerShares {
   }
 }
 
-/** The entry with the most, the first of several. There has to be one. */
+/** The entry with the largest amount, or the first in a tie. The map must not be empty. */
 function largest<Key, Value>(
   entries: ReadonlyMap<Key, Value>,
   amountOf: (value: Value) => number,

@@ -4,33 +4,33 @@
 export class NodeCounters {
   /** Exchanges that this peer began over links. */
   probesSent = 0;
-  /** Of these and of other probes, those answered in time. */
+  /** Probes, including those of exchanges, that were answered in time. */
   probesTimely = 0;
-  /** Those that were not. */
+  /** Probes that were not answered in time. */
   probesLate = 0;
   /** Probes of others that this peer answered. */
   probesServed = 0;
   /** Exchanges in which the two lists were not the same. */
   differencesFound = 0;
-  /** Differences too large for a sketch: the whole list went. */
+  /** Whole lists sent because the difference was too large for a sketch. */
   wholeListsSent = 0;
   /** Rumors that came in. */
   rumorsReceived = 0;
-  /** Of these, those that were new. */
+  /** Received rumors that were new. */
   rumorsNew = 0;
-  /** Rumors that were sent, one for each link that one went over. */
+  /** Rumors sent, counted once per link. */
   rumorsSent = 0;
   /** Links that this peer opened. */
   linksOpened = 0;
   /** Members that this peer began to suspect. */
   suspicions = 0;
-  /** Of these, those that were cleared. */
+  /** Suspicions that were cleared. */
   suspicionsCleared = 0;
-  /** Of these, those that ended with a declaration. */
+  /** Suspicions that ended with a declaration. */
   failuresDeclared = 0;
-  /** Questions of others about a member that did not answer them. */
+  /** Indirect probes that this peer ran for others. */
   indirectProbesServed = 0;
-  /** Times that this process, or its machine, stood still. */
+  /** Stalls of this process or its machine. */
   stalls = 0;
   /** Links with a peer of another cluster, which were refused. */
   otherClustersMet = 0;

@@ -1,5 +1,4 @@
-// The fingerprint of a list: the same for the same records in whatever order they came and went, and
-// another when any of them differs in anything.
+// A list's fingerprint does not depend on the order of additions and removals, and changes when any record does.
 
 import fc from "fast-check";
 import { describe, expect, test } from "vitest";

@@ -9,7 +9,7 @@ export interface Fingerprint {
   readonly count: number;
 }
 
-/** True when both are of equal lists, as far as 128 bits can tell. */
+/** True if the two lists are equal, as far as 128 bits can tell. */
 export function sameFingerprint(a: Fingerprint, b: Fingerprint): boolean {
   return a.count === b.count && a.lanes.every((lane, index) => lane === b.lanes[index]);
 }
@@ -51,7 +51,7 @@ export class RecordSum {
 
 /** Records are immutable, and one is summed in many lists. */
 const HASHES = new WeakMap<PeerRecord, Uint32Array>();
-/** Where each lane of a hash begins. */
+/** The initial value of each lane of a hash. */
 const LANE_SEEDS = [0x811c_9dc5, 0x9e37_79b9, 0x85eb_ca6b, 0xc2b2_ae35] as const;
 
 function hashOf(record: PeerRecord): Uint32Array {
@@ -81,7 +81,7 @@ export function hashLanes(text: string): readonly [number, number, number, numbe
 /** The code units of the digits of hexadecimal. */
 const HEX_CODES = Array.from("0123456789abcdef", (digit) => digit.charCodeAt(0));
 
-/** As {@link hashLanes}, of a text that comes in pieces and is never put together. */
+/** Like {@link hashLanes}, for text that arrives in pieces and is never concatenated. */
 export class LaneHash {
   #lanes: readonly [number, number, number, number] = LANE_SEEDS;
 
@@ -102,7 +102,7 @@ export class LaneHash {
     this.#lanes = [a, b, c, d];
   }
 
-  /** Bytes as the text of two digits each that they would be in hexadecimal. */
+  /** Hashes bytes as their hexadecimal text, two digits each. */
   addHex(bytes: Uint8Array): void {
     let [a, b, c, d] = this.#lanes;
     for (const byte of bytes) {

@@ -12,7 +12,7 @@ export interface HistogramFigures {
   readonly count: number;
 }
 
-/** For what takes from a fraction of a millisecond to some seconds. */
+/** Bucket bounds for durations from a fraction of a millisecond to several seconds. */
 const DURATION_BOUNDS_MS: readonly number[] = [
   0.25, 0.5, 1, 2.5, 5, 10, 25, 50, 100, 250, 500, 1_000, 2_500, 5_000, 10_000,
 ];

@@ -1,6 +1,6 @@
 // Maps of bounded size that evict the oldest entry first.
 
-/** Puts an entry in as the latest. Of more than `limit` entries the oldest is forgotten. */
+/** Sets an entry as the newest. Evicts the oldest if the map exceeds `limit`. */
 export function setLatest<K, V>(map: Map<K, V>, key: K, value: V, limit: number): void {
   map.delete(key);
   map.set(key, value);

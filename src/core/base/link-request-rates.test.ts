@@ -1,4 +1,4 @@
-// How much one link may ask in a second.
+// The request rate of one link.
 
 import { expect, test } from "vitest";
 import { RequestRates } from "./link-request-rates.js";

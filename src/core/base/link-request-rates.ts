@@ -3,7 +3,7 @@
 
 import { RateLimit } from "./rate-limit.js";
 
-/** A pass over so many records costs as much as a look at a member. */
+/** A pass over this many records costs as much as one check of a member. */
 const RECORDS_EACH = 100;
 
 /** The rates of all links. */
@@ -15,7 +15,7 @@ export class RequestRates {
     this.#perSecond = perSecond;
   }
 
-  /** Takes in a question on that link which costs a pass over so many records; false when too many. */
+  /** Charges a link for a request that needs a pass over `records` records. Returns false if it is over its rate. */
   take(linkId: number, records: number, now: number): boolean {
     let rate = this.#rates.get(linkId);
     if (rate === undefined) {
@@ -25,7 +25,6 @@ export class RequestRates {
     return rate.take(now, Math.max(1, records / RECORDS_EACH));
   }
 
-  /** The link is gone. */
   delete(linkId: number): void {
     this.#rates.delete(linkId);
   }

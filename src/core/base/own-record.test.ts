@@ -1,5 +1,5 @@
-// What a peer says of itself: where its version begins, and how it rises above what others say of
-// it without ever following them to the end of the range, or falling.
+// A peer's own record: its first version, and how it rises above claims about it without ever falling or following them
+// to the end of the range.
 
 import fc from "fast-check";
 import { describe, expect, test } from "vitest";

@@ -7,15 +7,15 @@ import { MAX_VERSION_ON_WIRE, type PeerInfo, type PeerRecord, sameRecord } from 
 
 /** Where versions and generations begin: 2024-01-01T00:00:00Z, in milliseconds since 1970. */
 export const GENERATION_EPOCH_MS = 1_704_067_200_000;
-/** How far ahead of its own clock a peer believes a generation of another. */
+/** How far another peer's generation may be ahead of our clock and still be accepted. */
 export const MAX_GENERATION_LEAD_MS = 24 * 3_600_000;
-/** Other clocks have to be so far away for ours to be taken as wrong. */
+/** Our clock counts as wrong only if other clocks differ from it by this much. */
 export const MAX_CLOCK_ERROR_MS = 12 * 3_600_000;
 
 /**
- * The version at which a boot begins: the seconds since 2024-01-01. A restart is then newer than
- * the boot before it without a file, unless the clock was set back; then others tell. Never so low that
- * it could be a legacy peer's.
+ * A boot's first version: the seconds since 2024-01-01. A restart is then newer than the previous boot without a file,
+ * unless the clock was set back, in which case other peers report the old version. It is never low enough to be a
+ * legacy peer's.
  */
 export function startVersion(wallClockMs: number): number {
   const seconds = Math.floor((wallClockMs - GENERATION_EPOCH_MS) / 1_000);
@@ -34,7 +34,7 @@ export class OwnRecord {
   readonly #startMs: number;
   /** The version that we last wrote, or refuted another's claim with. */
   #writtenVersion: number;
-  /** By how much we last rose for each legacy peer that did not list us. */
+  /** The last version step taken for each legacy peer that did not list us. */
   readonly #steps = new Map<string, number>();
   #record: PeerRecord;
 
@@ -54,20 +54,19 @@ export class OwnRecord {
     this.#write({ name: info.name });
   }
 
-  /** Rises to that version, where it is higher. */
+  /** Raises the version to this one, if it is higher. */
   raiseTo(version: number): void {
     if (version > this.#record.version) this.#setVersion(version);
   }
 
-  /** From now on this peer says of itself that it is dead. */
+  /** Marks our own record as deleted. */
   leave(): void {
     this.#write({ deleted: true });
   }
 
   /**
-   * Rises above what another says of us, unless that is the same as we say, or older, or beyond
-   * `maxVersion`: following a forged version to the end of the range would lock us there.
-   * Returns whether it rose.
+   * Raises our version above another peer's claim about us, and returns whether it did. Ignores a claim that equals our
+   * record, is older, or exceeds `maxVersion`: following a forged version to the end of the range would lock us there.
    */
   refute(claim: PeerRecord): boolean {
     const isOlder = claim.version < this.#record.version;
@@ -78,11 +77,11 @@ export class OwnRecord {
   }
 
   /**
-   * The legacy peer `by` was sent our record at `sentVersion`, and does not list us: it holds us deleted,
-   * at that version or above. Mostly at one above what it held, and two more is newer. But it may be an
-   * earlier boot, whose clock was ahead of ours, that it deleted: so each step is twice the one before.
-   * At most `maxVersionLead` ahead of the clock, or of what we wrote where that is more. Returns whether
-   * our record is newer now than what was sent.
+   * The legacy peer `by` was sent our record at `sentVersion` and does not list us, so it holds us as deleted at that
+   * version or above. Usually that is one above the version it held, so a step of two is enough. But it may have
+   * deleted an earlier boot whose clock was ahead, so each step doubles. The version stays within `maxVersionLead` of
+   * the clock, or of our last written version if that is higher. Returns whether our record is now newer than the one
+   * sent.
    */
   onUnlisted(by: string, sentVersion: number, now: number): boolean {
     if (sentVersion < this.#record.version) return true;

@@ -1,4 +1,4 @@
-// A set that gives up a random element: it is a set in every history, and its choice is fair.
+// A RandomSet behaves as a set after any sequence of operations, and picks fairly.
 
 import fc from "fast-check";
 import { expect, test } from "vitest";

@@ -1,5 +1,4 @@
-// What the core does with chance: a fair choice of an index, and waits that double and are spread
-// so that many who failed together do not come back together.
+// Fair choice of an index, and backoff with jitter, so that peers that failed together do not retry together.
 
 import fc from "fast-check";
 import { describe, expect, test } from "vitest";

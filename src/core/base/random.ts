@@ -11,8 +11,8 @@ export function randomIndex(end: number, random: Random): number {
 }
 
 /**
- * The wait before attempt number `attempt` (from 1): doubles up to the maximum, and is then spread
- * over its upper half, so that many peers that failed together do not come back together.
+ * The delay before attempt number `attempt` (from 1). It doubles up to the maximum and is jittered over its upper half,
+ * so that peers that failed together do not retry together.
  */
 export function backoffMs(attempt: number, range: BackoffRange, random: Random): number {
   const doublings = Math.min(attempt - 1, 30);

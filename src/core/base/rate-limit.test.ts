@@ -1,5 +1,4 @@
-// The token bucket: a burst, then so many a second and never more, and a wake-up that is told to
-// come back finds its token.
+// The token bucket allows a burst and then a fixed rate, and has a token at the time that it promises one.
 
 import fc from "fast-check";
 import { describe, expect, test } from "vitest";
@@ -82,7 +81,7 @@ test("a wake-up at the time that it was told finds a token, in every history", (
       for (const waitMs of waitsMs) {
         takeAll(limit, now);
         const nextMs = limit.nextAtMs(now);
-        // Or whoever is woken would find nothing, and be told to come back at once, for ever.
+        // Otherwise the caller would wake, find no token, and be told to retry at once, for ever.
         expect(nextMs).toBeGreaterThan(now);
         expect(nextMs).toBeLessThanOrEqual(now + 1 + 1_000 / perSecond);
         now = Math.max(nextMs, now + waitMs);

@@ -1,9 +1,9 @@
 // A token bucket; the caller passes in the time.
 
-/** A token this near to a whole one counts as one: adding up fractions loses a little. */
+/** Tolerance for rounding: adding up fractions of a token loses a little. */
 const WHOLE_TOKEN = 1 - 1e-6;
 
-/** Lets `perSecond` things happen in a second, with a burst of as many, or of that number. */
+/** Allows `perSecond` events per second, with a burst that defaults to the same number. */
 export class RateLimit {
   readonly #perSecond: number;
   readonly #burst: number;
@@ -17,10 +17,7 @@ export class RateLimit {
     this.#filledAtMs = now;
   }
 
-  /**
-   * Takes so many tokens; returns whether there was one at all. What is taken beyond those that were
-   * there is owed.
-   */
+  /** Takes `amount` tokens if at least one is available, and returns whether it did. Any excess becomes a debt. */
   take(now: number, amount = 1): boolean {
     this.#fill(now);
     if (this.#tokens < WHOLE_TOKEN) return false;
@@ -28,24 +25,24 @@ export class RateLimit {
     return true;
   }
 
-  /** How many tokens are there; below 0 where some are owed. */
+  /** The available tokens; negative while in debt. */
   left(now: number): number {
     this.#fill(now);
     return this.#tokens;
   }
 
-  /** Takes so many tokens, whether they are there or not. */
+  /** Takes `amount` tokens, going into debt if necessary. */
   use(amount: number, now: number): void {
     this.#fill(now);
     this.#tokens -= amount;
   }
 
-  /** Gives a token back that was taken for nothing. */
+  /** Refunds one token. */
   giveBack(): void {
     this.#tokens += 1;
   }
 
-  /** When the next token is there: `now` when one is there already. */
+  /** When the next token is available; `now` if one already is. */
   nextAtMs(now: number): number {
     this.#fill(now);
     if (this.#tokens >= WHOLE_TOKEN) return now;
@@ -54,7 +51,7 @@ export class RateLimit {
   }
 
   #fill(now: number): void {
-    // On a busy machine something is told of later than what happened after it: no time counts twice.
+    // On a busy machine, timestamps can arrive out of order. No time may count twice.
     if (now <= this.#filledAtMs) return;
     const elapsedMs = now - this.#filledAtMs;
     this.#filledAtMs = now;

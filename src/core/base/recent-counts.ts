@@ -2,16 +2,16 @@
 
 import { setLatest } from "./latest-entries.js";
 
-/** What is often, and of how many it is remembered. */
+/** The threshold for "often", and the number of subjects to track. */
 export interface RecurrenceOptions {
-  /** Times within `withinMs` that are often. */
+  /** The number of events within `withinMs` that counts as often. */
   readonly often: number;
   readonly withinMs: number;
-  /** Of more subjects than that, those to whom it happened longest ago are forgotten. */
+  /** Beyond this number, the subject with the oldest last event is evicted. */
   readonly maxSubjects: number;
 }
 
-/** Tells to whom something happens often. */
+/** Finds the subjects that have frequent events. */
 export class RecentCounts {
   readonly #options: RecurrenceOptions;
   readonly #atMs = new Map<string, readonly number[]>();
@@ -20,7 +20,7 @@ export class RecentCounts {
     this.#options = options;
   }
 
-  /** It happened to `subject` once more. */
+  /** Records one event for `subject`. */
   add(subject: string, now: number): void {
     const { often, maxSubjects } = this.#options;
     const latest = [...this.#lately(subject, now), now].slice(-often);

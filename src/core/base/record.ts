@@ -39,7 +39,7 @@ export type MetadataValue = string | Uint8Array;
 /** Metadata by key. */
 export type PeerMetadata = Readonly<Record<string, MetadataValue>>;
 
-/** True when both records say the same. */
+/** True if the two records are equal. */
 export function sameRecord(a: PeerRecord, b: PeerRecord): boolean {
   return (
     a === b ||

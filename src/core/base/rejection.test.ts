@@ -1,5 +1,4 @@
-// What was not taken in, and why: a million bad records make one line of a bounded length, not a
-// million.
+// Rejections are summarised: a million bad records make one line of bounded length.
 
 import { expect, test } from "vitest";
 import { REJECTION_REASONS, RejectionCounter } from "./rejection.js";

@@ -35,16 +35,16 @@ export interface BackoffRange {
   readonly maxMs: number;
 }
 
-/** A seed that does not answer: tried soon again at first, and every few seconds for ever. */
+/** Backoff for a seed that does not answer: quick retries at first, then every few seconds for ever. */
 export const SEED_BACKOFF: BackoffRange = { baseMs: 250, maxMs: 5_000 };
-/** A dead member that is said to live: a restart is found again within seconds. */
+/** Backoff for a dead member that others report as live, so that a restart is found within seconds. */
 export const DEAD_BACKOFF: BackoffRange = { baseMs: 250, maxMs: 5_000 };
-/** An address that never answered: others may relay an invented one for ever. */
+/** Backoff for an address that never answered: others may relay an invented one for ever. */
 export const CANDIDATE_BACKOFF: BackoffRange = { baseMs: 1_000, maxMs: 60_000 };
-/** A live member of which others say what we do not believe: asked itself, ever more rarely. */
+/** Backoff for asking a live member directly, when others report something about it that we do not believe. */
 export const CHECK_BACKOFF: BackoffRange = { baseMs: 500, maxMs: 60_000 };
 
-// Of legacy/legacy-table.ts.
+// Used by the legacy member table.
 
-/** Who stood still for less has missed nothing that others forget. */
+/** A stall shorter than this cannot miss anything that others have since forgotten. */
 export const AWAY_MS = 60_000;

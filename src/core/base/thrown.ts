@@ -1,7 +1,7 @@
 // Inspects caught values by their properties, never by their class. A test runner may load this package into
 // its own context, where the errors of Node's modules fail `instanceof`.
 
-/** The words of it, for people. */
+/** A human-readable message for a thrown value. */
 export function thrownText(thrown: unknown): string {
   const message = propertyOf(thrown, "message");
   if (typeof message === "string") return message;
@@ -9,24 +9,24 @@ export function thrownText(thrown: unknown): string {
   return attempt(() => String(thrown)) ?? attempt(write) ?? "what cannot be written";
 }
 
-/** Where it was thrown, for those who look for the fault; its words where it does not tell. */
+/** The stack trace of a thrown value, or its message if it has none. */
 export function thrownStack(thrown: unknown): string {
   const stack = propertyOf(thrown, "stack");
   return typeof stack === "string" ? stack : thrownText(thrown);
 }
 
-/** The code of it, such as ENOENT; undefined where it has none. */
+/** The error code, such as ENOENT, if there is one. */
 export function thrownCode(thrown: unknown): string | undefined {
   const code = propertyOf(thrown, "code");
   return typeof code === "string" ? code : undefined;
 }
 
-/** The error underneath it; undefined where there is none. */
+/** The error's `cause`, if there is one. */
 export function thrownCause(thrown: unknown): unknown {
   return propertyOf(thrown, "cause");
 }
 
-/** What it holds where it stands for several, as Node's error of a name with several addresses does. */
+/** The errors inside an aggregate error, such as Node's for a name with several addresses. */
 export function thrownTogether(thrown: unknown): readonly unknown[] | undefined {
   const errors = propertyOf(thrown, "errors");
   return Array.isArray(errors) ? errors : undefined;
@@ -37,7 +37,7 @@ function propertyOf(thrown: unknown, name: string): unknown {
   return attempt(() => Reflect.get(thrown, name));
 }
 
-/** What was thrown may be anything: asking it may throw again. */
+/** A thrown value can be anything, so inspecting it may throw again. */
 function attempt<T>(ask: () => T): T | undefined {
   try {
     return ask();

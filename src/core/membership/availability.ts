@@ -55,13 +55,13 @@ export const OWN_KEYS: ReadonlySet<string> = new Set([
   OWNER_KEY,
   CAPABILITIES_KEY,
 ]);
-/** As long as a value of them may be: a word, and 200 characters of a reason. */
+/** The size limit of a reserved key's value: enough for a word and a 200-character reason. */
 export const MAX_OWN_VALUE_BYTES = 1_024;
 
-/** Of one that says nothing of it. */
+/** The availability of a member that announces none. */
 export const AVAILABLE: Availability = { phase: "ready", health: "serving" };
 
-/** Reads it from metadata; `get` gives the value of a key. */
+/** Reads a member's availability from its metadata; `get` returns the value of a key. */
 export function readAvailability(get: (key: string) => MetadataValue | undefined): Availability {
   const [phase, phaseReason] = wordAndReason(get(PHASE_KEY));
   const [health, healthReason] = wordAndReason(get(HEALTH_KEY));
@@ -79,7 +79,7 @@ export function readAvailability(get: (key: string) => MetadataValue | undefined
   };
 }
 
-/** Writes it as metadata; nothing for one that takes work. */
+/** Writes the availability as metadata; nothing for a member that takes work. */
 export function availabilityEntries(
   { phase, health }: Availability,
   reasons: { readonly phase?: string | undefined; readonly health?: string | undefined },
@@ -107,7 +107,7 @@ export function ownerEntries(
 export function reportEntries(
   reports: readonly (readonly [string, CallOutcome])[],
 ): Readonly<Record<string, string>> {
-  // Sorted, `+` comes first: a caller that finds many failing still speaks for those that it finds well.
+  // `+` sorts first, so a caller that finds many members failing still reports the healthy ones.
   const words = reports.map(([address, outcome]) => (outcome === "ok" ? "+" : "-") + address);
   words.sort().splice(MAX_REPORTS);
   while (words.join(" ").length > MAX_OWN_VALUE_BYTES) words.pop();

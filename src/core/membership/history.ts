@@ -115,7 +115,7 @@ export type TimedStep = HistoryStep & {
   readonly atMs: number;
 };
 
-/** Steps kept of each member, and members that steps are kept of. */
+/** Maximum number of steps per member, and of members with a history. */
 const MAX_STEPS = 32;
 const MAX_SUBJECTS = 256;
 
@@ -124,7 +124,7 @@ export class History {
   readonly #steps = new Map<string, TimedStep[]>();
   readonly #onStep: (address: string, step: HistoryStep) => void;
 
-  /** `onStep` is told of each step as it is added. */
+  /** `onStep` is called with each step as it is added. */
   constructor(onStep: (address: string, step: HistoryStep) => void = () => {}) {
     this.#onStep = onStep;
   }

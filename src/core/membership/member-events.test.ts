@@ -1,4 +1,4 @@
-// Which changes of what is held of a member are told to the application.
+// Which changes of a member's record become events for the application.
 
 import { describe, expect, test } from "vitest";
 import { forged } from "../../../test/support/lone-node.js";
@@ -27,7 +27,7 @@ function toldOf(before: RecordStatus, after: RecordStatus): string[] {
 test.each([
   ["live", "failed", ["member-failed"]],
   ["live", "left", ["member-left"]],
-  // Nobody was told that it failed: it was so before we came.
+  // No failure was reported, because the member failed before we joined.
   ["failed", "left", []],
   ["left", "left", []],
   ["failed", "forgotten", []],
@@ -38,7 +38,7 @@ test.each([
   expect(toldOf(before, after)).toEqual(told);
 });
 
-/** What is told of a row of changes and steps. */
+/** The events that a sequence of changes and steps produces. */
 function storyOf(act: (announcer: MemberEvents, change: (was: Told, is: Told) => void) => void) {
   const events: MemberEvent[] = [];
   const announcer = new MemberEvents((event) => void events.push(event));

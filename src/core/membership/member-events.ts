@@ -6,22 +6,22 @@ import type { MemberRecord, RecordStatus } from "./member-record.js";
 import { memberOf } from "./member-views.js";
 import type { TableChange } from "./membership-table.js";
 
-/** Tells what happens to members. */
+/** Emits member events. */
 export class MemberEvents {
   readonly #emit: (event: MemberEvent) => void;
   /**
-   * Of whom it was told that they are suspected, and not yet what came of it. A member that was declared
-   * failed, but not by most, is suspected until that takes effect or is refuted.
+   * Members reported as suspected, with no outcome reported yet. A member that was declared failed without a majority
+   * stays suspected until the declaration takes effect or is refuted.
    */
   readonly #suspected = new Set<string>();
-  /** Of whom it was told that they failed: should they have left, that is told too. */
+  /** Members reported as failed. If one turns out to have left, that is reported too. */
   readonly #failed = new Set<string>();
 
   constructor(emit: (event: MemberEvent) => void) {
     this.#emit = emit;
   }
 
-  /** What is held of a member changed. */
+  /** A member's table entry changed. */
   onChange({ address, before, after, wasListed, isListed, reason }: TableChange): void {
     if (!isListed) this.#suspected.delete(address);
     if (after === undefined || isListed) this.#failed.delete(address);
@@ -34,14 +34,14 @@ export class MemberEvents {
     } else if (wasListed && !isListed) {
       this.#onUnlisted(before ?? after, after.status, reason);
     } else if (!isListed && after.status === "left" && this.#failed.delete(address)) {
-      // It had told others that it goes, and we took it for dead.
+      // The member had announced its leave to others, but we had already reported it as failed.
       this.#emit({ type: "member-left", member: memberOf(after, "left") });
     } else if (isListed && before !== undefined && compareContent(before, after) !== 0) {
       this.#emit({ type: "member-updated", member: memberOf(after, "live") });
     }
   }
 
-  /** `listed`: as it was listed, since what is held from now on has no metadata. */
+  /** `listed` is the last listed record, because the tombstone has no metadata. */
   #onUnlisted(listed: MemberRecord, status: RecordStatus, reason: string): void {
     if (status === "left") {
       this.#emit({ type: "member-left", member: memberOf(listed, "left") });
@@ -68,7 +68,7 @@ export class MemberEvents {
   }
 }
 
-/** True when the member rose above what was said of it. */
+/** True if the member restarted or refuted a claim. */
 function isRisen(before: MemberRecord | undefined, after: MemberRecord): boolean {
   if (before === undefined || before.generation !== after.generation) return before !== undefined;
   return after.incarnation > before.incarnation;

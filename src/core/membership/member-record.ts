@@ -1,17 +1,15 @@
-// What is known of one peer, in the form that the native protocol sends and compares. Immutable: a
-// change is a new record.
+// One peer's record, in the form that the native protocol sends and compares. Immutable: a change is a new record.
 
 import type { MetadataValue } from "../base/record.js";
 
-/** What became of a member. */
+/** The status of a member in its record. */
 export type RecordStatus = "live" | "failed" | "left" | "forgotten";
 
-/** From so many keys on, metadata is held as bytes, and read each time that somebody asks. */
+/** Metadata with at least this many keys is stored as bytes, and decoded on each access. */
 export const MANY_KEYS = 8;
 
 /** One key of a peer's metadata. */
 export interface MetadataEntry {
-  /** What the owner wrote. */
   readonly value: MetadataValue;
   /** The version of the record in which the key was last written. */
   readonly version: number;
@@ -27,20 +25,20 @@ export interface MemberRecord {
   readonly incarnation: number;
   /** Raised by its owner alone, with each write to its info. */
   readonly version: number;
-  /** What became of it. */
+  /** Whether the member is live, or how it ended. */
   readonly status: RecordStatus;
   /** The name of its info. */
   readonly name: string;
-  /** The metadata of its info, by key; of a member that is dead its owner alone keeps it. */
+  /** The metadata of its info, by key. Once a member is dead, only the member itself keeps it. */
   readonly metadata: ReadonlyMap<string, MetadataEntry>;
-  /** When a member that is dead is forgotten, in minutes since 2024; 0 while it is live. */
+  /** When a dead member is forgotten, in minutes since 2024; 0 while it is live. */
   readonly expiresAt: number;
 }
 
-/** That of a tombstone. */
+/** The metadata of a tombstone. */
 export const NO_METADATA: ReadonlyMap<string, MetadataEntry> = new Map();
 
-/** A tombstone of that member: nobody reads its metadata any more, and it is kept for a day. */
+/** A tombstone for the member. It drops the metadata, which nobody reads, because a tombstone is kept for a day. */
 export function deadRecord(
   record: MemberRecord,
   status: Exclude<RecordStatus, "live">,
@@ -49,15 +47,15 @@ export function deadRecord(
   return { ...record, status, expiresAt, metadata: NO_METADATA };
 }
 
-/** The metadata that peers have to agree on: none of a member that is dead. */
+/** The metadata that peers must agree on, which is none for a dead member. */
 export function agreedMetadata(record: MemberRecord): ReadonlyMap<string, MetadataEntry> {
   return record.status === "live" ? record.metadata : NO_METADATA;
 }
 
-/** A record as it travels: whole, or only with what its owner changed after some version. */
+/** A record on the wire: either whole, or a delta with the owner's changes after some version. */
 export interface SentRecord extends MemberRecord {
-  /** Above 0: the metadata holds only what was written after that version. */
+  /** If above 0, the metadata holds only the keys written after this version. */
   readonly sinceVersion: number;
-  /** Keys that were deleted after it. */
+  /** The keys deleted after `sinceVersion`. */
   readonly deletedKeys: readonly string[];
 }

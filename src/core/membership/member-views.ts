@@ -42,7 +42,7 @@ export class MemberViews {
     }
   }
 
-  /** All that is known of each member; `wallOffsetMs` makes the time of day of our times. */
+  /** The details of every member. `wallOffsetMs` converts our monotonic times to wall-clock times. */
   details(wallOffsetMs: number): MemberDetail[] {
     const details: MemberDetail[] = [];
     for (const entry of this.#table.entries()) {
@@ -57,14 +57,14 @@ export class MemberViews {
     return entry === undefined ? undefined : this.#detailOf(entry, wallOffsetMs);
   }
 
-  /** Who watches that member, by address; none where it is not listed. */
+  /** The addresses of a member's watchers; empty if it is not listed. */
   watchersOf(address: string): readonly string[] {
     const entry = this.#table.live(address);
     if (entry === undefined) return [];
     return [...this.#table.neighboursOf(entry)].sort();
   }
 
-  /** Kept while nobody comes or goes: who has no time is asked again and again. */
+  /** Cached until the list changes, because a busy peer is asked for it repeatedly. */
   liveOthers(): readonly string[] {
     const table = this.#table;
     if (this.#others?.listVersion !== table.listVersion) {
@@ -83,7 +83,7 @@ export class MemberViews {
     const status = isSelf ? "live" : statusOf(entry);
     if (status === undefined) return undefined;
     const { knownSinceMs, changedAtMs, roundTripMs } = this.#peerStatistics.of(address);
-    // Written out: a spread costs more than all else here, and lists of thousands are asked for.
+    // Written out, because a spread would cost more than all the rest, and lists can have thousands of members.
     return {
       address,
       info: infoOf(lastMetadata === undefined ? record : { ...record, metadata: lastMetadata }),
@@ -102,12 +102,12 @@ export class MemberViews {
   }
 }
 
-/** True for what is held of a member, live or dead, and false once it was forgotten. */
+/** True for the record of a live or dead member, and false once the member is forgotten. */
 export function isMember(record: MemberRecord | undefined): boolean {
   return record !== undefined && record.status !== "forgotten";
 }
 
-/** What became of a member, as far as this peer knows; undefined once it was forgotten. */
+/** A member's status as this peer sees it; undefined once the member is forgotten. */
 function statusOf({ record, isUnreachable }: TableEntry): Member["status"] | undefined {
   if (record.status === "forgotten") return undefined;
   return isUnreachable && record.status === "live" ? "failed" : record.status;
@@ -119,7 +119,7 @@ export function memberOf(record: MemberRecord, status: Member["status"]): Member
   return { address, info: infoOf(record), status, ...availabilityOf(record), version };
 }
 
-/** Of metadata with many keys, which is written out anew each time that it is looked at. */
+/** Caches the availability in packed metadata, which would otherwise be decoded on each access. */
 const KNOWN = new WeakMap<MemberRecord["metadata"], Availability>();
 
 function availabilityOf({ metadata }: MemberRecord): Availability {
@@ -137,7 +137,7 @@ function infoOf({ name, metadata }: MemberRecord): PeerInfo {
     const values = valuesOf(metadata);
     return Object.keys(values).length === 0 ? { name } : { name, metadata: values };
   }
-  // Lists and events are kept for long, and hardly ever is all of it looked at.
+  // Decode lazily: applications keep lists and events for a long time, and rarely read all the metadata.
   return {
     name,
     get metadata() {

@@ -4,9 +4,9 @@ import type { PeerInfo } from "../base/record.js";
 import type { Availability } from "./availability.js";
 
 /**
- * - `live`: it is there, as far as this peer knows (or is this peer itself);
- * - `failed`: most of those that watch it found that it does not answer, or in the legacy protocol this peer did;
- * - `left`: it said that it goes.
+ * - `live`: it is running, as far as this peer knows (or is this peer itself);
+ * - `failed`: most of its watchers found that it does not answer, or in the legacy protocol this peer did;
+ * - `left`: it announced that it was leaving.
  */
 export type MemberStatus = "live" | "failed" | "left";
 
@@ -16,7 +16,7 @@ export interface Member extends Availability {
   readonly address: string;
   /** The info that the member publishes. */
   readonly info: PeerInfo;
-  /** Whether it is there, as far as this peer knows. */
+  /** Its status, as far as this peer knows. */
   readonly status: MemberStatus;
   /** The version of its record: a higher one is newer. */
   readonly version: number;
@@ -77,7 +77,7 @@ export interface MemberFailed {
   readonly type: "member-failed";
   /** The member as it was last known. */
   readonly member: Member;
-  /** How it failed, for people. */
+  /** A readable description of how it failed. */
   readonly reason: string;
 }
 
@@ -98,7 +98,7 @@ export interface MemberSuspected {
   readonly type: "member-suspected";
   /** The member as it is known. */
   readonly member: Member;
-  /** Why, for people. */
+  /** A readable reason. */
   readonly reason: string;
 }
 
@@ -108,11 +108,11 @@ export interface SuspicionEnded {
   readonly type: "suspicion-cleared";
   /** The member as it is known. */
   readonly member: Member;
-  /** Why, for people. */
+  /** A readable reason. */
   readonly reason: string;
 }
 
-/** Others held this peer dead, and it refuted that. */
+/** Others declared this peer dead, and it refuted that. */
 export interface SelfRefuted {
   /** The tag of the union. */
   readonly type: "self-refuted";
@@ -149,7 +149,7 @@ export interface PeerWarned {
   readonly member: Member;
   /** The kind of problem. */
   readonly warning: PeerWarning;
-  /** A description for people, with what to do. */
+  /** A readable description, with what to do. */
   readonly message: string;
 }
 

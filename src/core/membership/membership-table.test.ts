@@ -1,5 +1,5 @@
-// A table after whatever came in: its sums are those of its records, its neighbours those that a
-// search among all finds, and its counts within their limits.
+// After any input, a table's digest matches its records, its neighbours match a full search, and its counts are within
+// their limits.
 
 import { describe, expect, test } from "vitest";
 import { forged } from "../../../test/support/lone-node.js";
@@ -52,7 +52,7 @@ function searchedAmongAll(table: MembershipTable, address: string): Set<string> 
   return search.addresses;
 }
 
-/** Everything that a table keeps up to date, against what its entries make of it. */
+/** Checks everything that a table maintains incrementally against a recomputation from its entries. */
 function expectConsistent(table: MembershipTable): void {
   const entries = [...table.entries()];
   const records = entries.map(({ record }) => record);
@@ -75,7 +75,7 @@ function expectConsistent(table: MembershipTable): void {
   expect(table.neighbours()).toEqual(searchedAmongAll(table, OWN.address));
 }
 
-/** Something that happens to one of so many members, all the same whatever table it happens to. */
+/** A random change to one of the members, which has the same effect on any table. */
 function randomStep(members: number, random: Random): (table: MembershipTable) => void {
   const address = addressOf(1 + randomIndex(members - 1, random));
   const chance = random();
@@ -96,7 +96,7 @@ function recordsUpTo(members: number): MemberRecord[] {
   );
 }
 
-// Around the size from which on not all link to all, and well beyond it.
+// Sizes around the end of the full mesh, and well beyond it.
 describe.each([2, 9, 11, 12, 40])("of %i members", (members) => {
   test.each(["alone", "on a shared list"])("%s, all agrees after each step", (kind) => {
     const base = kind === "alone" ? undefined : new NativeBase(recordsUpTo(members));
@@ -109,7 +109,7 @@ describe.each([2, 9, 11, 12, 40])("of %i members", (members) => {
         const before = table.neighbours();
         randomStep(members, random)(table);
         expectConsistent(table);
-        // Whoever keeps links looks at this number alone.
+        // The code that maintains links checks only this number.
         if (table.listVersion === version) expect(table.neighbours()).toEqual(before);
       }
     }
@@ -192,7 +192,7 @@ test("peers whose lists agree agree on who watches whom, whatever came to them i
     expect(watchers.has(address)).toBe(false);
     expect(watchers.size).toBeGreaterThan(4);
   }
-  // Who links to whom is the same question.
+  // Links are symmetric too.
   const isNeighbour = one.neighbours().has(second.address);
   expect(two.neighbours().has(first.address)).toBe(isNeighbour);
 });
@@ -251,7 +251,7 @@ describe("limits", () => {
     expect(table.merge(dead(1, 100))).toBeDefined();
     expect([table.liveCount, table.isFull]).toEqual([4, false]);
     expect(table.merge(nativeRecord(addressOf(5)))).toBeDefined();
-    // What is dead takes no room of the live ones.
+    // Dead members do not count against the limit on live ones.
     expect(table.merge(dead(6, 100))).toBeDefined();
     expectConsistent(table);
   });

@@ -15,27 +15,27 @@ import { Tombstones } from "./tombstones.js";
 /** Larger metadata is dropped when its member dies: tombstones are kept for a day, outside the metadata budget. */
 const MAX_LAST_METADATA_BYTES = 16_384;
 
-/** A change of what is held of one member. */
+/** A change of one member's entry. */
 export interface TableChange {
-  /** Whose record it is. */
+  /** The member's address. */
   readonly address: string;
-  /** What was held before; undefined for an unknown member. */
+  /** The previous record; undefined for an unknown member. */
   readonly before: MemberRecord | undefined;
-  /** What is held from now on; undefined when it was forgotten. */
+  /** The new record; undefined if the member was forgotten. */
   readonly after: MemberRecord | undefined;
   /** Whether the member was listed before. */
   readonly wasListed: boolean;
-  /** Whether it is from now on. */
+  /** Whether the member is listed now. */
   readonly isListed: boolean;
-  /** Why it is listed no longer, for people. */
+  /** A readable reason why the member is no longer listed. */
   readonly reason: string;
 }
 
-/** What a table is made from. */
+/** The options of a {@link MembershipTable}. */
 export interface MembershipTableOptions {
   readonly own: MemberRecord;
   readonly limits: Limits;
-  /** Members to begin with, shared with other table; our own record among them. */
+  /** Initial members, shared with other tables. They include our own record. */
   readonly base?: NativeBase | undefined;
   readonly onChange: (change: TableChange) => void;
 }
@@ -46,7 +46,7 @@ export class MembershipTable extends ReplicatedTable<MemberRecord> {
   readonly #limits: Limits;
   readonly #base: NativeBase | undefined;
   readonly #onChange: (change: TableChange) => void;
-  /** Members of the base that are held apart from it. */
+  /** Members of the base whose entry this table has replaced or removed. */
   readonly #overridden = new Set<string>();
   readonly #entries = new Map<string, TableEntry>();
   readonly #dead = new Tombstones();
@@ -55,7 +55,7 @@ export class MembershipTable extends ReplicatedTable<MemberRecord> {
   #neighbours: Set<string> | undefined;
   /** Whether a neighbour is known only from third-party records. */
   #isNeighbourUnproven = false;
-  /** Counts the changes of who is listed and of who is suspected. */
+  /** Counts changes to the sets of listed and suspected members. */
   #listVersion = 0;
 
   constructor({ own, limits, base, onChange }: MembershipTableOptions) {
@@ -98,7 +98,9 @@ export class MembershipTable extends ReplicatedTable<MemberRecord> {
     return this.#overridden.has(address) ? undefined : this.#base?.entries.get(address);
   }
 
-  /** True if we list no member at this address. A member that is said to be there, or back there, may be invented. */
+  /**
+   * True if we list no member at this address. A member that is reported to be there, or back there, may be invented.
+   */
   isNew(address: string): boolean {
     const entry = this.get(address);
     return entry === undefined || entry.record.status !== "live";
@@ -129,7 +131,7 @@ export class MembershipTable extends ReplicatedTable<MemberRecord> {
     return records;
   }
 
-  /** The addresses of those that failed, or that we cannot reach: they may be back. */
+  /** The addresses of failed and unreachable members, which may come back. */
   failed(): string[] {
     const failed = [...this.#unreachable];
     for (const address of this.#dead.addresses) {
@@ -139,8 +141,8 @@ export class MembershipTable extends ReplicatedTable<MemberRecord> {
   }
 
   /**
-   * Takes in a record. Returns what is held from then on where that changed, and undefined where the
-   * record held nothing newer, or nothing that there is room for. A declaration may be doubted.
+   * Merges a record, and returns the new record if the table changed. Returns undefined if the record had nothing
+   * newer, or if there is no room for it. `isDoubted` marks a declaration that the watchers did not agree on.
    */
   merge(record: MemberRecord, reason = "", isDoubted = false): MemberRecord | undefined {
     const entry = this.get(record.address);
@@ -164,13 +166,13 @@ export class MembershipTable extends ReplicatedTable<MemberRecord> {
   }
 
   /**
-   * Whether there is room for the metadata of a record that is to take the place of what is held. Half of
-   * the room is for whoever comes first; of the other half each member has an equal share.
+   * Whether there is room for the metadata of a record that would replace the held one. Half of the room is first come,
+   * first served. Each member has an equal share of the other half.
    */
   hasRoomForMetadata(record: MemberRecord): boolean {
     if (record.metadata.size === 0) return true;
     const held = this.get(record.address)?.record;
-    // A copy of what is held, as many tell it, is not hashed anew.
+    // Many peers send a copy of the held record, and it need not be hashed again.
     if (held !== undefined && this.kind.merge(held, record) === held) return true;
     const { maxMembers, maxMetadataOfAllBytes } = this.#limits;
     const { payloadBytes: metadataBytes } = hashOf(record);
@@ -180,7 +182,7 @@ export class MembershipTable extends ReplicatedTable<MemberRecord> {
     return growth <= 0 || this.payloadBytes + growth <= shared;
   }
 
-  /** Lists a member no longer, or again, without telling others. */
+  /** Unlists or relists a member locally, without telling others. */
   setUnreachable(address: string, isUnreachable: boolean, reason = ""): void {
     const entry = this.get(address);
     if (entry === undefined || entry.isUnreachable === isUnreachable) return;
@@ -194,7 +196,7 @@ export class MembershipTable extends ReplicatedTable<MemberRecord> {
     this.#onListed(own, wasListed, own.record, reason);
   }
 
-  /** Lists all again whom we could not reach. */
+  /** Relists all unreachable members. */
   setAllReachable(): void {
     for (const address of this.#unreachable) this.setUnreachable(address, false);
   }
@@ -227,7 +229,7 @@ export class MembershipTable extends ReplicatedTable<MemberRecord> {
     }
   }
 
-  /** Forgets all others whose record is so; gives their addresses. */
+  /** Forgets all other members whose record matches, and returns their addresses. */
   forgetWhere(isForgotten: (record: MemberRecord) => boolean, reason: string): string[] {
     const addresses = Array.from(this.entries())
       .filter(({ address, record }) => address !== this.#own && isForgotten(record))
@@ -245,7 +247,7 @@ export class MembershipTable extends ReplicatedTable<MemberRecord> {
     this.#replace(this.get(this.#own), record, false);
   }
 
-  /** Forgets the tombstones beyond the limit, those first that expire first. */
+  /** Forgets the tombstones beyond the limit, earliest expiry first. */
   forgetExcess(): void {
     while (this.#dead.size > this.#limits.maxDeadMembers) {
       const entry = this.get(this.#dead.first?.address ?? "");
@@ -279,7 +281,7 @@ export class MembershipTable extends ReplicatedTable<MemberRecord> {
     return this.#neighbours;
   }
 
-  /** Who is linked to whom among all those that are not suspected, as far as we know. */
+  /** The links among all unsuspected members, as far as we know. */
   overlay(): ReadonlyMap<string, Iterable<string>> {
     return overlayOf(Array.from(this.entries()).filter(isEligible));
   }
@@ -304,7 +306,7 @@ export class MembershipTable extends ReplicatedTable<MemberRecord> {
     return few;
   }
 
-  /** The ring neighbours of a member, listed or not: those who watch it. */
+  /** The ring neighbours of a member, listed or not. They are its watchers. */
   neighboursOf(around: TableEntry): Set<string> {
     if (this.#liveCount <= FULL_MESH_MEMBERS) return this.#allBut(around.address);
     return this.#nearest(around, isEligible);
@@ -350,7 +352,7 @@ export class MembershipTable extends ReplicatedTable<MemberRecord> {
     }
     entry.record = record;
     entry.isDoubted = isDoubted;
-    // What is new of it was said by someone who reached it.
+    // A newer record comes from a peer that reached the member.
     entry.isUnreachable = false;
     this.#unreachable.delete(record.address);
     if (before !== undefined) this.digest.subtract(before);
@@ -394,13 +396,13 @@ export class MembershipTable extends ReplicatedTable<MemberRecord> {
     this.#onChange({ address, before, after, wasListed, isListed: listed, reason });
   }
 
-  /** A newcomer matters when it is nearer than those we have; one that goes, when we have it. */
+  /** A new member matters if it is nearer than a current neighbour. A departed one matters if it was a neighbour. */
   #updateNeighbours(entry: TableEntry, listed: boolean): void {
     const neighbours = this.#neighbours;
     if (neighbours === undefined) return;
     const isMatter = listed
       ? this.#comesBetween(entry, neighbours)
-      : // From here on down all are neighbours, whoever went.
+      : // At this size all members are neighbours, whichever one went.
         this.#liveCount <= FULL_MESH_MEMBERS || neighbours.has(entry.address);
     if (!isMatter) return;
     this.#neighbours = undefined;
@@ -419,7 +421,7 @@ export class MembershipTable extends ReplicatedTable<MemberRecord> {
     return search.offer(entry);
   }
 
-  /** The entry itself where it is ours alone, or else a copy of the base's that takes its place. */
+  /** Returns an entry that may be modified: a shared entry of the base is copied first. */
   #changeable(entry: TableEntry): TableEntry {
     if (this.#base?.entries.get(entry.address) !== entry) return entry;
     const copy = { ...entry };

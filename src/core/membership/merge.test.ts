@@ -13,7 +13,7 @@ type Info = readonly [version: number, name: string, metadata: Record<string, st
 const ADDRESS = addressOf(1);
 const MAX_COUNTER = 2 ** 30;
 
-/** From what loses against all others to what wins against all. */
+/** In ascending order of precedence. */
 const LIVES: readonly Life[] = [
   [0, "live", 0],
   [0, "failed", 100],
@@ -28,7 +28,7 @@ const LIVES: readonly Life[] = [
   [MAX_COUNTER, "forgotten", 100],
 ];
 
-/** The same for what the owner says. */
+/** The same for the owner's info. */
 const INFOS: readonly Info[] = [
   [0, "", {}],
   [0, "b", {}],
@@ -64,7 +64,7 @@ function recordOf(generation: number, life: Life, info: Info): MemberRecord {
   });
 }
 
-/** What the owner says, in a form of our own. */
+/** The owner's info, in a form that is independent of the code under test. */
 function infoOf({ name, metadata }: MemberRecord): string {
   const values = Array.from(metadata, ([key, { value }]) => `${key}:${typeof value}:${value}`);
   return JSON.stringify({ name, values: values.sort() });
@@ -145,7 +145,7 @@ test("records are the same when neither has anything newer, and only then", () =
     }),
     { numRuns: 1_000 },
   );
-  // Most of the above differ in their counters: here only what the owner says may differ.
+  // Most of the records above differ in their counters. Here only the info may differ.
   fc.assert(
     fc.property(recordsOfOne, recordsOfOne, (a, other) => {
       const metadata = a.status === "live" ? other.metadata : a.metadata;

@@ -14,7 +14,7 @@ const FINALITY: Readonly<Record<RecordStatus, number>> = {
   forgotten: 3,
 };
 
-/** The record that holds what is newer in either; `a` itself when `b` has nothing newer. */
+/** Merges two records. Returns `a` itself if `b` has nothing newer. */
 export function mergeRecords(a: MemberRecord, b: MemberRecord): MemberRecord {
   if (a === b) return a;
   if (a.generation !== b.generation) return a.generation > b.generation ? a : b;
@@ -29,23 +29,23 @@ export function mergeRecords(a: MemberRecord, b: MemberRecord): MemberRecord {
   return deadRecord(newerInfo, status, expiresAt);
 }
 
-/** What orders all that a member ever said of itself. */
+/** The counters that order all of a member's statements about itself. */
 export type Boot = Pick<MemberRecord, "generation" | "incarnation">;
 
-/** True when the member was started after that, or refuted it. */
+/** True if `a` comes from a later boot than `b`, or refutes it. */
 export function isSaidAfter(a: Boot, b: Boot): boolean {
   if (a.generation !== b.generation) return a.generation > b.generation;
   return a.incarnation > b.incarnation;
 }
 
-/** Orders what became of one boot of a member. */
+/** Orders the statuses within one boot of a member. */
 export function compareLife(a: MemberRecord, b: MemberRecord): number {
   if (a.incarnation !== b.incarnation) return a.incarnation - b.incarnation;
   if (a.status !== b.status) return FINALITY[a.status] - FINALITY[b.status];
   return a.expiresAt - b.expiresAt;
 }
 
-/** Orders what the owner said in one boot; two owners of one address are ordered by their words. */
+/** Orders the infos within one boot. If two owners share an address, the content breaks the tie. */
 export function compareInfo(a: MemberRecord, b: MemberRecord): number {
   if (a.version !== b.version) return a.version - b.version;
   // A tombstone has no metadata to compare.
@@ -53,7 +53,7 @@ export function compareInfo(a: MemberRecord, b: MemberRecord): number {
   return isOfBothLive || a.name !== b.name ? compareContent(a, b) : 0;
 }
 
-/** True when both say the same, and are summed as the same. */
+/** True if the records are equal, and so have the same hash. */
 export function sameMemberRecord(a: MemberRecord, b: MemberRecord): boolean {
   if (a === b) return true;
   return (

@@ -1,4 +1,4 @@
-// The metadata of all members has a bound: who comes first may use half of it, and the rest is shared out.
+// The metadata of all members is bounded: half is first come, first served, and the rest is shared equally.
 
 import { expect, test } from "vitest";
 import { forged, LoneNode } from "../../../test/support/lone-node.js";
@@ -9,12 +9,12 @@ import { hashOf, KEY_COST_BYTES } from "./record-hash.js";
 const SHARE_BYTES = 1_000;
 const limits = { maxMembers: 10, maxMetadataOfAllBytes: 20 * SHARE_BYTES };
 
-/** Metadata that counts for so much. */
+/** Metadata that is charged as `bytes` bytes. */
 function metadataOf(bytes: number): ReadonlyMap<string, MetadataEntry> {
   return new Map([["k", { value: "v".repeat(bytes - KEY_COST_BYTES - 1), version: 1 }]]);
 }
 
-/** A core that was told of members with all the metadata that whoever comes first may have. */
+/** A core whose first-come half of the metadata budget is used up. */
 function full(): { lone: LoneNode; liar: ReturnType<LoneNode["meets"]> } {
   const lone = new LoneNode({ limits });
   const liar = lone.meets("10.9.9.9:7946");

@@ -1,5 +1,5 @@
-// What a peer says of itself, and the part of it that is sent: whoever has the version that it builds
-// on comes to hold the owner's record, and whoever has not notices.
+// A peer's own record and its deltas: a receiver with the base version ends up with the owner's record, and one without
+// it notices.
 
 import fc from "fast-check";
 import { describe, expect, test } from "vitest";
@@ -192,7 +192,7 @@ describe("rising above what is said of us", () => {
     const said = { ...own, ...claim };
     const risen = risenAbove(own, said);
     expect(risen).toEqual({ ...own, ...expected });
-    // Whoever hears of both holds what we say.
+    // A peer that receives both keeps our record.
     expect(mergeRecords(said, risen ?? own)).toEqual(risen);
   });
 

@@ -7,12 +7,12 @@ import { compareInfo, compareLife } from "./merge.js";
 /** The highest version and incarnation; a new generation begins where one would pass it. */
 export const MAX_COUNTER = 2 ** 30;
 
-/** So much above its last version legacy peers may hold a peer deleted: each that finds it dead adds one. */
+/** How far above its last version legacy peers may hold a peer as deleted: each one that finds it dead adds one. */
 const DELETED_ABOVE = 2;
-/** No version is followed that would leave less than half of the range to write in. */
+/** We do not follow a version that would leave less than half of the range for our writes. */
 const MAX_FORMER_VERSION = MAX_COUNTER / 2;
 
-/** A record and the part of it that is new. */
+/** A record and the delta to send for it. */
 export interface OwnWrite {
   readonly record: MemberRecord;
   readonly sent: SentRecord;
@@ -54,7 +54,7 @@ export function firstRecord(
   };
 }
 
-/** Our record with that info, and what of it is new. */
+/** Our record with the new info, and the delta to send. */
 export function writeInfo(own: MemberRecord, info: PeerInfo): OwnWrite {
   const version = own.version + 1;
   if (version > MAX_COUNTER) {
@@ -72,16 +72,15 @@ export function writeInfo(own: MemberRecord, info: PeerInfo): OwnWrite {
   }
   const deletedKeys = Array.from(own.metadata.keys()).filter((key) => !metadata.has(key));
   const record = { ...own, name: info.name, version, metadata };
-  // Version 0 is no version to build on: in a sent record it says that it is whole. And on what they
-  // hold as dead the others cannot build.
+  // Send it whole: a `sinceVersion` of 0 already means "whole", and others cannot apply a delta to a tombstone.
   if (own.version === 0 || own.status !== "live") return { record, sent: wholeRecord(record) };
   const sent = { ...record, metadata: changed, sinceVersion: own.version, deletedKeys };
   return { record, sent };
 }
 
 /**
- * Our record once another said `claim` of us: above it in every respect. Undefined when it holds
- * nothing that we did not say.
+ * Our record, raised above another peer's `claim` about us in every respect. Undefined if the claim has nothing newer
+ * than our record.
  */
 export function risenAbove(own: MemberRecord, claim: MemberRecord): MemberRecord | undefined {
   if (claim.generation < own.generation) return undefined;
@@ -89,7 +88,7 @@ export function risenAbove(own: MemberRecord, claim: MemberRecord): MemberRecord
     // An earlier boot of ours whose clock was ahead, or another peer at our address.
     return { ...own, generation: claim.generation + 1, incarnation: 0 };
   }
-  // Other words in the same version, too: where these win, all but us would hold them.
+  // This includes other content at the same version: if that won the tie, every peer but us would hold it.
   const isNewerInfo = compareInfo(claim, own) > 0;
   const isNewerLife = compareLife(claim, own) > 0;
   if (!isNewerInfo && !isNewerLife) return undefined;
@@ -102,8 +101,8 @@ export function risenAbove(own: MemberRecord, claim: MemberRecord): MemberRecord
 }
 
 /**
- * The version that legacy peers take from us where they hold an earlier boot of ours deleted, of which
- * `former` is the last record; undefined where ours is as high already.
+ * The version that legacy peers will accept from us if they hold an earlier boot as deleted. `former` is that boot's
+ * last record. Undefined if our version is already high enough.
  */
 export function versionAboveFormer(own: MemberRecord, former: MemberRecord): number | undefined {
   if (former.generation === own.generation || former.version > MAX_FORMER_VERSION) return undefined;
@@ -111,10 +110,7 @@ export function versionAboveFormer(own: MemberRecord, former: MemberRecord): num
   return version > own.version ? version : undefined;
 }
 
-/**
- * The whole record that a sent one makes of the one we hold; undefined when it builds on a version
- * that we do not have.
- */
+/** Applies a delta to the held record. Returns undefined if the delta builds on a version that we do not have. */
 export function completedRecord(
   sent: SentRecord,
   held: MemberRecord | undefined,
@@ -122,7 +118,7 @@ export function completedRecord(
   if (sent.sinceVersion === 0) return sent;
   const { sinceVersion, deletedKeys, ...record } = sent;
   if (held === undefined || held.generation !== sent.generation) return undefined;
-  // A tombstone has no metadata to build on; but what it beats need not be complete.
+  // A tombstone has no metadata to build on, but a record that loses to it need not be complete.
   if (held.status !== "live") return sent.incarnation > held.incarnation ? undefined : record;
   if (held.version < sinceVersion) return undefined;
   if (held.version >= sent.version) return { ...held, incarnation: sent.incarnation };

@@ -1,4 +1,4 @@
-// What a peer notes of each member for itself: times and answers, and that the dead are forgotten.
+// The local statistics of each member: times, answers, and the removal of dead members.
 
 import { expect, test } from "vitest";
 import { PeerStatistics } from "./peer-statistics.js";

@@ -3,27 +3,27 @@
 
 import { Histogram } from "../base/histogram.js";
 
-/** What is known of one member. */
+/** The statistics of one member. */
 export interface PeerStatistic {
-  /** Since when the member is known here. */
+  /** When this peer first learnt of the member. */
   readonly knownSinceMs: number;
-  /** When something new was last learnt of it. */
+  /** When this peer last learnt something new about it. */
   readonly changedAtMs: number;
-  /** How long the latest answer took that was measured. */
+  /** The latest measured round-trip time. */
   readonly roundTripMs: number | undefined;
   /** Whether the latest probe was answered in time; undefined where there was none. */
   readonly isLatestTimely: boolean | undefined;
 }
 
-/** By member; as many as there are members. */
+/** One entry per member. */
 export class PeerStatistics {
   /** All round trips that were measured. */
   readonly roundTrips = new Histogram();
   readonly #stranger: PeerStatistic;
-  /** A time alone says the same of most as four fields would: known, and not changed, since then. */
+  /** Most members have not changed since they became known, so a single time replaces their four fields. */
   readonly #known = new Map<string, PeerStatistic | number>();
 
-  /** Whom nothing was noted of is known since then. */
+  /** A member without an entry counts as known since `now`. */
   constructor(now: number) {
     this.#stranger = {
       knownSinceMs: now,
@@ -39,7 +39,7 @@ export class PeerStatistics {
     return { ...this.#stranger, knownSinceMs: known, changedAtMs: known };
   }
 
-  /** What is held of an address changed, which is a member or not before and after. */
+  /** The record of an address changed. The flags say whether it was a member before, and is one now. */
   onChange(address: string, wasMember: boolean, isMember: boolean, now: number): void {
     if (!isMember) {
       this.#known.delete(address);
@@ -49,7 +49,7 @@ export class PeerStatistics {
     else this.#known.set(address, now);
   }
 
-  /** It answered; without a round trip where the time was not that of the answer alone. */
+  /** Records an answer. `roundTripMs` is undefined if the time included more than the round trip. */
   onAnswered(address: string, roundTripMs: number | undefined, isTimely: boolean): void {
     const held = this.of(address);
     if (roundTripMs !== undefined) this.roundTrips.add(roundTripMs);
@@ -62,12 +62,12 @@ export class PeerStatistics {
     });
   }
 
-  /** It did not answer in time. */
+  /** Records a missed probe. */
   onMissed(address: string): void {
     this.#known.set(address, { ...this.of(address), isLatestTimely: false });
   }
 
-  /** Forgets those who are no members any more. */
+  /** Forgets addresses that are no longer members. */
   prune(isMember: (address: string) => boolean): void {
     for (const address of this.#known.keys()) {
       if (!isMember(address)) this.#known.delete(address);

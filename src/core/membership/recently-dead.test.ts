@@ -1,4 +1,4 @@
-// Boots that went a short while ago: which records are from before their end.
+// Recently ended boots, and which records predate their end.
 
 import { describe, expect, test } from "vitest";
 import { forged } from "../../../test/support/lone-node.js";

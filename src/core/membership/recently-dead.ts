@@ -10,7 +10,7 @@ interface DeadBoot {
   readonly untilMs: number;
 }
 
-/** The last boot that went of each address, for a while. */
+/** Briefly remembers the last ended boot of each address. */
 export class RecentlyDead {
   readonly #lastingMs: number;
   readonly #limit: number;
@@ -29,18 +29,18 @@ export class RecentlyDead {
     if (this.#boots.size > this.#limit) this.#deleteFirst();
   }
 
-  /** The record of its end. */
+  /** The tombstone of the address's last boot. */
   get(address: string): MemberRecord | undefined {
     return this.#boots.get(address)?.record;
   }
 
-  /** True when a record says no more than that the member was there before it went. */
+  /** True if a record is no newer than the member's tombstone. */
   isBeforeEnd(boot: Boot & { readonly address: string }): boolean {
     const dead = this.get(boot.address);
     return dead !== undefined && !isSaidAfter(boot, dead);
   }
 
-  /** Forgets those whose time is over. */
+  /** Forgets expired entries. */
   forgetDue(now: number): void {
     for (const { untilMs } of this.#boots.values()) {
       if (untilMs > now) return;

@@ -1,5 +1,5 @@
-// The hash of a record: the same for all who hold the record, another when anything differs that
-// peers have to agree on, and spread evenly however alike the records are.
+// A record's hash is the same on every peer, changes with any field that peers must agree on, and is evenly distributed
+// even for similar records.
 
 import fc from "fast-check";
 import { describe, expect, test } from "vitest";

@@ -6,13 +6,13 @@ import { checkOf } from "../replication/sketch.js";
 import { compareKeys } from "./info-order.js";
 import { agreedMetadata, type MemberRecord } from "./member-record.js";
 
-/** What a key of the metadata counts for beside its bytes: about as much as it takes once it is read. */
+/** The charge for a metadata key on top of its bytes: about the memory that it takes once decoded. */
 export const KEY_COST_BYTES = 256;
 
 /** Records are immutable, and one is summed in many lists. */
 const HASHES = new WeakMap<MemberRecord, EntryHash>();
 
-/** The hash of all that peers have to agree on of a member. */
+/** Hashes the fields of a record that peers must agree on. */
 export function hashOf(record: MemberRecord): EntryHash {
   let hashed = HASHES.get(record);
   if (hashed === undefined) {
@@ -24,14 +24,14 @@ export function hashOf(record: MemberRecord): EntryHash {
   return hashed;
 }
 
-/** A plain name is its own text, unless it could pass for that of another with metadata. */
+/** A name without metadata is hashed as it is, unless it could be mistaken for the JSON of an info with metadata. */
 function isPlain(record: MemberRecord): boolean {
   return agreedMetadata(record).size === 0 && !record.name.startsWith("[");
 }
 
 /**
- * As if the info was one text of JSON, with strings after an `s`, and bytes in hexadecimal after a `b`. That
- * text is never made: it would take several times the memory of the record.
+ * Hashes the info as JSON text, with strings prefixed by `s`, and bytes in hexadecimal prefixed by `b`. The text is
+ * never built, because it would take several times the memory of the record.
  */
 function hashAll(head: string, record: MemberRecord): EntryHash {
   const hash = new LaneHash();

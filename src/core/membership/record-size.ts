@@ -1,19 +1,19 @@
-// How many bytes a member record takes on the wire at most, and so how long a frame may be.
+// Upper bounds on the wire size of a member record, and so of a frame.
 
 import type { Limits } from "../base/limits.js";
 import { FRAME_BYTES } from "../replication/frame-batches.js";
 import { MAX_OWN_VALUE_BYTES, OWN_KEYS } from "./availability.js";
 import type { MemberRecord } from "./member-record.js";
 
-/** What a record takes beside its texts, and each key of its metadata: more than the wire ever needs. */
+/** Upper bounds on the overhead of a record, and of each metadata key. */
 const RECORD_BYTES = 64;
 const KEY_BYTES = 16;
-/** A record with the longest address, without name and metadata, but for what the package says there itself. */
+/** The size of a record with the longest address and the package's reserved keys, but no name or other metadata. */
 const LONGEST_HEAD_BYTES = 512 + OWN_KEYS.size * MAX_OWN_VALUE_BYTES;
-/** A code unit of a string in UTF-8, at most. */
+/** The most UTF-8 bytes per UTF-16 unit. */
 const MOST_UNIT_BYTES = 3;
 
-/** No fewer bytes than a record takes on the wire. */
+/** An upper bound on a record's size on the wire. */
 export function mostBytesOf(
   record: MemberRecord & { readonly deletedKeys?: readonly string[] },
 ): number {
@@ -27,14 +27,17 @@ export function mostBytesOf(
   return bytes;
 }
 
-/** How long a frame may be that a link takes, be `maxMessageBytes` as low as it may: who sends one does not know it. */
+/**
+ * The size limit of a frame on a link. It has a floor however low `maxMessageBytes` is, because senders do not know our
+ * setting.
+ */
 export function linkMessageBytes(
   limits: Pick<Limits, "maxMessageBytes" | "maxMetadataBytes" | "maxMetadataKeys" | "maxNameBytes">,
 ): number {
   return Math.max(limits.maxMessageBytes, FRAME_BYTES + longestRecordBytes(limits));
 }
 
-/** No fewer bytes than the longest record takes that these limits allow. */
+/** An upper bound on the size of the longest record that these limits allow. */
 export function longestRecordBytes(
   limits: Pick<Limits, "maxMetadataBytes" | "maxMetadataKeys" | "maxNameBytes">,
 ): number {

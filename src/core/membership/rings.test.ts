@@ -1,5 +1,4 @@
-// Places on the rings: the nearest on both sides of each ring, found in whatever order the members
-// are offered, and short ways from everyone to everyone.
+// The ring search finds the nearest members on both sides in any order of offers, and all paths are short.
 
 import fc from "fast-check";
 import { describe, expect, test } from "vitest";

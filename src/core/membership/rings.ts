@@ -11,10 +11,10 @@ export const FULL_MESH_MEMBERS = 2 * RING_COUNT + 1;
 
 const RING_SEEDS = [0x1b87_3593, 0xcc9e_2d51, 0xe654_6b64, 0x38b3_4ae5] as const;
 
-/** Where a member stands on each ring. */
+/** A member's position on each ring. */
 export type RingPositions = readonly number[];
 
-/** Where an address stands on each ring. */
+/** The position of an address on each ring. */
 export function ringPositions(address: string): RingPositions {
   return RING_SEEDS.map((seed) => hashText(address, seed));
 }
@@ -90,7 +90,7 @@ export class NeighbourSearch {
   }
 }
 
-/** Who is linked to whom among those members, each of whom has a link to its neighbours on each ring. */
+/** The links among these members, when each links to its neighbours on every ring. */
 export function overlayOf(members: readonly RingMember[]): ReadonlyMap<string, Iterable<string>> {
   const overlay = new Map(members.map(({ address }) => [address, new Set<string>()]));
   const place = ({ positions }: RingMember, ring: number): number => (positions[ring] ?? 0) >>> 0;

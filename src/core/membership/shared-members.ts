@@ -38,7 +38,7 @@ export class NativeBase {
           const position = positionOn(ring, member);
           if (found !== undefined && position !== found) break;
           if (member.address === around.address || !isEligible(member)) continue;
-          // Those at the same place are offered too: the search tells them apart.
+          // Members at the same position are offered too, and the search breaks the tie.
           search.offerOn(ring, member);
           found = position;
         }

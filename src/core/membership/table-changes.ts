@@ -18,7 +18,7 @@ import { isMember } from "./member-views.js";
 import type { MembershipTable, TableChange } from "./membership-table.js";
 import type { PeerStatistics } from "./peer-statistics.js";
 
-/** What it stands on. */
+/** The parts that react to table changes. */
 export interface TableChangesContext {
   readonly address: string;
   readonly observer: { onTableChange?(change: TableChange): void } | undefined;
@@ -26,7 +26,7 @@ export interface TableChangesContext {
   readonly capabilities: MemberCapabilities;
   readonly former: FormerMembers;
   readonly peerStatistics: PeerStatistics;
-  /** Not there yet while the table is made. */
+  /** Undefined while the table is being constructed. */
   readonly detector: Detector | undefined;
   readonly memberEvents: MemberEvents;
   readonly control: LinkControl;
@@ -40,7 +40,7 @@ export interface TableChangesContext {
   now: number;
 }
 
-/** Carries on what changed. */
+/** Passes each change on to the parts that it affects. */
 export class TableChanges {
   readonly #parts: TableChangesContext;
 
@@ -63,7 +63,7 @@ export class TableChanges {
     this.#parts.capabilities.onChange(change);
     this.#parts.detector?.onRecordChanged(address, isListed, this.#parts.now);
     this.#parts.memberEvents.onChange(change);
-    // Others may say so of one that is there as before: a link to an earlier boot is asked, and not closed.
+    // Others may report a restart that did not happen, so probe the link to the earlier boot instead of closing it.
     if (after !== undefined && before !== undefined && after.generation > before.generation)
       this.#parts.prober.probeIfLinked(address, this.#parts.now);
     if (after?.status !== "live") this.#parts.leaving.onDead(address);
@@ -83,8 +83,8 @@ export class TableChanges {
     const { address, status } = record;
     this.#parts.seeds.hurry(this.#parts.now);
     this.#parts.newcomers.onDead(record, this.#parts.now);
-    // A link that is still there is told, and not used any more: should the member come back, a
-    // fresh one does not wait for what this one has not got through. One that leaves closes its own.
+    // Tell the member on any remaining link, then stop using that link: if the member comes back, a fresh link will not
+    // wait behind this one's backlog. A member that leaves closes its own links.
     const link = this.#parts.links.to(address);
     if (link === undefined || status === "left") return;
     const entry = this.#parts.table.get(address);

@@ -1,4 +1,4 @@
-// What a peer holds of one member.
+// A peer's entry for one member.
 
 import type { MemberRecord } from "./member-record.js";
 import { type RingPositions, ringPositions } from "./rings.js";
@@ -15,9 +15,9 @@ export interface TableEntry {
   isUnreachable: boolean;
   /** Under suspicion: not counted among the watchers of others meanwhile. */
   isSuspected: boolean;
-  /** It is dead because nobody contradicted in time, and not because its watchers agreed. */
+  /** The member is dead because nobody objected in time, not because its watchers agreed. */
   isDoubted: boolean;
-  /** Others told of it, and it has not answered us: it may be an invention. */
+  /** Others reported the member, but it has not answered us, so it may be invented. */
   isUnproven: boolean;
   /** The metadata that a dead member had last. It stays local: tombstones travel without. */
   lastMetadata: MemberRecord["metadata"] | undefined;

@@ -15,7 +15,7 @@ function dead(address: string, expiresAt: number): MemberRecord {
   };
 }
 
-/** Their addresses as they are forgotten. */
+/** Their addresses, in eviction order. */
 function forgotten(tombstones: Tombstones): string[] {
   const addresses: string[] = [];
   for (let next = tombstones.first; next !== undefined; next = tombstones.first) {

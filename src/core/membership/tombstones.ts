@@ -5,32 +5,32 @@ import type { MemberRecord } from "./member-record.js";
 
 /** Tombstones, one for each address. */
 export class Tombstones {
-  /** In the order in which they came. */
+  /** In insertion order. */
   readonly #records = new Map<string, MemberRecord>();
-  /** The same in the order in which they expire. */
+  /** The same records, in order of expiry. */
   readonly #byExpiry: MemberRecord[] = [];
 
   get size(): number {
     return this.#records.size;
   }
 
-  /** Whose they are, in the order in which they came. */
+  /** Their addresses, in insertion order. */
   get addresses(): Iterable<string> {
     return this.#records.keys();
   }
 
-  /** The one that is forgotten first. */
+  /** The next tombstone to evict. */
   get first(): MemberRecord | undefined {
     return this.#byExpiry[0];
   }
 
-  /** Whether no other is forgotten before that one. */
+  /** Whether this record would be evicted before all others. */
   isBeforeAll(record: MemberRecord): boolean {
     const { first } = this;
     return first === undefined || compareExpiry(record, first) <= 0;
   }
 
-  /** Holds a record in place of what was held of its address. */
+  /** Adds a record, replacing any other for its address. */
   set(record: MemberRecord): void {
     this.#takeOut(record.address);
     this.#records.set(record.address, record);
@@ -47,7 +47,7 @@ export class Tombstones {
     if (held !== undefined) this.#byExpiry.splice(this.#placeOf(held), 1);
   }
 
-  /** How many are forgotten before it. */
+  /** The record's index in the eviction order. */
   #placeOf(record: MemberRecord): number {
     let from = 0;
     let to = this.#byExpiry.length;
@@ -61,7 +61,7 @@ export class Tombstones {
   }
 }
 
-/** Which of two tombstones is forgotten first: the same at all peers. */
+/** The eviction order, which is the same on all peers. */
 function compareExpiry(a: MemberRecord, b: MemberRecord): number {
   if (a.expiresAt !== b.expiresAt) return a.expiresAt - b.expiresAt;
   if (a.address === b.address) return 0;

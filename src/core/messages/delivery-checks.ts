@@ -8,7 +8,7 @@ import type { TopicsContext } from "./topics-context.js";
 /** The heads that wait on all links together; a check counts as one more. */
 const MAX_WAITING_HEADS = 524_288;
 
-/** What the checks work with. */
+/** The dependencies of {@link DeliveryChecks}. */
 export interface DeliveryChecksParts {
   readonly context: TopicsContext;
   readonly table: LogTable;
@@ -66,7 +66,7 @@ export class DeliveryChecks {
     this.#waiting.delete(linkId);
   }
 
-  /** To be called after each step. */
+  /** Call after each step. */
   update(now: number): void {
     for (const [linkId, waiting] of this.#waiting) {
       const { checks } = waiting;

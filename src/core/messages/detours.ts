@@ -14,7 +14,7 @@ import { DETOUR_AFTER_MS } from "./message-timing.js";
 import type { ReadyLinks } from "./ready-links.js";
 import { routesTo } from "./routes.js";
 
-/** What the search for detours works on. */
+/** The dependencies of {@link Detours}. */
 export interface DetoursContext {
   readonly membership: Membership;
   readonly links: ReadyLinks;

@@ -21,7 +21,7 @@ export class HybridClock {
     return hasHeaders ? this.#latest + 1 : this.#latest;
   }
 
-  /** A message with that time was seen. */
+  /** Advances the clock past the time of a received message. */
   see(time: number, wallMs: number): void {
     if (time > (wallMs + MOST_LEAD_MS) * STEPS_PER_MS) return;
     this.#latest = Math.max(this.#latest, time - (time % 2));

@@ -24,7 +24,7 @@ function serving(bounds = { concurrency: 16, maxWaiting: 16 }): LoneMessagesCore
   return lone;
 }
 
-/** The numbers under which the application is to answer. */
+/** The ids under which the application must answer. */
 function served(effects: readonly MessagesEffect[]): number[] {
   return effects.flatMap((effect) => (effect.type === "serve" ? [effect.served.serveId] : []));
 }

@@ -30,7 +30,7 @@ export interface ServedRequest {
   readonly request: Pick<Request, "name" | "payload" | "headers" | "ownership">;
 }
 
-/** What the answering side works on. */
+/** The dependencies of {@link IncomingRequests}. */
 export interface IncomingContext {
   readonly limits: Pick<Limits, "maxPayloadBytes" | "maxRequests" | "maxRequestsPerMember">;
   /** When this boot of ours began. */
@@ -53,7 +53,7 @@ interface Incoming extends QuestionId {
   readonly asker: string;
   readonly deadlineMs: number;
   readonly handler: Handler;
-  /** What it counts toward {@link MAX_HANDLER_BYTES}. */
+  /** The bytes charged to {@link MAX_HANDLER_BYTES}. */
   readonly bytes: number;
   /** The member that brought the first copy. Unlike `asker`, it cannot be forged. */
   readonly broughtBy: string;
@@ -168,7 +168,7 @@ export class IncomingRequests {
     }
   }
 
-  /** The process slept for so long. Waiting requests whose deadline passed meanwhile must not run. */
+  /** The process slept for `forMs`. Waiting requests whose deadline passed meanwhile must not run. */
   onSlept(forMs: number, now: number): void {
     for (const incoming of this.#all()) {
       if (incoming.request === undefined || now + forMs < incoming.deadlineMs) continue;

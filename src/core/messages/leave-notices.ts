@@ -15,7 +15,7 @@ import type { ReadyLink } from "./ready-links.js";
 /** The request name of a notice. */
 export const LEAVE_NOTICE = "gossip/leaving";
 
-/** What the handshake works on. */
+/** The dependencies of {@link LeaveNotices}. */
 export interface LeaveNoticesContext {
   readonly process: number;
   readonly random: Random;

@@ -13,7 +13,7 @@ import type { TopicsContext } from "./topics-context.js";
 /** Where a subscriber begins: with what is published from now on, with all retained messages, or after a cursor. */
 export type ReadFrom = "now" | "retained" | TopicPositions;
 
-/** What the subscribers work with. */
+/** The dependencies of {@link LocalSubscribers}. */
 export interface LocalSubscribersParts {
   readonly context: TopicsContext;
   readonly table: LogTable;

@@ -258,7 +258,10 @@ export class LogTable {
     return displaced !== undefined;
   }
 
-  /** A live member displaces a publisher that is no member, or has more logs: one alone must not keep all others out. */
+  /**
+   * A live member displaces a publisher that is not a member or has more logs, so that no single publisher can keep all
+   * others out.
+   */
   #excessLog(origin: string): HeldLog | undefined {
     const { isLive, address } = this.#context;
     if (origin === address || !isLive(origin)) return undefined;
@@ -273,7 +276,7 @@ export class LogTable {
     return excess;
   }
 
-  /** The largest logs give most. */
+  /** Frees memory, taking most from the largest logs. */
   #makeRoom(now: number): void {
     const { limits, reject } = this.#context;
     this.evictIdle(now);

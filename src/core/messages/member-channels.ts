@@ -12,7 +12,7 @@ import {
 } from "./topic-timing.js";
 import type { TopicsContext } from "./topics-context.js";
 
-/** The pause between two looks for members that have stalled or come back. */
+/** The interval between checks for members that have stalled or come back. */
 const WATCH_PERIOD_MS = 250;
 
 /** The channels that have something to deliver. */

@@ -3,7 +3,7 @@
 import type { LiveMember } from "../membership/capabilities.js";
 import type { Overlay } from "./routes.js";
 
-/** Where a member stands: `legacy` for one that speaks the legacy protocol, and knows no messages. */
+/** A member's status. `legacy` means that it speaks the legacy protocol, which has no messages. */
 export type PeerStatus = "live" | "legacy" | "failed" | "left" | "unknown";
 
 /** The member list, as messages see it. */
@@ -11,21 +11,21 @@ export interface Membership {
   /** Our advertised address. */
   readonly address: string;
   statusOf(address: string): PeerStatus;
-  /** When this boot of ours began, in milliseconds since 2024: another time once our clock was corrected. */
+  /** When our boot began, in milliseconds since 2024. It changes if our clock is corrected. */
   generation(): number;
-  /** The same of a member, as far as we know; 0 where we do not. */
+  /** A member's generation, or 0 if it is unknown. */
   generationOf(address: string): number;
   /**
    * A sum of `CAPABILITIES`; 0 for an address that is not a live native member. A member of an older release
    * counts as having requests and topics until its hello arrives.
    */
   capabilitiesOf(address: string): number;
-  /** The other live native members; another map once one has joined, gone, restarted or been classed anew. */
+  /** The other live native members. The map is replaced when one joins, goes, restarts or is reclassified. */
   liveMembers(): ReadonlyMap<string, LiveMember>;
   /** The links among the members that support requests. Each call builds a new map. */
   overlay(): Overlay;
   /** The time of day, in milliseconds since 2024. */
   wallMs(now: number): number;
-  /** Our neighbours among the members with topics; another set once they have changed. */
+  /** Our neighbours among the members with topics. The set is replaced when they change. */
   neighbours(): ReadonlySet<string>;
 }

@@ -13,15 +13,15 @@ export interface Payload {
   readonly data: Uint8Array;
 }
 
-/** Which question it is: a process numbers its own. */
+/** Identifies a question. Each process numbers its own. */
 export interface QuestionId {
-  /** The process that asks, by the number that its hello tells. */
+  /** The asking process, by the number in its hello. */
   readonly process: number;
   /** Random and even. Older releases count requests to a single member in odd numbers, which nobody may forward. */
   readonly id: number;
 }
 
-/** Whether it goes to a single member: then nobody but its asker may repeat it, or have its answer. */
+/** Whether the request goes to a single member. If so, only its asker may repeat it or receive its answer. */
 export function isToOne({ id }: Pick<QuestionId, "id">): boolean {
   return id % 2 === 1;
 }
@@ -31,18 +31,18 @@ export function drawQuestionId(random: Random): number {
   return 2 + 2 * Math.floor(random() * 2 ** 51);
 }
 
-/** One that a question goes to, or over. */
+/** A recipient or a relay of a question. */
 export interface Hop {
   readonly address: string;
-  /** How many hops follow that are below this one. */
+  /** The number of following hops that are below this one in the tree. */
   readonly below: number;
-  /** Whether it only hands the question on. */
+  /** Whether it only forwards the question. */
   readonly relaysOnly: boolean;
-  /** Where it may have the question already: the boot that does. A later one refuses it. 0 for any. */
+  /** The boot that may already have the question, so that a later boot refuses it. 0 for any boot. */
   readonly generation: number;
 }
 
-/** Whose key a request is about. */
+/** The key that a request is routed by. */
 export interface RequestOwnership {
   /** The set of owners by which the asker chose; see `OwnerSet`. */
   readonly epoch: string;
@@ -58,7 +58,7 @@ export interface RequestOwnership {
 /** The maximum length of `where` and of `key`. */
 export const MAX_OWNERSHIP_TEXT_LENGTH = 4_096;
 
-/** A longer epoch is none. */
+/** The maximum length of an epoch. */
 export const MAX_EPOCH_LENGTH = 64;
 
 /** Asks the handlers of that name at members, each of which answers once. */
@@ -70,53 +70,53 @@ export interface Request extends QuestionId {
   readonly payload: Payload;
   /** Encoded by the asker; opaque here. */
   readonly headers?: Uint8Array | undefined;
-  /** Who is to run it: the owner of a key, by owners that both see. */
+  /** Set if the key's owner must run the request, by a set of owners that both sides see. */
   readonly ownership?: RequestOwnership | undefined;
   /** How long the asker still waits. */
   readonly timeoutMs: number;
-  /** Questions of that process that the receiver has answered: it need not keep the answers. */
+  /** The ids of this process's questions whose answers the receiver no longer needs to keep. */
   readonly ended: readonly number[];
-  /** Whom to ask, as a tree that begins with the receiver; each hop is followed by those below it. */
+  /** The recipients, as a tree rooted at the receiver. Each hop is followed by the hops below it. */
   readonly route: readonly Hop[];
 }
 
-/** What came of a question at one of those who were asked. */
+/** The outcome of a question at one recipient. */
 export type Outcome =
   | { readonly type: "answered"; readonly payload: Payload }
   | FailedOutcome
-  /** The way there, and to all below, is broken: the asker is to find another. */
+  /** The route to this hop and all below it is broken, so the asker must find another. */
   | { readonly type: "lost" };
 
-/** It was not answered there. */
+/** The recipient did not answer the question. */
 export interface FailedOutcome {
   readonly type: "no-handler" | "refused" | "handler-failed" | "restarted";
-  /** For programs; of a handler's error. */
+  /** A machine-readable code, such as that of a handler's error. */
   readonly code: string;
-  /** For people. */
+  /** A readable reason. */
   readonly reason: string;
 }
 
-/** What came of it at that member; an empty address is the sender. */
+/** The outcome at one member. An empty address means the sender. */
 export interface Answer {
   readonly address: string;
   readonly outcome: Outcome;
 }
 
-/** Outcomes on their way back to who asked. */
+/** Outcomes on their way back to the asker. */
 export interface Answers extends QuestionId {
   readonly type: "answers";
   readonly answers: readonly Answer[];
 }
 
-/** The asker waits no longer. */
+/** The asker has stopped waiting. */
 interface Cancel extends QuestionId {
   readonly type: "cancel";
 }
 
-/** One message. */
+/** Any message. */
 export type Message = RequestMessage | TopicFrame | RegistryFrame | MapFrame;
 
-/** What is said about questions. */
+/** A message about a question. */
 export type RequestMessage = Request | Answers | Cancel;
 
 /** True for a message of the registry. */
@@ -134,9 +134,9 @@ export function isAboutTopics(message: Message): message is TopicFrame {
   return message.type.startsWith("topic");
 }
 
-/** Characters of the name of a request. */
+/** The maximum length of a request name, in characters. */
 export const MAX_REQUEST_NAME_LENGTH = 256;
-/** Of what a handler's error says, so many characters are told; and so many of its code. */
+/** The maximum lengths, in characters, of a handler error's message and of its code. */
 export const MAX_REASON_LENGTH = 1_024;
 export const MAX_CODE_LENGTH = 64;
 
@@ -157,5 +157,5 @@ export function emptyRequest(question: QuestionId, name: string, route: readonly
   return { type: "request", ...question, name, route, ...rest };
 }
 
-/** Answered questions that one request tells of; what is above is forgotten at its time. */
+/** Maximum number of ended questions that one request reports. Any others are forgotten when they expire. */
 export const MAX_ENDED = 1_024;

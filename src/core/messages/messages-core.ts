@@ -17,7 +17,7 @@ import { RequestsCore, type RequestsEffect } from "./requests-core.js";
 import type { TopicFrame } from "./topic-frames.js";
 import { Topics } from "./topics.js";
 
-/** What the core is told. */
+/** The core's inputs. */
 export type MessagesInput =
   | ({ readonly type: "link-ready" } & ReadyLink)
   | { readonly type: "link-over"; readonly linkId: number }
@@ -26,37 +26,36 @@ export type MessagesInput =
   | { readonly type: "link-full"; readonly linkId: number; readonly isFull: boolean }
   | { readonly type: "member-dead"; readonly address: string; readonly status: "failed" | "left" };
 
-/** What the core asks for, and what it tells. */
+/** The core's commands and reports. */
 export type MessagesEffect =
   | { readonly type: "send"; readonly linkId: number; readonly message: Message }
-  /** See to a link to that member, and that it stays. */
+  /** Open a link to the member, or keep the existing one open. */
   | { readonly type: "use-link"; readonly address: string }
-  /** Something of a message was not taken in. */
+  /** Part of a message was rejected. */
   | { readonly type: "rejected"; readonly rejection: Rejection }
   | RequestsEffect;
 
-/** What a messages core is made from. */
+/** The options of a {@link MessagesCore}. */
 export interface MessagesCoreOptions {
   readonly membership: Membership;
   readonly limits: Limits;
-  /** The number of this process, as its hellos tell it. */
+  /** The number of this process, as sent in its hellos. */
   readonly process: number;
   readonly random: Random;
-  /** Whether a peer with those capabilities knows requests. */
+  /** Whether a peer with these capabilities supports requests. */
   readonly knowsRequests: (capabilities: number) => boolean;
-  /** The same of topics. */
+  /** The same for topics. */
   readonly knowsTopics: (capabilities: number) => boolean;
-  /** When the core is made. */
+  /** The time of construction. */
   readonly now: number;
 }
 
-/** Requests and questions of one peer. */
+/** One peer's requests, topics, registry and maps. */
 export class MessagesCore {
   readonly #links: ReadyLinks;
   readonly registry: Registry;
   readonly maps: Maps;
   readonly requests: RequestsCore;
-  /** What is published to everyone. */
   readonly topics: Topics;
   readonly #knowsTopics: (capabilities: number) => boolean;
   readonly #fullLinks = new Set<number>();
@@ -82,7 +81,7 @@ export class MessagesCore {
     });
   }
 
-  /** How many questions of ours are under way, how many of others are held here, or go over us; and of topics. */
+  /** The numbers of own, held and relayed requests, and the size of the topic table. */
   get sizes() {
     const { topicCount: topics, byteLength: retainedBytes } = this.topics.table;
     return {
@@ -92,11 +91,11 @@ export class MessagesCore {
     };
   }
 
-  /** This machine's clock went ahead by that much of the one that `now` is on: it was set, or the machine slept. */
+  /** The wall clock jumped ahead of `now` by `byMs`: it was set, or the machine slept. */
   onClockStep(byMs: number, now: number): void {
     if (byMs < ANSWER_KEPT_MS) return;
     this.requests.onSlept(byMs, now);
-    // No clock was wrong by as much: the machine slept.
+    // No clock is wrong by this much, so the machine slept.
     if (byMs > MAX_CLOCK_ERROR_MS) this.topics.onSlept(byMs, now);
   }
 
@@ -153,7 +152,7 @@ export class MessagesCore {
     this.topics.onTimeout(now);
   }
 
-  /** To be called after each step: members may have changed. */
+  /** Call after each step, because members may have changed. */
   update(now: number): void {
     this.registry.update(now);
     this.maps.update(now);
@@ -173,7 +172,7 @@ export class MessagesCore {
     return atMs === Number.POSITIVE_INFINITY ? undefined : atMs;
   }
 
-  /** Gives what is to be done since the last call, in order. */
+  /** Returns the effects since the last call, in order. */
   takeEffects(): readonly MessagesEffect[] {
     const effects = this.#effects;
     if (effects.length > 0) this.#effects = [];

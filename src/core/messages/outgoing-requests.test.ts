@@ -13,7 +13,7 @@ import {
 const ANSWERED: Outcome = { type: "answered", payload: NO_PAYLOAD };
 const LOST: Outcome = { type: "lost" };
 
-/** What came of a question, by member. */
+/** The outcome of a question, by member. */
 function replies(effects: readonly MessagesEffect[]): Record<string, string> {
   return Object.fromEntries(
     effects.flatMap((effect) => {
@@ -280,7 +280,7 @@ describe("a question to many", () => {
     );
     expect(asked.map(({ address }) => address).sort()).toEqual(others.slice(0, half).sort());
     expect(asked.every(({ generation }) => generation !== 0)).toBe(true);
-    // Whoever may have crashed is asked over a link of its own.
+    // A member that may have crashed is asked over its own link.
     expect(lone.wait(0)).toEqual([{ type: "use-link", address: first }]);
   });
 

@@ -13,7 +13,7 @@ import type { TopicsContext } from "./topics-context.js";
 /** Who confirms retained messages: all members, or the neighbours, which will pass them on. */
 export type Reach = "all" | "neighbours";
 
-/** What the queue works with. */
+/** The dependencies of {@link PublishQueue}. */
 export interface PublishQueueParts {
   readonly context: TopicsContext;
   readonly subscribers: RemoteSubscribers;
@@ -46,7 +46,7 @@ interface Flush {
 
 /** A round begins at the latest with this share of the queue, so that confirmations arrive before it is full. */
 const ROUND_SHARE = 1 / 16;
-/** The pause between two looks at whether this peer has joined. */
+/** The interval between checks of whether this peer has joined. */
 const JOIN_POLL_MS = 20;
 
 /** The publish queue of one peer. */
@@ -181,7 +181,7 @@ export class PublishQueue {
     this.#channels.onTimeout(this.isPressed, now);
   }
 
-  /** To be called after each step, when all reserved messages have been added. */
+  /** Call after each step, once all reserved messages have been added. */
   update(now: number): void {
     if (this.#roundAtMs < Infinity || this.#flushes.size > 0) this.#beginRound(now);
     else this.#hold = undefined;

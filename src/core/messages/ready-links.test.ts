@@ -6,7 +6,7 @@ function link(linkId: number, address: string) {
   return { linkId, address, process: 1, capabilities: 1 };
 }
 
-/** With all that was asked for since the last look. */
+/** Also returns the links that were requested since the last call. */
 function newLinks() {
   let used: string[] = [];
   const links = new ReadyLinks((address) => used.push(address));

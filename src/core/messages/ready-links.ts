@@ -2,11 +2,11 @@
 
 import { LINK_REFRESH_MS, LINK_RETRY_MS } from "./message-timing.js";
 
-/** A link whose other end has said who it is. */
+/** A link whose other end has sent its hello. */
 export interface ReadyLink {
   readonly linkId: number;
   readonly address: string;
-  /** Drawn by the process there. */
+  /** The random number of the remote process. */
   readonly process: number;
   readonly capabilities: number;
 }
@@ -14,17 +14,17 @@ export interface ReadyLink {
 /** Links that are opened at once because messages need them; other members wait for their turn. */
 export const MAX_LINKS_WANTED = 32;
 
-/** Knows the ready links by whom they lead to, and asks for those that are missing. */
+/** Tracks the ready links by address, and requests the missing ones. */
 export class ReadyLinks {
   readonly #use: (address: string) => void;
   readonly #links = new Map<number, ReadyLink>();
-  /** The latest last: where one hangs, another is opened beside it. */
+  /** Newest last. If a link hangs, a second one is opened beside it. */
   readonly #byAddress = new Map<string, ReadyLink[]>();
-  /** To whom a link is needed, by how many, and when it is next asked for. */
+  /** For each member that needs a link: the number of users, and when to request it next. */
   readonly #wishes = new Map<string, { count: number; dueAtMs: number }>();
   #dueAtMs = Number.POSITIVE_INFINITY;
 
-  /** `use` sees to a link to that member. */
+  /** `use` opens a link to a member, or keeps it open. */
   constructor(use: (address: string) => void) {
     this.#use = use;
   }
@@ -41,7 +41,7 @@ export class ReadyLinks {
     return this.#links.values();
   }
 
-  /** To whom there is such a link. */
+  /** The addresses whose newest link matches. */
   addressesWhere(isSuch: (link: ReadyLink) => boolean): string[] {
     return [...this.#byAddress.values()].flatMap((links) => {
       const latest = links.at(-1);
@@ -53,7 +53,7 @@ export class ReadyLinks {
     this.#links.set(link.linkId, link);
     const others = this.#byAddress.get(link.address) ?? [];
     this.#byAddress.set(link.address, [...others, link]);
-    // Others have waited for its turn.
+    // Another wanted link may have been waiting for this one's slot.
     if (this.#wishes.size > 0) this.#dueAtMs = now;
   }
 
@@ -75,7 +75,7 @@ export class ReadyLinks {
     return link;
   }
 
-  /** From now on a link to that member is needed, until {@link release} is called as often. */
+  /** Requests a link to the member. Each call must be matched by a {@link release}. */
   want(address: string, now: number): void {
     const wish = this.#wishes.get(address);
     if (wish !== undefined) {
@@ -99,7 +99,7 @@ export class ReadyLinks {
     return this.#dueAtMs;
   }
 
-  /** Asks for the links that are missing, a few at a time, and keeps those that are there. */
+  /** Requests the missing links, a few at a time, and keeps the existing ones open. */
   onTimeout(now: number): void {
     if (now < this.#dueAtMs) return;
     this.#dueAtMs = Number.POSITIVE_INFINITY;

@@ -34,14 +34,14 @@ function answersOf(...answers: readonly Answer[]): Message {
   return { type: "answers", process: PROCESS, id: 1, answers };
 }
 
-/** What was sent on the link, whose other end is the asker where it is the first. */
+/** The messages sent on a link. The first link leads to the asker. */
 function sentOn(linkId: number, effects: readonly MessagesEffect[]): Message[] {
   return effects.flatMap((effect) =>
     effect.type === "send" && effect.linkId === linkId ? [effect.message] : [],
   );
 }
 
-/** Whose answers went back to the asker, in frames. */
+/** The answers sent back to the asker, grouped by frame. */
 function told(effects: readonly MessagesEffect[]): string[][] {
   return sentOn(1, effects).map((message) =>
     message.type === "answers"

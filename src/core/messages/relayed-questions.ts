@@ -6,46 +6,46 @@ import { ANSWERS_FLUSH_MS } from "./message-timing.js";
 import type { ReadyLink, ReadyLinks } from "./ready-links.js";
 import { treesBelow } from "./routes.js";
 
-/** What the peer between works on. */
+/** The dependencies of {@link RelayedQuestions}. */
 export interface RelayContext {
   /** Our own address. */
   readonly address: string;
   readonly limits: Pick<Limits, "maxRequests" | "maxRequestsPerMember">;
   readonly links: ReadyLinks;
-  /** Whether who is at the other end of a link knows requests. */
+  /** Whether the member at the other end of a link supports requests. */
   isCapable(link: ReadyLink): boolean;
-  /** Whether a link takes more at present. */
+  /** Whether a link has room for more. */
   hasRoom(linkId: number): boolean;
   send(linkId: number, message: Message): void;
 }
 
-/** A question that went on over us. */
+/** A question that we forwarded. */
 interface Relayed extends QuestionId {
-  /** Who asked it of us: what comes back goes there. */
+  /** The member that sent it to us, and that gets the answers. */
   readonly replyTo: string;
   readonly deadlineMs: number;
-  /** Who has not answered, by whom we asked: one below us, or our own handler. */
+  /** The recipients that have not answered, by the child (or our own handler) through which we asked them. */
   readonly waiting: Map<string, Set<string>>;
-  /** What it counts for. */
+  /** Its charge against the request limits. */
   weight: number;
   answers: Answer[];
   byteLength: number;
-  /** When the answers so far go back, be they all or not. */
+  /** When the answers so far are sent back, complete or not. */
   flushAtMs: number;
 }
 
-/** A question that goes to more counts as several. */
+/** A question counts as one request for each this many hops. */
 const HOPS_OF_ONE = 100;
 
-/** Answers with so many bytes go back without waiting for more. */
+/** Answers are sent back without waiting for more once they reach this size. */
 export const MAX_WAITING_ANSWER_BYTES = 65_536;
 
-/** The questions that go over this peer. */
+/** The questions that this peer relays. */
 export class RelayedQuestions {
   readonly #context: RelayContext;
-  /** By the question, and by who asked it of us: an asker that lost one way finds others, which may meet here. */
+  /** By question, then by sender: an asker that loses one route finds others, which may meet here. */
   readonly #relayed = new Map<string, Map<string, Relayed>>();
-  /** What all count for that came from one. */
+  /** The total weight of each sender's questions. */
   readonly #weights = new Map<string, number>();
   #weight = 0;
   #size = 0;
@@ -55,12 +55,12 @@ export class RelayedQuestions {
     this.#context = context;
   }
 
-  /** How many are under way. */
+  /** The number of questions being relayed. */
   get size(): number {
     return this.#size;
   }
 
-  /** A question came from `replyTo`; it goes on to those that its route has below us. */
+  /** Forwards a question from `replyTo` to the hops below us in its route. */
   onRequest(replyTo: string, request: Request, now: number): void {
     if (this.#size === 0 && request.route.length <= 1) return;
     const [own] = request.route;
@@ -80,7 +80,7 @@ export class RelayedQuestions {
     this.#settle(relayed);
   }
 
-  /** Our own handler has answered; false where its answer is to go by itself. */
+  /** Our own handler has answered. Returns false if the caller must send that answer separately. */
   onOwnOutcome(replyTo: string, question: QuestionId, outcome: Outcome, now: number): boolean {
     if (this.#size === 0) return false;
     const { address } = this.#context;
@@ -96,14 +96,14 @@ export class RelayedQuestions {
     return isTaken;
   }
 
-  /** Answers that came from one that we asked. */
+  /** Answers from one of our children. */
   onAnswers(from: string, message: Answers, now: number): void {
     if (this.#size === 0) return;
     for (const relayed of this.#ofQuestion(message))
       this.#take(relayed, from, message.answers, now);
   }
 
-  /** Whoever asked waits no longer. */
+  /** The asker has stopped waiting. */
   onCancel({ process, id }: QuestionId): void {
     for (const relayed of this.#ofQuestion({ process, id })) {
       this.#forget(relayed);
@@ -114,7 +114,7 @@ export class RelayedQuestions {
     }
   }
 
-  /** What was asked on a link may not have come, and the answers neither: the asker finds another way. */
+  /** Questions or answers on this link may be lost. Report that, so that the asker finds another route. */
   onLinkOver({ address }: ReadyLink, now: number): void {
     for (const relayed of this.#all()) {
       if (!relayed.waiting.delete(address)) continue;
@@ -137,7 +137,7 @@ export class RelayedQuestions {
     return this.#size === 0 ? Number.POSITIVE_INFINITY : this.#dueAtMs;
   }
 
-  /** The question as it is held; undefined where there is no room for it. */
+  /** Stores a question. Returns undefined if there is no room for it. */
   #hold(replyTo: string, request: Request, now: number): Relayed | undefined {
     const { process, id, timeoutMs, route } = request;
     const { maxRequests, maxRequestsPerMember } = this.#context.limits;
@@ -173,7 +173,7 @@ export class RelayedQuestions {
     return relayed;
   }
 
-  /** Who asks us alone wants our answer at once, and not with those that we still wait for. */
+  /** A sender that asks only us wants our answer at once, not batched with those that we still wait for. */
   #answerAlone(question: QuestionId): void {
     for (const relayed of this.#ofQuestion(question)) {
       if (relayed.waiting.delete(this.#context.address)) this.#settle(relayed);
@@ -185,7 +185,7 @@ export class RelayedQuestions {
     if (child === undefined) return;
     const { links, isCapable, hasRoom } = this.#context;
     const link = links.to(child.address);
-    // A full link is cut in the end: what others ask is not to cost us a neighbour.
+    // A link that stays full gets cut, and other peers' questions must not cost us a neighbour.
     if (link === undefined || !isCapable(link) || !hasRoom(link.linkId)) {
       return this.#add(relayed, lost(child.address), now);
     }
@@ -194,7 +194,7 @@ export class RelayedQuestions {
     this.#context.send(link.linkId, request);
   }
 
-  /** Takes the answers of those that `from` was to ask; nobody else is believed about them. */
+  /** Accepts answers only for the recipients that `from` was told to ask. */
   #take(relayed: Relayed, from: string, answers: readonly Answer[], now: number): void {
     const waiting = relayed.waiting.get(from);
     if (waiting === undefined) return;
@@ -217,7 +217,7 @@ export class RelayedQuestions {
     this.#dueBy(relayed.flushAtMs);
   }
 
-  /** Once nobody is waited for, it is over here. */
+  /** Finishes a question once no answer is outstanding. */
   #settle(relayed: Relayed): void {
     if (relayed.waiting.size > 0) return;
     this.#flush(relayed);
@@ -271,7 +271,7 @@ function lost(address: string): Answer {
   return { address, outcome: { type: "lost" } };
 }
 
-/** What it takes on the wire, about. */
+/** The approximate size on the wire. */
 function bytesOf({ address, outcome }: Answer): number {
   if (outcome.type === "answered") return address.length + outcome.payload.data.length;
   if (outcome.type === "lost") return address.length;

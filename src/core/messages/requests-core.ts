@@ -29,7 +29,7 @@ export type RequestsEffect =
   /** No request is under way any more, so the peer can leave. */
   | { readonly type: "drained" };
 
-/** What requests work on. */
+/** The dependencies of {@link RequestsCore}. */
 export interface RequestsContext {
   readonly membership: Membership;
   readonly limits: Limits;
@@ -158,7 +158,7 @@ export class RequestsCore {
     } else this.#onMessage(link.address, message, now);
   }
 
-  /** To be called after each step. */
+  /** Call after each step. */
   update(now: number): void {
     this.#outgoing.update(now);
     const drain = this.#drain;

@@ -7,7 +7,7 @@ const ALL = Array.from({ length: 1_000 }, (_, index) => `10.0.${index >> 8}.${in
 const [OWN = "", ...OTHERS] = ALL;
 const OVERLAY = overlayOf(ALL.map((address) => ({ address, positions: ringPositions(address) })));
 
-/** How many links the question goes over to each of those in the tree. */
+/** The number of links between the asker and each hop of the tree. */
 function depthsOf(tree: readonly Hop[], depth = 1): number[] {
   return [depth, ...treesBelow(tree).flatMap((below) => depthsOf(below, depth + 1))];
 }

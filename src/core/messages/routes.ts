@@ -3,36 +3,36 @@
 
 import type { Hop } from "./message.js";
 
-/** Who is linked to whom, as far as this peer knows. */
+/** The links among members, as far as this peer knows. */
 export type Overlay = ReadonlyMap<string, Iterable<string>>;
 
-/** What ways are looked for with. */
+/** The input of a route search. */
 export interface RouteSearch {
   readonly targets: ReadonlySet<string>;
-  /** To whom we have a link: one of them is the first hop of each way. */
+  /** The members that we are linked to. Every route starts with one of them. */
   readonly linked: Iterable<string>;
   readonly overlay: Overlay;
-  /** No way leads to them, or over them. */
+  /** Members that no route may reach or pass through. */
   readonly avoided: ReadonlySet<string>;
 }
 
-/** Ways over the overlay. */
+/** Routes over the overlay. */
 export interface Routes {
-  /** The trees that the first hops get, each with the first hop itself at its begin. */
+  /** The tree to send to each first hop, rooted at that hop. */
   readonly trees: readonly (readonly Hop[])[];
-  /** Whom the question goes over, by the target. A target without a way is not there. */
+  /** The relays on the way to each target. Unreachable targets are absent. */
   readonly ways: ReadonlyMap<string, readonly string[]>;
 }
 
 const NOBODY: readonly string[] = [];
 
-/** The shortest ways to those targets, so that none waits for more others than it has to. */
+/** The shortest routes to the targets, so that each depends on as few relays as possible. */
 export function routesTo({ targets, linked, overlay, avoided }: RouteSearch): Routes {
   const ways = new Map<string, readonly string[]>();
   for (const address of linked) {
     if (overlay.has(address) && !avoided.has(address)) ways.set(address, NOBODY);
   }
-  // What is added meanwhile is gone through too: those one hop further.
+  // Breadth-first: the loop also visits the entries added during it.
   for (const [address, before] of ways) {
     const way = [...before, address];
     for (const next of overlay.get(address) ?? NOBODY) {
@@ -42,7 +42,7 @@ export function routesTo({ targets, linked, overlay, avoided }: RouteSearch): Ro
   return { trees: treesOf(targets, ways), ways: waysTo(targets, ways) };
 }
 
-/** From the farthest to the nearest: each hop takes those below it along. */
+/** Builds the trees from the farthest hop to the nearest, each hop followed by its subtree. */
 function treesOf(
   targets: ReadonlySet<string>,
   ways: ReadonlyMap<string, readonly string[]>,
@@ -66,7 +66,7 @@ function waysTo(targets: ReadonlySet<string>, ways: ReadonlyMap<string, readonly
   return new Map([...ways].filter(([address]) => targets.has(address)));
 }
 
-/** The trees right below the hop that a route begins with. */
+/** The subtrees directly below the root of a route. */
 export function treesBelow(route: readonly Hop[]): (readonly Hop[])[] {
   const trees: (readonly Hop[])[] = [];
   for (let index = 1; index < route.length; ) {

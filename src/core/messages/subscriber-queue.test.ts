@@ -1,4 +1,4 @@
-// What one subscriber is given of a publisher, when messages were long on their way.
+// What a subscriber receives from a publisher when messages are long delayed.
 
 import { expect, test } from "vitest";
 import { type Batch, BatchWriter, batchOf } from "./message-batch.js";
@@ -14,7 +14,7 @@ function message(sequence: number, publishedAtMs: number): Batch {
   return batchOf(writer.take(), sequence, publishedAtMs, publishedAtMs);
 }
 
-/** A reader from the beginning, to whom no life of a publisher can have begun later than that. */
+/** A reader from the beginning, which rejects generations above `latestGeneration`. */
 function readerUpTo(latestGeneration: () => number): SubscriberQueue {
   const positions = new TopicPositions<QueuedPosition>({ name: "t", isPattern: false });
   const start = { sinceMs: 0, isOfConcern: () => true, positions, latestGeneration };
@@ -43,7 +43,7 @@ test("what was heard by a clock that was right later counts as of the future whi
   expect([reader.take()?.type, reader.take()?.type]).toEqual(["message", "message"]);
 });
 
-/** The numbers of the messages that one who reads from now on is given. */
+/** The sequence numbers delivered to a reader that starts now. */
 function givenOf(publishedAtMs: readonly number[]): number[] {
   const start = {
     sinceMs: SUBSCRIBED_MS,

@@ -19,7 +19,7 @@ import {
   RUN_BYTES,
 } from "./topic-timing.js";
 
-/** What the intake needs from its surroundings. */
+/** The dependencies of {@link TopicIntake}. */
 export interface IntakeContext {
   readonly address: string;
   readonly table: LogTable;

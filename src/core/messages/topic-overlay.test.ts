@@ -1,4 +1,4 @@
-// To whom messages of topics go: the neighbours that know them, and those that take us for one.
+// Topic messages go to the neighbours that support topics, and to members that consider us their neighbour.
 
 import { expect, it } from "vitest";
 import { LoneMessagesCore, OTHER, runOf } from "../../../test/support/lone-messages-core.js";
@@ -6,7 +6,7 @@ import { DEFAULT_RETENTION } from "./topic-log.js";
 
 const VALUE = { encoding: "bytes", payload: Uint8Array.of(1) } as const;
 
-/** The links that something goes over when a message is published. */
+/** The links used when a message is published. */
 function linksUsed(lone: LoneMessagesCore): number[] {
   lone.publish("t", VALUE, DEFAULT_RETENTION);
   const used = lone.wait(100).flatMap((effect) => (effect.type === "send" ? [effect.linkId] : []));

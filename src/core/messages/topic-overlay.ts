@@ -6,28 +6,28 @@ import type { SpreadFrame } from "./topic-frames.js";
 import type { TopicSpread } from "./topic-spread.js";
 import { GUEST_MS } from "./topic-timing.js";
 
-/** So many at once: all that is published goes to each. */
+/** Maximum number of guests. Each one receives everything that is published. */
 const MAX_GUESTS = 16;
 
-/** What the overlay of topics needs to know. */
+/** The dependencies of {@link TopicOverlay}. */
 export interface TopicOverlayContext {
   readonly spread: TopicSpread;
   knowsBatches(capabilities: number): boolean;
   readonly links: Pick<ReadyLinks, "want" | "release">;
-  /** Our neighbours; another set once they have changed. */
+  /** Our neighbours. The set is replaced when they change. */
   neighbours(): ReadonlySet<string>;
-  /** Whether that is a member which lives, as far as is known. */
+  /** Whether the address is a live member, as far as we know. */
   isLive(address: string): boolean;
 }
 
 /** Opens and closes links for the topics of a peer. */
 export class TopicOverlay {
   readonly #context: TopicOverlayContext;
-  /** Those to peers that know topics: to whom, and since when. */
+  /** The links to peers that support topics, and when each became ready. */
   readonly #ready = new Map<number, ReadyLink & { readonly sinceMs: number }>();
-  /** Those in use, by whom they lead to. */
+  /** The links in use, by address. */
   readonly #used = new Map<string, number>();
-  /** Who takes us for a neighbour though we do not, and until when that is fine. */
+  /** Members that consider us their neighbour although we do not, and until when we serve them. */
   readonly #guests = new Map<string, number>();
   /** Neighbours for which we asked for a link: past a member without topics, membership keeps none. */
   readonly #wanted = new Set<string>();
@@ -63,7 +63,7 @@ export class TopicOverlay {
       this.#neighbours = undefined;
     }
     this.update(now);
-    // Where there are two links, each side may have chosen another one.
+    // If there are two links, the two sides may have chosen different ones.
     const used = this.#used.get(address);
     if (used !== undefined) this.#context.spread.onFrame(used, frame, now);
   }
@@ -75,7 +75,7 @@ export class TopicOverlay {
     this.update(now);
   }
 
-  /** To be called when members may have changed. */
+  /** Call when members may have changed. */
   update(now: number): void {
     const { spread, neighbours, knowsBatches } = this.#context;
     if (!this.#isActive) return;
@@ -85,7 +85,7 @@ export class TopicOverlay {
     const isUsed = (address: string): boolean => {
       return present.has(address) || (this.#guests.get(address) ?? 0) > now;
     };
-    // The latest of each: where one hangs, another is opened beside it.
+    // Use the newest link to each member: if one hangs, a second is opened beside it.
     const latest = new Map<string, number>();
     for (const [linkId, { address }] of this.#ready)
       if (isUsed(address)) latest.set(address, linkId);

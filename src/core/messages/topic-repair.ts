@@ -14,7 +14,7 @@ import {
 /** Passes over the incomplete logs are this far apart for each of them, so that they take little of our time. */
 const PASS_PAUSE_MS_PER_LOG = 0.005;
 
-/** What repairs work on. */
+/** The dependencies of {@link TopicRepair}. */
 export interface RepairContext {
   readonly links: ReadonlyMap<number, TopicLink>;
   request(link: TopicLink, request: TopicRequest): void;

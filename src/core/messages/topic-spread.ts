@@ -20,7 +20,7 @@ import {
   SPARE_COPIES_PER_SECOND,
 } from "./topic-timing.js";
 
-/** What the spreading needs from its surroundings. */
+/** The dependencies of {@link TopicSpread}. */
 export interface SpreadContext extends IntakeContext {
   readonly table: LogTable;
   readonly limits: Pick<Limits, "maxRetainedBytes">;
@@ -167,7 +167,8 @@ export class TopicSpread {
     if (bytes > SMALL_BYTES || log.first > log.head) return false;
     const copies = this.#links.size;
     const left = this.#spareCopies.left(now);
-    // A message that finds too few takes those too: under a steady load none add up, and all follow the tree.
+    // Use up the budget even if it is too small: under steady load it then never accumulates, and all messages follow
+    // the tree.
     this.#spareCopies.use(Math.min(copies, left), now);
     if (left < copies || this.#spareBytes.left(now) < copies * bytes) return false;
     this.#spareBytes.use(copies * bytes, now);

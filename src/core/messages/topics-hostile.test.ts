@@ -1,4 +1,4 @@
-// What a member may say about topics that means harm, and what comes of it.
+// Malicious topic frames from a member, and their effects.
 
 import { expect, it } from "vitest";
 import {
@@ -86,7 +86,7 @@ it("takes a publisher in at once that is new here and has published for long", (
   expect(reader.take()).toMatchObject({ type: "message", message: { sequence: first } });
 });
 
-/** So many messages of as many bytes each. */
+/** `count` messages of `bytes` bytes each. */
 function sentMessages(count: number, bytes: number): PlainMessage[] {
   const message = {
     clock: 1,

@@ -9,7 +9,7 @@ const RUNS = Number(process.env["TOPIC_RUNS"] ?? 25);
 const FIRST = Number(process.env["TOPIC_FIRST"] ?? 1);
 const NODES = 8;
 
-/** What was heard of one publisher, added up: how far one is after messages and gaps. */
+/** A subscriber's position in one publisher's log, after its messages and gaps. */
 function countOf(heard: readonly string[], publisher: string, problems: string[]): number {
   let count = 0;
   for (const text of heard) {
@@ -39,7 +39,7 @@ function run(seed: number): string[] {
   // The last one crashes now and then, and neither publishes nor subscribes.
   const lasting = NODES - 1;
   const readers = Array.from({ length: lasting }, (_, index) => net.subscribe(index));
-  // Who has only just joined cannot tell what it lost from what was before.
+  // A peer that has just joined cannot tell lost messages from those published before it joined.
   net.run(1_000);
   for (let step = 0; step < 60; step += 1) {
     const kind = random();

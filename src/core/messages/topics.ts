@@ -127,7 +127,7 @@ export class Topics {
     return now < this.#joinedAtMs + JOIN_MS && this.isSeeking();
   }
 
-  // What the application does.
+  // Calls from the application.
 
   /** Whether the application may use that topic within `limits.maxTopics`. */
   admits(topic: string, now: number): boolean {
@@ -185,7 +185,7 @@ export class Topics {
     this.#spread.flush(now);
   }
 
-  // What happens.
+  // Events from the network and the clock.
 
   /** Takes a link to a peer that knows topics. */
   onLinkReady(link: ReadyLink, now: number): void {
@@ -248,7 +248,7 @@ export class Topics {
     if (this.#own.hasDirect || hasPositions) this.#scheduleSweep(now);
   }
 
-  /** To be called after each step: members, or the time of day, may have changed. */
+  /** Call after each step, because members or the time of day may have changed. */
   update(now: number): void {
     this.commit(now);
     const dayOffsetMs = this.#context.membership.wallMs(now) - now;

@@ -33,7 +33,7 @@ export class TableDigest<Entry> {
     return this.#fingerprint;
   }
 
-  /** What the payload of all of them counts for. */
+  /** The total payload size of all records. */
   get payloadBytes(): number {
     return this.#payloadBytes;
   }

@@ -1,13 +1,13 @@
-// What replication has to know of a kind of entry. The digest, rumors and exchanges work for any kind.
+// What replication needs to know about a kind of entry. The digest, rumors and exchanges work for any kind.
 
 import type { SketchItem } from "./sketch.js";
 
-/** What an entry is summed as. */
+/** An entry's contribution to a digest. */
 export interface EntryHash {
-  /** Four 32-bit numbers. No typed array: one of these takes three times the memory. */
+  /** Four 32-bit numbers. Not a typed array, which would take three times the memory. */
   readonly lanes: readonly number[];
   readonly item: SketchItem;
-  /** What the data of applications in it counts for. */
+  /** The size charged for the application's data in the entry. */
   readonly payloadBytes: number;
 }
 
@@ -15,10 +15,10 @@ export interface EntryHash {
 export interface EntryKind<Entry> {
   /** A table holds one entry for each key. */
   keyOf(entry: Entry): string;
-  /** What is held of two entries of one key. Total, commutative, associative and idempotent. */
+  /** Merges two entries of one key. Total, commutative, associative and idempotent. */
   merge(a: Entry, b: Entry): Entry;
   /** Covers all that peers have to agree on. */
   hashOf(entry: Entry): EntryHash;
-  /** No fewer bytes than the entry takes on the wire. */
+  /** An upper bound on the entry's size on the wire. */
   mostBytesOf(entry: Entry): number;
 }

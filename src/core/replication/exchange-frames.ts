@@ -3,17 +3,17 @@
 import type { Fingerprint } from "../base/fingerprint.js";
 import type { CodedSymbol } from "./sketch.js";
 
-/** What a record is named by when the difference of two lists is found: 64 bits of its hash. */
+/** Identifies a record in an exchange: 64 bits of its hash. */
 export interface RecordHash {
   readonly high: number;
   readonly low: number;
 }
 
-/** The begin of an exchange, which is also the probe of the other side. */
+/** The start of an exchange, which also probes the other side. */
 export interface Probe {
   readonly type: "probe";
   readonly seq: number;
-  /** Absent in a probe that only asks whether the other is there. */
+  /** Absent in a probe that only checks liveness. */
   readonly fingerprint: Fingerprint | undefined;
 }
 
@@ -23,7 +23,7 @@ export type Comparison =
   | { readonly type: "different"; readonly symbols: readonly CodedSymbol[] }
   /** The whole list follows. */
   | { readonly type: "whole-list" }
-  /** Not now: others may have time. */
+  /** The answerer is too busy, and suggests other members. */
   | { readonly type: "busy"; readonly addresses: readonly string[] };
 
 /** The answer to a probe. */
@@ -66,7 +66,7 @@ export interface Records<Entry> {
   readonly last: boolean;
 }
 
-/** One of them. */
+/** Any frame of an exchange. */
 export type ExchangeFrame<Entry> =
   | Probe
   | ProbeAnswer

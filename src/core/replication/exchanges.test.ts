@@ -1,5 +1,5 @@
-// Exchanges of two peers: whatever their lists differ in, both hold the same afterwards, by as few
-// messages as it takes, and a peer that was asked for too many lists names others.
+// After an exchange both peers hold the same list, with no more messages than needed. A peer that is asked for too many
+// lists suggests others.
 
 import { describe, expect, test, vi } from "vitest";
 import { ExchangePair, ExchangeSide } from "../../../test/support/exchange-pair.js";
@@ -16,7 +16,7 @@ const MEMBERS = 1_000;
 const SETTLED_MS = 10_000;
 
 function newPair(): ExchangePair {
-  // A copy, as a network makes one: what is changed later does not change what was sent.
+  // Copy each frame as a network would, so that later changes do not affect it.
   const one = new ExchangeSide(ONE, TWO.address);
   const two = new ExchangeSide(TWO, ONE.address);
   return new ExchangePair(one, two, (frame) => structuredClone(frame));
@@ -28,7 +28,7 @@ function fill({ table }: ExchangeSide, members: number): void {
   for (let index = 2; index < members; index += 1) table.merge(nativeRecord(addressOf(index)));
 }
 
-/** Changes so many members on one side, on the other, or on both, each in its own way. */
+/** Changes `count` members on one side, on the other, or differently on both. */
 function differ({ one, two }: ExchangePair, count: number, random: Random): void {
   const indexes = new Set<number>();
   while (indexes.size < count) indexes.add(2 + randomIndex(MEMBERS - 2, random));
@@ -286,7 +286,7 @@ test("forged symbols, however many, are answered with a request for the whole li
   expect(one.sent.splice(0)).toMatchObject([{ type: "symbols-request", seq: 7 }]);
   one.receive({ type: "symbols", seq: 7, from: 0, symbols: forged }, NOW);
   expect(one.sent.splice(0)).toMatchObject([{ type: "records-request", seq: 7, all: true }]);
-  // As many of our own as were asked for, and no more: each is a pass over all records.
+  // We compute no more symbols than we asked for, because each costs a pass over all records.
   expect(Math.max(...symbols.mock.calls.map(([length]) => length))).toBeLessThanOrEqual(512);
 });
 

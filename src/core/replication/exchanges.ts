@@ -1,5 +1,5 @@
-// Anti-entropy: two peers compare fingerprints, find what differs in bytes that grow with the
-// difference alone, and give each other the records that the other lacks.
+// Anti-entropy: two peers compare fingerprints, find their difference at a cost that grows only with its size, and send
+// each other the missing records.
 
 import { parseAddress } from "../base/address.js";
 import type { NodeCounters } from "../base/counters.js";
@@ -25,45 +25,45 @@ import { frameBatches } from "./frame-batches.js";
 import type { ReplicatedTable } from "./replicated-table.js";
 import { type CodedSymbol, type Difference, differenceOf } from "./sketch.js";
 
-/** A second, longer sketch, for when the first does not do. */
+/** The length of a second sketch, for when the first is too short. */
 const MORE_SYMBOLS = 512;
-/** Records of one frame, at most. */
+/** Maximum number of records per frame. */
 const RECORDS_PER_FRAME = 256;
-/** Beyond this difference of their counts two lists are not compared: the whole list goes. */
+/** If the record counts differ by more than this, the whole list is sent instead of a sketch. */
 const MAX_COUNT_DIFFERENCE = 64;
-/** Records of whole lists that are sent in a second; beyond that others are named. */
+/** The rate limit on records sent in whole lists. Beyond it we suggest other members. */
 const LIST_RECORDS_PER_SECOND = 50_000;
-/** And bytes of their metadata: these are compressed, which takes a second for ten megabytes or so. */
+/** The same for their metadata bytes, which are compressed at about ten megabytes per second. */
 const LIST_BYTES_PER_SECOND = 2_097_152;
-/** Others that a busy peer names. */
+/** The number of other members that a busy peer suggests. */
 const NAMED_OTHERS = 8;
 
-/** What exchanges work on. */
+/** The dependencies of {@link Exchanges}. */
 export interface ExchangeContext<Entry> {
   readonly table: ReplicatedTable<Entry>;
   readonly counters: NodeCounters;
   readonly random: Random;
   readonly limits: Pick<Limits, "maxRecordsPerFrame">;
-  /** While what we hold is out of date, nobody is told of it. */
+  /** While our table is out of date, we send it to nobody. */
   readonly view: { isOutOfDate(now: number): boolean };
-  /** Whom a busy peer names instead. */
+  /** The members that a busy peer can suggest. */
   readonly views: { liveOthers(): readonly string[] };
-  /** Takes in what the other side holds. */
+  /** Merges the other side's records. */
   readonly updates: { onExchanged(record: Entry, link: LinkState, now: number): void };
   send(link: LinkState, frame: ExchangeFrame<Entry>): void;
   suggestDial(address: string, now: number): void;
 }
 
-/** A difference that is being settled, by the one that began the exchange. */
+/** The initiator's state while it resolves a difference. */
 interface Session {
   readonly seq: number;
   readonly begunAtMs: number;
-  /** What the other side has sent of what it holds, by hash and by key. */
+  /** The records received from the other side, by hash and by key. */
   readonly received: Set<number>;
   readonly receivedOf: Set<string>;
-  /** What only we hold, once that is known. */
+  /** The records that only we hold, once that is known. */
   ours: readonly RecordHash[] | undefined;
-  /** How many records the other side was asked for that only it held. */
+  /** The number of records that we requested from the other side. */
   asked: number;
   hasAskedForMore: boolean;
 }
@@ -130,7 +130,7 @@ export class Exchanges<Entry> {
 
   onRecordsRequest(link: LinkState, { seq, hashes, all }: RecordsRequest, now: number): void {
     if (all) {
-      // Who gets none now asks again in its next exchange.
+      // A peer that is refused now asks again in its next exchange.
       if (this.#takeListRate(now)) this.#sendWholeList(link, seq);
       else this.#sendRecords(link, seq, []);
       return;
@@ -151,7 +151,7 @@ export class Exchanges<Entry> {
     if (isAnswer && last) this.#finish(link, session);
   }
 
-  /** The link is gone, and the exchange on it. */
+  /** Drops the exchange on a link that has ended. */
   onLinkEnded(link: LinkState): void {
     this.#sessions.delete(link.id);
   }
@@ -165,7 +165,7 @@ export class Exchanges<Entry> {
     return false;
   }
 
-  /** One of those that were named has more time. */
+  /** Dials one of the members that a busy peer suggested. */
   #onBusy(addresses: readonly string[], now: number): void {
     const usable = addresses.filter((address) => parseAddress(address) !== undefined);
     const address = usable[randomIndex(usable.length, this.#context.random)];
@@ -190,7 +190,7 @@ export class Exchanges<Entry> {
     return { type: "busy", addresses };
   }
 
-  /** Whether a whole list may be sent now; then it counts. */
+  /** Whether a whole list may be sent now. If so, charges for it. */
   #takeListRate(now: number): boolean {
     const { fingerprint, payloadBytes } = this.#context.table;
     if (this.#listRate.left(now) < 1 || this.#listByteRate.left(now) < 1) return false;
@@ -199,7 +199,7 @@ export class Exchanges<Entry> {
     return true;
   }
 
-  /** The same answer for all who hold something else, until something changes here. */
+  /** The answer is the same for every peer that differs, so it is cached until our table changes. */
   #differenceFrom(fingerprint: Fingerprint): Comparison {
     if (this.#difference?.fingerprint !== fingerprint) {
       const symbols = this.#context.table.symbols(KEPT_SYMBOLS);
@@ -222,7 +222,7 @@ export class Exchanges<Entry> {
   }
 
   #differenceTo(symbols: readonly CodedSymbol[]): Difference | undefined {
-    // No more than were asked for: each costs us a pass over all records.
+    // Use no more symbols than we asked for, because each costs a pass over all records.
     const length = Math.min(symbols.length, MORE_SYMBOLS);
     return differenceOf(this.#context.table.symbols(length), symbols);
   }
@@ -245,18 +245,18 @@ export class Exchanges<Entry> {
     }
   }
 
-  /** Gives the other side what it lacks of ours, now that we have all of its. */
+  /** Sends the other side the records that it lacks, now that we have all of its own. */
   #finish(link: LinkState, session: Session): void {
     this.#sessions.delete(link.id);
     const { ours, asked, received, receivedOf } = session;
-    // It holds nothing more of what it held as it answered: what it lacked then it was told meanwhile, as likely
-    // as not, and on a narrow line answers to others would wait behind all that. The next exchange shows.
+    // All the records that we requested have changed since it answered, so it has probably also learnt what it lacked.
+    // On a slow connection, sending that would delay our answers to others. The next exchange will tell.
     if (asked > 0 && received.size === 0) return;
     const wanted = ours === undefined ? undefined : namesOf(ours);
     const lacking = this.#context.table.records().filter((record) => {
       const name = this.#nameOf(record);
       if (received.has(name)) return false;
-      // Of what it sent, each side may know better in one respect: then both lack what came of it.
+      // For a key that it sent, each side may be newer in one respect, and then it lacks the merged record.
       return (
         wanted === undefined ||
         wanted.has(name) ||
@@ -266,7 +266,7 @@ export class Exchanges<Entry> {
     if (lacking.length > 0) this.#sendRecords(link, 0, lacking);
   }
 
-  /** Those of our records, as they are now, that have these hashes. */
+  /** Our current records that have these hashes. */
   #find(hashes: readonly RecordHash[]): Entry[] {
     const wanted = namesOf(hashes);
     if (wanted.size === 0) return [];
@@ -281,7 +281,7 @@ export class Exchanges<Entry> {
     this.#context.counters.wholeListsSent += 1;
     const { table, random } = this.#context;
     const records = table.records();
-    // Who has no room for all of them at once gets others the next time.
+    // Start at a random record, so that a receiver without room for all of them gets different ones next time.
     const first = randomIndex(records.length, random);
     this.#sendRecords(link, seq, [...records.slice(first), ...records.slice(0, first)]);
   }
@@ -301,7 +301,7 @@ function namesOf(hashes: readonly RecordHash[]): Set<number> {
   return new Set(hashes.map(nameOfHash));
 }
 
-/** As many bits of a hash as a number holds: texts of all records would cost milliseconds. */
+/** The 53 bits of a hash that fit in a number. Strings for all records would cost milliseconds. */
 function nameOfHash({ high, low }: RecordHash): number {
   return (high >>> 0) * 2 ** 21 + (low >>> 11);
 }

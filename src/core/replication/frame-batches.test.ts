@@ -1,4 +1,4 @@
-// Lists are cut into frames by number and by bytes, and nothing is lost or told twice.
+// Lists are split into frames by count and by size, and no record is lost or repeated.
 
 import fc from "fast-check";
 import { expect, test } from "vitest";

@@ -3,8 +3,8 @@
 import type { EntryKind } from "./entry-kind.js";
 
 /**
- * Bytes of records in one frame, unless one alone is larger. Every receiver takes more, see `linkMessageBytes`;
- * and a list in such pieces lets other frames come in between.
+ * The bytes of records in one frame, unless a single record is larger. Every receiver accepts more (see
+ * `linkMessageBytes`), and small frames let other frames go in between.
  */
 export const FRAME_BYTES = 32_768;
 

@@ -8,7 +8,7 @@ import { type CodedSymbol, Sketch } from "./sketch.js";
 /** The entries of one kind. It has its own fingerprint, so a busy kind costs the exchanges of others nothing. */
 export abstract class ReplicatedTable<Entry> {
   readonly kind: EntryKind<Entry>;
-  /** To be told of each entry that comes or goes. */
+  /** Subclasses must update this for each entry that they add or remove. */
   protected readonly digest: TableDigest<Entry>;
 
   constructor(kind: EntryKind<Entry>) {

@@ -1,5 +1,5 @@
-// Rumors on their way out: the newest of each member, once to each neighbour that has not told us of
-// it, soon when all is quiet and together under load.
+// The newest rumor of each member goes once to each neighbour that has not sent it to us: at once when idle, and in
+// batches under load.
 
 import { describe, expect, test } from "vitest";
 import { addressOf, nativeRecord } from "../../../test/support/native-records.js";
@@ -16,7 +16,7 @@ function rumor(index: number, version = 1): SentRecord {
   return wholeRecord(nativeRecord(addressOf(index), { version }));
 }
 
-/** What goes to whom: version by member, with a mark where it begins here. */
+/** The rumors sent to each neighbour, as member and version, marked if they originate here. */
 function take(
   queue: RumorQueue<SentRecord>,
   neighbours: string[],

@@ -6,11 +6,11 @@ import { setLatest } from "../base/latest-entries.js";
 import { RUMOR_FLUSH_MS } from "../base/native-timing.js";
 import type { EntryKind } from "./entry-kind.js";
 
-/** What kind of rumors share a frame. */
+/** Only rumors of the same kind share a frame. */
 export interface RumorKind {
-  /** They began here. */
+  /** The rumors originate here. */
   readonly first: boolean;
-  /** The declarations in it wait for what their subjects say. */
+  /** The declarations are unconfirmed, and wait for their subjects to refute them. */
   readonly unconfirmed: boolean;
 }
 
@@ -23,17 +23,17 @@ const KINDS: readonly RumorKind[] = [
 
 interface Rumor<Entry> extends RumorKind {
   readonly record: Entry;
-  /** Addresses by whose links it came. */
+  /** The neighbours that sent it to us. */
   readonly knownBy: Set<string>;
   readonly addedAtMs: number;
-  /** How long it had been on its way by then; undefined where nobody knows. */
+  /** Its age when it was added, if known. */
   ageMs: number | undefined;
 }
 
-/** What is to be sent to one neighbour. */
+/** The rumors to send to one neighbour. */
 export interface RumorBatch<Entry> extends RumorKind {
   readonly records: readonly Entry[];
-  /** How long each of them has been on its way. */
+  /** The age of each rumor. */
   readonly agesMs: readonly (number | undefined)[];
 }
 
@@ -60,8 +60,8 @@ export class RumorQueue<Entry> {
   }
 
   /**
-   * Adds a change, which came by a link of `from` or began here. When too many wait, the oldest is
-   * left to the exchanges. It leaves `pauseMs` after the last flush, or with a more urgent one.
+   * Adds a change that came from the neighbour `from`, or originated here. If the queue is full, the oldest rumor is
+   * left to the exchanges. The rumor is sent `pauseMs` after the last flush, or with a more urgent one.
    */
   add(
     record: Entry,
@@ -71,7 +71,7 @@ export class RumorQueue<Entry> {
     pauseMs = RUMOR_FLUSH_MS,
   ): void {
     const key = this.#keyOf(record);
-    // Deltas of one key build on each other: the one that waits goes with the new one as a whole.
+    // This replaces the key's queued rumor. Deltas build on each other, so the caller must then pass the whole record.
     const first = from === undefined;
     const knownBy = new Set(first ? [] : [from]);
     const ageMs = first ? 0 : undefined;
@@ -81,28 +81,28 @@ export class RumorQueue<Entry> {
     this.#flushAtMs = Math.min(this.#flushAtMs ?? dueAtMs, dueAtMs);
   }
 
-  /** All that wait. */
+  /** All queued records. */
   *records(): Generator<Entry> {
     for (const { record } of this.#rumors.values()) yield record;
   }
 
-  /** The rumor that waits of that key. */
+  /** The queued record of a key. */
   waiting(key: string): Entry | undefined {
     return this.#rumors.get(key)?.record;
   }
 
-  /** Notes how long the rumor of that key that was just added had been on its way. */
+  /** Sets the age of the rumor that was just added for a key. */
   noteAge(key: string, ageMs: number): void {
     const rumor = this.#rumors.get(key);
     if (rumor !== undefined) rumor.ageMs = ageMs;
   }
 
-  /** A neighbour told us of what we were about to tell it. */
+  /** A neighbour sent us a rumor that we were about to send to it. */
   noteKnown(key: string, by: string): void {
     this.#rumors.get(key)?.knownBy.add(by);
   }
 
-  /** Empties the queue: gives what goes to each of the neighbours, and nothing where nothing does. */
+  /** Empties the queue, and yields the batches for each neighbour. Empty batches are skipped. */
   *take(neighbours: Iterable<string>, now: number): Generator<[string, RumorBatch<Entry>]> {
     const rumors = [...this.#rumors.values()];
     this.#rumors.clear();
@@ -120,7 +120,7 @@ export class RumorQueue<Entry> {
   }
 }
 
-/** Those of one kind that a neighbour does not know; undefined where it knows all. */
+/** The rumors of one kind that a neighbour does not know; undefined if it knows them all. */
 function batchFor<Entry>(
   neighbour: string,
   rumors: readonly Rumor<Entry>[],

@@ -1,5 +1,5 @@
-// The sketch: enough symbols give the difference of two sets and nothing else, too few give nothing,
-// and what is forged neither loops nor throws.
+// Enough symbols decode exactly the difference of two sets, too few decode nothing, and forged ones neither loop nor
+// throw.
 
 import fc from "fast-check";
 import { describe, expect, test } from "vitest";
@@ -41,7 +41,7 @@ function decode(
   return differenceOf(sketchOf(ours, length).symbols, sketchOf(theirs, length).symbols);
 }
 
-/** The fewest symbols that give a difference of so many. */
+/** The fewest symbols that decode a difference of this size. */
 function symbolsNeeded(difference: number, random: Random): number {
   const items = randomItems(difference, random);
   const half = items.splice(0, difference >> 1);
@@ -150,7 +150,7 @@ test.each([
 describe("a forged sketch", () => {
   const forged: fc.Arbitrary<CodedSymbol> = fc.oneof(
     fc.record({ high: words, low: words, check: words, count: words }),
-    // Looks as if it held one element: what the decoder acts upon.
+    // A symbol that seems to hold one element, so that the decoder acts on it.
     fc.tuple(items, fc.constantFrom(1, -1)).map(([item, count]) => ({ ...item, count })),
   );
 

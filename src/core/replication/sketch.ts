@@ -18,7 +18,7 @@ export interface CodedSymbol {
   count: number;
 }
 
-/** What only one of two sets holds. */
+/** The elements that are in only one of two sets. */
 export interface Difference {
   /** In the set that was subtracted from. */
   readonly ours: readonly SketchItem[];
@@ -57,9 +57,7 @@ export class Sketch {
   }
 }
 
-/**
- * What only one of two sets holds, from as many symbols of each; undefined when these are too few.
- */
+/** Decodes the difference of two sets from equally many symbols of each. Undefined if there are too few. */
 export function differenceOf(
   ours: readonly CodedSymbol[],
   theirs: readonly CodedSymbol[],
@@ -71,7 +69,7 @@ export function differenceOf(
   for (let symbol = pure.pop(); symbol !== undefined; symbol = pure.pop()) {
     // It may have been emptied since it was found.
     if (!isPure(symbol)) continue;
-    // More than that no honest sketch of this length holds.
+    // No honest sketch of this length holds more elements.
     if (onlyOurs.length + onlyTheirs.length > symbols.length) return undefined;
     const { high, low, check, count } = symbol;
     const item = { high, low, check };

@@ -3,7 +3,7 @@
 import type { CallOutcome } from "../membership/availability.js";
 import { OUTCOME_KEPT_MS } from "./routing-timing.js";
 
-/** The latest calls to a member that count. */
+/** The number of recent calls to a member that count. */
 const COUNTED_CALLS = 5;
 
 interface Calls {
@@ -15,7 +15,7 @@ interface Calls {
 export class CallOutcomes {
   readonly #calls = new Map<string, Calls>();
 
-  /** Counts one call. Returns whether it changed what this peer finds of the member. */
+  /** Counts one call. Returns whether it changed this peer's verdict on the member. */
   add(address: string, outcome: CallOutcome, now: number): boolean {
     const before = this.#recent(address, now);
     const outcomes = [...before.slice(1 - COUNTED_CALLS), outcome];

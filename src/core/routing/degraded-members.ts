@@ -5,7 +5,7 @@ import { hashText } from "../base/fingerprint.js";
 import type { CallOutcome, CallReports, MemberHealth } from "../membership/availability.js";
 import { majorityOf } from "./call-outcomes.js";
 
-/** One caller alone takes nobody out: the fault may be its own. */
+/** One caller alone cannot degrade a member, because the fault may be its own. */
 const MIN_CALLERS = 2;
 /** Only a sample of a member's callers counts, so that most of a thousand callers need not write anything. */
 const SAMPLE_SIZE = 9;
@@ -34,7 +34,7 @@ export class DegradedMembers {
     return this.#byCaller.has(caller);
   }
 
-  /** Replaces what a caller reports. Returns the members that became degraded by it, or ceased to be. */
+  /** Replaces a caller's reports. Returns the members that became degraded, or recovered, as a result. */
   set(caller: string, reports: CallReports | undefined): readonly string[] {
     const outcomes = new Map(Object.entries(reports ?? {}));
     const concerned = Object.keys({ ...this.#byCaller.get(caller), ...reports });
@@ -49,12 +49,13 @@ export class DegradedMembers {
     return changed;
   }
 
-  /** Whether a caller's report would count. Nobody reports `ok` of a member that no other finds failing. */
+  /** Whether a caller's report would count. `ok` is reported only for a member that another caller finds failing. */
   isWanted(caller: string, address: string, outcome: CallOutcome): boolean {
     const reports = this.#byMember.get(address) ?? [];
     const others = reports.filter((report) => report.caller !== caller);
     if (outcome === "ok" && others.every((report) => report.outcome === "ok")) return false;
-    // A report stays when it falls out of the sample: its end would end those that answer it, and all would begin anew.
+    // A report stays when it falls out of the sample. Withdrawing it would withdraw those that answer it, and the cycle
+    // would start again.
     if (others.length < reports.length) return true;
     return rankOf(caller, address) < (others[SAMPLE_SIZE - 1]?.rank ?? Number.POSITIVE_INFINITY);
   }
@@ -69,8 +70,8 @@ export class DegradedMembers {
 }
 
 /**
- * The members that are not degraded. Where more than half are, all: then the fault most likely lies in the calls or
- * in what all members share, and the rest would break under the load.
+ * The members that are not degraded, or all of them if more than half are. The fault then most likely lies in the calls
+ * or in a shared dependency, and the rest would break under the load.
  */
 export function withoutDegraded<Member extends { readonly health: MemberHealth }>(
   members: readonly Member[],

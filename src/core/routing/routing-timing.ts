@@ -1,8 +1,8 @@
-// The durations of callers' evidence; docs/ROUTING.md explains them.
+// The durations of callers' reports; docs/ROUTING.md explains them.
 
-/** A caller forgets its calls to a member so long after the last one. */
+/** How long a caller remembers its calls to a member after the last one. */
 export const OUTCOME_KEPT_MS = 10_000;
-/** A caller changes its reports at most so often: each change goes to everyone. */
+/** The minimum interval between changes of a caller's reports, since each change goes to every member. */
 export const REPORT_PERIOD_MS = 200;
-/** A router lets one call through to a degraded member so often. */
+/** The interval between a router's trial calls to a degraded member. */
 export const TRIAL_PERIOD_MS = 400;
