@@ -35,6 +35,8 @@ const LEAST_PX = 4;
 const SPARK_RADIUS = 3.4;
 const GLOW_RADIUS = 16;
 const TITLE_PX = 12;
+/** The zoom buttons cover this much of the right edge. */
+const TOOLS_PX = 52;
 /** With more members in sight, only those that need attention get a label. */
 const MAX_LABELLED = 250;
 
@@ -194,7 +196,12 @@ export function drawLabels(nodes: Iterable<GraphNode>, { context, scale, palette
   context.strokeStyle = palette.surface;
   context.fillStyle = palette.text;
   const widthOf = (text: string): number => context.measureText(text).width;
-  for (const label of placeLabels(members, { x: 0, y: 0, width, height }, origin, widthOf)) {
+  for (const label of placeLabels(
+    members,
+    { x: 0, y: 0, width: width - TOOLS_PX, height },
+    origin,
+    widthOf,
+  )) {
     context.strokeText(label.text, label.x + label.width / 2, label.y + LABEL_PX / 2);
     context.fillText(label.text, label.x + label.width / 2, label.y + LABEL_PX / 2);
   }
