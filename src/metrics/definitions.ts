@@ -97,6 +97,15 @@ export const METRIC_DEFINITIONS: readonly MetricDefinition[] = [
     "shardMoves",
   ),
   counter("shard_faults", "Errors that this peer's shards and singletons reported", "shardFaults"),
+  gauge("presence_keys", "Keys of all presence sets", (peer) => peer.stats().presenceKeys),
+  gauge("map_keys", "Keys of all maps", (peer) => peer.stats().mapKeys),
+  gauge("map_bytes", "Size of all maps, deleted keys included", (peer) => peer.stats().mapBytes),
+  counter("map_file_faults", "Failures to read or write the map file", "mapFileFaults"),
+  counter(
+    "invalid_state_reads",
+    "Reads of presence or maps that met a value which does not match the schema",
+    "invalidStateReads",
+  ),
   counterBy("calls_reported", "Calls that the application reported", "outcome", (stats) => ({
     ...stats.callsReported,
   })),

@@ -11,7 +11,7 @@ import { printedJson } from "../support/printed-json.js";
 
 const MAIN = fileURLToPath(new URL("../../dist/cli/main.js", import.meta.url));
 const BOUND_MS = 60_000;
-const STEPS = ["join", "update", "message", "question", "crash", "return", "leave"];
+const STEPS = ["join", "update", "message", "question", "flag", "crash", "return", "leave"];
 
 /** Makes the pipe look like a terminal. */
 const TERMINAL = `data:text/javascript,${encodeURIComponent("process.stdout.isTTY = true;")}`;
@@ -108,6 +108,7 @@ describe("gossip demo", () => {
       "everyone has heard of it",
       "all five have the message",
       "all five have answered with their names",
+      "all five read the flag",
       "the other four have noticed that carol is dead",
       "carol is back on every list",
       "those who stay know that she left, and did not crash",

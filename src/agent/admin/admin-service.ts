@@ -85,6 +85,7 @@ import { packageVersion } from "./package-version.js";
 import { processFigures } from "./process-figures.js";
 import type { RemoteHandlers } from "./remote-handlers.js";
 import { listShards } from "./shard-list.js";
+import { StateActions } from "./state-actions.js";
 import { TopicReads } from "./topic-reads.js";
 import { ANY_VALUE, isAskedBy, replyMessage, sentValue, timeoutMsOf } from "./values.js";
 import type { WatcherSlots } from "./watcher-slots.js";
@@ -109,6 +110,7 @@ export interface AdminServiceParts {
 /** The methods of `gossip.admin.v1.AdminService`. */
 export class AdminActions {
   readonly topics: TopicReads;
+  readonly state: StateActions;
   readonly diagnosis: Diagnosis;
   readonly #peer: Peer;
   readonly #parts: AdminServiceParts;
@@ -122,6 +124,7 @@ export class AdminActions {
     this.#parts = parts;
     this.#slots = parts.slots;
     this.diagnosis = new Diagnosis(parts.peer);
+    this.state = new StateActions(parts.peer, parts.slots, () => this.#checkWritable());
     this.topics = new TopicReads(parts.peer, parts.slots, parts.options.limits);
   }
 

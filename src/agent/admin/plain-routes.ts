@@ -25,6 +25,13 @@ export function plainRoutes(actions: AdminActions): readonly PlainRoute[] {
     unaryRoute("/v1/messages", method.pollMessages, (request, signal) =>
       actions.topics.poll(request, signal),
     ),
+    unaryRoute("/v1/state", method.listState, () => actions.state.list()),
+    unaryRoute("/v1/map", method.listMapEntries, (request) => actions.state.entries(request)),
+    unaryRoute("/v1/map/entry", method.getMapEntry, (request) => actions.state.get(request)),
+    streamRoute("/v1/map/watch", method.watchMap, (request, signal) =>
+      actions.state.watch(request, signal),
+    ),
+    unaryRoute("/v1/presence", method.listPresence, (request) => actions.state.presence(request)),
     unaryRoute("/v1/links", method.listLinks, (request) => actions.listLinks(request)),
     unaryRoute("/v1/round-trip", method.measureRoundTrip, (request) =>
       actions.measureRoundTrip(request),

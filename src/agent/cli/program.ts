@@ -20,6 +20,7 @@ import { publishCommand } from "./commands/publish.js";
 import { requestAnyCommand, requestCommand } from "./commands/request.js";
 import { rttCommand } from "./commands/rtt.js";
 import { shardsCommand } from "./commands/shards.js";
+import { mapCommand, presenceCommand } from "./commands/state.js";
 import { statsCommand } from "./commands/stats.js";
 import { subscribeCommand } from "./commands/subscribe.js";
 import { topCommand } from "./commands/top.js";
@@ -50,6 +51,8 @@ export function program(): Command {
     askCommand(),
     publishCommand(),
     subscribeCommand(),
+    mapCommand(),
+    presenceCommand(),
     eventsCommand(),
     statsCommand(),
     topCommand(),

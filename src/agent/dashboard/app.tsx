@@ -13,6 +13,7 @@ import { MemberPage } from "./views/member-page.js";
 import { MembersView } from "./views/members-view.js";
 import { OwnersView } from "./views/owners-view.js";
 import { ReachView } from "./views/reach-view.js";
+import { StateView } from "./views/state-view.js";
 import { TimelineView } from "./views/timeline-view.js";
 import { TopicsView } from "./views/topics-view.js";
 
@@ -55,6 +56,8 @@ function CurrentView() {
       return <ChartsView />;
     case "topics":
       return <TopicsView topic={current.topic} />;
+    case "state":
+      return <StateView chosen={current.chosen} />;
     case "owners":
       return <OwnersView />;
     case "member":

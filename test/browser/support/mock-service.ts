@@ -51,6 +51,13 @@ type NotAsked =
   | "pollMessages"
   | "listTopics"
   | "getTopic"
+  | "listState"
+  | "listMapEntries"
+  | "getMapEntry"
+  | "setMapEntry"
+  | "deleteMapEntry"
+  | "watchMap"
+  | "listPresence"
   | "getStats";
 
 /** All methods of the service that the page asks, except for Topics and Owners: their tests use real peers. */

@@ -8,6 +8,7 @@ export const TOPIC = "deploys";
 /** The question that every agent answers. */
 export const QUESTION = "who";
 
+const FLAG = { map: "flags", key: "checkout" };
 /** Well within the time-out of a call. */
 const POLL_WAIT = { seconds: 10n };
 const NO_WAIT = { seconds: 0n };
@@ -46,6 +47,18 @@ export async function startAnswering(flags: ConnectionFlags, answer: string): Pr
   await answerOne(NO_WAIT);
   // The loop fails when the story ends the agent.
   answerAll().catch(() => {});
+}
+
+/** Sets the story's flag, and waits until all members have it. */
+export async function setFlag(flags: ConnectionFlags, value: string): Promise<void> {
+  const request = { ...FLAG, value: valueMessage(value), seenByAll: true };
+  await ask(flags, (client, options) => client.setMapEntry(request, options));
+}
+
+/** Reads the story's flag at one agent. */
+export async function readFlag(flags: ConnectionFlags): Promise<unknown> {
+  const { value } = await ask(flags, (client, options) => client.getMapEntry(FLAG, options));
+  return sentValue(value);
 }
 
 /** Asks all members, and returns their answers by address. */

@@ -11,7 +11,15 @@ export type DemoEvent =
   | { readonly type: "scene"; readonly text: string }
   | {
       readonly type: "step";
-      readonly step: "join" | "update" | "message" | "question" | "crash" | "return" | "leave";
+      readonly step:
+        | "join"
+        | "update"
+        | "message"
+        | "question"
+        | "flag"
+        | "crash"
+        | "return"
+        | "leave";
       readonly round: number;
       readonly text: string;
       readonly afterMs: number;

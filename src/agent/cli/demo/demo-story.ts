@@ -1,5 +1,5 @@
-// The story of the demo: an agent joins, one changes its info, one publishes, one asks all, one crashes and
-// comes back, one leaves. Each step is true only once every agent that runs says so itself.
+// The story of the demo: an agent joins, one changes its info, one publishes, one asks all, one sets a flag,
+// one crashes and comes back, one leaves. Each step is true only once every agent that runs says so itself.
 
 import { setTimeout as sleep } from "node:timers/promises";
 import { GossipError } from "gossip/internal/peer.js";
@@ -8,7 +8,15 @@ import { CommandFailed } from "../command-failed.js";
 import { formatDuration } from "../output/output.js";
 import type { DemoAgent, DemoMember } from "./demo-agent.js";
 import { type DemoCast, NAMES, type Name } from "./demo-cluster.js";
-import { askEveryone, publishRelease, QUESTION, receives, TOPIC } from "./demo-messages.js";
+import {
+  askEveryone,
+  publishRelease,
+  QUESTION,
+  readFlag,
+  receives,
+  setFlag,
+  TOPIC,
+} from "./demo-messages.js";
 import type { DemoEvent, Tell } from "./demo-output.js";
 
 /** A step takes a second at most where nothing else runs. The first that is late ends the demo. */
@@ -51,6 +59,14 @@ export async function playRound(stage: Stage, round: number): Promise<void> {
   await pause(stage);
   scene(`alice asks everyone "${QUESTION}".`);
   await question(stage, round);
+
+  await pause(stage);
+  scene(`dave sets the flag checkout=${release} in the map "flags".`);
+  await reach(stage, { step: "flag", round, text: "all five read the flag" }, async () => {
+    await setFlag(flagsFor(cast.get("dave")), release);
+    const values = await Promise.all(cast.agents.map((agent) => readFlag(flagsFor(agent))));
+    return () => values.every((value) => value === release);
+  });
 
   await pause(stage);
   scene("carol is killed without warning (kill -9).");

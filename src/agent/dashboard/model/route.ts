@@ -6,6 +6,14 @@ import type { ListQuery } from "./member-list.js";
 import { ownList } from "./own-columns.js";
 import { readQuery, writeQuery } from "./query-text.js";
 
+/** A map or a presence set. */
+export interface StateChoice {
+  readonly kind: "map" | "presence";
+  readonly name: string;
+  /** 0 if keys never expire. */
+  readonly lifetimeMs: number;
+}
+
 /** The views that the navigation leads to, and the page of one member. */
 export type Route =
   /** Without a query it is one's own list. */
@@ -15,6 +23,7 @@ export type Route =
   | { readonly type: "timeline" }
   | { readonly type: "charts" }
   | { readonly type: "topics"; readonly topic?: string }
+  | { readonly type: "state"; readonly chosen?: StateChoice }
   | { readonly type: "owners" }
   | { readonly type: "member"; readonly address: string };
 
@@ -32,6 +41,8 @@ export function parseRoute(hash: string): Route {
   switch (type) {
     case "members":
       return query === undefined ? { type } : { type, query: readQuery(query) };
+    case "state":
+      return stateRoute(new URLSearchParams(query));
     case "topics": {
       const topic = new URLSearchParams(query).get("topic") ?? "";
       return topic === "" ? { type } : { type, topic };
@@ -49,6 +60,13 @@ export function parseRoute(hash: string): Route {
   }
 }
 
+function stateRoute(query: URLSearchParams): Route {
+  const kind = query.has("map") ? "map" : "presence";
+  const [name, lifetime] = [query.get(kind) ?? "", Number(query.get("lifetime"))];
+  const lifetimeMs = Number.isSafeInteger(lifetime) ? lifetime : 0;
+  return name === "" ? { type: "state" } : { type: "state", chosen: { kind, name, lifetimeMs } };
+}
+
 function memberRoute(encoded: string): Route {
   try {
     return { type: "member", address: decodeURIComponent(encoded) };
@@ -64,6 +82,11 @@ export function hrefTo(to: Route): string {
       return `#/member/${encodeURIComponent(to.address)}`;
     case "members":
       return to.query === undefined ? "#/members" : `#/members?${writeQuery(to.query)}`;
+    case "state": {
+      if (to.chosen === undefined) return "#/state";
+      const { kind, name, lifetimeMs } = to.chosen;
+      return `#/state?${new URLSearchParams({ [kind]: name, lifetime: `${lifetimeMs}` })}`;
+    }
     case "topics":
       return to.topic === undefined
         ? "#/topics"

@@ -23,6 +23,7 @@ const PLACES: readonly Place[] = [
   { to: { type: "charts" }, name: "Charts", icon: "charts" },
   { to: { type: "topics" }, name: "Topics", icon: "topics" },
   { to: { type: "owners" }, name: "Owners", icon: "owners" },
+  { to: { type: "state" }, name: "State", icon: "columns" },
 ];
 
 /** The side of the page. */
