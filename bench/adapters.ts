@@ -35,13 +35,15 @@ async function measureSockets(system: string): Promise<number[]> {
     const deliver = async (each: number, perTurn: number, pauseMs: number) => {
       await clients.call("expect", SERVERS * each);
       await Promise.all(servers.map((server) => server.call("emit", each, perTurn, pauseMs)));
-      return await clients.call<{ perSecond: number; p99Ms: number }>("received");
+      return await clients.call<{ perSecond: number; medianMs: number; p99Ms: number }>("received");
     };
     const each = Math.ceil(Number(flags.broadcasts) / SERVERS);
     await deliver(Math.ceil(each / 3), 100, 0);
     const { perSecond } = await deliver(each, 100, 0);
-    await deliver(200, 1, 1);
-    return [perSecond, (await deliver(600, 1, 3)).p99Ms];
+    // Single messages take other paths than bursts, which have to be compiled too.
+    await deliver(2_500, 1, 1);
+    const { medianMs, p99Ms } = await deliver(1_000, 1, 3);
+    return [perSecond, medianMs, p99Ms];
   } finally {
     await Promise.all([clients, ...servers, broker?.server].map((child) => child?.stop()));
   }
@@ -53,12 +55,14 @@ async function socketRows(): Promise<[string, number, number][]> {
     for (const [system, rounds] of Object.entries(figures))
       rounds.push(await measureSockets(system));
   }
-  return ["socket.io: broadcasts a second", "socket.io: p99 latency at 900 a second, ms"].map(
-    (row, index) => {
-      const of = (rounds: number[][]) => median(rounds.map((round) => round[index] ?? 0)) ?? 0;
-      return [row, of(figures.gossip), of(figures.redis)];
-    },
-  );
+  return [
+    "socket.io: broadcasts a second",
+    "socket.io: median latency at 900 a second, ms",
+    "socket.io: p99 of that latency, ms",
+  ].map((row, index) => {
+    const of = (rounds: number[][]) => median(rounds.map((round) => round[index] ?? 0)) ?? 0;
+    return [row, of(figures.gossip), of(figures.redis)];
+  });
 }
 
 const rows = [

@@ -69,10 +69,9 @@ serve({
         firstAtMs = Math.min(firstAtMs, sentAtMs);
         if (latencies.push(nowMs() - sentAtMs) < broadcasts * clientCount) return;
         const perSecond = (1_000 * broadcasts) / (nowMs() - firstAtMs);
-        resolve({
-          perSecond,
-          p99Ms: latencies.sort((a, b) => a - b)[Math.floor(0.99 * latencies.length)],
-        });
+        latencies.sort((a, b) => a - b);
+        const at = (share: number) => latencies[Math.floor(share * latencies.length)];
+        resolve({ perSecond, medianMs: at(0.5), p99Ms: at(0.99) });
       };
     });
   },
