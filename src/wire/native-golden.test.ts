@@ -1,4 +1,4 @@
-// The codec by hand against the generated one: the same bytes for the same frames, both ways.
+// The hand-written codec against the generated one: the same bytes for the same frames, both ways.
 
 import { create, fromBinary, type MessageInitShape, toBinary } from "@bufbuild/protobuf";
 import fc from "fast-check";

@@ -9,19 +9,19 @@ export interface NativeTiming {
   readonly pingPeriodMs: number;
   /** How long an answer to a probe may take; longer while this peer's own health is bad. */
   readonly probeTimeoutMs: number;
-  /** How long a member is suspected at least, however many confirm that it is silent. */
+  /** The suspicion timeout when enough watchers confirm that the member is silent. */
   readonly minSuspicionMs: number;
-  /** How long it is suspected at most, when nobody confirms it. */
+  /** The suspicion timeout when no watcher confirms it. */
   readonly maxSuspicionMs: number;
   /** How long a peer that hears from nobody doubts itself before it gives the others up. */
   readonly isolationMs: number;
-  /** How long a newcomer that has not answered us is one: the watchers of an invented one need less. */
+  /** How long a member that has not answered us counts as a newcomer. An invented one is declared failed sooner. */
   readonly provingMs: number;
   /** How long a failure report waits for its subject to refute it. */
   readonly graceMs: number;
-  /** How long a link may take to be there. */
+  /** The timeout for opening a link. */
   readonly linkTimeoutMs: number;
-  /** How long one to a seed may take: when all join at once it has much to do. */
+  /** The timeout for opening a link to a seed, which is busy when all peers join at once. */
   readonly seedTimeoutMs: number;
   /** How long a member that failed or left is remembered. */
   readonly deadRetentionMs: number;
@@ -29,17 +29,17 @@ export interface NativeTiming {
   readonly reconnectPeriodMs: number;
   /** How often a seed that answers, but is not itself a member, is dialled. */
   readonly seedPeriodMs: number;
-  /** The longest time that `leave()` spends on telling the others. */
+  /** The longest time that `leave()` spends telling the others. */
   readonly leaveTimeoutMs: number;
 }
 
 /**
- * The durations that follow from a peer's options: suspicion lasts one ping period, or two probe
- * timeouts where that is longer, with the confirmation of most watchers and eight periods without any, isolation is doubted for sixty.
+ * Derives the durations from a peer's options. A suspicion that most watchers confirm lasts one ping period, or two
+ * probe timeouts if that is longer. An unconfirmed one lasts at least eight periods, and isolation sixty.
  */
 export function nativeTiming(timing: Timing, probeTimeoutMs: number): NativeTiming {
   const { pingPeriodMs } = timing;
-  // At least until it could have answered once more, over a fresh link where the one there is has failed.
+  // Long enough for the member to answer once more, over a fresh link if the existing one has failed.
   const minSuspicionMs = Math.max(pingPeriodMs, 2 * probeTimeoutMs);
   const maxSuspicionMs = Math.max(8 * pingPeriodMs, 2 * minSuspicionMs);
   return {
@@ -59,176 +59,182 @@ export function nativeTiming(timing: Timing, probeTimeoutMs: number): NativeTimi
   };
 }
 
-/** Every so many periods the exchange is with the longest-untouched of all members. */
+/** Once in this many periods, the exchange is with the least recently contacted non-neighbour. */
 export const FAR_EXCHANGE_PERIODS = 240;
-/** A newcomer exchanges after such a part of a period, and after twice, four and eight times it. */
+/** A newcomer's first extra exchange comes after this fraction of a period. The pause then doubles three times. */
 export const FIRST_CATCH_UP_PERIODS = 1 / 16;
-/** So many of the live members dial one that failed, on average, in each `reconnectPeriodMs`. */
+/** The average number of live members that dial each failed one per `reconnectPeriodMs`. */
 export const RECONNECTING = 8;
-/** Rumors wait this long for others when some were sent just before. */
+/** How long rumors wait to be batched if others were just sent. */
 export const RUMOR_FLUSH_MS = 2;
-/** How long a probe waits that has to wait for its link first: for one dial that is sent again. */
+/** The timeout of a probe whose link is still opening. It allows for one retransmission of the dial. */
 export const DIAL_PATIENCE_MS = 1_500;
-/** The longest look at a member. */
+/** The deadline of a reachability check. */
 export const MAX_CHECK_MS = 5_000;
-/** Watchers that are asked first, and how long later the others are. */
+/** The number of watchers that are asked first, and the delay before the rest are. */
 export const FIRST_ASKED = 3;
 export const ASK_ALL_MS = 250;
-/** A member suspected and cleared twice within this time is put on quality check. */
+/** A member that is suspected and cleared twice within this time gets a quality check. */
 export const RELAPSE_MS = 60_000;
-/** Between the two refused dials that tell of a closed port. */
+/** The pause between the two refused dials that prove a closed port. */
 export const SECOND_PORT_PROBE_MS = 50;
-/** How long a watcher that still looks is waited for once most have found the port closed. */
+/** How long to wait for a watcher that is still checking, once most have found the port closed. */
 export const ACK_PATIENCE_MS = 250;
-/** How long a member is given whose port is closed, where nobody else is there: as in a cluster of two. */
+/** The suspicion timeout for a closed port when there is no other watcher, as in a cluster of two. */
 export const REFUSED_ALONE_MS = 100;
-/** Suspicion coordinators begin one after another, so that mostly only one does. */
+/** The stagger between would-be suspicion coordinators, so that usually only one starts. */
 export const COORDINATOR_STEP_MS = 20;
-/** How long another coordinator is waited for. */
+/** How long to wait for another coordinator. */
 export const COORDINATOR_PATIENCE_MS = 1_500;
-/** A wake-up so late means that this process, or its machine, stood still. */
+/** A wake-up this late means that the process or its machine stalled. */
 export const STALL_MS = 200;
 /** A link that no neighbour needs is closed after this time without use. */
 export const IDLE_LINK_MS = 10_000;
-/** A link is closed on which nothing came for so long, and for so many periods. */
+/** A link is closed once it has received nothing for both this time and this number of periods. */
 export const STALE_LINK_MS = 60_000;
 export const STALE_LINK_PERIODS = 20;
-/** A peer is new for so long: it dials its neighbours without waiting for them to dial. */
+/** How long a peer counts as a newcomer, which dials its neighbours without waiting for them. */
 export const NEWCOMER_MS = 5_000;
-/** Who lets a peer join has so many periods for an answer, and no more time than that. */
+/** The probe timeout, in periods, for the member that a peer joins through. It is capped at `NEWCOMER_MS`. */
 export const TAUGHT_PERIODS = 5;
-/** How long the side that is not to dial first waits. */
+/** How long the side that should not dial first waits before it dials. */
 export const LINK_PATIENCE_MS = 1_000;
-/** Links opened in a second for the overlay; the lists of newcomers change too fast for more. */
+/** The rate at which overlay links are opened. Newcomers' lists change too fast for more to be useful. */
 export const OVERLAY_LINKS_PER_SECOND = 1;
 /** Probes of a quality check, and the time from one to the next. */
 export const QUALITY_CHECK_PROBES = 10;
 export const QUALITY_CHECK_STEP_MS = 350;
-/** From so many late answers on a member counts as one that does not answer. */
+/** A member fails a quality check with this many late answers. */
 export const QUALITY_CHECK_LATE = 5;
-/** How long a member is left in peace after a quality check that it passed. */
+/** How long a member is exempt from our own quality checks after one ends. */
 export const QUALITY_CHECK_REST_MS = 30_000;
-/** Failures longer ago do not count for a rejoin back-off. */
+/** Older failures do not count for the rejoin backoff. */
 export const REJOIN_BACKOFF_MEMORY_MS = 10 * 60_000;
-/** RejoinBackoff after the second failure; it doubles with each further one. */
+/** The rejoin backoff after the second failure. It doubles with each further one. */
 export const REJOIN_BACKOFF_BASE_MS = 10_000;
-/** How long most have to answer in time at the first return of a member that found its own line bad. */
+/** The rejoin backoff after the first failure, for a member that found its own network bad. */
 export const BAD_LINE_REJOIN_MS = 3_000;
 export const MAX_REJOIN_BACKOFF_MS = 300_000;
-/** How long a difference of two lists may take to be settled. */
+/** The timeout for resolving the difference between two lists. */
 export const DIFFERENCE_TIMEOUT_MS = 10_000;
-/** How long it is remembered that a declaration which somebody told was contradicted. */
+/** How long a refuted declaration counts against its reporter. */
 export const REPORTER_TRUST_MEMORY_MS = 600_000;
 
-// Of discovery/mass-join.ts.
+// Used by discovery/mass-join.ts.
 
-/** A member that started so lately counts towards a mass join. No peer postpones its links for longer. */
+/** A member that started within this time counts towards a mass join. No peer postpones its links for longer. */
 export const MASS_JOIN_MS = 20_000;
-/** Between two batches of new members: so long for each listed member, and at most this part of a period. */
+/** The pause between batches of new members: this much per listed member, up to this fraction of a period. */
 export const BATCH_PAUSE_PER_MEMBER_MS = 2.5;
 export const MAX_BATCH_PAUSE_PERIODS = 1 / 2;
-/** The list has stopped growing after so many pauses without a new member. */
+/** The list has stopped growing after this many pauses without a new member. */
 export const QUIET_PAUSES = 3;
 
-// Of self/clock-comparison.ts.
+// Used by self/clock-comparison.ts.
 
-/** With many links, a peer compares their clocks at most so often. */
+/** The minimum interval between clock comparisons for a peer with many links. */
 export const CLOCK_COMPARISON_MS = 100;
-/** After its clock jumped, a peer compares the clocks of others in each of so many periods. */
+/** After its clock jumps, a peer compares clocks in each of this many periods. */
 export const COMPARED_PERIODS = 60;
 
-// Of self/warnings.ts.
+// Used by self/warnings.ts.
 
-/** What is not seen again for so long has passed. */
+/** A warning expires if its cause does not recur within this time. */
 export const WARNING_LASTS_MS = 10 * 60_000;
-/** What may settle by itself is told of once it was seen again so long after the first time. */
+/** A problem that may settle by itself is reported only if it recurs this long after it was first seen. */
 export const WARNING_SETTLES_MS = 10_000;
 
-// Of self/refutation.ts.
+// Used by self/refutation.ts.
 
-/** The probes of the last while by which a peer tells that it is itself in trouble. */
+/** The window of recent probes by which a peer judges whether it is itself in trouble. */
 export const TROUBLE_MEMORY_MS = 15_000;
 
-// Of self/self-correction.ts.
+// Used by self/self-correction.ts.
 
-/** People are told of a start of ours that is said to be so far in the future. */
+/** A peer warns if another reports a boot of it this far in the future. */
 export const FUTURE_WARNING_MS = 3_600_000;
 
-// Of self/leaving.ts.
+// Used by self/leaving.ts.
 
 /** A leaving peer also reports others that left within this time. */
 export const LEFT_LATELY_MS = 5_000;
 
-// Of self/wall-clock.ts.
+// Used by self/wall-clock.ts.
 
-/** How long a member is remembered that was given up without ever having answered. */
+/** How long the tombstone of a member that never answered is kept. */
 export const UNPROVEN_RETENTION_MS = 10 * 60_000;
-/** Two clocks that are so near each other bear each other out: of two that are wrong, few are wrong by the same. */
+/** Two clocks this close confirm each other, since two wrong clocks are rarely wrong by the same amount. */
 export const SAME_CLOCK_MS = 60 * 60_000;
 
-// Of self/address-conflict.ts.
+// Used by self/address-conflict.ts.
 
-/** So long lies between two times that a peer outdoes what is said of its address, at least. */
+/** The minimum interval between a peer's refutations of a rival at its address. */
 export const RISE_PERIOD_MS = 500;
-/** Outdone again within so long, it is a row. */
+/** Conflicts within this time of the last refutation form a series. */
 export const CONFLICT_SERIES_MS = 5_000;
-/** Who keeps still looks again after so long, and then ever more rarely. */
+/** The first and the longest interval at which a peer that has yielded checks its address. */
 export const FIRST_ADDRESS_CHECK_MS = 30_000;
 export const LONGEST_ADDRESS_CHECK_MS = 5 * 60_000;
 
-// Of updates/disputed-info.ts.
-
-/** What is taken back, is so within that time: a member hears of it at once, and answers twice a second at most. */
-export const TAKEN_BACK_MS = 2_000;
-/** Who took something back so often stays in dispute for so long. */
-export const DISPUTE_MS = 15_000;
-
-// Of updates/record-admission.ts.
+// Used by updates/disputed-info.ts.
 
 /**
- * The clocks by which members judge differ a little. Not more: a member whose clock was ahead by as much, and is set, would
- * never rise above what we believed of it.
+ * A change that is undone within this time counts as refuted: a member hears of it at once, and answers at most twice a
+ * second.
+ */
+export const TAKEN_BACK_MS = 2_000;
+/** The window in which repeated refutations put a member's info in dispute. */
+export const DISPUTE_MS = 15_000;
+
+// Used by updates/record-admission.ts.
+
+/**
+ * Allows for small differences between the members' clocks. It must stay small: a member whose clock was this far
+ * ahead, and is then corrected, would never rise above the record that we accepted.
  */
 export const OWN_WORD_SLACK_MS = 60_000;
 
-// Of updates/newcomers.ts.
+// Used by updates/newcomers.ts.
 
-/** A candidate that is said to have been started anew, or to have refuted, is dialled at once, at most so often. */
+/** The minimum interval between immediate dials of a candidate that reportedly restarted or refuted a claim. */
 export const CANDIDATE_REDIAL_MS = 5_000;
 
-// Of links/link-inquiries.ts.
+// Used by links/link-inquiries.ts.
 
-/** On one link an answer is given at most so often, and asked for somewhat more rarely. */
+/** The minimum intervals between answers, and between inquiries, on one link. */
 export const LINKS_TOLD_PERIOD_MS = 100;
 export const LINKS_ASKED_PERIOD_MS = 2 * LINKS_TOLD_PERIOD_MS;
 
-// Of detection/link-quality.ts.
+// Used by detection/link-quality.ts.
 
-/** After the last probe of a quality check its end is this far away at most. */
+/** How long a quality check waits for results after its last probe. */
 export const QUALITY_CHECK_END_MS = 5_000;
 
-// Of detection/isolation.ts.
+// Used by detection/isolation.ts.
 
 /** The longest pause between two rounds of probes by which a peer checks whether it is cut off. */
 export const ISOLATION_PAUSE_MS = 4_000;
 
-// Of detection/exchange-partner.ts.
+// Used by detection/exchange-partner.ts.
 
 /**
- * An exchange that the other side began does not show that it hears us. So we begin one with each neighbour after so many
- * rounds, and one with any after so many periods: a peer without recent acks must not declare failures.
+ * An exchange that the other side began does not show that it hears us. So we begin one with each neighbour after
+ * `OWN_ROUNDS` rounds, and one with any neighbour after `OWN_PERIODS` periods: a peer without recent acks must not
+ * declare failures.
  */
 export const OWN_ROUNDS = 2;
 export const OWN_PERIODS = 1.5;
-/** A round has so many periods for each neighbour. With 1, neighbours fall due just before their turn, a third more often. */
+/**
+ * A round's length in periods per neighbour. With 1, neighbours fall due just before their turn, a third more often.
+ */
 export const ROUND_PERIODS_EACH = 1.25;
 
-// Of detection/suspicion.ts.
+// Used by detection/suspicion.ts.
 
-/** For so many periods after a member went, another may be about to leave too. */
+/** For this many periods after one member goes, another may be about to leave too. */
 export const JUST_DEAD_PERIODS = 3;
 
-// Of links/neighbour-links.ts.
+// Used by links/neighbour-links.ts.
 
 /** The pause after a failed attempt to link to a neighbour. */
 export const LINK_BACKOFF: BackoffRange = { baseMs: 250, maxMs: 5_000 };

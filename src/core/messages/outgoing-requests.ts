@@ -30,7 +30,7 @@ import { dead, excess, type Failure, late, leaving, noMember, tooOld } from "./r
 import { RequestWindows } from "./request-windows.js";
 import { routesTo } from "./routes.js";
 
-/** What the asking side works on. */
+/** The dependencies of {@link OutgoingRequests}. */
 export interface OutgoingContext {
   readonly membership: Membership;
   readonly limits: Pick<Limits, "maxRequests" | "maxRequestsPerMember" | "maxUnsentBytesOfAll">;
@@ -132,7 +132,7 @@ export class OutgoingRequests {
     this.#windows.admit(now);
   }
 
-  /** The process slept for so long that others have forgotten their answers, so nothing may be repeated. */
+  /** The process slept until others forgot their answers, so no request may be repeated. */
   onSlept(): void {
     for (const target of targetsOf(this.#asked.values())) {
       if (target.generation !== undefined) target.asked.isForgotten = true;
