@@ -1,7 +1,10 @@
 // Starts nats-server or redis-server on a free port of loopback.
 
 import { once } from "node:events";
+import { mkdtempSync, rmSync } from "node:fs";
 import { type AddressInfo, connect, createServer } from "node:net";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
 import { setTimeout } from "node:timers/promises";
 import { type Child, start } from "../../test/support/child.js";
 
@@ -10,12 +13,19 @@ const HOST = "127.0.0.1";
 /** Undefined for a system that needs no server. */
 export async function startBroker(
   system: string,
+  { hasStore = false } = {},
 ): Promise<{ server: Child; address: string } | undefined> {
   if (system !== "nats" && system !== "redis") return undefined;
   const port = await freePort();
   const server =
     system === "nats"
-      ? start("nats-server", ["--addr", HOST, "--port", `${port}`])
+      ? start("nats-server", [
+          "--addr",
+          HOST,
+          "--port",
+          `${port}`,
+          ...(hasStore ? storeFlags() : []),
+        ])
       : start("redis-server", ["--bind", HOST, "--port", `${port}`, "--save", ""]);
   while (!(await isListening(port))) {
     if (server.hasEnded)
@@ -23,6 +33,13 @@ export async function startBroker(
     await setTimeout(20);
   }
   return { server, address: `${HOST}:${port}` };
+}
+
+/** Turns on JetStream, in a folder that is removed at the exit. */
+function storeFlags(): string[] {
+  const folder = mkdtempSync(join(tmpdir(), "gossip-nats-"));
+  process.once("exit", () => rmSync(folder, { recursive: true, force: true }));
+  return ["-js", "--store_dir", folder];
 }
 
 async function freePort(): Promise<number> {
