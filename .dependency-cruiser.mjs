@@ -83,7 +83,7 @@ export default {
       to: {
         path: "^src/core/",
         pathNot:
-          "^src/core/(base/|messages/|registry/|links/hello-validation|membership/capabilities)",
+          "^src/core/(base/|messages/|registry/|state/|links/hello-validation|membership/capabilities)",
       },
     },
     {
