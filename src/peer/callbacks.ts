@@ -7,21 +7,21 @@ import type { LinkCandidate } from "./security/link-admission.js";
 
 const LEVELS = ["debug", "info", "warn", "error"] as const;
 
-/** Calls what the application gave. */
+/** Calls the application's callbacks. */
 export class Callbacks {
   #failed = 0;
 
-  /** How often one of them failed. */
+  /** The number of failed callbacks. */
   get failed(): number {
     return this.#failed;
   }
 
   /**
-   * A logger that never throws. Lines that were lost are told of once it works again. What others sent may be in
-   * a message: nothing in it makes a line of its own, or steers a terminal.
+   * Wraps a logger so that it never throws. Lost lines are reported once it works again. Messages may contain text from
+   * other peers, so line breaks and terminal controls are escaped.
    */
   logger(logger: Logger): Logger {
-    // So that nothing is put together for it.
+    // Keep its identity, so that callers can skip building messages for it.
     if (logger === SILENT_LOGGER) return logger;
     let lost = 0;
     let reason = "";
@@ -47,7 +47,7 @@ export class Callbacks {
     };
   }
 
-  /** Calls what an adapter was given. What it throws or rejects with is logged; then there is no value. */
+  /** Calls an adapter's callback. If it throws or rejects, logs the error and returns undefined. */
   async run<T>(
     what: string,
     call: () => T | Promise<T>,
@@ -63,7 +63,7 @@ export class Callbacks {
     }
   }
 
-  /** A rule that never throws: one that fails allows nobody, since what it would have said is not known. */
+  /** Wraps an allow rule so that it never throws. A rule that fails denies the link, since its answer is unknown. */
   rule(allow: (candidate: LinkCandidate) => boolean): (candidate: LinkCandidate) => boolean {
     return (candidate) =>
       this.#call(
@@ -72,7 +72,7 @@ export class Callbacks {
       ).value === true;
   }
 
-  /** `isDone` is false for a function that threw; one that rejects is told to `onFailed` alone. */
+  /** `isDone` is false if the function threw. A rejection is reported only to `onFailed`. */
   #call<T>(
     call: () => T,
     onFailed: (error: unknown) => void,
@@ -83,7 +83,7 @@ export class Callbacks {
     };
     try {
       const value = call();
-      // Nothing is awaited of the application, but a promise of its that rejects would end the process.
+      // We do not await the application's promise, but an unhandled rejection would end the process.
       if (typeof value === "object" && value !== null) {
         Promise.resolve(value).then(undefined, fail);
       }
@@ -95,7 +95,7 @@ export class Callbacks {
   }
 }
 
-/** A promise that nobody has to await: whoever does is told, and its rejection ends nobody else. */
+/** Marks a promise as handled: awaiting it still throws, but ignoring it does not end the process. */
 export function kept<T>(
   promise: Promise<T>,
   onRejected: (error: unknown) => void = () => {},

@@ -100,7 +100,7 @@ export interface FrameCounts extends CurrentFrameCounts {
   evidence: number;
 }
 
-/** What {@link Peer.stats} gives: counts since the start, and what is held at present. */
+/** The result of {@link Peer.stats}: counts since the start, and current sizes. */
 export interface PeerStats extends CurrentStats {
   /** @deprecated Use `deadMembers`. */
   readonly goneMembers: number;

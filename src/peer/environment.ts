@@ -1,5 +1,5 @@
-// The world that a peer runs in: time, randomness, name look-up and network. The real one is here;
-// a simulated one gives the same peer virtual time.
+// The world that a peer runs in: time, randomness, name look-up and network. This file has the real one; a simulated
+// one gives the same peer virtual time.
 
 import { randomBytes } from "node:crypto";
 import { formatAddress, parseAddress } from "../core/base/address.js";
@@ -24,25 +24,25 @@ export interface Environment {
   readonly random: Random;
   /** A number from 1 to 2^52 that no other peer draws. */
   uniqueId(): number;
-  /** Milliseconds on a clock that never jumps; where it begins does not matter. */
+  /** Milliseconds on a monotonic clock with an arbitrary origin. */
   now(): number;
   /** The time of day in milliseconds since 1970. */
   wallClockMs(): number;
-  /** Calls `onTimeout` once after `delayMs`; the returned function prevents it. */
+  /** Calls `onTimeout` once after `delayMs`. The returned function cancels the timer. */
   setTimer(onTimeout: () => void, delayMs: number): () => void;
-  /** Calls soon, also where timers that were set before do not. Not there where they always do. */
+  /** Calls soon, even if earlier timers have stopped firing. Absent where timers always fire. */
   callSurely?(onTime: () => void): () => void;
   /** Calls at the end of the current tick. Without it, a timer of 0 ms is used. */
   defer?: ((callback: () => void) => void) | undefined;
   /** Resolves in the next turn of the event loop. Without it, a timer of 0 ms is used. */
   nextTurn?: (() => Promise<void>) | undefined;
-  /** Looks up the IP addresses of a DNS name: none, with the error, where that fails. */
+  /** Looks up the IP addresses of a DNS name. On failure it gives no addresses, and the error. */
   lookup(name: string, onEnd: (addresses: readonly string[], error?: GossipError) => void): void;
   /** The addresses that each seed source suggests, by its name. A simulated peer has no sources. */
   readonly suggested?: Map<string, readonly string[]>;
 }
 
-/** The real time, the system's randomness, and real names, which are closed with the transport. */
+/** The real clock, the system's randomness, and real DNS. The resolver is closed with the transport. */
 export function realEnvironment(
   transport: Transport,
   names: NameResolver = new NameResolver(),
@@ -72,7 +72,7 @@ export function realEnvironment(
   };
 }
 
-/** Looks up a seed for the core that asks for it: a name stands for all its addresses, each with the seed's port. */
+/** Looks up a seed for the core. A name resolves to all its addresses, each with the seed's port. */
 export function lookUpSeed(
   environment: Pick<Environment, "lookup" | "suggested" | "setTimer">,
   seed: string,

@@ -11,10 +11,10 @@ import type {
 import type { Environment } from "./environment.js";
 import type { KindLogger } from "./monitoring/logger.js";
 
-/** How long after a fault in what a timer called for it is tried again. */
+/** The delay before a timer callback that threw is retried. */
 const RETRY_MS = 1_000;
 
-/** Calls into the peer for the network and the clock. */
+/** Guards the calls from the network and the clock into the peer. */
 export class FaultBarrier {
   readonly #logger: KindLogger;
   #faults = 0;
@@ -23,12 +23,12 @@ export class FaultBarrier {
     this.#logger = logger;
   }
 
-  /** How often something went wrong. */
+  /** The number of caught exceptions. */
   get faults(): number {
     return this.#faults;
   }
 
-  /** The environment, with all that it calls back guarded. */
+  /** Wraps an environment so that all its callbacks are guarded. */
   environment(inner: Environment): Environment {
     return {
       ...inner,
@@ -50,7 +50,7 @@ export class FaultBarrier {
     };
   }
 
-  /** The handler of calls; one that fails leaves its call without an answer, and so to its deadline. */
+  /** Guards a call handler. If it throws, the call stays unanswered until its deadline. */
   handler(handler: CallHandler): CallHandler {
     return (call, respond) => this.#attempt(call.method, () => handler(call, respond));
   }
@@ -102,7 +102,7 @@ export class FaultBarrier {
     };
   }
 
-  /** A link whose frame cannot be taken in is closed, as one that the other side closed. */
+  /** If handling a frame throws, the link is closed and reported as closed by the other side. */
   #listener(what: string, listener: LinkListener, link: () => Link | undefined): LinkListener {
     const onEnd: LinkListener["onEnd"] = (end) =>
       void this.#attempt(what, () => listener.onEnd(end));
@@ -135,10 +135,10 @@ export class FaultBarrier {
     this.#faults += 1;
     const stack = thrownStack(error);
     const message = `internal error, please report it: ${what} was dropped`;
-    // One fault is one kind, however many others have met it.
+    // Group by stack, so that one bug counts as one kind however many peers trigger it.
     this.#logger.error({ stack }, message, stack);
   }
 }
 
-/** Takes nothing. */
+/** A link listener that ignores everything. */
 export const DEAF: LinkListener = { onFrame: () => {}, onDrained: () => {}, onEnd: () => {} };

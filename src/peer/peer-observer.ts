@@ -7,16 +7,16 @@ import type { HistoryStep } from "../core/membership/history.js";
 import type { MemberEvent } from "../core/membership/member.js";
 import type { TableChange } from "../core/membership/membership-table.js";
 
-/** Told of what a peer does, in order, while it does it. */
+/** Is called synchronously, and in order, with each step of a peer. */
 export interface PeerObserver {
-  /** A record that is held by the legacy protocol changed. */
+  /** A record in the legacy table changed. */
   onRecordChange(change: RecordChange): void;
-  /** A record that is held by the native protocol changed, its own included. */
+  /** A record in the native table changed, possibly the peer's own. */
   onTableChange(change: TableChange): void;
-  /** Something happened between it and that member. */
+  /** A step was added to a member's history. */
   onHistoryStep(address: string, step: HistoryStep): void;
-  /** Its application is about to be told this. */
+  /** The application is about to get this event. */
   onMemberEvent(event: MemberEvent): void;
-  /** Its application wrote this. */
+  /** The application wrote this info. */
   onInfoWritten(info: PeerInfo): void;
 }

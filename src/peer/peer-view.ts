@@ -186,7 +186,7 @@ export class PeerView {
     return this.#watched.topics.stats();
   }
 
-  /** Who holds each shard and singleton of the cluster, and their moves; sorted by kind and name. */
+  /** The holder of each shard and singleton of the cluster, and their moves; sorted by kind and name. */
   shardStats(): readonly ShardStats[] {
     return this.#watched.shards.stats();
   }
@@ -196,7 +196,7 @@ export class PeerView {
     return this.#watched.state.stats();
   }
 
-  /** For an application that looks. */
+  /** The runtime for a read by the application, after a check for a lost wake-up. */
   get #watched(): PeerRuntime {
     this.#runtime.checkWake();
     return this.#runtime;

@@ -221,7 +221,7 @@ export class Peer extends PeerView implements AsyncDisposable {
     );
     const { logger } = this.#runtime.setup.options;
     return kept(added, (error) => {
-      // That a seed does not answer is logged where it is found out.
+      // A seed that does not answer is already logged by the engine.
       if (!(error instanceof GossipError) || error.code === "SEED_UNREACHABLE") return;
       const message = "the seed was not added";
       logger.warn({ address: this.address }, `${message}: ${error.message}`, message);
@@ -549,7 +549,7 @@ export class Peer extends PeerView implements AsyncDisposable {
   }
 
   /**
-   * Resolves once no handler of requests works on anything.
+   * Resolves once no request handler is running.
    *
    * @internal
    */
@@ -558,7 +558,7 @@ export class Peer extends PeerView implements AsyncDisposable {
   }
 
   /**
-   * Calls what an application gave to an adapter; a fault there is logged and counted, and ends nothing.
+   * Calls an adapter's callback. A fault in it is logged and counted, and stops nothing.
    *
    * @internal
    */
@@ -568,7 +568,7 @@ export class Peer extends PeerView implements AsyncDisposable {
   }
 
   /**
-   * Whether it leaves or stops, or has done so.
+   * Whether the peer is leaving or stopping, or has done so.
    *
    * @internal
    */
@@ -592,7 +592,7 @@ export class Peer extends PeerView implements AsyncDisposable {
     return this.#runtime.requests.isFinishingWork ? this.#runtime : this.#running;
   }
 
-  /** The same for what answers by a promise, which then rejects. */
+  /** The same for methods that return a promise, which then rejects. */
   async #whileRunning<T>(act: (running: PeerRuntime) => Promise<T>): Promise<T> {
     return await act(this.#running);
   }

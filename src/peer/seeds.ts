@@ -34,7 +34,7 @@ export type SeedEnd =
       readonly type: "failed";
       /** When, in milliseconds since 1970. */
       readonly atMs: number;
-      /** Why, for people. */
+      /** A readable reason. */
       readonly reason: string;
       /** When the seed is tried again at the latest, in milliseconds since 1970. */
       readonly nextByMs: number;
@@ -43,7 +43,7 @@ export type SeedEnd =
 /** How long a name must resolve only to this peer before it counts as the sole replica: others may be starting too. */
 const SOLE_REPLICA_MS = 3_000;
 
-/** Who waits for the answer of a seed. */
+/** A caller that waits for a seed to answer. */
 interface SeedWaiter {
   resolve(): void;
   reject(error: GossipError): void;
@@ -78,7 +78,7 @@ export class Seeds {
     });
   }
 
-  /** Why those did not answer that did not, for people. */
+  /** The error message of each seed that did not answer. */
   get faults(): string {
     const faults = this.latest.flatMap(({ seed, ended }) => {
       if (ended?.type !== "failed") return [];
@@ -88,14 +88,14 @@ export class Seeds {
     return faults.join("; ");
   }
 
-  /** Whether one leads to others: a list that is the same for all peers holds our own address too. */
+  /** Whether any seed leads to another peer. A seed list that all peers share includes our own address. */
   get leadToOthers(): boolean {
     return [...this.#ends.keys()].some(
       (seed) => seed !== this.#engine.address && this.#ownNames.get(seed)?.hasLasted !== true,
     );
   }
 
-  /** Has a seed dialled from now on; false where there are too many. */
+  /** Starts dialling a seed. Returns false if there are too many. */
   dial(seed: string): boolean {
     const isAdded = this.#engine.addSeed(seed);
     if (isAdded) this.#ends.set(seed, this.#ends.get(seed));
@@ -133,7 +133,9 @@ export class Seeds {
     return name.includes("://") && !this.#ends.has(name) ? name : `${label} (${name})`;
   }
 
-  /** Dials a seed from now on, and resolves once the seed has answered: rejects when it did not this time, or cannot be added. */
+  /**
+   * Starts dialling a seed, and resolves once it answers. Rejects if this attempt fails, or the seed cannot be added.
+   */
   async add(seed: string, { signal, timeoutMs }: WaitOptions): Promise<void> {
     checkDialAddress(seed);
     const late = new AbortController();
@@ -167,7 +169,7 @@ export class Seeds {
     }
     const { reason, cause } = outcome;
     this.#ends.set(seed, { type: "failed", atMs, reason, nextByMs: atMs + SEED_BACKOFF.maxMs });
-    // A seed that nobody waits for is dialled in vain for ever: an error costs a walk of the stack.
+    // A dead seed fails for ever, so build the error, which captures a stack, only if a caller waits.
     if (!this.#waiters.has(seed)) return;
     const message = `seed ${seed} did not answer (${reason}): check that a peer listens there; it is dialled on in the background`;
     this.#fail(seed, new GossipError("SEED_UNREACHABLE", message, { cause }));

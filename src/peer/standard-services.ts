@@ -1,4 +1,4 @@
-// What a peer serves for the tools of gRPC on its own port: the health check, and reflection.
+// The services for gRPC tools on a peer's own port: the health check and reflection.
 
 import { CONTRACTS } from "../gen/contracts.js";
 import type { StreamRefusal, StreamService } from "../transport/transport.js";
@@ -54,7 +54,7 @@ function watchService(checks: HealthChecks): StreamService {
   };
 }
 
-/** A method that is not served, with the reason for those who call it. */
+/** A method that refuses every call with a reason. */
 export function refusedService(
   method: string,
   reason: string,

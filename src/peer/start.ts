@@ -23,7 +23,7 @@ import { SnapshotKeeper } from "./storage/snapshot-saving.js";
 import type { WaitOptions } from "./waits.js";
 import { WorkerNetwork } from "./worker/worker-network.js";
 
-/** Until the process before has let go of the port and the data directory, it is tried so often. */
+/** The retry interval while the previous process still holds the port or the data directory. */
 const RETRY_PAUSE_MS = 50;
 
 const UNNAMED =
@@ -37,8 +37,8 @@ interface StartablePeer {
 }
 
 /**
- * Starts a peer with options as an application gives them; `newPeer` makes it once it is known where it listens. Whoever
- * gives it up is told at once, and what was begun ends by itself.
+ * Starts a peer from the application's options. `newPeer` builds it once the port is known. An abort rejects at once,
+ * and whatever was started cleans itself up.
  */
 export async function startListening<Started extends StartablePeer>(
   given: PeerOptions,
@@ -115,7 +115,7 @@ async function begin<Started extends StartablePeer>(
   return peer;
 }
 
-/** Tries again, for as long as the options say, what a process that is about to end may still have. */
+/** Retries, for `listenRetryMs`, taking a resource that an exiting process may still hold. */
 function retrying(
   { listenRetryMs, signal, logger }: ResolvedOptions,
   environment: Environment,
@@ -137,7 +137,7 @@ function retrying(
   };
 }
 
-/** Who gives up waiting has no peer either. */
+/** Waits for the join, and stops the peer if the wait is cancelled. */
 async function joined(peer: StartablePeer, signal: AbortSignal | undefined): Promise<void> {
   try {
     await peer.waitFor(() => peer.health().isJoined, { signal });
@@ -147,7 +147,7 @@ async function joined(peer: StartablePeer, signal: AbortSignal | undefined): Pro
   }
 }
 
-/** The options, with what is the application's own called where nothing that it does gets further. */
+/** Wraps the application's callbacks in the options, so that their faults are contained. */
 function guarded(options: ResolvedOptions, callbacks: Callbacks): ResolvedOptions {
   const { allow, logger } = options;
   return {

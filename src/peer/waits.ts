@@ -28,7 +28,7 @@ interface Wait {
   end(fault?: unknown): void;
 }
 
-/** All who wait at one peer. */
+/** All pending waits of one peer. */
 export class Waits {
   readonly #environment: Pick<Environment, "setTimer">;
   readonly #waits = new Set<Wait>();
@@ -42,7 +42,7 @@ export class Waits {
     return this.#waits.size;
   }
 
-  /** Resolves once it is so; `whyNot` says what it waits for, when the time is over. */
+  /** Resolves once the condition holds. On a timeout, `whyNot` describes what is still missing. */
   until(isReached: () => boolean, options: WaitOptions, whyNot: () => string): Promise<void> {
     const { signal, timeoutMs } = knownOptions(options, WAIT_OPTIONS);
     if (typeof isReached !== "function") {
@@ -74,12 +74,12 @@ export class Waits {
     });
   }
 
-  /** Something has changed. */
+  /** Checks all conditions after a change. */
   look(): void {
     for (const wait of [...this.#waits]) look(wait);
   }
 
-  /** The peer stops. */
+  /** Rejects all waits because the peer has stopped. */
   stop(): void {
     this.#isOver = true;
     for (const wait of [...this.#waits]) wait.end(stopped());
@@ -93,7 +93,7 @@ export class Waits {
   }
 }
 
-/** A condition of the application's may throw: whoever waits for it is told. */
+/** If the application's condition throws, its wait rejects. */
 function look(wait: Wait): void {
   try {
     if (wait.isReached()) wait.end();

@@ -1,11 +1,11 @@
 // Coalesces changes for a slow reader: keeps the first unseen state and the newest state of each item.
 
 import type { AsyncItems } from "../async-items.js";
-/** What became of one thing since the reader was last told. */
+/** How one item changed since the reader last saw it. */
 export interface Change<Value> {
-  /** As the reader knows it; undefined where it knows none. */
+  /** The state that the reader knows; undefined if the item is new to it. */
   readonly before: Value | undefined;
-  /** As it is; undefined where it is no more. */
+  /** The current state; undefined if the item is gone. */
   readonly after: Value | undefined;
 }
 
@@ -14,7 +14,7 @@ interface Reading<Item> {
   reject(fault: unknown): void;
 }
 
-/** One reader of changes, by key. What waits for it is never more than there are things. */
+/** One reader of changes, by key. It never queues more than one change per item. */
 export class Changes<Value, Item> implements AsyncItems<Item> {
   readonly #itemOf: (key: string, change: Change<Value>) => Item;
   readonly #onEnd: () => void;
@@ -46,7 +46,7 @@ export class Changes<Value, Item> implements AsyncItems<Item> {
     this.#give();
   }
 
-  /** No more changes come; a fault is told to the reader once. */
+  /** Ends the changes. A fault is thrown to the reader once. */
   end(fault?: unknown): void {
     if (this.#isOver) return;
     this.#isOver = true;

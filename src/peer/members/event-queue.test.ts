@@ -46,7 +46,7 @@ test("the oldest events make room, and the reader is told how many before the ot
   expect(counts).toEqual([0, 0, 1, 1, 1]);
   expect(await queue.next()).toEqual(dropped(3));
   expect(await queue.next()).toEqual(given(4));
-  // What is dropped later is told anew.
+  // Later drops are reported again.
   queue.push(eventNo(6));
   queue.push(eventNo(7));
   expect(await queue.next()).toEqual(dropped(1));

@@ -40,7 +40,7 @@ export class EventQueue implements AsyncItems<PeerEvent> {
     return this.#events.length;
   }
 
-  /** Puts in an event; returns how many were dropped for it. */
+  /** Adds an event. Returns the number of events dropped to make room. */
   push(event: TimedEvent): number {
     if (this.#isClosed) return 0;
     const waiting = this.#waiting.shift();
@@ -55,7 +55,7 @@ export class EventQueue implements AsyncItems<PeerEvent> {
     return 1;
   }
 
-  /** No more events come; those that wait can still be read. */
+  /** Ends the queue. Queued events can still be read. */
   close(): void {
     if (this.#isClosed) return;
     this.#isClosed = true;
@@ -101,18 +101,18 @@ export class EventReaders {
     this.#wallClockMs = wallClockMs;
   }
 
-  /** How many events were dropped, since their readers were too slow. */
+  /** The number of events dropped because their readers were too slow. */
   get dropped(): number {
     return this.#dropped;
   }
 
-  /** How much waits for the slowest. */
+  /** The queue length of the slowest reader. */
   get fill() {
     const length = Math.max(0, ...Array.from(this.#queues, (queue) => queue.length));
     return { length, limit: this.#maxQueued };
   }
 
-  /** Another reader, from now on until it breaks off or the signal is aborted. */
+  /** Adds a reader, which lasts until it stops reading or the signal is aborted. */
   add(signal: AbortSignal | undefined): EventQueue {
     signal?.throwIfAborted();
     const queue = new EventQueue(this.#maxQueued, () => {
@@ -131,7 +131,7 @@ export class EventReaders {
     for (const queue of this.#queues) this.#dropped += queue.push(timed);
   }
 
-  /** No more events come; those that wait can still be read. */
+  /** Ends all queues. Queued events can still be read. */
   close(): void {
     for (const queue of this.#queues) queue.close();
   }

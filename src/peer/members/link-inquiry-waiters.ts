@@ -7,7 +7,7 @@ import type { LinkInquiryEnded } from "../../core/node-io.js";
 import type { EngineApi } from "../engine/engine.js";
 import type { MemberList } from "./member-list.js";
 
-/** How long another member may take to tell its links. */
+/** How long another member may take to report its links. */
 const ASK_LINKS_TIMEOUT_MS = 5_000;
 const MAX_ASK_LINKS_TIMEOUT_MS = 600_000;
 
@@ -24,7 +24,7 @@ interface LinkAsker {
   reject(error: GossipError): void;
 }
 
-/** Who waits, by the number of the question. */
+/** The pending link inquiries, by id. */
 export class LinkInquiryWaiters {
   readonly #engine: Pick<EngineApi, "askLinks" | "linkDetails">;
   readonly #members: MemberList;
@@ -36,7 +36,7 @@ export class LinkInquiryWaiters {
     this.#members = members;
   }
 
-  /** Resolves with what that member tells. */
+  /** Resolves with the links that the member reports. */
   async ask(address: string, options: AskLinksOptions): Promise<readonly LinkDetail[]> {
     const timeoutMs = checkAskTimeout(options);
     const member = this.#members.known(address);
@@ -63,7 +63,7 @@ export class LinkInquiryWaiters {
     asker.reject(new GossipError("CALL_UNREACHABLE", message));
   }
 
-  /** Rejects whoever waits. */
+  /** Rejects all pending inquiries. */
   stop(): void {
     if (this.#askers.size === 0) return;
     const error = new GossipError("STOPPED", "the peer was stopped before the answer");
@@ -72,7 +72,7 @@ export class LinkInquiryWaiters {
   }
 }
 
-/** The time that an answer may take, once it is known to be one that can be. */
+/** Validates the timeout, and fills in the default. */
 export function checkAskTimeout({ timeoutMs = ASK_LINKS_TIMEOUT_MS }: AskLinksOptions): number {
   if (timeoutMs >= 1 && timeoutMs <= MAX_ASK_LINKS_TIMEOUT_MS) return timeoutMs;
   const message = `timeoutMs is ${timeoutMs}: give a number of milliseconds from 1 to ${MAX_ASK_LINKS_TIMEOUT_MS}`;

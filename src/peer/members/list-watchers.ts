@@ -1,4 +1,4 @@
-// Notifies those that wait on the member list: readers of members, readers of key owners, and conditions.
+// Notifies everything that waits on the member list: readers of members, readers of key owners, and conditions.
 
 import { isMap } from "node:util/types";
 import { GossipError } from "../../core/base/errors.js";
@@ -41,7 +41,7 @@ export interface MovesOptions extends OwnerOptions {
   readonly signal?: AbortSignal | undefined;
 }
 
-/** What the watchers look at. */
+/** The dependencies of {@link ListWatchers}. */
 export interface WatchersContext {
   members(): MemberMap;
   readonly ownership: Ownership;
@@ -53,7 +53,7 @@ interface Watcher {
   end(): void;
 }
 
-/** All of one peer. */
+/** All watchers of one peer's member list. */
 export class ListWatchers {
   readonly #context: WatchersContext;
   readonly #watchers = new Set<Watcher>();
@@ -66,7 +66,7 @@ export class ListWatchers {
     this.#waits = new Waits(context.environment);
   }
 
-  /** Something happened to a member: all look once what led to it is done with. */
+  /** A member changed. The watchers check once the current step has finished. */
   onChanged(): void {
     if (this.#isAsked || this.#watchers.size + this.#waits.size === 0) return;
     this.#isAsked = true;
@@ -111,7 +111,7 @@ export class ListWatchers {
     });
   }
 
-  /** Resolves with the list once it is as wanted. */
+  /** Resolves with the list once it meets the condition. */
   async waitFor(
     isReached: (members: MemberMap) => boolean,
     options: WaitOptions,
@@ -125,7 +125,7 @@ export class ListWatchers {
     return members;
   }
 
-  /** The peer has stopped: readers get what waits, and then the end. */
+  /** The peer has stopped. Readers get their pending changes, and then the end. */
   stop(): void {
     this.#isOver = true;
     this.#waits.stop();
@@ -148,7 +148,7 @@ export class ListWatchers {
         try {
           update(changes);
         } catch (error) {
-          // A filter of the application's that throws is told to its reader.
+          // If the application's filter throws, its reader gets the error.
           changes.end(error);
         }
       },
@@ -175,7 +175,7 @@ function keyReader(keys: MovesOptions["keys"]): () => readonly string[] {
   return () => [...collection] as string[];
 }
 
-/** Snapshots are made anew each time: what they say is what counts. */
+/** Snapshots are rebuilt each time, so they are compared by content. */
 function areSame(a: Member | undefined, b: Member | undefined): boolean {
   if (a === undefined || b === undefined) return false;
   return (

@@ -1,4 +1,4 @@
-// Texts that pick members: each against the function that it stands for, and what cannot be read is told by its place.
+// Each text filter is compared with its equivalent function, and syntax errors give their position.
 
 import fc from "fast-check";
 import { describe, expect, test } from "vitest";

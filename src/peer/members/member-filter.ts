@@ -5,10 +5,10 @@ import type { PeerInfo, PeerMetadata } from "../../core/base/record.js";
 import type { Member, MemberDetail } from "../../core/membership/member.js";
 import { knownOptions } from "../options/call-options.js";
 
-/** What each peer knows of a member for itself. */
+/** The fields that each peer knows only locally. */
 type LocalDetail = Partial<Pick<MemberDetail, "roundTripMs" | "isSuspected" | "dialect">>;
 
-/** A member, with that where it is known. */
+/** A member, with its local fields if they are known. */
 export type FilteredMember = Member & LocalDetail;
 
 /**
@@ -29,22 +29,22 @@ export interface AskedMember extends Member {
 type Predicate = (member: FilteredMember) => boolean;
 
 const MAX_LENGTH = 4_096;
-/** Texts that were read lately. */
+/** The number of parsed filters to cache. */
 const MAX_KNOWN = 64;
 const KNOWN = new Map<string, ReadFilter>();
 
 interface ReadFilter {
   readonly isPicked: Predicate;
-  /** Whether it asks for what each peer knows for itself. */
+  /** Whether the filter uses local fields. */
   readonly usesDetail: boolean;
 }
 
 const ALL: Predicate = () => true;
 
 /**
- * The function that a filter stands for.
+ * Compiles a filter to a function.
  *
- * @throws GossipError INVALID_OPTION for a text that cannot be read, with the place.
+ * @throws GossipError INVALID_OPTION for a syntax error, with its position.
  */
 export function predicateOf(filter: MemberFilter | undefined): Predicate {
   if (filter === undefined) return ALL;
@@ -56,7 +56,7 @@ export function predicateOf(filter: MemberFilter | undefined): Predicate {
 }
 
 /**
- * The same for members as all see them: without `rtt`, `suspected` and `dialect`, which each peer knows for itself.
+ * The same for filters that must agree on all peers, so without the local fields `rtt`, `suspected` and `dialect`.
  *
  * @throws GossipError INVALID_OPTION, as above, and for those three.
  */
@@ -69,9 +69,9 @@ export function memberPredicateOf(filter: MemberFilter | undefined): (member: Me
 }
 
 /**
- * Options that may have a filter.
+ * Validates options that may contain a filter.
  *
- * @throws GossipError INVALID_OPTION where the filter was passed in their place, and for an option that there is not.
+ * @throws GossipError INVALID_OPTION for an unknown option, or if the filter was passed in place of the options.
  */
 export function withWhere<Options extends object>(
   options: Options,
@@ -86,7 +86,7 @@ function withMetadata(member: Member): AskedMember {
   return { ...member, info: { ...member.info, metadata: {} } };
 }
 
-/** Without reading it, which may cost. */
+/** Avoids reading the metadata, which may have to be decoded. */
 function hasMetadata(member: Member): member is AskedMember {
   return "metadata" in member.info;
 }
@@ -101,7 +101,7 @@ function readFilter(text: string): ReadFilter {
   return read;
 }
 
-/** A member as texts may ask for it; what this peer alone knows of it is looked up where one does. */
+/** A member for text filters. Its local fields are looked up only if the filter uses them. */
 export function withDetail(
   member: Member,
   detailOf: (address: string) => LocalDetail | undefined,
@@ -124,12 +124,12 @@ interface Token {
 const TOKEN =
   /\s*(?:(<=|>=|!=|[=<>(),])|"((?:[^"\\]|\\.)*)"|'((?:[^'\\]|\\.)*)'|([^\s=<>!(),"']+))/uy;
 const COMPARISONS: ReadonlySet<string> = new Set(["=", "!=", "<", "<=", ">", ">="]);
-/** It lives, and does not answer us: each peer knows that for itself. */
+/** A live member that does not answer us. This state is local to each peer. */
 const SUSPECTED = "suspected";
 const STATES = ["live", "failed", "left"];
 const PHASES = ["joining", "ready", "cordoned"];
 const HEALTH = ["serving", "not-serving", "degraded"];
-/** What those fields can be. */
+/** The allowed values of these fields. */
 const VALUES: Readonly<Record<string, readonly string[] | undefined>> = Object.assign(
   Object.create(null),
   { status: [...STATES, SUSPECTED], phase: PHASES, health: HEALTH, dialect: ["native", "seed"] },
@@ -145,7 +145,7 @@ const MAX_DEPTH = 64;
 /** A version, as `1.10.0`. */
 const DOTTED = /^\d+(?:\.\d+)*$/u;
 
-/** Reads one text, from left to right. */
+/** Parses one text filter, from left to right. */
 class FilterReader {
   usesDetail = false;
   readonly #text: string;
@@ -232,7 +232,7 @@ class FilterReader {
     };
   }
 
-  /** The word that was just read stands alone. Two slips look like that, and would pick nobody without a word. */
+  /** The last word stands alone. Two common mistakes look like that, and would silently match no member. */
   #alone(word: string): Predicate {
     const [before, own] = [this.#tokens[this.#next - 2], this.#tokens[this.#next - 1]];
     const isState = [SUSPECTED, ...STATES, ...PHASES, ...HEALTH].includes(word);
@@ -333,7 +333,7 @@ function readerOf(field: string): (member: FilteredMember) => Value {
     case "health":
       return ({ health }) => health;
     case "version":
-      // Who has a key of that name means it, and not the counter of a record.
+      // A metadata key of this name takes precedence over the record's version.
       return ({ info, version }) => info.metadata?.["version"] ?? version;
     case "dialect":
       return ({ dialect }) => dialect;
@@ -362,14 +362,14 @@ function textOf(value: Value): string | undefined {
   return typeof value === "number" ? String(value) : Buffer.from(value).toString();
 }
 
-/** A duration is its milliseconds. */
+/** Converts a duration to milliseconds. */
 function numberOf(value: Value): number {
   if (typeof value === "number") return value;
   const match = /^(-?\d+(?:\.\d+)?)(us|ms|s|m|h)?$/u.exec(textOf(value) ?? "");
   return match === null ? Number.NaN : Number(match[1]) * (UNITS_MS[match[2] ?? "ms"] ?? 1);
 }
 
-/** Versions, part by part; not a number where one of the two is none. */
+/** Compares versions part by part. Returns NaN if either is not a version. */
 function compareDotted(value: Value, wanted: string): number {
   if (typeof value !== "string" || !DOTTED.test(value) || !DOTTED.test(wanted)) return Number.NaN;
   const [left, right] = [value.split("."), wanted.split(".")];

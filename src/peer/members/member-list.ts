@@ -1,4 +1,4 @@
-// The member list that applications are given.
+// The member list that applications see.
 
 import { bracketsHint } from "../../core/base/address.js";
 import { GossipError } from "../../core/base/errors.js";
@@ -7,13 +7,13 @@ import type { EngineApi } from "../engine/engine.js";
 import type { CallReports } from "../routing/call-reports.js";
 import { type MemberFilter, predicateOf, withDetail } from "./member-filter.js";
 
-/** Members by address. It does not change. */
+/** An immutable map of members by address. */
 export interface MemberMap extends ReadonlyMap<string, Member> {
   /** The members in their order, for `JSON.stringify`, which shows nothing of a plain map. */
   toJSON(): readonly Member[];
 }
 
-/** Makes one. */
+/** Builds a {@link MemberMap}. */
 export function memberMap(members: Iterable<Member>): MemberMap {
   return new JsonMap(Array.from(members, (member) => [member.address, member] as const));
 }
@@ -30,10 +30,10 @@ export class MemberList {
   readonly #callReports: CallReports;
   readonly #checkWake: () => void;
   #live: MemberMap | undefined;
-  /** What became of the others; undefined before there was one. */
+  /** The state of the other members; undefined until there has been one. */
   #others: "present" | "left" | "failed" | undefined;
 
-  /** `checkWake` is called for each who looks. */
+  /** `checkWake` is called on every read. */
   constructor(engine: EngineApi, callReports: CallReports, checkWake: () => void) {
     this.#callReports = callReports;
     this.#engine = engine;
@@ -45,12 +45,12 @@ export class MemberList {
     return this.#others !== undefined;
   }
 
-  /** All others that it listed have failed, and are remembered: they, or this peer itself is cut off. */
+  /** True if all other members have failed and are still remembered. Either they or this peer are cut off. */
   get hasLostAll(): boolean {
     return this.#others === "failed" && this.#remembersFailed;
   }
 
-  /** All others have left, or a person has forgotten them: this peer is what is left of the cluster. */
+  /** True if all others have left or were forgotten by an operator, so that this peer is the whole cluster. */
   get isLast(): boolean {
     return this.#others === "left";
   }
@@ -75,7 +75,7 @@ export class MemberList {
     );
   }
 
-  /** All that is known of each member, the dead included. */
+  /** The details of every member, including dead ones. */
   details(): readonly MemberDetail[] {
     this.#checkWake();
     return this.#engine.details().map((member) => this.#callReports.judged(member));
@@ -101,7 +101,7 @@ export class MemberList {
   }
 
   /**
-   * Takes a member that is dead off the list.
+   * Removes a dead member from the list.
    *
    * @throws GossipError UNKNOWN_MEMBER, or MEMBER_LIVE.
    */
@@ -114,7 +114,7 @@ export class MemberList {
     if (this.#others === "failed" && !this.#remembersFailed) this.#others = "left";
   }
 
-  /** What was read before may be out of date. */
+  /** Invalidates the cached list. */
   onChanged(): void {
     this.#live = undefined;
   }

@@ -19,32 +19,32 @@ export interface SeenOptions extends Pick<RequestOptions, "signal" | "timeoutMs"
   readonly seenBy: "neighbours" | "all" | number;
 }
 
-/** What it asks, and with what. */
+/** The dependencies of {@link UpdateAcks}. */
 export interface UpdateAcksContext {
   readonly address: string;
   readonly requests: Requests;
   members(): MemberMap;
   neighbours(): readonly string[];
-  /** The latest version of a member that is held here; 0 where none is. */
+  /** The latest version that we hold of a member, or 0. */
   versionOf(address: string): number;
-  /** Whether this peer has not found its cluster yet: nobody has heard of it. */
+  /** Whether this peer has not found its cluster yet, so that no member has heard of it. */
   isSeeking(): boolean;
   readonly environment: Pick<Environment, "now" | "setTimer">;
 }
 
-/** So many updates may be waited for at one member. */
+/** Maximum number of questions that may wait at one member for an update. */
 const CONCURRENCY = 1_024;
-/** And so many of one member's. */
+/** The same for the questions of a single asker. */
 const MOST_OF_ONE = 64;
-/** So many are asked about at once; by the time that others have their turn, most have been seen. */
+/** Maximum number of our own updates to ask about at once. By the time the rest get a turn, most have been seen. */
 const MOST_ASKED = MOST_OF_ONE / 2;
-/** Why a member may lack the update; the others cannot tell, or are dead. */
+/** The failures which mean that a member may lack the update. With any other it cannot tell, or is dead. */
 const LATE: ReadonlySet<string> = new Set(["timed-out", "refused", "handler-failed"]);
 
 /** The questions of one peer, and its answers. */
 export class UpdateAcks {
   readonly #context: UpdateAcksContext;
-  /** Who waits here for updates: others, and whoever asks for its turn or for others to come. */
+  /** The waits: other members' for an update, and our own for a turn or for members to join. */
   readonly #waits: Waits;
   #asking = 0;
 
@@ -74,7 +74,7 @@ export class UpdateAcks {
     );
   }
 
-  /** What is held of members may have changed. */
+  /** The member table may have changed. */
   onCoreChanged(): void {
     if (this.#waits.size > 0) this.#waits.look();
   }
@@ -83,7 +83,7 @@ export class UpdateAcks {
     this.#waits.stop();
   }
 
-  /** Resolves once so many have what this peer says of itself now. */
+  /** Resolves once the requested members have this peer's current record. */
   async seen({ seenBy, timeoutMs = REQUEST_TIMEOUT_MS, signal }: SeenOptions): Promise<void> {
     checkCount(seenBy);
     if (seenBy === 0) return;

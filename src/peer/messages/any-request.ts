@@ -22,7 +22,7 @@ export interface AnyRequestOptions<Result extends StandardSchema | undefined = u
   readonly idempotent?: boolean | undefined;
 }
 
-/** What the choice of a member works on. */
+/** The dependencies of {@link AnyRequests}. */
 export interface AnyRequestsContext {
   readonly address: string;
   readonly requests: Requests;

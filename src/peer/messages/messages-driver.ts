@@ -23,11 +23,11 @@ import { WakeUp } from "../engine/wake-up-timer.js";
 import type { Environment } from "../environment.js";
 import { MAX_ENCODED_BYTES, SendBacklog } from "./send-backlog.js";
 
-/** The most of messages that goes in one frame, and that waits before the next: probes go between them. */
+/** The limit on message bytes in one frame, and on those queued before the next, so that probes can go in between. */
 const WINDOW_BYTES = 65_536;
-/** What a frame takes beside its piece. */
+/** The overhead of a frame beside its piece. */
 const FRAME_HEAD_BYTES = 16;
-/** Of the frames that may come over a link in a second, messages take this part; then they share frames. */
+/** Messages may use this fraction of a link's frame rate. Beyond it they share frames. */
 const FRAMES_PART = 1 / 2;
 /**
  * Frames of messages may come this many times as often as `maxFramesPerSecond`, because sequential requests need
@@ -35,9 +35,9 @@ const FRAMES_PART = 1 / 2;
  */
 export const MESSAGE_FRAMES_FACTOR = 25;
 
-/** So many that came together may be of kinds that are not known here. */
+/** Maximum number of unreadable messages in one frame. They may be of kinds that this version does not know. */
 const MAX_UNREAD = 64;
-/** After so many messages that came together it is looked what they have us send. */
+/** After this many messages of one frame, the replies that they caused are sent. */
 const MESSAGES_AT_ONCE = 64;
 
 /** The links of the native driver, as messages use them. */
@@ -46,21 +46,21 @@ export interface MessageLinks {
   /** Bytes that wait for the network, or for a slow reader. */
   unsentBytes(linkId: number): number;
   send(linkId: number, data: Uint8Array): void;
-  /** So many bytes of messages wait for that link, or have come on it and are not complete. */
+  /** Reports the bytes held for a link: queued messages, and incomplete incoming ones. */
   onHeld(linkId: number, bytes: number): void;
-  /** Tells all cores where the machine slept. */
+  /** Notifies all cores if the machine slept. */
   checkClock(): void;
-  /** Sees to a link to that member. */
+  /** Opens a link to the member, or keeps it open. */
   use(address: string): void;
-  /** What came on a link was not taken in. */
+  /** Reports input that was rejected. */
   onRejected(linkId: number | undefined, rejection: Rejection): void;
-  /** Nothing of what comes on that link can be understood any more. */
+  /** Closes a link whose stream can no longer be decoded. */
   close(linkId: number, reason: string): void;
-  /** Carries out what all cores ask for. */
+  /** Carries out the effects of all cores. */
   drain(): void;
 }
 
-/** Who is told what the core tells. */
+/** Receives the core's reports. */
 export interface MessagesListener {
   onServe(request: ServedRequest): void;
   onAbort(serveId: number, reason: string): void;
@@ -68,7 +68,7 @@ export interface MessagesListener {
   onDrained(): void;
 }
 
-/** What a messages driver is made from. */
+/** The options of a {@link MessagesDriver}. */
 export interface MessagesDriverOptions {
   readonly core: MessagesCore;
   readonly environment: Environment;
@@ -78,7 +78,7 @@ export interface MessagesDriverOptions {
   readonly listener: MessagesListener;
 }
 
-/** What the engine calls of messages: their driver, or the way to it in another thread. */
+/** The engine's interface to messages: their driver, or a proxy for it in another thread. */
 export type MessagesSide = Pick<
   MessagesDriver,
   | "onLinkReady"
@@ -93,7 +93,7 @@ export type MessagesSide = Pick<
   | "stop"
 >;
 
-/** What the engine gives to messages. */
+/** What the engine provides to messages. */
 export interface MessagesBase {
   readonly links: MessageLinks;
   readonly membership: Membership;
@@ -104,7 +104,7 @@ export interface MessagesBase {
   readonly isAllowed: ((address: string) => boolean) | undefined;
 }
 
-/** Makes the core of messages, and its driver. */
+/** Creates the messages core and its driver. */
 export function newMessagesDriver(
   { links, membership, process, maxUnsentBytes, isAllowed }: MessagesBase,
   { environment, options: { limits } }: EngineOrder,
@@ -130,14 +130,14 @@ export function newMessagesDriver(
   });
 }
 
-/** What goes over one link, both ways. */
+/** The message streams of one link, in both directions. */
 interface MessageStream {
   readonly outbox: MessageOutbox;
   readonly inbox: MessageInbox;
   /** Empty while the outbox has room. */
   readonly backlog: SendBacklog;
   rate: RateLimit;
-  /** Whether something waits that the link does not take. */
+  /** Whether data is waiting that the link cannot take yet. */
   isFull: boolean;
   cancelTimer: () => void;
 }
@@ -150,15 +150,15 @@ export class MessagesDriver {
   readonly #links: MessageLinks;
   readonly #listener: MessagesListener;
   readonly #framesPerSecond: number;
-  /** What goes in one frame: no more than any link takes. */
+  /** The piece size of a frame, which every link accepts. */
   readonly #pieceBytes: number;
-  /** With more than this on its way, messages wait. */
+  /** Messages wait while more than this is unsent on the link. */
   readonly #windowBytes: number;
   readonly #wakeUp: WakeUp;
   readonly #streams = new Map<number, MessageStream>();
-  /** Those with something new to send. */
+  /** The links with new messages to send. */
   readonly #unsent = new Set<number>();
-  /** Who waits until all is sent. */
+  /** True while a leave waits for published messages to be confirmed. */
   #isFlushing = false;
   #onSent: (() => void) | undefined;
   #cancelOnSent = (): void => {};
@@ -180,13 +180,13 @@ export class MessagesDriver {
     });
   }
 
-  /** The time at which the application does something. The machine may have slept, and nothing else happened since. */
+  /** The time of an application's call. It checks the clock first, since the machine may just have slept. */
   now(): number {
     this.#links.checkClock();
     return this.#environment.now();
   }
 
-  /** What the application did is carried out. */
+  /** Carries out the effects of the application's calls. */
   drain(): void {
     this.#links.drain();
   }
@@ -226,7 +226,7 @@ export class MessagesDriver {
     this.core.onClockStep(stepMs, this.#environment.now());
   }
 
-  /** This peer leaves: it sends what waits, and then calls back as {@link onceSent} does. */
+  /** This peer is leaving. Sends the queued messages, and then calls back as {@link onceSent} does. */
   onLeave(onSent: () => void, withinMs: number): void {
     this.#isFlushing = true;
     this.core.topics.queue.flush("neighbours", () => {
@@ -236,7 +236,7 @@ export class MessagesDriver {
     this.onceSent(onSent, withinMs);
   }
 
-  /** A piece of the other side's messages has come. */
+  /** Handles a piece of the other side's message stream. */
   onData(linkId: number, data: Uint8Array): void {
     const stream = this.#streamOf(linkId);
     let messages: Uint8Array[];
@@ -250,7 +250,7 @@ export class MessagesDriver {
     let unread = 0;
     for (const [index, bytes] of messages.entries()) {
       if (index > 0 && index % MESSAGES_AT_ONCE === 0) {
-        // A few bytes may ask for a great many: whoever reads no answers is to be let go meanwhile.
+        // A few bytes can request very many, so a peer that reads no answers must be evicted in between.
         this.step();
         this.settle();
       }
@@ -281,7 +281,7 @@ export class MessagesDriver {
     this.#checkSent();
   }
 
-  /** Calls back once the links have all that this peer published and answered, or that time is over. */
+  /** Calls back once the links have taken all that this peer published and answered, or after `withinMs`. */
   onceSent(onSent: () => void, withinMs: number): void {
     if (!this.#isWaiting) return onSent();
     this.#onSent = onSent;
@@ -291,7 +291,7 @@ export class MessagesDriver {
     }, withinMs);
   }
 
-  /** Carries out what the core asks for; false when that was nothing. */
+  /** Carries out the core's effects. Returns false if there were none. */
   step(): boolean {
     this.core.update(this.#environment.now());
     const effects = this.core.takeEffects();
@@ -299,7 +299,7 @@ export class MessagesDriver {
     return effects.length > 0;
   }
 
-  /** After the last step: what goes to one peer goes together. */
+  /** Call after the last step, so that the messages for one peer are sent together. */
   settle(): void {
     for (const linkId of this.#unsent) {
       const stream = this.#streams.get(linkId);
@@ -314,7 +314,7 @@ export class MessagesDriver {
     this.#wakeUp.check();
   }
 
-  /** Does nothing any more. */
+  /** Stops all timers and streams. */
   stop(): void {
     this.#isStopped = true;
     this.#wakeUp.cancel();
@@ -334,7 +334,7 @@ export class MessagesDriver {
     if (onSent === undefined || this.#isWaiting) return;
     this.#onSent = undefined;
     this.#cancelOnSent();
-    // Not within: whoever is called has something to send itself.
+    // Deferred, because the callback has frames of its own to send.
     this.#cancelOnSent = this.#environment.setTimer(onSent, 0);
   }
 

@@ -25,9 +25,9 @@ import {
 } from "./topic.js";
 import { TopicCounters, type TopicStats, topicDetail } from "./topic-stats.js";
 
-/** The pause between two looks at whether this peer has joined. */
+/** The interval between checks of whether this peer has joined. */
 const JOIN_POLL_MS = 20;
-/** The addresses that an error or a log line names. */
+/** Maximum number of addresses named in an error or a log line. */
 const NAMED_MEMBERS = 5;
 
 /** Options of {@link Peer.subscribe}. */
@@ -138,7 +138,7 @@ export class PeerTopics {
     this.#parts?.publisher.close();
   }
 
-  /** No more messages come; those that wait can still be read. */
+  /** Ends all subscriptions. Queued messages can still be read. */
   stop(): void {
     this.#isStopped = true;
     this.#waits.stop();
@@ -172,7 +172,7 @@ export class PeerTopics {
       let cancel = (): void => {};
       const confirm = (): void => {
         const now = this.#context.environment.now();
-        // The member list of a peer that is still joining lacks those who have to confirm.
+        // A peer that is still joining does not yet list the members that must confirm.
         if (topics.isJoining(now))
           cancel = this.#context.environment.setTimer(confirm, JOIN_POLL_MS);
         else cancel = registry.confirm(onDone, now);
@@ -209,7 +209,7 @@ export class PeerTopics {
     return { unsupported: this.#context.unsupported() };
   }
 
-  /** One look for all the waits that end together. */
+  /** One check covers all the waits that end together. */
   #lookSoon(): void {
     if (this.#isLooking) return;
     this.#isLooking = true;

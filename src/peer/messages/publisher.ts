@@ -19,7 +19,7 @@ const TURN_MS = 20;
 /** It also pauses after about as much as a link writes in one turn. Subscribers would idle otherwise. */
 const TURN_BYTES = 110_000;
 
-/** What a publisher works with. */
+/** The dependencies of a {@link Publisher}. */
 export interface PublisherParts {
   readonly limits: Limits;
   readonly driver: MessagesDriver;

@@ -7,7 +7,7 @@ import { kept } from "../callbacks.js";
 import type { AnyDefinition } from "./request-definition.js";
 import { answerOf, type PreparedRequest, type QuestionReply, type Requests } from "./requests.js";
 
-/** Whoever waits for the next reply. */
+/** A pending call of `next`. */
 interface Reader {
   resolve(result: IteratorResult<Reply, undefined>): void;
   reject(reason: unknown): void;
@@ -15,13 +15,13 @@ interface Reader {
 
 const DONE = { value: undefined, done: true } as const;
 
-/** The replies to one question; asked at once. */
+/** The replies to one question, which is sent on construction. */
 export class Question<Answer = unknown> implements AsyncItems<QuestionReply<Answer>> {
   readonly #definition: AnyDefinition;
   readonly #giveUp: () => void;
   readonly #replies: Reply[] = [];
   #readers: Reader[] = [];
-  /** Those who have not replied. */
+  /** The members that have not replied. */
   readonly #left: Set<string>;
   #failure: { readonly reason: unknown } | undefined;
 
@@ -77,7 +77,10 @@ export class Question<Answer = unknown> implements AsyncItems<QuestionReply<Answ
     if (this.#left.size === 0) this.#end();
   }
 
-  /** Those who wait are told; else whoever reads next. One who reads in the background need not know that the peer ends. */
+  /**
+   * Rejects the waiting reader, or else the next one. A stop only fails the replies, so that a background reader need
+   * not handle it.
+   */
   #onGivenUp(reason: unknown): void {
     if (thrownCode(reason) === "STOPPED") {
       const message = "this peer stopped before it answered";

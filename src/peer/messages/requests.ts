@@ -42,7 +42,10 @@ export interface RequestOptions<Result extends StandardSchema | undefined = unde
 /** Options of {@link Peer.ask}. */
 export interface AskOptions<Result extends StandardSchema | undefined = undefined>
   extends Omit<RequestOptions<Result>, "key" | "epoch" | "where"> {
-  /** Whom to ask, by a function or by text as in {@link Peer.members}. Default: all members, this peer included. */
+  /**
+   * The members to ask, as a function or as text like in {@link Peer.members}. Default: all members, this peer
+   * included.
+   */
   readonly where?: MemberFilter | undefined;
 }
 
@@ -111,7 +114,7 @@ export type QuestionReply<Answer = unknown> =
       readonly from: string;
       /** Why the request failed, which also tells whether it may have run. */
       readonly reason: FailureReason;
-      /** For people. */
+      /** A readable description. */
       readonly message: string;
       /** The `code` of a handler's error, where that has one. */
       readonly code?: string;
@@ -147,7 +150,7 @@ export class Requests implements MessagesListener {
     this.handlers.begin(driver);
   }
 
-  /** @throws GossipError INVALID_OPTION where nobody can ask this peer anything. */
+  /** @throws GossipError INVALID_OPTION if this peer cannot receive requests. */
   checkAskable(): void {
     if (this.#driver === undefined) throw new GossipError("INVALID_OPTION", NO_REQUESTS.message);
   }
@@ -232,7 +235,7 @@ export class Requests implements MessagesListener {
     driver.drain();
   }
 
-  /** The peer stops: nobody answers, and nobody is answered. */
+  /** The peer is stopping: aborts all handlers, and gives up all our requests. */
   stop(): void {
     const error = new GossipError("STOPPED", "the peer was stopped before the answer");
     this.#stopped = error;

@@ -36,7 +36,7 @@ export interface Subscription<Value> extends AsyncItems<TopicEvent<Value>> {
   ready(options?: WaitOptions): Promise<Confirmation>;
 }
 
-/** What a subscription works with. */
+/** The dependencies of a {@link TopicSubscription}. */
 export interface SubscriptionParts {
   readonly schema: StandardSchema | undefined;
   readonly codec: Codec | undefined;
@@ -74,7 +74,7 @@ export class TopicSubscription implements Subscription<unknown> {
     return this.#parts.ready(options);
   }
 
-  /** No more events come; those that wait can still be read. */
+  /** Ends the subscription. Queued events can still be read. */
   end(): void {
     if (this.#isOver) return;
     this.#isOver = true;

@@ -13,7 +13,7 @@ import type { StandardSchema } from "./standard-schema.js";
 import { type SubscriptionParts, TopicSubscription } from "./subscription.js";
 import type { TopicCounters } from "./topic-stats.js";
 
-/** What subscriptions work with. */
+/** The dependencies of {@link Subscriptions}. */
 export interface SubscriptionsParts extends Pick<SubscriptionParts, "ready"> {
   readonly limits: Limits;
   readonly driver: MessagesDriver;
@@ -66,7 +66,7 @@ export class Subscriptions {
     return subscription;
   }
 
-  /** No more events come; those that wait can still be read. */
+  /** Ends all subscriptions. Queued events can still be read. */
   stop(): void {
     this.#isStopped = true;
     for (const subscription of this.#open) subscription.end();

@@ -2,7 +2,7 @@
 
 import type { Logger } from "./logger.js";
 
-/** Counts those that were not accepted, and tells of them. */
+/** Counts and logs the connections that were not accepted. */
 export class Acceptance {
   readonly #logger: Logger;
   #failed = 0;
@@ -11,7 +11,6 @@ export class Acceptance {
     this.#logger = logger;
   }
 
-  /** How many were not accepted. */
   get failed(): number {
     return this.#failed;
   }

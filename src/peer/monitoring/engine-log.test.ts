@@ -1,4 +1,4 @@
-// How much a peer's log grows with what others do: by a few lines a minute for each member, whatever is said of it.
+// Other peers can grow a peer's log by only a few lines a minute per member, whatever they claim.
 
 import { expect, test } from "vitest";
 import { RecordingLogger } from "../../../test/support/recording-logger.js";

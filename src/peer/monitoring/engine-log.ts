@@ -7,7 +7,7 @@ import type { MemberEvent } from "../../core/membership/member.js";
 import { type KindLogger, SILENT_LOGGER } from "./logger.js";
 import { hostOf } from "./repeated-log-lines.js";
 
-/** Lines about rejected input in a second; what is not logged is still counted. */
+/** The rate limit on lines about rejected input. Input that is not logged is still counted. */
 const MAX_REJECTION_LINES_PER_SECOND = 10;
 
 /** Writes the lines of one peer. */
@@ -26,7 +26,7 @@ export class EngineLog {
     this.#rejectionLines = new RateLimit(MAX_REJECTION_LINES_PER_SECOND, now);
   }
 
-  /** What happens all the time; where nobody listens, nothing is put together for it. */
+  /** Logs routine activity. With a silent logger, the fields are not built. */
   debug(message: string, fields: object): void {
     if (this.#isSilent) return;
     this.#logger.debug({ address: this.#address, ...fields }, message);
@@ -36,7 +36,7 @@ export class EngineLog {
     if (this.#isSilent) return;
     const { address } = event.member;
     const fields = { ...fieldsOf(event), address: this.#address };
-    // Whatever the reasons are: others choose how many there are, and of how many addresses they warn us.
+    // The kind ignores reasons and warned addresses, because other peers control how many of those there are.
     const kind = `${event.type} ${event.type === "peer-warned" ? event.warning : address}`;
     switch (event.type) {
       case "member-joined":
@@ -101,7 +101,7 @@ export class EngineLog {
   }
 }
 
-/** What an application keeps in its metadata is not for every reader of its log. */
+/** Leaves out the metadata, which is not meant for every reader of the log. */
 function fieldsOf({ member, ...rest }: MemberEvent): object {
   const { name } = member.info;
   return { ...rest, member: { ...member, info: { name } } };

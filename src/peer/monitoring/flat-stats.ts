@@ -2,7 +2,7 @@
 
 import type { PeerStats } from "./stats.js";
 
-/** All single figures, those within others named by their path: `queues.links.length`. */
+/** All numeric figures. Nested ones are named by their path, such as `queues.links.length`. */
 export function flatFigures(stats: PeerStats): Record<string, number> {
   const figures: Record<string, number> = {};
   collect(stats, "", figures);

@@ -5,10 +5,10 @@ import type { ServingStatus } from "../../wire/health-check.js";
 import { onAbort } from "../abort-listeners.js";
 import type { PeerHealth } from "./peer-health.js";
 
-/** How often a status that is watched is looked at; nobody watches it more closely than that. */
+/** The polling interval of a watched status. No watcher needs it more often. */
 const LOOK_PERIOD_MS = 250;
 
-/** Tells whether a peer is of use: once it is part of a cluster, and until it leaves. */
+/** Reports a peer as serving from the time it is part of a cluster until it leaves. */
 export class HealthChecks {
   /** The number of running watches. */
   watchers = 0;
@@ -16,7 +16,7 @@ export class HealthChecks {
   readonly #health: () => PeerHealth;
   readonly #shutdown: AbortSignal;
 
-  /** Knows these services, and the whole, whose name is empty. */
+  /** Serves these services, and the empty name for the whole server. */
   constructor(services: readonly string[], health: () => PeerHealth, shutdown: AbortSignal) {
     this.#shutdown = shutdown;
     this.#services = new Set(["", ...services]);
@@ -29,7 +29,7 @@ export class HealthChecks {
     return !this.#shutdown.aborted && this.#health().isJoined ? "serving" : "not-serving";
   }
 
-  /** The present status, and then each change, until the signal. */
+  /** Yields the current status, and then each change, until the signal is aborted. */
   async *watch(service: string, signal: AbortSignal): AsyncGenerator<ServingStatus> {
     let told: ServingStatus | undefined;
     this.watchers += 1;

@@ -14,16 +14,16 @@ export interface Logger {
   error(fields: object, message: string): void;
 }
 
-/** A logger that can be told which lines are of one kind: of many of those it may write a few. */
+/** A logger whose lines can be given a kind. It may write only a few of many lines of one kind. */
 export interface KindLogger extends Logger {
   info(fields: object, message: string, kind?: string): void;
   warn(fields: object, message: string, kind?: string): void;
   error(fields: object, message: string, kind?: string): void;
-  /** Tells of all that it counted and did not write. */
+  /** Writes summaries of all the lines that it suppressed. */
   tellRepeats?(): void;
 }
 
-/** Says nothing; the default. */
+/** The default logger, which writes nothing. */
 export const SILENT_LOGGER: Logger = {
   debug: () => {},
   info: () => {},

@@ -30,7 +30,7 @@ export interface PeerHealth {
   readonly score: number;
 }
 
-/** What tells how a peer is. */
+/** The sources of a peer's health. */
 interface HealthSources {
   readonly setup: Pick<PeerSetup, "environment" | "network">;
   readonly engine: EngineApi;
@@ -52,7 +52,7 @@ export function healthOf(sources: HealthSources): PeerHealth {
   };
 }
 
-/** Whether nothing keeps a peer from working but that it has lost all others. */
+/** Whether the peer's only problem is that it has lost all other members. */
 function isCutOff(sources: HealthSources): boolean {
   const { engine, members, isEnding } = sources;
   if (isEnding || engine.listSize > 1 || !members.hasLostAll) return false;
@@ -63,7 +63,7 @@ function ownFault({ setup: { environment, network }, engine }: HealthSources): s
   return network.tls?.fault(environment.wallClockMs()) ?? engine.whyUnlisted;
 }
 
-/** Why a peer is not part of a cluster; undefined where it is. */
+/** Why a peer is not part of a cluster; undefined if it is. */
 export function whyNotJoined(sources: HealthSources): string | undefined {
   const { engine, members, seeds } = sources;
   if (sources.isEnding) return "it leaves or has stopped";

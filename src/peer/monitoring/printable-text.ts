@@ -3,7 +3,7 @@
 /** Control characters, line separators, and marks that turn the direction of what follows. */
 const UNPRINTABLE = /[\p{Cc}\u2028\u2029\u200e\u200f\u202a-\u202e\u2066-\u2069]/gu;
 
-/** The text with every character that could steer a terminal, or begin a line of its own, written out. */
+/** Escapes every character that could control a terminal or start a new line. */
 export function printable(text: string): string {
   return text.replace(UNPRINTABLE, (character) => {
     return `\\u${character.charCodeAt(0).toString(16).padStart(4, "0")}`;

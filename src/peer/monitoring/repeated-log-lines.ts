@@ -6,12 +6,12 @@ import { type KindLogger, type Logger, SILENT_LOGGER } from "./logger.js";
 export const REPEATS_WRITTEN = 3;
 /** How long lines of one kind are counted together. */
 export const REPEAT_WINDOW_MS = 60_000;
-/** Kinds of lines that are counted at once; lines of any others are counted together, by level and type. */
+/** Maximum number of kinds tracked at once. Lines of further kinds are counted together, by level and type. */
 export const MAX_REPEATING = 256;
 
 type Level = "info" | "warn" | "error";
 
-/** What is known of the lines of one kind. */
+/** The state of one kind of line. */
 interface Repeats {
   readonly level: Level;
   readonly startedAtMs: number;
@@ -21,14 +21,14 @@ interface Repeats {
   message: string;
 }
 
-/** That logger, with its repeats collapsed; a silent one stays what it is. */
+/** Wraps a logger to collapse its repeats. The silent logger is returned as it is. */
 export function collapsed(logger: Logger, now: () => number): KindLogger {
   return logger === SILENT_LOGGER ? logger : new CollapsedLog(logger, now);
 }
 
 /**
- * A logger that writes few of many lines that say the same. Lines are of one kind where their `kind` is
- * the same, which is the message where none is given. What is of level `debug` is written as it comes.
+ * A logger that writes only a few of many similar lines. Lines are similar if they have the same `kind`, which defaults
+ * to the message. Debug lines are always written.
  */
 export class CollapsedLog implements KindLogger {
   readonly #logger: Logger;
@@ -80,7 +80,7 @@ export class CollapsedLog implements KindLogger {
     return repeats;
   }
 
-  /** They began one after the other, and end so. */
+  /** Reports the expired windows, which end in the order in which they began. */
   #tellOver(now: number): void {
     for (const [key, repeats] of this.#kinds) {
       if (now < repeats.startedAtMs + REPEAT_WINDOW_MS) return;
@@ -97,12 +97,12 @@ export class CollapsedLog implements KindLogger {
   }
 }
 
-/** Which event a line is of; there are few types of these, and any number of members. */
+/** The event type of a line. There are few types, but any number of members. */
 function typeOf(fields: object): string {
   return "type" in fields && typeof fields.type === "string" ? fields.type : "none";
 }
 
-/** What to call the other side in a `kind`: each connection of one host has another port. */
+/** The other side's name for a `kind`. It omits the port, which differs for each connection of a host. */
 export function hostOf(from: string): string {
   return from.slice(0, Math.max(0, from.lastIndexOf(":"))) || from;
 }

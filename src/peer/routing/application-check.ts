@@ -19,18 +19,18 @@ export interface HealthCheckOptions {
 const INTERVAL_MS = 1_000;
 const TIMEOUT_MS = 1_000;
 
-/** Makes the checks of one peer. */
+/** Runs the health checks of one peer. */
 export class HealthCheck {
   readonly #options: HealthCheckOptions;
   readonly #environment: WakeUpEnvironment;
   readonly #onChecked: (fault: string | undefined) => void;
-  /** The check that counts; what others find comes too late. */
+  /** The number of the current check. Results of earlier ones come too late, and are ignored. */
   #latest = 0;
   readonly #wakeUp: WakeUp;
-  /** What there is to do at the next time. */
+  /** The action at the next wake-up. */
   #due: () => void = () => this.#check();
 
-  /** `onChecked` is told what each found; undefined where all is well. */
+  /** `onChecked` gets the result of each check: the fault, or undefined if there is none. */
   constructor(
     options: HealthCheckOptions,
     environment: WakeUpEnvironment,
@@ -42,12 +42,12 @@ export class HealthCheck {
     this.#wakeUp = new WakeUp(environment, () => this.#due());
   }
 
-  /** Makes the next one after that time. */
+  /** Schedules the next check. */
   begin(delayMs = 0): void {
     this.#after(delayMs, () => this.#check());
   }
 
-  /** To be called when anything happens: a wake-up may have been lost. */
+  /** Call on any activity, because a wake-up may have been lost. */
   checkWake(): void {
     this.#wakeUp.check();
   }

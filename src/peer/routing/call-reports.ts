@@ -9,12 +9,12 @@ import { DegradedMembers } from "../../core/routing/degraded-members.js";
 import { REPORT_PERIOD_MS } from "../../core/routing/routing-timing.js";
 import { WakeUp, type WakeUpEnvironment } from "../engine/wake-up-timer.js";
 
-/** What the evidence works on. */
+/** The dependencies of {@link CallReports}. */
 export interface CallReportsContext {
   readonly address: string;
   readonly environment: WakeUpEnvironment;
   isLive(address: string): boolean;
-  /** This peer's record is to carry these entries in the place of those before. */
+  /** Replaces the report entries in this peer's record. */
   write(entries: Readonly<Record<string, string>>): void;
 }
 
@@ -48,14 +48,14 @@ export class CallReports {
     if (this.#outcomes.add(address, outcome, context.environment.now())) this.#reportSoon();
   }
 
-  /** A member as applications see it. Its own word that it does not serve comes before that of its callers. */
+  /** A member as applications see it. Its own `not-serving` takes precedence over its callers' reports. */
   judged<Seen extends Member>(member: Seen): Seen {
     const { address, status, health, reason } = member;
     if (!this.#degraded.has(address) || status !== "live" || health !== "serving") return member;
     return { ...member, ...DEGRADED, reason: reason ?? DEGRADED.reason };
   }
 
-  /** Takes in what a member reports. Returns the members that became degraded by it, or ceased to be. */
+  /** Records a member's reports. Returns the members that became degraded, or recovered, as a result. */
   onMemberEvent({ type, member }: MemberEvent): readonly string[] {
     const isDead = type === "member-failed" || type === "member-left";
     if (!isDead && type !== "member-joined" && type !== "member-updated") return [];
@@ -66,7 +66,7 @@ export class CallReports {
     return this.#degraded.set(member.address, reports);
   }
 
-  /** To be called when anything happens: a wake-up may have been lost. */
+  /** Call on any activity, because a wake-up may have been lost. */
   checkWake(): void {
     this.#wakeUp.check();
   }

@@ -39,7 +39,7 @@ const MAX_SETS = 64;
 
 const NOBODY = new OwnerSet([]);
 
-/** What ownership works on. */
+/** The dependencies of {@link Ownership}. */
 export interface OwnershipContext {
   members(): MemberMap;
   /** False for members that take no requests. */
@@ -200,7 +200,7 @@ export function keyHashIn(key: string): number {
   throw new GossipError("INVALID_OPTION", "a key has to be a string");
 }
 
-/** Those whose value is a new one come first. */
+/** Sorts first the members whose value of `key` has not occurred yet. */
 function apart(members: readonly Member[], key: string): readonly Member[] {
   const seen = new Set<unknown>();
   const [first, others]: [Member[], Member[]] = [[], []];

@@ -1,4 +1,4 @@
-// Whether this peer takes work: its phase and its health, as it tells them to all others.
+// Whether this peer takes work: the phase and the health that it announces to all others.
 
 import { GossipError } from "../../core/base/errors.js";
 import type { PeerInfo } from "../../core/base/record.js";
@@ -23,7 +23,7 @@ export interface CordonOptions {
   readonly untilRestart?: boolean | undefined;
 }
 
-/** What readiness works on. */
+/** The dependencies of {@link Readiness}. */
 export interface ReadinessContext {
   readonly environment: WakeUpEnvironment;
   readonly mode: ReadyMode | undefined;
@@ -33,30 +33,30 @@ export interface ReadinessContext {
   readonly health: HealthCheckOptions | undefined;
   /** Whether phase and health can be announced. The legacy protocol has no fields for them. */
   readonly isTelling: boolean;
-  /** Whether it is to take no work from the start, and where that is kept for the next one. */
+  /** The cordon that the peer starts with, and the file that keeps it for the next process. */
   readonly cordonFile: CordonFile | undefined;
-  /** Why this peer is not part of a cluster; undefined where it is. */
+  /** Why this peer is not part of a cluster; undefined if it is. */
   whyNotJoined(): string | undefined;
-  /** Why seeds did not answer; empty where all did. */
+  /** The errors of the seeds that did not answer; empty if all did. */
   seedFaults(): string;
-  /** How many exchanges have ended with two equal lists; undefined where nobody is there to compare with. */
+  /** The number of exchanges that ended with equal lists; undefined if there is no member to compare with. */
   agreements(): number | undefined;
-  /** How many members are joining whose address comes before that of this one. */
+  /** The number of joining members whose address sorts before ours. */
   joiningBefore(): number;
-  /** What is to be said of this peer has changed. */
+  /** The entries that this peer announces have changed. */
   onChanged(): void;
   /** From now on this peer names owners. */
   onAgreed(): void;
 }
 
-/** Until it is ready, a peer looks so often whether it agrees with the others. */
+/** Until it is ready, a peer checks at this interval whether its list agrees with the others'. */
 const LOOK_PERIOD_MS = 20;
 /**
- * Each that becomes ready moves keys, and members differ on those until all have heard of it: where many join at once
- * they take turns by their addresses. For each one before it that does not become ready a peer waits so long.
+ * Each peer that becomes ready moves keys, and members disagree on those until all have heard of it. So peers that join
+ * at once take turns, in address order. A peer waits this long for each earlier one that does not become ready.
  */
 const TURN_MS = 100;
-/** What of a reason is told to all. */
+/** The maximum length of an announced reason. */
 const MAX_REASON_LENGTH = 200;
 
 /** The readiness of one peer. */
@@ -71,11 +71,11 @@ export class Readiness {
   #hasChecked = false;
   #hasAgreed = false;
   #isAgreementNeeded = false;
-  /** When a member was listed last, so many exchanges had ended with two equal lists. */
+  /** The number of exchanges with equal lists at the time when the latest member was listed. */
   #agreementsBefore = 0;
-  /** When it waits no longer for those before it; undefined where there were none. */
+  /** When this peer stops waiting for the earlier ones; undefined if there were none. */
   #turnAtMs: number | undefined;
-  /** Nobody was before it at the latest look. */
+  /** No peer was ahead of this one at the latest check. */
   #isNext = false;
   #written = "{}";
   readonly #nextLook: WakeUp;
@@ -96,14 +96,14 @@ export class Readiness {
     this.#healthCheck = new HealthCheck(health, environment, (fault) => this.onChecked(fault));
   }
 
-  /** What the application wrote, with what the peer says of itself beside: nothing where it takes work. */
+  /** Adds this peer's reserved keys to the application's info. By default a peer that takes work has none. */
   addedTo(info: PeerInfo): PeerInfo {
     const entries = this.#entries;
     if (!this.#context.isTelling || Object.keys(entries).length === 0) return info;
     return { ...info, metadata: { ...info.metadata, ...entries } };
   }
 
-  /** Whether it is to agree with the others first, and does not yet. */
+  /** Whether the peer must first agree with the others, and does not yet. */
   get isJoining(): boolean {
     return this.#context.mode !== undefined && !this.#hasAgreed;
   }
@@ -129,13 +129,13 @@ export class Readiness {
     this.#healthCheck?.begin();
   }
 
-  /** The application is ready too. */
+  /** Marks the application as ready. */
   setReady(): void {
     this.#isApplicationReady = true;
     this.#tell();
   }
 
-  /** A peer with a handler does more than look. */
+  /** A peer with a handler is more than an observer, so it owns keys. */
   onHandlerAdded(): void {
     if (this.#ownsKeys !== "auto") return;
     this.#ownsKeys = "always";
@@ -156,7 +156,7 @@ export class Readiness {
     this.#tell();
   }
 
-  /** A list that grows is not whole yet. */
+  /** A list that is still growing is not complete. */
   onMemberJoined(): void {
     if (!this.#hasAgreed) this.#agreementsBefore = this.#context.agreements() ?? 0;
   }
@@ -173,7 +173,7 @@ export class Readiness {
     return ready;
   }
 
-  /** To be called when anything happens: a look, or a check, may have been lost. */
+  /** Call on any activity, because a wake-up may have been lost. */
   checkWake(): void {
     this.#nextLook.check();
     this.#healthCheck?.checkWake();
@@ -202,22 +202,22 @@ export class Readiness {
     return this.#hasAgreed && this.#isApplicationReady ? "ready" : "joining";
   }
 
-  /** What this peer reports of the members that it calls travels beside its own phase and health. */
+  /** This peer's reports on the members that it calls travel with its own phase and health. */
   setReports(entries: Readonly<Record<string, string>>): void {
     if (!this.#context.isTelling) return;
     this.#reports = entries;
     this.#tell();
   }
 
-  /** What the application found itself. */
+  /** Sets the health that the application reports itself. */
   setHealth(fault: string | undefined): void {
     this.#checkIsTelling("how a peer is");
     this.onChecked(fault);
   }
 
   /**
-   * What a check of the application found; undefined where all is well. The first reason stands until then, since each
-   * change goes to everyone.
+   * Records the result of a health check; undefined means healthy. The first reason stays until the fault clears, since
+   * each change goes to every member.
    */
   onChecked(fault: string | undefined): void {
     const isKnown = this.#healthFault !== undefined && this.#hasChecked;
@@ -228,7 +228,7 @@ export class Readiness {
     this.#waits.look();
   }
 
-  /** Once two lists were equal after ours had grown, it is whole: from then on it stays so. */
+  /** The list is complete once it has matched another after its last growth. From then on this stays true. */
   #agrees(): boolean {
     if (this.#hasAgreed) return true;
     if (this.#context.whyNotJoined() !== undefined) return false;
@@ -249,7 +249,7 @@ export class Readiness {
       this.#turnAtMs ??= now() + TURN_MS * before;
       return now() >= this.#turnAtMs;
     }
-    // By the next look all others have heard of the one before it, too.
+    // Wait for one more check, so that all members have heard of the previous peer too.
     const isHeard = this.#isNext || this.#turnAtMs === undefined;
     this.#isNext = true;
     return isHeard;
@@ -261,7 +261,7 @@ export class Readiness {
     throw new GossipError("INVALID_OPTION", message);
   }
 
-  /** Looks again in a while, as long as there is something to wait for. */
+  /** Checks now, and again later for as long as something is awaited. */
   #look(): void {
     this.#nextLook.cancel();
     if (this.#isOver) return;
@@ -292,7 +292,7 @@ export class Readiness {
   }
 }
 
-/** Half of a character at the end would be another text for each who reads it. */
+/** Half a surrogate pair at the end would reach other members as different text. */
 function shortened(reason: string): string {
   return reason.slice(0, MAX_REASON_LENGTH).toWellFormed();
 }

@@ -2,14 +2,14 @@
 
 import { setAlarm } from "../../transport/alarm.js";
 
-/** What is wrong with a certificate that ended; undefined while it has not. */
+/** The message for an expired certificate; undefined if it has not expired. */
 export function endedText(expiresAtMs: number, nowMs: number): string | undefined {
   if (nowMs < expiresAtMs) return undefined;
   const at = new Date(expiresAtMs).toISOString();
   return `our certificate has expired (${at}), others refuse it: renew it with gossip certs renew, and reload`;
 }
 
-/** Calls once when a certificate has ended. It keeps no process alive. */
+/** Calls back once when a certificate expires. It does not keep the process alive. */
 export class CertificateEnd {
   readonly #onEnd: () => void;
   #stopAlarm: () => void = () => {};
@@ -18,7 +18,7 @@ export class CertificateEnd {
     this.#onEnd = onEnd;
   }
 
-  /** Waits for that end, and no longer for another; one that has come already is not told of. */
+  /** Waits for this expiry instead of any earlier one. An expiry in the past is not reported. */
   follow(expiresAtMs: number): void {
     this.close();
     if (Date.now() < expiresAtMs) this.#stopAlarm = setAlarm(expiresAtMs, this.#onEnd);

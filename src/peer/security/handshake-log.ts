@@ -10,7 +10,7 @@ import {
 import type { KindLogger } from "../monitoring/logger.js";
 import { hostOf } from "../monitoring/repeated-log-lines.js";
 
-/** Lines about handshakes in a second; what is not logged is still counted. */
+/** The rate limit on lines about handshakes. A failure that is not logged is still counted. */
 const MAX_LINES_PER_SECOND = 10;
 
 /** A peer's TLS figures. */
@@ -23,7 +23,7 @@ export interface TlsFigures {
   readonly tlsRefusedByOthers: number;
 }
 
-/** Those of a peer without TLS. */
+/** The figures of a peer without TLS. */
 export const NO_TLS: TlsFigures = {
   certificateExpiresAt: undefined,
   tlsRefused: Object.fromEntries(

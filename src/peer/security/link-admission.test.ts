@@ -1,4 +1,4 @@
-// Who may link, by what is known of the other side.
+// Which peers may link, by what is known of them.
 
 import { expect, test } from "vitest";
 import { Admission } from "./link-admission.js";

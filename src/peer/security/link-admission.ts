@@ -1,5 +1,5 @@
-// Decides who may link with this peer: checks the other's claimed identity against its certificate and against
-// the user's rule.
+// Decides which peers may link with this one: checks the other side's claimed identity against its certificate and
+// against the user's rule.
 
 import { networkInterfaces } from "node:os";
 import { bareIp, isLoopback, parseAddress } from "../../core/base/address.js";
@@ -16,7 +16,7 @@ export interface LinkCandidate {
   readonly peerIds: readonly string[];
 }
 
-/** What is known of a link when the other side says who it is. */
+/** What is known of a link when its hello arrives. */
 export interface LinkSource {
   readonly holder?: CertificateHolder | undefined;
   readonly remoteIp?: string | undefined;
@@ -25,13 +25,13 @@ export interface LinkSource {
 /** Why a link is refused. */
 export interface AdmissionRefusal {
   readonly reason: Extract<RejectionReason, "identity-mismatch" | "not-allowed">;
-  /** For the other side, and for people. */
+  /** A readable reason, also sent to the other side. */
   readonly text: string;
 }
 
-/** What decides. */
+/** The rules of admission. */
 export interface AdmissionOptions {
-  /** Whether everyone has to have a certificate. */
+  /** Whether every peer must have a certificate. */
   readonly isSecure: boolean;
   /** Whether a member may be at that address, by `allowedAddresses`. */
   readonly isAllowed?: ((address: string) => boolean) | undefined;
@@ -39,7 +39,7 @@ export interface AdmissionOptions {
   readonly allow: ((candidate: LinkCandidate) => boolean) | undefined;
 }
 
-/** Decides about links. */
+/** Admits or refuses links. */
 export class Admission {
   readonly #options: AdmissionOptions;
 
@@ -47,7 +47,7 @@ export class Admission {
     this.#options = options;
   }
 
-  /** Why the other side of a link may not be the peer of that address; undefined when it may. */
+  /** Why the other side of a link may not be the peer at this address; undefined if it may. */
   refusal({ holder, remoteIp }: LinkSource, address: string): AdmissionRefusal | undefined {
     const { isSecure, isAllowed, allow } = this.#options;
     const fault = isSecure && holder === undefined ? "no certificate" : holder?.claimFault(address);
@@ -67,7 +67,7 @@ export class Admission {
   }
 }
 
-/** True for an address of loopback that is said by another machine. */
+/** True if another machine claims a loopback address. */
 function leadsAstray(address: string, from: string): boolean {
   const remoteIp = bareIp(from);
   if (!isLoopback(parseAddress(address)?.host ?? "") || isLoopback(remoteIp)) return false;

@@ -25,11 +25,11 @@ export interface TlsOptions {
   readonly key: TlsSource;
 }
 
-/** What stands before the fault in a message, unless told otherwise. */
+/** The default option name in error messages. */
 const OPTION = "tls";
 const BEGIN = "-----BEGIN ";
 
-/** Reads the files; rejects with INVALID_TLS where one cannot be, or where they do not fit together. */
+/** Reads the files. Rejects with INVALID_TLS if one is unreadable, or if they do not fit together. */
 export async function readTls(options: TlsOptions, option = OPTION): Promise<TlsMaterial> {
   const given = givenTls(options, option);
   const ca = await Promise.all(given.ca.map((source) => readPem(source, `${option}.ca`)));
@@ -40,7 +40,7 @@ export async function readTls(options: TlsOptions, option = OPTION): Promise<Tls
   return material;
 }
 
-/** What counts of the application's object, read once, as plain data. */
+/** Reads the application's object once, into plain data. */
 export function givenTls(options: TlsOptions, option = OPTION) {
   return readGiven("INVALID_TLS", option, () => {
     const { ca, cert, key } = options;
@@ -53,7 +53,7 @@ export function isSource(value: unknown): value is TlsSource {
   return typeof value === "string" || isUint8Array(value);
 }
 
-/** Whether `value` has what {@link TlsOptions} has. */
+/** Whether `value` has the shape of {@link TlsOptions}. */
 export function isTlsOptions(value: unknown): value is TlsOptions {
   if (typeof value !== "object" || value === null) return false;
   const [ca, cert, key] = ["ca", "cert", "key"].map((name): unknown => Reflect.get(value, name));
@@ -61,7 +61,7 @@ export function isTlsOptions(value: unknown): value is TlsOptions {
   return isAuthority && isSource(cert) && isSource(key);
 }
 
-/** What will be refused by others, though it may be right in time: a clock may be wrong, or a CA new. */
+/** A warning if others will refuse our certificate. It is no error, since a clock may be wrong or a CA new. */
 export function tlsWarning({ ca, cert }: TlsMaterial, now: number): string | undefined {
   const own = new X509Certificate(cert);
   const ended = endedText(Date.parse(own.validTo), now);

@@ -12,7 +12,7 @@ import { readTls, type TlsOptions, tlsWarning } from "./tls-files.js";
 export class PeerTls {
   readonly transport: TransportTls;
   readonly #logger: KindLogger;
-  /** How the options are called in what is said of them. */
+  /** The option name to use in messages. */
   readonly #option: string | undefined;
   readonly #handshakes: HandshakeLog;
   #options: TlsOptions;
@@ -34,7 +34,7 @@ export class PeerTls {
     this.#end.follow(this.transport.own.expiresAtMs);
   }
 
-  /** Reads what the options name; rejects with INVALID_TLS where that cannot be used. */
+  /** Reads the certificates. Rejects with INVALID_TLS if they are unusable. */
   static async open(options: TlsOptions, logger: KindLogger, option?: string): Promise<PeerTls> {
     const material = await readTls(options, option);
     const warning = tlsWarning(material, Date.now());
@@ -46,17 +46,17 @@ export class PeerTls {
     return { ...this.#handshakes.figures, certificateExpiresAt: this.transport.own.expiresAtMs };
   }
 
-  /** Why others refuse our certificate at that time of day; undefined where it has not ended. */
+  /** Why others refuse our certificate at this time of day; undefined if it has not expired. */
   fault(nowMs: number): string | undefined {
     return endedText(this.transport.own.expiresAtMs, nowMs);
   }
 
-  /** No longer waits for the end of the certificate. */
+  /** Stops watching for the certificate's expiry. */
   close(): void {
     this.#end.close();
   }
 
-  /** Checks that the certificate is for whoever advertises that address: others will, too. */
+  /** Checks that the certificate covers the advertised address, as other peers will. */
   beAt(address: string): void {
     this.#address = address;
     this.#handshakes.address = address;
@@ -64,10 +64,7 @@ export class PeerTls {
     if (fault !== undefined) throw claimError(fault);
   }
 
-  /**
-   * Reads the files again, or takes others; rejects, and changes nothing, where they cannot be used, which
-   * is logged too.
-   */
+  /** Rereads the files, or takes others. If they are unusable, it changes nothing, logs the error and rejects. */
   async reload(options: TlsOptions = this.#options): Promise<void> {
     try {
       await this.#reload(options);

@@ -31,7 +31,7 @@ export interface Setting<T> {
   readonly schema: v.GenericSchema<unknown, T>;
   /** The schema's input, from the texts of its flags. */
   ofFlags(texts: readonly string[]): unknown;
-  /** For people. */
+  /** Formats a value for display. */
   show(value: T): string;
 }
 

@@ -64,7 +64,7 @@ export class StateWatcher<Event> implements AsyncItems<Event> {
     return Promise.resolve(DONE);
   }
 
-  /** No more changes come; those that wait can still be read. */
+  /** Ends the watch. Pending changes can still be read. */
   close(): void {
     this.#stopObserving?.();
     this.#stopObserving = undefined;

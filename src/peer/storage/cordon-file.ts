@@ -21,25 +21,25 @@ export class CordonFile {
     this.#logger = logger;
   }
 
-  /** Why the peer is to take no work, by what {@link read} found; undefined where it is to take it. */
+  /** The cordon reason that {@link read} found; undefined if the peer is not cordoned. */
   get reason(): string | undefined {
     return this.#reason;
   }
 
-  /** Looks what an earlier boot left. Never rejects. */
+  /** Reads the file that an earlier boot left. Never rejects. */
   async read(): Promise<void> {
     try {
       const found = await readRegularFile(this.#file, { maxBytes: MAX_BYTES, followsLinks: false });
       if (found.type === "read") this.#reason = found.bytes.toString("utf8").trimEnd();
       else this.#tell(found.fault);
     } catch (error) {
-      // Without the directory there is no file either, and that is told where it is made.
+      // A missing directory also means no file, and is reported where the directory is created.
       const isMissing = ["ENOENT", "ENOTDIR"].includes(thrownCode(error) ?? "");
       if (!isMissing) this.#tell(`cannot be read: ${thrownText(error)}`);
     }
   }
 
-  /** Puts the reason there, or takes the file away, after whatever was to be written before. */
+  /** Writes the reason, or removes the file, after any earlier writes. */
   write(reason: string | undefined): void {
     const act = async (): Promise<void> => {
       if (reason === undefined) await unlink(this.#file);
@@ -51,7 +51,7 @@ export class CordonFile {
     });
   }
 
-  /** Once all is written. Never rejects. */
+  /** Resolves once all writes have finished. Never rejects. */
   async settled(): Promise<void> {
     await this.#writing;
   }

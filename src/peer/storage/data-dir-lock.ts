@@ -8,9 +8,9 @@ import { thrownCode } from "../../core/base/thrown.js";
 import { pause } from "../../transport/platform-timers.js";
 
 const LOCK_NAME = "lock";
-/** Held by whoever looks whether the lock is of a peer that is no more, and clears it away then. */
+/** A second lock, held while a peer checks whether the first is stale and removes it. */
 const TURN_NAME = "lock.turn";
-/** A socket is bound a moment before it listens: so long is looked until it is believed to be of nobody. */
+/** A socket is bound a moment before it listens, so it counts as stale only after refusing for this long. */
 const STALE_AFTER_MS = 75;
 const LOOK_PERIOD_MS = 25;
 
@@ -19,18 +19,18 @@ export interface DataDirLock {
   release(): Promise<void>;
 }
 
-/** What was found where a lock would be. */
+/** The state of a lock's path. */
 type Finding = "held" | "stale" | "none";
 
-/** Takes the lock; undefined where another holds it. Rejects where the system does not let us. */
+/** Takes the lock; undefined if another peer holds it. Rejects on a system error. */
 export async function lockDataDir(dir: string): Promise<DataDirLock | undefined> {
   const path = join(dir, LOCK_NAME);
   return (await listen(path)) ?? (await takeOver(path, join(dir, TURN_NAME)));
 }
 
 /**
- * Takes the place of one that is no more, if it is. One peer at a time: another that found it stale too would
- * clear away the lock that the first has put there meanwhile.
+ * Replaces the lock if it is stale. Peers do this one at a time, or a second one that also found it stale would remove
+ * the new lock of the first.
  */
 async function takeOver(path: string, turnPath: string): Promise<DataDirLock | undefined> {
   const turn = (await listen(turnPath)) ?? (await listenAnew(turnPath));
@@ -42,16 +42,16 @@ async function takeOver(path: string, turnPath: string): Promise<DataDirLock | u
   }
 }
 
-/** Listens where nobody does, in the place of what one left there that is no more. */
+/** Listens at the path unless the lock is held, removing a stale socket first. */
 async function listenAnew(path: string): Promise<DataDirLock | undefined> {
   const finding = await look(path);
   if (finding === "held") return undefined;
-  // Where there was nothing, there may be the lock of another by now.
+  // If there was nothing, remove nothing: another peer may have locked it since.
   if (finding === "stale") await rm(path, { force: true });
   return await listen(path);
 }
 
-/** Listens at a path; undefined when there is something already. */
+/** Listens at a path; undefined if it is in use. */
 function listen(path: string): Promise<DataDirLock | undefined> {
   const server = createServer((socket) => socket.destroy());
   return new Promise((resolve, reject) => {
@@ -59,10 +59,10 @@ function listen(path: string): Promise<DataDirLock | undefined> {
       if (thrownCode(error) === "EADDRINUSE") resolve(undefined);
       else reject(error);
     });
-    // Exclusive: workers of a cluster would otherwise all be given the one socket of their primary.
+    // Without `exclusive`, node:cluster workers would all share their primary's socket.
     server.listen({ path, exclusive: true }, () => {
       server.removeAllListeners("error");
-      // That a connection could not be accepted is no reason to end.
+      // A failed accept must not end the process.
       server.on("error", () => {});
       server.unref();
       resolve({ release: () => released(server) });
@@ -75,7 +75,7 @@ function released(server: Server): Promise<void> {
   return new Promise((resolve) => server.close(() => resolve()));
 }
 
-/** Whether somebody listens there. Rejects where there is something else than a socket. */
+/** Checks whether a process listens at the path. Rejects if it is not a socket. */
 async function look(path: string): Promise<Finding> {
   for (let lookedMs = 0; ; lookedMs += LOOK_PERIOD_MS) {
     if (!(await isSocket(path))) return "none";
@@ -85,7 +85,7 @@ async function look(path: string): Promise<Finding> {
   }
 }
 
-/** False where there is nothing. A link is not followed: what it leads to is no lock of this directory. */
+/** False if nothing is there. A symbolic link is not followed, because its target is not this directory's lock. */
 async function isSocket(path: string): Promise<boolean> {
   try {
     if ((await lstat(path)).isSocket()) return true;
@@ -96,7 +96,7 @@ async function isSocket(path: string): Promise<boolean> {
   throw new Error(`${path} is no lock of a peer, and in its place: remove it`);
 }
 
-/** Who is too busy to answer is there. */
+/** A holder that is too busy to answer still holds the lock. */
 function answerOf(path: string): Promise<Finding> {
   return new Promise((resolve) => {
     const socket = connect(path, () => {

@@ -89,7 +89,7 @@ describe("what is kept aside", () => {
     for (let number = 1; number <= MAX_KEPT_ASIDE + 1; number += 1) {
       await dir.write(`text ${number}`);
       const aside = await dir.keepAside();
-      // Apart by more than the clock of any file system tells.
+      // Further apart than the timestamp resolution of any file system.
       utimesSync(aside, number * 10, number * 10);
     }
     const asides = readdirSync(folder).filter((name) => name.includes("aside"));

@@ -10,21 +10,21 @@ import { readRegularFile, replaceRegularFile } from "./regular-file.js";
 
 const SNAPSHOT_NAME = "snapshot.json";
 const ASIDE_PREFIX = `${SNAPSHOT_NAME}.aside-`;
-/** What is kept aside for people to look at; then the oldest makes room. */
+/** Maximum number of unusable files kept for inspection. The oldest is replaced. */
 export const MAX_KEPT_ASIDE = 5;
-/** Whom a peer knows is nobody else's business. */
+/** The member list is private to the peer's user. */
 const [FILE_MODE, DIR_MODE] = [0o600, 0o700];
 
-/** What there is of a snapshot. */
+/** The result of reading the snapshot file. */
 export type SnapshotFile =
   | { readonly type: "none" }
   | { readonly type: "text"; readonly text: string }
-  /** In words that go on from the name of the file. */
+  /** `fault` is a phrase that follows the file's name. */
   | { readonly type: "unfit"; readonly fault: string };
 
-/** The data directory of one peer. No link in it is followed. */
+/** The data directory of one peer. Symbolic links in it are not followed. */
 export class DataDir {
-  /** Where the snapshot is. */
+  /** The snapshot's path. */
   readonly file: string;
   readonly #dir: string;
   readonly #maxBytes: number;
@@ -39,8 +39,8 @@ export class DataDir {
   }
 
   /**
-   * Makes the directory this peer's alone, and clears away what a crash left. Rejects with
-   * DATA_DIR_IN_USE where another peer uses it, or with the system's error.
+   * Locks the directory, and removes temporary files that a crash left. Rejects with DATA_DIR_IN_USE if another peer
+   * uses it, or with the system's error.
    */
   async open(): Promise<void> {
     if (this.#lock !== undefined) return;
@@ -53,7 +53,7 @@ export class DataDir {
     }
     for (const name of await readdir(this.#dir)) {
       const isTemporary = name.startsWith(`${SNAPSHOT_NAME}.`) && !name.startsWith(ASIDE_PREFIX);
-      // What cannot be removed is in nobody's way.
+      // A file that cannot be removed does no harm.
       if (isTemporary) await unlink(join(this.#dir, name)).catch(() => {});
     }
   }
@@ -72,15 +72,15 @@ export class DataDir {
   }
 
   /**
-   * Replaces the snapshot: whatever happens meanwhile, the old one or the new one is there. False where
-   * the system does not let it be flushed to the disk, so that a power cut may tear it.
+   * Replaces the snapshot atomically. Returns false if the system does not allow flushing it to disk, so that a power
+   * cut may tear it.
    */
   async write(text: string): Promise<boolean> {
     await this.open();
     return await replaceRegularFile(this.file, text, FILE_MODE, () => this.#checkWanted());
   }
 
-  /** What is under way replaces nothing any more: by then another peer may use the directory. */
+  /** Abandons any running write, because another peer may use the directory by the time it finishes. */
   giveUp(): void {
     this.#isGivenUp = true;
   }
@@ -89,7 +89,7 @@ export class DataDir {
     if (this.#isGivenUp) throw new Error("it took too long, and was abandoned");
   }
 
-  /** Moves the snapshot out of the way, and gives its new name. */
+  /** Moves the snapshot aside, and returns its new path. */
   async keepAside(): Promise<string> {
     const numbers = Array.from({ length: MAX_KEPT_ASIDE }, (_, index) => index + 1);
     const paths = numbers.map((number) => join(this.#dir, `${ASIDE_PREFIX}${number}`));
@@ -107,7 +107,7 @@ export class DataDir {
   }
 }
 
-/** Before all times for a file that is not there. */
+/** -Infinity for a missing file. */
 async function modifiedAtMs(path: string): Promise<number> {
   try {
     return (await lstat(path)).mtimeMs;

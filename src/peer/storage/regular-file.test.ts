@@ -20,9 +20,9 @@ const MAX_BYTES = 100_000;
 const FOLLOWING = { maxBytes: MAX_BYTES, followsLinks: true };
 const NOT_FOLLOWING = { maxBytes: MAX_BYTES, followsLinks: false };
 
-/** What a system does that another one does not. */
+/** Behaviour that differs between systems. */
 const system = vi.hoisted(() => ({
-  /** Put in place between the look and the opening. */
+  /** Runs between the stat and the open. */
   onLooked: (): void => {},
   flushError: undefined as string | undefined,
 }));
@@ -54,7 +54,7 @@ afterEach(() => {
   system.flushError = undefined;
 });
 
-/** A folder with one of each kind that is no regular file. */
+/** A folder with one of each kind of non-regular file. */
 async function folderOfKinds() {
   const folder = testFolder();
   const at = (name: string): string => join(folder, name);

@@ -7,9 +7,8 @@ import { type FileHandle, lstat, open, rename, stat, unlink, writeFile } from "n
 import { thrownCode } from "../../core/base/thrown.js";
 
 const MIB = 1_048_576;
-/** So much is read at once. */
 const CHUNK_BYTES = 65_536;
-/** Codes of those that let nobody flush: of Node under `--permission`, and of some file systems. */
+/** The error codes that mean flushing is not possible: Node's under `--permission`, and some file systems'. */
 const CANNOT_FLUSH: ReadonlySet<string | undefined> = new Set([
   "ERR_ACCESS_DENIED",
   "EINVAL",
@@ -21,21 +20,21 @@ const CANNOT_FLUSH: ReadonlySet<string | undefined> = new Set([
 /** How a file is read. */
 export interface ReadRule {
   readonly maxBytes: number;
-  /** Whether a link is followed. What a user names may be one; what others can put in place may not. */
+  /** Whether a symbolic link is followed: yes for a path that the user names, no where others can plant one. */
   readonly followsLinks: boolean;
 }
 
-/** What there was to read. */
+/** The result of reading a file. */
 export type FileReading =
   | { readonly type: "read"; readonly bytes: Buffer }
-  /** In words that go on from the name of the file. */
+  /** `fault` is a phrase that follows the file's name. */
   | { readonly type: "unfit"; readonly fault: string };
 
-/** Reads a file; rejects with the system's error. It is not opened before it is known what it is. */
+/** Reads a file, checking its type before opening it. Rejects with the system's error. */
 export async function readRegularFile(path: string, rule: ReadRule): Promise<FileReading> {
   const fault = kindFault(await (rule.followsLinks ? stat(path) : lstat(path)));
   if (fault !== undefined) return { type: "unfit", fault };
-  // It may have been replaced since: then the opening must neither wait nor follow.
+  // The file may have been replaced since the check, so the open must not block or follow a forbidden link.
   const flags = constants.O_RDONLY | constants.O_NONBLOCK | constants.O_NOCTTY;
   const file = await open(path, rule.followsLinks ? flags : flags | constants.O_NOFOLLOW);
   try {
@@ -45,7 +44,7 @@ export async function readRegularFile(path: string, rule: ReadRule): Promise<Fil
   }
 }
 
-/** What it says of its size is not believed: it may grow meanwhile. */
+/** Does not trust the reported size, because the file may grow meanwhile. */
 async function readUpTo(file: FileHandle, maxBytes: number): Promise<FileReading> {
   const stats = await file.stat();
   const fault = kindFault(stats) ?? sizeFault(stats.size, maxBytes);
@@ -62,9 +61,8 @@ async function readUpTo(file: FileHandle, maxBytes: number): Promise<FileReading
 }
 
 /**
- * Replaces a file by its directory: whatever happens meanwhile, the old one or the new one is there. What
- * is no regular file stays, and nothing is written through it. False where the system does not let it be
- * flushed to the disk first. `beforeReplacing` may throw, and then the old one stays.
+ * Replaces a file atomically, by a rename. Anything but a regular file is left alone, and never written through.
+ * Returns false if the system does not allow flushing to disk first. If `beforeReplacing` throws, the old file stays.
  */
 export async function replaceRegularFile(
   path: string,
@@ -114,7 +112,7 @@ async function checkReplaceable(path: string): Promise<void> {
   if (fault !== undefined) throw new Error(`${path} ${fault}: it is left as it is`);
 }
 
-/** Why it is not read; undefined for a regular file. */
+/** Why the file is not read; undefined for a regular file. */
 function kindFault(stats: Stats): string | undefined {
   if (stats.isFile()) return undefined;
   return `is ${kindOf(stats)}, and no regular file`;

@@ -13,7 +13,7 @@ const SNAPSHOT: Snapshot = {
     { address: "[::1]:7946", remainingMs: 1 },
   ],
 };
-/** Of a peer with the default limits. */
+/** The limit for a peer with the default limits. */
 const MAX_BYTES = 1_048_576;
 const TEXT = writeSnapshot(SNAPSHOT, OWNER, MAX_BYTES);
 
@@ -52,7 +52,7 @@ describe("a snapshot", () => {
       return { address: `${name}:${10_000 + index}`, remainingMs: 2_147_483_647 };
     });
     expect(members.filter(({ address }) => parseAddress(address) === undefined)).toEqual([]);
-    // The longest name of a cluster, of which JSON escapes each byte.
+    // The longest cluster name, with every byte escaped in JSON.
     const owner = { cluster: "\u0001".repeat(256), address: `${name}:65535` };
     const most = maxSnapshotBytes({ maxFormerMembers });
     const text = writeSnapshot({ ...SNAPSHOT, members }, owner, most);

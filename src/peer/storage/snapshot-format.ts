@@ -33,34 +33,34 @@ const CONTENT = v.strictObject({
 const ENVELOPE = v.object({ format: v.literal(FORMAT), version: v.number() });
 const FILE = v.strictObject({ ...ENVELOPE.entries, checksum: v.string(), content: CONTENT });
 
-/** What all but the members takes at most: the name of a cluster, which may be escaped, each byte as six, and its ids. */
+/** The most that everything but the members takes: the cluster's name, at six bytes per escaped byte, and its ids. */
 const HEAD_BYTES = 10_240;
-/** What a member takes at most: the longest address that can be dialled, and its number. */
+/** The most that one member takes: the longest valid address, and its remaining time. */
 const MEMBER_BYTES = 320;
-/** However few members are kept: an earlier boot may have kept more. */
+/** The floor of the size limit, since an earlier boot may have kept more members. */
 const LEAST_SNAPSHOT_BYTES = 1_048_576;
-/** However many are kept: to find out that forged text is no snapshot takes some forty times its size. */
+/** The ceiling of the size limit: rejecting forged text takes about forty times its size. */
 const MOST_SNAPSHOT_BYTES = 4_194_304;
 
-/** How large a snapshot may be. */
+/** The size limit of a snapshot. */
 export function maxSnapshotBytes({ maxFormerMembers }: Pick<Limits, "maxFormerMembers">): number {
   const needed = HEAD_BYTES + MEMBER_BYTES * maxFormerMembers;
   return Math.min(Math.max(needed, LEAST_SNAPSHOT_BYTES), MOST_SNAPSHOT_BYTES);
 }
 
-/** Whose snapshot it is. */
+/** The peer that a snapshot belongs to. */
 export interface SnapshotOwner {
   readonly cluster: string;
   readonly address: string;
 }
 
-/** What a text was found to be. */
+/** The result of parsing a snapshot. */
 export type SnapshotReading =
   | { readonly type: "snapshot"; readonly snapshot: Snapshot }
-  /** In words that go on from the name of the file. */
+  /** `fault` is a phrase that follows the file's name. */
   | { readonly type: "fault"; readonly fault: string };
 
-/** The text of a file, with as many of the members as fit, the first ones. */
+/** Serialises a snapshot, with as many of the first members as fit. */
 export function writeSnapshot(
   snapshot: Snapshot,
   { cluster, address }: SnapshotOwner,
@@ -82,7 +82,7 @@ export function writeSnapshot(
   return `${JSON.stringify({ format: FORMAT, version: FORMAT_VERSION, checksum, content })}\n`;
 }
 
-/** What is in the text of a file. */
+/** Parses and validates the text of a snapshot file. */
 export function readSnapshot(text: string, cluster: string): SnapshotReading {
   const json = parsed(text);
   const envelope = v.safeParse(ENVELOPE, json);
@@ -112,7 +112,7 @@ function fault(words: string): SnapshotReading {
   return { type: "fault", fault: words };
 }
 
-/** Of the content in the order of the schema, which is that in which it is written. */
+/** Hashes the content in the schema's key order, which is also the order in which it is written. */
 function checksumOf(content: v.InferOutput<typeof CONTENT>): string {
   return createHash("sha256").update(JSON.stringify(content)).digest("hex");
 }

@@ -1,5 +1,5 @@
-// When a snapshot is written, and when the clock is worth a warning: by a clock and timers of the test's
-// own. What is in it, and what becomes of a peer by it, is tested elsewhere.
+// When a snapshot is written, and when the clock causes a warning, with the test's own clock and timers. The snapshot's
+// content and effects are tested elsewhere.
 
 import { readdirSync } from "node:fs";
 import { expect, onTestFinished, test, vi } from "vitest";
@@ -71,7 +71,7 @@ test("the last write does not wait for ever for a thread that the application ha
   await closing;
   expect(logger.messages).toEqual([expect.stringContaining("as it was before the last changes")]);
   await release();
-  // What was under way clears itself away, and another may use the directory.
+  // The abandoned write cleans up after itself, and another peer may use the directory.
   await eventually(() => expect(readdirSync(dataDir)).toEqual(["snapshot.json"]));
   const next = await openKeeper(dataDir);
   expect(next.beginning.generation).toBe(generation + 1);

@@ -16,36 +16,36 @@ import {
   writeSnapshot,
 } from "./snapshot-format.js";
 
-/** Changes come in crowds: one write is for all that come in this time. */
+/** Changes come in bursts, so one write covers all changes within this time. */
 const SAVE_DELAY_MS = 1_000;
-/** What is written at least: the time of day, for the case that the clock is set back. */
+/** The snapshot is written at least this often, to record the time of day in case the clock is set back. */
 const SAVE_PERIOD_MS = 60_000;
 /**
- * How long the last write may take. It needs a thread of those that the whole process shares, which the
- * application may have taken for as long as it likes.
+ * The timeout of the last write. It needs the process's shared thread pool, which the application may occupy
+ * indefinitely.
  */
 const LAST_WRITE_MS = 2_000;
-/** Further behind the snapshot than this, the clock is worth a warning. */
+/** A clock that is further than this behind the snapshot causes a warning. */
 const CLOCK_WARNING_MS = 60_000;
 
-/** What a keeper works in. */
+/** The setup of a {@link SnapshotKeeper}. */
 export interface SnapshotKeeperSetup {
   readonly dataDir: string;
   readonly options: { readonly cluster: string; readonly limits: Limits; readonly logger: Logger };
   readonly environment: Pick<Environment, "now" | "wallClockMs" | "setTimer" | "callSurely">;
 }
 
-/** Figures of what was kept. */
+/** A peer's snapshot figures. */
 export interface SnapshotFigures {
   /** How often the snapshot was written to `dataDir`. */
   readonly snapshotsWritten: number;
-  /** How often that failed, or what was there could not be used. */
+  /** How often a write failed, or the existing file was unusable. */
   readonly snapshotsFailed: number;
   /** How long ago it was last written, in milliseconds; undefined before that, and without `dataDir`. */
   readonly snapshotAgeMs: number | undefined;
 }
 
-/** The figures of a peer that keeps nothing. */
+/** The figures of a peer without a data directory. */
 export const NO_SNAPSHOTS: SnapshotFigures = {
   snapshotsWritten: 0,
   snapshotsFailed: 0,
@@ -90,7 +90,7 @@ export class SnapshotKeeper {
     };
   }
 
-  /** What this boot begins with. Rejects with DATA_DIR_IN_USE, and with nothing else. */
+  /** Returns this boot's initial state. Rejects only with DATA_DIR_IN_USE. */
   async open(): Promise<Beginning> {
     let snapshot: Snapshot | undefined;
     try {
@@ -105,29 +105,27 @@ export class SnapshotKeeper {
     return beginning;
   }
 
-  /**
-   * Writes what this boot begins with, before anybody hears of it, and from then on what `take` gives.
-   */
+  /** Saves this boot's initial state, before any other peer hears of it. */
   async begin(address: string, beginning: Beginning): Promise<void> {
     this.#address = address;
     const { generation, wallMs, version, formerMembers: members, clusterIds } = beginning;
     await this.#write({ generation, version, savedAt: wallMs, members, clusterIds });
   }
 
-  /** From now on what `take` gives is kept. */
+  /** From now on, saves the snapshots that `take` returns. */
   keep(take: () => Snapshot): void {
     this.#take = take;
     this.#setTimer(SAVE_PERIOD_MS, false);
   }
 
-  /** Something changed that is kept. */
+  /** Schedules a save after a change. */
   onChange(): void {
     if (this.#take === undefined || this.#isClosed) return;
     if (this.#isTimerSoon) this.#wakeUp.check();
     else this.#setTimer(SAVE_DELAY_MS, true);
   }
 
-  /** Writes a last time, if that can be done soon, and lets the directory go once `others` have written there, too. */
+  /** Writes a last time, within `LAST_WRITE_MS`, and releases the directory once `others` have written too. */
   async close(others?: Promise<unknown>): Promise<void> {
     this.#isClosed = true;
     this.#wakeUp.cancel();
@@ -147,7 +145,7 @@ export class SnapshotKeeper {
   #giveUp(): void {
     this.#dir.giveUp();
     this.#failed += 1;
-    // What comes of the write no longer matters.
+    // The write's outcome no longer matters.
     this.#hasJustFailed = true;
     const { file } = this.#dir;
     const message = `${file} is as it was before the last changes: the disk, or a thread to write with, did not come within ${LAST_WRITE_MS} ms`;
@@ -182,7 +180,7 @@ export class SnapshotKeeper {
 
   #onTimeout(): void {
     this.#isTimerSoon = false;
-    // A disk that is slow gets one write after the other, never two at once.
+    // A slow disk gets one write at a time.
     const last = this.#writing === undefined ? this.#take?.() : undefined;
     if (last !== undefined) {
       this.#writing = this.#write(last).finally(() => {
@@ -218,7 +216,7 @@ export class SnapshotKeeper {
     this.#logger.info({ file }, message);
   }
 
-  /** One line for a row of failures. */
+  /** Logs only the first failure of a series. */
   #onFailed(error: unknown, what: string): void {
     this.#failed += 1;
     if (this.#hasJustFailed) return;
