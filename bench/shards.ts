@@ -9,7 +9,7 @@ const COUNT = 1_024;
 const STATE_BYTES = 100_000;
 const IDLE_MS = 10_000;
 
-type Times = Record<"opened" | "closed", [number, number][]>;
+type Sent = Record<"bytes" | "probes", number>;
 
 const start = (): Child => fork(new URL("shards/member.ts", import.meta.url), []);
 await using first = start();
@@ -18,12 +18,16 @@ await using client = start();
 const address = await first.call("start", []);
 for (const member of [second, client]) await member.call("start", [address]);
 
+/** All bytes for each probe. Bytes a second would depend on whether one more probe falls into the window. */
 async function idleBytes(): Promise<number> {
-  const sent = async () => Number(await first.call("bytes")) + Number(await second.call("bytes"));
   await sleep(3_000);
-  const before = await sent();
+  await Promise.all([first, second].map((member) => member.call("sentSinceLast")));
   await sleep(IDLE_MS);
-  return (await sent()) - before;
+  const [a, b] = [
+    await first.call<Sent>("sentSinceLast"),
+    await second.call<Sent>("sentSinceLast"),
+  ];
+  return (a.bytes + b.bytes) / (a.probes + b.probes);
 }
 
 async function untilAllAt(member: Child): Promise<void> {
@@ -36,33 +40,37 @@ await untilAllAt(first);
 const idleWith = await idleBytes();
 
 const ratios: number[] = [];
-for (let round = 0; round < 7; round += 1) {
-  const plain = Number(await client.call("rate", address, COUNT, 1_000));
-  ratios.push(Number(await client.call("rate", null, COUNT, 1_000)) / plain);
+for (let round = 0; round < 9; round += 1) {
+  const plain = Number(await client.call("rate", address, COUNT, 500));
+  ratios.push(Number(await client.call("rate", null, COUNT, 500)) / plain);
 }
 
 await second.call("hold", COUNT, STATE_BYTES);
-while ((await second.call("open")) === 0) await sleep(20);
 await first.call("cordon");
 await untilAllAt(second);
-const opened = new Map(((await second.call("times")) as Times).opened);
-const pauses = ((await first.call("times")) as Times).closed.map(
-  ([shard, at]) => (opened.get(shard) ?? Number.NaN) - at,
-);
+const pauses: number[] = [];
+for (let round = 0; round < 4; round += 1) {
+  const [from, to] = round % 2 === 0 ? [second, first] : [first, second];
+  await client.call("startCalling");
+  await to.call("uncordon");
+  await from.call("cordon");
+  await untilAllAt(to);
+  pauses.push(...(await client.call<number[]>("stopCalling")));
+}
 
 await first.call("uncordon");
 await sleep(3_000);
 const killedAt = Date.now();
 second.kill();
 await untilAllAt(first);
-const reopened = ((await first.call("times")) as Times).opened.map(([, at]) => at - killedAt);
+const takeoverMs = (await first.call<number>("lastOpenAt")) - killedAt;
 
 printColumns({
   "1,024 shards of 100 kB": {
     "requests a second, over plain request": median(ratios),
-    "close to open in a move, median ms": median(pauses),
-    "close to open in a move, p99 ms": quantile(pauses, 0.99),
-    "kill -9 until all shards and the singleton run, ms": Math.max(...reopened),
+    "a caller's longest wait in a move, median ms": median(pauses),
+    "a caller's longest wait in a move, p99 ms": quantile(pauses, 0.99),
+    "kill -9 until all shards and the singleton run, ms": takeoverMs,
     "idle bytes, over no shards": idleWith / idleWithout,
   },
 });

@@ -50,7 +50,7 @@ export type {
 } from "./core/membership/member.js";
 export type { GapReason } from "./core/messages/subscriber-queue.js";
 export type { Retention } from "./core/messages/topic-frames.js";
-export type { CloseReason } from "./core/ownership/shard-claims.js";
+export type { CloseReason } from "./core/ownership/shard-slot.js";
 export type { AsyncItems } from "./peer/async-items.js";
 // These types and defaults also have the deprecated names of earlier releases.
 export {

@@ -1,13 +1,27 @@
 // One member of the shards benchmark. Times are milliseconds since 1970, which the processes of one machine share.
 
+import { setTimeout as sleep } from "node:timers/promises";
 import { Peer, type Shards } from "gossip";
 import { serve } from "../../test/support/child.js";
 
 const now = (): number => performance.timeOrigin + performance.now();
 let peer: Peer;
 let shards: Shards<Uint8Array>;
-const opened = new Map<number, number>();
-const closed = new Map<number, number>();
+let lastOpenAt = 0;
+let sent = { bytes: 0, probes: 0 };
+let isCalling = false;
+let callers: Promise<number>[] = [];
+
+/** Calls one shard every 10 ms. Returns the longest time from one answer to the next, so no pause can hide. */
+async function longestWait(key: string): Promise<number> {
+  let longestMs = 0;
+  for (let lastMs = now(); isCalling; lastMs = now()) {
+    await sleep(10);
+    await shards.request(key, "get", 1);
+    longestMs = Math.max(longestMs, now() - lastMs);
+  }
+  return longestMs;
+}
 
 serve({
   async start(seeds: string[]) {
@@ -19,17 +33,16 @@ serve({
   hold(count: number, stateBytes: number) {
     shards = peer.shards("bench", {
       count,
-      open: (shard, bytes) => {
-        opened.set(shard, now());
+      open: (_, bytes) => {
+        lastOpenAt = now();
         return bytes ?? new Uint8Array(stateBytes);
       },
-      close: (state, shard) => {
-        closed.set(shard, now());
-        return state;
-      },
+      close: (state) => state,
     });
     shards.handle("get", {}, () => 1);
-    peer.singleton("bench", () => void opened.set(-1, now()));
+    peer.singleton("bench", () => {
+      lastOpenAt = now();
+    });
   },
   async rate(to: string | null, count: number, forMs: number) {
     shards ??= peer.shards("bench", { count });
@@ -48,6 +61,20 @@ serve({
   cordon: () => peer.cordon(),
   uncordon: () => peer.uncordon(),
   open: () => peer.stats().shardsOpen,
-  times: () => ({ opened: [...opened], closed: [...closed] }),
-  bytes: () => Object.values(peer.stats().bytesOut).reduce((sum, each) => sum + each, 0),
+  lastOpenAt: () => lastOpenAt,
+  startCalling() {
+    isCalling = true;
+    callers = Array.from({ length: 64 }, (_, index) => longestWait(`key-${index}`));
+  },
+  stopCalling() {
+    isCalling = false;
+    return Promise.all(callers);
+  },
+  sentSinceLast() {
+    const { bytesOut, framesOut } = peer.stats();
+    const last = sent;
+    const bytes = Object.values(bytesOut).reduce((sum, each) => sum + each, 0);
+    sent = { bytes, probes: framesOut.probe + framesOut["probe-answer"] };
+    return { bytes: sent.bytes - last.bytes, probes: sent.probes - last.probes };
+  },
 });

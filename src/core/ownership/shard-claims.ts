@@ -16,20 +16,13 @@ import {
   encodeClaim,
   isHeld,
 } from "./shard-entries.js";
+import type { ClaimRef, CloseReason, Parcel, Slot } from "./shard-slot.js";
 
 /** Bounds the memory of a mass move, and the number of shards that pause at once. */
-const MAX_FETCHES = 8;
+const MAX_FETCHES = 4;
 const FIRST_RETRY_MS = 25;
 const MAX_FETCH_RETRY_MS = 1_000;
 const MAX_OPEN_RETRY_MS = 30_000;
-
-/**
- * Why a shard closes:
- * - `move`: another member takes it over, with the bytes that `close` returns;
- * - `conflict`: it is also open at another member, which keeps it;
- * - `stop`: this member stops, and no other can take it over.
- */
-export type CloseReason = "move" | "conflict" | "stop";
 
 /** The work that the protocol asks for. No method may call back before it returns. */
 export interface ClaimsContext extends CandidateContext {
@@ -42,34 +35,6 @@ export interface ClaimsContext extends CandidateContext {
   onStateLost(shard: number, cause: string): void;
 }
 
-/** The state of a closed shard. `id` differs for each close. */
-export interface Parcel {
-  readonly id: number;
-  readonly state: Uint8Array | undefined;
-}
-
-interface ClaimRef {
-  readonly address: string;
-  readonly id: number;
-}
-
-interface Slot {
-  readonly shard: number;
-  readonly id: number;
-  stage: "wanted" | "fetching" | "opening" | "open" | "failed" | "closing" | "closed";
-  /** The confirmation after which the claim counts. */
-  readonly round: number;
-  /** The confirmation after which a rival's claim is real, and not a stale view of an earlier holder. */
-  rivalRound?: number | undefined;
-  parcel?: Parcel | undefined;
-  reason?: CloseReason;
-  /** The holder that we fetch from, or that vanished while we did. */
-  source?: (ClaimRef & { cancel(): void }) | undefined;
-  /** The claim that was sent the last piece. It may have opened the shard, so no other gets the parcel. */
-  taker?: ClaimRef;
-  retryMs: number;
-}
-
 /** The claims of one member in one group. */
 export class ShardClaims {
   readonly #context: ClaimsContext;
@@ -78,6 +43,7 @@ export class ShardClaims {
   readonly #dirty = new Set<number>();
   readonly #fetching = new Set<Slot>();
   readonly #awaitingFetch = new Set<Slot>();
+  readonly #awaitingRound = new Set<number>();
   readonly #retryAtMs = new Map<number, number>();
   #standing: Standing = { isJoined: false, mayTakeOver: false, weight: 0 };
   #isAllDirty = true;
@@ -239,7 +205,11 @@ export class ShardClaims {
     if (this.#isAllDirty) {
       for (let shard = 0; shard < this.#context.count; shard += 1) this.#dirty.add(shard);
     } else if (confirmedRound !== this.#seenRound) {
-      for (const shard of this.#slots.keys()) this.#dirty.add(shard);
+      const endRound = this.#endRound ?? 0;
+      const hasEnded = this.#seenRound < endRound && endRound <= confirmedRound;
+      for (const shard of hasEnded ? this.#slots.keys() : this.#awaitingRound)
+        this.#dirty.add(shard);
+      this.#awaitingRound.clear();
     }
     this.#isAllDirty = false;
     this.#seenRound = confirmedRound;
@@ -277,7 +247,7 @@ export class ShardClaims {
   #reconcileWanted(slot: Slot, now: number): void {
     const { shard } = slot;
     if (!this.#isTarget(shard)) return this.#release(slot, now);
-    if (slot.round > this.#candidate.confirmedRound || this.isStalled) return;
+    if (!this.#isConfirmed(slot, slot.round)) return;
     const others = this.#othersOf(shard);
     if (others.length === 0) {
       if (!this.#standing.mayTakeOver) return;
@@ -370,7 +340,14 @@ export class ShardClaims {
     if (rivals.length === 0) slot.rivalRound = undefined;
     if (rivals.length === 0 || this.#wasStalled) return rivals;
     slot.rivalRound ??= this.#candidate.nextRound();
-    return slot.rivalRound <= this.#candidate.confirmedRound && !this.isStalled ? rivals : [];
+    return this.#isConfirmed(slot, slot.rivalRound) ? rivals : [];
+  }
+
+  /** If the round is still open, the next confirmation looks at the shard again. */
+  #isConfirmed({ shard }: Slot, round: number): boolean {
+    if (round <= this.#candidate.confirmedRound) return !this.isStalled;
+    this.#awaitingRound.add(shard);
+    return false;
   }
 
   #othersOf(shard: number): readonly (readonly [string, Claim])[] {

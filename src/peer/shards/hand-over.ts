@@ -3,7 +3,7 @@
 
 import * as v from "valibot";
 import { GossipError } from "../../core/base/errors.js";
-import type { Parcel } from "../../core/ownership/shard-claims.js";
+import type { Parcel } from "../../core/ownership/shard-slot.js";
 import type { StandardSchema } from "../messages/standard-schema.js";
 
 /** The name of the request for a piece. */

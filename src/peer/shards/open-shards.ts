@@ -2,7 +2,7 @@
 
 import { isUint8Array } from "node:util/types";
 import { GossipError } from "../../core/base/errors.js";
-import type { CloseReason } from "../../core/ownership/shard-claims.js";
+import type { CloseReason } from "../../core/ownership/shard-slot.js";
 import type { Environment } from "../environment.js";
 import { MAX_STATE_BYTES } from "./hand-over.js";
 import type { ShardFaults } from "./shard-faults.js";

@@ -4,9 +4,10 @@
 import type { GossipError } from "../../core/base/errors.js";
 import { thrownText } from "../../core/base/thrown.js";
 import type { Standing } from "../../core/ownership/shard-candidate.js";
-import { type CloseReason, type Parcel, ShardClaims } from "../../core/ownership/shard-claims.js";
+import { ShardClaims } from "../../core/ownership/shard-claims.js";
 import type { ShardDirectory } from "../../core/ownership/shard-directory.js";
 import type { GroupId } from "../../core/ownership/shard-entries.js";
+import type { CloseReason, Parcel } from "../../core/ownership/shard-slot.js";
 import { WakeUp } from "../engine/wake-up-timer.js";
 import type { Environment } from "../environment.js";
 import type { MessagesDriver } from "../messages/messages-driver.js";

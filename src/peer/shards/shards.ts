@@ -1,6 +1,7 @@
 // What `peer.shards` returns: requests by key, and the handlers that get a shard's state.
 
 import { GossipError } from "../../core/base/errors.js";
+import { setLatest } from "../../core/base/latest-entries.js";
 import { MAX_OWNERSHIP_TEXT_LENGTH, type RequestOwnership } from "../../core/messages/message.js";
 import { type GroupId, isShardCount, MAX_SHARD_COUNT } from "../../core/ownership/shard-entries.js";
 import { kept } from "../callbacks.js";
@@ -29,6 +30,7 @@ import { checkFunction, type HoldingOptions, type ShardGroups } from "./shard-gr
 import type { ShardHost } from "./shard-host.js";
 
 const REQUEST_OPTIONS = [...SEND_OPTIONS, "idempotent"];
+const MAX_CACHED_DEFINITIONS = 256;
 /** The code by which a holder refuses a request that waited for its check after a stall. */
 const NOT_HELD = "GOSSIP_SHARD_NOT_HELD";
 
@@ -89,6 +91,7 @@ export class Shards<State = unknown> implements AsyncDisposable {
   readonly #group: GroupId;
   readonly #prefix: string;
   readonly #host: ShardHost<State> | undefined;
+  readonly #definitions = new Map<string | AnyDefinition, AnyDefinition>();
   readonly #removals = new Set<HandlerRemoval>();
 
   /** @internal */
@@ -153,7 +156,9 @@ export class Shards<State = unknown> implements AsyncDisposable {
         : "the shard is not open there";
     const run = (task: TaskOf<Task, Decoded>, running: RunningRequest): unknown => {
       const { key = "", keyHash: shard = 0 } = running.ownership ?? {};
-      const context = Object.assign(running, { key, shard });
+      const context = running as RunningRequest & { key: string; shard: number };
+      context.key = key;
+      context.shard = shard;
       const serve = (): unknown => host.shards.run(shard, (state) => handler(state, task, context));
       const checked = host.checkStall();
       if (checked === undefined) return serve();
@@ -214,7 +219,7 @@ export class Shards<State = unknown> implements AsyncDisposable {
       const message = `a key must be well-formed text of at most ${MAX_OWNERSHIP_TEXT_LENGTH} characters`;
       throw new GossipError("INVALID_OPTION", message);
     }
-    const prepared = requests.prepare(
+    const { definition, payload, headers } = requests.prepare(
       this.#named(request),
       value,
       knownOptions(options, REQUEST_OPTIONS),
@@ -224,7 +229,7 @@ export class Shards<State = unknown> implements AsyncDisposable {
     try {
       return await askOwner(this.#sourceOf(shard), options, (address, timeoutMs, signal) =>
         requests
-          .request<Result>(address, { ...prepared, timeoutMs, signal }, claim)
+          .request<Result>(address, { definition, payload, headers, timeoutMs, signal }, claim)
           .catch(asRefusal),
       );
     } finally {
@@ -233,8 +238,12 @@ export class Shards<State = unknown> implements AsyncDisposable {
   }
 
   #named(request: string | AnyDefinition): AnyDefinition {
+    const known = this.#definitions.get(request);
+    if (known !== undefined) return known;
     const definition = definitionOf(request, {});
-    return { ...definition, name: this.#prefix + definition.name };
+    const named = { ...definition, name: this.#prefix + definition.name };
+    setLatest(this.#definitions, request, named, MAX_CACHED_DEFINITIONS);
+    return named;
   }
 
   #sourceOf(shard: number): OwnerSource {

@@ -1,0 +1,39 @@
+// What a member keeps for each shard that it wants or holds.
+
+/**
+ * Why a shard closes:
+ * - `move`: another member takes it over, with the bytes that `close` returns;
+ * - `conflict`: it is also open at another member, which keeps it;
+ * - `stop`: this member stops, and no other can take it over.
+ */
+export type CloseReason = "move" | "conflict" | "stop";
+
+/** The state of a closed shard. `id` differs for each close. */
+export interface Parcel {
+  readonly id: number;
+  readonly state: Uint8Array | undefined;
+}
+
+/** One claim of another member. */
+export interface ClaimRef {
+  readonly address: string;
+  readonly id: number;
+}
+
+/** This member's claim to one shard. */
+export interface Slot {
+  readonly shard: number;
+  readonly id: number;
+  stage: "wanted" | "fetching" | "opening" | "open" | "failed" | "closing" | "closed";
+  /** The confirmation after which the claim counts. */
+  readonly round: number;
+  /** The confirmation after which a rival's claim is real, and not a stale view of an earlier holder. */
+  rivalRound?: number | undefined;
+  parcel?: Parcel | undefined;
+  reason?: CloseReason;
+  /** The holder that we fetch from, or that vanished while we did. */
+  source?: (ClaimRef & { cancel(): void }) | undefined;
+  /** The claim that was sent the last piece. It may have opened the shard, so no other gets the parcel. */
+  taker?: ClaimRef;
+  retryMs: number;
+}
