@@ -54,6 +54,7 @@ export class PeerRuntime {
   #info: PeerInfo;
   /** Whom the others do not list names no owners: its keys are theirs. */
   #isListed = true;
+  #isDraining = false;
   #onLeaveEnded: () => void = () => {};
   #handingOver: Promise<void> | undefined;
   #leaving: Promise<void> | undefined;
@@ -91,7 +92,7 @@ export class PeerRuntime {
       mayOwn: (member) => this.engine.mayOwn(member),
       capabilitiesOf: (member) => this.engine.capabilitiesOf(member),
       isJoining: () =>
-        this.isEnding || this.readiness.isJoining || !this.#isListed || this.#isSeeking,
+        this.#hasGone || this.readiness.isJoining || !this.#isListed || this.#isSeeking,
       minMembers: options.minMembers,
     });
     this.shards = this.#newShards(address);
@@ -140,6 +141,11 @@ export class PeerRuntime {
   /** Whether it leaves or stops, or has done so. */
   get isEnding(): boolean {
     return this.#leaving !== undefined || this.isStopping;
+  }
+
+  /** While a leave waits for requests, the others still count this peer as an owner, and its handlers need owners. */
+  get #hasGone(): boolean {
+    return this.isStopping || (this.isEnding && !this.#isDraining);
   }
 
   get isStopping(): boolean {
@@ -371,8 +377,11 @@ export class PeerRuntime {
         this.#onLeaveEnded = resolve;
       });
       this.callReports.stop();
+      this.#isDraining = true;
       // Handlers that are still running may publish.
       this.requests.drain(this.setup.options.timing.leaveTimeoutMs, () => {
+        this.#isDraining = false;
+        this.#onOwnersChanged();
         this.topics.onLeave();
         this.state.handOver(this.setup.options.timing.leaveTimeoutMs / 2, () =>
           this.engine.leave(),

@@ -1,0 +1,159 @@
+// Shards and singletons under stalls, hanging functions and leaves.
+
+import type { Peer } from "gossip";
+import { expect, onTestFinished, test, vi } from "vitest";
+import { Registry } from "../../src/core/registry/registry.js";
+import { fork } from "../support/child.js";
+import { counters, fault, openAt } from "../support/counters.js";
+import { eventually } from "../support/eventually.js";
+import { errorOf, startCluster, startPeer } from "../support/peers.js";
+
+const never = () => new Promise<never>(() => {});
+
+async function pair(): Promise<[Peer, Peer]> {
+  return (await startCluster(2)) as [Peer, Peer];
+}
+
+/** Makes the peer a candidate that holds nothing until it is uncordoned. */
+async function standBy(peer: Peer, options = {}) {
+  await peer.cordon();
+  const host = counters(peer, { count: 1, ...options });
+  await eventually(() => expect(peer.shardStats()[0]?.candidates).toHaveLength(2));
+  return host;
+}
+
+test("a holder that wakes after it was declared failed runs no handler, and yields", async () => {
+  const [successor] = await startCluster(2, { probeTimeoutMs: 500 });
+  await using holder = fork(new URL("stalling-holder.js", import.meta.url), [successor.address]);
+  await holder.lines.next((line) => line === "open");
+  const { shards } = await standBy(successor);
+  holder.send("stall");
+  await eventually(() => expect(successor.members().size).toBe(2));
+  successor.uncordon();
+  expect(await shards.request("key", "add")).toBe(1);
+  // A cordoned holder loses the rendezvous, so only the stall can decide for it.
+  await successor.cordon();
+  holder.kill("SIGCONT");
+  await holder.messages.next();
+  expect(holder.stdout.split("\n").slice(0, 2)).toEqual(["open", "close conflict"]);
+}, 60_000);
+
+test("a handler that hangs fails its own request, and the state is still handed over", async () => {
+  const [a, b] = await pair();
+  const { shards, errors } = counters(a, { count: 1, timeoutMs: 1_000 });
+  const started = vi.fn(never);
+  shards.handle("hang", {}, started);
+  await shards.request("key", "add");
+  const hanging = errorOf(shards.request("key", "hang", 1, { timeoutMs: 60_000 }));
+  await eventually(() => expect(started).toHaveBeenCalled());
+  const next = await standBy(b);
+  b.uncordon();
+  await shards.stop();
+  expect(await next.shards.request("key", "add")).toBe(2);
+  expect(errors).toEqual([fault("SHARD_FAILED", "a handler did not finish")]);
+  await a.stop();
+  expect((await hanging).code).toBe("STOPPED");
+});
+
+test.each([
+  ["disk is full", () => Promise.reject(new Error("disk is full"))],
+  ["it must return a Uint8Array", () => "text"],
+])("after a close that fails with %s, the next holder opens without state", async (text, close) => {
+  const [a, b] = await pair();
+  const { shards, errors } = counters(a, { count: 1, close: close as never });
+  await shards.request("key", "add");
+  const next = await standBy(b);
+  b.uncordon();
+  await a.leave();
+  expect(await next.shards.request("key", "add")).toBe(1);
+  expect(errors).toEqual([fault("SHARD_FAILED", `nothing is handed over: ${text}`)]);
+});
+
+test("state that the next holder cannot open goes on to a member that can", async () => {
+  const [a, b] = await pair();
+  const { shards } = counters(a, { count: 1 });
+  await shards.request("key", "add");
+  const broken = await standBy(b, { open: () => Promise.reject(new Error("no database")) });
+  b.uncordon();
+  await a.cordon();
+  await eventually(() => expect(broken.errors[0]).toEqual(fault("SHARD_FAILED", "no database")));
+  a.uncordon();
+  await b.leave();
+  expect(await shards.request("key", "add")).toBe(2);
+});
+
+test("stop reports the state that it drops, once for all shards", async () => {
+  const peer = await startPeer();
+  const { errors } = counters(peer, { count: 2 });
+  await openAt(peer, 2);
+  await peer.stop();
+  expect(errors).toEqual([fault("STATE_LOST", "shard 0, 1: the state is lost")]);
+});
+
+test("a request names the cause when every candidate is cordoned", async () => {
+  const peer = await startPeer();
+  await peer.cordon();
+  const { shards } = counters(peer);
+  await eventually(() => expect(peer.shardStats()).toHaveLength(1));
+  expect(await errorOf(shards.request("key", "add", 1, { timeoutMs: 10 }))).toEqual(
+    fault("NOT_OWNER", "cordoned"),
+  );
+});
+
+test("a singleton that ignores its signal is reported, and the leave goes on", async () => {
+  const peer = await startPeer();
+  const onError = vi.fn();
+  const job = peer.singleton("job", never, { timeoutMs: 200, onError });
+  await eventually(() => expect(job.isRunning).toBe(true));
+  await peer.leave();
+  expect(onError.mock.calls).toEqual([[fault("SHARD_FAILED", "did not end after its signal")]]);
+});
+
+test("a member whose registry is full withdraws, and another takes over", async () => {
+  const [a, b] = await pair();
+  const { set } = Registry.prototype;
+  const spy = vi.spyOn(Registry.prototype, "set").mockImplementation(function (
+    this: Registry,
+    table,
+    key,
+    value,
+    now,
+  ) {
+    // An entry above the size limit gets the same error as one beyond the total.
+    const isRefused = Buffer.from(value).includes('"open"');
+    set.call(this, table, key, isRefused ? new Uint8Array(2 ** 21) : value, now);
+  });
+  onTestFinished(() => spy.mockRestore());
+  const { errors } = counters(a);
+  await eventually(() =>
+    expect(errors[0]).toEqual(fault("REGISTRY_FULL", "no candidate any more")),
+  );
+  spy.mockRestore();
+  counters(b);
+  await openAt(b, 16);
+  expect(a.stats().shardsOpen).toBe(0);
+});
+
+test("a handler that leave() waits for can still reach owners and shards", async () => {
+  const [leaver, other] = await pair();
+  for (const peer of [leaver, other]) peer.handle("who", {}, () => peer.address);
+  counters(other, { count: 1 });
+  const { shards } = await standBy(leaver);
+  leaver.uncordon();
+  const keys = Array.from({ length: 64 }, (_, index) => `key-${index}`);
+  const ownersAt = (peer: Peer) => keys.map((key) => peer.owner(key)?.address);
+  await eventually(() => {
+    expect(new Set(ownersAt(leaver))).toEqual(new Set([leaver.address, other.address]));
+    expect(ownersAt(other)).toEqual(ownersAt(leaver));
+  });
+  const owners = ownersAt(other);
+  leaver.handle("work", {}, async () => {
+    void leaver.leave();
+    await eventually(() => expect(() => leaver.uncordon()).toThrow("leaving"));
+    const answers = await Promise.all(keys.map((key) => leaver.requestOwner(key, "who")));
+    return [answers, await shards.request("key", "add")];
+  });
+  expect(await other.request(leaver.address, "work")).toEqual([owners, 1]);
+  await leaver.leave();
+  expect((await errorOf(leaver.requestOwner("key", "who"))).code).toBe("STOPPED");
+});
