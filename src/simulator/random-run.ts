@@ -3,7 +3,7 @@
 
 import { OUTCOME_KEPT_MS } from "../core/routing/routing-timing.js";
 import type { FailureDetection } from "../peer/options/options.js";
-import { Applications } from "./applications.js";
+import { Applications, type ApplicationsContext } from "./applications.js";
 import { CheckerSet } from "./checkers/checker-set.js";
 import type { Violation } from "./checkers/violation.js";
 import { startConverged } from "./converged-start.js";
@@ -13,8 +13,12 @@ import { applyFaultPlan, drawFaultPlan, type PlannedKind, type Stage } from "./f
 import type { StepObserver } from "./observers.js";
 import { forkRandom } from "./random.js";
 import { drawShape, type RunShape } from "./run-shape.js";
+import { ShardApplications } from "./shard-applications.js";
 import type { SimPeer } from "./sim-peer.js";
 import { Simulator } from "./simulator.js";
+
+/** Shards would triple the cost of larger runs. */
+const MOST_PEERS_WITH_SHARDS = 12;
 
 /** Which run; all that is not given is drawn from the seed. */
 export interface RandomRunOptions {
@@ -26,6 +30,8 @@ export interface RandomRunOptions {
   readonly faults?: readonly number[] | undefined;
   /** The time, in milliseconds, from which on no fault begins. Default: when the run's faults end. */
   readonly faultsForMs?: number | undefined;
+  /** Whether its applications have shards and a singleton. Default: in small runs. */
+  readonly hasShards?: boolean | undefined;
   /** What CPU and bytes things cost. Default: as measured. */
   readonly costs?: Costs | undefined;
   /** Told of each step, beside the checkers. */
@@ -86,7 +92,12 @@ export async function tryRandom(options: RandomRunOptions): Promise<RandomRunRes
     .filter(({ number }) => options.faults?.includes(number) ?? true)
     .filter(({ atMs }) => atMs < (faultsForMs ?? Number.POSITIVE_INFINITY));
   const untilMs = Math.min(shape.faultsEndMs, faultsForMs ?? shape.faultsEndMs);
-  const world = new RandomWorld(seed, { shape, untilMs }, options.costs ?? MEASURED_COSTS);
+  const { hasShards = shape.peers <= MOST_PEERS_WITH_SHARDS } = options;
+  const world = new RandomWorld(
+    seed,
+    { shape, untilMs, hasShards },
+    options.costs ?? MEASURED_COSTS,
+  );
   const { sim, checkers } = world;
   const fired: PlannedKind[] = [];
   let thrown: ThrownInRun | undefined;
@@ -119,6 +130,7 @@ export async function tryRandom(options: RandomRunOptions): Promise<RandomRunRes
 interface RunTime {
   readonly shape: RunShape;
   readonly untilMs: number;
+  readonly hasShards: boolean;
 }
 
 /** The world of one run. */
@@ -127,13 +139,14 @@ class RandomWorld {
   readonly checkers: CheckerSet;
   readonly stage: Stage;
   readonly #applications: Applications | undefined;
+  readonly #shards: ShardApplications | undefined;
   readonly #seed: number;
   readonly #shape: RunShape;
   readonly #untilMs: number;
   /** The peers that others are told of as seeds, by index, of each of the two clusters. */
   readonly #seeds: readonly [readonly number[], readonly number[]];
 
-  constructor(seed: number, { shape, untilMs }: RunTime, costs: Costs) {
+  constructor(seed: number, { shape, untilMs, hasShards }: RunTime, costs: Costs) {
     this.#seed = seed;
     this.#shape = shape;
     this.#untilMs = untilMs;
@@ -160,7 +173,12 @@ class RandomWorld {
       seedName: SEED_NAME,
       seedIps: shape.usesDns ? this.#seedIps() : [],
     };
-    if (shape.hasApplications) this.#applications = this.#makeApplications();
+    if (!shape.hasApplications) return;
+    this.#applications = new Applications(this.#applicationsContext("applications"));
+    this.sim.observe(this.#applications);
+    if (!hasShards) return;
+    this.#shards = new ShardApplications(this.#applicationsContext("shards"));
+    this.sim.observe(this.#shards);
   }
 
   /** As if they had run for long, all at once, or one after the other in any order. */
@@ -185,6 +203,11 @@ class RandomWorld {
     const { pingPeriodMs } = this.#shape;
     await this.#runFor(this.#untilMs);
     this.#endFaults();
+    if (this.#shards !== undefined) {
+      await this.#shards.finishLeaves();
+      // A seed may have left meanwhile.
+      this.#endFaults();
+    }
     const withinMs = Math.max(AGREEMENT_WITHIN_MS, AGREEMENT_PERIODS * pingPeriodMs);
     if (checkers.checkAgreement(withinMs) === undefined) return;
     // Callers take their reports back that long after their last call.
@@ -194,6 +217,7 @@ class RandomWorld {
     if (checkers.checkAgreement(withinMs) === undefined) return;
     checkers.checkAtRest();
     await this.#applications?.checkAtRest();
+    await this.#shards?.checkAndStop();
     playEpilogue(this.stage, forkRandom(this.#seed, "epilogue"));
   }
 
@@ -254,17 +278,15 @@ class RandomWorld {
     });
   }
 
-  #makeApplications(): Applications {
+  #applicationsContext(name: string): ApplicationsContext {
     const { sim, checkers } = this;
-    const applications = new Applications({
+    return {
       sim,
-      random: forkRandom(this.#seed, "applications"),
+      random: forkRandom(this.#seed, name),
       endMs: this.#shape.faultsEndMs,
       untilMs: this.#untilMs,
       violate: checkers.violate,
-    });
-    sim.observe(applications);
-    return applications;
+    };
   }
 
   #seedIps(): string[] {

@@ -84,6 +84,7 @@ export class SimPeer {
   readonly host: Host;
   readonly #context: SimPeerContext;
   #seeds: readonly string[];
+  #leavingPeer: Peer | undefined;
   #parts: PeerParts<Peer> | undefined;
   #transport: SimTransport | undefined;
   #name: string;
@@ -165,10 +166,11 @@ export class SimPeer {
     return this.isDraining || (this.#parts?.engine.isLeaving ?? false);
   }
 
-  /** True while it finishes requests before it tells the others that it leaves. */
+  /** True while it hands over shards and finishes requests, before it tells the others that it leaves. */
   get isDraining(): boolean {
     const parts = this.#parts;
-    return this.isRunning && parts?.peer.isEnding === true && !parts.engine.isLeaving;
+    if (!this.isRunning || parts === undefined || parts.engine.isLeaving) return false;
+    return parts.peer.isEnding || parts.peer === this.#leavingPeer;
   }
 
   /** The `Peer` of the current process, or of the last one. */
@@ -349,6 +351,7 @@ export class SimPeer {
     // A stopped process leaves once it runs again.
     this.host.work(0, () => {
       this.#onceLeft(life);
+      this.#leavingPeer = this.peer;
       void this.peer.leave();
     });
   }

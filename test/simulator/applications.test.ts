@@ -20,11 +20,24 @@ async function brokenInvariants(saying = ""): Promise<string[]> {
   const { runRandom } = await import("../../src/simulator/random-run.js");
   const broken = new Set<string>();
   for (const seed of SEEDS) {
-    const { violations } = await runRandom({ seed, faults: [] });
+    const { violations } = await runRandom({ seed, faults: [], hasShards: false });
     for (const { invariant, message } of violations)
       if (message.includes(saying)) broken.add(invariant);
   }
   return [...broken];
+}
+
+/** The invariant of the first violation that says so, in runs small enough to have shards. */
+async function firstViolation(saying: string): Promise<string | undefined> {
+  const { runRandom } = await import("../../src/simulator/random-run.js");
+  for (let seed = 0; seed < 200; seed += 1) {
+    const { hasApplications, peers } = drawShape({ seed });
+    if (!hasApplications || peers > 6) continue;
+    const { violations } = await runRandom({ seed, faults: [] });
+    const found = violations.find(({ message }) => message.includes(saying));
+    if (found !== undefined) return found.invariant;
+  }
+  return undefined;
 }
 
 afterEach(() => {
@@ -133,6 +146,32 @@ describe("applications of a random run", { timeout: 300_000 }, () => {
     const { Ownership } = await import("../../src/peer/routing/ownership.js");
     vi.spyOn(Ownership.prototype, "refusalOf").mockReturnValue(undefined);
     expect(await brokenInvariants()).toEqual([MESSAGE_PROMISES[2]]);
+  });
+
+  test("notice an epoch that never changes", async () => {
+    const { Ownership } = await import("../../src/peer/routing/ownership.js");
+    vi.spyOn(Ownership.prototype, "epoch", "get").mockReturnValue("constant");
+    expect(await firstViolation("other owners in epoch")).toBe("owners");
+  });
+
+  test("notice a shard that opens before its claim is confirmed", async () => {
+    const { ShardCandidate } = await import("../../src/core/ownership/shard-candidate.js");
+    vi.spyOn(ShardCandidate.prototype, "nextRound").mockReturnValue(0);
+    expect(await firstViolation("while it was open at")).toBe("shards");
+  });
+
+  test("notice a move that drops the state", async () => {
+    const { ShardClaims } = await import("../../src/core/ownership/shard-claims.js");
+    const { onFetched } = ShardClaims.prototype;
+    vi.spyOn(ShardClaims.prototype, "onFetched").mockImplementation(function (
+      this: unknown,
+      shard,
+      _state,
+      now,
+    ) {
+      onFetched.call(this, shard, undefined, now);
+    });
+    expect(await firstViolation("lost its state")).toBe("shards");
   });
 
   test("notice owners that depend on who is asked", async () => {
