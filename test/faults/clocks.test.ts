@@ -1,7 +1,7 @@
 // The time of day set forward and back, under a peer that runs and before one that starts: the clock by
 // which a peer waits does not jump, and a later boot replaces an earlier one whatever their clocks say.
 
-import { writeFile } from "node:fs/promises";
+import { rename, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { timestampMs } from "@bufbuild/protobuf/wkt";
 import { expect } from "vitest";
@@ -33,8 +33,6 @@ for (const hours of [12, -12]) {
 async function jump(cluster: FaultCluster, hours: number): Promise<void> {
   const victim = cluster.host(6);
   const others = cluster.hosts.slice(0, -1);
-  await cluster.update();
-  await cluster.agreed();
   cluster.sightings.begin("the clock of h6 jumps");
   await setClock(cluster.folder, victim, hours);
   await cluster.update();
@@ -75,7 +73,10 @@ function withClock(host: Host, folder: string): Readonly<Record<string, string>>
 }
 
 async function setClock(folder: string, host: Host, hours: number): Promise<void> {
-  await writeFile(clockFile(folder, host), `${hours < 0 ? "" : "+"}${hours}h`);
+  // The agent reads the file at any moment, and must never find it empty.
+  const file = clockFile(folder, host);
+  await writeFile(`${file}.next`, `${hours < 0 ? "" : "+"}${hours}h`);
+  await rename(`${file}.next`, file);
 }
 
 function clockFile(folder: string, { name }: Host): string {

@@ -1,7 +1,7 @@
 // The disk full under the snapshot: the peer goes on as if it had none, starts even so, and writes again
 // once there is room.
 
-import { mkdir, rm, writeFile } from "node:fs/promises";
+import { appendFile, mkdir, readdir, readFile, rm } from "node:fs/promises";
 import { join } from "node:path";
 import { expect } from "vitest";
 import { EventType } from "../../src/agent/gen/gossip/admin/v1/admin_pb.js";
@@ -24,9 +24,11 @@ faultTest(
   async (cluster) => {
     const victim = cluster.host(6);
     const others = cluster.hosts.slice(0, -1);
-    await cluster.update();
-    await cluster.agreed();
     const kept = cluster.saidBy(victim);
+    const infoFile = join(diskOf(cluster.folder), "info.json");
+    await cluster.until(async () =>
+      expect(await readFile(infoFile, "utf8")).toContain(`"${kept}"`),
+    );
     cluster.sightings.begin("the disk of h6 is full");
     await fill(cluster);
     await cluster.update();
@@ -63,9 +65,16 @@ async function mountDisk(_network: Network, folder: string): Promise<AsyncDispos
 }
 
 /** Takes all room on the disk. */
-async function fill({ folder }: FaultCluster): Promise<void> {
-  const filling = writeFile(fillingOf(folder), Buffer.alloc(2 * DISK_BYTES));
-  await expect(filling).rejects.toThrow(/ENOSPC/);
+async function fill(cluster: FaultCluster): Promise<void> {
+  const { folder } = cluster;
+  const takeRoom = () =>
+    expect(appendFile(fillingOf(folder), Buffer.alloc(2 * DISK_BYTES))).rejects.toThrow(/ENOSPC/);
+  await takeRoom();
+  // A write that was under way frees the room of the file that it replaces.
+  await cluster.until(async () =>
+    expect(`${await readdir(diskOf(folder))}`).not.toContain(".json."),
+  );
+  await takeRoom();
 }
 
 function fillingOf(folder: string): string {

@@ -16,8 +16,6 @@ for (const { profile, delayMs } of [{ profile: "wan", delayMs: 100 }]) {
       prepare: (network) => SlowRoad.build(network, delayMs),
     },
     async (cluster) => {
-      await cluster.update();
-      await cluster.agreed();
       cluster.sightings.begin("loss begins");
       for (const host of cluster.hosts) await lose(cluster.network, host);
       await cluster.update();

@@ -32,15 +32,11 @@ faultTest("nobody hears h6 for 30 s", {}, (cluster) =>
 
 faultTest("h5 does not reach h6 alone, for 30 s", {}, async (cluster) => {
   const [sender, receiver] = [cluster.host(5), cluster.host(6)];
-  await cluster.update();
-  await cluster.agreed();
   cluster.sightings.begin("cut from h5 to h6");
   await cluster.network.cut(receiver, { direction: "in", others: [sender] });
   await cluster.update();
   await cluster.agreed();
   await cluster.lasted(FAULT_MS);
-  await cluster.update();
-  await cluster.agreed();
   cluster.sightings.begin("healed");
   await cluster.network.heal();
   await cluster.agreed();
@@ -51,8 +47,6 @@ faultTest("a split into halves for 60 s", { hosts: 8 }, async (cluster) => {
   const isOdd = (_: Host, index: number): boolean => index % 2 === 0;
   const odd = cluster.hosts.filter(isOdd);
   const even = cluster.hosts.filter((host, index) => !isOdd(host, index));
-  await cluster.update();
-  await cluster.agreed();
   cluster.sightings.begin("split");
   for (const host of odd) await cluster.network.cut(host, { direction: "in", others: even });
   for (const host of even) await cluster.network.cut(host, { direction: "in", others: odd });
@@ -81,8 +75,6 @@ async function losing(
 ): Promise<void> {
   const victim = cluster.host(6);
   const others = cluster.hosts.slice(0, -1);
-  await cluster.update();
-  await cluster.agreed();
   cluster.sightings.begin(title);
   await fault.begin(victim);
   await cluster.update();

@@ -19,8 +19,8 @@ const FAULT_MS = 20_000;
 faultTest("all ports of h6 taken, and its links reset", {}, async (cluster) => {
   const victim = cluster.host(6);
   const others = cluster.hosts.slice(0, -1);
-  await cluster.update();
-  await cluster.agreed();
+  // Links open one a second, so the lists agree before all links exist.
+  await cluster.until(async () => expect((await linksOf(victim)).length).toBeGreaterThanOrEqual(5));
   cluster.sightings.begin("all ports of h6 are taken");
   const holder = await takeAllPorts(victim);
   try {
@@ -63,12 +63,11 @@ async function dialFrom({ namespace }: Host, to: Host): Promise<void> {
 
 /** Has each connection of now answered by a reset, both ways; later ones are left alone. */
 async function resetLinks({ network }: FaultCluster, host: Host): Promise<void> {
-  const list = ["netns", "exec", host.namespace, "ss", "-Htn", "state", "established"];
-  const pairs = (await runCommand("ip", list)).trim().split("\n").map(portsOf);
+  const pairs = await linksOf(host);
   // Those that it dialled by its own port, the others by theirs.
   const own = pairs.filter(({ remote }) => remote === PORT).map(({ local }) => local);
   const theirs = pairs.filter(({ local }) => local === PORT).map(({ remote }) => remote);
-  expect(own.length + theirs.length).toBeGreaterThanOrEqual(5);
+  expect(pairs).not.toEqual([]);
   for (const [direction, ours, other] of [
     ["in", "dport", "sport"],
     ["out", "sport", "dport"],
@@ -83,7 +82,18 @@ async function resetLinks({ network }: FaultCluster, host: Host): Promise<void> 
 /** But for resets themselves, which are to get through: answered by another, none would arrive. */
 const RESET = "tcp flags & rst == 0 reject with tcp reset";
 
-function portsOf(line: string): { readonly local: number; readonly remote: number } {
+interface Ports {
+  readonly local: number;
+  readonly remote: number;
+}
+
+async function linksOf({ namespace }: Host): Promise<Ports[]> {
+  const list = ["netns", "exec", namespace, "ss", "-Htn", "state", "established"];
+  const pairs = (await runCommand("ip", list)).trim().split("\n").map(portsOf);
+  return pairs.filter(({ local, remote }) => local === PORT || remote === PORT);
+}
+
+function portsOf(line: string): Ports {
   const [local = 0, remote = 0] = Array.from(line.matchAll(/:(\d+)(?=\s|$)/g), ([, port]) =>
     Number(port),
   );

@@ -7,8 +7,6 @@ import { faultTest } from "./support/fault-test.js";
 faultTest("kill -9 of h6, started again", {}, async (cluster) => {
   const victim = cluster.host(6);
   const others = cluster.hosts.slice(0, -1);
-  await cluster.update();
-  await cluster.agreed();
   cluster.sightings.begin("h6 killed");
   await cluster.kill(victim);
   await cluster.seen(EventType.FAILED, victim, others);
@@ -27,8 +25,6 @@ for (const seconds of [10, 60]) {
 async function stopFor(cluster: FaultCluster, seconds: number): Promise<void> {
   const victim = cluster.host(6);
   const others = cluster.hosts.slice(0, -1);
-  await cluster.update();
-  await cluster.agreed();
   cluster.sightings.begin("h6 stopped");
   cluster.agent(victim).signal("SIGSTOP");
   await cluster.update(others);

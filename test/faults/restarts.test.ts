@@ -16,8 +16,6 @@ faultTest(
   async (cluster) => {
     const restarted = cluster.host(HOSTS);
     const others = cluster.hosts.slice(0, -1);
-    await cluster.update(others);
-    await cluster.agreed(others);
     cluster.sightings.begin(`${BOOTS} boots`);
     const seed = `${cluster.host(1).ip}:7946`;
     const argv = [`${restarted.ip}:7946`, seed, BOOTS, HOSTS, restarted.name].map(String);

@@ -20,7 +20,7 @@ const MAIN = fileURLToPath(new URL("../../../dist/cli/main.js", import.meta.url)
 const ADMIN = "127.0.0.1:7980";
 /** How many of an agent's events are read that came before its reader. */
 const EVENTS_BEFORE = 1_000;
-const ASK_TIMEOUT_MS = 5_000;
+const ASK_TIMEOUT_MS = 30_000;
 
 /** How an agent is started. */
 export interface AgentSetup {

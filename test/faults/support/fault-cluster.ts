@@ -19,9 +19,12 @@ import { type Removal, Sightings } from "./sightings.js";
 /** How long agents may take to be there, and to agree after a fault. */
 const START_BOUND_MS = 60_000;
 const AGREEMENT_BOUND_MS = 90_000;
-const POLL_MS = 100;
+const POLL_MS = 250;
 /** The key of the metadata that tests change. */
 const KEY = "round";
+
+/** Clusters start one after another: dozens of agents that start at once starve each other for seconds. */
+let latestStart: Promise<unknown> = Promise.resolve();
 
 /** What a cluster is started with. */
 export interface ClusterSetup {
@@ -47,6 +50,8 @@ export class FaultCluster {
   /** What each agent that runs said of itself last. */
   readonly #said = new Map<Host, string>();
   readonly #prepared: AsyncDisposable | undefined;
+  /** The hosts whose event streams have reached the first round. */
+  readonly #streaming = new Set<Host>();
   #rounds = 0;
 
   private constructor(
@@ -61,14 +66,16 @@ export class FaultCluster {
     this.#setup = setup;
   }
 
-  /** Starts agents on so many hosts, and waits until all agree. */
+  /** Starts agents on so many hosts, and waits until all agree on a first update. */
   static async start(setup: ClusterSetup): Promise<FaultCluster> {
     const folder = await mkdtemp(join(tmpdir(), `${NETWORK_PREFIX}-`));
     const network = await Network.build(setup.hosts);
     try {
       const prepared = await setup.prepare?.(network, folder);
       const cluster = new FaultCluster(network, folder, setup, prepared);
-      await cluster.#meet();
+      const meeting = latestStart.then(() => cluster.#meet());
+      latestStart = meeting.catch(() => undefined);
+      await meeting;
       return cluster;
     } catch (error) {
       await network[Symbol.asyncDispose]();
@@ -82,6 +89,10 @@ export class FaultCluster {
       const first = this.hosts.slice(0, this.#setup.agents);
       await Promise.all(first.map((host) => this.startAgent(host)));
       await this.agreed();
+      await this.update();
+      await this.agreed();
+      // Event streams lag behind the lists. Once each has brought an update, the start is over in all of them.
+      await this.until(() => expect(this.#streaming.size).toBe(first.length));
     } catch (cause) {
       await this.#endAgents();
       throw new Error(`the agents did not find each other; their logs: ${this.folder}`, { cause });
@@ -117,7 +128,10 @@ export class FaultCluster {
       folder: this.folder,
       env: env?.(host, this.folder) ?? {},
       flags: [...(flags?.(host, this.folder) ?? []), "--metadata", `${KEY}=0`],
-      onEvent: (event) => this.sightings.add(host.name, event),
+      onEvent: (event) => {
+        if (event.member !== undefined && roundOf(event.member) === "1") this.#streaming.add(host);
+        this.sightings.add(host.name, event);
+      },
     });
     this.#running.set(host, agent);
     this.#said.set(host, "0");
@@ -241,12 +255,12 @@ function nameAll(some: readonly Host[], all: readonly Host[]): string {
 /** The live members of a list, and what they say of themselves. */
 function liveOf(members: readonly Member[]): string[] {
   const live = members.filter(({ status }) => status === MemberStatus.LIVE);
-  return live
-    .map(({ info }) => {
-      const kind = info?.metadata[KEY]?.kind;
-      return `${info?.name} ${kind?.case === "text" ? kind.value : undefined}`;
-    })
-    .sort();
+  return live.map((member) => `${member.info?.name} ${roundOf(member)}`).sort();
+}
+
+function roundOf({ info }: Member): string | undefined {
+  const kind = info?.metadata[KEY]?.kind;
+  return kind?.case === "text" ? kind.value : undefined;
 }
 
 /** All that peers have to agree on, those that are dead included. */

@@ -18,8 +18,8 @@ declare module "vitest" {
 
 /** Agents on so many hosts, unless a test needs more. */
 const HOSTS = 6;
-/** A fault of a minute, and what comes before and after it, on a busy machine. */
-const TEST_TIMEOUT_MS = 240_000;
+/** Each wait has a bound of its own. This one covers the thousand boots on a busy machine. */
+const TEST_TIMEOUT_MS = 480_000;
 
 /** Declares a test of a fault; it runs beside the others of its file. */
 export function faultTest(

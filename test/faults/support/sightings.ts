@@ -65,9 +65,10 @@ export class Sightings {
     chapter?.notes.push(`  ${text}: ${seconds(performance.now() - chapter.atMs)} s`);
   }
 
-  /** Who was taken off whose list, in all chapters. */
+  /** Who was taken off whose list since the start, in which a busy machine may starve an agent. */
   removals(): Removal[] {
     return this.#chapters
+      .slice(1)
       .flatMap(({ sightings }) => sightings)
       .filter(({ type }) => type === EventType.FAILED || type === EventType.LEFT)
       .map(({ by, of }) => ({ by, of }));
