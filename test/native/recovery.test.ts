@@ -1,7 +1,8 @@
 // Time to recover after a fault has ended, and the warnings for faults that last.
 
 import { expect, test } from "vitest";
-import { Simulator } from "../../src/simulator/index.js";
+import { type SimPeer, Simulator } from "../../src/simulator/index.js";
+import { forkRandom } from "../../src/simulator/random.js";
 import { ListWatch } from "../support/removals.js";
 
 const SEEDS = [1, 2, 3, 4, 5];
@@ -122,3 +123,37 @@ test("details keep the metadata of a member that failed", () => {
     info: { metadata: { role: "api", "gossip.own": "x" } },
   });
 });
+
+test.each([2, 3, 7, 12, 14, 15])(
+  "no half removes its own when a split heals host by host on a busy machine (seed %i)",
+  (seed) => {
+    const sim = cluster(seed, 8);
+    const lists = new ListWatch(sim);
+    const cutOff = (peers: readonly SimPeer[]) => {
+      for (const peer of peers) {
+        const otherHalf = sim.peers.filter(({ index }) => index % 2 !== peer.index % 2);
+        sim.cut(otherHalf, [peer]);
+      }
+    };
+    cutOff(sim.peers);
+    sim.runFor(30_000);
+    const random = forkRandom(seed, "turns");
+    const takeTurn = (peer: SimPeer) => {
+      sim.pause(peer);
+      sim.after(1_200 * random(), () => {
+        sim.resume(peer);
+        sim.after(1_200 * random(), () => takeTurn(peer));
+      });
+    };
+    sim.peers.forEach(takeTurn);
+    for (const { index } of sim.peers) {
+      sim.heal();
+      cutOff(sim.peers.slice(index + 1));
+      sim.runFor(200);
+    }
+    expectWhole(sim, 5_000);
+    sim.runFor(8_000);
+    const halfOf = (name: string) => Number(name.slice("peer-".length)) % 2;
+    expect(lists.removals.filter(({ by, of }) => halfOf(by) === halfOf(of))).toEqual([]);
+  },
+);

@@ -17,6 +17,8 @@ const HEARD_MS = 20;
 const LINKED_MS = 200;
 /** An failure report takes effect after two probe timeouts. */
 const GRACE_MS = 1_000;
+/** An unconfirmed report on a member that answers takes effect after eight periods. */
+const LONG_GRACE_MS = 8_000;
 const MANY = 24;
 /** After that a member is no newcomer, of whom another has to prove that it is back. */
 const PROVING_MS = 31_000;
@@ -165,9 +167,9 @@ alone(
     stage.pass(2 * GRACE_MS);
     stage.check("which it gave", lists(subject, member.address));
     reporter.tells([forged(failed.address, { status: "failed" })], { unconfirmed: true });
-    stage.pass(HEARD_MS);
+    stage.pass(LONG_GRACE_MS - GRACE_MS);
     stage.check("a failure report waits", lists(subject, failed.address));
-    stage.pass(GRACE_MS);
+    stage.pass(GRACE_MS + HEARD_MS);
     stage.check("and takes effect where nobody contradicts", !lists(subject, failed.address));
     failed.tells([forged(third.address, { status: "failed" })]);
     stage.pass(2 * GRACE_MS);
@@ -220,7 +222,7 @@ alone(
     for (const { address } of reported) {
       nth(links, 0).tells([forged(address, { status: "failed" })], { unconfirmed: true });
     }
-    stage.pass(GRACE_MS + HEARD_MS);
+    stage.pass(LONG_GRACE_MS + HEARD_MS);
     const dead = reported.filter(({ address }) => !lists(subject, address));
     stage.atMost("failure reports that took effect", dead.length, 3);
     stage.check("three did", dead.length === 3);

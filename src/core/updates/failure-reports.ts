@@ -39,15 +39,23 @@ export class FailureReports {
   }
 
   /** Lets a record wait, unless one that says as much waits already, or too many of that reporter. */
-  hold(failureReport: Omit<FailureReport, "dueAtMs">, now: number): "held" | "known" | "too-many" {
+  hold(
+    failureReport: Omit<FailureReport, "dueAtMs">,
+    now: number,
+    graceMs: number = this.#graceMs,
+  ): "held" | "known" | "too-many" {
     const { record, from } = failureReport;
     const held = this.#waiting.get(record.address);
-    if (held !== undefined && !isNewer(record, held.record)) return "known";
+    if (held !== undefined && !isNewer(record, held.record)) {
+      const isSame = !isNewer(held.record, record);
+      if (isSame && !failureReport.isDoubted) this.hasten(held, now + graceMs);
+      return "known";
+    }
     if (from !== undefined && (this.#counts.get(from) ?? 0) >= this.#limit) return "too-many";
     if (held !== undefined) this.#end(held);
     // Info that changes all the time is applied once per grace period.
     const isWord = record.status === "live" && held?.record.status === "live";
-    const dueAtMs = isWord ? held.dueAtMs : now + this.#graceMs;
+    const dueAtMs = isWord ? held.dueAtMs : now + graceMs;
     this.#waiting.set(record.address, { ...failureReport, dueAtMs });
     if (from !== undefined) this.#counts.set(from, (this.#counts.get(from) ?? 0) + 1);
     return "held";
@@ -73,9 +81,9 @@ export class FailureReports {
     return this.#waiting.get(address);
   }
 
-  /** Its grace is over. */
-  hasten(failureReport: FailureReport, now: number): void {
-    failureReport.dueAtMs = Math.min(failureReport.dueAtMs, now);
+  /** Its grace is over by that time. */
+  hasten(failureReport: FailureReport, atMs: number): void {
+    failureReport.dueAtMs = Math.min(failureReport.dueAtMs, atMs);
   }
 
   nextAtMs(): number {

@@ -207,7 +207,8 @@ export class Updates {
     const record = this.#lasting(told, now);
     if (!this.#context.admission.admits(record, from, claimKind, now)) return false;
     const listed = this.#listedUnder(record);
-    if (listed !== undefined && from !== record.address) {
+    // A member holds the declaration of others until it refutes it, so only its leave is its own word.
+    if (listed !== undefined && (from !== record.address || record.status === "failed")) {
       if (this.#isCutOff(from) && record.status === "failed") return false;
       if (claimKind !== "passed" || this.#isDoubtful(record, listed, from, now)) {
         return this.#reportFailure(record, source, `${from} says so`, now);
@@ -347,9 +348,13 @@ export class Updates {
     reason: string,
     now: number,
   ): boolean {
-    const { table, rumors, rejections } = this.#context;
-    const failureReport = { record, from, isDoubted: claimKind !== "passed", reason };
-    const held = this.#failureReports.hold(failureReport, now);
+    const { table, rumors, rejections, timing } = this.#context;
+    const isDoubted = claimKind !== "passed";
+    // Against a member that answers us, such a claim is worth no more than a suspicion that nobody confirms.
+    const isWeak =
+      isDoubted && record.status === "failed" && this.#isAnswering(record.address, now);
+    const graceMs = isWeak && from !== undefined ? timing.maxSuspicionMs : timing.graceMs;
+    const held = this.#failureReports.hold({ record, from, isDoubted, reason }, now, graceMs);
     if (held === "too-many") rejections.add("too-many-failure-reports", from ?? record.address);
     if (held !== "held") return false;
     if (from !== undefined) this.#tellSubject(record);
