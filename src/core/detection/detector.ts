@@ -40,7 +40,10 @@ export interface DetectorContext extends IsolationContext {
   readonly refutation: Refutation;
   readonly newcomers: Newcomers;
   readonly warnings: Warnings;
-  readonly control: { openBeside(address: string, now: number): LinkState | undefined };
+  readonly control: {
+    openBeside(address: string, now: number): LinkState | undefined;
+    closeHung(address: string): void;
+  };
   readonly prober: {
     probeOver(link: LinkState, address: string, isExchange: boolean, now: number): void;
   };
@@ -105,6 +108,8 @@ export class Detector {
       onReachedBy: (watcher, address, now) => {
         const message = `${table.own.address} cannot reach ${address}, though ${watcher} can: check the routes and firewalls between the two`;
         context.warnings.raise("member-unreachable", address, message, now, "may-settle");
+        // Requests take a detour only when there is no link.
+        context.control.closeHung(address);
       },
       declareFailed: (...declared) => this.#declareFailed(...declared),
       setOutOfReach: (address, now) => {

@@ -254,6 +254,12 @@ export class LinkControl {
     }
   }
 
+  /** Closes the links to that member if all of them hang. */
+  closeHung(address: string): void {
+    const ready = this.#parts.links.readyBefore(address, Number.POSITIVE_INFINITY);
+    if (ready.every(isHung)) for (const link of ready) this.close(link, "nothing comes over it");
+  }
+
   /** A machine that vanished has ended none of its links; nobody is at their other end any more. */
   closeBefore(address: string, generation: number): void {
     for (const link of this.#parts.links.readyBefore(address, generation)) {
