@@ -84,22 +84,25 @@ test("health names a pair that cannot reach each other, until they can", () => {
   expect(sim.runUntil(isClear, { withinMs: 15_000 })).toBeDefined();
 });
 
-test.each(SEEDS)("requests between a cut pair go through a third member (seed %i)", async (seed) => {
-  const sim = cluster(seed, 4);
-  const [one, other] = [sim.peer(0), sim.peer(1)];
-  let runs = 0;
-  other.peer.handle("count", {}, () => ++runs);
-  sim.partition([one], [other]);
-  const answers: unknown[] = [];
-  for (let second = 0; second < 30; second += 1) {
-    const answer = one.peer.request(other.address, "count", "", { timeoutMs: 15_000 });
-    answers.push(answer.catch((error) => error.reason));
-    await sim.runForAsync(1_000);
-  }
-  await sim.runForAsync(15_000);
-  expect(await Promise.all(answers)).toEqual(answers.map((_, index) => index + 1));
-  expect(runs).toBe(30);
-});
+test.each(SEEDS)(
+  "requests between a cut pair go through a third member (seed %i)",
+  async (seed) => {
+    const sim = cluster(seed, 4);
+    const [one, other] = [sim.peer(0), sim.peer(1)];
+    let runs = 0;
+    other.peer.handle("count", {}, () => ++runs);
+    sim.partition([one], [other]);
+    const answers: unknown[] = [];
+    for (let second = 0; second < 30; second += 1) {
+      const answer = one.peer.request(other.address, "count", "", { timeoutMs: 15_000 });
+      answers.push(answer.catch((error) => error.reason));
+      await sim.runForAsync(1_000);
+    }
+    await sim.runForAsync(15_000);
+    expect(await Promise.all(answers)).toEqual(answers.map((_, index) => index + 1));
+    expect(runs).toBe(30);
+  },
+);
 
 test("health points to packet size when links keep stalling, and not after one stall", () => {
   const sim = cluster(1, 4);
