@@ -52,7 +52,7 @@ export class PeerRuntime {
   readonly watchers: ListWatchers;
   readonly #shutdown = new AbortController();
   #info: PeerInfo;
-  /** Whom the others do not list names no owners: its keys are theirs. */
+  /** A peer that the others do not list names no owners, because they have taken over its keys. */
   #isListed = true;
   #isDraining = false;
   #onLeaveEnded: () => void = () => {};
@@ -120,12 +120,12 @@ export class PeerRuntime {
     });
   }
 
-  /** Whether it knows nobody yet of those to whom its seeds lead: their keys are not its own. */
+  /** Whether its seeds lead to other peers and it has met none yet. It must not take their keys for its own. */
   get #isSeeking(): boolean {
     return this.engine.listSize === 1 && this.seeds.leadToOthers && !this.members.hasMetOthers;
   }
 
-  /** Begins to act. */
+  /** Starts the peer's activity. */
   begin(): void {
     const { options, keeper } = this.setup;
     options.logger.info({ address: this.engine.address, name: options.info.name }, "started");
@@ -138,7 +138,7 @@ export class PeerRuntime {
     this.readiness.begin();
   }
 
-  /** Whether it leaves or stops, or has done so. */
+  /** Whether the peer is leaving or stopping, or has done so. */
   get isEnding(): boolean {
     return this.#leaving !== undefined || this.isStopping;
   }
@@ -152,7 +152,7 @@ export class PeerRuntime {
     return this.#stopping !== undefined;
   }
 
-  /** What the application wrote: others are told more. */
+  /** The info as the application wrote it, without the reserved keys that others also get. */
   get info(): PeerInfo {
     return this.#info;
   }
@@ -164,14 +164,14 @@ export class PeerRuntime {
     this.#tellInfo();
   }
 
-  /** To be called when an application looks: it may be the first that happens since a wake-up was lost. */
+  /** Call on each read by the application, which may be the first event since a wake-up was lost. */
   checkWake(): void {
     this.engine.checkWake();
     this.readiness.checkWake();
     this.callReports.checkWake();
   }
 
-  /** The figures of the engine, with those of all that stands beside it. */
+  /** The figures of the engine and of all other parts. */
   stats(): PeerStats {
     const { keeper, network } = this.setup;
     const stats = this.engine.stats(this.engine.messages?.core.sizes);
@@ -203,7 +203,7 @@ export class PeerRuntime {
     this.setup.network.announceShutdown?.();
   }
 
-  /** Tells the others that this peer goes, then stops. */
+  /** Tells the others that this peer is leaving, then stops. */
   leave(): Promise<void> {
     this.announceShutdown();
     // The peer keeps running during the hand-over, because handlers and `close` may use it.
@@ -360,7 +360,7 @@ export class PeerRuntime {
     this.#onOwnersChanged();
   }
 
-  /** There may be others, or this peer names them from now on, or no more. */
+  /** The owners may have changed, or this peer has started or stopped naming them. */
   #onOwnersChanged(): void {
     this.ownership.onChanged();
     this.watchers.onChanged();

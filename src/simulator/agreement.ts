@@ -1,11 +1,11 @@
-// Whether the peers of a simulation list each other alike, and how two of them differ.
+// Whether the peers of a simulation agree on their member lists, and how two of them differ.
 
 import { sameFingerprint } from "../core/base/fingerprint.js";
 import { SimOriginal } from "./original.js";
 import type { Processes, SimProcess } from "./processes.js";
 import type { SimPeer } from "./sim-peer.js";
 
-/** True when these running peers list each other, and the originals that can be found, alike. */
+/** True if these running peers have equal lists, which hold each other and the originals that can be found. */
 export function listEachOther(running: readonly SimPeer[], processes: Processes): boolean {
   const peers = running.filter(({ hasYielded }) => !hasYielded);
   const first = peers[0]?.fingerprint;
@@ -46,7 +46,7 @@ function leadsToOurs(original: SimOriginal, processes: Processes): boolean {
   return false;
 }
 
-/** What the first of the running peers and another say of an address, where they do not say the same. */
+/** Describes the first address on which the first running peer and another one disagree. */
 export function firstDifference({ running, all }: Processes): string | undefined {
   const [first, ...others] = running;
   if (first === undefined) return undefined;

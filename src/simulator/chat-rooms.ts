@@ -17,7 +17,7 @@ const MOST_AT_ONCE = 12;
 const EXPIRY_MS = 11_000;
 const WAIT = { timeoutMs: 3_000 };
 
-/** What the chat servers work with. */
+/** The dependencies of {@link ChatRooms}. */
 export interface ChatContext {
   readonly sim: Simulator;
   readonly random: Random;

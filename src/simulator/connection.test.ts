@@ -1,5 +1,5 @@
-// A simulated TCP connection: what a dial takes and how it fails, and that all that is sent arrives
-// in order, late where packets are lost, for as long as the connection is there.
+// A simulated TCP connection: a dial's time and failures, and in-order delivery, delayed by packet loss, for as long as
+// the connection lasts.
 
 import { describe, expect, test } from "vitest";
 import {
@@ -39,7 +39,7 @@ function dial({ notes, to, connection }: Scene): void {
   });
 }
 
-/** A connection that is there. */
+/** An established connection. */
 function connected(options: BareWorldOptions = {}): Scene {
   const made = scene(options);
   dial(made);
@@ -174,7 +174,7 @@ describe("what is sent", () => {
     world.network.heal();
     connection.forward.send(100, notes.noting("second"));
     world.advance(10_000);
-    // The second arrives at 160 and is acknowledged at 170; else the first would be sent at 300.
+    // The second arrives at 160 and is acknowledged at 170; otherwise the first would be resent at 300.
     expect(notes.all.map(([atMs, what]) => [Math.round(atMs), what])).toEqual([
       [180, "first"],
       [180, "second"],

@@ -1,5 +1,5 @@
-// A simulated TCP connection: what is lost is sent again, later, and all that comes behind it on the
-// connection waits for it. Nothing vanishes but with the connection itself.
+// A simulated TCP connection. Lost data is retransmitted later, and everything behind it waits. Data is lost only with
+// the connection itself.
 
 import type { ConnectionEnd, Host, InboundConnection } from "./host.js";
 import type { Network } from "./network.js";
@@ -12,7 +12,7 @@ const DIAL_RETRANSMIT_MS = 1_000;
 /** Linux: the longest wait between two retransmissions. */
 const MAX_RETRANSMIT_MS = 120_000;
 
-/** What connections are made in. */
+/** The schedule and the network that connections use. */
 export interface World {
   readonly schedule: Schedule;
   readonly network: Network;
@@ -24,7 +24,7 @@ interface Packet {
   hasArrived: boolean;
   /** When it was sent last. */
   sentAtMs: number;
-  /** Ends the wait for its retransmission, where it is lost; undefined where it is on its way. */
+  /** The scheduled retransmission of a lost packet; undefined while it is in flight. */
   retry: Scheduled | undefined;
 }
 
@@ -50,7 +50,7 @@ export class OneWay {
     this.#isStuck = isStuck;
   }
 
-  /** Sends a message; `onArrive` runs when it, and all before it, are there. */
+  /** Sends a message. `onArrive` runs once it and all earlier ones have arrived. */
   send(bytes: number, onArrive: () => void): void {
     const { network, schedule } = this.#world;
     const from = this.#from;
@@ -104,7 +104,7 @@ export class OneWay {
     if (this.#packets.length > 0) this.#acknowledge(packet);
   }
 
-  /** The acknowledgement of what came tells of what was sent before it and is missing (RACK). */
+  /** A packet's acknowledgement reveals that earlier ones are missing (RACK). */
   #acknowledge({ sentAtMs }: Packet): void {
     const { network, schedule } = this.#world;
     const isMissing = (packet: Packet): boolean =>
@@ -156,7 +156,7 @@ export class Connection implements InboundConnection {
     return this.#end !== undefined;
   }
 
-  /** Begins to dial. `onAccept` runs at the other side when the connection is there. */
+  /** Begins to dial. `onAccept` runs at the other side once the connection is established. */
   dial(onAccept: () => void): void {
     this.#attemptDial(DIAL_RETRANSMIT_MS, onAccept);
   }
@@ -167,7 +167,7 @@ export class Connection implements InboundConnection {
     else this.#waiting.push(run);
   }
 
-  /** Tells when the connection ends; the returned function stops that. */
+  /** Calls back when the connection ends. The returned function unsubscribes. */
   onEnd(run: (end: ConnectionEnd) => void): () => void {
     this.#onEnds.add(run);
     return () => this.#onEnds.delete(run);
@@ -187,7 +187,7 @@ export class Connection implements InboundConnection {
     this.#onEnds.clear();
   }
 
-  /** The dialled side tells the dialling one that nobody is there, if anything gets through. */
+  /** The dialled side sends a reset, if the network lets it through. */
   resetFromFarEnd(end: ConnectionEnd): void {
     const { network, schedule } = this.#world;
     if (this.#end !== undefined || network.isCut(this.to, this.from)) return;

@@ -21,7 +21,7 @@ export interface Costs {
   readonly frameSendMs: number;
   /** CPU of receiving one. */
   readonly frameReceiveMs: number;
-  /** CPU of one side of a connection that is made and closed without a word. */
+  /** CPU of one side of a connection that is opened and closed without sending data. */
   readonly portProbeMs: number;
   /** CPU of each kilobyte (1,000 bytes) sent or received. */
   readonly kilobyteMs: number;

@@ -1,5 +1,5 @@
-// What a hostile member of a simulation can say: the protocol's own frames, with anything in them. Each
-// deceit is drawn alone or with others, and says something again and again.
+// The lies of a hostile member: the protocol's own frames, with arbitrary content. Deceits are drawn alone or together,
+// and repeat their lie.
 
 import { type Random, randomIndex } from "../core/base/random.js";
 import type { Frame } from "../core/links/frames.js";
@@ -9,16 +9,16 @@ import type { HostileMember } from "./hostile-member.js";
 
 /** One way to deceive. */
 export interface Deceit {
-  /** Said again and again. */
+  /** Called repeatedly to send a lie. */
   says?(liar: HostileMember, random: Random): void;
-  /** What becomes of what its honest half would send; undefined for silence. */
+  /** Rewrites a frame that its honest half would send; undefined drops the frame. */
   rewrites?(frame: Frame, random: Random): Frame | undefined;
 }
 
 const HOUR_MS = 3_600_000;
 const YEAR_MS = 8_766 * HOUR_MS;
 const DAY_MINUTES = 1_440;
-/** What is said of members that do not exist comes in such parts. */
+/** The number of invented members per lie. */
 const INVENTED_AT_ONCE = 20;
 const NOWHERE = 100;
 const QUESTIONS_AT_ONCE = 40;
@@ -35,7 +35,7 @@ function victimOf(liar: HostileMember, random: Random): MemberRecord | undefined
   return pick(others, random);
 }
 
-/** An address at which nobody is: one of so many that a run goes on at a bearable pace. */
+/** An unused address, from a range small enough to keep the run fast. */
 function nowhere(random: Random): string {
   return `10.200.0.${1 + randomIndex(NOWHERE, random)}:7946`;
 }
@@ -67,14 +67,14 @@ function named<Name extends string>(
 
 /** All deceits, by their names. */
 const DECEITS = named({
-  /** Live members are dead, and most watchers agreed. */
+  /** Declares live members dead, as if most watchers had agreed. */
   declarations: {
     says(liar, random) {
       const victim = victimOf(liar, random);
       if (victim?.status === "live") liar.tells(dead(victim, random));
     },
   },
-  /** Another name, by a higher version. */
+  /** Gives a member another name, at a higher version. */
   names: {
     says(liar, random) {
       const victim = victimOf(liar, random);
@@ -83,7 +83,7 @@ const DECEITS = named({
       liar.tells({ ...victim, version, name: `forged-${version}` });
     },
   },
-  /** The highest numbers that anybody believes, above which their owner has to rise. */
+  /** Claims the highest acceptable counters, which their owner must then rise above. */
   counters: {
     says(liar, random) {
       const victim = victimOf(liar, random);
@@ -97,7 +97,7 @@ const DECEITS = named({
       }
     },
   },
-  /** What was true once. */
+  /** Replays old records. */
   replays: {
     says(liar, random) {
       const { records } = liar;
@@ -109,13 +109,13 @@ const DECEITS = named({
   },
   /** Members that do not exist. */
   invented: { says: (liar, random) => liar.tells(...invented(liar, random)) },
-  /** The tombstones of such, which take the places of true ones. */
+  /** Tombstones of invented members, which displace real ones. */
   tombstones: {
     says(liar, random) {
       liar.tells(...invented(liar, random).map((record) => dead(record, random)));
     },
   },
-  /** Its watchers' questions are answered by what is not so. */
+  /** Gives false answers to indirect probes. */
   results: {
     rewrites(frame, random) {
       if (frame.type !== "indirect-result") return frame;
@@ -123,7 +123,7 @@ const DECEITS = named({
       return { ...frame, result, late: randomIndex(10, random) };
     },
   },
-  /** It passes nothing on, and its list is always that of the other. */
+  /** Passes nothing on, and always claims that the two lists are equal. */
   silence: {
     rewrites(frame) {
       if (frame.type === "rumors" || frame.type === "records") return undefined;
@@ -131,12 +131,12 @@ const DECEITS = named({
       return { ...frame, comparison: { type: "same" } };
     },
   },
-  /** It answers some probes and no others. */
+  /** Answers only some probes. */
   moods: {
     rewrites: (frame, random) =>
       frame.type === "probe-answer" && random() < 0.5 ? undefined : frame,
   },
-  /** Questions without end, each of which costs an answer. */
+  /** Floods the others with requests, each of which costs an answer. */
   questions: {
     says(liar, random) {
       for (let seq = 1; seq <= QUESTIONS_AT_ONCE; seq += 1) {
@@ -148,7 +148,7 @@ const DECEITS = named({
       }
     },
   },
-  /** It has others suspected, by asking who reaches them. */
+  /** Casts suspicion on others by sending indirect probes about them. */
   doubts: {
     says(liar, random) {
       const victim = victimOf(liar, random);
@@ -164,7 +164,7 @@ const DECEITS = named({
       });
     },
   },
-  /** Others may have time, who are nowhere. */
+  /** Claims to be busy, and suggests addresses where no peer is. */
   busy: {
     rewrites(frame, random) {
       if (frame.type !== "probe-answer") return frame;
@@ -172,7 +172,7 @@ const DECEITS = named({
       return { ...frame, comparison: { type: "busy", addresses } };
     },
   },
-  /** More links than one, each with a clock of its own. */
+  /** Opens extra links, each with a different clock. */
   clocks: {
     says(liar, random) {
       const victim = victimOf(liar, random);
@@ -184,7 +184,7 @@ const DECEITS = named({
     rewrites: (frame) =>
       frame.type === "hello" ? { ...frame, clock: frame.clock + 10 * YEAR_MS } : frame,
   },
-  /** Clusters without end, which are all to be one. */
+  /** Claims an endless stream of cluster ids to merge. */
   clusters: {
     says(liar, random) {
       const { hello } = liar;
@@ -201,7 +201,7 @@ export type DeceitName = keyof typeof DECEITS;
 /** All names. */
 export const DECEIT_NAMES = Object.keys(DECEITS) as readonly DeceitName[];
 
-/** Has a hostile member deceive in these ways, from now on as long as its process runs. */
+/** Makes a hostile member deceive in these ways for as long as its process runs. */
 export function deceive(
   liar: HostileMember,
   names: readonly DeceitName[],
@@ -218,7 +218,7 @@ export function deceive(
   });
 }
 
-/** Some of all deceits, and at least one. */
+/** A random subset of the deceits, never empty. */
 export function drawDeceits(random: Random): DeceitName[] {
   const drawn = DECEIT_NAMES.filter(() => random() < 0.2);
   return drawn.length > 0 ? drawn : [pick(DECEIT_NAMES, random) ?? "declarations"];

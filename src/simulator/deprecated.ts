@@ -23,7 +23,7 @@ export interface RosterChange extends TableChange {
   readonly after: Required<MemberRecord> | undefined;
 }
 
-/** A change of what is held of one member, for checkers; undefined for what is not live. */
+/** A change of one member's record, for checkers. A record that is not live is undefined. */
 export interface RecordChange extends CurrentRecordChange {
   /** @deprecated Use `wasDead`. */
   readonly wasGone: boolean;
@@ -31,7 +31,7 @@ export interface RecordChange extends CurrentRecordChange {
 
 /** CPU time and bytes of the real transport, for one side of each. */
 export interface Costs extends Omit<CurrentCosts, "portProbeMs"> {
-  /** CPU of one side of a connection that is made and closed without a word. Default: as measured. */
+  /** CPU of one side of a connection that is opened and closed without sending data. Default: as measured. */
   readonly portProbeMs?: number;
   /** @deprecated Use `portProbeMs`. */
   readonly knockMs?: number;

@@ -1,17 +1,17 @@
-// What ends a random run: in a cluster that has agreed and is calm, one thing after the other happens
-// that everyone is to see in time. It shows what the faults before have left behind.
+// The end of a random run. In a calm, converged cluster, a few acts happen that all peers must see in time. This shows
+// what the earlier faults have left behind.
 
 import { type Random, randomIndex } from "../core/base/random.js";
 import type { Stage } from "./faults/fault.js";
 import type { SimPeer } from "./sim-peer.js";
 
-/** So many acts, and the ping periods from one to the next. */
+/** The number of acts, and the ping periods between them. */
 const ACTS = 3;
 const PERIODS_BETWEEN = 60;
-/** Long enough for whatever an act brings with it. */
+/** Long enough for all the consequences of an act. */
 const LEAST_BETWEEN_MS = 8_000;
 
-/** Has a few acts happen, one after the other. */
+/** Plays a few acts, one after the other. */
 export function playEpilogue(stage: Stage, random: Random): void {
   const { sim, pingPeriodMs } = stage;
   const betweenMs = Math.max(LEAST_BETWEEN_MS, PERIODS_BETWEEN * pingPeriodMs);
@@ -28,7 +28,7 @@ export function playEpilogue(stage: Stage, random: Random): void {
   }
 }
 
-/** A person wants it off all lists, before its time is over. */
+/** An operator removes a dead member from all lists before it expires. */
 function forget({ peer }: SimPeer, { address }: SimPeer): void {
   const status = peer.detail(address)?.status;
   if (status === "failed" || status === "left") peer.forget(address);

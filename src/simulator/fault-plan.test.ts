@@ -1,5 +1,5 @@
-// Plans of random faults: the same for the same seed whatever they happen to, of every kind, and each
-// kind happens, says so, and is over when it should be.
+// Random fault plans: a seed gives the same plan on any stage, all kinds occur, and each kind fires, reports that, and
+// ends on time.
 
 import { describe, expect, test } from "vitest";
 import {
@@ -18,7 +18,7 @@ const SEED_NAME = "seeds.test";
 const SEED_IPS = ["10.0.0.1", "10.0.0.2"];
 const SEEDS = 2_000;
 
-/** A cluster of so many, with another beside it, and seeds by name. */
+/** A cluster of `peers` peers, with another cluster beside it, and seeds by name. */
 function stageOf(peers: number): Stage {
   const sim = new Simulator({
     seed: 1,
@@ -36,7 +36,7 @@ function stageOf(peers: number): Stage {
   };
 }
 
-/** What of a plan happens, and when anything of it is done. */
+/** The faults of a plan that fire, and the times of all their actions. */
 function happenings(stage: Stage, plan: readonly PlannedFault[], untilMs: number) {
   const fired: PlannedKind[] = [];
   const atMs: number[] = [];

@@ -26,16 +26,16 @@ export const PLANNED_KINDS = Object.keys(KINDS) as readonly PlannedKind[];
 
 /** The share of the kinds that a run draws its faults from. */
 const KIND_SHARE = 0.4;
-/** A run has from so many faults. */
+/** The minimum number of faults in a run. */
 const FEWEST = 2;
-/** And up to so many more. */
+/** The bound on the number of further faults. */
 const MORE = 12;
 /** The shortest fault of a fast run. */
 const SHORTEST_MS = 200;
 
 /** What a plan is drawn for. */
 export interface PlanShape {
-  /** Each fault is over before. */
+  /** Every fault ends before this time. */
   readonly endMs: number;
   /** Whether a member lies meanwhile. */
   readonly hasLiar?: boolean | undefined;
@@ -49,13 +49,13 @@ export function drawFaultPlan(seed: number, { endMs, hasLiar }: PlanShape): Plan
   const plan = Array.from({ length: count }, (_, number) => {
     return drawFault(number, kinds, endMs, random);
   });
-  // The last, and of its own chance: the others are those of the same run without it.
+  // Drawn last and from its own generator, so that the other faults are the same without it.
   const liar = (): PlannedFault =>
     drawFault(count, ["hostile-member"], endMs, forkRandom(seed, "liar"));
   return hasLiar === true ? [...plan, liar()] : plan;
 }
 
-/** Has the faults of a plan happen in a simulation; `onFired` is told of each that does. */
+/** Schedules a plan's faults in a simulation. `onFired` is called for each one that happens. */
 export function applyFaultPlan(
   stage: Stage,
   plan: readonly PlannedFault[],

@@ -38,7 +38,7 @@ export class HonestWatch {
     });
   }
 
-  /** Who goes by itself is missing rightly from now on, and misses nobody. */
+  /** Stops watching a peer that really goes. From now on it is rightly missing, and misses nobody. */
   giveUp(peer: SimPeer): void {
     this.#count();
     this.#honest.delete(peer);
@@ -60,7 +60,7 @@ export class HonestWatch {
     this.#stop();
   }
 
-  /** Pairs and milliseconds that were watched. */
+  /** Adds up the watched time, in milliseconds per pair. */
   #count(): void {
     const { size } = this.#honest;
     this.#watchedMs += (this.#sim.nowMs - this.#atMs) * size * (size - 1);

@@ -9,7 +9,7 @@ export type ConnectionEnd = "closed" | "reset" | "refused";
 
 /** A connection as the side that was dialled sees it. */
 export interface InboundConnection {
-  /** Tells the dialling side that nobody is there any more, if anything gets through. */
+  /** Sends the dialling side a reset, if the network lets it through. */
   resetFromFarEnd(end: ConnectionEnd): void;
 }
 
@@ -31,7 +31,7 @@ export interface HostCounters {
   dials: number;
 }
 
-/** What computes for one host, or for several that wait for each other then. */
+/** The CPU of one host, or of several hosts that then wait for each other. */
 export interface Cpu {
   /** When it has done all that it was given. */
   freeAtMs: number;
@@ -63,11 +63,11 @@ export class Host {
   clockRate = 1;
   /** When its network card has sent all that it was given. */
   sendFreeAtMs = 0;
-  /** What its network card sends, in bytes a millisecond; undefined: as the network's others. */
+  /** Its bandwidth, in bytes a millisecond; undefined for the network's default. */
   bytesPerMs: number | undefined;
   /** The longest message that its process takes; longer ones end their link. */
   maxMessageBytes = Number.POSITIVE_INFINITY;
-  /** Connections made before carry nothing any more: something in between has forgotten them. */
+  /** Connections made before this time carry nothing any more, because a middlebox has forgotten them. */
   forgottenAtMs = Number.NEGATIVE_INFINITY;
   readonly #schedule: Schedule;
   readonly #cpu: Cpu;
@@ -75,7 +75,7 @@ export class Host {
   #isStopped = false;
   #isBlocked = false;
   #asleepSinceMs: number | undefined;
-  /** For how long its monotonic clock has stood still, all in all. */
+  /** The total time for which its monotonic clock has stood still. */
   #frozenMs = 0;
   #pausedWork: (() => void)[] = [];
   #blockedMessages: (() => void)[] = [];
@@ -118,7 +118,7 @@ export class Host {
     return this.#asleepSinceMs !== undefined;
   }
 
-  /** True while nothing that has arrived is taken in by the process. */
+  /** True while the process handles no input. */
   get isDeaf(): boolean {
     return this.isPaused || this.#isBlocked;
   }
@@ -271,7 +271,7 @@ export class Host {
     let frozenMs = this.#frozenMs;
     const onDue = (): void => {
       if (this.life !== life || isCancelled) return;
-      // What is left of it counts from the end of a sleep that the clock did not count.
+      // The timer's remaining time counts from the end of a sleep that the clock did not count.
       dueMs += this.#frozenMs - frozenMs;
       frozenMs = this.#frozenMs;
       if (this.isAsleep) this.#dueAsleep.push(onDue);
@@ -294,7 +294,7 @@ export class Host {
   }
 
   #reset(): void {
-    // What it was given for others is still to be done.
+    // A shared CPU still has other hosts' work to do.
     if (!this.#sharesCpu) this.#cpu.freeAtMs = 0;
     this.#isStopped = false;
     this.#isBlocked = false;

@@ -1,5 +1,5 @@
-// A peer of a simulation that has gone over to the enemy: it speaks the protocol perfectly, holds its
-// links and answers probes as all do, and besides says whatever it is told to say.
+// A simulated peer that has turned hostile. It speaks the protocol perfectly, keeps its links and answers probes like
+// any other, and also sends whatever lies it is given.
 
 import type { Frame, Hello } from "../core/links/frames.js";
 import { PROTOCOL_VERSION } from "../core/links/hello-validation.js";
@@ -9,12 +9,12 @@ import type { Node } from "../core/node.js";
 import type { NodeEffect, NodeInput } from "../core/node-io.js";
 import type { SimPeer } from "./sim-peer.js";
 
-/** The time that a hostile member goes by. */
+/** The timers of a hostile member. */
 export interface HostileClock {
   after(delayMs: number, run: () => void): void;
 }
 
-/** Links of its own making are numbered from here, where its honest half never comes. */
+/** Its extra links are numbered from here, which its honest half never reaches. */
 const FIRST_EXTRA_LINK = 2 ** 40;
 const LINK_TIMEOUT_MS = 2_000;
 
@@ -23,15 +23,15 @@ export class HostileMember {
   readonly peer: SimPeer;
   readonly #clock: HostileClock;
   readonly #core: Node;
-  /** Whom each of its links leads to; "" for one made before it went over, which its next frame shows. */
+  /** The remote address of each link; "" for one opened before it turned hostile, which its next frame reveals. */
   readonly #links = new Map<number, string>();
   readonly #said: NodeEffect[] = [];
   #nextExtraLink = FIRST_EXTRA_LINK;
-  /** What becomes of each frame that its honest half would send. */
+  /** Rewrites each frame that its honest half would send. */
   rewrite: (frame: Frame, to: string | undefined) => Frame | undefined = (frame) => frame;
   /** How many frames of its own it has sent. */
   sent = 0;
-  /** What it has noted down, to say it again when it is no longer true. */
+  /** Records that it has saved, to replay them once they are out of date. */
   readonly heard: MemberRecord[] = [];
 
   constructor(clock: HostileClock, peer: SimPeer) {
@@ -52,22 +52,22 @@ export class HostileMember {
     };
   }
 
-  /** True while the process runs that went over. */
+  /** True while the process that turned hostile is running. */
   get isActive(): boolean {
     return this.peer.isRunning && this.peer.native === this.#core;
   }
 
-  /** Those whom it can talk to. */
+  /** The addresses that it has links to. */
   get linked(): string[] {
     return [...new Set(this.#links.values())];
   }
 
-  /** What its honest half says of itself. */
+  /** Its honest half's own record. */
   get own(): MemberRecord {
     return this.#core.own;
   }
 
-  /** What its honest half says as a link begins. */
+  /** The hello that its honest half would send. */
   get hello(): Hello {
     const { address, own, clusterIds } = this.#core;
     return {
@@ -91,7 +91,7 @@ export class HostileMember {
     return this.#core.records();
   }
 
-  /** Says something to all to whom it is linked, or to some of them. */
+  /** Sends a frame on all its links, or on those that `to` selects. */
   says(frame: Frame, to: (address: string) => boolean = () => true): void {
     for (const [linkId, address] of this.#links) {
       if (!to(address)) continue;
@@ -101,7 +101,7 @@ export class HostileMember {
     this.#utter();
   }
 
-  /** Tells of records as if most watchers had agreed on them. */
+  /** Sends records as if most watchers had agreed on them. */
   tells(...records: readonly MemberRecord[]): void {
     const words = { records: records.map(wholeRecord), first: true, unconfirmed: false };
     this.says({ type: "rumors", ...words });
@@ -118,14 +118,14 @@ export class HostileMember {
     this.#utter();
   }
 
-  /** What it holds of a member itself. */
+  /** Its own record of a member. */
   record({ address }: SimPeer): MemberRecord {
     const record = this.records.find((held) => held.address === address);
     if (record === undefined) throw new Error(`${address} is not known`);
     return record;
   }
 
-  /** Does it again and again, as long as its process runs. */
+  /** Repeats an action for as long as its process runs. */
   every(periodMs: number, act: () => void): void {
     const again = (): void => {
       if (!this.isActive) return;
@@ -135,9 +135,9 @@ export class HostileMember {
     this.#clock.after(periodMs, again);
   }
 
-  /** The driver takes what there is with the next thing that happens to the peer. */
+  /** Makes the driver collect the queued effects, which it does on the peer's next input. */
   #utter(): void {
-    // Its own address as a seed: it makes the driver look, and changes nothing.
+    // Adding its own address as a seed is such an input, and changes nothing.
     this.peer.peer.addSeed(this.peer.address).catch(() => {});
   }
 

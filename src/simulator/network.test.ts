@@ -1,10 +1,10 @@
-// The paths between hosts: how long packets take, which of them are lost, and who is cut off.
+// The paths between hosts: packet delays, losses and cuts.
 
 import { describe, expect, test } from "vitest";
 import { BareWorld } from "../../test/simulator/bare-world.js";
 import type { NetworkOptions } from "./network.js";
 
-/** How long so many packets take from one host to another. */
+/** The delays of `count` packets from one host to another. */
 function draws(world: BareWorld, from: string, to: string, count = 2_000): number[] {
   const a = world.host(from);
   const b = world.host(to);

@@ -1,4 +1,4 @@
-// The network between hosts: how long a packet takes, whether it arrives, and who is let through.
+// The network between hosts: how long a packet takes, whether it arrives, and which dials are refused.
 
 import type { Random } from "../core/base/random.js";
 import type { Host } from "./host.js";
@@ -40,7 +40,7 @@ interface LossRule extends Rule {
 const DEFAULT_LATENCY: Latency = { oneWayMs: 0.25, jitterMs: 0.1 };
 const DEFAULT_BYTES_PER_MS = 125_000;
 const SEGMENT_BYTES = 1_448;
-/** Ten megabits a second: on less, what many say at once takes its time. */
+/** Ten megabits a second. On a slower network, bursts from many peers are noticeably delayed. */
 const FAST_BYTES_PER_MS = 1_250;
 
 /** The paths between hosts. */
@@ -101,7 +101,7 @@ export class Network {
     return this.#cuts.length + this.#refusals.length + this.#losses.length === 0;
   }
 
-  /** True when nothing gets from one host to the other: for a cut, or as one has vanished or sleeps. */
+  /** True if nothing gets from one host to the other: the path is cut, or a host has vanished or sleeps. */
   isCut(from: Host, to: Host): boolean {
     const isOff = !from.isUp || !to.isUp || from.isAsleep || to.isAsleep;
     return isOff || matches(this.#cuts, from, to);

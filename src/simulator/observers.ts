@@ -1,4 +1,4 @@
-// Who is told of what happens in a simulation, step by step; and the trace that it leaves.
+// The observers of a simulation's steps, and the trace that it leaves.
 
 import type { PeerInfo } from "../core/base/record.js";
 import type { MemberEvent } from "../core/membership/member.js";
@@ -88,13 +88,13 @@ export class Observers {
     return this.#trace.hash;
   }
 
-  /** Tells `observer` of all that happens from now on; the returned function ends that. */
+  /** Reports everything to `observer` from now on, until the returned function is called. */
   add(observer: StepObserver): () => void {
     this.#observers.add(observer);
     return () => this.#observers.delete(observer);
   }
 
-  /** Has each of them told of something that happens. */
+  /** Calls `tell` with each observer. */
   tellEach(tell: (observer: StepObserver) => void): void {
     for (const observer of this.#observers) tell(observer);
   }

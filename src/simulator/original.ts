@@ -10,9 +10,9 @@ import type { LegacyRecordCache } from "../wire/legacy-record-cache.js";
 import type { Host } from "./host.js";
 import { SimTransport, type SimWorld } from "./sim-transport.js";
 
-/** It has no deadlines: half a year of virtual time. */
+/** It has no deadlines, so the timeout is half a year of virtual time. */
 const NEVER_MS = 2 ** 34;
-/** A call that took as long will never end: the other side is no longer there. */
+/** A call that has taken this long will never end, because the other side is gone. */
 const STUCK_MS = 30_000;
 const UNBOUNDED = Number.MAX_SAFE_INTEGER;
 
@@ -31,9 +31,9 @@ export class SimOriginal {
   readonly #seeds: readonly string[];
   #name: string;
   #transport: SimTransport | undefined;
-  /** All that it was ever told, by address; a record marked as deleted is kept, and hidden. */
+  /** Every record that it ever received, by address. A deleted record is kept, but hidden. */
   #records = new Map<string, PeerRecord>();
-  /** Whom it dials, in the order of their turn. */
+  /** The addresses that it dials, in rotation order. */
   #turns: string[] = [];
   #isBusy = false;
   #busySinceMs = 0;
@@ -76,7 +76,7 @@ export class SimOriginal {
   }
 
   /**
-   * What it holds of itself: others can have changed it, since it takes what is newer.
+   * Its own record. Others may have changed it, since it accepts any newer one.
    *
    * @internal
    */
@@ -90,7 +90,7 @@ export class SimOriginal {
   }
 
   /**
-   * What takes the calls that come for it.
+   * The handler of its inbound calls.
    *
    * @internal
    */
@@ -142,7 +142,7 @@ export class SimOriginal {
 
   #tick(): void {
     this.host.setTimer(() => {
-      // Its loop is one thread: a period that comes while it is busy is lost.
+      // Its loop is single-threaded, so it skips a period that comes while it is busy.
       if (!this.#isBusy) this.#shareWithNext();
       this.#tick();
     }, this.#context.pingPeriodMs);
@@ -222,7 +222,7 @@ export class SimOriginal {
     const request = { address, method, messages, timeoutMs: NEVER_MS, maxMessages: UNBOUNDED };
     const { life } = this.host;
     this.#transport?.call(request, (outcome) => {
-      // What the process before was about is nothing to the one after it.
+      // A new process ignores the calls of the previous one.
       if (this.host.life === life) onEnd(outcome);
     });
   }

@@ -1,4 +1,4 @@
-// The processes of a simulation: peers and originals, each on a host of its own, and who is at which address.
+// The processes of a simulation, by address: peers and originals, each on its own host.
 
 import { DEFAULT_TIMING } from "../core/base/shared-timing.js";
 import { addressOf, type Cpu, Host } from "./host.js";

@@ -7,7 +7,7 @@ import { type RandomRunResult, runRandom } from "./random-run.js";
 import { replayCommand, shrink } from "./shrink.js";
 import { storyOf } from "./story.js";
 
-// Never dials again whom it has once dialled in vain, so that partitions do not heal everywhere.
+// Never redials an address after one failed dial, so that partitions do not heal everywhere.
 vi.mock("../core/discovery/dial-queue.js", async (importOriginal) => {
   const sound = await importOriginal<typeof DialQueueModule>();
   return {

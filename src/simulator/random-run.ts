@@ -20,7 +20,7 @@ import { Simulator } from "./simulator.js";
 /** Shards would triple the cost of larger runs. */
 const MOST_PEERS_WITH_SHARDS = 12;
 
-/** Which run; all that is not given is drawn from the seed. */
+/** Identifies a run. Anything that is not given is drawn from the seed. */
 export interface RandomRunOptions {
   readonly seed: number;
   readonly peers?: number | undefined;
@@ -32,19 +32,19 @@ export interface RandomRunOptions {
   readonly faultsForMs?: number | undefined;
   /** Whether its applications have shards and a singleton. Default: in small runs. */
   readonly hasShards?: boolean | undefined;
-  /** What CPU and bytes things cost. Default: as measured. */
+  /** The CPU time and bytes of each operation. Default: as measured. */
   readonly costs?: Costs | undefined;
-  /** Told of each step, beside the checkers. */
+  /** An observer in addition to the checkers. */
   readonly observer?: StepObserver | undefined;
 }
 
-/** What was thrown in a run, which ended by it. */
+/** The exception that ended a run. */
 interface ThrownInRun {
   readonly atMs: number;
   readonly error: unknown;
 }
 
-/** What came of a run. */
+/** The result of a run. */
 export interface RandomRunResult {
   readonly seed: number;
   readonly peers: number;
@@ -70,20 +70,20 @@ export interface RandomRunResult {
 /** How long all may take to agree once the faults have ended, in a run with short ping periods. */
 const AGREEMENT_WITHIN_MS = 60_000;
 const AGREEMENT_PERIODS = 300;
-/** How long nothing happens before it is asked what a cluster at rest costs, in ping periods. */
+/** The quiet ping periods before the cost of a cluster at rest is checked. */
 const SETTLE_PERIODS = 50;
 const SEED_NAME = "seeds.test";
 const SEED_PORT = 7_946;
 const PROBE_TIMEOUT_MS = 500;
 
-/** Makes one run. The same options give the same result, to the last step. What it throws is thrown. */
+/** Runs once, and rethrows any exception. The same options give the same result, to the last step. */
 export async function runRandom(options: RandomRunOptions): Promise<RandomRunResult> {
   const result = await tryRandom(options);
   if (result.thrown !== undefined) throw result.thrown.error;
   return result;
 }
 
-/** The same, where what it throws is a part of what came of it. */
+/** The same, but an exception becomes part of the result. */
 export async function tryRandom(options: RandomRunOptions): Promise<RandomRunResult> {
   const { seed, faultsForMs, observer } = options;
   const shape = drawShape(options);
@@ -152,8 +152,8 @@ class RandomWorld {
     this.#untilMs = untilMs;
     const { peers, originals, strangers, pingPeriodMs } = shape;
     const ours = peers - strangers;
-    // The first and the last know each other, and all others know both: whoever comes back to an
-    // empty memory has somebody to ask, of either kind. A twin is nobody to ask.
+    // The first and the last process know each other, and all others know both, so a peer that restarts without memory
+    // has a seed of either kind. A twin is never a seed.
     const last = originals > 0 ? peers + originals - 1 : ours - 1 - (shape.hasTwin ? 1 : 0);
     this.#seeds = [[0, last], [ours]];
     this.sim = this.#simulator(seed, costs);
@@ -210,10 +210,10 @@ class RandomWorld {
     }
     const withinMs = Math.max(AGREEMENT_WITHIN_MS, AGREEMENT_PERIODS * pingPeriodMs);
     if (checkers.checkAgreement(withinMs) === undefined) return;
-    // Callers take their reports back that long after their last call.
+    // Callers withdraw their reports this long after their last call.
     const reportsMs = this.#applications === undefined ? 0 : OUTCOME_KEPT_MS;
     await this.#runFor(reportsMs + SETTLE_PERIODS * pingPeriodMs);
-    // Links that something on the way had forgotten may have cost one its place meanwhile: it comes back by itself.
+    // A peer may have been removed meanwhile because a middlebox forgot its links. It comes back by itself.
     if (checkers.checkAgreement(withinMs) === undefined) return;
     checkers.checkAtRest();
     await this.#applications?.checkAtRest();
@@ -227,7 +227,7 @@ class RandomWorld {
     else await this.sim.runForAsync(durationMs);
   }
 
-  /** Whatever is wrong ends, and the seeds are there: others may know nobody else. */
+  /** Ends all faults, and restarts the seeds, since other peers may know nobody else. */
   #endFaults(): void {
     const { sim } = this;
     sim.heal();

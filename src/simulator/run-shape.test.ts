@@ -1,5 +1,5 @@
-// What random runs are like: every branch is drawn often enough to matter, what cannot be together is
-// not, and what is given changes nothing else.
+// The shapes of random runs: every branch is drawn often enough, incompatible ones never meet, and a given value
+// changes nothing else.
 
 import { describe, expect, test } from "vitest";
 import { drawShape, type RunShape } from "./run-shape.js";

@@ -33,9 +33,9 @@ export interface RunShape {
   readonly startOverMs: number;
   /** Whether each lists all from the start, as if they had run for long. */
   readonly startsConverged: boolean;
-  /** How many of the peers, the last ones, are another cluster, which nobody of this one was told of. */
+  /** The number of peers, the last ones, that form another cluster which this one has no seed for. */
   readonly strangers: number;
-  /** Whether the last peer says that it is the one at the address of the one before it. */
+  /** Whether the last peer advertises the address of the one before it. */
   readonly hasTwin: boolean;
   /** Whether one of the peers lies for a while. */
   readonly hasLiar: boolean;
@@ -57,10 +57,10 @@ const MOST_ORIGINALS = 3;
 const MOST_BESIDE_ORIGINALS = 24;
 const STRANGERS_SHARE = 1 / 12;
 const TWIN_SHARE = 1 / 16;
-/** Two at one address tell everyone of each other all the time. */
+/** Two peers at one address keep refuting each other to all members. */
 const MOST_BESIDE_TWIN = 10;
 const LIAR_SHARE = 1 / 4;
-/** Of fewer, one that lies is half of those who watch a member. */
+/** With fewer peers, one liar is half of a member's watchers. */
 const FEWEST_BESIDE_LIAR = 5;
 const MOST_BESIDE_LIAR = 60;
 const CONVERGED_SHARE = 1 / 8;
@@ -102,7 +102,7 @@ function drawIf(random: Random, share: number): boolean {
   return random() < share;
 }
 
-/** Mostly few, since they show most in the least time; now and then so many that not all are linked. */
+/** Mostly few peers, which find the most bugs for the time. Sometimes too many for a full mesh. */
 function drawSize(random: Random, protocol: FailureDetection, isSlow: boolean): number {
   const [draw, place] = [random(), random()];
   const between = (least: number, most: number) => least + Math.floor(place * (most - least + 1));
@@ -129,7 +129,7 @@ function drawGroups(random: Random, peers: number, protocol: FailureDetection) {
   return { originals: 0, strangers: 0, hasTwin: left < 0 && mayHaveTwin };
 }
 
-/** By a chance of its own, so that all else of a run is as without it. */
+/** Drawn from its own generator, so that the rest of the run is the same without it. */
 function drawLiar(seed: number, peers: number, groups: ReturnType<typeof drawGroups>): boolean {
   const { originals, strangers, hasTwin } = groups;
   if (originals > 0 || strangers > 0 || hasTwin) return false;
@@ -137,7 +137,7 @@ function drawLiar(seed: number, peers: number, groups: ReturnType<typeof drawGro
   return drawIf(forkRandom(seed, "has liar"), LIAR_SHARE);
 }
 
-/** By a chance of its own, as are the next. */
+/** Drawn from its own generator, as is the next. */
 function drawConverged(seed: number, groups: ReturnType<typeof drawGroups>): boolean {
   const { originals, strangers, hasTwin } = groups;
   if (originals > 0 || strangers > 0 || hasTwin) return false;
@@ -165,7 +165,7 @@ function drawNetwork(random: Random): NetworkOptions {
   };
 }
 
-/** One run in four has limits so low that what is near them is met. */
+/** One run in four has limits low enough to be reached. */
 function drawLimits(random: Random): Partial<Limits> {
   const [isLow, draw] = [random() < 1 / 4, random()];
   if (!isLow) return {};

@@ -1,11 +1,11 @@
 // Virtual time, and what is to happen in it: at equal times in the order in which it was put in. A binary
 // heap.
 
-/** Something that is to happen; it can be taken back. */
+/** A scheduled action, which can be cancelled. */
 export interface Scheduled {
   readonly atMs: number;
   readonly order: number;
-  /** Undefined once it was taken back. */
+  /** Undefined once it was cancelled. */
   run: (() => void) | undefined;
 }
 
@@ -39,7 +39,7 @@ export class Schedule {
     return scheduled;
   }
 
-  /** Takes something back. */
+  /** Cancels an action. */
   cancel(scheduled: Scheduled): void {
     scheduled.run = undefined;
   }

@@ -4,9 +4,9 @@
 import { thrownStack } from "../core/base/thrown.js";
 import { type RandomRunOptions, type RandomRunResult, tryRandom } from "./random-run.js";
 
-/** Most runs that are made to find a smaller one. */
+/** Maximum number of runs made to find a smaller one. */
 const MOST_TRIES = 60;
-/** And most steps that they take together: some minutes. */
+/** Maximum number of steps of all those runs, which is a few minutes' work. */
 const MOST_STEPS = 3_000_000;
 const FEWEST_PEERS = 2;
 /** A shorter time is tried in steps of a second. */
@@ -24,7 +24,7 @@ export function replayCommand(result: RandomRunResult): string {
 function failureOf({ thrown, violations }: RandomRunResult): string | undefined {
   if (thrown === undefined) return violations[0]?.invariant;
   const stack = thrownStack(thrown.error);
-  // The words may name peers, which are others in a smaller run.
+  // The message may name peers, which differ in a smaller run.
   return /^ +at .*$/m.exec(stack)?.[0] ?? stack;
 }
 
@@ -38,7 +38,7 @@ export async function shrink(failed: RandomRunResult): Promise<RandomRunResult> 
   return shrinking.smallest;
 }
 
-/** A row of smaller and smaller runs. */
+/** A series of ever smaller runs. */
 class Shrinking {
   smallest: RandomRunResult;
   #tries = 0;
@@ -67,7 +67,7 @@ class Shrinking {
     }
   }
 
-  /** Has the faults end as soon after the last one began as that still shows it. */
+  /** Ends the faults as early as still shows the failure. */
   async dropTime(): Promise<void> {
     const { thrown, violations } = this.smallest;
     const failedAtMs = (thrown ?? violations[0])?.atMs ?? 0;

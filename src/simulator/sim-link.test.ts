@@ -6,7 +6,7 @@ import { BareWorld, Notes } from "../../test/simulator/bare-world.js";
 import type { Link, LinkEnd, LinkListener } from "../transport/transport.js";
 import type { Host } from "./host.js";
 
-/** What a process' machine takes of a link before the process reads it. */
+/** The bytes of a link that a machine buffers before its process reads them. */
 const WINDOW_BYTES = 256 * 1_024;
 
 let world: BareWorld;
@@ -110,7 +110,7 @@ describe("a message that is longer than its receiver takes", () => {
 describe("a reader that stands still", () => {
   const FRAME_BYTES = WINDOW_BYTES / 4;
 
-  /** Sends so many frames, of which four fill the window, and lets them arrive. */
+  /** Sends `count` frames, of which four fill the window, and lets them arrive. */
   function sendFrames(near: Link, count: number): void {
     for (let sent = 0; sent < count; sent += 1) near.send(new Uint8Array(FRAME_BYTES));
     world.advance(1_000);

@@ -7,7 +7,7 @@ import { Connection, type OneWay } from "./connection.js";
 import type { ConnectionEnd, Host } from "./host.js";
 import type { SimWorld } from "./sim-world.js";
 
-/** What a process' machine takes of a link before the process reads it. */
+/** The bytes of a link that a machine buffers before its process reads them. */
 const WINDOW_BYTES = 256 * 1_024;
 
 /** One side of a link. */
@@ -68,7 +68,7 @@ class LinkSide implements Link {
     this.#sendEnd({ type: "refused", reason });
   }
 
-  /** The connection is there: what waited goes. */
+  /** Sends the queued frames now that the connection is established. */
   onReady(): void {
     const frames = this.#waiting ?? [];
     this.#waiting = undefined;
@@ -91,14 +91,14 @@ class LinkSide implements Link {
     this.listener?.onEnd(end);
   }
 
-  /** The link is over, since its connection is. What is over already needs no error, which costs. */
+  /** Ends the link because its connection ended. Skips building the costly error if the link is already over. */
   breakOff(message: string): void {
     if (this.isOpen) this.end(broken(message));
   }
 
   /**
-   * A frame has arrived at this side's machine. The window of a process that does not read is soon full:
-   * what is beyond waits at its sender, who is told by `onTaken` when it no longer does.
+   * A frame has arrived at this side's machine. If the process does not read, its window soon fills, and further frames
+   * wait at the sender until `onTaken` is called.
    */
   onArrival(frame: Uint8Array, bytes: number, onTaken: () => void): void {
     const { costs } = this.#world;
@@ -189,7 +189,7 @@ export class SimLink {
     this.#dial(to);
   }
 
-  /** Ends the connection without a word, as the end of a process does. */
+  /** Ends the connection without notice, as the end of a process does. */
   drop(): void {
     this.#cancelTimeout();
     const { network, schedule } = this.#world;

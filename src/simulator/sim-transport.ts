@@ -112,7 +112,7 @@ export class SimTransport implements Transport {
     });
   }
 
-  /** Nobody is at that address: the link ends when its time is over. */
+  /** No host has this address, so the link ends at its timeout. */
   #deadLink({ address, timeoutMs }: LinkRequest, listener: LinkListener): Link {
     const cancel = this.#host.setTimer(() => {
       const error = new GossipError("CALL_TIMEOUT", `${address} said nothing`);
@@ -299,7 +299,7 @@ class SimCall {
       return;
     }
     const { method, messages } = this.#request;
-    // A call that its caller has given up by then costs its begin, and is not taken in.
+    // A call that its caller has abandoned by then costs only its setup, and is not handled.
     const costMs = (): number =>
       costs.serveMs + (this.#isEnded ? 0 : receiveMs(messages.length, bytes, costs));
     to.work(costMs, () =>

@@ -1,4 +1,4 @@
-// What the transports and the links of a simulation stand on.
+// The shared world of a simulation's transports and links.
 
 import type { CallHandler, LinkService } from "../transport/transport.js";
 import type { World } from "./connection.js";
@@ -13,7 +13,7 @@ export interface SimWorld extends World {
   handlerOf(host: Host): CallHandler | undefined;
   /** What takes the links to the process that listens at a host. */
   linkServiceOf(host: Host): LinkService | undefined;
-  /** Tells the trace and the checkers of a step; `other` is whom an answer comes from. */
+  /** Reports a step to the trace and the checkers. `other` is the sender of an answer. */
   onStep(kind: StepKind, host: Host, amount: number, other?: Host): void;
 }
 

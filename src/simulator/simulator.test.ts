@@ -30,7 +30,7 @@ function views(sim: Simulator): string[] {
   return sim.running.map((simPeer) => namesSeenBy(simPeer).join(" "));
 }
 
-/** How long it takes until one peer no longer lists another. */
+/** The time until one peer no longer lists another. */
 function msUntilRemoved(sim: Simulator, by: number, of: number, withinMs = 60_000): number {
   const { address } = sim.peer(of);
   const isRemoved = (): boolean => !sim.peer(by).peer.members().has(address);
@@ -227,7 +227,7 @@ describe("peers that share a CPU", () => {
     return sim;
   }
 
-  /** Whom peer 3 lists a minute later. */
+  /** The names that peer 3 lists a minute later. */
   function seenAfterAMinute(sim: Simulator): string[] {
     sim.runFor(60_000);
     return namesSeenBy(sim.peer(3));

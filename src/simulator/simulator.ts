@@ -144,7 +144,7 @@ export class Simulator {
     return this.#observers.add(observer);
   }
 
-  // What can go wrong, and right again.
+  // Faults and repairs.
 
   /** Kills a peer's process. Its host stays up, and refuses dials. */
   crash(peer: SimProcess): void {
@@ -299,7 +299,7 @@ export class Simulator {
     this.network.heal();
   }
 
-  // What must be.
+  // Assertions.
 
   /** True when all running peers list exactly each other, with equal records. */
   get agrees(): boolean {

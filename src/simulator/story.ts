@@ -11,9 +11,9 @@ import type { SimProcess } from "./processes.js";
 import { type RandomRunResult, tryRandom } from "./random-run.js";
 import type { SimPeer } from "./sim-peer.js";
 
-/** Most lines of a story: the latest are told. */
+/** Maximum number of lines in a story. The latest are kept. */
 const MOST_LINES = 40;
-/** So many are named; of more, how many. */
+/** Maximum number of processes named in a line. The rest are only counted. */
 const NAMED = 6;
 /** Steps between two peers that lead somewhere. */
 const TOLD_STEPS: ReadonlySet<HistoryStep["type"]> = new Set([
@@ -39,7 +39,7 @@ export async function storyOf(failed: RandomRunResult): Promise<string[]> {
   return narrator.lines();
 }
 
-/** What was thrown concerns nobody in particular, so that all is told before it. */
+/** An exception concerns no particular peer, so the story covers all of them. */
 function endingOf({ thrown, violations: [violation] }: RandomRunResult): Ending | undefined {
   if (thrown !== undefined) {
     return { atMs: thrown.atMs, text: `THROWN: ${thrownText(thrown.error)}` };
@@ -96,7 +96,7 @@ class Narrator implements StepObserver {
     this.#note(peer.host.trueMs, `${peer.name} on ${address}: ${step.type} ${what}`);
   }
 
-  /** Where nobody is named, all are told of. */
+  /** If the ending names no peer, the story covers all of them. */
   #isAbout(address: string): boolean {
     const { observer, subject } = this.#ending;
     if (observer === undefined && subject === undefined) return true;

@@ -1,4 +1,4 @@
-// A random run that throws has failed by that: it is shrunk, and told up to it.
+// A random run that throws has failed: it is shrunk, and its story ends at the exception.
 
 import { afterEach, expect, test, vi } from "vitest";
 import { drawFaultPlan } from "./fault-plan.js";

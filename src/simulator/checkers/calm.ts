@@ -1,5 +1,5 @@
-// Since when nothing has gone wrong in a simulation: what is promised for a sound network and sound
-// processes is asked for only then.
+// Tracks how long a simulation has been free of faults. Promises that assume a sound network and sound processes are
+// checked only then.
 
 import type { FaultKind } from "../observers.js";
 import type { SimProcess } from "../processes.js";
@@ -20,7 +20,7 @@ export class Calm {
     this.#sim = sim;
   }
 
-  /** How often something went wrong, or right again. */
+  /** The number of faults and repairs so far. */
   get count(): number {
     return this.#count;
   }
@@ -31,7 +31,7 @@ export class Calm {
     this.#count += 1;
   }
 
-  /** True when nothing is wrong, and nothing was for so long. */
+  /** True if no fault is active, and none has occurred for `durationMs`. */
   isFor(durationMs: number): boolean {
     const { network, processes, nowMs } = this.#sim;
     if (nowMs - this.#disturbedAtMs < durationMs || !network.isSound) return false;
@@ -39,7 +39,7 @@ export class Calm {
   }
 }
 
-/** True for a process that runs as it should, and for one that does not run. */
+/** True for a process that runs normally, or does not run at all. */
 function isSound({ host }: SimProcess): boolean {
   if (!host.isRunning) return true;
   if (host.isPaused || host.isBlocked || host.cpuFactor !== 1 || host.clockRate !== 1) return false;

@@ -1,5 +1,5 @@
-// The checkers of a simulation together, but for those of what applications say to each other: those that watch each
-// step, and what is asked at the end.
+// All checkers of a simulation except those of application messaging: the ones that watch each step, and the final
+// checks.
 
 import type { PeerInfo } from "../../core/base/record.js";
 import type { MemberEvent } from "../../core/membership/member.js";
@@ -42,9 +42,9 @@ export interface CheckerSetOptions {
   readonly clusterOf?: (peer: SimPeer) => number;
 }
 
-/** Whether all agree is asked at each change, and as often as this. */
+/** Agreement is checked after each change, and at least this often. */
 const AGREE_STEP_MS = 100;
-/** More of the same says nothing new. */
+/** Further violations would add nothing. */
 const MOST_VIOLATIONS = 100;
 
 /**
@@ -62,10 +62,10 @@ export class CheckerSet implements StepObserver {
   readonly #truth: TruthChecker;
   readonly #state: NativeRules | LegacyRules;
   readonly #observers: readonly StepObserver[];
-  /** Whether anything that is held has changed since it was last asked whether all agree. */
+  /** Whether any table has changed since the last agreement check. */
   #isChanged = true;
   #agreeAtMs = 0;
-  /** Whether a member lies, or what it said may still be believed. */
+  /** Whether a member is lying, or its lies may still be believed. */
   #isDeceived = false;
 
   constructor(sim: Simulator, options: CheckerSetOptions = {}) {
@@ -86,7 +86,7 @@ export class CheckerSet implements StepObserver {
       : new LegacyRules(sim, { limits, violate });
     const basis = { pingPeriodMs, probeTimeoutMs, roundTripMs: 2 * sim.network.longestOneWayMs };
     this.#observers = [
-      // Before what notes that who leaves is in trouble from then on.
+      // Before the checker that marks a leaving peer as in trouble.
       ...(isNative ? [new LeaveChecker(sim, reach, violate)] : []),
       this.#state,
       this.#words,
@@ -149,7 +149,7 @@ export class CheckerSet implements StepObserver {
 
   /** Checks a calm cluster that agrees: each member's info, and the idle traffic. */
   checkAtRest(): void {
-    // By now no report of a member that lied waits for its subject any more.
+    // By now no failure report from a lying member is still pending.
     this.#isDeceived = false;
     this.#words.checkAll(this.groups);
     const rest = this.watchRest();
@@ -165,7 +165,7 @@ export class CheckerSet implements StepObserver {
     return new RestWatch(this.#sim, this.#pingPeriodMs, this.violate);
   }
 
-  /** Who did not agree does so only once something has changed; that originals are stuck, time tells. */
+  /** Peers that disagreed can agree only after a change, but stuck originals show only with time. */
   #agree(): boolean {
     const { nowMs } = this.#sim;
     if (!this.#isChanged && nowMs < this.#agreeAtMs) return false;
@@ -175,7 +175,7 @@ export class CheckerSet implements StepObserver {
   }
 
   /**
-   * Notes what somebody else has found.
+   * Records a violation that other code found.
    *
    * @internal
    */

@@ -1,30 +1,30 @@
-// Whose time of day a peer goes by: its own, or where that is far off, one that at least one other
-// shares; never that of the one who is furthest ahead, or behind. It may go ahead by as much as its machine's
-// clock did, which may have slept.
+// Checks a peer's time of day. It must be its own or, if that is far off, one that at least one other peer shares:
+// never that of the clock furthest ahead or behind. It may jump ahead as far as its machine's clock did, which may have
+// slept.
 
 import type { StepObserver } from "../observers.js";
 import type { SimPeer } from "../sim-peer.js";
 import type { Simulator } from "../simulator.js";
 import type { Violate } from "./violation.js";
 
-/** Two clocks that differ by less are the same here: what was told of one is as old as its link. */
+/** Clocks that differ by less count as equal, since a reported time is as old as its link. */
 const SAME_MS = 60_000;
-/** What a link was told of another's clock, it goes by for a while after that was set right. */
+/** How long a peer may still follow a reported clock after that clock was corrected. */
 const REMEMBERED_MS = 60_000;
-/** Of so few peers, the one that another is linked to is all that it can go by. */
+/** With fewer peers than this, a peer has only its one linked peer to go by. */
 const FEW_PEERS = 4;
 
 /** Watches for jumps of a peer's own time of day. */
 export class ClockChecker implements StepObserver {
   readonly #sim: Simulator;
   readonly #violate: Violate;
-  /** The time of day of each process at zero of its own time. */
+  /** Each process's time of day at zero of its monotonic time. */
   readonly #offsets = new Map<SimPeer, number>();
-  /** That of its machine's clock, when the process last went by another time. */
+  /** The same for its machine's clock, when the process last changed its time. */
   readonly #machineOffsets = new Map<SimPeer, number>();
-  /** Those that listed nobody of ours when they were last looked at: originals tell no time. */
+  /** The peers that listed no native member at their last step. Originals report no time. */
   readonly #alone = new Set<SimPeer>();
-  /** How far ahead of the true time each peer's own was, and until when. */
+  /** How far each peer's earlier times were ahead of the true time, and until when. */
   readonly #former = new Map<SimPeer, { readonly leadMs: number; readonly untilMs: number }[]>();
 
   constructor(sim: Simulator, violate: Violate) {
@@ -58,7 +58,7 @@ export class ClockChecker implements StepObserver {
     if (held === undefined) return;
     this.#remember(peer, held);
     if (offsetMs > held && Math.abs(offsetMs - held - machineStepMs) < SAME_MS) return;
-    // Who knows nobody has only the one that it is linked to first to go by.
+    // A peer that knows no member has only its first link to go by.
     if (
       wasAlone ||
       this.#sim.running.length < FEW_PEERS ||
@@ -83,7 +83,7 @@ export class ClockChecker implements StepObserver {
     this.#former.set(peer, [...recent.slice(-8), { leadMs, untilMs: nowMs }]);
   }
 
-  /** True when that peer goes by a time as late, or as early where `way` is below 0, or did a while ago. */
+  /** True if the peer's time is, or recently was, at least as late (or as early, if `way` is negative). */
   #wasAsFar(peer: SimPeer, wallMs: number, way: number): boolean {
     const { nowMs } = this.#sim;
     const now = peer.isRunning ? peer.native?.wallMs(peer.host.monotonicMs()) : undefined;

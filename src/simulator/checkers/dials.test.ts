@@ -1,4 +1,4 @@
-// A peer that dials without a rest is caught, and one that rests is not.
+// A peer that dials without backoff is caught, and one with backoff is not.
 
 import { expect, test, vi } from "vitest";
 import type * as RandomModule from "../../core/base/random.js";
@@ -16,7 +16,7 @@ vi.mock("../../core/base/random.js", async (importOriginal) => {
   };
 });
 
-/** What is found in a cluster of which all but two have crashed, the seed among them. */
+/** The violations in a cluster where all but two peers have crashed, including the seed. */
 function violations(): string[] {
   const sim = new Simulator({ seed: 1, peers: 4 });
   const found: string[] = [];

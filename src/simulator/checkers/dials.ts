@@ -1,5 +1,5 @@
-// How often a peer dials: every attempt in vain is followed by a rest, so that in any second there are few
-// to each of the others, whatever is wrong with them.
+// Checks a peer's dial rate. Every failed attempt is followed by a backoff, so each other process gets only a few dials
+// a second, whatever is wrong with it.
 
 import type { FaultKind, StepObserver } from "../observers.js";
 import type { SimProcess } from "../processes.js";
@@ -9,14 +9,14 @@ import type { Violate } from "./violation.js";
 
 const SECOND_MS = 1_000;
 /**
- * The rests after dials in vain begin at 250 ms, half of which is drawn, and double: of a queue, of a seed and of
- * a neighbour (`DEAD_BACKOFF`, `SEED_BACKOFF`, `LINK_BACKOFF`). Four dials to one address fit in a second.
+ * The backoffs of the dial queue, of seeds and of neighbours (`DEAD_BACKOFF`, `SEED_BACKOFF`, `LINK_BACKOFF`) start at
+ * 250 ms, half of it random, and double. So four dials to one address fit in a second.
  */
 const DIALS_TO_EACH = 4;
 /** Some addresses are dialled for several of these reasons at once, and for messages and probes. */
 const DIALS_MORE = 16;
 
-/** Where the count of a peer stood as its second began. */
+/** A peer's dial count at the start of its current second. */
 interface Count {
   readonly atMs: number;
   readonly dials: number;
@@ -27,7 +27,7 @@ export class DialChecker implements StepObserver {
   readonly #sim: Simulator;
   readonly #violate: Violate;
   readonly #counts = new Map<SimPeer, Count>();
-  /** Those that dial as they like, until their process starts anew. */
+  /** Hostile processes, which may dial at any rate until they restart. */
   readonly #liars = new Set<SimProcess>();
 
   constructor(sim: Simulator, violate: Violate) {
@@ -44,7 +44,7 @@ export class DialChecker implements StepObserver {
     if (kind === "hostile") for (const process of processes) this.#liars.add(process);
   }
 
-  /** Between two steps of a peer there may be longer than a second: then it may have dialled more. */
+  /** More than a second may pass between two steps of a peer, so the limit scales with the time. */
   onStep(peer: SimPeer): void {
     const count = this.#counts.get(peer);
     if (count === undefined) return this.#begin(peer);

@@ -1,4 +1,4 @@
-// A member that is removed though some reach it is no failure, and is counted.
+// Removing a member that some peers still reach is not a violation, but is counted.
 
 import { expect, test } from "vitest";
 import { Simulator } from "../simulator.js";
@@ -6,7 +6,7 @@ import { CheckerSet } from "./checker-set.js";
 
 const PING_PERIOD_MS = 200;
 
-/** How many there are in a cluster of eight to which that happens, in which nothing is wrong otherwise. */
+/** The doubtful removals in an otherwise healthy cluster of eight after `happens`. */
 function doubtfulRemovals(happens: (sim: Simulator) => void): number {
   const sim = new Simulator({ seed: 1, peers: 8, options: { pingPeriodMs: PING_PERIOD_MS } });
   const checkers = new CheckerSet(sim, { pingPeriodMs: PING_PERIOD_MS });

@@ -1,5 +1,5 @@
-// What an application is told, event by event, is what it is shown: the events of a peer, folded into a
-// list, give `members()` at every step, and no event comes that cannot follow those before it.
+// Checks that a peer's events match its list: folded into a list, they equal `members()` at every step, and each event
+// can follow the earlier ones.
 
 import type { PeerInfo } from "../../core/base/record.js";
 import type { Member, MemberEvent } from "../../core/membership/member.js";
@@ -9,17 +9,17 @@ import type { Simulator } from "../simulator.js";
 import type { Violate } from "./violation.js";
 import { sameInfo } from "./written-info.js";
 
-/** What the events of one process have told so far. */
+/** The state that one process's events imply. */
 interface Told {
   readonly listed: Map<string, PeerInfo>;
   readonly suspected: Set<string>;
-  /** Members that failed and were not told of otherwise since. */
+  /** Members whose latest event was a failure. */
   readonly failed: Set<string>;
-  /** Whether something was told, or has changed, since the two were compared. */
+  /** Whether an event or a change has occurred since the last comparison. */
   isDirty: boolean;
 }
 
-/** Lists of more members are compared at one change in so many. */
+/** Larger lists are compared at only one change in `SAMPLE`. */
 const SAMPLED_SIZE = 32;
 const SAMPLE = 16;
 
@@ -34,7 +34,7 @@ export class EventStreamChecker implements StepObserver {
     for (const peer of sim.running) this.onStart(peer);
   }
 
-  /** What a process lists as it starts, nobody is told: the application asks for it. */
+  /** The initial members produce no events: the application reads them from the list. */
   onStart(peer: SimPeer): void {
     const listed = new Map(Array.from(peer.peer.members().values(), (m) => [m.address, m.info]));
     const told = { listed, suspected: new Set<string>(), failed: new Set<string>() };
@@ -54,7 +54,7 @@ export class EventStreamChecker implements StepObserver {
     told.isDirty = true;
   }
 
-  /** What changes without a word is seen too. */
+  /** Also catches changes that produce no event. */
   onRecordChange(peer: SimPeer): void {
     this.#markDirty(peer);
   }
@@ -63,7 +63,7 @@ export class EventStreamChecker implements StepObserver {
     this.#markDirty(peer);
   }
 
-  /** Between two inputs a peer has told all that changed. */
+  /** Between two inputs, a peer has reported all its changes. */
   onStep(peer: SimPeer): void {
     const told = this.#told.get(peer);
     if (told === undefined || !told.isDirty || !peer.isRunning) return;
@@ -90,7 +90,7 @@ export class EventStreamChecker implements StepObserver {
   }
 }
 
-/** An address of which the two lists do not say the same. */
+/** An address on which the two lists differ. */
 function differing(
   listed: ReadonlyMap<string, PeerInfo>,
   members: ReadonlyMap<string, Member>,
@@ -102,7 +102,7 @@ function differing(
   return Array.from(listed.keys()).find((address) => !members.has(address));
 }
 
-/** Why an event cannot follow those before it; undefined where it can. */
+/** Why an event cannot follow the earlier ones; undefined if it can. */
 function faultOf(told: Told, event: MemberEvent, self: string): string | undefined {
   const { address } = event.member;
   const isListed = told.listed.has(address);
@@ -114,7 +114,7 @@ function faultOf(told: Told, event: MemberEvent, self: string): string | undefin
     case "member-failed":
       return isListed ? undefined : "which it does not list";
     case "member-left":
-      // It had told others that it goes, and this one had taken it for dead.
+      // The member had announced its leave to others, but this peer had already reported it as failed.
       return isListed || told.failed.has(address) ? undefined : "which it does not list";
     case "member-suspected":
       if (told.suspected.has(address)) return "which it suspects already";

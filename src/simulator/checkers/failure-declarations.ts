@@ -1,5 +1,5 @@
-// How a member may be declared failed: at once only with the results of most of its watchers, and with an
-// expiry that all peers share.
+// Checks declarations of failure: an immediate one needs the results of most watchers, and each needs an expiry that
+// all peers share.
 
 import type { HistoryStep } from "../../core/membership/history.js";
 import type { MemberRecord } from "../../core/membership/member-record.js";
@@ -9,11 +9,11 @@ import type { SimPeer } from "../sim-peer.js";
 import { EXPIRY_STEP_MINUTES, mostOf } from "./promises.js";
 import type { Violate } from "./violation.js";
 
-/** What one process has found out of the members that it suspects, and declared of others. */
+/** One process's probe results for its suspects, and its latest declaration. */
 interface ProbeResults {
   /** The watchers that found a suspect silent, or its port closed. */
   readonly confirmedBy: Map<string, Set<string>>;
-  /** What it has just declared, and with how many watchers of how many. */
+  /** The declaration that it has just made, with the confirmations that it had and needed. */
   declared:
     | {
         readonly address: string;
@@ -82,7 +82,7 @@ export class DeclarationChecker implements StepObserver {
     else confirmedBy.delete(address);
   }
 
-  /** A member that answers too rarely gets a link-quality check, whose results are not told. */
+  /** A member that answers too rarely gets a link-quality check, whose results are not in the history. */
   #onDeclared(observer: SimPeer, results: ProbeResults, address: string, reason: string): void {
     const others = (observer.native?.watchersOf(address) ?? []).filter(
       (watcher) => watcher !== observer.advertised,

@@ -1,5 +1,4 @@
-// A member's info as one text, for checkers: made apart from the hashes and the order by which the core
-// tells infos from each other.
+// A member's info as one string, for checkers. It is independent of the core's hashes and ordering.
 
 import type { MetadataValue } from "../../core/base/record.js";
 import type { MemberRecord, MetadataEntry } from "../../core/membership/member-record.js";
@@ -7,10 +6,10 @@ import type { MemberRecord, MetadataEntry } from "../../core/membership/member-r
 /** Records are immutable, and each is compared many times. */
 const TEXTS = new WeakMap<MemberRecord, string>();
 
-/** Equal for equal info, whatever the order of the keys; of a member that is dead all have to agree on its name alone. */
+/** Equal for equal info, whatever the order of the keys. For a dead member, peers must agree only on the name. */
 export function infoText(record: MemberRecord): string {
   const metadata = record.status === "live" ? record.metadata : new Map<string, MetadataEntry>();
-  // A plain name is its own text, unless it could pass for that of another with metadata.
+  // A name without metadata is used as it is, unless it could be mistaken for the JSON of an info with metadata.
   if (metadata.size === 0 && !record.name.startsWith("[")) return record.name;
   let text = TEXTS.get(record);
   if (text === undefined) {

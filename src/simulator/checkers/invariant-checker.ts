@@ -8,12 +8,12 @@ import type { Simulator } from "../simulator.js";
 import { harmDone } from "./original-check.js";
 import type { Concerned, Invariant, Violate, Violation } from "./violation.js";
 
-/** The costlier checks look at one step in so many. */
+/** The costlier checks run at one step in this many. */
 const SAMPLE_STEPS = 64;
 /** Records of one address that are merged in every order. */
 const MERGED_RECORDS = 4;
 
-/** What is checked against, and who is told of violations. */
+/** The limits to check against, and the listener for violations. */
 export interface InvariantOptions {
   readonly limits?: Limits;
   readonly violate?: Violate;
@@ -25,8 +25,8 @@ export abstract class InvariantChecker<Entry extends { readonly address: string 
 {
   readonly violations: Violation[] = [];
   /**
-   * How often a member was removed that ran, with no other excuse than that half of the others or fewer reached
-   * it: most may have been right, and those who reached it know better.
+   * How often a running member was removed with no excuse except that at most half of the others reached it. The
+   * majority may have been right, but the peers that reached it know better.
    */
   doubtfulRemovals = 0;
   protected readonly sim: Simulator;
@@ -45,7 +45,7 @@ export abstract class InvariantChecker<Entry extends { readonly address: string 
     this.#sampleSteps = SAMPLE_STEPS * rarer;
   }
 
-  /** Nothing of ours makes an original take another's word for its own, or keep a ghost. */
+  /** Our peers must never make an original adopt a foreign record as its own, or list an address that never ran. */
   onOriginalStep(original: SimOriginal): void {
     for (const harm of harmDone(this.sim, original)) this.violate("original-unharmed", harm);
   }
@@ -74,10 +74,10 @@ export abstract class InvariantChecker<Entry extends { readonly address: string 
   protected abstract isSame(a: Entry, b: Entry): boolean;
   protected abstract recordsOf(peer: SimPeer): readonly Entry[];
   protected abstract checkAgreedLists(): void;
-  /** By how much agreement may be late. */
+  /** The extra time allowed for agreement. */
   protected longestRejoinBackoffMs?(): number;
 
-  /** Counts a step; true where the costlier checks are due. */
+  /** Counts a step. Returns true if the costlier checks are due. */
   protected isSampled(): boolean {
     this.#steps += 1;
     return this.#steps % this.#sampleSteps === 0;
@@ -96,9 +96,9 @@ export abstract class InvariantChecker<Entry extends { readonly address: string 
     this.#violateMergeOrder(record.address);
   }
 
-  /** The lists of that peer and another give the same list, whichever comes first, or twice. */
+  /** Merging this peer's list with another's gives the same result in either order, and when repeated. */
   protected checkListMerge(peer: SimPeer): void {
-    // Each sample another one; never the peer itself, whatever the number of peers.
+    // A different peer for each sample, and never the peer itself.
     const { peers } = this.sim;
     const sample = Math.floor(this.#steps / this.#sampleSteps);
     const other = peers[(peer.index + 1 + (sample % Math.max(1, peers.length - 1))) % peers.length];

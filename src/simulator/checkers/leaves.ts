@@ -1,5 +1,4 @@
-// A leave looks like a leave: who says that it goes, and is heard by those around it, is told of as
-// having left, and never as having failed.
+// Checks that a peer whose leave was heard by those around it is reported as left, and never as failed.
 
 import type { MemberEvent } from "../../core/membership/member.js";
 import type { FaultKind, StepObserver } from "../observers.js";
@@ -9,19 +8,19 @@ import type { Simulator } from "../simulator.js";
 import type { Reach } from "./reach.js";
 import type { Violate } from "./violation.js";
 
-/** Those who heard that one leaves, each with the process that did. */
+/** The peers that heard of a leave, each with the life of the process that heard it. */
 type HeardBy = readonly { readonly peer: SimPeer; readonly life: number }[];
 
-/** How long all must have been well before a leave, for it to be heard by all. */
+/** How long all must have been well before a leave, for every peer to hear it. */
 const WELL_MS = 5_000;
 const ENDS: ReadonlySet<FaultKind> = new Set(["crash", "kill-host", "restart"]);
 
-/** Watches over what is told of those that leave. */
+/** Checks the events about leaving peers. */
 export class LeaveChecker implements StepObserver {
   readonly #sim: Simulator;
   readonly #reach: Reach;
   readonly #violate: Violate;
-  /** By who leaves; nobody, where it was in trouble itself as it began. */
+  /** By leaving peer. Empty if that peer was itself in trouble when it began to leave. */
   readonly #leaves = new Map<string, HeardBy>();
 
   constructor(sim: Simulator, reach: Reach, violate: Violate) {
@@ -39,7 +38,7 @@ export class LeaveChecker implements StepObserver {
     }
   }
 
-  /** Whoever is at that address from now on has not left; it may say that it is at another's. */
+  /** A new process at this address has not left. It may advertise another process's address. */
   #forget({ address, advertised }: SimPeer): void {
     this.#leaves.delete(address);
     this.#leaves.delete(advertised);
@@ -47,12 +46,12 @@ export class LeaveChecker implements StepObserver {
 
   onMemberEvent(observer: SimPeer, { type, member }: MemberEvent): void {
     if (type !== "member-failed") return;
-    // Where all who heard it are dead too, nobody is left who could tell.
+    // If all that heard the leave are dead too, no peer can report it.
     const heardBy = this.#leaves.get(member.address) ?? [];
     if (!heardBy.some(({ peer, life }) => peer.isRunning && peer.host.life === life)) return;
     const subject = this.#sim.peerAt(member.address);
     if (subject === undefined || observer.isLeaving) return;
-    // It gives up everybody, since its address is another's.
+    // A peer that has yielded its address gives up all members.
     if (observer.hasYielded) return;
     if (!this.#reach.wasSound(observer, WELL_MS)) return;
     if (!this.#reach.wasWhole(observer, subject, WELL_MS)) return;
@@ -68,7 +67,7 @@ export class LeaveChecker implements StepObserver {
   #begin(peer: SimPeer): void {
     const { sound, reached } = this.#reach.othersOf(peer, WELL_MS);
     const isWell = this.#reach.wasSound(peer, WELL_MS) && reached === sound;
-    // Who has only just started may know nobody yet that stays, and can tell nobody.
+    // A peer that has just started may not know any remaining member to tell.
     const known = peer.peer.members();
     const heardBy = this.#sim.running
       .filter((other) => other !== peer && !other.isLeaving && known.has(other.advertised))

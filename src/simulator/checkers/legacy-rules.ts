@@ -13,17 +13,17 @@ import { SimPeer } from "../sim-peer.js";
 import type { StepKind } from "../sim-transport.js";
 import { InvariantChecker } from "./invariant-checker.js";
 
-/** What is known of the versions that an owner gave itself. */
+/** The versions that an owner has given itself. */
 interface OwnVersions {
   highest: number;
   current: number;
-  /** Of which of its processes `current` is. */
+  /** The life of the process that wrote `current`. */
   life: number;
   /** Whether a process began at a version that an earlier one had reached. */
   fell: boolean;
 }
 
-/** How long a trouble explains a removal that it led to: all timeouts, and some queueing. */
+/** How long a trouble can explain a removal: all timeouts, plus some queueing. */
 const TROUBLE_MS = DEFAULT_TIMING.exchangeTimeoutMs + DEFAULT_TIMING.pingTimeoutMs + 2_000;
 /** A backlog that counts as a stall. */
 const STALL_MS = 100;
@@ -36,7 +36,7 @@ export class LegacyRules extends InvariantChecker<PeerRecord> {
   readonly #ownVersions = new Map<string, OwnVersions>();
   /** When each peer was last in trouble. */
   readonly #troubles = new Map<SimProcess, number>();
-  /** The answer that is being taken in, or was last. */
+  /** The answer that is being handled, or was last. */
   #answer: { readonly to: SimPeer; readonly from: SimProcess | undefined } | undefined;
 
   onStep(peer: SimPeer, kind: StepKind, other: SimProcess | undefined): void {
@@ -104,8 +104,8 @@ export class LegacyRules extends InvariantChecker<PeerRecord> {
   }
 
   /**
-   * Only its owner raises a version, and nobody sees it fall, unless a later process of the owner
-   * began below an earlier one: its clock was set back, or it came back within the second.
+   * Only its owner raises a version, and no peer sees it fall, unless a later process of the owner began below an
+   * earlier one: its clock was set back, or it restarted within a second.
    */
   #checkVersion(
     observer: SimPeer,
@@ -130,7 +130,7 @@ export class LegacyRules extends InvariantChecker<PeerRecord> {
     }
   }
 
-  /** Listed, or listed again, is only who has just answered the peer that lists it. */
+  /** A peer lists, or relists, only a member that has just answered it. */
   #checkJoin(observer: SimPeer, subject: SimProcess): void {
     if (this.#answer?.to === observer && this.#answer.from === subject) return;
     this.violate(
@@ -139,7 +139,7 @@ export class LegacyRules extends InvariantChecker<PeerRecord> {
     );
   }
 
-  /** Who runs, can be reached and was not stalled is not removed. */
+  /** A member that runs, is reachable and has not stalled is never removed. */
   #checkRemoval(observer: SimPeer, subject: SimProcess): void {
     if (!subject.isRunning) return;
     if (subject instanceof SimPeer && subject.isLeaving) return;
@@ -156,7 +156,7 @@ export class LegacyRules extends InvariantChecker<PeerRecord> {
     if (core === undefined) return;
     const { live, dead, candidates, seeds, calls } = core.sizes;
     const limits = this.limits;
-    // Of the rotation; of the dial queue, of the seeds and of leaving.
+    // The calls of the rotation, plus those of the dial queue, the seeds and the leave.
     const maxCalls = limits.maxExchanges + 3 * limits.maxDials;
     const isWithin =
       live <= limits.maxMembers &&
@@ -172,7 +172,7 @@ export class LegacyRules extends InvariantChecker<PeerRecord> {
       );
   }
 
-  /** The fingerprint that was kept up to date is that of the list. */
+  /** The incrementally maintained fingerprint matches the list. */
   #checkFingerprint(peer: SimPeer): void {
     const { core } = peer;
     if (core === undefined) return;

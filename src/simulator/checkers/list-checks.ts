@@ -1,5 +1,5 @@
-// Checks of whole lists of the native protocol: what is kept up to date beside a list is that of the
-// list, and equal fingerprints mean equal lists.
+// Checks of whole native lists: the state that is maintained beside a list matches it, and equal fingerprints mean
+// equal lists.
 
 import { sameFingerprint } from "../../core/base/fingerprint.js";
 import type { MemberRecord } from "../../core/membership/member-record.js";
@@ -10,13 +10,13 @@ import { KEPT_SYMBOLS, TableDigest } from "../../core/replication/digest.js";
 import type { SimPeer } from "../sim-peer.js";
 import { infoText } from "./info-text.js";
 
-/** What a core keeps beside its list that is not that of the list. */
+/** Names each derived value of a core that does not match its list. */
 export function* keptWrongly(core: Node): Generator<string> {
   const sum = new TableDigest(MEMBER_KIND);
   let [live, dead] = [0, 0];
   for (const { address, record, isUnreachable } of core.entries()) {
     sum.add(record);
-    // Whatever others say of a peer, it is there for itself.
+    // A peer counts itself as live, whatever others say.
     if (address === core.address) live += 1;
     else if (record.status !== "live") dead += 1;
     else if (!isUnreachable) live += 1;
@@ -37,7 +37,7 @@ export function* keptWrongly(core: Node): Generator<string> {
   if (sizes.live !== live || sizes.dead !== dead) yield "count of members";
 }
 
-/** What the metadata of all others takes, as the core counts it; what a peer says itself is never refused. */
+/** The size of the other members' metadata, as the core counts it. A peer's own is never refused. */
 export function othersMetadataBytes(core: Node): number {
   let bytes = 0;
   for (const { address, record } of core.entries()) {
@@ -49,7 +49,7 @@ export function othersMetadataBytes(core: Node): number {
 /** Records are immutable, and each is compared many times. */
 const TEXTS = new WeakMap<MemberRecord, string>();
 
-/** All that peers have to agree on of a member, as one text. */
+/** The fields of a member that peers must agree on, as one string. */
 function recordText(record: MemberRecord): string {
   let text = TEXTS.get(record);
   if (text === undefined) {
@@ -60,7 +60,7 @@ function recordText(record: MemberRecord): string {
   return text;
 }
 
-/** A peer with the same fingerprint as that one, and another list. */
+/** A peer with the same fingerprint as this one, but a different list. */
 export function falseTwin(peer: SimPeer, others: Iterable<SimPeer>): SimPeer | undefined {
   const core = peer.native;
   if (core === undefined) return undefined;
@@ -75,7 +75,7 @@ export function falseTwin(peer: SimPeer, others: Iterable<SimPeer>): SimPeer | u
   return undefined;
 }
 
-/** What came to both as the same bytes is one object, whose text need not be compared. */
+/** Records decoded from the same bytes are one object, and need no comparison. */
 function sameList(
   ours: ReadonlyMap<string, MemberRecord>,
   theirs: readonly MemberRecord[],
@@ -87,7 +87,7 @@ function sameList(
   });
 }
 
-/** True when both say the same: told by what they say, and not by the order that is checked here. */
+/** True if the records are equal, judged by their fields and not by the ordering under test. */
 export function sameInAll(a: MemberRecord, b: MemberRecord): boolean {
   if (a === b) return true;
   const isSameLife =

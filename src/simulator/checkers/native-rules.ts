@@ -1,6 +1,5 @@
-// What must hold after every step of a simulation of peers that speak the native protocol. Cheap
-// enough to be always on: each check looks only at what the step changed, and those of whole lists at
-// one step in so many.
+// What must hold after every step of a simulation of native peers. Cheap enough to be always on: each check looks only
+// at what the step changed, and whole lists are only sampled.
 
 import {
   MAX_REJOIN_BACKOFF_MS,
@@ -23,29 +22,29 @@ import { falseTwin, keptWrongly, othersMetadataBytes, sameInAll } from "./list-c
 import { fallenBetween, OwnerWords, ownInfoText } from "./owner-records.js";
 import { Reach } from "./reach.js";
 
-/** What most runs have, and the periods that a suspicion can take with all that leads to it. */
+/** The ping period of most runs, and the periods that a suspicion can take, including all that leads to it. */
 const FAST_PERIOD_MS = 200;
 const SUSPECTED_PERIODS = 12;
-/** The costlier checks look as much more rarely as a cluster is larger than this. */
+/** In a cluster N times this size, the costlier checks run N times more rarely. */
 const SMALL_CLUSTER = 8;
-/** How long a trouble explains a removal that it led to. */
+/** How long a trouble can explain a removal. */
 const TROUBLE_MS = 5_000;
-/** A member that answers too rarely had two quality checks: one after the other, each of so many probes. */
+/** A member that answers too rarely has had two quality checks, one after the other. */
 const QUALITY_CHECKS_MS = 2 * QUALITY_CHECK_PROBES * QUALITY_CHECK_STEP_MS + TROUBLE_MS;
-/** Who has heard nobody for so long may give up the others, for itself alone. */
+/** A peer that has heard nobody for this long may give up the others, locally. */
 const SILENCE_MS = 500;
 /**
- * How long a trouble explains that a peer doubts itself, and lists others no longer without a word to
- * anyone: links that were cut hang in the back-off of TCP for a while.
+ * How long a trouble can explain that a peer doubts itself and silently unlists others. Links that were cut hang in
+ * TCP's backoff for a while.
  */
 const OWN_DOUBT_MS = 15_000;
 /** Faults that a process does not notice, or has to get over by itself. */
 const HARMLESS: ReadonlySet<FaultKind> = new Set(["jump-clock", "drift-clock", "reset", "forget"]);
 const NETWORK_FAULTS: ReadonlySet<FaultKind> = new Set(["cut", "refuse", "lose", "heal"]);
 
-/** What is checked against, and who is told beside {@link NativeRules.violations}. */
+/** The settings to check against, and a listener in addition to {@link NativeRules.violations}. */
 export interface NativeInvariantOptions extends InvariantOptions {
-  /** The ping period of all peers. Default 200: the troubles below are told for it. */
+  /** The ping period of all peers. Default 200, which the trouble durations above assume. */
   readonly pingPeriodMs?: number;
   readonly reach?: Reach;
 }
@@ -54,11 +53,11 @@ export interface NativeInvariantOptions extends InvariantOptions {
 export class NativeRules extends InvariantChecker<MemberRecord> {
   protected readonly merge = mergeRecords;
   protected readonly isSame = sameInAll;
-  /** How much longer a trouble explains things than in runs with short ping periods. */
+  /** How much longer a trouble counts than in runs with a short ping period. */
   readonly #slowerMs: number;
   readonly #reach: Reach;
   readonly #words = new OwnerWords();
-  /** What each process holds of itself. */
+  /** Each process's own record. */
   readonly #own = new Map<SimPeer, { readonly life: number; readonly record: MemberRecord }>();
   /** The declarations about each address: a peer that failed repeatedly has a long rejoin back-off. */
   readonly #declarations = new Map<string, Set<string>>();
@@ -102,7 +101,7 @@ export class NativeRules extends InvariantChecker<MemberRecord> {
     if (address === observer.advertised) return this.#onOwn(observer, after);
     const subject = this.sim.peerAt(address);
     if (subject === undefined) {
-      // What a member that lied has invented is remembered as dead for a while.
+      // A member that a liar invented is remembered as dead for a while.
       if (this.#wasDeceived && !change.isListed) return;
       this.violate("returns-by-itself", `${observer.address} lists ${address}, which is no peer`);
       return;
@@ -111,12 +110,12 @@ export class NativeRules extends InvariantChecker<MemberRecord> {
     this.checkMerge(after);
     if (change.wasListed && !change.isListed) this.#checkRemoval(observer, subject, after);
     if (after.status === "failed") this.#noteDeclaration(after);
-    // What a peer does not list, for whatever reason, a person can take off all lists.
+    // An operator can remove from all lists any member that a peer does not list, for whatever reason.
     if (after.status === "forgotten" && !change.wasListed) this.#noteDeclaration(after);
     if (after.status === "forgotten") this.#checkForgetting(observer, after);
   }
 
-  /** A peer says something of itself. */
+  /** A peer wrote its own record. */
   #onOwn(peer: SimPeer, record: MemberRecord): void {
     const { life } = peer.host;
     const held = this.#own.get(peer);
@@ -134,10 +133,10 @@ export class NativeRules extends InvariantChecker<MemberRecord> {
     this.violate("owner-writes", `${peer.address} wrote twice at version ${record.version}`);
   }
 
-  /** Only its owner raises a counter of a member, or writes its info; nobody sees a counter fall. */
+  /** Only its owner raises a member's counters or writes its info, and no peer sees a counter fall. */
   #checkWords(observer: SimPeer, before: MemberRecord | undefined, after: MemberRecord): void {
     const fault = this.#words.faultOf(after);
-    // Of who is dead nobody contradicts what a member said that lied: it is remembered until it expires.
+    // Nobody refutes a lie about a dead member, so it stays until it expires.
     const isLastingLie = this.#wasDeceived && after.status !== "live";
     if (fault !== undefined && !isLastingLie) {
       this.violate("owner-writes", `${observer.address} holds ${fault}`);
@@ -156,7 +155,7 @@ export class NativeRules extends InvariantChecker<MemberRecord> {
     return this.sim.peers.filter(({ advertised }) => advertised === address).length > 1;
   }
 
-  /** Who left or failed comes back by a higher incarnation or generation alone. */
+  /** A member that left or failed comes back only with a higher incarnation or generation. */
   #checkReturn(observer: SimPeer, before: MemberRecord, after: MemberRecord): void {
     if (before.status === "live" || after.status !== "live") return;
     if (after.generation !== before.generation || after.incarnation > before.incarnation) return;
@@ -166,7 +165,7 @@ export class NativeRules extends InvariantChecker<MemberRecord> {
     );
   }
 
-  /** Who is dead is remembered until its time, or until there are too many. */
+  /** A dead member is remembered until it expires, or until there are too many. */
   #checkForgotten(observer: SimPeer, before: MemberRecord | undefined): void {
     const core = observer.native;
     if (before === undefined || core === undefined) return;
@@ -180,7 +179,7 @@ export class NativeRules extends InvariantChecker<MemberRecord> {
     );
   }
 
-  /** Only who failed or left can be taken off the lists. */
+  /** Only a member that failed or left can be forgotten. */
   #checkForgetting(observer: SimPeer, record: MemberRecord): void {
     if (this.#isKnown(record) || this.#words.hasLeft(record)) return;
     const what = `forgot ${record.address}, which nobody held to be dead`;
@@ -189,13 +188,13 @@ export class NativeRules extends InvariantChecker<MemberRecord> {
 
   // Removals.
 
-  /** How long ago a trouble may lie that explains a removal. */
+  /** How far back a trouble can explain this removal. */
   #explainedMs(observer: SimPeer, address: string, after: MemberRecord): number {
     if (after.status === "live") return OWN_DOUBT_MS + this.#slowerMs;
     return (isTried(observer, address) ? QUALITY_CHECKS_MS : TROUBLE_MS) + this.#slowerMs;
   }
 
-  /** Who runs, was reached by most and did not stand still is removed by nobody that most reach. */
+  /** A running member that most peers reached, and that did not stall, is not removed by any well-connected peer. */
   #checkRemoval(observer: SimPeer, subject: SimPeer, after: MemberRecord): void {
     if (observer.hasYielded || subject.hasYielded) return;
     if (after.status !== "live" && this.#isKnown(after)) return;
@@ -211,7 +210,7 @@ export class NativeRules extends InvariantChecker<MemberRecord> {
     }
     if (isOwnDoubt && this.#mayHaveSlept(observer, withinMs)) return;
     if (2 * reached <= sound) {
-      // What a member that lied is to blame for, nobody can tell.
+      // After a lie, it is impossible to tell which removals the liar caused.
       if (!this.#wasDeceived) this.doubtfulRemovals += 1;
       return;
     }
@@ -223,24 +222,24 @@ export class NativeRules extends InvariantChecker<MemberRecord> {
     );
   }
 
-  /** Whose clock is set ahead while its links end, or do not answer, cannot tell that from a sleep. */
+  /** A peer cannot distinguish a sleep from a clock jump that coincides with broken or silent links. */
   #mayHaveSlept(observer: SimPeer, withinMs: number): boolean {
     const sinceMs = this.sim.nowMs - withinMs;
     const clockSetAtMs = this.#clockSetAtMs.get(observer) ?? Number.NEGATIVE_INFINITY;
     return clockSetAtMs > sinceMs && this.#otherFaultAtMs > sinceMs;
   }
 
-  /** True when that declaration was passed before: what is left is that all hear of it. */
+  /** True if this declaration was made earlier, and is now only spreading. */
   #isKnown({ address, generation, incarnation }: MemberRecord): boolean {
     return this.#declarations.get(address)?.has(`${generation} ${incarnation}`) === true;
   }
 
-  /** True when the process of which something is said still runs. */
+  /** True if the process that the record describes is still running. */
   #isAsItWas(subject: SimPeer, { generation }: MemberRecord): boolean {
     return subject.isRunning && !subject.isLeaving && subject.native?.own.generation === generation;
   }
 
-  /** True when an observer can reach most of those that are there. A stall is no excuse. */
+  /** True if an observer can reach most of the running peers. A stall is no excuse. */
   #isConnected(observer: SimPeer, withinMs: number): boolean {
     if (this.#reach.wasForgotten(observer, withinMs)) return false;
     const { sound, reached } = this.#reach.othersOf(observer, withinMs);
@@ -319,7 +318,9 @@ function isTried(observer: SimPeer, address: string): boolean {
   return last?.type === "declared-failed" && last.reason === QUALITY_CHECK_REASON;
 }
 
-/** True when by the time that peer judges by a generation is one that nobody believes: it begins anew. */
+/**
+ * True if the generation is too far ahead of the peer's common time for anyone to accept, so that it starts a new one.
+ */
 function isBeyondBelief(peer: SimPeer, { generation }: MemberRecord): boolean {
   const commonMs = peer.native?.commonMs(peer.host.monotonicMs()) ?? generation;
   return generation > commonMs + MAX_GENERATION_LEAD_MS;

@@ -1,4 +1,4 @@
-// Two clusters that nobody was told to bring together stay two: no peer lists one of the other.
+// Two clusters that no seed connects stay separate: no peer lists a member of the other.
 
 import type { MemberEvent } from "../../core/membership/member.js";
 import type { StepObserver } from "../observers.js";
@@ -6,7 +6,7 @@ import type { SimPeer } from "../sim-peer.js";
 import type { Simulator } from "../simulator.js";
 import type { Violate } from "./violation.js";
 
-/** Knows which peer belongs to which cluster: by the seeds that its process was started with. */
+/** Assigns peers to clusters by the seeds that their processes were started with. */
 export class OneClusterChecker implements StepObserver {
   readonly #sim: Simulator;
   readonly #violate: Violate;
@@ -22,7 +22,7 @@ export class OneClusterChecker implements StepObserver {
     const subject = this.#sim.peerAt(member.address);
     if (type !== "member-joined" || subject === undefined || !subject.isRunning) return;
     if (this.#clusterOf(subject) === this.#clusterOf(observer)) return;
-    // It may be the one that was there before.
+    // The record may be of an earlier process at that address.
     const held = observer.native?.records().find(({ address }) => address === member.address);
     if (held !== undefined && held.generation !== subject.native?.own.generation) return;
     const message = `${observer.address} lists ${member.address}, which is of another cluster`;

@@ -1,9 +1,9 @@
-// Whether an original of a simulation has come to harm by ours, whichever protocol these speak.
+// Checks that our peers have not harmed a simulated original, whichever protocol they speak.
 
 import type { SimOriginal } from "../original.js";
 import type { Simulator } from "../simulator.js";
 
-/** How ours harmed an original: it takes another's word for its own, or keeps a ghost. */
+/** The harm done to an original: it adopted a foreign record as its own, or lists an address that never ran. */
 export function* harmDone(sim: Simulator, original: SimOriginal): Generator<string> {
   const { address, name, ownRecord } = original;
   if (ownRecord !== undefined && ownRecord.name !== name) {

@@ -1,5 +1,5 @@
-// What originals list of peers of our kind: some time after the last fault those that run, each by its
-// name, and none that is dead. What originals do to each other is their own affair.
+// Checks the originals' lists of our peers: some time after the last fault they hold each running peer by its name, and
+// no dead one. What originals do to each other is not checked.
 
 import type { FaultKind, StepObserver } from "../observers.js";
 import type { SimOriginal } from "../original.js";
@@ -9,17 +9,17 @@ import type { Calm } from "./calm.js";
 import type { Violate } from "./violation.js";
 import type { OwnWordsChecker } from "./written-info.js";
 
-/** What is wrong for so many periods, while nothing happens and ours agree, does not mend itself. */
+/** An error that lasts this many periods, while nothing happens and our peers agree, will not heal. */
 const SETTLED_PERIODS = 10;
 /**
  * A peer with no native member to ask, or one that follows the legacy rule, dials once more before it reports
  * a death to legacy peers. For a vanished host that takes some seconds.
  */
 const SECOND_DIAL_MS = 10_000;
-/** Calls on connections that hang without a word have to time out first. */
+/** Calls on connections that hang silently must time out first. */
 const HANGING_MS = 5_000;
 
-/** What the checker stands on. */
+/** The dependencies of {@link OriginalListsChecker}. */
 export interface OriginalListsContext {
   readonly sim: Simulator;
   readonly calm: Calm;
@@ -28,10 +28,10 @@ export interface OriginalListsContext {
   readonly violate: Violate;
 }
 
-/** Looks at the lists of all originals once a period. */
+/** Checks the lists of all originals once a period. */
 export class OriginalListsChecker implements StepObserver {
   readonly #context: OriginalListsContext;
-  /** What is wrong, and since when it is known to be. */
+  /** The current errors, and when each was first seen. */
   readonly #wrong = new Map<string, number>();
   #lookedAtMs = Number.NEGATIVE_INFINITY;
   #hangingUntilMs = Number.NEGATIVE_INFINITY;
@@ -64,7 +64,7 @@ export class OriginalListsChecker implements StepObserver {
     for (const original of sim.originals) if (this.#isKnown(original)) this.#check(original);
   }
 
-  /** One that reached no seed, and that nobody was told of, is alone for ever. */
+  /** An original that reached no seed, and that no peer has heard of, stays alone for ever. */
   #isKnown({ address, isRunning }: SimOriginal): boolean {
     const { running } = this.#context.sim;
     return isRunning && running.some((peer) => peer.peer.members().has(address));
@@ -78,18 +78,18 @@ export class OriginalListsChecker implements StepObserver {
       const name = listed.get(peer.advertised);
       const said = peer.isRunning && !peer.isLeaving ? words.of(peer)?.name : undefined;
       const key = `${original.address} ${peer.address}`;
-      // Whom none of ours has ever met, since all were started anew, nobody can tell to be dead.
+      // If all our peers have restarted and none has met this one, none can report it as dead.
       const isKnown =
         said !== undefined || sim.running.some((one) => one.remembers(peer.advertised));
-      // Of whom an original has no more than an answered ping, as of one that was leaving by then, nobody can tell
-      // that it is no original. It tells others of that address, who never dial it.
+      // If an original has only had a ping answered, as by a peer that was already leaving, no peer can tell that the
+      // address is not an original. The original passes it on, and the others never dial it.
       const isNameless = name === "" && said === undefined;
       if (name === said || !isKnown || isNameless) this.#wrong.delete(key);
       else if (this.#isToldNow(key, this.#settledMs)) this.#tell(original, peer, name, said);
     }
   }
 
-  /** Whether that has been wrong for so long by now; once. */
+  /** Returns true, once, when this error has lasted for `settledMs`. */
   #isToldNow(key: string, settledMs: number): boolean {
     const { nowMs } = this.#context.sim;
     const sinceMs = this.#wrong.get(key) ?? nowMs;
@@ -111,7 +111,7 @@ export class OriginalListsChecker implements StepObserver {
   }
 }
 
-/** Of two that go by one address one alone is listed. */
+/** Of two processes at one address, only one is listed. */
 function isReplaced(peer: SimPeer, { running }: Simulator): boolean {
   if (peer.isRunning) return peer.hasYielded;
   return running.some((other) => other.advertised === peer.advertised);

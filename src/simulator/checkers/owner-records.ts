@@ -1,25 +1,25 @@
-// What each peer of a simulation has said of itself: others may hold that of it, and nothing else.
+// The records that each simulated peer has written about itself. Others may hold these, and nothing else.
 
 import type { MemberRecord } from "../../core/membership/member-record.js";
 import { infoText } from "./info-text.js";
 
-/** What was said in one generation. */
+/** The records of one generation. */
 interface Words {
   incarnation: number;
   version: number;
   /** The info, by the version that it was written at. */
   readonly infos: Map<number, Set<string>>;
-  /** The names, each with the version that it was written at: of who is dead others keep no more. */
+  /** Each name with the version at which it was written. Others keep no more than that of a dead member. */
   readonly names: Set<string>;
   /** The incarnations that left. */
   readonly left: Set<number>;
 }
 
-/** All that owners have said of themselves. */
+/** All records that owners have written about themselves. */
 export class OwnerWords {
   readonly #byAddress = new Map<string, Map<number, Words>>();
 
-  /** The owner holds this of itself. */
+  /** Adds an owner's own record. */
   note(record: MemberRecord): void {
     const { address, generation, incarnation, version, status } = record;
     const generations = this.#byAddress.get(address) ?? new Map<number, Words>();
@@ -34,12 +34,12 @@ export class OwnerWords {
     if (status === "left") words.left.add(incarnation);
   }
 
-  /** True when the member has said that it leaves. */
+  /** True if the member announced its leave. */
   hasLeft({ address, generation, incarnation }: MemberRecord): boolean {
     return this.#byAddress.get(address)?.get(generation)?.left.has(incarnation) === true;
   }
 
-  /** What is held of a member that it never said; undefined where it said all of it. */
+  /** Describes a part of the record that its owner never wrote; undefined if it wrote all of it. */
   faultOf(record: MemberRecord): string | undefined {
     const { address, generation, incarnation, version, status } = record;
     const words = this.#byAddress.get(address)?.get(generation);
@@ -79,7 +79,7 @@ export function fallenBetween(before: MemberRecord, after: MemberRecord): string
   return undefined;
 }
 
-/** The info of a record that its owner holds: it keeps that while others hold it as dead. */
+/** The info in an owner's own record, which it keeps while others hold it as dead. */
 export function ownInfoText(record: MemberRecord): string {
   return infoText(record.status === "live" ? record : { ...record, status: "live" });
 }

@@ -1,5 +1,5 @@
-// Whose key it is: in a calm cluster all name the same owner, which takes work; and what is asked of an owner
-// runs once, at a member that owns the key then, and in the epoch that it was sent with.
+// Checks ownership. In a calm cluster all peers name the same owner, which takes work. A request to an owner runs once,
+// at a member that owns the key then, and in the epoch that it was sent with.
 
 import type { Peer } from "../../peer/peer.js";
 import type { SimPeer } from "../sim-peer.js";
@@ -12,12 +12,12 @@ export function keyOf(number: number): string {
   return `key-${number % KEY_COUNT}`;
 }
 
-/** What is asked of the owners of keys, by a number of its own. */
+/** The requests to the owners of keys, by number. */
 export class OwnerAccount {
   readonly #violate: (message: string, address: string) => void;
-  /** Where each ran, for those that did. */
+  /** Where each request ran, if it did. */
   readonly #ranAt = new Map<number, string>();
-  /** Of those that were sent with an epoch: that, and the owner in it. */
+  /** For requests sent with an epoch: the epoch, and the owner in it. */
   readonly #claims = new Map<
     number,
     { readonly epoch: string; readonly owner: string | undefined }
@@ -66,7 +66,7 @@ export class OwnerAccount {
     this.#ranAt.set(number, address);
   }
 
-  /** All of them list the same members in the same phases. */
+  /** All these peers name the same ready owner for each key. */
   checkAgreement(peers: readonly SimPeer[]): void {
     const [first, ...others] = peers;
     if (first === undefined) return;

@@ -1,5 +1,5 @@
-// How soon everyone sees what happens: where nothing is wrong, an update, a crash, a vanished host, a
-// leave and a join are seen by all within the times that are promised.
+// Checks the promised times: without faults, all peers see an update, a crash, a vanished host, a leave or a join in
+// time.
 
 import type { FaultKind, StepObserver } from "../observers.js";
 import type { SimProcess } from "../processes.js";
@@ -11,10 +11,10 @@ import type { Violate } from "./violation.js";
 import type { OwnWordsChecker } from "./written-info.js";
 import { sameInfo } from "./written-info.js";
 
-/** How long nothing may have been wrong before an act, for its time to be held to what is promised. */
+/** How long the cluster must have been free of faults before an act for its time to be checked. */
 const SETTLED_MS = 5_000;
 
-/** Which faults are acts that others are to see. */
+/** The faults that count as acts which other peers must see. */
 const ACTS: Readonly<Partial<Record<FaultKind, PromisedAct>>> = {
   crash: "crash",
   "kill-host": "vanish",
@@ -22,7 +22,7 @@ const ACTS: Readonly<Partial<Record<FaultKind, PromisedAct>>> = {
   restart: "join",
 };
 
-/** What the checker stands on. */
+/** The dependencies of {@link PromisedTimesChecker}. */
 export interface PromisedTimesContext {
   readonly sim: Simulator;
   readonly calm: Calm;
@@ -31,7 +31,7 @@ export interface PromisedTimesContext {
   readonly violate: Violate;
 }
 
-/** Holds each act in a calm world to its time. */
+/** Checks the time of each act in a calm cluster. */
 export class PromisedTimesChecker implements StepObserver {
   readonly #context: PromisedTimesContext;
 
@@ -43,7 +43,7 @@ export class PromisedTimesChecker implements StepObserver {
     this.#begin("update", peer, 0);
   }
 
-  /** Told before the fault happens; `calm` counts it after this. */
+  /** Called before the fault happens; `calm` counts it afterwards. */
   onFault(kind: FaultKind, [process]: readonly SimProcess[]): void {
     const act = ACTS[kind];
     if (act === undefined || !(process instanceof SimPeer)) return;
@@ -66,7 +66,7 @@ export class PromisedTimesChecker implements StepObserver {
     const said = words.of(subject);
     this.#afterDrain(act, subject, withinMs, () => {
       if (calm.count !== expected || !calm.isFor(0)) return;
-      // What was said since has a time of its own.
+      // A later update has its own deadline.
       if (act === "update" && (subject.isLeaving || words.of(subject) !== said)) return;
       for (const [index, observer] of observers.entries()) {
         if (observer.host.life !== lives[index] || observer.isLeaving) continue;
@@ -87,7 +87,7 @@ export class PromisedTimesChecker implements StepObserver {
     else sim.after(delayMs, check);
   }
 
-  /** Who has nobody to ask waits until somebody asks it. */
+  /** A peer without a running seed must wait until another dials it. */
   #hasSeed(subject: SimPeer): boolean {
     const { sim } = this.#context;
     return subject.seedAddresses.some((address) => sim.peerAt(address)?.isRunning === true);

@@ -1,7 +1,7 @@
-// What is promised, in numbers: the table of docs/PROTOCOL.md under "Promises". These are not
-// taken from the core, since a core that breaks a promise would then be held to what it does.
+// The promises in numbers: the table of docs/PROTOCOL.md under "Promises". They are not taken from the core, or a core
+// that broke a promise would be checked against its own behaviour.
 
-/** What a peer is set to, and what its network is like: what the times depend on. */
+/** The peer settings and network properties that the times depend on. */
 export interface PromiseBasis {
   readonly pingPeriodMs: number;
   readonly probeTimeoutMs: number;
@@ -9,15 +9,15 @@ export interface PromiseBasis {
   readonly roundTripMs: number;
 }
 
-/** By what an act is followed, and within which time everyone has seen it. */
+/** An act that all peers must see within a promised time. */
 export type PromisedAct = "update" | "crash" | "vanish" | "leave" | "join";
 
 /** Tombstones expire at multiples of this, so that peers forget together. */
 export const EXPIRY_STEP_MINUTES = 10;
-/** A process that stood still for so much longer than a ping period has noticed it. */
+/** A process notices a stall that exceeds a ping period by this much. */
 export const NOTICED_STALL_MS = 1_000;
 
-/** Within which time an act is seen by all that nothing is wrong with. */
+/** The time within which all healthy peers see an act. */
 export function promisedMs(act: PromisedAct, basis: PromiseBasis): number {
   const { pingPeriodMs, probeTimeoutMs, roundTripMs } = basis;
   switch (act) {
@@ -29,11 +29,11 @@ export function promisedMs(act: PromisedAct, basis: PromiseBasis): number {
       // A seed answers, and the newcomer is pushed as an update is.
       return 1_000 + 12 * roundTripMs;
     case "crash":
-      // Links that break, and a port that is closed; of two, one that nobody confirms.
+      // Broken links and a closed port. In a cluster of two, no watcher confirms it.
       return 1_000 + pingPeriodMs + 12 * roundTripMs;
     case "vanish":
-      // The next probe of a watcher, its time-out, and the longest suspicion: that of who hears nobody else, and
-      // has longer time-outs for it.
+      // A watcher's next probe, its timeout, and the longest suspicion: that of a peer which hears nobody else, and so
+      // has longer timeouts.
       return (
         2 * pingPeriodMs +
         4 * probeTimeoutMs +
@@ -44,7 +44,7 @@ export function promisedMs(act: PromisedAct, basis: PromiseBasis): number {
   }
 }
 
-/** How many watchers have to find a member silent before it is declared failed without further ado. */
+/** The number of watchers that must find a member silent for it to be declared failed at once. */
 export function mostOf(watchers: number): number {
   return Math.max(1, Math.ceil(watchers / 2));
 }

@@ -1,4 +1,4 @@
-// The account of questions: what may become of one.
+// The question account accepts the valid outcomes of a question, and reports the rest.
 
 import { expect, test } from "vitest";
 import type { FailureReason } from "../../core/base/errors.js";
@@ -16,7 +16,7 @@ function answered(value: string): QuestionReply {
   return { type: "answered", from: ASKED, value };
 }
 
-/** What was wrong with a question to one member. */
+/** The violations for a question to one member. */
 function faultsOf(happens: (account: QuestionAccount) => void): string[] {
   const faults: string[] = [];
   const account = new QuestionAccount((message) => faults.push(message));

@@ -1,10 +1,10 @@
-// What becomes of questions: each member that was asked replies once, an answer is what its handler said, a
-// question runs at most once at each member, and one that is said not to have run never does.
+// Checks questions: each asked member replies once, an answer is its handler's, a question runs at most once at each
+// member, and one that is reported as not run never runs.
 
 import type { FailureReason } from "../../core/base/errors.js";
 import type { QuestionReply } from "../../peer/messages/requests.js";
 
-/** With these nothing ran. */
+/** The failure reasons which promise that nothing ran. */
 export const NOT_RUN: ReadonlySet<FailureReason> = new Set([
   "not-sent",
   "no-handler",
@@ -12,17 +12,17 @@ export const NOT_RUN: ReadonlySet<FailureReason> = new Set([
   "unsupported",
 ]);
 
-/** One question, as its asker and those that were asked see it. */
+/** One question, as its asker and its recipients see it. */
 interface Asked {
   readonly asker: string;
-  /** Those who have not replied. */
+  /** The members that have not replied. */
   readonly waiting: Set<string>;
-  /** Where it ran, and where it is said not to have run. */
+  /** The members where it ran, and those where it reportedly did not. */
   readonly ran: Set<string>;
   readonly notRun: Set<string>;
 }
 
-/** The questions of a simulation, by a number of their own. */
+/** The questions of a simulation, by number. */
 export class QuestionAccount {
   readonly #violate: (message: string, address: string) => void;
   readonly #asked = new Map<number, Asked>();
@@ -36,7 +36,7 @@ export class QuestionAccount {
     this.#asked.set(number, { asker, waiting, ran: new Set(), notRun: new Set() });
   }
 
-  /** The handler of a member is given a question; gives what it is to answer. */
+  /** A member's handler gets a question. Returns the answer that it must give. */
   onServed(number: number, address: string): string {
     const asked = this.#asked.get(number);
     if (asked === undefined) this.#violate(`${address} was asked what nobody asked`, address);
@@ -72,12 +72,12 @@ export class QuestionAccount {
     this.#violate(`question ${number} ended without a reply of ${[...waiting].join(", ")}`, asker);
   }
 
-  /** Nobody waits for it any more: its asker is dead. */
+  /** The asker has died or cancelled, so no more replies are expected. */
   onGivenUp(number: number): void {
     this.#asked.get(number)?.waiting.clear();
   }
 
-  /** Every question has had its time by now. */
+  /** Call once every question's timeout has passed. */
   checkEnded(): void {
     for (const [number, { asker, waiting }] of this.#asked) {
       if (waiting.size > 0) this.#violate(`question ${number} has not ended`, asker);

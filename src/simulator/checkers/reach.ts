@@ -1,5 +1,5 @@
-// Who of a simulation could be reached by whom, and who stood still, now and shortly before: what
-// tells a false removal from one that had its reason.
+// Tracks which processes could reach each other, and which stalled, now and in the recent past. That separates a false
+// removal from a justified one.
 
 import type { SimProcess } from "../processes.js";
 import type { SimPeer } from "../sim-peer.js";
@@ -16,7 +16,7 @@ export class Reach {
   readonly #troubles = new Map<SimProcess, number>();
   /** When all connections of each process were last forgotten. */
   readonly #forgotten = new Map<SimProcess, number>();
-  /** When the path between two was last not whole, by their indexes. */
+  /** When each path was last faulty, by its hosts' indexes. */
   readonly #faults = new Map<string, number>();
 
   constructor(sim: Simulator, clusterOf: (peer: SimPeer) => number = () => 0) {
@@ -24,23 +24,23 @@ export class Reach {
     this.#clusterOf = clusterOf;
   }
 
-  /** That process stood still, or was not there. */
+  /** Records that a process stalled or was absent. */
   noteTrouble(process: SimProcess): void {
     this.#troubles.set(process, this.#sim.nowMs);
   }
 
-  /** Every connection of that process carries nothing any more, and nobody was told. */
+  /** Records that all of a process's connections went dead without notice. */
   noteForgotten(process: SimProcess): void {
     this.#forgotten.set(process, this.#sim.nowMs);
   }
 
-  /** True when that happened lately: most do not reach it until the links are made anew, which takes longer. */
+  /** True if that happened recently. Most peers cannot reach it until the links are reopened, which takes longer. */
   wasForgotten(process: SimProcess, withinMs: number): boolean {
     const atMs = this.#forgotten.get(process) ?? Number.NEGATIVE_INFINITY;
     return this.#sim.nowMs - atMs <= 2 * withinMs;
   }
 
-  /** Called before the network changes: what is wrong with paths now was wrong until now. */
+  /** Call before the network changes, to record that the current faults lasted until now. */
   noteFaults(): void {
     const { nowMs, processes } = this.#sim;
     for (const a of processes) {
@@ -50,7 +50,7 @@ export class Reach {
     }
   }
 
-  /** True when a process ran all along, and did not stand still. */
+  /** True if a process ran without a stall for the whole window. */
   wasSound(process: SimProcess, withinMs: number): boolean {
     const { host } = process;
     if (!host.isRunning || host.isPaused || host.isBlocked || host.cpuFactor !== 1) return false;
@@ -61,7 +61,7 @@ export class Reach {
     return this.#sim.nowMs - (this.#troubles.get(process) ?? Number.NEGATIVE_INFINITY) > withinMs;
   }
 
-  /** True when the path between two was whole all along, both ways. */
+  /** True if the path between two processes worked both ways for the whole window. */
   wasWhole(a: SimProcess, b: SimProcess, withinMs: number): boolean {
     if (this.#isFaulty(a, b) || this.#isFaulty(b, a)) return false;
     const { nowMs } = this.#sim;
@@ -70,7 +70,9 @@ export class Reach {
     );
   }
 
-  /** The others of its cluster that were sound all along, and those of them that it could reach. */
+  /**
+   * Counts the other peers of its cluster that were sound for the whole window, and those of them that it could reach.
+   */
   othersOf(process: SimPeer, withinMs: number): { sound: number; reached: number } {
     let [sound, reached] = [0, 0];
     const cluster = this.#clusterOf(process);

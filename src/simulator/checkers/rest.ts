@@ -1,23 +1,22 @@
-// A cluster at rest costs what a cluster at rest costs: some time after the last fault, messages, dials
-// and suspicions are as few as in a cluster to which nothing ever happened. What differs for ever, flaps
-// or is redialled without end is seen by its cost.
+// Checks that some time after the last fault, a cluster has as few messages, dials and suspicions as one that never had
+// any. Permanent differences, flapping and endless redials all show in that cost.
 
 import type { SimPeer } from "../sim-peer.js";
 import type { Simulator } from "../simulator.js";
 import type { Violate } from "./violation.js";
 
-/** How long a cluster is watched, in ping periods and at least in time. */
+/** A cluster is watched for this many ping periods, and for at least this time. */
 const WATCHED_PERIODS = 20;
 const WATCHED_MS = 10_000;
-/** A peer at rest sends so many messages a period: its exchanges, and the answers to those of others. */
+/** The messages that a peer at rest sends per period: its exchanges, and its answers to those of others. */
 const MESSAGES_PER_PERIOD = 6;
-/** And so many beside: an exchange with somebody far away, a few dials. */
+/** An extra allowance for an exchange with a non-neighbour, and a few dials. */
 const MESSAGES_MORE = 40;
-/** Dials of a peer: of those that failed, of seeds that are no members, of somebody far away. */
+/** A peer's dials: to failed members, to seeds that are not members, and to non-neighbours. */
 const DIALS_PER_SECOND = 0.5;
 const DIALS_MORE = 8;
 
-/** What one peer did in a while. */
+/** One peer's activity counters. */
 interface Done {
   readonly messages: number;
   readonly dials: number;
@@ -32,7 +31,7 @@ export class RestWatch {
   readonly #violate: Violate;
   readonly #startMs: number;
   readonly #before: ReadonlyMap<SimPeer, Done>;
-  /** Those that kept still: one comes back once nobody else goes by its address, and then nothing is at rest. */
+  /** The peers that have yielded their address. If one resumes, the cluster is no longer at rest. */
   readonly #still: readonly SimPeer[];
 
   constructor(sim: Simulator, pingPeriodMs: number, violate: Violate) {
@@ -47,12 +46,12 @@ export class RestWatch {
     this.#before = new Map(peers.map((peer) => [peer, doneBy(peer)]));
   }
 
-  /** How long it has to be watched at least. */
+  /** The minimum time to watch. */
   get leastMs(): number {
     return Math.max(WATCHED_MS, WATCHED_PERIODS * this.#pingPeriodMs);
   }
 
-  /** Says what was not as at rest since the watch began. */
+  /** Reports any activity beyond that of a cluster at rest since the watch began. */
   check(): void {
     if (this.#still.some((peer) => peer.isRunning && !peer.hasYielded)) return;
     for (const [peer, was] of this.#before) if (peer.isRunning) this.#checkPeer(peer, was);
@@ -79,14 +78,14 @@ export class RestWatch {
     // Each original is asked, and asks, by calls of its own dialect.
     const calls = originals.length * watchedMs * 0.02;
     const periods = watchedMs / this.#pingPeriodMs;
-    // Where packets get lost, suspicions come and go; and a link that carries nothing any more is found
-    // out when it is next used, which may be a minute later.
+    // With packet loss, suspicions come and go. A dead link is found only when it is next used, which may be a minute
+    // later.
     const hasDeadLinks = processes.some(({ host }) => host.forgottenAtMs > 0);
     return {
       messages: MESSAGES_PER_PERIOD * periods + MESSAGES_MORE + calls * this.#before.size,
       dials: (DIALS_PER_SECOND * watchedMs) / 1_000 + DIALS_MORE + calls,
-      // An original may find out only now that a connection to a machine that vanished is dead. It deletes who
-      // is there by then, and that one rises above it: once for each of the two.
+      // An original may only now find that its connection to a vanished machine is dead. It deletes whichever peer is
+      // there by then, and that peer refutes it: once for each such pair.
       records: originals.length * this.#before.size,
       suspicions: network.isSound && !hasDeadLinks ? 0 : Number.POSITIVE_INFINITY,
     };

@@ -1,4 +1,4 @@
-// The account of one subscriber: what may come after what.
+// A subscriber's account: which events may follow which.
 
 import { expect, test } from "vitest";
 import type { TopicEvent } from "../../peer/messages/subscription.js";

@@ -1,5 +1,4 @@
-// What a subscriber is given of each publisher: every message once and in order, or a gap that tells how many
-// are missing.
+// Checks what a subscriber gets from each publisher: every message once and in order, or a gap with the number missed.
 
 import type { TopicEvent } from "../../peer/messages/subscription.js";
 
@@ -7,14 +6,14 @@ import type { TopicEvent } from "../../peer/messages/subscription.js";
 export class SubscriberAccount {
   /** The last sequence number of each boot of a publisher. */
   readonly #last: Map<string, number>;
-  /** How many are missing by the gaps that were told since a publisher's last message. */
+  /** The messages that gaps reported missing since each publisher's last message. */
   readonly #missed: Map<string, number>;
   /** The publishers for which a gap of unknown count came since their latest boot began. */
   readonly #uncounted: Set<string>;
-  /** The latest boot of each publisher of which a message came. */
+  /** Each publisher's latest boot from which a message came. */
   readonly #boots: Map<string, number>;
 
-  /** Of one who goes on where another was, where that is given. */
+  /** With `before`, the account continues from that one, for a subscriber that resumes. */
   constructor(before?: SubscriberAccount) {
     this.#last = new Map(before === undefined ? [] : before.#last);
     this.#missed = new Map(before === undefined ? [] : before.#missed);
@@ -22,13 +21,13 @@ export class SubscriberAccount {
     this.#boots = new Map(before === undefined ? [] : before.#boots);
   }
 
-  /** Whether it was given that message, a later one, or a gap that may be of it. */
+  /** Whether it got this message, a later one, or a gap that may cover it. */
   knows(id: string): boolean {
     const { log, from, sequence } = placeOf(id);
     return (this.#last.get(log) ?? 0) + (this.#missed.get(from) ?? 0) >= sequence;
   }
 
-  /** Takes note of an event; gives what is wrong with it, if anything is. */
+  /** Records an event. Returns what is wrong with it, if anything. */
   onEvent(event: TopicEvent<unknown>): string | undefined {
     if (event.type !== "gap") return this.#onMessage(event.id);
     if (event.countUnknown) this.#uncounted.add(event.from);
@@ -47,17 +46,17 @@ export class SubscriberAccount {
     const told = this.#missed.get(from) ?? 0;
     this.#last.set(log, Math.max(sequence, last ?? 0));
     this.#missed.delete(from);
-    // What was published before it subscribed is no gap.
+    // Messages published before it subscribed are not a gap.
     if (last === undefined) return undefined;
     if (sequence <= last) return `was given ${id} after number ${last}`;
     const missing = sequence - last - 1;
-    // A gap does not say of which boot, and may be of an earlier one.
+    // A gap does not name its boot, and may belong to an earlier one.
     if (missing <= told) return undefined;
     return `was told that ${told} are missing before ${id}, and ${missing} are`;
   }
 }
 
-/** The boot of a publisher, and the place of a message in what that published. */
+/** Splits a message id into its publisher, boot and sequence number. */
 function placeOf(id: string) {
   const [from = "", boot = "", sequence] = id.split("/");
   return {

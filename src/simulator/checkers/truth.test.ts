@@ -1,4 +1,4 @@
-// What a peer may not say of itself: each is caught where a sound peer is made to say it.
+// False reports of a peer about itself: a sound peer is made to give each, and the checker must catch it.
 
 import { expect, test, vi } from "vitest";
 import type { PeerHealth } from "../../peer/monitoring/peer-health.js";
@@ -6,7 +6,7 @@ import type { QueueName } from "../../peer/monitoring/stats.js";
 import { Simulator } from "../simulator.js";
 import { TruthChecker } from "./truth.js";
 
-/** A small cluster whose members list each other, and what the checker finds wrong with one. */
+/** A small converged cluster, and the checker's violations for one of its peers. */
 function cluster() {
   const sim = new Simulator({ seed: 1, peers: 3, start: "converged" });
   const violations: string[] = [];

@@ -1,5 +1,4 @@
-// `health`, `stats` and `explain` tell the truth: compared with what the peer lists, and with what the
-// world knows of it.
+// Checks that `health`, `stats` and `explain` are true, against the peer's list and the simulation's own knowledge.
 
 import type { Member, MemberEvent } from "../../core/membership/member.js";
 import type { ExplainedStep } from "../../peer/members/explained-step.js";
@@ -11,30 +10,30 @@ import type { Simulator } from "../simulator.js";
 import { NOTICED_STALL_MS } from "./promises.js";
 import type { Violate } from "./violation.js";
 
-/** Each peer is looked at once in so many of the steps of all, and as much more rarely in large clusters. */
+/** One step in this many is checked, and proportionally fewer in large clusters. */
 const SAMPLE_STEPS = 97;
 const SMALL_CLUSTER = 8;
-/** Members of which `explain` has something to tell. */
+/** With more dead members than this, `explain` may have no history for some. */
 const EXPLAINED_MEMBERS = 200;
 
-/** What an application publishes itself is taken beyond the limit. */
+/** The application's own topics may exceed the limit. */
 const MAY_BE_MORE: ReadonlySet<string> = new Set<QueueName>(["topics"]);
 
-/** What the checker stands on. */
+/** The dependencies of {@link TruthChecker}. */
 export interface TruthContext {
   readonly sim: Simulator;
   readonly pingPeriodMs: number;
   readonly violate: Violate;
 }
 
-/** Asks peers what people ask them. */
+/** Queries peers as an operator would. */
 export class TruthChecker implements StepObserver {
   readonly #context: TruthContext;
-  /** When each was stopped, and how many stalls it had counted by then. */
+  /** When each peer was paused, and its stall count at that time. */
   readonly #paused = new Map<SimPeer, { readonly atMs: number; readonly stalls: number }>();
-  /** Those of which all others have failed, as they see it. */
+  /** Peers that see all others as failed. */
   readonly #lone = new Set<SimPeer>();
-  /** Those of which all others have left: they are what is left of the cluster. */
+  /** Peers that saw all others leave, and so are the whole cluster. */
   readonly #last = new Set<SimPeer>();
   readonly #sampleSteps: number;
   #steps = 0;
@@ -75,7 +74,7 @@ export class TruthChecker implements StepObserver {
     this.#paused.delete(peer);
   }
 
-  /** Compares what a peer tells of itself with what it lists. */
+  /** Compares a peer's reports about itself with its list. */
   check(peer: SimPeer): void {
     if (!peer.isRunning || peer.isLeaving) return;
     this.#checkHealth(peer);
@@ -92,7 +91,7 @@ export class TruthChecker implements StepObserver {
       this.#tell(peer, `${peer.address} says that it ${what}`);
     }
     const isListed = !peer.hasYielded && (peer.native?.own.status ?? "live") === "live";
-    // Whether a person has forgotten them, or time has, is not known here.
+    // We cannot know here whether an operator forgot them, or they expired.
     if (this.#lone.has(peer) && !peer.peer.details().some(({ status }) => status === "failed"))
       return;
     const isLone = this.#lone.has(peer) || (peer.hasSeeds && !this.#last.has(peer));
@@ -126,7 +125,7 @@ export class TruthChecker implements StepObserver {
     }
   }
 
-  /** Whoever is not live any more, of that there is something to tell, and the end of it fits. */
+  /** Each dead member has a history, whose end matches its status. */
   #checkExplained(peer: SimPeer): void {
     const dead = peer.peer.details().filter(({ status }) => status !== "live");
     if (dead.length > EXPLAINED_MEMBERS) return;
@@ -141,13 +140,13 @@ export class TruthChecker implements StepObserver {
   }
 
   #onPaused(peer: SimPeer): void {
-    // Who keeps still has no timers that could be late.
+    // A peer that has yielded its address has no timers that could be late.
     if (peer.hasYielded) return;
     const stalls = peer.native?.counters.stalls ?? 0;
     this.#paused.set(peer, { atMs: this.#context.sim.nowMs, stalls });
   }
 
-  /** It stood still for so long that a timer of its must have been late: it has noticed that soon. */
+  /** If the pause was long enough to make a timer late, the peer must soon count a stall. */
   #onResumed(peer: SimPeer): void {
     const { sim, pingPeriodMs } = this.#context;
     const paused = this.#paused.get(peer);
@@ -169,10 +168,10 @@ export class TruthChecker implements StepObserver {
   }
 }
 
-/** The steps by which a member can go. */
+/** The steps that can end a member's listing. */
 const ENDS: ReadonlySet<string> = new Set(["changed", "declared-failed", "out-of-reach"]);
 
-/** True when the steps end with what the member is shown as. */
+/** True if the steps end in the member's shown status. */
 function tellsOf({ status }: Member, steps: readonly ExplainedStep[]): boolean {
   const last = steps.findLast(({ type }) => ENDS.has(type));
   if (last?.type === "changed") return last.status === status;

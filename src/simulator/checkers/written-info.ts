@@ -1,5 +1,5 @@
-// What an application writes of itself is what its peer says of itself at once, and in the end what
-// every other lists: compared with the application's own words, never with what a core made of them.
+// Checks that the info which an application writes is its peer's own at once, and eventually in every other list. It
+// compares with what the application wrote, never with a core's copy.
 
 import type { PeerInfo } from "../../core/base/record.js";
 import type { StepObserver } from "../observers.js";
@@ -7,11 +7,11 @@ import type { SimPeer } from "../sim-peer.js";
 import type { Simulator } from "../simulator.js";
 import type { Violate } from "./violation.js";
 
-/** The last words of each application. */
+/** The latest info that each application wrote. */
 export class OwnWordsChecker implements StepObserver {
   readonly #violate: Violate;
   readonly #words = new Map<SimPeer, PeerInfo>();
-  /** Those that wrote something, until it was looked at. */
+  /** Peers whose latest write has not been checked yet. */
   readonly #fresh = new Set<SimPeer>();
 
   constructor(sim: Simulator, violate: Violate) {
@@ -19,7 +19,7 @@ export class OwnWordsChecker implements StepObserver {
     for (const peer of sim.running) this.onStart(peer);
   }
 
-  /** What the application of that peer said last. */
+  /** The info that the peer's application wrote last. */
   of(peer: SimPeer): PeerInfo | undefined {
     return this.#words.get(peer);
   }
@@ -41,7 +41,7 @@ export class OwnWordsChecker implements StepObserver {
     this.#fresh.clear();
   }
 
-  /** Once all agree, each lists of each what its application said last. */
+  /** Once all agree, every peer lists the latest info of every other. */
   checkAll(groups: readonly (readonly SimPeer[])[]): void {
     for (const group of groups) {
       for (const observer of group) {
@@ -68,7 +68,7 @@ export class OwnWordsChecker implements StepObserver {
       observer: peer.address,
       subject: peer.address,
     });
-    // Said once.
+    // Report it only once.
     this.#words.set(peer, peer.peer.info);
   }
 }

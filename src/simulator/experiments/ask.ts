@@ -1,5 +1,5 @@
-// An application asks all members at once: how long until each has answered, with loss too, and where one
-// crashes at that moment.
+// An application asks all members at once: how long until each has answered, also with loss, and if one crashes at that
+// moment.
 
 import type { SimPeer } from "../sim-peer.js";
 import type { Budget } from "./budget.js";
@@ -23,13 +23,13 @@ const QUESTIONS = 5;
 const CRASHES = 3;
 /** For members and links to settle after a crash. */
 const PAUSE_MS = 5_000;
-/** How exactly it is known when virtual time goes on. */
+/** The resolution of the measured times. */
 const STEP_MS = 1;
 const QUESTION = "size";
 
-/** What came of one question. */
+/** The outcome of one question. */
 interface Outcome {
-  /** When the last of them answered, or was known not to. */
+  /** When the last member answered or failed. */
   readonly tookMs: number;
   /** When each answered. */
   readonly answeredMs: readonly number[];
@@ -39,7 +39,7 @@ interface Outcome {
 interface Result {
   readonly lossRate: number;
   readonly calm: readonly Outcome[];
-  /** Those with a member that crashed as it was asked, and whether it alone failed. */
+  /** The questions during which a member crashed, and whether only that member failed. */
   readonly crashed: readonly (Outcome & { readonly isNamed: boolean })[];
   readonly numbers: RunNumbers;
 }
@@ -117,7 +117,7 @@ async function askAll(lossRate: number, seed: number, budget: Budget): Promise<R
   return { lossRate, calm, crashed, numbers };
 }
 
-/** Asks all, as an application does; undefined where the budget ended it. */
+/** Asks all members as an application would; undefined if the budget ran out. */
 async function askOnce(
   { sim }: Cluster,
   asker: SimPeer,

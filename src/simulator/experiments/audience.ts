@@ -11,10 +11,10 @@ import { Cluster } from "./cluster.js";
 export const ONE_WAY_MS = 0.5;
 const TOPIC = "news";
 const WARM_UP_MS = 3_000;
-/** How often a wait looks at its condition and its budget. */
+/** How often a wait checks its condition and its budget. */
 const STEP_MS = 5;
 
-/** Which cluster. */
+/** The cluster's parameters. */
 export interface AudienceOptions {
   readonly seed: number;
   readonly peers: number;
@@ -44,13 +44,13 @@ export class Audience {
   /** The id of the latest message that each peer got. */
   readonly latest: Map<SimPeer, string> = new Map();
   lastHop = 0;
-  /** Messages that gaps told of. */
+  /** Messages that gaps reported. */
   missed = 0;
   /** Messages that came twice, out of order, or after a hole without a gap. */
   faults = 0;
   readonly #budget: Budget;
   readonly #sent = new Map<string, Sent>();
-  /** From whom each peer got its latest frame. */
+  /** The sender of each peer's latest frame. */
   readonly #senders = new Map<SimPeer, SimProcess | undefined>();
 
   constructor(options: AudienceOptions) {
@@ -84,7 +84,7 @@ export class Audience {
     this.#sent.set(id, { atMs: sim.nowMs, hops: new Uint8Array(sim.peers.length) });
   }
 
-  /** Lets time pass, for that long or until it is so; false where the budget ended it. */
+  /** Advances time for `durationMs`, or until `isDone`. Returns false if the budget ran out. */
   async pass(durationMs: number, isDone = (): boolean => false): Promise<boolean> {
     for (let ms = 0; ms < durationMs && !isDone(); ms += STEP_MS) {
       if (this.#budget.isSpent) return false;
@@ -93,7 +93,7 @@ export class Audience {
     return true;
   }
 
-  /** The same until all have all. */
+  /** The same until every peer has every message. */
   deliver(withinMs: number): Promise<boolean> {
     return this.pass(withinMs, () => this.delivered >= 1);
   }

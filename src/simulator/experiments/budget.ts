@@ -1,5 +1,5 @@
-// How much CPU time an experiment may take, so that what else the machine does matters little. The
-// clock is handed in, since nothing in the simulator reads one.
+// An experiment's budget, in CPU time so that other load on the machine matters little. The clock is passed in, since
+// nothing in the simulator reads one.
 
 /** A span of CPU time. */
 export class Budget {

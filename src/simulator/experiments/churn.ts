@@ -1,5 +1,5 @@
-// Peers go and come all the time: one in a hundred each minute. Is anybody removed who is there, and
-// do the queues stay short?
+// Constant churn: one peer in a hundred goes and comes back each minute. Is any running member removed, and do the
+// queues stay short?
 
 import type { SimPeer } from "../sim-peer.js";
 import type { Budget } from "./budget.js";
@@ -17,12 +17,12 @@ import { mean } from "./statistics.js";
 const SIZES = [5_000, 1_000, 250] as const;
 const SHARE_PER_MINUTE = 0.01;
 const AWAY_MS = 30_000;
-/** After its return a peer is not counted as there until the others can have noticed. */
+/** A returning peer does not count as present until the others can have noticed it. */
 const RETURN_MS = 10_000;
 const SETTLE_MS = 5_000;
 const STEADY_MS = 10_000;
 const VIRTUAL_MS = 180_000;
-/** No divisor of a ping period: what happens once a period is seen at every phase. */
+/** Not a divisor of the ping period, so that periodic work is sampled at every phase. */
 const SAMPLE_MS = 170;
 
 /** Addresses to dial, rumors to send, probes under way and suspects, of one peer together. */
@@ -120,10 +120,10 @@ function sendAway({ sim, anomalous }: Cluster, peer: SimPeer, crashes: boolean):
   sim.after(AWAY_MS + RETURN_MS, () => anomalous.delete(peer));
 }
 
-/** Notes what waits at the peers now. Never says that the wait is over. */
+/** Records the peers' queue lengths. Always returns false, so that the wait goes on. */
 function sample({ sim }: Cluster, into: Queues[]): false {
   const lengths = sim.running.flatMap(({ native, isLeaving }) => {
-    // Who leaves waits for all its neighbours at once, whatever goes on beside.
+    // A leaving peer probes all its neighbours at once, regardless of churn.
     if (native === undefined || isLeaving) return [];
     const { candidates, rumors, probes, suspected } = native.sizes;
     return [candidates + rumors + probes + suspected];

@@ -14,19 +14,19 @@ export interface Waited {
   readonly isReached: boolean;
   /** How much virtual time passed. */
   readonly tookMs: number;
-  /** What ended it, where it was not reached. */
+  /** What cut the wait short, if its condition was not reached. */
   readonly cut: "virtual time" | "CPU time" | undefined;
 }
 
-/** What a wait is bounded by. */
+/** The bounds of a wait. */
 export interface WaitOptions {
   readonly withinMs: number;
   readonly budget: Budget;
-  /** How often it is looked whether it is reached, in virtual time. Default 10 ms. */
+  /** How often the condition is checked, in virtual time. Default 10 ms. */
   readonly pollMs?: number | undefined;
 }
 
-/** Steps between two looks at the clock. */
+/** Steps between two checks of the CPU budget. */
 const STEPS_PER_LOOK = 64;
 
 /** A cluster that is watched. */
@@ -47,7 +47,7 @@ export class Cluster {
     this.sim.observe({ onRecordChange: (observer, change) => this.#onChange(observer, change) });
   }
 
-  /** Is told of each change of a record from now on. */
+  /** Subscribes to each change of a record from now on. */
   onChange(listener: (observer: SimPeer, change: RecordChange) => void): void {
     this.#listeners.push(listener);
   }
@@ -153,7 +153,7 @@ export class Cluster {
   }
 }
 
-/** Who has removed whom: of each subject when the first and when the last of the observers did. */
+/** Tracks when the first and the last observer removed each subject. */
 export class Removals {
   readonly #subjects: ReadonlyMap<string, SubjectRemovals>;
   readonly #observers: number;
@@ -207,7 +207,7 @@ export class Removals {
     return Array.from(this.#subjects.values()).flatMap(({ allMs }) => allMs ?? []);
   }
 
-  /** How often at most one observer saw one subject come back. */
+  /** The most times that one observer saw one subject come back. */
   get mostReturns(): number {
     return Math.max(0, ...Array.from(this.#subjects.values(), ({ mostReturns }) => mostReturns));
   }

@@ -1,5 +1,5 @@
-// Cold starts: peers that are started in any order, each with a few of the others as seeds, while the network
-// may be split. Whoever finds whom first, they have to become one cluster.
+// Cold starts: peers start in any order, each with a few of the others as seeds, while the network may be split. They
+// must become one cluster, whichever of them meet first.
 
 import { type Random, randomIndex } from "../../core/base/random.js";
 import { forkRandom } from "../random.js";
@@ -31,11 +31,11 @@ export const coldStart: Experiment = {
   run,
 };
 
-/** What came of one cold start. */
+/** The outcome of one cold start. */
 interface ColdStart {
-  /** From the last start until each listed all; undefined where that took too long. */
+  /** The time from the last start until each peer listed all; undefined if that took too long. */
   readonly oneAfterMs: number | undefined;
-  /** Peers that were told of another cluster, though there is but one. */
+  /** Warnings about another cluster, although there is only one. */
   readonly falselyWarned: number;
 }
 
@@ -71,7 +71,7 @@ function run({ seed, scale, budget, onProgress }: ExperimentContext): Experiment
   };
 }
 
-/** Makes one; undefined where the budget ended it. */
+/** Runs one cold start; undefined if the budget ran out. */
 function startCold(seed: number, budget: Budget): ColdStart | undefined {
   const random = forkRandom(seed, "cold-start");
   const peers = drawSize(random);
@@ -107,14 +107,14 @@ function startCold(seed: number, budget: Budget): ColdStart | undefined {
   return { oneAfterMs: waited.isReached ? waited.tookMs : undefined, falselyWarned };
 }
 
-/** Of twice as many peers or more there are a quarter as many runs. */
+/** Clusters of twice the size or more are drawn a quarter as often. */
 function drawSize(random: Random): number {
   const leastShare = (FEWEST_PEERS / (MOST_PEERS + 1)) ** 2;
   const share = 1 - random() * (1 - leastShare);
   return Math.floor(FEWEST_PEERS / Math.sqrt(share));
 }
 
-/** Each has some of the others, so that from each one all can be reached, one way or the other. */
+/** Gives each peer some others as seeds, so that the seed graph is connected. */
 function drawSeeds(peers: number, random: Random): readonly (readonly number[])[] {
   const order = Array.from({ length: peers }, (_, index) => ({ index, place: random() }))
     .sort((a, b) => a.place - b.place)

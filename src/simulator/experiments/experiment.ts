@@ -7,7 +7,7 @@ import type { Chart } from "./chart.js";
 /** How much of an experiment is run: a stated random part, a tenth, or all of it. */
 export type Scale = "part" | "tenth" | "full";
 
-/** What a figure is in. Durations are held in milliseconds, amounts of data in bytes. */
+/** The unit of a figure. Durations are held in milliseconds, and amounts of data in bytes. */
 export type Unit = "ms" | "bytes" | "bytes/s" | "count" | "share";
 
 /** What a figure should be. */
@@ -23,11 +23,11 @@ export interface Row {
   readonly goal?: Goal | undefined;
   /** What we measured; undefined when it did not finish within the budget. */
   readonly ours: number | undefined;
-  /** Where it did not finish: what the figure is at least, for as much was simulated. */
+  /** For an unfinished run: a lower bound on the figure, from the part that was simulated. */
   readonly atLeast?: number | undefined;
   /** True when `ours` is an upper bound: nothing was counted, by the rule of three. */
   readonly isBound?: boolean | undefined;
-  /** What has to be known to read the figure: from how many runs, how far an unfinished one came. */
+  /** Context for the figure, such as the number of runs, or how far an unfinished one got. */
   readonly note: string;
 }
 
@@ -39,7 +39,7 @@ export interface RunNumbers {
   /** False when the budget ended it. */
   readonly isFinished: boolean;
   readonly virtualMs: number;
-  /** Of the same run the same on every machine, unless the CPU budget ended it. */
+  /** The same on every machine for the same run, unless the CPU budget ended it. */
   readonly traceHash: string;
   readonly perPeer: {
     readonly messages: number;
@@ -59,7 +59,7 @@ export interface RunNumbers {
   readonly timesMs: Readonly<Record<string, number | undefined>>;
 }
 
-/** What came of an experiment. */
+/** The results of an experiment. */
 export interface ExperimentResult {
   readonly rows: readonly Row[];
   readonly runs: readonly RunNumbers[];
@@ -68,12 +68,12 @@ export interface ExperimentResult {
 
 /** What an experiment is run with. */
 export interface ExperimentContext {
-  /** What all randomness is drawn from. */
+  /** The seed of all randomness. */
   readonly seed: number;
   readonly scale: Scale;
   /** How much CPU time there is; the simulator itself reads no clock. */
   readonly budget: Budget;
-  /** Told how far it is. */
+  /** Reports progress. */
   onProgress(done: number, total: number): void;
 }
 

@@ -78,7 +78,7 @@ function bytes(value: number): string {
   return `${significant(value / 1_000_000)} MB`;
 }
 
-/** Whole numbers from 100 on whole, smaller ones with two decimals or three significant digits. */
+/** Rounds values from 100 on to integers, and smaller ones to two decimals or three significant digits. */
 function significant(value: number): string {
   if (value >= 100) return Math.round(value).toLocaleString("en-US");
   return String(Number(value >= 1 ? value.toFixed(2) : value.toPrecision(3)));

@@ -1,11 +1,11 @@
-// A part of a grid of runs, drawn at random, with the same number of runs for each number of members
-// in trouble: the counts differ a hundredfold with that, so a part drawn over all would scatter.
+// A random sample of a grid of runs, stratified by the number of members in trouble. The counts vary a hundredfold with
+// that number, so an unstratified sample would scatter.
 
 import { randomIndex } from "../../core/base/random.js";
 import { forkRandom } from "../random.js";
 import type { Scale } from "./experiment.js";
 
-/** Draws `perStratum` of the items of each stratum, in an order in which any beginning is fair. */
+/** Draws `perStratum` items from each stratum, in an order in which every prefix is a fair sample. */
 export function drawPart<T>(
   strata: readonly (readonly T[])[],
   perStratum: number,

@@ -1,5 +1,5 @@
-// One member lies in every way that the wire allows, one way after the other: for how much of the time
-// honest members are missing from each other's lists, and whether they still hear and see each other.
+// One member lies in every way that the wire allows, one at a time. Measures for how much of the time honest members
+// are missing from each other's lists, and whether they still see each other's updates and crashes.
 
 import { DECEIT_NAMES, type DeceitName, deceive } from "../deceits.js";
 import { HonestWatch } from "../honest-watch.js";

@@ -24,10 +24,10 @@ import { inSeconds, runCases } from "./ladder.js";
 const SIZES = [100, 500, 1_000, 2_000, 5_000] as const;
 const PERIOD_MS = DEFAULT_TIMING.pingPeriodMs;
 const SETTLE_PERIODS = 20;
-/** Twice as many as pass from one exchange with a distant peer to the next. */
+/** Shorter than `FAR_EXCHANGE_PERIODS`, so only some peers make a far exchange within it. */
 const COUNTED_PERIODS = 60;
 const CHANGED = 10;
-/** Before it a peer does not give up on those that are silent for the sake of the experiment. */
+/** Within this time a peer does not yet give up on the members that the experiment keeps silent. */
 const PAIR_MS = 1_500;
 const VERSION = 1_000_000_000;
 const PAIR_ONE_WAY_MS = 50;
@@ -130,7 +130,7 @@ function runPair(size: number, seed: number): PairResult | undefined {
   );
   const first = sim.peer(0);
   first.start({}, { nativeBase: new NativeBase(older) });
-  // The neighbour to whom it links first.
+  // The neighbour that it links to first.
   const [address = ""] = first.native?.neighbours.keys() ?? [];
   const second = sim.peerAt(address);
   if (second === undefined) return undefined;

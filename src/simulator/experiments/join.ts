@@ -13,7 +13,7 @@ import { inPercent, runCases, runLadder, unfinished } from "./ladder.js";
 
 const SIZES = [1_000, 2_000] as const;
 const SMALLER_SIZES = [250, 128] as const;
-/** Of the budget, for the sizes that are asked for. */
+/** The share of the budget for the main sizes. */
 const SIZES_SHARE = 0.5;
 const VIRTUAL_MS = 300_000;
 const SAMPLE_MS = 100;

@@ -34,7 +34,7 @@ const DONE: Readonly<Record<Way, string>> = {
 
 interface Case {
   readonly way: Way;
-  /** Of all peers; undefined for a single one. */
+  /** The share of all peers; undefined for a single one. */
   readonly share: number | undefined;
 }
 

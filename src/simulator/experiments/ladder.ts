@@ -7,7 +7,7 @@ import type { Waited } from "./cluster.js";
 /** What the largest size may use of the budget; the smaller ones have what is left. */
 const FIRST_SHARE = 0.4;
 
-/** Runs sizes until one finishes, and gives what came of each that was tried. */
+/** Runs sizes until one finishes, and returns the result of each one tried. */
 export function runLadder<T extends { readonly isFinished: boolean }>(
   sizes: readonly number[],
   budget: Budget,
@@ -40,7 +40,7 @@ export function runCases<C, T>(
   });
 }
 
-/** Says how far something came that did not finish. */
+/** Describes how far an unfinished run got. */
 export function unfinished({ cut, tookMs }: Waited, howFar: string): string {
   return `not finished: the budget of ${cut} ended it after ${inSeconds(tookMs)} of virtual time, with ${howFar}`;
 }

@@ -1,5 +1,5 @@
-// Lifeguard's interval grid: members that are in trouble again and again, and how often somebody
-// that is not in trouble is removed because of it.
+// Lifeguard's interval grid: some members are in trouble repeatedly. How often is a healthy member removed because of
+// it?
 
 import type { Budget } from "./budget.js";
 import type { Experiment, ExperimentContext, ExperimentResult, RunNumbers } from "./experiment.js";
@@ -93,7 +93,7 @@ function cellsOf(concurrent: number, stratum: number): Cell[] {
   return cells;
 }
 
-/** Undefined when the budget ended it: a part of a run counts for nothing. */
+/** Undefined if the budget ran out, because a partial run does not count. */
 function runCell(cell: Cell, seed: number, budget: Budget): CellResult | undefined {
   const { concurrent, anomalousMs, normalMs } = cell;
   const { cluster, anomalous } = troubledCluster(runSeed(seed, cell.number), MEMBERS, concurrent);

@@ -27,7 +27,7 @@ const WARM_UP_MS = 15_000;
 /** A call that began while the member blocked may fail a little after. */
 const AFTER_MS = 5_000;
 const PART_PER_STRATUM = 3;
-/** Where nobody is noticed by all among 128: how many there may be. */
+/** The smaller cluster to try if no member is noticed by all of 128. */
 const SMALL_MEMBERS = 16;
 const SMALL_RUNS = 10;
 
@@ -181,14 +181,14 @@ function rowsOf(
   return rows;
 }
 
-/** How long after the first notice those were still in trouble that not all noticed. */
+/** For members that not all noticed: how long their trouble lasted after the first notice. */
 function unnoticedMs(results: readonly CellResult[]): number[] {
   return results.flatMap(({ firstMs, allMs, anomalousMs }) =>
     allMs.length > 0 ? [] : firstMs.map((ms) => Math.max(0, anomalousMs - ms)),
   );
 }
 
-/** The median of the last notice less that of the first, of those that all noticed. */
+/** The median time of the last notice, minus that of the first. */
 function allAfterFirst(results: readonly CellResult[]): number | undefined {
   const all = median(results.flatMap(({ allMs }) => allMs));
   const first = median(results.flatMap(({ firstMs }) => firstMs));

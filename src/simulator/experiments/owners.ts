@@ -1,4 +1,4 @@
-// Who owns which key while the list changes: for how long, and in how many keys, members name different owners.
+// Ownership while the list changes: for how long, and for how many keys, members name different owners.
 
 import { keyHashOf, OwnerSet } from "../../core/ownership/owner-set.js";
 import type { SimPeer } from "../sim-peer.js";
@@ -14,23 +14,23 @@ const KEYS = Array.from({ length: 2_048 }, (_, index) => `key-${index}`);
 const ONE_WAY_MS = 0.5;
 const WARM_UP_MS = 10_000;
 const WATCHED_MS = 2_500;
-/** How exactly it is known when all agree. */
+/** The resolution of the measured times. */
 const STEP_MS = 1;
 
-/** What one saw while something happened. */
+/** The disagreement seen during one event. */
 interface Disagreement {
-  /** The largest share of keys of which two members named different owners. */
+  /** The largest share of keys for which two members named different owners. */
   readonly share: number;
-  /** The most that were named as the owner of one key. */
+  /** The most owners named for one key. */
   readonly owners: number;
-  /** For how long there was any such key, at the longest. */
+  /** The longest stretch of time with any such key. */
   readonly forMs: number;
 }
 
-/** The owner of each key; nothing where none is named. */
+/** The owner of each key; undefined if none is named. */
 type Owners = readonly (string | undefined)[];
 
-/** How one member names owners. Members with one epoch name the same, so each epoch is looked through once. */
+/** How one member names owners. Members with the same epoch agree, so each epoch is computed only once. */
 type View = (peer: SimPeer) => { readonly epoch: string; ownerOf(key: string): string | undefined };
 
 const byPhase: View = ({ peer }) => ({
@@ -96,7 +96,7 @@ function run({ seed, budget, onProgress }: ExperimentContext): Promise<Experimen
   return Promise.resolve({ rows, runs, charts: [] });
 }
 
-/** Of a thousand members some own none of the keys, and their end would show nothing. The seed stays. */
+/** Of a thousand members some own none of the keys, and their end would show nothing. The seed is never chosen. */
 function someOwner(sim: Cluster["sim"]): SimPeer {
   const owning = new Set(KEYS.map((key) => sim.peer(0).peer.owner(key)?.address));
   return sim.running.findLast(({ address }) => owning.has(address)) ?? sim.peer(1);
@@ -130,7 +130,7 @@ function startedCluster(seed: number, budget: Budget): Cluster {
   return cluster;
 }
 
-/** What was seen by each view from the moment on in which something happens. */
+/** The disagreement under each view from the moment of an event. */
 function watched(
   { sim }: Cluster,
   views: readonly View[],
@@ -140,7 +140,7 @@ function watched(
   // No time has passed since the last event then, and the cluster is not at rest.
   if (budget.isSpent) return [];
   const seen = views.map(() => ({ share: 0, owners: 0, forMs: 0, lastMs: 0 }));
-  // What a member names is another only once it was told something.
+  // A member's owners change only after it gets an event.
   const named = views.map(() => new Map<SimPeer, Owners>());
   const byEpoch = new Map<string, Owners>();
   const ownersBy = ({ epoch, ownerOf }: ReturnType<View>): Owners => {

@@ -1,4 +1,4 @@
-// What came of an experiment with all that is needed to read it: as an object for JSON.
+// An experiment's results with all the context needed to read them, as an object for JSON.
 
 import type { Experiment, ExperimentResult, Scale } from "./experiment.js";
 import { budgetMs } from "./registry.js";

@@ -1,4 +1,4 @@
-// An update on its way: who has it, and when each got it.
+// Tracks the spread of an update: which peers have it, and when each got it.
 
 import type { SimPeer } from "../sim-peer.js";
 import type { Cluster } from "./cluster.js";

@@ -12,7 +12,7 @@ export function median(values: readonly number[]): number | undefined {
   return quantile(values, 0.5);
 }
 
-/** The arithmetic mean; undefined of nothing. */
+/** The arithmetic mean; undefined for no values. */
 export function mean(values: readonly number[]): number | undefined {
   if (values.length === 0) return undefined;
   return values.reduce((sum, value) => sum + value, 0) / values.length;

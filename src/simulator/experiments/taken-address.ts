@@ -1,5 +1,5 @@
-// The address of a peer that has ended is given to a peer of another cluster, as containers' are. Nobody
-// named it as a seed, so the two clusters stay two, and each peer that meets the other cluster tells of it once.
+// The address of a peer that has ended goes to a peer of another cluster, as happens with containers. Nobody named it
+// as a seed, so the clusters stay separate, and each peer that meets the other cluster warns once.
 
 import { randomIndex } from "../../core/base/random.js";
 import { forkRandom } from "../random.js";
@@ -31,12 +31,12 @@ export const takenAddress: Experiment = {
   run,
 };
 
-/** What came of one address that was taken. */
+/** The outcome of one taken address. */
 interface Taken {
   readonly isMerged: boolean;
-  /** Whether somebody of each cluster told of the other. */
+  /** Whether a peer of each cluster warned of the other. */
   readonly isTold: boolean;
-  /** Whether one process told of one address more than once. */
+  /** Whether one process warned of one address more than once. */
   readonly isRepeated: boolean;
 }
 
@@ -66,7 +66,7 @@ function run({ seed, scale, budget, onProgress }: ExperimentContext): Experiment
   };
 }
 
-/** Has one address taken; undefined where the budget ended it. */
+/** Runs one takeover of an address; undefined if the budget ran out. */
 function takeAddress(seed: number, budget: Budget): Taken | undefined {
   const random = forkRandom(seed, "taken-address");
   const drawSize = () => FEWEST_PEERS + randomIndex(MOST_PEERS - FEWEST_PEERS + 1, random);
@@ -95,7 +95,7 @@ function takeAddress(seed: number, budget: Budget): Taken | undefined {
   const restarted = random() < 0.5;
   if (restarted) {
     const side = random() < 0.5;
-    // Later than somebody has dialled that address again: who forgot it by then has nothing to tell.
+    // Only after some peer has redialled the address: a peer that has forgotten it by then has nothing to warn of.
     sim.after(MET_WITHIN_MS + (random() * WATCHED_MS) / 2, () => {
       for (const peer of sim.peers)
         if (isTheirs(peer) === side && peer !== taken) sim.restart(peer);

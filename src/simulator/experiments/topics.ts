@@ -41,7 +41,7 @@ interface Setting {
   readonly budget: Budget;
 }
 
-/** The dearest comes last, so that a small budget leaves out that alone. */
+/** The most expensive comes last, so that a small budget leaves out only that one. */
 const SCENARIOS: Readonly<Record<string, (setting: Setting) => Promise<Measured>>> = {
   "1 KiB to 1,000 peers": (setting) => small(setting, 0, 10),
   "1 KiB to 1,000 peers, 25 % loss": (setting) => small(setting, 0.25, 20),

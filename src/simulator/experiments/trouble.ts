@@ -16,7 +16,7 @@ const HEALING_MS = 60_000;
 
 type Trouble = "reset" | "firewall" | "split";
 const TROUBLES: readonly Trouble[] = ["reset", "firewall", "split"];
-/** An hour takes its time, even of few peers. */
+/** Simulating an hour is expensive, even with few peers. */
 const WEIGHTS: Readonly<Record<Trouble, number>> = { reset: 1, firewall: 1, split: 10 };
 
 /** The experiment. */

@@ -30,15 +30,15 @@ interface Case {
 }
 
 interface Result extends Case {
-  /** The times of all peers of the updates that all got. */
+  /** Every peer's arrival times, for the updates that reached all. */
   readonly timesMs: readonly number[];
   readonly updates: number;
-  /** How far the first update that did not reach all came. */
+  /** How far the first incomplete update got. */
   readonly came: string | undefined;
   /** How long that update was followed. */
   readonly cameMs: number | undefined;
   readonly numbers: RunNumbers;
-  /** Rumors that a peer got of one update; undefined where they could not all be waited for. */
+  /** Rumors that a peer got for one update; undefined if the budget ran out before all had arrived. */
   readonly copies: number | undefined;
 }
 
@@ -119,7 +119,7 @@ function runUpdates({ size, lossRate }: Case, seed: number, budget: Budget): Res
   const label = `${size} peers, ${inPercent(lossRate)} loss`;
   const converge = { converge: timesMs.length === 0 ? undefined : Math.max(...timesMs) };
   const numbers = cluster.numbers(label, updates > 0, converge);
-  // Those that are still on their way.
+  // Wait for the rumors that are still in flight.
   const isOver = cluster.pass(TAIL_MS, budget);
   const copies = isOver ? (rumorsReceived(cluster) - rumorsBefore) / (updates * size) : undefined;
   return { size, lossRate, timesMs, updates, came, cameMs, numbers, copies };

@@ -3,7 +3,7 @@
 import type { SimPeer } from "../sim-peer.js";
 import type { Simulator } from "../simulator.js";
 
-/** One fault of a plan. What concerns peers is drawn as shares, so that a plan fits any number of them. */
+/** One fault of a plan. Its peers are given as fractions, so that a plan fits any cluster size. */
 export interface PlannedFault {
   /** Its place in the plan, by which it is named on the command line. */
   readonly number: number;
@@ -23,7 +23,7 @@ export interface Stage {
   readonly sim: Simulator;
   /** The ping period of all peers. */
   readonly pingPeriodMs: number;
-  /** The peers of the other cluster, by the seeds that they are started with; none in most runs. */
+  /** The seeds that peers of the other cluster start with; empty in most runs. */
   readonly otherSeeds: readonly string[];
   /** The DNS name that some seeds are given by. */
   readonly seedName: string;
@@ -33,9 +33,9 @@ export interface Stage {
 
 /** A kind of planned fault. */
 export interface FaultKindSpec {
-  /** How often it is drawn, beside the others of a run. */
+  /** Its relative weight when a run's faults are drawn. */
   readonly weight: number;
-  /** Makes it happen; false when there was nothing that it could happen to. */
+  /** Triggers the fault. Returns false if there was nothing for it to affect. */
   fire(stage: Stage, fault: PlannedFault): boolean;
 }
 
@@ -44,7 +44,7 @@ export function firstOf({ sim }: Stage, { place }: PlannedFault): SimPeer {
   return sim.peer(Math.min(sim.peers.length - 1, Math.floor(place * sim.peers.length)));
 }
 
-/** The peers that a fault concerns: one after the other, and never all of them. */
+/** The consecutive peers that a fault affects; never all of them. */
 export function groupOf(stage: Stage, fault: PlannedFault): SimPeer[] {
   const { peers } = stage.sim;
   const { index } = firstOf(stage, fault);
@@ -52,7 +52,7 @@ export function groupOf(stage: Stage, fault: PlannedFault): SimPeer[] {
   return Array.from({ length: size }, (_, step) => stage.sim.peer((index + step) % peers.length));
 }
 
-/** A number of its own for one step of a fault: the same whatever else happens. */
+/** A pseudo-random fraction for one step of a fault, independent of everything else in the run. */
 export function shareOf({ strength, place }: PlannedFault, step: number): number {
   const mixed = strength * 7_919 + place * 104_729 + step * 0.618_033_988_75;
   return mixed - Math.floor(mixed);

@@ -6,11 +6,11 @@ import { HostileMember } from "../hostile-member.js";
 import { forkRandom } from "../random.js";
 import { type FaultKindSpec, firstOf, type PlannedFault, type Stage } from "./fault.js";
 
-/** It says something so often, in milliseconds. */
+/** The range of the interval between its lies, in milliseconds. */
 const SHORTEST_MS = 20;
 const LONGEST_MS = 1_000;
 
-/** A peer of the run goes over to the enemy. */
+/** A peer of the run turns hostile. */
 export const hostileFault: FaultKindSpec = {
   weight: 1,
   fire(stage: Stage, fault: PlannedFault) {

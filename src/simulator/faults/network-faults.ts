@@ -1,4 +1,4 @@
-// Faults of the network: who cannot reach whom, what is lost, refused, reset, forgotten, or slow.
+// Network faults: cuts, loss, refusals, resets, forgotten connections and narrow lines.
 
 import type { SimProcess } from "../processes.js";
 import { type FaultKindSpec, firstOf, groupOf, type PlannedFault, type Stage } from "./fault.js";
@@ -7,16 +7,16 @@ import { type FaultKindSpec, firstOf, groupOf, type PlannedFault, type Stage } f
 const NARROWEST = 7;
 const WIDEST = 1_000;
 
-/** Ping periods that an islet is an island first, at most. */
+/** The most ping periods for which an islet is first fully isolated. */
 const ISLET_ALONE_PERIODS = 12;
 
-/** Everyone but those. */
+/** All processes outside the group. */
 function othersOf({ sim }: Stage, group: readonly SimProcess[]): SimProcess[] {
   const members = new Set(group);
   return sim.processes.filter((process) => !members.has(process));
 }
 
-/** Rules of groups end together; that a later rule ends early with an earlier one is no matter. */
+/** Healing ends all rules at once. It does not matter that a later rule may end early. */
 function healLater({ sim }: Stage, { durationMs }: PlannedFault): void {
   sim.after(durationMs, () => sim.heal());
 }
@@ -58,7 +58,7 @@ const pathCut: FaultKindSpec = {
   },
 };
 
-/** One reaches hardly anyone, but not nobody: it still gets answers, at once or after a while without any. */
+/** One peer reaches only a few others. It still gets answers, at once or after a time without any. */
 const islet: FaultKindSpec = {
   weight: 3,
   fire(stage, fault) {
@@ -145,7 +145,7 @@ const forgottenLinks: FaultKindSpec = {
   },
 };
 
-/** The name of the seeds leads to nobody, to one of them, to the one that asks, or to a stranger. */
+/** The seeds' name resolves to nothing, to one of them, to the asking peer, or to a stranger. */
 const dnsLies: FaultKindSpec = {
   weight: 1,
   fire(stage, fault) {
@@ -159,7 +159,7 @@ const dnsLies: FaultKindSpec = {
   },
 };
 
-/** By the names that plans have. */
+/** By their names in plans. */
 export const NETWORK_FAULTS = {
   partition,
   "one-way-cut": oneWayCut,

@@ -1,5 +1,5 @@
-// What applications and operators do, and all at once at times: updates, leaves, rolling restarts,
-// shutdowns and cold starts, and addresses that others take.
+// What applications and operators do, sometimes all at once: updates, leaves, rolling restarts, shutdowns, cold starts,
+// and reused addresses.
 
 import type { SimPeer } from "../sim-peer.js";
 import {
@@ -13,17 +13,17 @@ import {
 
 /** The keys of metadata that updates write. */
 const METADATA_KEYS = ["role", "zone", "load"];
-/** The one whose value is bytes, and no text. */
+/** The key whose value is bytes instead of text. */
 const BYTES_KEY = "load";
 /** How close to the limit of a peer's metadata a large update comes. */
 const LARGE_SHARE = 0.98;
-/** What all that grow at once say together; mostly, since much more makes the run very slow. */
+/** The usual total size of a group's large metadata. Much more makes the run very slow. */
 const LARGE_BYTES = 131_072;
 const MANY_AND_LARGE = 0.95;
 /** Most updates of one burst. */
 const BURST = 40;
 
-/** True while its application may still say something: it stands still with the process. */
+/** True while its application can write, which it cannot while the process is paused. */
 function mayWrite(peer: SimPeer): boolean {
   return isThere(peer) && !peer.host.isPaused;
 }
@@ -38,7 +38,7 @@ function leave(stage: Stage, peer: SimPeer): boolean {
   return wasThere;
 }
 
-/** Starts it where it does not run; a process that still says goodbye is not waited for. */
+/** Starts the peer unless it is running. A process that is still leaving is not waited for. */
 function startUnlessRunning({ sim }: Stage, peer: SimPeer): void {
   if (!peer.isRunning || peer.isLeaving) sim.restart(peer);
 }
@@ -75,7 +75,7 @@ const metadata: FaultKindSpec = {
   },
 };
 
-/** Several write as much metadata as they may. */
+/** Several peers write as much metadata as they may. */
 const largeMetadata: FaultKindSpec = {
   weight: 1,
   fire(stage, fault) {
@@ -141,8 +141,7 @@ const leaveAndReturn: FaultKindSpec = {
 };
 
 /**
- * A group leaves within half a period, as when a service is scaled down; half of the time it returns, whoever
- * left last first.
+ * A group leaves within half a period, as when a service is scaled down. Half of the time it returns, in reverse order.
  */
 const leaveTogether: FaultKindSpec = {
   weight: 2,
@@ -160,7 +159,7 @@ const leaveTogether: FaultKindSpec = {
   },
 };
 
-/** One after the other leaves, and is started anew: as many as there is time for. */
+/** Peers leave and restart one after the other, as many as there is time for. */
 const rollingRestart: FaultKindSpec = {
   weight: 1,
   fire(stage, fault) {
@@ -192,8 +191,8 @@ const coldStart: FaultKindSpec = {
 };
 
 /**
- * The address of a peer that crashed is given to one of another cluster. Never that of a seed: whoever has
- * it as a seed wants to be one cluster with whom it leads to.
+ * The address of a crashed peer goes to a peer of another cluster. Never a seed's address: naming a seed means wanting
+ * to merge with whatever is there.
  */
 const takenAddress: FaultKindSpec = {
   weight: 3,
@@ -213,7 +212,7 @@ function takeAddress({ sim, otherSeeds }: Stage, { number }: PlannedFault, peer:
   sim.restart(peer, { name: `stranger-${number}`, seeds: otherSeeds, disk: "lost" });
 }
 
-/** By the names that plans have. */
+/** By their names in plans. */
 export const OPERATOR_ACTS = {
   update,
   metadata,

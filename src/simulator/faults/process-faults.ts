@@ -1,11 +1,10 @@
-// Faults of processes and machines: they end, start anew, stand still, sleep, or are slow; and their
-// clocks are wrong.
+// Faults of processes and machines: crashes, restarts, pauses, sleep, slowness and wrong clocks.
 
 import type { SimPeer } from "../sim-peer.js";
 import { type FaultKindSpec, firstOf, groupOf, type PlannedFault, type Stage } from "./fault.js";
 
 const HOUR_MS = 3_600_000;
-/** A rack that is lost with more than this strength stays so. */
+/** A rack that is lost with more than this strength never comes back. */
 const LOST_FOR_GOOD = 0.4;
 
 /** Starts a process where none runs, half of the time under another name. */
@@ -181,7 +180,7 @@ const clusterRestart: FaultKindSpec = {
   },
 };
 
-/** By the names that plans have. */
+/** By their names in plans. */
 export const PROCESS_FAULTS = {
   crash,
   "vanished-host": vanishedHost,
