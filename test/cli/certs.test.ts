@@ -85,7 +85,7 @@ test.each([
   [["renew", "one"], 1, "make an authority with gossip certs init"],
   [["issue", "../one"], 2, "Write letters, digits"],
   [["issue", "ca"], 2, "not ca"],
-  [["issue", "one", "--peer", "10.0.0.5"], 2, "Write it as host:port"],
+  [["issue", "one", "--peer", "10.0.0.5:x"], 2, "Write it as host:port"],
   [["issue", "one", "--host", "10.0.0.5:1:2"], 2, "Write a DNS name or an IP address"],
   [["init", "--days", "0"], 2, "Write a whole number"],
   [["show", "nothing.pem"], 1, "name a certificate, as PEM"],
