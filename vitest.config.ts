@@ -52,7 +52,7 @@ const APART = ["test/browser/**", "test/engines/**", "test/faults/**", "test/pac
 
 /** What runs once more with `detector: "worker"`. */
 const WITH_WORKER = [
-  "test/scenarios/{coming-back,data-dir,events,figures,leaving,members,owners,requests,shards,topics}.test.ts",
+  "test/scenarios/{coming-back,data-dir,events,figures,leaving,maps,members,owners,presence,requests,shards,topics}.test.ts",
   "test/security/{shared-keys,tls-cluster}.test.ts",
 ];
 /** Files that replace modules or globals, or count what their process holds, need a process of their own. */

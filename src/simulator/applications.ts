@@ -12,6 +12,7 @@ import { differingMessages, laggingLogs, misleadingHashes } from "./checkers/top
 import type { Violate } from "./checkers/violation.js";
 import type { StepObserver } from "./observers.js";
 import { RequestBursts } from "./request-bursts.js";
+import { SharedState } from "./shared-state.js";
 import type { SimPeer } from "./sim-peer.js";
 import type { Simulator } from "./simulator.js";
 
@@ -70,6 +71,7 @@ export class Applications implements StepObserver {
   readonly #questions: QuestionAccount;
   readonly #owners: OwnerAccount;
   readonly #chat: ChatRooms;
+  readonly #state: SharedState;
   readonly #bursts: RequestBursts;
   /** By the peer whose process it is. */
   readonly #applications = new Map<SimPeer, Application>();
@@ -79,6 +81,7 @@ export class Applications implements StepObserver {
     const { sim, random, endMs, violate } = context;
     this.#context = context;
     this.#chat = new ChatRooms(context);
+    this.#state = new SharedState(context);
     this.#questions = new QuestionAccount((message, observer) => {
       violate("questions", message, { observer });
     });
@@ -134,6 +137,7 @@ export class Applications implements StepObserver {
     // This also takes longer than any question.
     await this.#chat.checkAtRest(peers);
     this.#questions.checkEnded();
+    await this.#state.checkAtRest(() => this.#present.map((each) => each.sim));
   }
 
   get #present(): Application[] {
@@ -160,6 +164,7 @@ export class Applications implements StepObserver {
   #actAs(actor: Application, draw: number): void {
     const { random } = this.#context;
     this.#owners.onEpoch(actor.sim.peer);
+    if (random() < 0.4) this.#state.write(actor.sim);
     if (draw < 0.15) void this.#chat.talk(actor.sim);
     else if (draw < 0.35) this.#publishSome(actor);
     else if (draw < 0.4) this.#reportCalls(actor);

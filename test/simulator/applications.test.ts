@@ -142,6 +142,16 @@ describe("applications of a random run", { timeout: 300_000 }, () => {
     expect(await brokenInvariants()).toEqual([MESSAGE_PROMISES[1], MESSAGE_PROMISES[2]]);
   });
 
+  test("notice a map whose merge keeps the first entry", async () => {
+    const { MapTable } = await import("../../src/core/state/map-table.js");
+    const { apply } = MapTable.prototype;
+    vi.spyOn(MapTable.prototype, "apply").mockImplementation(function (delta, ...rest) {
+      const entries = delta.entries.filter(({ key }) => !this.entries.has(key));
+      apply.call(this, { ...delta, entries }, ...rest);
+    });
+    expect(await firstViolation(" reads key-")).toBe("state");
+  });
+
   test("notice a request that runs at another than the owner of its epoch", async () => {
     const { Ownership } = await import("../../src/peer/routing/ownership.js");
     vi.spyOn(Ownership.prototype, "refusalOf").mockReturnValue(undefined);

@@ -27,7 +27,7 @@ export const PROMISES = [
 ] as const;
 
 /** What is promised of messages and keys: only applications that publish and ask can tell. */
-export const MESSAGE_PROMISES = ["messages", "questions", "owners", "shards"] as const;
+export const MESSAGE_PROMISES = ["messages", "questions", "owners", "state", "shards"] as const;
 
 /** The invariants, by the names that docs/SIMULATOR.md explains them under. */
 export const INVARIANTS = [...STATE_INVARIANTS, ...PROMISES, ...MESSAGE_PROMISES] as const;
