@@ -5,7 +5,7 @@ import { setTimeout } from "node:timers/promises";
 import { DEFAULT_LIMITS } from "../../src/core/base/limits.js";
 import type { PeerRecord } from "../../src/core/base/record.js";
 import { RejectionCounter } from "../../src/core/base/rejection.js";
-import { MemberBase } from "../../src/core/legacy/shared-peers.js";
+import { SharedPeers } from "../../src/core/legacy/shared-peers.js";
 import { type Environment, realEnvironment } from "../../src/peer/environment.js";
 import { resolveOptions } from "../../src/peer/options/options.js";
 import { Peer } from "../../src/peer/peer.js";
@@ -105,7 +105,7 @@ async function startPeer(members: number): Promise<string> {
     port: 0,
     codec,
     nativeCodec: new NativeCodec(DEFAULT_LIMITS),
-    base: new MemberBase(records(members - 1, "peer-100".length)),
+    base: new SharedPeers(records(members - 1, "peer-100".length)),
   });
   handler = parts.handler;
   peers.set(members, parts.peer);

@@ -1,4 +1,4 @@
-// The real network of a peer, in this thread: its port, its TLS, and what callers may cost.
+// A peer's real network in this thread: its port, its TLS and the limits on its callers.
 
 import { CallerAccounts } from "../core/base/caller-accounts.js";
 import { linkMessageBytes } from "../core/membership/record-size.js";
@@ -10,8 +10,9 @@ import type { ListenOptions } from "../transport/transport.js";
 import { PING_METHOD, SHARE_DATA_METHOD } from "../wire/legacy-dialect.js";
 import { LegacyRecordCache } from "../wire/legacy-record-cache.js";
 import { LINK_METHOD, NativeCodec } from "../wire/native-dialect.js";
-import { Engine } from "./engine/engine.js";
+import type { Engine } from "./engine/engine.js";
 import type { EngineOrder } from "./engine/engine-setup.js";
+import { newEngine } from "./engine/new-engine.js";
 import { type Environment, realEnvironment } from "./environment.js";
 import { DEAF, FaultBarrier } from "./fault-barrier.js";
 import type { MessagesBase, MessagesSide } from "./messages/messages-driver.js";
@@ -26,19 +27,18 @@ import { PeerKeys } from "./security/shared-keys.js";
 import { PeerTls } from "./security/tls-reload.js";
 import { healthChecksOf, refusedService, standardServices } from "./standard-services.js";
 
-/** How long a caller may take to send its records; a legacy peer is answered within 2 s whatever. */
+/** How long a caller may take to send its records. A legacy peer must get its answer within 2 s. */
 const RECEIVE_TIMEOUT_MS = 1_500;
 /** How long a caller may take to read our answer. */
 const SEND_TIMEOUT_MS = 10_000;
-const SEED_METHODS: readonly string[] = [PING_METHOD, SHARE_DATA_METHOD];
-/** For those who call by a dialect that has no place for what this peer asks of them. */
-const SEED_DIALECT_OFF =
+const LEGACY_METHODS: readonly string[] = [PING_METHOD, SHARE_DATA_METHOD];
+/** The refusal of legacy calls, which cannot carry the credentials that this peer requires. */
+const LEGACY_OFF =
   "this peer takes no calls of the legacy protocol: it has a cluster name, keys, TLS or an allow rule";
 
-/** The health of a peer that is not there yet. */
 const STARTING: PeerHealth = { isJoined: false, score: 0, reason: "it is still starting" };
 
-/** Listens before there is an engine, and hands it all that comes once it is there. */
+/** Listens before the engine exists, and passes it all input once it does. */
 export class InThreadNetwork implements PeerNetwork {
   readonly environment: Environment;
   readonly tls: PeerTls | undefined;
@@ -100,7 +100,7 @@ export class InThreadNetwork implements PeerNetwork {
     this.environment.suggested?.set(source, addresses);
   }
 
-  /** What gRPC's health check on this port is to tell. */
+  /** Sets the source of the gRPC health check on this port. */
   serveHealth(health: () => PeerHealth): void {
     this.#health = health;
   }
@@ -110,7 +110,7 @@ export class InThreadNetwork implements PeerNetwork {
     if (this.#checks.watchers > 0) this.#announced = nextTurn().then(nextTurn);
   }
 
-  /** Where members may be; undefined for anywhere. We hear in any case what is said of our own address. */
+  /** The filter for member addresses; undefined if all are allowed. The own address always passes. */
   allowedBeside(own: string): ((address: string) => boolean) | undefined {
     const filter = this.#filter;
     return filter && ((address) => address === own || filter.allowsMember(address));
@@ -128,7 +128,7 @@ export class InThreadNetwork implements PeerNetwork {
       maxMessageBytes: linkMessageBytes(limits),
       isAllowed,
     });
-    const engine = new Engine(
+    const engine = newEngine(
       { ...order, codec, nativeCodec, isAllowed, accounts: this.#accounts },
       newMessages,
     );
@@ -160,7 +160,7 @@ export class InThreadNetwork implements PeerNetwork {
     });
     return {
       address,
-      methods: isSeedDialectOff ? [] : SEED_METHODS,
+      methods: isSeedDialectOff ? [] : LEGACY_METHODS,
       handler: this.barrier.handler((call, respond) => this.#engine?.onCall(call, respond)),
       onTooFast: (from) => this.#engine?.reject("caller-too-fast", from),
       onNotAccepted: (reason) => this.#acceptance.onFailed(reason),
@@ -170,8 +170,8 @@ export class InThreadNetwork implements PeerNetwork {
       links: failureDetection === "immediate" ? undefined : { method: LINK_METHOD, onLink },
       streams: [
         ...standardServices(this.#checks),
-        ...(isSeedDialectOff ? SEED_METHODS : []).map((method) => {
-          return refusedService(method, SEED_DIALECT_OFF, () =>
+        ...(isSeedDialectOff ? LEGACY_METHODS : []).map((method) => {
+          return refusedService(method, LEGACY_OFF, () =>
             this.#engine?.reject("dialect-off", method),
           );
         }),

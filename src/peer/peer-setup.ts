@@ -4,8 +4,9 @@ import { CallerAccounts } from "../core/base/caller-accounts.js";
 import type { Beginning } from "../core/discovery/snapshot.js";
 import type { CallHandler, LinkService } from "../transport/transport.js";
 import type { Callbacks } from "./callbacks.js";
-import { Engine, type EngineApi } from "./engine/engine.js";
+import type { Engine, EngineApi } from "./engine/engine.js";
 import type { EngineOrder, EngineSetup } from "./engine/engine-setup.js";
+import { newEngine } from "./engine/new-engine.js";
 import type { Environment } from "./environment.js";
 import type { MessagesBase, MessagesDriver } from "./messages/messages-driver.js";
 import type { PeerStats } from "./monitoring/stats.js";
@@ -18,21 +19,21 @@ import type { CordonFile } from "./storage/cordon-file.js";
 import type { MapFile } from "./storage/map-file.js";
 import type { SnapshotKeeper } from "./storage/snapshot-saving.js";
 
-/** What a peer is made from, once it is known at which port calls come. */
+/** The inputs of a peer whose port is already open. */
 export interface PeerSetup {
   readonly options: ResolvedOptions;
   readonly environment: Environment;
   readonly port: number;
   readonly network: PeerNetwork;
-  /** What an earlier boot left; by default nothing but the clock. */
+  /** The state that an earlier boot saved. By default it is derived from the clock. */
   readonly beginning?: Beginning | undefined;
-  /** Keeps for the next boot what this one knows. */
+  /** Saves snapshots for the next boot. */
   readonly keeper?: SnapshotKeeper | undefined;
-  /** Whether it is to take no work, as an earlier boot left it, and where that is kept. */
+  /** Stores the cordon across restarts. */
   readonly cordonFile?: CordonFile | undefined;
   readonly mapFile?: MapFile | undefined;
   readonly callbacks?: Callbacks | undefined;
-  /** Told of each step; the simulator's checkers listen. */
+  /** Receives each step, for the simulator's checkers. */
   readonly observer?: PeerObserver | undefined;
 }
 
@@ -56,11 +57,11 @@ export interface NetworkFigures
   readonly queues: ReturnType<CallerAccounts["queues"]>;
 }
 
-/** What a peer is made from whose caller listens for it, as the simulator does. Nothing catches its faults. */
+/** The inputs of a peer whose host listens for it, as the simulator does. It has no fault barrier. */
 export type HostedSetup = Omit<PeerSetup, "network"> &
   Pick<EngineSetup, "codec" | "nativeCodec" | "base" | "nativeBase">;
 
-/** A started peer, what it runs on, and what takes the calls and links that come for it. */
+/** A started peer, its engine, and the handlers of its inbound calls and links. */
 export interface PeerParts<Started> {
   readonly peer: Started;
   readonly engine: Engine;
@@ -68,7 +69,6 @@ export interface PeerParts<Started> {
   readonly links: LinkService | undefined;
 }
 
-/** Starts such a peer. */
 export function startHosted<Started>(
   setup: HostedSetup,
   newPeer: (setup: PeerSetup) => Started,
@@ -78,7 +78,7 @@ export function startHosted<Started>(
   let engine: Engine | undefined;
   const network: PeerNetwork = {
     newEngine: (order, newMessages) => {
-      engine = new Engine({ ...setup, ...order, accounts }, newMessages);
+      engine = newEngine({ ...setup, ...order, accounts }, newMessages);
       return engine;
     },
     figures: () => ({

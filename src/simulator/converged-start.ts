@@ -2,7 +2,7 @@
 
 import { DEFAULT_LIMITS } from "../core/base/limits.js";
 import { startGeneration, startVersion } from "../core/base/own-record.js";
-import { MemberBase } from "../core/legacy/shared-peers.js";
+import { SharedPeers } from "../core/legacy/shared-peers.js";
 import { withCapabilities } from "../core/membership/capabilities.js";
 import { firstRecord, wholeRecord } from "../core/membership/own-member.js";
 import { NativeBase } from "../core/membership/shared-members.js";
@@ -22,7 +22,7 @@ export function startConverged(
 function legacyBase(peers: readonly SimPeer[]) {
   const version = startVersion(EPOCH_MS);
   const records = peers.map(({ address, name }) => ({ address, version, deleted: false, name }));
-  return { base: new MemberBase(records) };
+  return { base: new SharedPeers(records) };
 }
 
 function nativeBase(peers: readonly SimPeer[]) {

@@ -7,8 +7,8 @@ import { startGeneration } from "../core/base/own-record.js";
 import type { Random } from "../core/base/random.js";
 import type { PeerInfo, PeerRecord } from "../core/base/record.js";
 import { beginningOf, type Snapshot } from "../core/discovery/snapshot.js";
-import type { Core } from "../core/legacy/legacy-core.js";
-import type { MemberBase } from "../core/legacy/shared-peers.js";
+import type { LegacyCore } from "../core/legacy/legacy-core.js";
+import type { SharedPeers } from "../core/legacy/shared-peers.js";
 import type { MemberEvent } from "../core/membership/member.js";
 import type { MemberRecord } from "../core/membership/member-record.js";
 import type { TableChange } from "../core/membership/membership-table.js";
@@ -17,6 +17,7 @@ import type { NativeBase } from "../core/membership/shared-members.js";
 import type { HeldLog } from "../core/messages/log-table.js";
 import type { Node } from "../core/node.js";
 import { type HistoryStep, withDeprecatedFields } from "../peer/deprecated.js";
+import { LegacyEngine } from "../peer/engine/legacy/legacy-engine.js";
 import type { Environment } from "../peer/environment.js";
 import { type PeerOptions, resolveOptions } from "../peer/options/options.js";
 import { Peer } from "../peer/peer.js";
@@ -72,7 +73,7 @@ export interface ProcessStart {
 
 /** What peers that start joined share; of one protocol or the other. */
 export interface SharedBases {
-  readonly base?: MemberBase;
+  readonly base?: SharedPeers;
   readonly nativeBase?: NativeBase;
   /** Whether they know their seeds all the same. */
   readonly keepsSeeds?: boolean;
@@ -189,9 +190,9 @@ export class SimPeer {
    *
    * @internal
    */
-  get core(): Core | undefined {
+  get core(): LegacyCore | undefined {
     const engine = this.#parts?.engine;
-    return engine?.native === undefined ? engine?.legacy.core : undefined;
+    return engine instanceof LegacyEngine ? engine.core : undefined;
   }
 
   /**

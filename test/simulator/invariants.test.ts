@@ -10,7 +10,7 @@ import type * as DialQueueModule from "../../src/core/discovery/dial-queue.js";
 import type * as CallsModule from "../../src/core/legacy/calls.js";
 import type { MemberEntry } from "../../src/core/legacy/legacy-entry.js";
 import type { LegacyState } from "../../src/core/legacy/legacy-state.js";
-import type * as MemberTableModule from "../../src/core/legacy/legacy-table.js";
+import type * as LegacyTableModule from "../../src/core/legacy/legacy-table.js";
 import type * as SendingModule from "../../src/core/legacy/outgoing-records.js";
 import type * as PrecedenceModule from "../../src/core/legacy/precedence.js";
 import type { Claim } from "../../src/core/legacy/precedence.js";
@@ -131,8 +131,8 @@ const BROKEN: readonly Broken[] = [
     invariant: "owner-writes",
     how: "takes relayed versions for one higher than their owner wrote",
     module: "legacy/legacy-table",
-    replace: ({ MemberTable }: typeof MemberTableModule) => ({
-      MemberTable: class extends MemberTable {
+    replace: ({ LegacyTable }: typeof LegacyTableModule) => ({
+      LegacyTable: class extends LegacyTable {
         override acceptRelayed(held: MemberEntry, record: PeerRecord): void {
           super.acceptRelayed(held, { ...record, version: record.version + 1 });
         }
@@ -144,8 +144,8 @@ const BROKEN: readonly Broken[] = [
     invariant: "owner-writes",
     how: "sees a version fall: what is older replaces what is newer",
     module: "legacy/legacy-table",
-    replace: ({ MemberTable }: typeof MemberTableModule) => ({
-      MemberTable: class extends MemberTable {
+    replace: ({ LegacyTable }: typeof LegacyTableModule) => ({
+      LegacyTable: class extends LegacyTable {
         override adoptFirstHand(held: MemberEntry, record: PeerRecord): void {
           super.acceptRelayed(held, record);
         }
@@ -259,8 +259,8 @@ const BROKEN: readonly Broken[] = [
     invariant: "agreement",
     how: "does not pass on what it hears",
     module: "legacy/legacy-table",
-    replace: ({ MemberTable }: typeof MemberTableModule) => ({
-      MemberTable: class extends MemberTable {
+    replace: ({ LegacyTable }: typeof LegacyTableModule) => ({
+      LegacyTable: class extends LegacyTable {
         override acceptRelayed(): void {}
         override adoptFirstHand(): void {}
       },
@@ -324,9 +324,9 @@ const BROKEN: readonly Broken[] = [
     invariant: "limits",
     how: "remembers all who ever went",
     module: "legacy/legacy-table",
-    replace: ({ MemberTable }: typeof MemberTableModule) => ({
-      MemberTable: class extends MemberTable {
-        constructor(options: MemberTableModule.MemberTableOptions) {
+    replace: ({ LegacyTable }: typeof LegacyTableModule) => ({
+      LegacyTable: class extends LegacyTable {
+        constructor(options: LegacyTableModule.LegacyTableOptions) {
           const limits = { ...options.limits, maxDeadMembers: Number.MAX_SAFE_INTEGER };
           super({ ...options, limits });
         }
@@ -353,7 +353,7 @@ const BROKEN: readonly Broken[] = [
     how: "sends originals what it holds of them",
     module: "legacy/outgoing-records",
     replace: (_sound: typeof SendingModule) => {
-      type Sender = (own: PeerRecord, members: MemberTableModule.MemberTable) => PeerRecord[];
+      type Sender = (own: PeerRecord, members: LegacyTableModule.LegacyTable) => PeerRecord[];
       const all: Sender = (own, members) => {
         const records = [own];
         members.appendRecords(records, () => false);

@@ -21,7 +21,7 @@ import type * as OwnMemberModule from "../../src/core/membership/own-member.js";
 import type * as RumorQueueModule from "../../src/core/replication/rumor-queue.js";
 import type * as RefutationModule from "../../src/core/self/refutation.js";
 import type * as WallClockModule from "../../src/core/self/wall-clock.js";
-import type * as EngineModule from "../../src/peer/engine/engine.js";
+import type * as EngineModule from "../../src/peer/engine/legacy/bridged-engine.js";
 import type * as PeerModule from "../../src/peer/peer.js";
 import { type Invariant, PROMISES } from "../../src/simulator/checkers/violation.js";
 import type { SimPeer } from "../../src/simulator/sim-peer.js";
@@ -334,16 +334,16 @@ const BROKEN: readonly Broken[] = [
   {
     invariant: "truth",
     how: "counts one member more than it lists",
-    module: "peer/engine/engine",
-    replace: ({ Engine }: typeof EngineModule) => {
-      const { stats } = Engine.prototype;
-      Engine.prototype.stats = function (
+    module: "peer/engine/legacy/bridged-engine",
+    replace: ({ BridgedEngine }: typeof EngineModule) => {
+      const { stats } = BridgedEngine.prototype;
+      BridgedEngine.prototype.stats = function (
         ...parameters: Parameters<typeof stats>
       ): ReturnType<typeof stats> {
         const told = stats.apply(this, parameters);
         return { ...told, liveMembers: told.liveMembers + 1 };
       };
-      return { Engine };
+      return { BridgedEngine };
     },
     scenario: writing,
   },

@@ -6,7 +6,7 @@ import { startVersion } from "../../src/core/base/own-record.js";
 import type { Random } from "../../src/core/base/random.js";
 import type { PeerRecord } from "../../src/core/base/record.js";
 import { DEFAULT_TIMING, type Timing } from "../../src/core/base/shared-timing.js";
-import { Core } from "../../src/core/legacy/legacy-core.js";
+import { LegacyCore } from "../../src/core/legacy/legacy-core.js";
 import type { Effect, Input } from "../../src/core/legacy/legacy-io.js";
 import { seededRandom } from "./seeded-random.js";
 
@@ -27,7 +27,7 @@ type CallEffect = Extract<Effect, { type: "call-exchange" | "call-ping" }>;
 /** A core that runs, from its start to its end. */
 interface Boot {
   readonly address: string;
-  readonly core: Core;
+  readonly core: LegacyCore;
   /** Calls of its own that have not ended. */
   readonly calls: Map<number, CallEffect>;
   /** Calls of others that it has not answered: how to pass the answer on. */
@@ -68,7 +68,7 @@ export class CoreWorld {
   /** Starts a peer; after an end at the same address this is a restart. */
   start(address: string, name: string, seeds: readonly string[]): void {
     if (this.#boots.has(address)) throw new Error(`${address} runs already`);
-    const core = new Core(
+    const core = new LegacyCore(
       {
         address,
         info: { name },

@@ -5,7 +5,7 @@ import { DEFAULT_LIMITS, type Limits } from "../../src/core/base/limits.js";
 import type { PeerRecord } from "../../src/core/base/record.js";
 import type { Rejection, RejectionReason } from "../../src/core/base/rejection.js";
 import { DEFAULT_TIMING, type Timing } from "../../src/core/base/shared-timing.js";
-import { Core } from "../../src/core/legacy/legacy-core.js";
+import { LegacyCore } from "../../src/core/legacy/legacy-core.js";
 import type { Effect, Input } from "../../src/core/legacy/legacy-io.js";
 import type { MemberEvent } from "../../src/core/membership/member.js";
 import { seededRandom } from "./seeded-random.js";
@@ -36,7 +36,7 @@ export function record(address: string, version: number, name = "", deleted = fa
 
 /** A core, and what it did. */
 export class LoneCore {
-  readonly core: Core;
+  readonly core: LegacyCore;
   now = START_MS;
   /** All exchanges that it began, in order. */
   readonly exchanges: (ExchangeCall & { readonly atMs: number })[] = [];
@@ -51,7 +51,7 @@ export class LoneCore {
   #lastRequestId = 0;
 
   constructor(options: LoneCoreOptions = {}) {
-    this.core = new Core(
+    this.core = new LegacyCore(
       {
         address: options.address ?? "10.0.0.1:7946",
         info: { name: options.name ?? "me" },

@@ -5,7 +5,7 @@ import { DEFAULT_LIMITS } from "../../../src/core/base/limits.js";
 import type { PeerRecord } from "../../../src/core/base/record.js";
 import { RejectionCounter } from "../../../src/core/base/rejection.js";
 import { DEFAULT_TIMING } from "../../../src/core/base/shared-timing.js";
-import { Core } from "../../../src/core/legacy/legacy-core.js";
+import { LegacyCore } from "../../../src/core/legacy/legacy-core.js";
 import type { MemberRecord } from "../../../src/core/membership/member-record.js";
 import { firstRecord, wholeRecord } from "../../../src/core/membership/own-member.js";
 import { Node } from "../../../src/core/node.js";
@@ -111,7 +111,7 @@ function memberRecord(index: number): MemberRecord {
 function listLegacyMembers(count: number): Listing {
   const info = { name: "" };
   const options = { address: OWN_ADDRESS, info, version: 1, limits: LIMITS };
-  const core = new Core({ ...options, timing: DEFAULT_TIMING, random: Math.random }, 0);
+  const core = new LegacyCore({ ...options, timing: DEFAULT_TIMING, random: Math.random }, 0);
   for (let begin = 0; begin < count; begin += BATCH) {
     const records = Array.from({ length: BATCH }, (_, index) => legacyRecord(begin + index));
     core.handle({ type: "exchange-request", requestId: begin, records }, begin);
@@ -125,7 +125,7 @@ function listLegacyMembers(count: number): Listing {
   };
 }
 
-function answerCalls(core: Core, now: number): void {
+function answerCalls(core: LegacyCore, now: number): void {
   for (let effects = core.takeEffects(); effects.length > 0; effects = core.takeEffects()) {
     for (const effect of effects) {
       if (effect.type !== "call-exchange") continue;

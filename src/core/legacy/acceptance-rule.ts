@@ -6,13 +6,10 @@ import type { PeerRecord } from "../base/record.js";
 import type { MemberEntry } from "./legacy-entry.js";
 import { comparePrecedence } from "./precedence.js";
 
-/** `accept`: newer, take it. `check`: dial the member and ask. `ignore`: nothing new. */
+/** `accept`: store the newer record. `check`: dial the member and ask. `ignore`: nothing is new. */
 export type Acceptance = "accept" | "check" | "ignore";
 
-/**
- * Judges a relayed live record about a live member. A relayed record is never more than a claim, so
- * it decides nothing where the member itself may have said otherwise.
- */
+/** A relayed record is only a claim. If the member itself may have said otherwise, the member is asked. */
 export function judgeRelayed(entry: MemberEntry, record: PeerRecord, limits: Limits): Acceptance {
   const held = entry.claim.record;
   if (mayHaveReplaced(record, held)) return "check";

@@ -5,23 +5,21 @@ import type { CallPurpose } from "./legacy-io.js";
 import type { LegacyState } from "./legacy-state.js";
 import { recordsFor } from "./outgoing-records.js";
 
-/** A call under way. */
 export interface PendingCall {
   readonly callId: number;
   readonly address: string;
   readonly purpose: CallPurpose;
-  /** True for a ping, false for an exchange. */
   readonly isPing: boolean;
   readonly begunAtMs: number;
-  /** The version of that address's record that we held when the call began; -1 for none. */
+  /** The version that we held for the address when the call began; -1 for none. */
   readonly heldVersion: number;
-  /** The version of our own record that it was sent. */
+  /** The version of our own record that the call sent. */
   readonly sentVersion: number;
-  /** Whether that address was said to leave when the call began. */
+  /** Whether a relayed record had announced the member's leave when the call began. */
   readonly saidToLeave: boolean;
 }
 
-/** The calls under way. Their number is bounded by those that begin them. */
+/** The pending calls. The callers of this class bound their number. */
 export class Calls {
   readonly #state: LegacyState;
   readonly #pending = new Map<number, PendingCall>();
@@ -32,7 +30,7 @@ export class Calls {
     this.#state = state;
   }
 
-  /** How many exchanges of the rotation are under way. */
+  /** The number of pending rotation exchanges. */
   get rotationCount(): number {
     return this.#inRotation.size;
   }
@@ -41,12 +39,11 @@ export class Calls {
     return this.#pending.size;
   }
 
-  /** True while an exchange of the rotation with that member is under way. */
   isInRotation(address: string): boolean {
     return this.#inRotation.has(address);
   }
 
-  /** Tells an address what we know, and asks for what it knows. */
+  /** Sends our records to an address, which answers with its own. */
   exchange(address: string, purpose: CallPurpose, now: number): void {
     const { counters, timing, effects } = this.#state;
     const { callId } = this.#begin(this.#callTo(address, purpose, now));
@@ -56,12 +53,11 @@ export class Calls {
     effects.push({ type: "call-exchange", callId, address, purpose, records, timeoutMs });
   }
 
-  /** Asks a member whether it is there. */
   ping(address: string, now: number): void {
     this.pingAfter(this.#callTo(address, { type: "rotation" }, now), now);
   }
 
-  /** Asks whether somebody is there who did not answer that exchange. */
+  /** Pings an address whose exchange failed. */
   pingAfter(failed: Omit<PendingCall, "callId">, now: number): void {
     const { counters, timing, effects } = this.#state;
     const { callId, address } = this.#begin({ ...failed, isPing: true, begunAtMs: now });
@@ -69,12 +65,12 @@ export class Calls {
     effects.push({ type: "call-ping", callId, address, timeoutMs: timing.pingTimeoutMs });
   }
 
-  /** Ends a call and returns it; undefined when it is not, or no longer, under way. */
+  /** Ends a call and returns it; undefined if it is not pending. */
   end(callId: number): PendingCall | undefined {
     const call = this.#pending.get(callId);
     if (call === undefined) return undefined;
     this.#pending.delete(callId);
-    if (isOfRotation(call)) this.#inRotation.delete(call.address);
+    if (takesRotationSlot(call)) this.#inRotation.delete(call.address);
     return call;
   }
 
@@ -95,7 +91,7 @@ export class Calls {
     this.#lastCallId += 1;
     const begun = { ...call, callId: this.#lastCallId };
     this.#pending.set(begun.callId, begun);
-    if (isOfRotation(begun)) this.#inRotation.add(begun.address);
+    if (takesRotationSlot(begun)) this.#inRotation.add(begun.address);
     return begun;
   }
 
@@ -107,7 +103,7 @@ export class Calls {
   }
 }
 
-/** A correction follows the exchange that showed that it is needed, in its place. */
-function isOfRotation({ purpose }: PendingCall): boolean {
+/** A correction takes the slot of the exchange that showed the need for it. */
+function takesRotationSlot({ purpose }: PendingCall): boolean {
   return purpose.type === "rotation" || purpose.type === "correction";
 }

@@ -7,7 +7,7 @@ import { DEFAULT_LIMITS } from "../base/limits.js";
 import { MAX_VERSION_ON_WIRE, type PeerRecord } from "../base/record.js";
 import { DEFAULT_TIMING } from "../base/shared-timing.js";
 import { DeadCorrections } from "./dead-corrections.js";
-import { MemberTable } from "./legacy-table.js";
+import { LegacyTable } from "./legacy-table.js";
 
 const LEGACY = "10.0.0.2:7946";
 const OTHER_LEGACY = "10.0.0.3:7946";
@@ -19,7 +19,7 @@ const { pingPeriodMs } = DEFAULT_TIMING;
 describe("beside the native protocol", () => {
   /** The native members that are dead, by their last version; -1 where only we cannot reach them. */
   function correctionsWith(dead: Readonly<Record<string, number>>): DeadCorrections {
-    const members = new MemberTable({ own: "", limits: DEFAULT_LIMITS, onEvent: () => {} });
+    const members = new LegacyTable({ own: "", limits: DEFAULT_LIMITS, onEvent: () => {} });
     const natives = {
       lists: () => false,
       recordOf: () => undefined,

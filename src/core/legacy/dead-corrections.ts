@@ -1,39 +1,34 @@
-// Corrects a legacy peer that still lists dead peers of our kind. A legacy peer detects only the failures of
-// peers that it dials, and never redials one that it deleted. A peer that left, restarted and then crashed
-// would stay on its list for ever. So we send it that peer's deleted record, but only if it lists the peer: it
-// would ping an unknown address and wait for it.
+// Corrects a legacy peer that still lists dead peers of this library. A legacy peer detects only the failures of peers
+// that it dials, and never redials one that it deleted. A peer that left, restarted and then crashed would stay on its
+// list for ever. So we send it that peer's deleted record, but only if it lists the peer: it would ping an unknown
+// address and wait for it.
 
 import { LEGACY_VERSION_END, mayBeLegacy } from "../base/legacy-versions.js";
 import type { Limits } from "../base/limits.js";
 import { MAX_VERSION_ON_WIRE, type PeerRecord } from "../base/record.js";
 import type { MemberEntry } from "./legacy-entry.js";
-import type { MemberTable } from "./legacy-table.js";
+import type { LegacyTable } from "./legacy-table.js";
 import type { Natives } from "./natives.js";
 
-/** What corrections are made from. */
 export interface DeadCorrectionsContext {
-  readonly members: MemberTable;
+  readonly members: LegacyTable;
   readonly natives: Natives | undefined;
   readonly limits: Pick<Limits, "maxDeadMembers">;
 }
 
-/** Finds what a legacy peer has to be told. */
 export class DeadCorrections {
   readonly #context: DeadCorrectionsContext;
-  /** Addresses of our kind where nobody answered, by the version that is out of date since then. */
+  /** For each dead peer that did not answer a dial, the highest version known to be outdated. */
   readonly #absent = new Map<string, number>();
 
   constructor(context: DeadCorrectionsContext) {
     this.#context = context;
   }
 
-  /**
-   * Nobody answered at that address, of which a live record of that version is told. Returns whether
-   * legacy peers have to be told something new.
-   */
+  /** Notes a failed dial to an address that is listed as live at `version`. Returns whether that is news. */
   onAbsent(address: string, version: number): boolean {
     const held = this.#deadVersion(address);
-    if (held === undefined || version <= Math.max(held, this.#absentVersion(address))) return false;
+    if (held === undefined || this.isOutdated({ address, version })) return false;
     this.#absent.delete(address);
     this.#absent.set(address, version);
     const [oldest = address] = this.#absent.keys();
@@ -41,18 +36,17 @@ export class DeadCorrections {
     return true;
   }
 
-  /** Somebody answers at that address again. */
   onPresent(address: string): void {
     this.#absent.delete(address);
   }
 
-  /** True for a record of a peer of our kind that left or failed since it was written. */
-  isOutdated({ address, version }: PeerRecord): boolean {
+  /** Whether the record's owner is a peer of this library that has left or failed since it wrote the record. */
+  isOutdated({ address, version }: Pick<PeerRecord, "address" | "version">): boolean {
     const held = this.#deadVersion(address);
-    return held !== undefined && version <= Math.max(held, this.#absentVersion(address));
+    return held !== undefined && version <= Math.max(held, this.#absent.get(address) ?? -1);
   }
 
-  /** The deleted records that end what the legacy peer at `address` lists of those that are dead. */
+  /** The deletions to send to the legacy peer at `address`, for the dead peers among those that it lists. */
   of(listed: readonly PeerRecord[], address: string): PeerRecord[] {
     const wrong = listed.filter(
       (record) =>
@@ -65,13 +59,9 @@ export class DeadCorrections {
     return wrong.map((record) => ({ ...record, version: record.version + 1, deleted: true }));
   }
 
-  #absentVersion(address: string): number {
-    return this.#absent.get(address) ?? -1;
-  }
-
   /**
-   * Up to which version records of a peer of our kind are out of date, since it is dead; -1 where only a
-   * dial shows that; undefined for all others.
+   * The highest outdated version of a dead peer of this library; -1 if a dial must confirm its death; undefined for any
+   * other address.
    */
   #deadVersion(address: string): number | undefined {
     const { members, natives } = this.#context;
@@ -81,9 +71,9 @@ export class DeadCorrections {
 }
 
 function deadVersionOf({ claim, status, ceiling }: MemberEntry): number | undefined {
-  // A legacy peer that was started where one of our kind had been: what was held before is the ceiling.
+  // If a legacy peer replaced a peer of this library, the ceiling is the last version of that peer.
   if (mayBeLegacy(claim.record)) return ceiling < LEGACY_VERSION_END ? undefined : ceiling;
   if (status === "live") return undefined;
-  // By the legacy rule one call without an answer is a failure: only a second one is told to others.
+  // One unanswered call marks a member as failed, but only a second one is reported to others.
   return status === "left" ? claim.record.version : -1;
 }

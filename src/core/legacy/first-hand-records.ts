@@ -5,25 +5,24 @@ import { otherNamesOf } from "../base/address.js";
 import { isUnwritten } from "../base/legacy-versions.js";
 import type { PeerRecord } from "../base/record.js";
 import type { PendingCall } from "./calls.js";
-import type { FarewellCalls } from "./leave-calls.js";
+import type { LeaveCalls } from "./leave-calls.js";
 import type { MemberEntry } from "./legacy-entry.js";
 import type { LegacyState } from "./legacy-state.js";
 import type { Claim } from "./precedence.js";
 import type { ThirdPartyRecords } from "./third-party-records.js";
 
-/** Takes in what the addresses that we called say of themselves. */
 export class FirstHandRecords {
   readonly #state: LegacyState;
   readonly #thirdParty: ThirdPartyRecords;
-  readonly #farewell: FarewellCalls;
+  readonly #leave: LeaveCalls;
 
-  constructor(state: LegacyState, thirdParty: ThirdPartyRecords, farewell: FarewellCalls) {
+  constructor(state: LegacyState, thirdParty: ThirdPartyRecords, leave: LeaveCalls) {
     this.#state = state;
     this.#thirdParty = thirdParty;
-    this.#farewell = farewell;
+    this.#leave = leave;
   }
 
-  /** It answered an exchange with its own record. */
+  /** The answer to an exchange holds the record of the address that we dialled. */
   onRecord(call: PendingCall, record: PeerRecord, now: number): void {
     const { members } = this.#state;
     const { address } = call;
@@ -35,16 +34,15 @@ export class FirstHandRecords {
     if (entry === undefined) {
       this.#join(address, { record, source: "first-hand" }, now);
     } else {
-      this.#onOutlived(entry, call);
+      this.#clearLeaveRumor(entry, call);
       members.adoptFirstHand(entry, record, call.heldVersion);
     }
     members.touch(address, now);
   }
 
   /**
-   * It answered an exchange, but not under the address that we dialled: a member under another name, such
-   * as an alias that a seed was given by. One that is listed stays so: it may be a legacy peer that was
-   * told that it is deleted.
+   * The answer has no record for the address that we dialled, which may be an alias, such as a seed's name. A listed
+   * member stays listed: it may be a legacy peer that was told that it is deleted.
    */
   onUnnamed({ address, purpose }: PendingCall, now: number): void {
     const { members, rejections } = this.#state;
@@ -54,7 +52,7 @@ export class FirstHandRecords {
     }
   }
 
-  /** It answered a ping: somebody is there, of whom we know what was held or relayed. */
+  /** A pong carries no record, so a dialled address joins with the record that we held or that was relayed. */
   onPong(call: PendingCall, now: number): void {
     const { members } = this.#state;
     const { address } = call;
@@ -63,32 +61,29 @@ export class FirstHandRecords {
       if (record !== undefined) this.#join(address, { record, source: "relayed" }, now);
     }
     const entry = members.live(address);
-    if (entry !== undefined) this.#onOutlived(entry, call);
+    if (entry !== undefined) this.#clearLeaveRumor(entry, call);
     members.touch(address, now);
   }
 
-  /**
-   * A member that was said to leave has answered, so that it has not; unless it was called before
-   * that was said, and may have answered before it left.
-   */
-  #onOutlived(entry: MemberEntry, call: PendingCall): void {
+  /** An answer refutes a rumored leave, unless the call began before the rumor: the member may have left since. */
+  #clearLeaveRumor(entry: MemberEntry, call: PendingCall): void {
     if (call.saidToLeave) this.#state.members.setSaidToLeave(entry, false);
   }
 
   #join(address: string, claim: Claim, now: number): void {
     const { members, dials, rejections } = this.#state;
-    if (this.#farewell.isBegun) return;
-    // What it rested for is settled; whether it fails from now on is another matter.
+    if (this.#leave.isBegun) return;
+    // The address answered, so its backoff no longer applies.
     dials.forget(address);
-    if (this.#isOtherName(address, claim.record, now)) return rejections.add("alias", address);
+    if (this.#isAlias(address, claim.record, now)) return rejections.add("alias", address);
     if (!members.join(address, claim)) rejections.add("members-full", address);
   }
 
   /**
-   * A legacy peer lists itself also by what others dialled, as localhost for 127.0.0.1. Of two such
-   * addresses that one is the member that somebody wrote a record for. True for the other one.
+   * A legacy peer also lists itself under the names that others dialled, such as localhost for 127.0.0.1. Of two such
+   * addresses, the one with a written record is the member. Returns true if `address` is the alias.
    */
-  #isOtherName(address: string, record: PeerRecord, now: number): boolean {
+  #isAlias(address: string, record: PeerRecord, now: number): boolean {
     const { members } = this.#state;
     for (const other of otherNamesOf(address)) {
       const held = members.live(other);

@@ -3,51 +3,51 @@
 
 import fc from "fast-check";
 import { expect, test } from "vitest";
-import { FarewellCalls } from "./leave-calls.js";
+import { LeaveCalls } from "./leave-calls.js";
 
 const DEADLINE_MS = 5_000;
 
-/** A farewell to these members, whom it has called, and how it ended. */
+/** A leave to these members, whom it has called, and how it ended. */
 function farewellTo(members: readonly string[], maxUnderWay: number) {
   const called: string[] = [];
   const ends: (readonly [told: number, untold: number])[] = [];
-  const farewell = new FarewellCalls({
+  const leave = new LeaveCalls({
     maxUnderWay,
     call: (address) => called.push(address),
     onEnded: (told, untold) => ends.push([told, untold]),
   });
-  farewell.begin([...members], DEADLINE_MS, 0);
-  return { farewell, called, ends };
+  leave.begin([...members], DEADLINE_MS, 0);
+  return { leave, called, ends };
 }
 
 test("with nobody to tell it ends at once", () => {
-  const { farewell, called, ends } = farewellTo([], 16);
-  expect(farewell.hasEnded).toBe(true);
+  const { leave, called, ends } = farewellTo([], 16);
+  expect(leave.hasEnded).toBe(true);
   expect(called).toEqual([]);
   expect(ends).toEqual([[0, 0]]);
 });
 
 test("so many are told at a time, and the next when one of them has answered or failed", () => {
-  const { farewell, called, ends } = farewellTo(["a", "b", "c", "d"], 2);
+  const { leave, called, ends } = farewellTo(["a", "b", "c", "d"], 2);
   expect(called).toHaveLength(2);
-  farewell.onCallEnded(true, 1);
+  leave.onCallEnded(true, 1);
   expect(called).toHaveLength(3);
-  farewell.onCallEnded(false, 2);
+  leave.onCallEnded(false, 2);
   expect(called.toSorted()).toEqual(["a", "b", "c", "d"]);
-  farewell.onCallEnded(true, 3);
-  expect(farewell.hasEnded).toBe(false);
-  farewell.onCallEnded(true, 4);
+  leave.onCallEnded(true, 3);
+  expect(leave.hasEnded).toBe(false);
+  leave.onCallEnded(true, 4);
   expect(ends).toEqual([[3, 1]]);
 });
 
 test("it ends when its time is over, whoever was told by then, and only once", () => {
-  const { farewell, called, ends } = farewellTo(["a", "b", "c", "d"], 2);
-  expect(farewell.deadlineMs).toBe(DEADLINE_MS);
-  farewell.onCallEnded(true, 1);
-  farewell.onTimeout(DEADLINE_MS - 1);
-  expect(farewell.hasEnded).toBe(false);
-  farewell.onTimeout(DEADLINE_MS);
-  farewell.onCallEnded(true, DEADLINE_MS + 1);
+  const { leave, called, ends } = farewellTo(["a", "b", "c", "d"], 2);
+  expect(leave.deadlineMs).toBe(DEADLINE_MS);
+  leave.onCallEnded(true, 1);
+  leave.onTimeout(DEADLINE_MS - 1);
+  expect(leave.hasEnded).toBe(false);
+  leave.onTimeout(DEADLINE_MS);
+  leave.onCallEnded(true, DEADLINE_MS + 1);
   expect(called).toHaveLength(3);
   expect(ends).toEqual([[1, 3]]);
 });
@@ -63,13 +63,13 @@ test("everyone is told once, or counted as not told, in every history", () => {
       fc.integer({ min: 1, max: 5 }),
       fc.infiniteStream(fc.boolean()),
       (list, most, chance) => {
-        const { farewell, called, ends } = farewellTo(list, most);
+        const { leave, called, ends } = farewellTo(list, most);
         let answered = 0;
-        for (let ended = 0; !farewell.hasEnded; ended += 1) {
+        for (let ended = 0; !leave.hasEnded; ended += 1) {
           expect(called.length - ended).toBeLessThanOrEqual(most);
           const isAnswered = chance.next().value;
           if (isAnswered) answered += 1;
-          farewell.onCallEnded(isAnswered, 0);
+          leave.onCallEnded(isAnswered, 0);
         }
         expect(called.toSorted()).toEqual(list.toSorted());
         expect(ends).toEqual([[answered, list.length - answered]]);

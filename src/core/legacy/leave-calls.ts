@@ -1,26 +1,25 @@
 // Announces this peer's leave: calls each member once, a bounded number at a time, until all know or the time
 // runs out.
 
-/** What a farewell works on. */
-export interface FarewellContext {
+export interface LeaveContext {
   readonly maxUnderWay: number;
-  /** Tells a member; {@link FarewellCalls.onCallEnded} has to be told what came of it. */
+  /** Calls a member. The result must be reported to {@link LeaveCalls.onCallEnded}. */
   call(address: string, now: number): void;
-  /** So many members have heard it, so many not. */
+  /** Receives the numbers of members that did and did not acknowledge the leave. */
   onEnded(told: number, untold: number): void;
 }
 
-/** A peer's farewell, which begins at most once. */
-export class FarewellCalls {
-  readonly #context: FarewellContext;
-  #untold: string[] = [];
+/** A peer leaves at most once. */
+export class LeaveCalls {
+  readonly #context: LeaveContext;
+  #waiting: string[] = [];
   #deadlineMs: number | undefined;
-  #underWay = 0;
-  #told = 0;
+  #pending = 0;
+  #answered = 0;
   #failed = 0;
   #hasEnded = false;
 
-  constructor(context: FarewellContext) {
+  constructor(context: LeaveContext) {
     this.#context = context;
   }
 
@@ -32,41 +31,41 @@ export class FarewellCalls {
     return this.#hasEnded;
   }
 
-  /** When it ends, whoever was told by then; undefined before it begins. */
+  /** Undefined until the leave begins. */
   get deadlineMs(): number | undefined {
     return this.#deadlineMs;
   }
 
   begin(members: string[], deadlineMs: number, now: number): void {
-    this.#untold = members;
+    this.#waiting = members;
     this.#deadlineMs = deadlineMs;
-    this.#goOn(now);
+    this.#callNext(now);
   }
 
   onCallEnded(answered: boolean, now: number): void {
-    this.#underWay -= 1;
-    if (answered) this.#told += 1;
+    this.#pending -= 1;
+    if (answered) this.#answered += 1;
     else this.#failed += 1;
-    this.#goOn(now);
+    this.#callNext(now);
   }
 
   onTimeout(now: number): void {
     if (this.#deadlineMs !== undefined && now >= this.#deadlineMs) this.#end();
   }
 
-  #goOn(now: number): void {
+  #callNext(now: number): void {
     if (this.#hasEnded) return;
-    while (this.#underWay < this.#context.maxUnderWay) {
-      const address = this.#untold.pop();
+    while (this.#pending < this.#context.maxUnderWay) {
+      const address = this.#waiting.pop();
       if (address === undefined) break;
-      this.#underWay += 1;
+      this.#pending += 1;
       this.#context.call(address, now);
     }
-    if (this.#untold.length === 0 && this.#underWay === 0) this.#end();
+    if (this.#waiting.length === 0 && this.#pending === 0) this.#end();
   }
 
   #end(): void {
     this.#hasEnded = true;
-    this.#context.onEnded(this.#told, this.#untold.length + this.#underWay + this.#failed);
+    this.#context.onEnded(this.#answered, this.#waiting.length + this.#pending + this.#failed);
   }
 }

@@ -1,5 +1,5 @@
-// The protocol as a pure state machine: told what happened and what time it is, it says what to
-// do. It has no clock, timer, socket or randomness of its own. docs/LEGACY.md tells the rules.
+// The legacy protocol as a pure state machine: it takes inputs and the time, and returns effects. docs/LEGACY.md states
+// the rules.
 
 import { ECHO } from "../base/errors.js";
 import { mayBeLegacy } from "../base/legacy-versions.js";
@@ -9,39 +9,36 @@ import { type DialFailure, SeedDials } from "../discovery/seed-dials.js";
 import { Calls, type PendingCall } from "./calls.js";
 import { ExchangeRounds } from "./exchange-rounds.js";
 import { FirstHandRecords } from "./first-hand-records.js";
-import { FarewellCalls } from "./leave-calls.js";
+import { LeaveCalls } from "./leave-calls.js";
 import type { Effect, ExchangeAnswer, Input } from "./legacy-io.js";
-import { type CoreOptions, LegacyState } from "./legacy-state.js";
+import { type LegacyOptions, LegacyState } from "./legacy-state.js";
 import { LegacyView } from "./legacy-view.js";
 import { answerTo } from "./outgoing-records.js";
 import { ThirdPartyRecords } from "./third-party-records.js";
 
-/** One peer's knowledge of its cluster, and what it does next. */
-export class Core extends LegacyView {
-  readonly #state: LegacyState;
+export class LegacyCore extends LegacyView {
   readonly #calls: Calls;
   readonly #rounds: ExchangeRounds;
   readonly #seeds: SeedDials;
-  readonly #farewell: FarewellCalls;
+  readonly #leave: LeaveCalls;
   readonly #thirdParty: ThirdPartyRecords;
   readonly #firstHand: FirstHandRecords;
-  /** Addresses of which it was asked whether a peer is there. */
+  /** Addresses with a pending {@link tryDial}. */
   readonly #tried = new Set<string>();
   #reconnectAtMs: number;
-  /** When last someone called who sent our own record alone: ourselves, by another name. */
+  /** The time of the last inbound exchange that held no record but ours: we called ourselves under an alias. */
   #calledSelfAtMs = Number.NEGATIVE_INFINITY;
 
-  constructor(options: CoreOptions, now: number) {
-    const state = new LegacyState(options, now);
-    super(state);
-    this.#state = state;
+  constructor(options: LegacyOptions, now: number) {
+    super(new LegacyState(options, now));
+    const { state } = this;
     this.#calls = new Calls(state);
     this.#rounds = new ExchangeRounds(state, this.#calls, now);
     this.#seeds = new SeedDials({
       address: options.address,
       limits: options.limits,
       schedule: state.seeds,
-      // Members too: that is how clusters that were apart come together.
+      // Seeds are dialled even if they are members, so that split clusters merge.
       isKnown: () => false,
       isAlone: () => state.natives === undefined && state.members.liveCount === 0,
       hasYielded: () => false,
@@ -49,69 +46,62 @@ export class Core extends LegacyView {
         this.#calls.exchange(address, { type: "seed", seed }, atMs),
       emit: (effect) => state.effects.push(effect),
     });
-    this.#farewell = new FarewellCalls({
+    this.#leave = new LeaveCalls({
       maxUnderWay: options.limits.maxDials,
       call: (address, atMs) => this.#calls.exchange(address, { type: "leave" }, atMs),
       onEnded: (told, untold) => state.effects.push({ type: "leave-ended", told, untold }),
     });
     this.#thirdParty = new ThirdPartyRecords(state);
-    this.#firstHand = new FirstHandRecords(state, this.#thirdParty, this.#farewell);
+    this.#firstHand = new FirstHandRecords(state, this.#thirdParty, this.#leave);
     this.#reconnectAtMs = now + options.timing.reconnectPeriodMs;
-    this.#seekFormer(now);
+    this.#dialFormerMembers(now);
   }
 
-  // What can be asked, beside the view.
-
-  /** True once all were told that we leave, or the time for it ran out. */
+  /** True once every leave call has ended, or the leave has timed out. */
   get hasLeft(): boolean {
-    return this.#farewell.hasEnded;
+    return this.#leave.hasEnded;
   }
 
-  /** How much is held of what is bounded. */
+  /** The sizes of the bounded collections. */
   get sizes() {
     return {
       live: this.liveCount,
-      dead: this.#state.members.deadCount,
-      candidates: this.#state.dials.waiting,
+      dead: this.state.members.deadCount,
+      candidates: this.state.dials.waiting,
       seeds: this.#seeds.size,
       calls: this.#calls.size,
     };
   }
 
-  /** When {@link onTimeout} has something to do; undefined for never. A call before is a no-op. */
+  /** When {@link onTimeout} is next due; undefined for never. An earlier call does nothing. */
   nextTimeoutMs(now: number): number | undefined {
     if (this.hasLeft) return undefined;
-    if (this.#farewell.isBegun) return this.#farewell.deadlineMs;
+    if (this.#leave.isBegun) return this.#leave.deadlineMs;
     const nextAtMs = Math.min(
       this.#isAlone ? Number.POSITIVE_INFINITY : this.#rounds.nextAtMs,
       this.#isAlone ? Number.POSITIVE_INFINITY : this.#reconnectAtMs,
-      this.#state.dials.nextAtMs(now) ?? Number.POSITIVE_INFINITY,
+      this.state.dials.nextAtMs(now) ?? Number.POSITIVE_INFINITY,
       this.#seeds.nextAtMs() ?? Number.POSITIVE_INFINITY,
     );
     return Number.isFinite(nextAtMs) ? nextAtMs : undefined;
   }
 
-  /**
-   * Beside the native protocol there is mostly nobody who speaks this one: then no period wakes the
-   * process.
-   */
+  /** Most native clusters have no legacy peer. The periodic timers then stay off. */
   get #isAlone(): boolean {
-    const { liveCount, deadCount } = this.#state.members;
-    return this.#state.natives !== undefined && liveCount === 0 && deadCount === 0;
+    const { liveCount, deadCount } = this.state.members;
+    return this.state.natives !== undefined && liveCount === 0 && deadCount === 0;
   }
 
-  /** Gives what is to be done since the last call, in order. */
+  /** Returns the effects since the last call, in order. */
   takeEffects(): readonly Effect[] {
-    const effects = this.#state.effects;
-    if (effects.length > 0) this.#state.effects = [];
+    const effects = this.state.effects;
+    if (effects.length > 0) this.state.effects = [];
     return effects;
   }
 
-  // What the application does.
-
-  /** Writes our info; it travels with the next exchanges. */
+  /** The next exchanges carry the new info. */
   updateInfo(info: PeerInfo): void {
-    const { own, effects } = this.#state;
+    const { own, effects } = this.state;
     own.updateInfo(info);
     effects.push({ type: "event", event: { type: "member-updated", member: this.self } });
   }
@@ -121,21 +111,21 @@ export class Core extends LegacyView {
     return this.#seeds.add(seed, now);
   }
 
-  /** Tells the live members that we go; ends with a `leave-ended` effect. */
+  /** Announces our leave to the live members. Ends with a `leave-ended` effect. */
   leave(now: number): void {
-    if (this.#farewell.isBegun) return;
-    const { own, members, timing } = this.#state;
+    if (this.#leave.isBegun) return;
+    const { own, members, timing } = this.state;
     own.leave();
     this.#seeds.end();
-    this.#farewell.begin(members.liveAddresses(), now + timing.leaveTimeoutMs, now);
+    this.#leave.begin(members.liveAddresses(), now + timing.leaveTimeoutMs, now);
   }
 
-  /** Someone may be at that address. */
+  /** Queues a dial to an address that may have a peer. */
   suggestDial(address: string, now: number): void {
     if (address !== this.address) this.#thirdParty.suggestDial(address, now);
   }
 
-  /** Finds out at once whether a peer is at that address; ends with a `tried` effect. */
+  /** Checks at once whether a peer is at the address. Ends with a `tried` effect. */
   tryDial(address: string, now: number): void {
     this.#tried.add(address);
     if (this.#isLive(address)) this.#onTried(address, undefined);
@@ -143,47 +133,44 @@ export class Core extends LegacyView {
   }
 
   #onTried(address: string, failure: string | undefined): void {
-    if (this.#tried.delete(address)) this.#state.effects.push({ type: "tried", address, failure });
+    if (this.#tried.delete(address)) this.state.effects.push({ type: "tried", address, failure });
   }
 
-  /** Another of our kind got no answer from that member: we ask whether it is there. */
+  /** Pings a member that did not answer another peer. */
   check(address: string, now: number): void {
-    const isBusy = this.#calls.rotationCount >= this.#state.limits.maxExchanges;
-    if (isBusy || this.#farewell.isBegun || !this.#isLive(address)) return;
+    const isBusy = this.#calls.rotationCount >= this.state.limits.maxExchanges;
+    if (isBusy || this.#leave.isBegun || !this.#isLive(address)) return;
     if (!this.#calls.isInRotation(address)) this.#calls.ping(address, now);
   }
 
-  /** Takes a member that is dead off our list; by this dialect nobody else can be told. */
+  /** Removes a dead member from our list only: the legacy protocol cannot tell the others. */
   forget(address: string): void {
-    this.#state.members.forget(address);
+    this.state.members.forget(address);
   }
 
-  /** This machine slept for that long. */
+  /** This machine slept for `forMs`. */
   onAway(forMs: number): void {
-    this.#state.members.onAway(forMs, Number.POSITIVE_INFINITY);
+    this.state.members.onAway(forMs, Number.POSITIVE_INFINITY);
   }
 
-  /** Raises our version to what we are known by elsewhere. */
+  /** Raises our version to that of our native record. */
   raiseVersion(version: number): void {
-    this.#state.own.raiseTo(version);
+    this.state.own.raiseTo(version);
   }
 
-  /** Peers of our kind are dead: a few of us look at once whether legacy peers still list them. */
+  /** A peer of this library died, and legacy peers may need a correction. */
   onDead(now: number): void {
-    if (!this.#farewell.isBegun) this.#rounds.onDead(now);
+    if (!this.#leave.isBegun) this.#rounds.onDead(now);
   }
 
-  /** That address speaks the native protocol now. */
+  /** The address now speaks the native protocol. */
   onNative(address: string, now: number): void {
-    this.#state.now = now;
-    this.#state.members.remove(address, "it speaks the native protocol now", now);
+    this.state.now = now;
+    this.state.members.remove(address, "it speaks the native protocol now", now);
   }
 
-  // What happens.
-
-  /** Takes in one message, or the end of one call. */
   handle(input: Input, now: number): void {
-    this.#state.now = now;
+    this.state.now = now;
     switch (input.type) {
       case "exchange-request":
         this.#onExchangeRequest(input.requestId, input.records, now);
@@ -203,47 +190,46 @@ export class Core extends LegacyView {
       default:
         input satisfies never;
     }
-    if (!this.#farewell.isBegun) {
-      this.#rounds.exchangeHurried(now);
-      this.#onDialTimeout(now);
+    if (!this.#leave.isBegun) {
+      this.#rounds.exchangeUrgent(now);
+      this.#startDials(now);
     }
-    for (const rejection of this.#state.rejections.take()) {
-      this.#state.effects.push({ type: "rejected", rejection });
+    for (const rejection of this.state.rejections.take()) {
+      this.state.effects.push({ type: "rejected", rejection });
     }
   }
 
-  /** Does what has become due. */
   onTimeout(now: number): void {
     if (this.hasLeft) return;
-    this.#state.now = now;
-    if (this.#farewell.isBegun) return this.#farewell.onTimeout(now);
+    this.state.now = now;
+    if (this.#leave.isBegun) return this.#leave.onTimeout(now);
     this.#rounds.onTimeout(now);
     if (now >= this.#reconnectAtMs) this.#onReconnectTimeout(now);
     this.#seeds.onTimeout(now);
-    this.#onDialTimeout(now);
+    this.#startDials(now);
   }
 
-  /** Forgets members that have long been dead, and looks whether one of the others is back. */
+  /** Forgets members that have long been dead, and dials one of the other dead ones in case it is back. */
   #onReconnectTimeout(now: number): void {
-    const { members, peerStatistics, timing, random } = this.#state;
+    const { members, peerStatistics, timing, random } = this.state;
     this.#reconnectAtMs = now + timing.reconnectPeriodMs;
     members.forgetDeadBefore(now - timing.deadRetentionMs);
     peerStatistics.prune((address) => this.remembers(address));
     const address = members.pickDead(random);
     if (address !== undefined) this.#thirdParty.suggestDial(address, now);
-    this.#seekFormer(now);
+    this.#dialFormerMembers(now);
   }
 
-  #seekFormer(now: number): void {
-    const { members, former, random } = this.#state;
+  #dialFormerMembers(now: number): void {
+    const { members, former, random } = this.state;
     for (const address of former.take(members.liveCount === 0, random, now)) {
       this.suggestDial(address, now);
     }
   }
 
-  /** Begins as many of the waiting dials as the limits allow. */
-  #onDialTimeout(now: number): void {
-    const { dials, counters } = this.#state;
+  /** Starts as many queued dials as the limits allow. */
+  #startDials(now: number): void {
+    const { dials, counters } = this.state;
     for (;;) {
       const address = dials.take(now);
       if (address === undefined) return;
@@ -252,11 +238,9 @@ export class Core extends LegacyView {
     }
   }
 
-  // Messages.
-
-  /** The caller is not known, so nothing that it sends is first-hand. */
+  /** The caller is anonymous, so none of its records is first-hand. */
   #onExchangeRequest(requestId: number, records: readonly PeerRecord[], now: number): void {
-    const { members, natives, counters, effects } = this.#state;
+    const { members, natives, counters, effects } = this.state;
     counters.exchangesServed += 1;
     counters.recordsReceived += records.length;
     if (records.every(({ address }) => address === this.address)) this.#calledSelfAtMs = now;
@@ -268,10 +252,10 @@ export class Core extends LegacyView {
   #onExchangeAnswer(input: ExchangeAnswer, now: number): void {
     const call = this.#calls.end(input.callId);
     if (call === undefined) return;
-    this.#state.counters.exchangesAnswered += 1;
-    if (call.purpose.type === "leave") return this.#farewell.onCallEnded(true, now);
-    if (this.#isEcho(call, input)) return this.#onUnreached(call, { reason: ECHO }, now);
-    this.#state.counters.recordsReceived += input.records.length;
+    this.state.counters.exchangesAnswered += 1;
+    if (call.purpose.type === "leave") return this.#leave.onCallEnded(true, now);
+    if (this.#isEcho(call, input)) return this.#onUnreachable(call, { reason: ECHO }, now);
+    this.state.counters.recordsReceived += input.records.length;
     const wasLive = this.#isLive(call.address);
     let firstHand: PeerRecord | undefined;
     for (const record of input.records) {
@@ -286,18 +270,20 @@ export class Core extends LegacyView {
     this.#onReached(call, wasLive, now);
   }
 
-  /** It answers with what we sent, or with nothing, and it was not ourselves who took that in: everyone else has a record. */
+  /** An echo service returns our record or nothing, whereas a peer adds its own. A call to ourselves is no echo. */
   #isEcho({ address, begunAtMs }: PendingCall, { records, complete }: ExchangeAnswer): boolean {
-    const isOursAlone = records.every((each) => each.address === this.address);
-    return complete && isOursAlone && !this.#isLive(address) && this.#calledSelfAtMs < begunAtMs;
+    const hasOnlyOurRecord = records.every((each) => each.address === this.address);
+    return (
+      complete && hasOnlyOurRecord && !this.#isLive(address) && this.#calledSelfAtMs < begunAtMs
+    );
   }
 
-  /** It is there, though its exchange failed: a legacy peer may be waiting for a silent address. */
+  /** A peer may answer a ping although its exchange failed: a legacy peer may be waiting for a silent address. */
   #onPong(callId: number, now: number): void {
     const call = this.#calls.end(callId);
     if (call === undefined) return;
-    this.#state.counters.pingsAnswered += 1;
-    if (call.purpose.type === "leave") return this.#farewell.onCallEnded(false, now);
+    this.state.counters.pingsAnswered += 1;
+    if (call.purpose.type === "leave") return this.#leave.onCallEnded(false, now);
     const wasLive = this.#isLive(call.address);
     this.#firstHand.onPong(call, now);
     this.#onReached(call, wasLive, now);
@@ -306,28 +292,26 @@ export class Core extends LegacyView {
   #onCallFailed(input: Extract<Input, { type: "call-failed" }>, now: number): void {
     const call = this.#calls.end(input.callId);
     if (call === undefined) return;
-    if (this.#isLive(call.address)) this.#state.peerStatistics.onMissed(call.address);
-    if (call.isPing) this.#state.counters.pingsFailed += 1;
-    else this.#state.counters.exchangesFailed += 1;
-    if (call.purpose.type === "leave") return this.#farewell.onCallEnded(false, now);
-    // A live member gets a second chance whatever the failure was; of others only those do that
-    // may be there but busy.
+    if (this.#isLive(call.address)) this.state.peerStatistics.onMissed(call.address);
+    if (call.isPing) this.state.counters.pingsFailed += 1;
+    else this.state.counters.exchangesFailed += 1;
+    if (call.purpose.type === "leave") return this.#leave.onCallEnded(false, now);
+    // A live member gets a ping after any failure. Another address gets one only after a timeout, as it may be busy.
     const mayBeThere = input.timedOut || this.#isLive(call.address);
-    if (!call.isPing && mayBeThere && !this.#farewell.isBegun) {
+    if (!call.isPing && mayBeThere && !this.#leave.isBegun) {
       this.#calls.pingAfter(call, now);
       return;
     }
-    this.#onUnreached(call, input, now);
+    this.#onUnreachable(call, input, now);
   }
 
   #isLive(address: string): boolean {
-    return this.#state.members.live(address) !== undefined;
+    return this.state.members.live(address) !== undefined;
   }
 
-  /** Somebody answers at that address, which was a live member already or not. */
   #onReached(call: PendingCall, wasLive: boolean, now: number): void {
     const { address, purpose, isPing, begunAtMs } = call;
-    const { peerStatistics, dials } = this.#state;
+    const { peerStatistics, dials } = this.state;
     if (this.#isLive(address)) peerStatistics.onAnswered(address, now - begunAtMs, true);
     this.#thirdParty.forgetCandidate(address);
     if (purpose.type === "seed") {
@@ -341,20 +325,19 @@ export class Core extends LegacyView {
     }
   }
 
-  /** Nobody answers at that address. */
-  #onUnreached(call: PendingCall, failure: DialFailure, now: number): void {
+  #onUnreachable(call: PendingCall, failure: DialFailure, now: number): void {
     const { address, purpose, begunAtMs, heldVersion } = call;
-    const { members, former, dials, corrections } = this.#state;
-    // A member that has answered since this call began is there, whatever became of the call.
+    const { members, former, dials, corrections } = this.state;
+    // A member that has answered another call since this one began is alive.
     const lastContactMs = members.rotation.lastContactMs(address);
     const isOvertaken = lastContactMs !== undefined && lastContactMs > begunAtMs;
-    if (!this.#farewell.isBegun && !isOvertaken) members.remove(address, failure.reason, now);
+    if (!this.#leave.isBegun && !isOvertaken) members.remove(address, failure.reason, now);
     if (purpose.type === "seed") {
       this.#seeds.onDialEnded(purpose.seed, failure, now);
     } else if (purpose.type === "dial") {
       this.#onTried(address, failure.reason);
-      const said = this.#thirdParty.candidate(address)?.version ?? heldVersion;
-      if (corrections.onAbsent(address, said)) this.onDead(now);
+      const version = this.#thirdParty.candidate(address)?.version ?? heldVersion;
+      if (corrections.onAbsent(address, version)) this.onDead(now);
       this.#thirdParty.forgetCandidate(address);
       dials.end(address);
       const isDead = this.remembers(address) || former.has(address);

@@ -1,14 +1,14 @@
 // The counters of the legacy core. Its driver counts rejected input.
 
 /** Counts since the peer started. */
-export class CoreCounters {
+export class LegacyCounters {
   /** Exchanges that this peer began. */
   exchangesStarted = 0;
   /** Of these, those that were answered. */
   exchangesAnswered = 0;
   /** Of these, those that failed or were not answered in time. */
   exchangesFailed = 0;
-  /** Pings by which this peer judged one whose exchange failed. */
+  /** Pings sent to check a peer, mostly after its exchange failed. */
   pingsStarted = 0;
   /** Of these, those that were answered. */
   pingsAnswered = 0;
@@ -16,10 +16,10 @@ export class CoreCounters {
   pingsFailed = 0;
   /** Exchanges that others began and this peer answered. */
   exchangesServed = 0;
-  /** Records that others sent and that were well-formed. */
+  /** Well-formed records received. */
   recordsReceived = 0;
-  /** Dials to addresses heard of, dead, or to be checked. */
+  /** Dials to new addresses, to dead members, and to members that need a check. */
   dialsStarted = 0;
-  /** Times that this peer raised its version above what was said of it. */
+  /** Times that this peer raised its version to refute a record about itself. */
   refutations = 0;
 }

@@ -13,52 +13,50 @@ import { SeedSchedule } from "../discovery/seed-schedule.js";
 import type { KeptMember } from "../discovery/snapshot.js";
 import { PeerStatistics } from "../membership/peer-statistics.js";
 import { DeadCorrections } from "./dead-corrections.js";
-import { CoreCounters } from "./legacy-counters.js";
+import { LegacyCounters } from "./legacy-counters.js";
 import type { Effect } from "./legacy-io.js";
-import { MemberTable, type RecordChange } from "./legacy-table.js";
+import { LegacyTable, type RecordChange } from "./legacy-table.js";
 import type { Natives } from "./natives.js";
-import type { MemberBase } from "./shared-peers.js";
+import type { SharedPeers } from "./shared-peers.js";
 
-/** What a core is made from. */
-export interface CoreOptions {
+export interface LegacyOptions {
   /** Our advertised address. */
   readonly address: string;
   readonly info: PeerInfo;
-  /** The version that our record begins at; see `startVersion`. */
+  /** The initial version of our record; see `startVersion`. */
   readonly version: number;
   readonly limits: Limits;
   readonly timing: Timing;
   readonly random: Random;
-  /** Members to begin with, shared with other cores; a simulated cluster can start joined. */
-  readonly base?: MemberBase | undefined;
-  /** Members that are reached by the native protocol: passed on here, and not dialled. */
+  /** Initial members, shared with other cores, so that a simulated cluster can start joined. */
+  readonly base?: SharedPeers | undefined;
+  /** The native members. This core advertises them, but does not dial them. */
   readonly natives?: Natives | undefined;
-  /** Members of an earlier boot, to look for. */
+  /** Members that an earlier boot knew, to be dialled again. */
   readonly formerMembers?: readonly KeptMember[] | undefined;
-  /** Told of each change of a held record; the simulator's checkers listen. */
+  /** Receives each change of a held record, for the simulator's checkers. */
   readonly onRecordChange?: ((change: RecordChange) => void) | undefined;
 }
 
-/** All that the parts of a core share. */
 export class LegacyState {
   readonly limits: Limits;
   readonly timing: Timing;
   readonly random: Random;
   readonly natives: Natives | undefined;
   readonly own: OwnRecord;
-  readonly members: MemberTable;
+  readonly members: LegacyTable;
   readonly former: FormerMembers;
   readonly peerStatistics: PeerStatistics;
   readonly corrections: DeadCorrections;
   readonly dials: DialQueue;
   readonly seeds: SeedSchedule;
   readonly rejections = new RejectionCounter();
-  readonly counters = new CoreCounters();
-  /** What is to be done, in order. */
+  readonly counters = new LegacyCounters();
+  /** The pending effects, in order. */
   effects: Effect[] = [];
   now: number;
 
-  constructor(options: CoreOptions, now: number) {
+  constructor(options: LegacyOptions, now: number) {
     const { address, info, version, limits, timing, random, natives } = options;
     this.limits = limits;
     this.timing = timing;
@@ -66,7 +64,7 @@ export class LegacyState {
     this.natives = natives;
     this.now = now;
     this.own = new OwnRecord(address, info, version, limits, now);
-    this.members = new MemberTable({
+    this.members = new LegacyTable({
       own: address,
       limits,
       base: options.base,

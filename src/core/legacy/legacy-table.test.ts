@@ -9,9 +9,9 @@ import type { PeerRecord } from "../base/record.js";
 import { AVAILABLE } from "../membership/availability.js";
 import type { MemberEvent } from "../membership/member.js";
 import type { MemberEntry } from "./legacy-entry.js";
-import { MemberTable } from "./legacy-table.js";
+import { LegacyTable } from "./legacy-table.js";
 import type { Claim } from "./precedence.js";
-import { MemberBase } from "./shared-peers.js";
+import { SharedPeers } from "./shared-peers.js";
 
 const OWN = "10.0.0.1:7946";
 const ALICE = "10.0.0.2:7946";
@@ -26,9 +26,9 @@ function firstHand(of: PeerRecord): Claim {
   return { record: of, source: "first-hand" };
 }
 
-function table(limits: Partial<Limits> = {}, base?: MemberBase) {
+function table(limits: Partial<Limits> = {}, base?: SharedPeers) {
   const events: MemberEvent[] = [];
-  const members = new MemberTable({
+  const members = new LegacyTable({
     own: OWN,
     limits: { ...DEFAULT_LIMITS, ...limits },
     onEvent: (event) => events.push(event),
@@ -37,13 +37,13 @@ function table(limits: Partial<Limits> = {}, base?: MemberBase) {
   return { members, events };
 }
 
-function entryOf(members: MemberTable, address: string): MemberEntry {
+function entryOf(members: LegacyTable, address: string): MemberEntry {
   const entry = members.live(address);
   if (entry === undefined) throw new Error(`${address} is no live member`);
   return entry;
 }
 
-function recordsOf(members: MemberTable, withheld = ""): PeerRecord[] {
+function recordsOf(members: LegacyTable, withheld = ""): PeerRecord[] {
   const records: PeerRecord[] = [];
   members.appendRecords(records, ({ address }) => address === withheld);
   return records.sort((a, b) => (a.address < b.address ? -1 : 1));
@@ -167,7 +167,7 @@ describe("the ceiling", () => {
 });
 
 describe("what a member said of itself", () => {
-  function heardMeanwhile(): MemberTable {
+  function heardMeanwhile(): LegacyTable {
     const { members } = table();
     members.join(ALICE, firstHand(record(ALICE, 3, "when we asked")));
     members.acceptRelayed(entryOf(members, ALICE), record(ALICE, 5, "meanwhile"));
@@ -260,7 +260,7 @@ describe("a base", () => {
     askedVersion: fc.integer({ min: -1, max: 9 }),
   });
 
-  function act(members: MemberTable, step: Step): void {
+  function act(members: LegacyTable, step: Step): void {
     const { type, address, version, name, askedVersion } = step;
     const entry = members.live(address);
     const said = record(address, version, name);
@@ -273,7 +273,7 @@ describe("a base", () => {
     if (type === "remove") members.remove(address, "connection refused", version);
   }
 
-  function stateOf(members: MemberTable) {
+  function stateOf(members: LegacyTable) {
     const entries = [ALICE, BOB, CAROL].map((address) => members.get(address));
     const addresses = members.liveAddresses().sort();
     const { liveCount, deadCount, isFull } = members;
@@ -282,7 +282,7 @@ describe("a base", () => {
     return { entries, addresses, liveCount, deadCount, isFull, fingerprint, records };
   }
 
-  function expectFingerprintOfRecords(members: MemberTable): void {
+  function expectFingerprintOfRecords(members: LegacyTable): void {
     const sum = new RecordSum();
     for (const each of recordsOf(members)) sum.add(each);
     const own = record(OWN, 1);
@@ -292,7 +292,7 @@ describe("a base", () => {
   test("makes no difference to a table that would have learnt the same, in any history", () => {
     fc.assert(
       fc.property(fc.array(steps, { maxLength: 30 }), (history) => {
-        const based = table({ maxMembers: 4 }, new MemberBase(shared));
+        const based = table({ maxMembers: 4 }, new SharedPeers(shared));
         const learnt = table({ maxMembers: 4 });
         for (const each of shared) learnt.members.join(each.address, firstHand(each));
         learnt.events.length = 0;
@@ -311,11 +311,11 @@ describe("a base", () => {
   test("is not changed by a table that shares it", () => {
     fc.assert(
       fc.property(fc.array(steps, { maxLength: 30 }), (history) => {
-        const base = new MemberBase(shared);
+        const base = new SharedPeers(shared);
         const { members } = table({}, base);
         for (const each of history) act(members, each);
         expect(stateOf(table({}, base).members)).toEqual(
-          stateOf(table({}, new MemberBase(shared)).members),
+          stateOf(table({}, new SharedPeers(shared)).members),
         );
       }),
     );

@@ -1,5 +1,5 @@
-// The members a peer knows: the live ones, each of which has answered it, and the dead ones, which
-// it remembers for a while. All changes go through here, and each makes its event.
+// The legacy members other than this peer: live ones, which have all answered it, and dead ones, which it remembers for
+// a while. Every change goes through this table, which emits the events.
 
 import { type Fingerprint, RecordSum } from "../base/fingerprint.js";
 import type { Limits } from "../base/limits.js";
@@ -10,51 +10,49 @@ import type { Member, MemberEvent } from "../membership/member.js";
 import { legacyMemberOf, type MemberEntry, newEntry } from "./legacy-entry.js";
 import { type Claim, comparePrecedence } from "./precedence.js";
 import { Rotation } from "./rotation.js";
-import type { MemberBase } from "./shared-peers.js";
+import type { SharedPeers } from "./shared-peers.js";
 
-/** A change of what is held of one member, for checkers; undefined for what is not live. */
+/** A change of one member's record, for checkers. */
 export interface RecordChange {
-  /** Whose record it is. */
+  /** The member's address. */
   readonly address: string;
-  /** What was held before; undefined where the member was not live. */
+  /** The previous record; undefined if the member was not live. */
   readonly before: PeerRecord | undefined;
-  /** What is held from now on; undefined where the member is no longer live. */
+  /** The new record; undefined if the member is no longer live. */
   readonly after: PeerRecord | undefined;
   /** Whether the member was remembered as dead before. */
   readonly wasDead: boolean;
 }
 
-/** What a table is made from. */
-export interface MemberTableOptions {
+export interface LegacyTableOptions {
   /** Our own address, which is never in the table. */
   readonly own: string;
   readonly limits: Limits;
   readonly onEvent: (event: MemberEvent) => void;
-  /** Told of each change, also those without an event. */
+  /** Receives every change, including those without an event. */
   readonly onRecordChange?: ((change: RecordChange) => void) | undefined;
-  /** Members to begin with, shared with other tables. */
-  readonly base?: MemberBase | undefined;
+  /** Initial members, shared with other tables. */
+  readonly base?: SharedPeers | undefined;
 }
 
-/** The members other than this peer itself. */
-export class MemberTable {
+export class LegacyTable {
   readonly rotation: Rotation;
   readonly #own: string;
   readonly #limits: Limits;
   readonly #onEvent: (event: MemberEvent) => void;
   readonly #onRecordChange: ((change: RecordChange) => void) | undefined;
-  readonly #base: MemberBase | undefined;
-  /** Members of the base that this table has changed or removed; ourselves among them. */
+  readonly #base: SharedPeers | undefined;
+  /** Members of the base that this table has changed or removed, and this peer itself. */
   readonly #overridden = new Set<string>();
-  /** Live members that are not as in the base. */
+  /** Live members that are not in the base, or differ from it. */
   readonly #live = new Map<string, MemberEntry>();
-  /** In the order in which they went. */
+  /** In order of death. */
   readonly #dead = new Map<string, MemberEntry>();
-  /** Live members that have not answered since we were away: others may have forgotten them. */
+  /** Live members that have not answered since this machine slept. Other peers may have forgotten them. */
   readonly #unheard = new Set<string>();
   readonly #sum = new RecordSum();
 
-  constructor({ own, limits, onEvent, onRecordChange, base }: MemberTableOptions) {
+  constructor({ own, limits, onEvent, onRecordChange, base }: LegacyTableOptions) {
     this.#own = own;
     this.#limits = limits;
     this.#onEvent = onEvent;
@@ -64,7 +62,9 @@ export class MemberTable {
     if (base === undefined) return;
     this.#sum.addSum(base.sum);
     const ownInBase = base.entries.get(own);
-    if (ownInBase !== undefined) this.#override(ownInBase);
+    if (ownInBase === undefined) return;
+    this.#overridden.add(own);
+    this.#sum.subtract(ownInBase.claim.record);
   }
 
   get liveCount(): number {
@@ -72,7 +72,7 @@ export class MemberTable {
     return inBase + this.#live.size;
   }
 
-  /** True when no more members can be listed; one place is this peer's own. */
+  /** This peer counts against `maxMembers` too. */
   get isFull(): boolean {
     return this.liveCount + 1 >= this.#limits.maxMembers;
   }
@@ -90,7 +90,6 @@ export class MemberTable {
     return this.live(address) ?? this.#dead.get(address);
   }
 
-  /** A live member; only this table changes what it gives. */
   live(address: string): MemberEntry | undefined {
     const shared = this.#base?.entries.get(address);
     if (shared !== undefined && !this.#overridden.has(address)) return shared;
@@ -101,27 +100,23 @@ export class MemberTable {
     return Array.from(this.#liveEntries(), (entry) => entry.address);
   }
 
-  /** Snapshots of the live members, or of all with `dead` included. */
+  /** Snapshots of the live members; with "all", of the dead ones too. */
   *snapshots(include: "live" | "all"): Generator<Member> {
     for (const entry of this.#liveEntries()) yield legacyMemberOf(entry);
     if (include === "all") for (const entry of this.#dead.values()) yield legacyMemberOf(entry);
   }
 
-  /** Adds the live members' records to `records`, but for those that `isWithheld`. */
+  /** Appends the live members' records, except the withheld ones. */
   appendRecords(records: PeerRecord[], isWithheld: (record: PeerRecord) => boolean): void {
-    if (this.#base !== undefined) {
-      for (const record of this.#base.records) {
-        if (!this.#overridden.has(record.address) && !isWithheld(record)) {
-          records.push(record);
-        }
-      }
+    for (const record of this.#base?.records ?? []) {
+      if (!this.#overridden.has(record.address) && !isWithheld(record)) records.push(record);
     }
     for (const { claim } of this.#live.values()) {
       if (!isWithheld(claim.record)) records.push(claim.record);
     }
   }
 
-  /** Notes that somebody answered us at that address. */
+  /** Notes that the member answered us. */
   touch(address: string, now: number): void {
     if (this.live(address) === undefined) return;
     this.#unheard.delete(address);
@@ -129,8 +124,8 @@ export class MemberTable {
   }
 
   /**
-   * This machine slept, or stood still, for so long. A legacy peer that is told of one that is dead lists it
-   * for ever, so each member that has not answered since then has to before others are told of it again.
+   * This machine slept or stalled for `forMs`. A legacy peer that is told of a dead member lists it for ever, so a
+   * member that has not answered since `sinceMs` is not advertised until it does.
    */
   onAway(forMs: number, sinceMs: number): void {
     if (forMs < AWAY_MS) return;
@@ -140,23 +135,19 @@ export class MemberTable {
     }
   }
 
-  /** What others can be told of these records. */
   withoutUnheard(records: readonly PeerRecord[]): readonly PeerRecord[] {
     if (this.#unheard.size === 0) return records;
     return records.filter(({ address }) => !this.#unheard.has(address));
   }
 
-  /** A dead member, all equally likely. */
+  /** Picks a dead member uniformly at random. */
   pickDead(random: Random): string | undefined {
     if (this.#dead.size === 0) return undefined;
     const index = randomIndex(this.#dead.size, random);
     return Array.from(this.#dead.keys())[index];
   }
 
-  /**
-   * Lists an address that answered: as a new member, or as one that is back. Returns false when the
-   * list is full.
-   */
+  /** Lists a new or returning member that has answered. Returns false if the list is full, or for our own address. */
   join(address: string, claim: Claim): boolean {
     if (this.isFull || address === this.#own) return false;
     const dead = this.#dead.get(address);
@@ -165,16 +156,17 @@ export class MemberTable {
     if (dead !== undefined) entry.ceiling = raisedCeiling(dead, claim.record);
     this.#live.set(address, entry);
     this.#sum.add(claim.record);
-    this.#changed(address, undefined, claim.record, dead !== undefined);
+    const wasDead = dead !== undefined;
+    this.#onRecordChange?.({ address, before: undefined, after: claim.record, wasDead });
     this.rotation.addUntouched(address);
     this.#onEvent({ type: "member-joined", member: legacyMemberOf(entry) });
     return true;
   }
 
   /**
-   * Takes what a live member said of itself when we dialled it: true whatever version we held. What
-   * we held before is a ceiling from then on. But an answer can be overtaken by an update that left the
-   * member after it: what is newer than all that we held when we dialled, `askedVersion`, stays.
+   * Stores the record that a live member sent about itself, even at a lower version; the old version then becomes the
+   * ceiling. The exception is an answer that a later update overtook: a record that arrived during the call, which
+   * began at `askedVersion`, stays.
    */
   adoptFirstHand(held: MemberEntry, record: PeerRecord, askedVersion: number): void {
     const claim: Claim = { record, source: "first-hand" };
@@ -182,29 +174,30 @@ export class MemberTable {
     const isOvertaken =
       record.version < held.claim.record.version && record.version >= askedVersion;
     if (isOvertaken) return;
-    const entry = this.#changeable(held);
+    const entry = this.#writable(held);
     entry.ceiling = raisedCeiling(entry, record);
     this.#setClaim(entry, claim);
   }
 
-  /** Takes a relayed record that was judged to be an update. */
+  /** Stores a relayed record that `judgeRelayed` accepted. */
   acceptRelayed(held: MemberEntry, record: PeerRecord): void {
-    this.#setClaim(this.#changeable(held), { record, source: "relayed" });
+    this.#setClaim(this.#writable(held), { record, source: "relayed" });
   }
 
-  /** Notes that a live member is said to have left: when it does not answer, it has. */
+  /** A member with this mark counts as left, not failed, when it stops answering. */
   setSaidToLeave(held: MemberEntry, saidToLeave: boolean): void {
-    if (held.saidToLeave !== saidToLeave) this.#changeable(held).saidToLeave = saidToLeave;
+    if (held.saidToLeave !== saidToLeave) this.#writable(held).saidToLeave = saidToLeave;
   }
 
-  /** A live member that does not answer has failed, or has left where it said so. */
+  /** Marks a live member as failed, or as left if its leave was announced. */
   remove(address: string, reason: string, now: number): void {
     const held = this.live(address);
     if (held === undefined) return;
-    const entry = this.#changeable(held);
+    const entry = this.#writable(held);
+    const before = entry.claim.record;
     this.#live.delete(address);
-    this.#sum.subtract(entry.claim.record);
-    this.#changed(address, entry.claim.record, undefined, false);
+    this.#sum.subtract(before);
+    this.#onRecordChange?.({ address, before, after: undefined, wasDead: false });
     this.rotation.remove(address);
     this.#unheard.delete(address);
     entry.status = entry.saidToLeave ? "left" : "failed";
@@ -219,32 +212,28 @@ export class MemberTable {
     this.#forgetDead((_, count) => count > this.#limits.maxDeadMembers);
   }
 
-  /** Forgets the members that went before `beforeMs`. */
+  /** Forgets the members that died before `beforeMs`. */
   forgetDeadBefore(beforeMs: number): void {
     this.#forgetDead((entry) => entry.deadAtMs < beforeMs);
   }
 
-  /** The members that went without a word. */
   *failed(): Generator<Readonly<MemberEntry>> {
     for (const entry of this.#dead.values()) if (entry.status === "failed") yield entry;
   }
 
-  /** Remembers a dead member no longer. */
   forget(address: string): void {
     this.#dead.delete(address);
   }
 
   *#liveEntries(): Generator<MemberEntry> {
-    if (this.#base !== undefined) {
-      for (const entry of this.#base.entries.values()) {
-        if (!this.#overridden.has(entry.address)) yield entry;
-      }
+    for (const entry of this.#base?.entries.values() ?? []) {
+      if (!this.#overridden.has(entry.address)) yield entry;
     }
     yield* this.#live.values();
   }
 
-  /** The entry itself where it is ours, or else a copy of the base's that takes its place. */
-  #changeable(entry: MemberEntry): MemberEntry {
+  /** Copy on write: an entry of the shared base is replaced by a copy. */
+  #writable(entry: MemberEntry): MemberEntry {
     if (this.#base?.entries.get(entry.address) !== entry) return entry;
     const copy = { ...entry };
     this.#overridden.add(entry.address);
@@ -252,39 +241,25 @@ export class MemberTable {
     return copy;
   }
 
-  /** Takes a member of the base out of this table. */
-  #override(entry: MemberEntry): void {
-    this.#overridden.add(entry.address);
-    this.#sum.subtract(entry.claim.record);
-  }
-
   #setClaim(entry: MemberEntry, claim: Claim): void {
-    const isUpdate = entry.claim.record.name !== claim.record.name;
-    this.#sum.subtract(entry.claim.record);
-    this.#sum.add(claim.record);
-    this.#changed(entry.address, entry.claim.record, claim.record, false);
+    const [before, after] = [entry.claim.record, claim.record];
+    const isUpdate = before.name !== after.name;
+    this.#sum.subtract(before);
+    this.#sum.add(after);
+    this.#onRecordChange?.({ address: entry.address, before, after, wasDead: false });
     entry.claim = claim;
     if (isUpdate) this.#onEvent({ type: "member-updated", member: legacyMemberOf(entry) });
   }
 
-  #changed(
-    address: string,
-    before: PeerRecord | undefined,
-    after: PeerRecord | undefined,
-    wasDead: boolean,
-  ): void {
-    this.#onRecordChange?.({ address, before, after, wasDead });
-  }
-
-  #forgetDead(isOver: (oldest: MemberEntry, count: number) => boolean): void {
+  #forgetDead(isExpired: (oldest: MemberEntry, count: number) => boolean): void {
     for (const entry of this.#dead.values()) {
-      if (!isOver(entry, this.#dead.size)) return;
+      if (!isExpired(entry, this.#dead.size)) return;
       this.#dead.delete(entry.address);
     }
   }
 }
 
-/** The ceiling once `record` was heard first-hand: raised when it is no newer than what we held. */
+/** The ceiling after a first-hand record. It rises if the record is older than the held one, or conflicts with it. */
 function raisedCeiling(entry: MemberEntry, record: PeerRecord): number {
   const held = entry.claim.record;
   const fell =

@@ -6,27 +6,24 @@ import type { PeerRecord } from "../base/record.js";
 import type { KeptMember } from "../discovery/snapshot.js";
 import { AVAILABLE } from "../membership/availability.js";
 import type { Member, MemberDetail } from "../membership/member.js";
-import type { CoreCounters } from "./legacy-counters.js";
+import type { LegacyCounters } from "./legacy-counters.js";
 import { legacyMemberOf } from "./legacy-entry.js";
 import type { LegacyState } from "./legacy-state.js";
 import { answerTo } from "./outgoing-records.js";
 
-/** What one peer knows of its cluster, to be read. */
 export class LegacyView {
-  readonly #state: LegacyState;
+  protected readonly state: LegacyState;
 
   constructor(state: LegacyState) {
-    this.#state = state;
+    this.state = state;
   }
 
-  /** What it has done so far. */
-  get counters(): Readonly<CoreCounters> {
-    return this.#state.counters;
+  get counters(): Readonly<LegacyCounters> {
+    return this.state.counters;
   }
 
-  /** Our own record. */
   get own(): PeerRecord {
-    return this.#state.own.record;
+    return this.state.own.record;
   }
 
   get address(): string {
@@ -40,26 +37,25 @@ export class LegacyView {
     return { address, info: { name }, status, ...AVAILABLE, version };
   }
 
-  /** The live members with this peer itself first; with "all", those failed and left too. */
+  /** The live members, this peer first; with "all", the failed and left ones too. */
   *members(include: "live" | "all"): Generator<Member> {
     yield this.self;
-    yield* this.#state.members.snapshots(include);
+    yield* this.state.members.snapshots(include);
   }
 
-  /** All that is known of each member; `wallOffsetMs` makes the time of day of our times. */
+  /** `wallOffsetMs` converts the core's times to wall-clock times. */
   *details(wallOffsetMs: number): Generator<MemberDetail> {
     for (const member of this.members("all")) yield this.#detailOf(member, wallOffsetMs);
   }
 
-  /** All that is known of one member. */
   detail(address: string, wallOffsetMs: number): MemberDetail | undefined {
     if (address === this.address) return this.#detailOf(this.self, wallOffsetMs);
-    const entry = this.#state.members.get(address);
+    const entry = this.state.members.get(address);
     return entry && this.#detailOf(legacyMemberOf(entry), wallOffsetMs);
   }
 
   #detailOf(member: Member, wallOffsetMs: number): MemberDetail {
-    const known = this.#state.peerStatistics.of(member.address);
+    const known = this.state.peerStatistics.of(member.address);
     return {
       ...member,
       isSelf: member.address === this.address,
@@ -73,39 +69,39 @@ export class LegacyView {
     };
   }
 
-  /** The calls that were answered, by how long they took. */
+  /** The round-trip times of answered calls. */
   get roundTrips(): HistogramFigures {
-    return this.#state.peerStatistics.roundTrips.figures;
+    return this.state.peerStatistics.roundTrips.figures;
   }
 
-  /** The fingerprint of the live list: equal on two peers that list the same with the same records. */
+  /** Equal on two peers whose live members have the same records. */
   get fingerprint(): Fingerprint {
-    return this.#state.members.fingerprint(this.own);
+    return this.state.members.fingerprint(this.own);
   }
 
-  /** True when that address is a member, live or dead. */
+  /** Whether the address is a member, live or dead. */
   remembers(address: string): boolean {
-    return this.#state.members.get(address) !== undefined;
+    return this.state.members.get(address) !== undefined;
   }
 
-  /** True for one of a former boot that has not been met since. */
+  /** Whether an earlier boot knew this member, and this boot has not met it yet. */
   isFormer(address: string): boolean {
-    return this.#state.former.has(address);
+    return this.state.former.has(address);
   }
 
   /** The records of the live list, our own first. */
   liveRecords(): readonly PeerRecord[] {
-    return answerTo([], this.own, this.#state.members);
+    return answerTo([], this.own, this.state.members);
   }
 
-  /** How many members are listed, this peer included. */
+  /** The number of live members, this peer included. */
   get liveCount(): number {
-    return this.#state.members.liveCount + 1;
+    return this.state.members.liveCount + 1;
   }
 
-  /** What the next boot has to know of the members. */
+  /** The members to save for the next boot. */
   *keptMembers(now: number): Generator<KeptMember> {
-    const { members, former, timing } = this.#state;
+    const { members, former, timing } = this.state;
     for (const address of members.liveAddresses()) {
       yield { address, remainingMs: timing.deadRetentionMs };
     }

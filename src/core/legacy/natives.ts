@@ -2,19 +2,18 @@
 
 import type { PeerRecord } from "../base/record.js";
 
-/** The members that are reached by the native protocol. */
 export interface Natives {
-  /** True for a live one. */
+  /** Whether the address is a live native member. */
   lists(address: string): boolean;
-  /** The record of a live one, as the legacy protocol has it. */
+  /** A live member's record, in the legacy format. */
   recordOf(address: string): PeerRecord | undefined;
-  /** Their records, as the legacy protocol has them. */
+  /** The records to advertise to legacy peers. */
   records(): Iterable<PeerRecord>;
-  /** How many are live, this peer included. */
+  /** The number of live native members, this peer included. */
   count(): number;
   /**
-   * Up to which version what is said of one is out of date, since it left or was declared failed; -1 for
-   * one that only we cannot reach; undefined for all others.
+   * The highest outdated version of a member that left or was declared failed; -1 for a member that only we cannot
+   * reach; undefined for any other address.
    */
   deadVersion(address: string): number | undefined;
 }

@@ -3,37 +3,34 @@
 
 import { mayBeLegacy, mayHaveReplaced } from "../base/legacy-versions.js";
 import type { PeerRecord } from "../base/record.js";
-import type { MemberTable } from "./legacy-table.js";
+import type { LegacyTable } from "./legacy-table.js";
 import type { Natives } from "./natives.js";
 
 /**
- * What goes to an address that we dial. Never its own record: only a peer itself writes that, and an
- * legacy peer would take ours for it. An address that is no live member may be the alias of any legacy peer,
- * also of one that was started where a peer of our kind has just crashed: it hears of nobody but us.
+ * The records for an address that we dial. Its own record is left out, because a legacy peer would adopt our copy. An
+ * address that is not a live member gets only our record: it may be an alias of any legacy peer, even of one that has
+ * just replaced a crashed peer of this library.
  */
 export function recordsFor(
   address: string,
   own: PeerRecord,
-  members: MemberTable,
+  members: LegacyTable,
   natives?: Natives,
 ): readonly PeerRecord[] {
-  const sent = [own];
-  if (members.live(address) === undefined) return sent;
-  members.appendRecords(sent, (record) => record.address === address);
-  appendNatives(sent, natives, (native) => native === address);
-  return sent;
+  if (members.live(address) === undefined) return [own];
+  return listExcept((each) => each === address, own, members, natives);
 }
 
 /**
- * The answer to a caller that we do not know and that sent `records`. It may be any legacy peer among
- * those that it sends at an older version than ours, started anew and counting from 0; what we hold of
- * these addresses is withheld, since the caller would take it for its own record. Where one of our kind
- * was there until just now, it hears of nobody but us: the other legacy peers would tell it the same.
+ * The answer to an anonymous caller that sent `records`. Any legacy peer that it lists at an older version than ours
+ * may be the caller itself, restarted at version 0. Those records are withheld, because the caller would adopt our
+ * copy. If such an address was just held by a peer of this library, the caller gets only our record: other legacy peers
+ * would send it the old record too.
  */
 export function answerTo(
   records: readonly PeerRecord[],
   own: PeerRecord,
-  members: MemberTable,
+  members: LegacyTable,
   natives?: Natives,
 ): readonly PeerRecord[] {
   const withheld = new Set<string>();
@@ -44,16 +41,17 @@ export function answerTo(
     if (mayHaveReplaced(record, held)) return [own];
     withheld.add(record.address);
   }
-  const sent = [own];
-  members.appendRecords(sent, ({ address }) => withheld.has(address));
-  appendNatives(sent, natives, (native) => withheld.has(native));
-  return sent;
+  return listExcept((address) => withheld.has(address), own, members, natives);
 }
 
-function appendNatives(
-  sent: PeerRecord[],
-  natives: Natives | undefined,
+function listExcept(
   isWithheld: (address: string) => boolean,
-): void {
+  own: PeerRecord,
+  members: LegacyTable,
+  natives: Natives | undefined,
+): PeerRecord[] {
+  const sent = [own];
+  members.appendRecords(sent, ({ address }) => isWithheld(address));
   for (const record of natives?.records() ?? []) if (!isWithheld(record.address)) sent.push(record);
+  return sent;
 }

@@ -3,24 +3,17 @@
 
 import type { PeerRecord } from "../base/record.js";
 
-/**
- * How we came by a record: `first-hand` is what an address said of itself when we dialled it,
- * `relayed` is everything else, however it reached us.
- */
+/** A record is `first-hand` if its owner sent it in answer to our call. Every other record is `relayed`. */
 type ClaimSource = "relayed" | "first-hand";
 
-/** A record, and how we came by it. */
 export interface Claim {
   readonly record: PeerRecord;
   readonly source: ClaimSource;
 }
 
 /**
- * Orders two claims about one address: positive when `a` wins, negative when `b` does, and zero
- * only when both say the same from the same kind of source.
- *
- * The higher version wins, as in the seed's system. It leaves ties to whoever came first, which
- * makes the result depend on the order of arrival; here first-hand beats relayed, deleted beats
+ * Orders two claims about one address: positive if `a` wins, negative if `b` wins, and zero if they are equal. The
+ * higher version wins. The original program breaks ties by arrival order. Here first-hand beats relayed, deleted beats
  * live, and then the name that sorts last in code units wins.
  */
 export function comparePrecedence(a: Claim, b: Claim): number {
@@ -31,7 +24,6 @@ export function comparePrecedence(a: Claim, b: Claim): number {
   return a.record.name > b.record.name ? 1 : -1;
 }
 
-/** The claim that wins; either one when they say the same. */
 export function mergeClaims(a: Claim, b: Claim): Claim {
   return comparePrecedence(a, b) >= 0 ? a : b;
 }

@@ -4,7 +4,7 @@
 import fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { Rotation } from "./rotation.js";
-import { MemberBase } from "./shared-peers.js";
+import { SharedPeers } from "./shared-peers.js";
 
 const nobody = (): boolean => false;
 
@@ -85,7 +85,7 @@ test("the last contact is known, and forgotten with its member", () => {
 });
 
 describe("members of a shared base", () => {
-  const base = new MemberBase(
+  const base = new SharedPeers(
     ["a", "b", "c", "d"].map((address) => ({ address, version: 1, deleted: false, name: "" })),
   );
 

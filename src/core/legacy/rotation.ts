@@ -1,46 +1,44 @@
-// The legacy rule for whom to exchange with next: the member untouched for longest, those never
-// contacted first. Constant time, since a Map keeps the order in which its keys were put in.
+// Chooses the next member to exchange with: first those never contacted, then the least recently contacted. It needs no
+// sorting, because a Map keeps its insertion order.
 
-import type { MemberBase } from "./shared-peers.js";
+import type { SharedPeers } from "./shared-peers.js";
 
-/** Members in the order in which their turn comes. */
 export class Rotation {
-  /** Last contact in milliseconds, by address, longest ago first. */
+  /** The time of each member's last answer, oldest first. */
   readonly #contacts = new Map<string, number>();
   /** Listed, but never contacted. */
   readonly #untouched = new Set<string>();
   readonly #base: BaseRotation | undefined;
 
-  /** With a base, its members are taken as contacted long ago, the one after `own` first. */
-  constructor(base?: MemberBase, own?: string) {
+  /** The members of a base count as contacted long ago, starting with the one after `own`. */
+  constructor(base?: SharedPeers, own?: string) {
     this.#base = base === undefined ? undefined : new BaseRotation(base, own ?? "");
   }
 
-  /** Puts in a member that was never contacted: its turn is next. */
+  /** Adds a member that was never contacted, ahead of all contacted ones. */
   addUntouched(address: string): void {
     if (!this.#contacts.has(address)) this.#untouched.add(address);
   }
 
-  /** Notes a contact: an answer of that member to a request of ours. */
+  /** Notes that the member answered our call. */
   touch(address: string, now: number): void {
-    this.#base?.passOver(address);
+    this.#base?.skip(address);
     this.#untouched.delete(address);
     this.#contacts.delete(address);
     this.#contacts.set(address, now);
   }
 
   remove(address: string): void {
-    this.#base?.passOver(address);
+    this.#base?.skip(address);
     this.#untouched.delete(address);
     this.#contacts.delete(address);
   }
 
-  /** When there was last contact with that member; undefined when never. */
   lastContactMs(address: string): number | undefined {
     return this.#contacts.get(address);
   }
 
-  /** The member whose turn it is, passing over those that `isBusy`. */
+  /** The next member that is not busy. */
   next(isBusy: (address: string) => boolean): string | undefined {
     for (const address of this.#untouched) if (!isBusy(address)) return address;
     const fromBase = this.#base?.next(isBusy);
@@ -50,36 +48,35 @@ export class Rotation {
   }
 }
 
-/** The part of a rotation that has not been touched since it was shared. */
+/** The members of the shared base that have not been contacted or removed yet. */
 class BaseRotation {
-  readonly #base: MemberBase;
+  readonly #base: SharedPeers;
   readonly #start: number;
-  readonly #passedOver = new Set<string>();
+  readonly #skipped = new Set<string>();
   #cursor = 0;
 
-  constructor(base: MemberBase, own: string) {
+  constructor(base: SharedPeers, own: string) {
     this.#base = base;
     this.#start = base.records.findIndex((record) => record.address === own) + 1;
-    this.#passedOver.add(own);
+    this.#skipped.add(own);
   }
 
-  /** That member has its place elsewhere from now on, or none. */
-  passOver(address: string): void {
-    if (this.#base.entries.has(address)) this.#passedOver.add(address);
+  skip(address: string): void {
+    if (this.#base.entries.has(address)) this.#skipped.add(address);
   }
 
   next(isBusy: (address: string) => boolean): string | undefined {
     const { records } = this.#base;
-    while (this.#cursor < records.length && this.#isPassedOver(this.#cursor)) this.#cursor += 1;
+    while (this.#cursor < records.length && this.#isSkipped(this.#cursor)) this.#cursor += 1;
     for (let cursor = this.#cursor; cursor < records.length; cursor += 1) {
       const address = this.#at(cursor);
-      if (!this.#isPassedOver(cursor) && !isBusy(address)) return address;
+      if (!this.#isSkipped(cursor) && !isBusy(address)) return address;
     }
     return undefined;
   }
 
-  #isPassedOver(cursor: number): boolean {
-    return this.#passedOver.has(this.#at(cursor));
+  #isSkipped(cursor: number): boolean {
+    return this.#skipped.has(this.#at(cursor));
   }
 
   #at(cursor: number): string {

@@ -1,12 +1,12 @@
-// A member list that many tables can share, each keeping only its differences: how a simulated
-// cluster that starts joined fits into memory.
+// A member list that many tables share, each storing only its differences, so that a large simulated cluster fits into
+// memory.
 
 import { RecordSum } from "../base/fingerprint.js";
 import type { PeerRecord } from "../base/record.js";
 import { type MemberEntry, newEntry } from "./legacy-entry.js";
 
 /** An immutable list of live members, known first-hand. */
-export class MemberBase {
+export class SharedPeers {
   readonly records: readonly PeerRecord[];
   /** Shared: a table copies an entry before it changes it. */
   readonly entries: ReadonlyMap<string, MemberEntry>;

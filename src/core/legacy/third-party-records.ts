@@ -7,41 +7,36 @@ import type { MemberEntry } from "./legacy-entry.js";
 import type { LegacyState } from "./legacy-state.js";
 import { mergeClaims } from "./precedence.js";
 
-/** Takes in relayed records. */
 export class ThirdPartyRecords {
   readonly #state: LegacyState;
-  /** What was relayed of the addresses in the dial queue that are no members. */
+  /** The newest relayed record of each queued address that is not a live member. */
   readonly #candidates = new Map<string, PeerRecord>();
 
   constructor(state: LegacyState) {
     this.#state = state;
   }
 
-  /** What was relayed of an address that waits for its dial. */
   candidate(address: string): PeerRecord | undefined {
     return this.#candidates.get(address);
   }
 
-  /** The dial of that address has ended. */
   forgetCandidate(address: string): void {
     this.#candidates.delete(address);
   }
 
-  /** Takes in a record that someone other than its owner may have sent. */
   learn(record: PeerRecord, now: number): void {
     const { own, members, natives, rejections } = this.#state;
-    if (record.address === own.record.address) return this.#onSaidOfSelf(record);
-    // They tell of themselves, and better.
+    if (record.address === own.record.address) return this.#onOwnRecord(record);
+    // The native protocol has better information about its members.
     if (natives?.lists(record.address)) return;
     const entry = members.get(record.address);
     if (entry?.status === "live") this.#onLive(entry, record, now);
     else if (record.deleted) return;
     else if (entry === undefined && members.isFull) rejections.add("members-full", record.address);
-    // Of one that is dead too: where nobody answers, that record is out of date, and who holds it is told.
-    else this.#dialWith(record, now);
+    // Dead members are dialled too: if the dial fails, the record is outdated and its holders are corrected.
+    else this.#addCandidate(record, now);
   }
 
-  /** There is a reason to dial that address. */
   suggestDial(address: string, now: number): void {
     const evicted = this.#state.dials.suggest(address, now);
     if (evicted === undefined) return;
@@ -49,19 +44,19 @@ export class ThirdPartyRecords {
     this.#state.rejections.add("candidates-full", evicted);
   }
 
-  /** We raise our version above what is said of us. */
-  #onSaidOfSelf(record: PeerRecord): void {
+  /** Refutes a record about this peer by raising our version. */
+  #onOwnRecord(record: PeerRecord): void {
     const { own, counters } = this.#state;
     this.#rejectIfOutOfRange(record);
     if (own.refute(record)) counters.refutations += 1;
   }
 
-  /** An address that is no live member: it is listed only after it has answered us. */
-  #dialWith(record: PeerRecord, now: number): void {
+  /** An address is listed only after it has answered us. */
+  #addCandidate(record: PeerRecord, now: number): void {
     const { dials } = this.#state;
     const isOutOfRange = this.#rejectIfOutOfRange(record);
     this.suggestDial(record.address, now);
-    // Not remembered when absurd: an address that answers a ping only is listed as remembered here.
+    // An out-of-range record is not stored, because an address that answers only a ping joins with the stored record.
     if (isOutOfRange || !dials.has(record.address)) return;
     const held = this.#candidates.get(record.address);
     this.#candidates.set(record.address, held === undefined ? record : newer(held, record));

@@ -26,14 +26,13 @@ type SharedEffect =
   | SeedEffect
   | Extract<NodeEffect, { type: "event" | "rejected" | "leave-ended" }>;
 
-/** What every driver is made from. */
 export interface DriverOptions {
   readonly environment: Environment;
   readonly logger: Logger;
   readonly listener: EngineListener;
 }
 
-/** Runs one core. Each protocol adds its own way to the network. */
+/** Runs one core. A subclass connects it to the network. */
 export abstract class Driver<Input, Effect> {
   readonly rejected: Record<RejectionReason, number> = newRejectedCounts();
   protected readonly environment: Environment;
@@ -69,28 +68,27 @@ export abstract class Driver<Input, Effect> {
     this.#wakeUp.set(this.isStopped ? undefined : this.#core.nextTimeoutMs(this.now()));
   }
 
-  /** To be called when anything happens that the core is not told of. */
+  /** Recovers from a lost timer. Call it on activity that does not reach the core. */
   checkWake(): void {
     this.#wakeUp.check();
   }
 
-  /** Something of a caller was not taken in. */
+  /** Counts and logs rejected input. */
   reject(reason: RejectionReason, source: string): void {
     this.onRejected({ reason, count: 1, example: source }, source);
   }
 
-  /** Does nothing any more. */
   stop(): void {
     this.isStopped = true;
     this.#wakeUp.cancel();
   }
 
   protected abstract carryOut(effect: Effect): void;
-  /** The wall clock jumped by so much: it was set, or the machine slept. */
+  /** The wall clock jumped by `stepMs`: it was set, or the machine slept. */
   protected abstract onClockStep(stepMs: number): void;
-  /** Lets what runs beside the core take a step; false where it had nothing to do. */
+  /** Steps the messages layer. Returns false if it had nothing to do. */
   protected stepBeside?(): boolean;
-  /** No effect is left. */
+  /** Called when no effect is left. */
   protected onSettled?(): void;
 
   protected handle(input: Input | SeedResolved): void {
@@ -100,7 +98,7 @@ export abstract class Driver<Input, Effect> {
     this.drain();
   }
 
-  /** Comes before all else: a peer that slept must not report members that it has not heard since. */
+  /** Runs before each input: a peer that slept must not advertise members that it has not heard from since. */
   protected checkClock(): void {
     const stepMs = this.#clockSteps.take();
     if (stepMs !== undefined) this.onClockStep(stepMs);

@@ -6,7 +6,7 @@ import { RateLimit } from "../../core/base/rate-limit.js";
 import { RejectionCounter } from "../../core/base/rejection.js";
 import type { Frame } from "../../core/links/frames.js";
 import type { Node } from "../../core/node.js";
-import type { NodeEffect, NodeInput } from "../../core/node-io.js";
+import type { Dialect, NodeEffect, NodeInput } from "../../core/node-io.js";
 import type { Link, LinkEnd, LinkListener, LinkService } from "../../transport/transport.js";
 import { LINK_METHOD, type NativeCodec } from "../../wire/native-dialect.js";
 import {
@@ -17,39 +17,42 @@ import {
 import { Traffic } from "../monitoring/frame-counters.js";
 import type { Admission } from "../security/link-admission.js";
 import { Driver, type DriverOptions } from "./driver.js";
-import type { LegacyBridge } from "./legacy-bridge.js";
 import { type OpenLink, OpenLinks } from "./open-links.js";
 
-/** A pass over so many records costs as much as any other question, and so does it to send so many. */
+/** Scanning or sending this number of records costs as much as one probe. */
 const RECORDS_PASSED = 100;
 const RECORDS_SENT = 10;
 
-/** What a native driver is made from. */
+/** What the driver reports to the bridge to legacy peers. */
+export interface BridgeHooks {
+  onDialect(address: string, dialect: Dialect): void;
+  /** Another member named these legacy peers. */
+  onLegacyPeers(addresses: readonly string[]): void;
+  /** Another member got no answer from this legacy peer. */
+  onSilentLegacyPeer(address: string): void;
+  onNativeStep(): void;
+}
+
 export interface NativeDriverOptions<Messages> extends DriverOptions {
   readonly core: Node;
   readonly codec: NativeCodec;
   readonly limits: Limits;
-  readonly legacy: Pick<
-    LegacyBridge,
-    "onDialect" | "onLegacyPeers" | "onSilentLegacyPeer" | "onNativeStep"
-  >;
+  readonly legacy: BridgeHooks;
   readonly admission: Admission;
   readonly accounts: CallerAccounts;
-  /** Whether who does not speak the native protocol is refused. */
+  /** Whether peers that lack the native protocol are refused. */
   readonly isSeedDialectOff: boolean;
-  /** What is said over its links for applications. */
+  /** Builds the layer that carries application messages over the links. */
   newMessages(links: MessageLinks, maxUnsentBytes: number): Messages;
 }
 
 const SEED_DIALECT_ONLY =
   "it does not speak the native protocol, and a cluster name, TLS or allow turns the legacy protocol off";
 
-/** Runs one native core. */
 export class NativeDriver<Messages extends MessagesSide> extends Driver<NodeInput, NodeEffect> {
   readonly traffic = new Traffic();
   readonly service: LinkService;
   readonly links: OpenLinks;
-  /** What applications say to each other over its links. */
   readonly messages: Messages;
   readonly #core: Node;
   readonly #options: NativeDriverOptions<Messages>;
@@ -70,7 +73,6 @@ export class NativeDriver<Messages extends MessagesSide> extends Driver<NodeInpu
     this.service = { method: LINK_METHOD, onLink: (link) => this.#onLink(link) };
   }
 
-  /** What messages use of the links. */
   #messageLinks(): MessageLinks {
     return {
       isOpen: (linkId) => this.links.get(linkId) !== undefined,
@@ -81,7 +83,7 @@ export class NativeDriver<Messages extends MessagesSide> extends Driver<NodeInpu
       use: (address) => this.#core.useLink(address, this.now()),
       onRejected: (linkId, rejection) =>
         this.onRejected(rejection, this.links.get(linkId ?? 0)?.partner ?? "a peer"),
-      close: (linkId, reason) => this.#giveUp(linkId, reason),
+      close: (linkId, reason) => this.#refuseLink(linkId, reason),
       drain: () => this.drain(),
     };
   }
@@ -160,7 +162,7 @@ export class NativeDriver<Messages extends MessagesSide> extends Driver<NodeInpu
   #onLink(link: Link): LinkListener {
     this.#lastInboundId -= 1;
     const linkId = this.#lastInboundId;
-    const makeRoom = (): void => this.#giveUp(linkId, "others need its place");
+    const makeRoom = (): void => this.#refuseLink(linkId, "others need its place");
     if (!this.links.takePlace(linkId, link, makeRoom)) {
       link.refuse("this peer has too many links already (limits.maxLinks): try another");
       return this.#listenerOf(linkId);
@@ -170,7 +172,7 @@ export class NativeDriver<Messages extends MessagesSide> extends Driver<NodeInpu
     return this.#listenerOf(linkId);
   }
 
-  #giveUp(linkId: number, reason: string): void {
+  #refuseLink(linkId: number, reason: string): void {
     const link = this.links.release(linkId);
     if (link === undefined) return;
     link.refuse(reason);
@@ -181,7 +183,7 @@ export class NativeDriver<Messages extends MessagesSide> extends Driver<NodeInpu
     const { maxFramesPerSecond } = this.#options.limits;
     const rate = new RateLimit(maxFramesPerSecond, this.now());
     const messageRate = new RateLimit(MESSAGE_FRAMES_FACTOR * maxFramesPerSecond, this.now());
-    const isInTime = (frame: Frame | undefined): boolean =>
+    const isWithinRate = (frame: Frame | undefined): boolean =>
       (frame?.type === "messages" ? messageRate : rate).take(this.now());
     const caller = this.links.get(linkId)?.caller ?? "";
     const inflation = this.#options.accounts.inflationOf(caller, () => this.now());
@@ -191,7 +193,7 @@ export class NativeDriver<Messages extends MessagesSide> extends Driver<NodeInpu
         if (this.isStopped || held === undefined) return;
         const rejections = new RejectionCounter();
         const frame = this.#options.codec.decode(bytes, rejections, inflation);
-        if (!isInTime(frame)) return this.#onTooFast(linkId, held.partner);
+        if (!isWithinRate(frame)) return this.#onTooFast(linkId, held.partner);
         for (const rejection of rejections.take()) this.onRejected(rejection, held.partner);
         if (frame === undefined) return;
         if (frame.type === "hello") {
@@ -216,7 +218,7 @@ export class NativeDriver<Messages extends MessagesSide> extends Driver<NodeInpu
     };
   }
 
-  /** Whether a question may be answered, with all that others ask. */
+  /** Charges a request to its caller's share. Returns false if the share is used up. */
   #isAffordable(frame: Frame, { caller, partner }: OpenLink): boolean {
     const cost = costOf(frame, this.#core.fingerprint.count);
     if (cost === 0 || this.#options.accounts.takeRequest(caller, cost, this.now())) return true;
@@ -224,7 +226,7 @@ export class NativeDriver<Messages extends MessagesSide> extends Driver<NodeInpu
     return false;
   }
 
-  /** Whether whoever says that address on a link may not: then the link is over. */
+  /** Checks whether the link's partner may claim this address, and ends the link if not. */
   #isRefused(linkId: number, address: string): boolean {
     const link = this.links.get(linkId)?.link;
     if (link === undefined) return false;
@@ -262,7 +264,7 @@ export class NativeDriver<Messages extends MessagesSide> extends Driver<NodeInpu
     this.#core.handle({ type: "link-ended", linkId, end: "timed-out", reason }, this.now());
   }
 
-  /** Logs in the words of the legacy protocol, though what one list has over the other is mostly nothing. */
+  /** Logs with the legacy protocol's wording, although most native exchanges carry no records. */
   #encode(frame: Frame, to: string): Uint8Array {
     if (frame.type === "probe" && frame.fingerprint !== undefined) {
       this.log.debug(`chose ${to} to send info`, { to, purpose: "exchange" });
@@ -290,7 +292,7 @@ export class NativeDriver<Messages extends MessagesSide> extends Driver<NodeInpu
   }
 }
 
-/** What it costs to answer a frame, where so many records are held; 0 where it is no question. */
+/** The cost of answering a frame, given the number of records held; 0 if the frame is not a request. */
 function costOf(frame: Frame, records: number): number {
   switch (frame.type) {
     case "probe":

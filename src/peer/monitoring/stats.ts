@@ -7,7 +7,7 @@ import type { HistogramFigures } from "../../core/base/histogram.js";
 import type { Limits } from "../../core/base/limits.js";
 import { REJECTION_REASONS, type RejectionReason } from "../../core/base/rejection.js";
 import type { ExchangeOutcomes } from "../../core/detection/pending-probes.js";
-import type { CoreCounters } from "../../core/legacy/legacy-counters.js";
+import type { LegacyCounters } from "../../core/legacy/legacy-counters.js";
 import type { CallOutcome } from "../../core/membership/availability.js";
 import type { TlsFigures } from "../security/handshake-log.js";
 import type { StateFigures } from "../state/state-stats.js";
@@ -82,7 +82,7 @@ export type EngineStats = Omit<
 
 /** What {@link Peer.stats} gives: counts since the start, and what is held at present. */
 export interface PeerStats
-  extends Readonly<CoreCounters & NodeCounters & OwnershipFigures>,
+  extends Readonly<LegacyCounters & NodeCounters & OwnershipFigures>,
     SnapshotFigures,
     StateFigures,
     TlsFigures {

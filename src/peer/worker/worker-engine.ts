@@ -1,49 +1,33 @@
-// In the application's thread: what stands for the engine in the worker. Topics and requests run here, beside their handlers.
+// Stands in for the worker's engine in the application's thread. Topics and requests run here, beside their handlers.
 
 import { setLatest } from "../../core/base/latest-entries.js";
-import type { PeerInfo } from "../../core/base/record.js";
 import { OWN_CAPABILITIES } from "../../core/links/hello-validation.js";
 import type { Membership } from "../../core/messages/member-lookup.js";
 import type { EngineApi } from "../engine/engine.js";
 import type { EngineOrder } from "../engine/engine-setup.js";
 import type { MessageLinks, MessagesBase, MessagesDriver } from "../messages/messages-driver.js";
+import { engineProxy } from "./engine-proxy.js";
 import type { ApplicationEnd } from "./thread-channel.js";
 import type { WorkerNotices } from "./worker-contract.js";
 import type { WorkerHost } from "./worker-host.js";
 
-/** Answers that are kept until the next change. Others choose which addresses messages ask about. */
-const MOST_KEPT = 4_096;
-/** What can still be read once the worker has ended. */
-const FINAL = [
-  "self",
-  "listSize",
-  "whyUnlisted",
-  "agreements",
-  "warnings",
-  "healthScore",
-  "members",
-  "details",
-  "linkDetails",
-  "stats",
-  "snapshot",
-] as const;
-
+/** The cache needs a bound, because other peers choose the addresses that messages look up. */
+const MAX_CACHED_ANSWERS = 4_096;
 /** The value of a property, or the result of a method. */
 type Read<Member> = Member extends (...argv: never[]) => infer Result ? Result : Member;
 
-/** Asks the worker, and keeps the answers that hold until it tells of a change. */
-export class WorkerEngine implements EngineApi {
-  readonly address: string;
-  readonly messages: MessagesDriver;
+/** Calls the worker, and caches some answers until it reports a change. */
+export class WorkerEngine {
+  readonly api: EngineApi;
   readonly #channel: ApplicationEnd<WorkerHost>;
+  readonly #messages: MessagesDriver;
   readonly #order: EngineOrder;
   readonly #answers = new Map<string, unknown>();
-  /** By ready link: bytes of messages that the network has not taken. */
+  /** For each ready link, the bytes of messages that the network has not taken yet. */
   readonly #unsent = new Map<number, number>();
-  /** Told in order with messages, not asked for: by now the worker may know that their sender has left. */
+  /** Pushed in order with the messages. A query could already show that their sender has left. */
   #neighbours: ReadonlySet<string> = new Set();
   #final: ReadonlyMap<string, unknown> | undefined;
-  #finalAccounts: ReturnType<WorkerHost["accounts"]> | undefined;
 
   constructor(
     channel: ApplicationEnd<WorkerHost>,
@@ -52,107 +36,51 @@ export class WorkerEngine implements EngineApi {
   ) {
     this.#channel = channel;
     this.#order = order;
-    this.address = order.address;
     const base = channel.call("newEngine", order.address, order.options.info, order.beginning);
-    this.messages = newMessages({ ...base, links: this.#links(), membership: this.#membership() });
+    const messages = newMessages({ ...base, links: this.#links(), membership: this.#membership() });
+    this.#messages = messages;
+    const proxy = engineProxy({
+      call: (name, argv) => channel.call("engine", name, argv),
+      cached: (key, read) => this.#cached(key, read),
+      final: () => this.#final,
+    });
+    const { forget, leave, stop } = proxy;
+    this.api = Object.assign(proxy, {
+      address: order.address,
+      messages,
+      checkWake: () => messages.checkWake(),
+      capabilitiesOf: (address) => this.#capabilitiesOf(address),
+      // Callers ask about all members in a row, so one call answers for all.
+      mayOwn: (address) =>
+        this.#final ? proxy.detail(address)?.dialect === "native" : !proxy.nonOwners().has(address),
+      forget: (address) => {
+        forget(address);
+        this.#seeOwnWrite();
+      },
+      updateInfo: (info) => {
+        // The host adds its mark for a blocked thread.
+        channel.call("updateInfo", info);
+        this.#seeOwnWrite();
+      },
+      leave: () => (channel.isClosed ? order.listener.onLeaveEnded() : leave()),
+      stop: () => {
+        messages.stop();
+        if (channel.isClosed) return;
+        stop();
+        this.keepFinal();
+      },
+    } satisfies Partial<EngineApi>);
   }
 
-  get self() {
-    return this.#kept("self");
-  }
-
-  get listSize() {
-    return this.#kept("listSize");
-  }
-
-  get whyUnlisted() {
-    return this.#kept("whyUnlisted");
-  }
-
-  get agreements() {
-    return this.#read("agreements");
-  }
-
-  get warnings() {
-    return this.#read("warnings");
-  }
-
-  get healthScore() {
-    return this.#read("healthScore");
-  }
-
-  readonly members = () => this.#read("members");
-  readonly details = () => this.#read("details");
-  readonly linkDetails = () => this.#read("linkDetails");
-  readonly snapshot = () => this.#read("snapshot");
-  readonly stats: EngineApi["stats"] = (ofMessages) => this.#read("stats", ofMessages);
-  readonly start = () => this.#read("start");
-  readonly addSeed = (seed: string) => this.#read("addSeed", seed);
-  readonly askLinks: EngineApi["askLinks"] = (...argv) => this.#read("askLinks", ...argv);
-  readonly leave = () =>
-    this.#channel.isClosed ? this.#order.listener.onLeaveEnded() : this.#read("leave");
-  readonly checkWake = () => this.messages.checkWake();
-
-  watchersOf(address: string) {
-    if (this.#final === undefined) return this.#read("watchersOf", address);
-    return this.#finalAccounts?.get(address)?.watchers ?? [];
-  }
-
-  explain(address: string) {
-    if (this.#final === undefined) return this.#read("explain", address);
-    return this.#finalAccounts?.get(address)?.steps ?? [];
-  }
-
-  detail(address: string) {
-    if (this.#final === undefined) return this.#read("detail", address);
-    return this.details().find((member) => member.address === address);
-  }
-
-  /** It is asked of all members in a row, so one call answers for all. */
-  mayOwn(address: string): boolean {
-    if (this.#final !== undefined) return this.detail(address)?.dialect === "native";
-    const read = () => this.#channel.call("engine", "nonOwners", []) as ReadonlySet<string>;
-    return !this.#keep("nonOwners", read).has(address);
-  }
-
-  capabilitiesOf(address: string): number {
-    if (address === this.address) return OWN_CAPABILITIES;
-    return this.#liveMembers().get(address)?.capabilities ?? 0;
-  }
-
-  #liveMembers(): ReturnType<Membership["liveMembers"]> {
-    if (this.#final !== undefined) return new Map();
-    const read = () => this.#channel.call("membership", "liveMembers", []);
-    return this.#keep("liveMembers", read) as ReturnType<Membership["liveMembers"]>;
-  }
-
-  forget(address: string): void {
-    this.#read("forget", address);
-    this.#seeOwnWrite();
-  }
-
-  updateInfo(info: PeerInfo): void {
-    this.#channel.call("updateInfo", info);
-    this.#seeOwnWrite();
-  }
-
-  stop(): void {
-    this.messages.stop();
-    if (this.#channel.isClosed) return;
-    this.#read("stop");
-    this.keepFinal();
-  }
-
-  /** Copies what can still be read once the worker has ended. */
+  /** Copies the answers that stay readable after the worker has ended. */
   keepFinal(): void {
-    this.#final = new Map(FINAL.map((name) => [name, this.#channel.call("engine", name, [])]));
-    this.#finalAccounts = this.#channel.call("accounts");
+    this.#final = this.#channel.call("finalAnswers");
   }
 
-  /** What the worker tells; `onChanged` is called where this peer may have joined, or ceased to be. */
+  /** The handlers of the worker's notices. `onChanged` is called when this peer's joined state may have changed. */
   notices(onChanged: () => void): Omit<WorkerNotices, "log"> {
     const { listener } = this.#order;
-    const { messages } = this;
+    const messages = this.#messages;
     const step =
       <Argv extends unknown[]>(take: (...argv: Argv) => void) =>
       (...argv: Argv) => {
@@ -190,7 +118,7 @@ export class WorkerEngine implements EngineApi {
       }),
       onData: step((linkId, data) => messages.onData(linkId, data)),
       onTaken: step((linkId, bytes) => {
-        this.#count(linkId, -bytes);
+        this.#addUnsent(linkId, -bytes);
         messages.onDrained(linkId);
       }),
       onMemberDead: step((address, status) => messages.onMemberDead(address, status)),
@@ -202,7 +130,7 @@ export class WorkerEngine implements EngineApi {
     };
   }
 
-  /** The application reads its own write at once, also where the event of it has to wait for its turn. */
+  /** Lets the application read its own write at once, even if the write's event is still queued. */
   #seeOwnWrite(): void {
     if (!this.#channel.catchUp()) this.#dropAnswers();
   }
@@ -212,25 +140,27 @@ export class WorkerEngine implements EngineApi {
     this.#order.listener.onCoreChanged();
   }
 
-  #read<Name extends keyof EngineApi>(name: Name, ...argv: unknown[]): Read<EngineApi[Name]> {
-    const value = this.#final ? this.#final.get(name) : this.#channel.call("engine", name, argv);
-    return value as Read<EngineApi[Name]>;
-  }
-
-  #kept<Name extends keyof EngineApi>(name: Name): Read<EngineApi[Name]> {
-    return this.#keep(name, () => this.#read(name));
-  }
-
-  #keep<Value>(key: string, read: () => Value): Value {
-    if (!this.#answers.has(key)) setLatest(this.#answers, key, read(), MOST_KEPT);
+  #cached<Value>(key: string, read: () => Value): Value {
+    if (!this.#answers.has(key)) setLatest(this.#answers, key, read(), MAX_CACHED_ANSWERS);
     return this.#answers.get(key) as Value;
   }
 
-  #drain(): void {
-    while (this.#final === undefined) if (!this.messages.step()) return this.messages.settle();
+  #capabilitiesOf(address: string): number {
+    if (address === this.#order.address) return OWN_CAPABILITIES;
+    return this.#liveMembers().get(address)?.capabilities ?? 0;
   }
 
-  #count(linkId: number, bytes: number): void {
+  #liveMembers(): ReturnType<Membership["liveMembers"]> {
+    if (this.#final !== undefined) return new Map();
+    const read = () => this.#channel.call("membership", "liveMembers", []);
+    return this.#cached("liveMembers", read) as ReturnType<Membership["liveMembers"]>;
+  }
+
+  #drain(): void {
+    while (this.#final === undefined) if (!this.#messages.step()) return this.#messages.settle();
+  }
+
+  #addUnsent(linkId: number, bytes: number): void {
     const unsent = this.#unsent.get(linkId);
     if (unsent !== undefined) this.#unsent.set(linkId, unsent + bytes);
   }
@@ -242,7 +172,7 @@ export class WorkerEngine implements EngineApi {
       isOpen: (linkId) => this.#unsent.has(linkId),
       unsentBytes: (linkId) => this.#unsent.get(linkId) ?? 0,
       send: (linkId, data) => {
-        this.#count(linkId, data.length);
+        this.#addUnsent(linkId, data.length);
         this.#channel.post("send", linkId, new Uint8Array(data));
       },
       onHeld: (...argv) => post("onHeld", ...argv),
@@ -252,7 +182,7 @@ export class WorkerEngine implements EngineApi {
         this.#unsent.delete(linkId);
         post("close", linkId, reason);
       },
-      // The worker does, at each of its steps.
+      // The worker checks the clock at each of its steps.
       checkClock: () => {},
       drain: () => this.#drain(),
     };
@@ -260,15 +190,15 @@ export class WorkerEngine implements EngineApi {
 
   #membership(): Membership {
     const ask = <Name extends keyof Membership>(name: Name, of?: string | number) =>
-      this.#keep(`${name} ${of}`, () => this.#channel.call("membership", name, [of])) as Read<
+      this.#cached(`${name} ${of}`, () => this.#channel.call("membership", name, [of])) as Read<
         Membership[Name]
       >;
     return {
-      address: this.address,
+      address: this.#order.address,
       statusOf: (address) => ask("statusOf", address),
       generation: () => ask("generation"),
       generationOf: (address) => ask("generationOf", address),
-      capabilitiesOf: (address) => this.capabilitiesOf(address),
+      capabilitiesOf: (address) => this.#capabilitiesOf(address),
       liveMembers: () => this.#liveMembers(),
       overlay: () => ask("overlay"),
       // The threads of a process share their monotonic clock.

@@ -6,7 +6,7 @@ import { availabilityEntries } from "../../core/membership/availability.js";
 import type { Membership } from "../../core/messages/member-lookup.js";
 import { BLOCKED_REASON } from "../../core/routing/working-members.js";
 import { monotonicMs, queueMicrotask, setInterval } from "../../transport/platform-timers.js";
-import type { Engine } from "../engine/engine.js";
+import type { Engine, OperationName } from "../engine/engine.js";
 import type { EngineListener } from "../engine/engine-setup.js";
 import { InThreadNetwork } from "../in-thread-network.js";
 import type { MessageLinks, MessagesBase, MessagesSide } from "../messages/messages-driver.js";
@@ -14,6 +14,7 @@ import { type Logger, SILENT_LOGGER } from "../monitoring/logger.js";
 import type { ResolvedOptions } from "../options/options.js";
 import type { TlsOptions } from "../security/tls-files.js";
 import { BlockedThread, HEARTBEAT_MS } from "./blocked-thread.js";
+import { access, finalAnswers } from "./engine-proxy.js";
 import type { WorkerEnd } from "./thread-channel.js";
 import type { WorkerNotices, WorkerSetup } from "./worker-contract.js";
 
@@ -22,20 +23,19 @@ const BLOCKED = availabilityEntries(
   { health: BLOCKED_REASON },
 );
 
-/** One peer's side in its worker. */
 export class WorkerHost {
   readonly #channel: WorkerEnd<WorkerNotices>;
   readonly #options: ResolvedOptions;
   readonly #blocked: BlockedThread;
-  /** By link: bytes of messages that the application's thread counts as unsent. */
+  /** For each link, the bytes of messages that the application's thread counts as unsent. */
   readonly #unsent = new Map<number, number>();
-  // The application's thread calls `open`, and then `newEngine`, before all that needs these.
+  // Set by `open` and `newEngine`, which the application's thread calls first.
   #network!: InThreadNetwork;
   #engine!: Engine<MessagesSide>;
   #base!: MessagesBase;
   #info!: PeerInfo;
   #isBlocked = false;
-  /** What the other thread's copies depend on, as it was when that was last told of a change. */
+  /** The values that the other thread's cache depends on, as of the last reported change. */
   #state: readonly unknown[] = [];
   #onMessagesSent = (): void => {};
 
@@ -119,36 +119,29 @@ export class WorkerHost {
     return { process, maxUnsentBytes };
   }
 
-  /** Reads a property of the engine, or calls a method of it. */
-  engine(name: keyof Engine, argv: readonly unknown[]): unknown {
-    return use(this.#engine, name, argv);
+  engine(name: OperationName, argv: readonly unknown[]): unknown {
+    return access(this.#engine, name, argv);
   }
 
-  /** By member: what can be asked about it once the worker has ended. */
-  accounts() {
-    const engine = this.#engine;
-    const accountOf = (address: string) => ({
-      steps: engine.explain(address),
-      watchers: engine.watchersOf(address),
-    });
-    return new Map(engine.details().map(({ address }) => [address, accountOf(address)]));
+  finalAnswers() {
+    return finalAnswers(this.#engine);
   }
 
   updateInfo(info: PeerInfo): void {
     this.#info = info;
-    // The application's own fault stands: such a member gets no work even when most are blocked.
+    // The application's own health entry wins: an unhealthy member gets no work even when most are blocked.
     const metadata = { ...BLOCKED, ...info.metadata };
     this.#engine.updateInfo(this.#isBlocked ? { ...info, metadata } : info);
   }
 
-  // What messages use.
+  // The messages layer.
 
   membership(name: keyof Membership, argv: readonly unknown[]): unknown {
-    return use(this.#base.membership, name, argv);
+    return access(this.#base.membership, name, argv);
   }
 
   links(name: keyof MessageLinks, argv: readonly unknown[]): void {
-    use(this.#base.links, name, argv);
+    access(this.#base.links, name, argv);
     this.#base.links.drain();
   }
 
@@ -167,10 +160,10 @@ export class WorkerHost {
     return {
       onCoreChanged: () => {
         this.#checkBlocked();
-        this.#tellOfChange();
+        this.#reportChange();
       },
       onMemberEvent: (event) => {
-        // Readers get this time, not that at which a blocked thread comes to it.
+        // Readers get the time of the event, not the time at which a blocked thread handles it.
         const timed = { at: this.#network.environment.wallClockMs(), ...event };
         channel.notify("onMemberEvent", timed);
         for (const { length } of Object.values(event.member.info.metadata ?? {}))
@@ -186,12 +179,12 @@ export class WorkerHost {
     const isBlocked = this.#blocked.check(monotonicMs());
     if (isBlocked === this.#isBlocked || this.#engine.isLeaving) return;
     this.#isBlocked = isBlocked;
-    // Not within a step of the core.
+    // Do not re-enter the core during its step.
     queueMicrotask(() => this.updateInfo(this.#info));
   }
 
-  /** Most steps change nothing, and are not to wake the application. */
-  #tellOfChange(): void {
+  /** Most steps change nothing, and must not wake the application. */
+  #reportChange(): void {
     const { fingerprint, listSize, whyUnlisted } = this.#engine;
     const { membership } = this.#base;
     const state = [
@@ -215,7 +208,7 @@ export class WorkerHost {
         channel.notify("onLinkOver", linkId);
       },
       onData: (linkId, data) => {
-        // A view would take its whole buffer along.
+        // Posting a view would copy its whole buffer.
         channel.notify("onData", linkId, new Uint8Array(data));
         channel.charge(data.length);
       },
@@ -244,9 +237,4 @@ export class WorkerHost {
       stop: () => {},
     };
   }
-}
-
-function use<T>(target: T, name: keyof T, argv: readonly unknown[]): unknown {
-  const member = target[name];
-  return typeof member === "function" ? Reflect.apply(member, target, argv) : member;
 }

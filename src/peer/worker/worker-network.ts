@@ -7,6 +7,7 @@ import { Worker, type WorkerOptions } from "node:worker_threads";
 import { GossipError } from "../../core/base/errors.js";
 import { thrownText } from "../../core/base/thrown.js";
 import { clearInterval, queueMicrotask, setInterval } from "../../transport/platform-timers.js";
+import type { EngineApi } from "../engine/engine.js";
 import type { EngineOrder } from "../engine/engine-setup.js";
 import type { Environment } from "../environment.js";
 import { InThreadNetwork } from "../in-thread-network.js";
@@ -26,12 +27,12 @@ import type { WorkerHost } from "./worker-host.js";
 /** The worker makes little garbage; V8's default would take several times the memory. */
 const YOUNG_GENERATION_MB = 3;
 
-/** A peer's network in a worker, as the application's thread holds it. */
+/** The application thread's handle on a network that runs in a worker. */
 export class WorkerNetwork implements PeerNetwork {
   readonly environment: Environment;
   readonly tls: PeerNetwork["tls"];
   readonly keys: PeerNetwork["keys"];
-  /** It never listens. It gives this thread its timers and its look-ups of names. */
+  /** Provides this thread's timers and name look-ups. It never listens. */
   readonly #local: InThreadNetwork;
   readonly #notices: Partial<WorkerNotices>;
   readonly #channel: ApplicationEnd<WorkerHost>;
@@ -70,7 +71,7 @@ export class WorkerNetwork implements PeerNetwork {
       resourceLimits: { maxYoungGenerationSizeMb: YOUNG_GENERATION_MB },
     });
     this.#heartbeat = setInterval(() => Atomics.add(heartbeats, 0, 1), HEARTBEAT_MS);
-    // If it dies, nothing waits for it, and all that needs it throws STOPPED.
+    // If the worker dies, pending waits end and later calls throw STOPPED.
     this.#worker.once("exit", () => {
       clearInterval(this.#heartbeat);
       this.#channel.close();
@@ -82,12 +83,12 @@ export class WorkerNetwork implements PeerNetwork {
       fault: (nowMs) => endedText(this.figures().certificateExpiresAt ?? 0, nowMs),
       reload: async (tls) => {
         await this.#channel.ask("reloadTls", tls && givenTls(tls));
-        this.#tellHealthSoon();
+        this.#sendHealthSoon();
       },
     };
   }
 
-  /** Once the worker runs, an error that nothing in it catches ends the process, as it would without a worker. */
+  /** Once the worker runs, an uncaught error in it ends the process, as it would without a worker. */
   static async open(options: ResolvedOptions): Promise<WorkerNetwork> {
     const over = new AbortController();
     let network: WorkerNetwork | undefined;
@@ -116,24 +117,24 @@ export class WorkerNetwork implements PeerNetwork {
 
   serveHealth(health: () => PeerHealth): void {
     this.#health = health;
-    this.#tellHealthSoon();
+    this.#sendHealthSoon();
   }
 
   announceShutdown(): void {
     if (!this.#channel.isClosed) this.#channel.post("announceShutdown");
   }
 
-  newEngine(order: EngineOrder, newMessages: (base: MessagesBase) => MessagesDriver): WorkerEngine {
+  newEngine(order: EngineOrder, newMessages: (base: MessagesBase) => MessagesDriver): EngineApi {
     const isAllowed = this.#local.allowedBeside(order.address);
     const engine = new WorkerEngine(this.#channel, order, (base) =>
       newMessages({ ...base, isAllowed }),
     );
     Object.assign(
       this.#notices,
-      this.#local.barrier.each(engine.notices(() => this.#tellHealthSoon())),
+      this.#local.barrier.each(engine.notices(() => this.#sendHealthSoon())),
     );
     this.#engine = engine;
-    return engine;
+    return engine.api;
   }
 
   figures(): NetworkFigures {
@@ -147,7 +148,7 @@ export class WorkerNetwork implements PeerNetwork {
       this.#engine?.keepFinal();
       this.#final = this.#channel.call("figures");
     } catch (error) {
-      // A worker that has died, also just now, has nothing left to close.
+      // A dead worker has nothing left to close.
       if (!this.#channel.isClosed) throw error;
     } finally {
       await this.#end();
@@ -158,7 +159,7 @@ export class WorkerNetwork implements PeerNetwork {
     await Promise.all([this.#worker.terminate(), this.#local.close()]);
   }
 
-  #tellHealthSoon(): void {
+  #sendHealthSoon(): void {
     if (this.#isHealthDue) return;
     this.#isHealthDue = true;
     queueMicrotask(() => {
@@ -170,8 +171,8 @@ export class WorkerNetwork implements PeerNetwork {
 }
 
 /**
- * What NODE_OPTIONS preloads would run once more, and may start a peer itself. Only Yarn's Plug'n'Play needs it, to read this
- * package from an archive.
+ * Modules that NODE_OPTIONS preloads would run again, and might start a peer. Only Yarn's Plug'n'Play needs the
+ * variable, to read this package from an archive.
  */
 function withoutNodeOptions(): Pick<WorkerOptions, "env"> {
   const { NODE_OPTIONS: _flags, ...env } = process.env;
@@ -179,8 +180,8 @@ function withoutNodeOptions(): Pick<WorkerOptions, "env"> {
 }
 
 /**
- * From the chunk that the build puts this code into. The stack names that file: `import.meta` would be a syntax error for
- * all who compile this package to CommonJS, as Jest does.
+ * The worker's entry file, relative to this code's chunk. The stack names the chunk, because `import.meta` is a syntax
+ * error for tools that compile this package to CommonJS, such as Jest.
  */
 function workerFile(): string {
   const { prepareStackTrace, stackTraceLimit } = Error;

@@ -1,31 +1,72 @@
 // Connects the legacy core to the network: calls of the legacy protocol, in both directions.
 
-import type { Limits } from "../../core/base/limits.js";
-import { RejectionCounter } from "../../core/base/rejection.js";
-import type { Core } from "../../core/legacy/legacy-core.js";
-import type { Effect, Input } from "../../core/legacy/legacy-io.js";
-import type { CallOutcome, CallRequest, IncomingCall, Respond } from "../../transport/transport.js";
-import { EMPTY_MESSAGE, PING_METHOD, SHARE_DATA_METHOD } from "../../wire/legacy-dialect.js";
-import type { LegacyRecordCache } from "../../wire/legacy-record-cache.js";
-import { Driver } from "./driver.js";
-import type { EngineSetup } from "./engine-setup.js";
+import { addedUp } from "../../../core/base/histogram.js";
+import type { Limits } from "../../../core/base/limits.js";
+import { REJECTION_REASONS, RejectionCounter } from "../../../core/base/rejection.js";
+import type { LegacyCore } from "../../../core/legacy/legacy-core.js";
+import type { Effect, Input } from "../../../core/legacy/legacy-io.js";
+import { History } from "../../../core/membership/history.js";
+import type { MemberEvent } from "../../../core/membership/member.js";
+import type {
+  CallOutcome,
+  CallRequest,
+  IncomingCall,
+  Respond,
+  Transport,
+} from "../../../transport/transport.js";
+import { EMPTY_MESSAGE, PING_METHOD, SHARE_DATA_METHOD } from "../../../wire/legacy-dialect.js";
+import type { LegacyRecordCache } from "../../../wire/legacy-record-cache.js";
+import type { EngineStats } from "../../monitoring/stats.js";
+import { Driver } from "../driver.js";
+import type { NativeStats } from "../engine.js";
+import type { EngineSetup } from "../engine-setup.js";
 
-/** Runs one core. */
 export class LegacyDriver extends Driver<Input, Effect> {
-  readonly #core: Core;
+  /** The latest steps of each legacy member, for `explain`. */
+  readonly history = new History();
+  readonly #transport: Pick<Transport, "call">;
+  readonly #core: LegacyCore;
   readonly #codec: LegacyRecordCache;
   readonly #limits: Limits;
   readonly #responds = new Map<number, Respond>();
   #lastRequestId = 0;
 
-  constructor(core: Core, { options, environment, codec, listener }: EngineSetup) {
+  constructor(
+    core: LegacyCore,
+    { options, environment, codec, listener }: EngineSetup,
+    transport: Pick<Transport, "call"> = environment.transport,
+  ) {
     super(core, { environment, listener, logger: options.logger });
     this.#core = core;
+    this.#transport = transport;
     this.#codec = codec;
     this.#limits = options.limits;
   }
 
-  /** Takes a call that another peer made to us. */
+  /** Adds the legacy protocol's figures to the native ones. */
+  addStats(native: NativeStats): EngineStats {
+    const { sizes, counters, roundTrips } = this.#core;
+    const held = {
+      deadMembers: native.deadMembers + sizes.dead,
+      candidates: native.candidates + sizes.candidates,
+      seeds: native.seeds + sizes.seeds,
+    };
+    const queues = { ...native.queues };
+    for (const name of ["deadMembers", "candidates", "seeds"] as const)
+      queues[name] = { ...queues[name], length: held[name] };
+    const rejected = { ...this.rejected };
+    for (const reason of REJECTION_REASONS) rejected[reason] += native.rejected[reason];
+    return {
+      ...counters,
+      ...native,
+      ...held,
+      roundTrips: addedUp(native.roundTrips, roundTrips),
+      callsUnderWay: sizes.calls,
+      queues,
+      rejected,
+    };
+  }
+
   onCall(call: IncomingCall, respond: Respond): void {
     if (this.isStopped) return;
     if (call.method === PING_METHOD) {
@@ -65,7 +106,18 @@ export class LegacyDriver extends Driver<Input, Effect> {
         this.listener.onTried?.(effect.address, effect.failure);
         break;
       default:
+        if (effect.type === "event") this.#addStep(effect.event);
         this.carryOutShared(effect);
+    }
+  }
+
+  #addStep(event: MemberEvent): void {
+    const { address: by } = event.member;
+    if (event.type === "member-failed") {
+      this.history.add(by, { type: "declared-failed", reason: event.reason }, this.now());
+    } else if (event.type === "member-joined" || event.type === "member-left") {
+      const status = event.type === "member-left" ? "left" : "live";
+      this.history.add(by, { type: "changed", status, incarnation: 0, by }, this.now());
     }
   }
 
@@ -93,19 +145,16 @@ export class LegacyDriver extends Driver<Input, Effect> {
   }
 
   #call(request: Omit<CallRequest, "maxMessages">, onEnd: (outcome: CallOutcome) => void): void {
-    const { address, method, messages, timeoutMs } = request;
-    const maxMessages = this.#limits.maxRecordsPerCall;
-    const bounded = { address, method, messages, timeoutMs, maxMessages };
-    this.environment.transport.call(bounded, (outcome) => {
+    const bounded = { ...request, maxMessages: this.#limits.maxRecordsPerCall };
+    this.#transport.call(bounded, (outcome) => {
       if (!this.isStopped) onEnd(outcome);
     });
   }
 
   #onCallFailed(callId: number, outcome: Extract<CallOutcome, { type: "failed" }>): void {
-    const timedOut = outcome.error.code === "CALL_TIMEOUT";
-    const { error } = outcome;
-    const { message: reason } = error;
-    this.handle({ type: "call-failed", callId, timedOut, reason, cause: error });
+    const { error: cause } = outcome;
+    const timedOut = cause.code === "CALL_TIMEOUT";
+    this.handle({ type: "call-failed", callId, timedOut, reason: cause.message, cause });
   }
 
   #answer(effect: Extract<Effect, { type: "answer" }>): void {

@@ -2,18 +2,18 @@
 // does with look-ups, log lines and calls, without a socket.
 
 import { describe, expect, onTestFinished, test } from "vitest";
-import { eventually } from "../../../test/support/eventually.js";
-import { MemoryNetwork, MemoryTransport } from "../../../test/support/memory-transport.js";
-import { errorCodeOf, errorOf, expectAllSeeAll } from "../../../test/support/peers.js";
-import { RecordingLogger } from "../../../test/support/recording-logger.js";
-import { GossipError } from "../../core/base/errors.js";
-import type { CallHandler } from "../../transport/transport.js";
-import { PING_METHOD, SHARE_DATA_METHOD } from "../../wire/legacy-dialect.js";
-import { LegacyRecordCache } from "../../wire/legacy-record-cache.js";
-import { NativeCodec } from "../../wire/native-dialect.js";
-import { type Environment, realEnvironment } from "../environment.js";
-import { type PeerOptions, resolveOptions } from "../options/options.js";
-import { Peer } from "../peer.js";
+import { eventually } from "../../../../test/support/eventually.js";
+import { MemoryNetwork, MemoryTransport } from "../../../../test/support/memory-transport.js";
+import { errorCodeOf, errorOf, expectAllSeeAll } from "../../../../test/support/peers.js";
+import { RecordingLogger } from "../../../../test/support/recording-logger.js";
+import { GossipError } from "../../../core/base/errors.js";
+import type { CallHandler } from "../../../transport/transport.js";
+import { PING_METHOD, SHARE_DATA_METHOD } from "../../../wire/legacy-dialect.js";
+import { LegacyRecordCache } from "../../../wire/legacy-record-cache.js";
+import { NativeCodec } from "../../../wire/native-dialect.js";
+import { type Environment, realEnvironment } from "../../environment.js";
+import { type PeerOptions, resolveOptions } from "../../options/options.js";
+import { Peer } from "../../peer.js";
 
 const PING_PERIOD_MS = 50;
 

@@ -1,0 +1,194 @@
+// The engine of the native protocol.
+
+import { startGeneration } from "../../core/base/own-record.js";
+import type { PeerInfo } from "../../core/base/record.js";
+import type { RejectionReason } from "../../core/base/rejection.js";
+import type { MemberDetail, MemberEvent } from "../../core/membership/member.js";
+import type { Membership } from "../../core/messages/member-lookup.js";
+import { Node } from "../../core/node.js";
+import type { MessagesBase, MessagesSide } from "../messages/messages-driver.js";
+import { Admission } from "../security/link-admission.js";
+import { Engine } from "./engine.js";
+import type { EngineSetup } from "./engine-setup.js";
+import { type BridgeHooks, NativeDriver } from "./native-driver.js";
+
+/** All that the native engine knows of the bridge to legacy peers. */
+export interface NativeBridge extends BridgeHooks {
+  addressesForHello(): string[];
+  onInfo(info: PeerInfo): void;
+  onNativeDead(): void;
+}
+
+/** Runs a `Node`, and answers for the native members only. */
+export abstract class NativeEngine<
+  Messages extends MessagesSide,
+  Bridge extends NativeBridge,
+> extends Engine<Messages> {
+  readonly native: Node;
+  protected readonly bridge: Bridge;
+  protected readonly driver: NativeDriver<Messages>;
+
+  constructor(
+    setup: EngineSetup,
+    newMessages: (base: MessagesBase) => Messages,
+    newBridge: (native: Node, drain: () => void) => Bridge,
+  ) {
+    super(setup);
+    this.native = this.#newNode();
+    this.bridge = newBridge(this.native, () => this.driver.drain());
+    this.driver = this.#newDriver(newMessages);
+  }
+
+  get self() {
+    return this.native.self;
+  }
+
+  get fingerprint() {
+    return this.native.fingerprint;
+  }
+
+  get warnings() {
+    return this.native.warnings(this.now);
+  }
+
+  get listSize() {
+    return this.native.liveCount;
+  }
+
+  get hasLeft() {
+    return this.native.hasLeft;
+  }
+
+  members() {
+    return [...this.native.members("live")];
+  }
+
+  details(): readonly MemberDetail[] {
+    return this.native.details(this.clockOffset.offsetMs);
+  }
+
+  detail(address: string) {
+    return this.native.detail(address, this.clockOffset.offsetMs);
+  }
+
+  remembers(address: string): boolean {
+    return this.native.remembers(address);
+  }
+
+  watchersOf(address: string) {
+    return this.native.watchersOf(address);
+  }
+
+  start(): void {
+    this.driver.drain();
+  }
+
+  addSeed(seed: string): boolean {
+    const isAdded = this.native.addSeed(seed, this.now);
+    this.driver.drain();
+    return isAdded;
+  }
+
+  forget(address: string): void {
+    this.native.forget(address, this.now);
+    this.driver.drain();
+  }
+
+  updateInfo(info: PeerInfo): void {
+    this.native.updateInfo(info, this.now);
+    this.bridge.onInfo(info);
+    this.driver.drain();
+  }
+
+  reject(reason: RejectionReason, from: string): void {
+    this.driver.reject(reason, from);
+  }
+
+  checkWake(): void {
+    this.driver.checkWake();
+  }
+
+  stop(): void {
+    this.driver.stop();
+  }
+
+  protected announceLeave(now: number): void {
+    this.native.leave(now);
+    this.driver.drain();
+  }
+
+  protected stepsOf(address: string) {
+    return this.native.explain(address);
+  }
+
+  protected kept(now: number) {
+    return { version: this.native.own.version, members: [...this.native.keptMembers(now)] };
+  }
+
+  #newNode(): Node {
+    const { address, options, environment, beginning, nativeBase: base, observer } = this.setup;
+    const { cluster, info, limits, timing, probeTimeoutMs } = options;
+    const { random, uniqueId } = environment;
+    const systemMs = startGeneration(environment.wallClockMs());
+    const legacyPeers = () => this.bridge?.addressesForHello() ?? [];
+    const settings = { address, cluster, info, limits, timing, probeTimeoutMs, ...beginning };
+    return new Node(
+      { ...settings, systemMs, legacyPeers, random, uniqueId, base, observer },
+      this.now,
+    );
+  }
+
+  #newDriver(newMessages: (base: MessagesBase) => Messages) {
+    const { options, environment, listener, accounts, isAllowed, nativeCodec: codec } = this.setup;
+    const { limits, logger, allow, isSeedDialectOff } = options;
+    const core = this.native;
+    const membership = this.#membership(core);
+    return new NativeDriver({
+      core,
+      legacy: this.bridge,
+      environment,
+      codec,
+      limits,
+      logger,
+      accounts,
+      isSeedDialectOff,
+      admission: new Admission({ isSecure: options.tls !== undefined, isAllowed, allow }),
+      newMessages: (links, maxUnsentBytes) =>
+        newMessages({ links, maxUnsentBytes, membership, isAllowed, process: core.process }),
+      listener: {
+        ...listener,
+        onMemberEvent: (event) => this.#onMemberEvent(event),
+        onLeaveEnded: () => {
+          if (this.hasLeft) listener.onLeaveEnded();
+        },
+      },
+    });
+  }
+
+  #onMemberEvent(event: MemberEvent): void {
+    this.setup.listener.onMemberEvent(event);
+    if (event.type !== "member-failed" && event.type !== "member-left") return;
+    const status = event.type === "member-left" ? "left" : "failed";
+    this.messages?.onMemberDead(event.member.address, status);
+    this.bridge.onNativeDead();
+  }
+
+  #membership(native: Node): Membership {
+    return {
+      address: this.address,
+      generation: () => native.own.generation,
+      generationOf: (address) => native.recordOf(address)?.generation ?? 0,
+      capabilitiesOf: (address) => native.capabilities.of(address),
+      liveMembers: () => native.capabilities.live(),
+      overlay: () => native.capabilities.requestOverlay(),
+      wallMs: (now) => native.wallMs(now),
+      neighbours: () => native.capabilities.topicNeighbours(),
+      statusOf: (address) => {
+        if (native.lists(address)) return "live";
+        const member = this.detail(address);
+        if (member === undefined) return "unknown";
+        return member.status === "live" ? "legacy" : member.status;
+      },
+    };
+  }
+}

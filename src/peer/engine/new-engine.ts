@@ -1,0 +1,15 @@
+// Chooses the engine. No other file of a peer imports from legacy/.
+
+import type { MessagesBase, MessagesSide } from "../messages/messages-driver.js";
+import type { Engine } from "./engine.js";
+import type { EngineSetup } from "./engine-setup.js";
+import { BridgedEngine } from "./legacy/bridged-engine.js";
+import { LegacyEngine } from "./legacy/legacy-engine.js";
+
+export function newEngine<Messages extends MessagesSide>(
+  setup: EngineSetup,
+  newMessages: (base: MessagesBase) => Messages,
+): Engine<Messages> {
+  const isLegacyOnly = setup.options.failureDetection === "immediate";
+  return isLegacyOnly ? new LegacyEngine(setup) : new BridgedEngine(setup, newMessages);
+}

@@ -1,0 +1,52 @@
+// Both ends of the engine's operations across threads, built from the table `OPERATIONS`.
+
+import { type EngineApi, OPERATIONS, type OperationName } from "../engine/engine.js";
+
+type Operations = Pick<EngineApi, OperationName>;
+
+const NAMES = Object.keys(OPERATIONS) as OperationName[];
+
+/** Reads a property, or calls a method. */
+export function access<T>(target: T, name: keyof T, argv: readonly unknown[]): unknown {
+  const field = target[name];
+  return typeof field === "function" ? Reflect.apply(field, target, argv) : field;
+}
+
+/** In the worker: the answer to every read, for use after the worker has ended. */
+export function finalAnswers(engine: Operations): ReadonlyMap<string, unknown> {
+  const answers = new Map<string, unknown>();
+  const addresses = engine.details().map(({ address }) => address);
+  for (const name of NAMES) {
+    const operation = OPERATIONS[name];
+    if ("isPerMember" in operation) {
+      for (const each of addresses) answers.set(`${name} ${each}`, access(engine, name, [each]));
+    } else if (operation.kind !== "write") answers.set(name, access(engine, name, []));
+  }
+  return answers;
+}
+
+interface ProxySource {
+  call(name: OperationName, argv: readonly unknown[]): unknown;
+  cached(key: string, read: () => unknown): unknown;
+  /** The result of {@link finalAnswers}, once the engine has stopped. */
+  final(): ReadonlyMap<string, unknown> | undefined;
+}
+
+/** In the application's thread: an object with one property or method for each row of the table. */
+export function engineProxy({ call, cached, final }: ProxySource): Operations {
+  const proxy = {};
+  for (const name of NAMES) {
+    const operation = OPERATIONS[name];
+    const fallback = "fallback" in operation ? operation.fallback : undefined;
+    const perform = (...argv: unknown[]): unknown => {
+      const answers = final();
+      if (answers === undefined) return call(name, argv);
+      return answers.get("isPerMember" in operation ? `${name} ${argv[0]}` : name) ?? fallback;
+    };
+    const run = operation.kind === "cached" ? () => cached(name, perform) : perform;
+    const field = "isProperty" in operation ? { get: run } : { value: run, writable: true };
+    Object.defineProperty(proxy, name, field);
+  }
+  // The type and the loop come from the same table, so no operation can be missing.
+  return proxy as Operations;
+}
