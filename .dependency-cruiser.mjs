@@ -97,6 +97,13 @@ export default {
       },
     },
     {
+      name: "legacy-engine-has-one-entry",
+      comment: "A peer reaches the legacy protocol only through engine/new-engine.ts.",
+      severity: "error",
+      from: { path: "^src/peer/", pathNot: [tests, "^src/peer/engine/(legacy/|new-engine)"] },
+      to: { path: "^src/(peer/engine/legacy/|core/legacy/legacy-core)" },
+    },
+    {
       name: "core-legacy-is-nobodys-ground",
       comment:
         "The legacy protocol may go one day: what the two protocols share is not in legacy/.",
