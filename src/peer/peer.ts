@@ -503,7 +503,6 @@ export class Peer extends PeerView implements AsyncDisposable {
    */
   reloadTls(tls?: TlsOptions): Promise<void> {
     const reloaded = this.#whileRunning(async ({ setup }) => {
-      if (typeof tls === "object") knownOptions(tls, ["ca", "cert", "key"]);
       if (setup.network.tls !== undefined) return await setup.network.tls.reload(tls);
       const message =
         "tls is not among the options that this peer was started with: start it with them";

@@ -25,7 +25,6 @@ const CALLS: Record<string, (peer: Peer, options: never) => unknown> = {
   cordon: (peer, options) => peer.cordon("", options),
   addSeed: (peer, options) => peer.addSeed(peer.address, options),
   askLinks: (peer, options) => peer.askLinks(peer.address, options),
-  reloadTls: (peer, options) => peer.reloadTls(options),
   handle: (peer, options) => peer.handle("name", options, nothing),
   request: (peer, options) => peer.request(peer.address, "name", 1, options),
   requestAny: (peer, options) => peer.requestAny("name", 1, options),
