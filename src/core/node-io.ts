@@ -7,21 +7,21 @@ import type { Frame } from "./links/frames.js";
 import type { LinkDetail } from "./links/link-details.js";
 import type { MemberEvent } from "./membership/member.js";
 
-/** How a link ended; `unserved`: whoever is there does not speak the native protocol. */
+/** How a link ended. `unserved` means that the other side does not speak the native protocol. */
 export type LinkEndType = "closed" | "refused" | "unserved" | "broken" | "timed-out";
 
 /** Which dialect an address speaks; `unreachable` when nobody could be asked. */
 export type Dialect = "native" | "seed" | "unreachable";
 
-/** What the native core is told. */
+/** The native core's inputs. */
 export type NodeInput =
-  /** Another opened a link to us; whoever drives the core gives it a number below zero. */
+  /** Another peer opened a link to us. The driver gives it a negative id. */
   | { readonly type: "link-accepted"; readonly linkId: number }
   | {
       readonly type: "frame";
       readonly linkId: number;
       readonly frame: Frame;
-      /** The IP address that a hello came from, where there are real ones. */
+      /** The IP address that a hello came from. Set only on a real network. */
       readonly remoteIp?: string | undefined;
     }
   | {
@@ -30,7 +30,7 @@ export type NodeInput =
       readonly end: LinkEndType;
       readonly reason: string;
     }
-  /** Whether a port is open was found out. */
+  /** The result of a port probe. */
   | {
       readonly type: "port-probe-ended";
       readonly address: string;
@@ -38,60 +38,60 @@ export type NodeInput =
     }
   | SeedResolved;
 
-/** A link can be used by what is built on membership. */
+/** A link is ready for the layers above membership. */
 interface LinkReady {
   readonly type: "link-ready";
   readonly linkId: number;
-  /** Who is at the other end. */
+  /** The remote peer. */
   readonly address: string;
-  /** Drawn by the process there; another one at the same address is a restarted peer. */
+  /** The random number of the remote process. A different one at the same address means a restart. */
   readonly process: number;
   readonly capabilities: number;
 }
 
-/** What came of asking a member for its links. */
+/** The outcome of asking a member for its links. */
 export type LinkInquiryEnded =
   | { readonly type: "links-told"; readonly id: number; readonly links: readonly LinkDetail[] }
   | {
       readonly type: "links-untold";
       readonly id: number;
-      /** Its time ran out; otherwise it could not be asked. */
+      /** True for a timeout; false if the member could not be asked. */
       readonly isTimeout: boolean;
       readonly reason: string;
     };
 
-/** What the native core asks for, and what it tells. */
+/** The native core's commands and reports. */
 export type NodeEffect =
   | {
       readonly type: "open-link";
       readonly linkId: number;
       readonly address: string;
       readonly timeoutMs: number;
-      /** The host of the seed by which that address was found. */
+      /** The host of the seed that resolved to this address. */
       readonly foundBy?: string | undefined;
     }
   | { readonly type: "send"; readonly linkId: number; readonly frame: Frame }
-  /** Close a link once all was sent; its end is not told. */
+  /** Close a link once everything is sent. Its end is not reported back. */
   | { readonly type: "close-link"; readonly linkId: number }
-  /** Refuse a link that another opened; its end is not told. */
+  /** Refuse an inbound link. Its end is not reported back. */
   | { readonly type: "refuse-link"; readonly linkId: number; readonly reason: string }
   /** Find out whether a port is open. */
   | { readonly type: "port-probe"; readonly address: string; readonly timeoutMs: number }
   | SeedLookup
   | NodeNotice;
 
-/** What it tells. */
+/** The core's reports. */
 type NodeNotice =
-  /** Which dialect is spoken at an address was found out. */
+  /** The dialect of an address is now known. */
   | { readonly type: "dialect"; readonly address: string; readonly dialect: Dialect }
-  /** Another told us of members that speak the legacy protocol only. */
+  /** Another peer reported members that speak only the legacy protocol. */
   | { readonly type: "originals"; readonly addresses: readonly string[] }
-  /** Another told us that one of those did not answer it. */
+  /** Another peer reported that one of them did not answer it. */
   | { readonly type: "silent-original"; readonly address: string }
   | LinkReady
-  /** That link is no more. Told of those alone that were ready. */
+  /** A link has ended. Reported only for links that were ready. */
   | { readonly type: "link-over"; readonly linkId: number }
-  /** A piece of what a member says for its application came over a link that is ready. */
+  /** A piece of a member's application message stream arrived on a ready link. */
   | { readonly type: "messages"; readonly linkId: number; readonly data: Uint8Array }
   | { readonly type: "event"; readonly event: MemberEvent }
   | { readonly type: "rejected"; readonly rejection: Rejection }

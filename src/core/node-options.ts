@@ -9,13 +9,13 @@ import type { HistoryStep } from "./membership/history.js";
 import type { TableChange } from "./membership/membership-table.js";
 import type { NativeBase } from "./membership/shared-members.js";
 
-/** Told of each change of what is held, and of each step in the history of a member. */
+/** Observes each change of the table, and each step in a member's history. */
 export interface NativeObserver {
   onTableChange?(change: TableChange): void;
   onHistoryStep?(address: string, step: HistoryStep): void;
 }
 
-/** What a node is made from. */
+/** The options of a `Node`. */
 export interface NodeOptions {
   /** Our advertised address. */
   readonly address: string;
@@ -23,9 +23,9 @@ export interface NodeOptions {
   readonly info: PeerInfo;
   /** When this boot began, in milliseconds since 2024. */
   readonly generation: number;
-  /** The time of day to go by, in milliseconds since 2024; `generation` where it is not given. */
+  /** The initial time of day, in milliseconds since 2024. Defaults to `generation`. */
   readonly wallMs?: number | undefined;
-  /** That of this machine's clock, where that was set back and `wallMs` is of an earlier boot. */
+  /** The time of this machine's clock, if that was set back and `wallMs` comes from an earlier boot. */
   readonly systemMs?: number | undefined;
   /** The version that our record begins at; see `startVersion`. */
   readonly version: number;
@@ -41,8 +41,8 @@ export interface NodeOptions {
   readonly clusterIds?: readonly number[] | undefined;
   /** Draws numbers from 1 to 2^52 that no other peer draws. */
   readonly uniqueId: () => number;
-  /** Some of the members that speak the legacy protocol only. */
+  /** A sample of the members that speak only the legacy protocol. */
   readonly legacyPeers?: (() => readonly string[]) | undefined;
-  /** Told of what happens, at once; the simulator's checkers listen. */
+  /** Called synchronously. The simulator's checkers use it. */
   readonly observer?: NativeObserver | undefined;
 }

@@ -55,7 +55,7 @@ import { Newcomers } from "./updates/newcomers.js";
 import { RecordAdmission } from "./updates/record-admission.js";
 import { Updates } from "./updates/updates.js";
 
-/** Those that begin as members of one base are of one cluster. */
+/** Nodes that start from one base share a cluster id. */
 const BASE_IDS: readonly number[] = [1];
 
 /** All parts of one node. Each gets this one object, and its `…Context` type names what it uses of it. */
@@ -108,7 +108,7 @@ export class NodeServices {
   readonly clusterIds: ClusterIds;
   readonly uniqueId: () => number;
   readonly process: number;
-  /** Members are remembered, and not of which cluster: a version before this one kept them. */
+  /** Former members were saved without their cluster's ids, as an earlier version did. */
   readonly isMemoryWithoutIds: boolean;
   readonly exchangePartner: ExchangePartner;
   readonly exchangeSchedule: ExchangeSchedule;
@@ -124,7 +124,7 @@ export class NodeServices {
     tell: (addresses) => announceOverNewLinks(this, addresses, this.now),
     listed: () => this.table.neighbours(),
     onEnded: (end) => {
-      // What was heard meanwhile, as of others that leave too, is for us to pass on.
+      // Pass on what we heard meanwhile, such as other leaves.
       this.updates.flush(this.now);
       this.effects.push({ type: "leave-ended", ...end });
     },
@@ -190,7 +190,7 @@ export class NodeServices {
     this.reconnects = new Reconnects(this, now);
   }
 
-  // What several parts do. These are bound, so that a part can take them out.
+  // Operations that several parts use. They are bound, so that a part can destructure them.
 
   readonly emit = (effect: NodeEffect): void => void this.effects.push(effect);
   readonly send: LinkControl["send"] = this.control.send.bind(this.control);
@@ -204,7 +204,7 @@ export class NodeServices {
     this.prober.probe(address, false, now);
   };
 
-  /** Someone may be at that address. */
+  /** Queues a dial of an address where a member may be. */
   readonly suggestDial = (address: string, now: number): void => {
     if (address === this.address || this.view.lists(address)) return;
     this.dials.suggest(address, now);

@@ -31,7 +31,7 @@ import type { WallClock } from "./self/wall-clock.js";
 import type { Warnings } from "./self/warnings.js";
 import type { Updates } from "./updates/updates.js";
 
-/** What a view stands on. */
+/** The dependencies of {@link NodeView}. */
 export interface ViewContext {
   readonly absence: Absence;
   readonly address: string;
@@ -59,7 +59,7 @@ export interface ViewContext {
   readonly warnings: Warnings;
 }
 
-/** What a node knows, to be read. */
+/** The read-only side of a node. */
 export class NodeView {
   readonly #parts: ViewContext;
 
@@ -67,7 +67,7 @@ export class NodeView {
     this.#parts = parts;
   }
 
-  /** What it has done so far. */
+  /** The node's counters. */
   get counters(): Readonly<NodeCounters> {
     return this.#parts.counters;
   }
@@ -90,32 +90,32 @@ export class NodeView {
     return this.#parts.views.members(include);
   }
 
-  /** All that is known of each member; `wallOffsetMs` makes the time of day of the core's times. */
+  /** The details of every member. `wallOffsetMs` converts the core's times to wall-clock times. */
   details(wallOffsetMs: number): MemberDetail[] {
     return this.#parts.views.details(wallOffsetMs);
   }
 
-  /** All that is known of one member. */
+  /** The details of one member. */
   detail(address: string, wallOffsetMs: number): MemberDetail | undefined {
     return this.#parts.views.detail(address, wallOffsetMs);
   }
 
-  /** Who watches that member. */
+  /** The addresses of a member's watchers. */
   watchersOf(address: string): readonly string[] {
     return this.#parts.views.watchersOf(address);
   }
 
-  /** The probes that were answered, by how long that took. */
+  /** The round-trip times of answered probes. */
   get roundTrips(): HistogramFigures {
     return this.#parts.peerStatistics.roundTrips.figures;
   }
 
-  /** How long updates had been on their way when they came by rumor. */
+  /** The age of updates when they arrived as rumors. */
   get arrivals(): HistogramFigures {
     return this.#parts.updates.arrivals.figures;
   }
 
-  /** How the exchanges ended that we began. */
+  /** The outcomes of the exchanges that we began. */
   get exchangeOutcomes(): ExchangeOutcomes {
     return this.#parts.probes.exchangeOutcomes;
   }
@@ -125,17 +125,17 @@ export class NodeView {
     return linkDetails(this.#parts.links, this.#parts.table, this.#parts.peerStatistics, now);
   }
 
-  /** The time of day that it goes by, in milliseconds since 2024. */
+  /** The node's time of day, in milliseconds since 2024. */
   wallMs(now: number): number {
     return this.#parts.wallClock.wallMs(now);
   }
 
-  /** The time of day by which it judges what others say. */
+  /** The time of day by which the node judges other peers' records. */
   commonMs(now: number): number {
     return this.#parts.wallClock.commonMs(now);
   }
 
-  /** The number of this process, as its hellos tell it. */
+  /** The number of this process, as sent in its hellos. */
   get process(): number {
     return this.#parts.process;
   }
@@ -145,12 +145,12 @@ export class NodeView {
     return this.#parts.capabilities;
   }
 
-  /** The ids of our cluster, the present one first; none before we are part of one. */
+  /** The ids of our cluster, the current one first; empty until we are part of one. */
   get clusterIds(): readonly number[] {
     return this.#parts.clusterIds.all;
   }
 
-  /** The same to keep; undefined where members of an earlier boot are remembered, and not of which cluster. */
+  /** The cluster ids to save; undefined if we remember an earlier boot's members but not their cluster. */
   get keptClusterIds(): readonly number[] | undefined {
     const { clusterIds, isMemoryWithoutIds } = this.#parts;
     return clusterIds.isEmpty && isMemoryWithoutIds ? undefined : clusterIds.all;
@@ -166,7 +166,7 @@ export class NodeView {
     return this.#parts.table.symbols(length);
   }
 
-  /** What is held of each member. */
+  /** The table entry of each member. */
   entries(): Iterable<TableEntry> {
     return this.#parts.table.entries();
   }
@@ -212,18 +212,18 @@ export class NodeView {
     return this.#parts.history.of(address);
   }
 
-  /** True while nobody is to be told of others by us: they may have gone long ago, and been forgotten. */
+  /** True while we must not share our list: its members may have died long ago, and been forgotten. */
   isOutOfDate(now: number): boolean {
     return this.#parts.absence.isLong(now);
   }
 
-  /** What the next boot has to know of the members. */
+  /** The members to save for the next boot. */
   *keptMembers(now: number): Generator<KeptMember> {
     yield* keptOf(this.#parts.table, this.#parts.wallClock, now);
     yield* this.#parts.former.kept(now);
   }
 
-  /** True once all were told that we leave, or the time for it ran out. */
+  /** True once all peers have heard of our leave, or it has timed out. */
   get hasLeft(): boolean {
     return this.#parts.leaving.hasEnded;
   }
@@ -232,7 +232,7 @@ export class NodeView {
     return this.#parts.leaving.isBegun;
   }
 
-  /** How much is held of what is bounded. */
+  /** The current sizes of the bounded collections. */
   get sizes() {
     return {
       live: this.#parts.table.liveCount,
@@ -246,7 +246,7 @@ export class NodeView {
     };
   }
 
-  /** True while another process goes by our address, and this one keeps still. */
+  /** True while this peer stays quiet because another process uses its address. */
   get hasYielded(): boolean {
     return this.#parts.addressConflict.hasYielded;
   }
@@ -261,7 +261,7 @@ export class NodeView {
     );
   }
 
-  /** What is wrong that only people can mend, and what to do. */
+  /** The problems that need an operator, with what to do. */
   warnings(now: number): string[] {
     return this.#parts.warnings.messages(now);
   }

@@ -1,4 +1,4 @@
-// What a node makes of its inputs, and of what the application does.
+// How a node handles its inputs and the application's calls.
 
 import { expect, test } from "vitest";
 import { forged, GENERATION, LoneNode } from "../../test/support/lone-node.js";

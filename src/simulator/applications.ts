@@ -1,5 +1,5 @@
-// The applications of a random run: each process publishes, subscribes, asks, answers and works on its keys, in
-// the middle of all faults, and says where it was not given what it was promised.
+// The applications of a random run. Each process publishes, subscribes, asks, answers and works on its keys amid all
+// faults, and reports any broken promise.
 
 import { GossipError } from "../core/base/errors.js";
 import { type Random, randomIndex } from "../core/base/random.js";
@@ -16,38 +16,38 @@ import { SharedState } from "./shared-state.js";
 import type { SimPeer } from "./sim-peer.js";
 import type { Simulator } from "./simulator.js";
 
-/** To the first one all subscribe. */
+/** All processes subscribe to the first one. */
 const TOPICS = ["news", "prices", "logs", "rest"] as const;
 const QUESTION = "echo";
-/** What the owner of a key is asked. */
+/** The request that is sent to the owner of a key. */
 const TASK = "work on a key";
-/** In a run an application does something so often, and up to so many times more. */
+/** A run has this many application actions, plus a random number below `MORE_ACTS`. */
 const FEWEST_ACTS = 5;
 const MORE_ACTS = 30;
 const MOST_AT_ONCE = 12;
-/** Some messages are as long as this, so that they go in pieces. */
+/** The size of long messages, which are sent in pieces. */
 const LONG_BYTES = 60_000;
-/** On slower lines nobody publishes those: probes would wait behind them for seconds. */
+/** Long messages are not published on slower networks, where probes would wait behind them for seconds. */
 const WIDE_BYTES_PER_MS = 10_000;
 const QUESTION_TIMEOUT_MS = 3_000;
-/** Handlers and readers that take their time take up to so long for each thing. */
+/** The longest time that a slow handler or reader takes per item. */
 const MOST_WORK_MS = 800;
-/** Within that, who is there is told of whatever was published last. */
+/** The last published message must reach every present subscriber within this time. */
 const TOLD_WITHIN_MS = 30_000;
 const LOOK_MS = 500;
 
-/** What applications of a run are made from. */
+/** The inputs of a run's applications. */
 export interface ApplicationsContext {
   readonly sim: Simulator;
   readonly random: Random;
-  /** When they are to do nothing of themselves any more. */
+  /** When the applications stop acting by themselves. */
   readonly endMs: number;
-  /** From when on they do nothing, so that a run can be repeated without what came later. */
+  /** Actions from this time on are skipped, so that a run can be replayed without its later part. */
   readonly untilMs: number;
   readonly violate: Violate;
 }
 
-/** Where a subscriber was, for one that is to go on there. */
+/** A subscriber's position, from which another one can resume. */
 interface Place {
   readonly topic: string;
   readonly cursor: string;
@@ -57,9 +57,9 @@ interface Place {
 /** One process, and what its application holds. */
 interface Application {
   readonly sim: SimPeer;
-  /** Of the topic to which all subscribe. */
+  /** The account of the topic that all subscribe to. */
   readonly account: SubscriberAccount;
-  /** Has it answer no more; undefined while it does not. */
+  /** Removes its handler; undefined while it has none. */
   removal: HandlerRemoval | undefined;
   place: Place | undefined;
   isOver: boolean;
@@ -73,7 +73,7 @@ export class Applications implements StepObserver {
   readonly #chat: ChatRooms;
   readonly #state: SharedState;
   readonly #bursts: RequestBursts;
-  /** By the peer whose process it is. */
+  /** By the peer of each process. */
   readonly #applications = new Map<SimPeer, Application>();
   #asked = 0;
 
@@ -116,7 +116,7 @@ export class Applications implements StepObserver {
     this.#applications.delete(peer);
   }
 
-  /** In a calm cluster: what each publishes now reaches all others, and each is answered by all. */
+  /** In a calm cluster, each process's message must reach all others, and its question must be answered by all. */
   async checkAtRest(): Promise<void> {
     const { sim, violate } = this.#context;
     const present = this.#present;
@@ -144,7 +144,7 @@ export class Applications implements StepObserver {
     return [...this.#applications.values()].filter((each) => isPresent(each.sim));
   }
 
-  /** Whether somebody had no place for what there is, which a figure tells. */
+  /** Whether some peer rejected a publisher for lack of room, as its stats show. */
   get #isBeyondLimit(): boolean {
     return [...this.#applications.keys()].some(({ peer }) => {
       return peer.stats().rejected["too-many-publishers"] > 0;
@@ -198,7 +198,7 @@ export class Applications implements StepObserver {
     return network.bytesPerMs >= WIDE_BYTES_PER_MS && !isNarrowed;
   }
 
-  /** Gives the id of what was published; none where it was not. */
+  /** Returns the id of the published message, or nothing if the queue was full. */
   #publish({ sim: { peer } }: Application, topic: string, text: string): string[] {
     try {
       return [peer.topic(topic).publish(Buffer.from(text))];
@@ -208,7 +208,7 @@ export class Applications implements StepObserver {
     }
   }
 
-  /** One more subscriber: it goes on where another was, or begins with what is retained of some topic. */
+  /** Adds a subscriber that resumes from another's cursor, or starts with a topic's retained messages. */
   #subscribe(actor: Application): void {
     const { random } = this.#context;
     const { place } = actor;
@@ -240,7 +240,7 @@ export class Applications implements StepObserver {
     });
   }
 
-  /** It answers nobody for a while. */
+  /** Removes the handler for a while. */
   async #rest(actor: Application): Promise<void> {
     if (actor.removal === undefined) return;
     actor.removal();
@@ -257,7 +257,7 @@ export class Applications implements StepObserver {
     return answer;
   }
 
-  /** Something that takes a while. */
+  /** Simulates work of a random duration. */
   #work(): Promise<void> {
     const { sim, random } = this.#context;
     return new Promise((resolve) => sim.after(MOST_WORK_MS * random() ** 2, resolve));
@@ -286,7 +286,7 @@ export class Applications implements StepObserver {
     } catch (error) {
       if (!asker.isOver && !giving.signal.aborted) throw error;
     }
-    // Its process has ended meanwhile, or it did not want to wait.
+    // The asker's process has ended, or it cancelled the question.
     this.#questions.onGivenUp(number);
   }
 
@@ -316,7 +316,7 @@ export class Applications implements StepObserver {
     });
   }
 
-  /** Some call that member, and most of their calls fail. */
+  /** Several processes report calls to this member, most of them failed. */
   #reportCalls({ sim: { advertised } }: Application): void {
     for (const { sim: caller } of this.#present.slice(0, MOST_AT_ONCE)) {
       caller.peer.report(advertised, this.#context.random() < 0.7 ? "failed" : "ok");

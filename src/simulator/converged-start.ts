@@ -1,4 +1,4 @@
-// The start of a simulation whose peers have found their cluster long ago: each lists all.
+// Starts a simulation whose peers have long since converged, so that each lists all.
 
 import { DEFAULT_LIMITS } from "../core/base/limits.js";
 import { startGeneration, startVersion } from "../core/base/own-record.js";
@@ -9,7 +9,7 @@ import { NativeBase } from "../core/membership/shared-members.js";
 import type { FailureDetection } from "../peer/options/options.js";
 import { EPOCH_MS, type SimPeer } from "./sim-peer.js";
 
-/** Starts all peers, each listing all. Seeds are for a restart, unless they are to keep them. */
+/** Starts all peers with full lists. Their seeds are used only after a restart, unless `keepsSeeds` is set. */
 export function startConverged(
   peers: readonly SimPeer[],
   failureDetection: FailureDetection,

@@ -32,7 +32,7 @@ import { SimTransport, type SimWorld } from "./sim-transport.js";
 /** Where virtual time begins as a time of day: 2026-01-01T00:00:00Z. */
 export const EPOCH_MS = 1_767_225_600_000;
 
-/** What observers of a simulation can be told of its peers. */
+/** The events that a simulated peer reports to observers. */
 interface SimPeerObserver {
   onStart?(peer: SimPeer): void;
   onEnd?(peer: SimPeer): void;
@@ -53,7 +53,7 @@ export interface SimPeerContext {
   readonly options: Partial<PeerOptions>;
   forkRandom(purpose: string): Random;
   lookUp(name: string): readonly string[];
-  /** Has each observer told of something, when it happens. */
+  /** Reports an event to each observer. */
   readonly tellEach: (tell: (observer: SimPeerObserver) => void) => void;
 }
 
@@ -238,7 +238,7 @@ export class SimPeer {
   }
 
   /**
-   * What takes the calls that come for it.
+   * The handler of its inbound calls.
    *
    * @internal
    */
@@ -247,7 +247,7 @@ export class SimPeer {
   }
 
   /**
-   * What takes the links that come for it.
+   * The service for its inbound links.
    *
    * @internal
    */
@@ -327,7 +327,7 @@ export class SimPeer {
     this.#transport?.resetConnections();
   }
 
-  /** What is listed changes as in the legacy protocol; the rest is for those who look closer. */
+  /** Reports the table change, and also a change of listing in the legacy protocol's form. */
   #onTableChange(change: TableChange): void {
     const { tellEach } = this.#context;
     tellEach((each) => {

@@ -1,4 +1,4 @@
-// What the detector tells those who ask, and what it writes into a member's history.
+// How the detector answers indirect probes, and what it writes into a member's history.
 
 import { expect, test } from "vitest";
 import { forged, GENERATION } from "../../../test/support/lone-node.js";

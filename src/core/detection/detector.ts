@@ -21,19 +21,19 @@ import type { Probes } from "./pending-probes.js";
 import { type Asker, Checks } from "./reachability-checks.js";
 import { type Confirmation, Suspicion, type SuspicionContext } from "./suspicion.js";
 
-/** Suspects at once of a peer that nobody answered lately. */
+/** Maximum number of concurrent suspects for a peer without recent acks. */
 const FEW_SUSPECTS = 8;
-/** Suspects at once that are merely silent. */
+/** Maximum number of concurrent suspects that are merely silent. */
 const MANY_SUSPECTS = 64;
-/** Why a member goes that answers now and then. */
+/** The failure reason of a member that answers only now and then. */
 export const QUALITY_CHECK_REASON = "answers too rarely";
 
-/** What the detector works on. */
+/** The dependencies of {@link Detector}. */
 export interface DetectorContext extends IsolationContext {
   readonly probes: Probes;
   readonly history: History;
   readonly counters: NodeCounters;
-  /** The link to that member, opened where there is none. */
+  /** The link to a member, opened if there is none. */
   linkTo(address: string, now: number): LinkState | undefined;
   send(link: LinkState, frame: Frame): void;
   readonly memberEvents: MemberEvents;
@@ -49,25 +49,25 @@ export interface DetectorContext extends IsolationContext {
   };
   readonly tableChanges: Pick<SuspicionContext, "declareFailed">;
   emit(effect: NodeEffect): void;
-  /** Tells a peer what is held of a member. */
+  /** Sends a peer our record of a member. */
   tellEntry(link: LinkState, entry: Pick<TableEntry, "record" | "isDoubted">): void;
 }
 
-/** Watches over the others. */
+/** Detects failures of other members. */
 export class Detector {
   readonly #context: DetectorContext;
   readonly #isolation: Isolation;
   readonly #suspicionContext: SuspicionContext;
   readonly #suspicions = new Map<string, Suspicion>();
-  /** When a member last went, or was forgotten. */
+  /** When a member last died or was forgotten. */
   #deadAtMs = Number.NEGATIVE_INFINITY;
-  /** Periods with many suspects, since there last was none. */
+  /** Periods with many suspects since the last one with none. */
   #busyPeriods = 0;
   readonly #checks: Checks;
   readonly #qualityChecks: QualityChecks;
-  /** When another asked us about a member: it collects the results. */
+  /** When another watcher last asked us about a member. That watcher coordinates the suspicion. */
   readonly #askedAtMs = new Map<string, number>();
-  /** When a member was last suspected in vain. */
+  /** When a suspicion of each member was last cleared. */
   readonly #clearedAtMs = new Map<string, number>();
 
   constructor(context: DetectorContext) {
@@ -128,14 +128,14 @@ export class Detector {
     return this.#suspicions.has(address);
   }
 
-  /** True when that member is neither suspected nor was found to answer too rarely. */
+  /** True if the member is not suspected, and has not recently failed a quality check. */
   isTrusted(address: string): boolean {
     return !this.#suspicions.has(address) && !this.#qualityChecks.wasFoundLate(address);
   }
 
-  // What happens.
+  // Inputs.
 
-  /** A request of ours, sent then, was answered in time. */
+  /** A request that we sent at `sentAtMs` was answered in time. */
   onTimely(address: string, sentAtMs: number, now: number): void {
     this.#isolation.onTimely(sentAtMs);
     this.#context.health.onTimely();
@@ -146,22 +146,22 @@ export class Detector {
 
   /** A request of ours was answered, but too late to prove anything about us. */
   onLate(address: string, now: number): void {
-    // The dead never answer: the fault is ours, or of our network.
+    // Dead members never answer, so the fault is ours or our network's.
     this.#isolation.onOwnFault(now);
     this.#onAnswered(address, now);
   }
 
-  /** It did not answer in time. */
+  /** The member did not answer in time. */
   onMissed(address: string, now: number): void {
     const { table, history } = this.#context;
-    // For a dead member this says nothing new, and would push out how it died.
+    // For a dead member this is no news, and would push the cause of its death out of the history.
     if (table.live(address) !== undefined) history.add(address, { type: "probe-missed" }, now);
     this.#qualityChecks.onResult(address, false, now);
     if (this.#checks.has(address)) this.#checks.onMissed(address, now);
     else this.#onResult(address, "silent", [], now);
   }
 
-  /** What we asked it went down with its link. */
+  /** Our probe of the member was lost with its link. */
   onLost(address: string, isLinked: boolean, now: number): void {
     this.#qualityChecks.onResult(address, false, now);
     if (isLinked) this.#checks.onLost(address, now);
@@ -172,20 +172,20 @@ export class Detector {
     this.#checks.onLost(address, now);
   }
 
-  /** Something came from someone. After a silence of all, what was silent in it counts anew. */
+  /** A frame arrived from some peer. If all had been silent, the running suspicions restart. */
   onHeard(now: number): void {
     if (!this.#isolation.onHeard(now)) return;
     for (const suspicion of this.#suspicions.values()) suspicion.onHeardAgain(now);
   }
 
-  /** The link to that member broke: it is looked at once. */
+  /** The link to a member broke, so the member is checked at once. */
   onLinkBroken(address: string, reason: string, now: number): void {
     if (this.#context.table.live(address) === undefined && !this.#checks.has(address)) return;
     this.#context.history.add(address, { type: "link-broken", reason }, now);
     this.#checks.onLinkBroken(address, now);
   }
 
-  /** Whoever answers at that member's address does not speak the native protocol. */
+  /** The program at a member's address does not speak the native protocol. */
   onReplaced(address: string, reason: string, now: number): void {
     if (this.#context.table.live(address) === undefined && !this.#checks.has(address)) return;
     this.#context.history.add(address, { type: "link-broken", reason }, now);
@@ -197,7 +197,7 @@ export class Detector {
     this.#checks.onPortProbe(address, outcome, now);
   }
 
-  /** Another asks what we find. */
+  /** Another watcher asks us to check a member. */
   onIndirectProbe(link: LinkState, ask: IndirectProbe, now: number): void {
     const { table, counters } = this.#context;
     counters.indirectProbesServed += 1;
@@ -211,7 +211,7 @@ export class Detector {
       return this.#answer(asker, "silent", 0);
     }
     if (entry.record.generation > ask.generation) return this.#answer(asker, "reachable", 0);
-    // It left, and the asker has seen no more than its links end.
+    // The member left, but the asker has only seen its links end.
     if (entry.record.status === "left") this.#context.tellEntry(link, entry);
     remember(this.#askedAtMs, address, COORDINATOR_PATIENCE_MS, now);
     const suspicion = this.#suspicions.get(address);
@@ -221,7 +221,7 @@ export class Detector {
     else this.#checks.begin(address, asker, now);
   }
 
-  /** A watcher answers us. */
+  /** A watcher answers our indirect probe. */
   onIndirectResult(link: LinkState, answer: IndirectResult, now: number): void {
     const watcher = link.address;
     if (watcher === undefined) return;
@@ -275,19 +275,19 @@ export class Detector {
     return nextAtMs;
   }
 
-  /** We stood still: what was not heard meanwhile says nothing of the others. */
+  /** This process stalled, so silence during that time says nothing about the others. */
   onStall(durationMs: number): void {
     for (const suspicion of this.#suspicions.values()) suspicion.delayBy(durationMs);
     this.#checks.delayBy(durationMs);
     this.#qualityChecks.delayBy(durationMs);
   }
 
-  /** We may have slept, for longer than our clock says: what anybody found before says nothing of the present. */
+  /** We may have slept for longer than our clock shows, so all earlier results are out of date. */
   onSlept(now: number): void {
     for (const suspicion of this.#suspicions.values()) suspicion.onSlept(now);
   }
 
-  // Suspecting.
+  // Suspicion.
 
   #onResult(address: string, result: ProbeResult, askers: readonly Asker[], now: number): void {
     for (const asker of askers) this.#answer(asker, result, 0);
@@ -323,7 +323,7 @@ export class Detector {
     const askedAtMs = this.#askedAtMs.get(address) ?? Number.NEGATIVE_INFINITY;
     if (now - askedAtMs < COORDINATOR_PATIENCE_MS) return COORDINATOR_PATIENCE_MS;
     if (result !== "refused") return 0;
-    // All that saw its link break begin one after the other.
+    // The watchers that saw its link break start one after another.
     const { table } = this.#context;
     const hashOf = (watcher: string) => hashText(`${address} ${watcher}`, 0);
     const own = hashOf(table.own.address);
@@ -366,7 +366,7 @@ export class Detector {
 
   // Indirect probes.
 
-  /** Asks a watcher what it finds. Returns the number of the question, where there is a link. */
+  /** Sends a watcher an indirect probe. Returns its sequence number, or undefined if there is no link. */
   #ask(watcher: string, address: string, qualityCheck: number, now: number): number | undefined {
     const { table, probes, linkTo, send } = this.#context;
     const link = linkTo(watcher, now);

@@ -1,4 +1,4 @@
-// Whose turn it is: an exchange that the other began counts as well, and not for ever.
+// Choosing the next partner: an exchange that the other side began also counts, but only for a while.
 
 import { expect, test } from "vitest";
 import { loneParts } from "../../../test/support/lone-parts.js";
@@ -28,7 +28,7 @@ function contacts(): ExchangePartner {
   return made;
 }
 
-/** Somebody who is no neighbour answers, so that only the turns of the neighbours are looked at. */
+/** A non-neighbour answers, so that only the neighbours' turns matter. */
 function due(made: ExchangePartner, afterMs: number): string | undefined {
   made.onAnswered("10.0.9.9:7946", START_MS + afterMs);
   return made.dueNeighbour(PERIOD_MS, START_MS + afterMs);

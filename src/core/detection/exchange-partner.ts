@@ -12,9 +12,9 @@ export class ExchangePartner {
   readonly #table: MembershipTable;
   readonly #probes: Probes;
   readonly #massJoin: Pick<MassJoin, "awaitsDial">;
-  /** When it last answered us, or had its turn. */
+  /** When each member last answered us, or had its turn. */
   readonly #contacts = new Map<string, number>();
-  /** When it last began an exchange with us. */
+  /** When each member last began an exchange with us. */
   readonly #begun = new Map<string, number>();
   /** When anyone last answered us. */
   #answeredAtMs = Number.NEGATIVE_INFINITY;
@@ -31,7 +31,7 @@ export class ExchangePartner {
     this.#answeredAtMs = now;
   }
 
-  /** That member has had its turn, whatever comes of it. */
+  /** The member has had its turn, whatever the outcome. */
   touch(address: string, now: number): void {
     this.#contacts.set(address, now);
   }
@@ -41,7 +41,7 @@ export class ExchangePartner {
     this.#begun.set(address, now);
   }
 
-  /** Forgets those who are no members any more. */
+  /** Forgets addresses that are no longer members. */
   prune(): void {
     for (const times of [this.#contacts, this.#begun]) {
       for (const address of times.keys()) {
@@ -50,9 +50,7 @@ export class ExchangePartner {
     }
   }
 
-  /**
-   * The longest-untouched of our neighbours. Undefined where none is due: each of them is, once a round.
-   */
+  /** The least recently contacted neighbour, or undefined if none is due. Each is due once a round. */
   dueNeighbour(pingPeriodMs: number, now: number): string | undefined {
     const neighbours = this.#table.neighbours();
     const roundMs = Math.floor(ROUND_PERIODS_EACH * neighbours.size) * pingPeriodMs;
@@ -67,7 +65,7 @@ export class ExchangePartner {
     return isDue || isUnproven ? address : undefined;
   }
 
-  /** When we last exchanged with that neighbour, whoever began. */
+  /** When we last exchanged with a neighbour, whichever side began. */
   #latest(address: string, roundMs: number, now: number): number {
     const contactMs = this.#contactMs(address);
     if (now - contactMs > OWN_ROUNDS * roundMs) return contactMs;
@@ -78,9 +76,9 @@ export class ExchangePartner {
     return this.#contacts.get(address) ?? Number.NEGATIVE_INFINITY;
   }
 
-  /** The non-neighbour that was untouched for longest, so that in time all members meet. */
+  /** The least recently contacted non-neighbour, so that in time all members meet. */
   untouchedFar(random: Random): string | undefined {
-    // From a random one on, so that those never touched are not dialled by all in one order.
+    // Start at a random member, so that peers do not all dial the uncontacted ones in the same order.
     const others = this.#farFrom(randomIndex(this.#table.liveCount, random));
     return this.#longestUntouched(others, (address) => this.#contactMs(address));
   }

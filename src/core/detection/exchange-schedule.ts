@@ -10,7 +10,7 @@ import type { MassJoin } from "../discovery/mass-join.js";
 import type { ExchangePartner } from "./exchange-partner.js";
 import type { Prober } from "./prober.js";
 
-/** What the schedule works on. */
+/** The dependencies of {@link ExchangeSchedule}. */
 export interface ExchangeScheduleContext {
   readonly exchangePartner: ExchangePartner;
   readonly massJoin: MassJoin;

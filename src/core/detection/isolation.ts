@@ -8,19 +8,19 @@ import type { LinkTable } from "../links/link-table.js";
 import type { MembershipTable } from "../membership/membership-table.js";
 import type { LocalHealth } from "./local-health.js";
 
-/** So few others are too few for a peer to doubt itself when it hears from none. */
+/** With at most this many other members, silence from all of them is no reason for a peer to doubt itself. */
 const FEW_OTHERS = 2;
-/** Members that a peer asks whether it is itself that is cut off. */
+/** The number of members that a peer probes at once to learn whether it is cut off. */
 const ASKED_AT_ONCE = 3;
 
-/** What it works on. */
+/** The dependencies of {@link Isolation}. */
 export interface IsolationContext {
   readonly table: MembershipTable;
   readonly health: LocalHealth;
   readonly timing: NativeTiming;
   readonly random: Random;
   readonly links: LinkTable;
-  /** Sends a probe that only asks whether the other is there. */
+  /** Sends a probe that only checks liveness. */
   probe(address: string, now: number): void;
 }
 
@@ -29,9 +29,9 @@ export class Isolation {
   /** When the fault was last seen to be ours: an answer came late, or others reached our suspect. */
   faultAtMs = Number.NEGATIVE_INFINITY;
   readonly #context: IsolationContext;
-  /** When the latest request of ours was sent that was answered in time: proof of our own health. */
+  /** When we sent our latest request that was answered in time, which proves our own health. */
   #provenAtMs = Number.NEGATIVE_INFINITY;
-  /** When a port was last found open or closed: proof of the network, and not that messages pass. */
+  /** When a port was last found open or closed. That proves that the network works, but not that messages pass. */
   #portProbedAtMs = Number.NEGATIVE_INFINITY;
   #heardAtMs = Number.NEGATIVE_INFINITY;
   #askAtMs = Number.NEGATIVE_INFINITY;
@@ -42,7 +42,7 @@ export class Isolation {
     this.#pauseMs = context.timing.probeTimeoutMs;
   }
 
-  /** A request of ours, sent then, was answered in time. */
+  /** A request that we sent at `sentAtMs` was answered in time. */
   onTimely(sentAtMs: number): void {
     this.#provenAtMs = Math.max(this.#provenAtMs, sentAtMs);
   }
@@ -52,7 +52,7 @@ export class Isolation {
     this.#portProbedAtMs = now;
   }
 
-  /** Something came from someone. Returns true after a silence of all. */
+  /** A frame arrived from some peer. Returns true if all had been silent. */
   onHeard(now: number): boolean {
     const wasDeaf = this.#heardAtMs < this.#latelyMs(now);
     this.#heardAtMs = now;
@@ -70,8 +70,8 @@ export class Isolation {
   }
 
   /**
-   * True when somebody answered us lately, and since a suspicion began where that is old. Against a
-   * closed port it is enough that the network brings us answers.
+   * True if a peer answered us recently, and after the suspicion began. For a closed port, any answer from the network
+   * is enough.
    */
   isProvenSince(startedAtMs: number, isPortClosed: boolean, now: number): boolean {
     const sinceMs = Math.max(this.#latelyMs(now), Math.min(startedAtMs, now - 1));
@@ -79,11 +79,11 @@ export class Isolation {
     return isPortClosed && this.#portProbedAtMs >= sinceMs;
   }
 
-  /** True when we had no ack for so long that the fault must be ours. We then stop listing the others. */
+  /** True if we have gone without acks for long enough that the fault must be ours. We then stop listing the others. */
   isCutOff(unansweredMs: number, now: number): boolean {
     const { table, timing } = this.#context;
     if (table.liveCount - 1 <= FEW_OTHERS) return unansweredMs >= timing.maxSuspicionMs;
-    // Heard at all, however rarely, is not cut off.
+    // A peer that hears anything, however rarely, is not cut off.
     return Math.min(unansweredMs, now - this.#heardAtMs) >= timing.isolationMs;
   }
 
@@ -105,7 +105,7 @@ export class Isolation {
     }
   }
 
-  /** Members to whom we have links, and whom we do not suspect. */
+  /** The linked members that we do not suspect. */
   answering(): string[] {
     const { table, links } = this.#context;
     return links.readyAddresses().filter((address) => table.get(address)?.isSuspected !== true);

@@ -1,5 +1,4 @@
-// QualityChecks: ten probes, one soon after the other, and what their outcome makes of a member; and the same by
-// its other watchers.
+// A quality check sends ten probes in quick succession. Its result, and the other watchers', decide about a member.
 
 import { beforeEach, describe, expect, test } from "vitest";
 import { addressOf, nativeRecord } from "../../../test/support/native-records.js";
@@ -17,7 +16,7 @@ const LAST_RESULT_MS = 5_000;
 
 let done: string[];
 let isListed: boolean;
-/** The other watchers, each with the number of the question that it is asked. */
+/** The other watchers, each with the sequence number of its indirect probe. */
 let watchers: Map<string, number>;
 let qualityChecks: QualityChecks;
 
@@ -45,7 +44,7 @@ function doneNow(): string[] {
   return done.splice(0);
 }
 
-/** Sends all probes of a quality check, of which so many are late; returns when the last was answered. */
+/** Sends all probes of a quality check, `late` of them late. Returns when the last was answered. */
 function hold(late: number, begin = START_MS): number {
   for (let probe = 0; probe < PROBES; probe += 1) {
     const now = begin + probe * STEP_MS;

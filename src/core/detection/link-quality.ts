@@ -15,10 +15,10 @@ import type { MembershipTable } from "../membership/membership-table.js";
 import { type Asker, MAX_ASKERS } from "./reachability-checks.js";
 import { confirmationsNeeded } from "./suspicion-timeout.js";
 
-/** A row of probes under way. */
+/** A running series of probes. */
 interface QualityCheck {
   readonly askers: Asker[];
-  /** Whether its outcome matters to ourselves. */
+  /** Whether this peer needs the result itself. */
   isOwn: boolean;
   sent: number;
   results: number;
@@ -26,7 +26,7 @@ interface QualityCheck {
   nextAtMs: number;
 }
 
-/** What the other watchers of a member find, after our own quality check. */
+/** The other watchers' results, collected after our own quality check. */
 interface JointQualityCheck {
   readonly questions: Map<string, number>;
   readonly watchers: number;
@@ -34,12 +34,12 @@ interface JointQualityCheck {
   endAtMs: number;
 }
 
-/** What quality checks do. */
+/** The dependencies of {@link QualityChecks}. */
 export interface QualityCheckContext {
   readonly table: Pick<MembershipTable, "live" | "otherWatchersOf">;
   probe(address: string, now: number): void;
   answer(asker: Asker, result: ProbeResult, late: number): void;
-  /** Asks a watcher for a quality check of so many probes; gives the number of the question, if there is a link. */
+  /** Asks a watcher for a quality check of `probes` probes. Returns the sequence number, if there is a link. */
   ask(watcher: string, address: string, probes: number, now: number): number | undefined;
   declareFailed(address: string, now: number): void;
 }
@@ -49,7 +49,7 @@ export class QualityChecks {
   readonly #context: QualityCheckContext;
   readonly #qualityChecks = new Map<string, QualityCheck>();
   readonly #joint = new Map<string, JointQualityCheck>();
-  /** Until when a member is left in peace, and what its latest quality check found. */
+  /** Until when a member is exempt from checks, and the result of its latest one. */
   readonly #rests = new Map<string, { readonly untilMs: number; readonly isLate: boolean }>();
   /** Members that died while their link quality was in doubt, and until when that matters. */
   readonly #unsettled = new Map<string, number>();
@@ -58,25 +58,25 @@ export class QualityChecks {
     this.#context = context;
   }
 
-  /** Begins a quality check on our own account. */
+  /** Begins a quality check for this peer itself. */
   beginOwn(address: string, now: number): void {
     const rest = this.#rests.get(address);
     if ((rest !== undefined && rest.untilMs > now) || this.#joint.has(address)) return;
     this.#qualityCheckOf(address, now).isOwn = true;
   }
 
-  /** True when most of its answers were late in a quality check of the last while, whoever asked for it. */
+  /** True if the member failed a recent quality check, whoever requested it. */
   wasFoundLate(address: string): boolean {
     return this.#rests.get(address)?.isLate === true;
   }
 
-  /** Holds a quality check for another watcher. */
+  /** Runs a quality check for another watcher. */
   serve(address: string, asker: Asker, now: number): void {
     const { askers } = this.#qualityCheckOf(address, now);
     if (askers.length < MAX_ASKERS) askers.push(asker);
   }
 
-  /** A probe of that member was answered in time, or was not. */
+  /** Records the result of one probe. */
   onResult(address: string, timely: boolean, now: number): void {
     const qualityCheck = this.#qualityChecks.get(address);
     if (qualityCheck === undefined || qualityCheck.results >= qualityCheck.sent) return;
@@ -85,7 +85,7 @@ export class QualityChecks {
     if (qualityCheck.results >= QUALITY_CHECK_PROBES) this.#end(address, qualityCheck, now);
   }
 
-  /** A watcher's outcome; false when the number is not that of a question of ours. */
+  /** Records a watcher's result. Returns false if `seq` belongs to none of our requests. */
   onIndirectResult(watcher: string, seq: number, late: number, now: number): boolean {
     for (const [address, joint] of this.#joint) {
       if (joint.questions.get(watcher) !== seq) continue;
@@ -101,7 +101,7 @@ export class QualityChecks {
     return false;
   }
 
-  /** It answers us too rarely: the other watchers are asked whether it is so for them. */
+  /** The member answers us too rarely, so we ask the other watchers whether they see the same. */
   beginJoint(address: string, now: number): void {
     const watchers = this.#context.table.otherWatchersOf(address);
     const questions = new Map<string, number>();
@@ -113,7 +113,7 @@ export class QualityChecks {
     this.#joint.set(address, { questions, watchers: watchers.size, confirmations: 0, endAtMs });
   }
 
-  /** The member is dead: once it is back, what it did not answer before says nothing more of it. */
+  /** The member is dead. If it comes back, its earlier missed probes no longer count. */
   onDead(address: string, now: number): void {
     const isInDoubt = this.#qualityChecks.has(address) || this.wasFoundLate(address);
     if (isInDoubt) this.#unsettled.set(address, now + RELAPSE_MS);

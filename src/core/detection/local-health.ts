@@ -22,7 +22,7 @@ export class LocalHealth {
     this.#score = Math.max(0, this.#score - 1);
   }
 
-  /** We were late, or found silent who answers others. */
+  /** This peer was late, or found a member silent that answers others. */
   onOwnFault(): void {
     this.#score = Math.min(WORST, this.#score + 1);
   }

@@ -1,4 +1,4 @@
-// After a long step of the clock: whether the peer slept, by what its links show.
+// After a large clock jump, a peer uses its links to decide whether it slept.
 
 import { expect, test } from "vitest";
 import { forged } from "../../../test/support/lone-node.js";

@@ -7,7 +7,7 @@ import type { MembershipTable } from "../membership/membership-table.js";
 import type { Probes } from "./pending-probes.js";
 import type { Prober } from "./prober.js";
 
-/** What it is told by. */
+/** The dependencies of {@link Absence}. */
 export interface AbsenceContext {
   readonly links: LinkTable;
   readonly probes: Probes;
@@ -16,18 +16,18 @@ export interface AbsenceContext {
   readonly prober: Prober;
 }
 
-/** For how long one peer has heard from nobody. */
+/** Tracks how long a peer has heard from nobody. */
 export class Absence {
   readonly #context: AbsenceContext;
-  /** When something last came from anyone. */
+  /** When a frame last arrived from any peer. */
   #heardAtMs: number;
-  /** For how long our clock stood still since then, if it was not set. */
+  /** How long we slept since then, assuming that the clock was not simply set. */
   #sleptMs = 0;
-  /** When that was first seen. */
+  /** When we first noticed the sleep. */
   #sleptAtMs = Number.NEGATIVE_INFINITY;
-  /** The links from before that have not shown yet that they outlast it, by id; undefined: none was asked. */
+  /** The earlier links, by id, that have not yet proved to be alive; undefined if none was probed. */
   #asked: Map<number, string> | undefined;
-  /** How many have shown it. */
+  /** The number of links that have proved to be alive. */
   #outlasting = 0;
 
   constructor(context: AbsenceContext, now: number) {
@@ -35,12 +35,12 @@ export class Absence {
     this.#heardAtMs = now;
   }
 
-  /** True while what we hold of others is out of date, or may be. */
+  /** True while our member list is, or may be, out of date. */
   isLong(now: number): boolean {
     return now - this.#heardAtMs + this.#sleptMs > this.#context.timing.deadRetentionMs;
   }
 
-  /** This machine's clock went ahead by so much: it slept, unless our links outlast that. */
+  /** The wall clock jumped ahead by `byMs`. The machine slept, unless our links turn out to be alive. */
   onStep(byMs: number, now: number): void {
     if (byMs <= 0) return;
     if (this.#sleptMs === 0) this.#sleptAtMs = now;
@@ -53,8 +53,8 @@ export class Absence {
   }
 
   /**
-   * Something came by that link: the answer to the probe of that number, or anything else. Returns true
-   * where what we hold is to be given up.
+   * A frame arrived on a link; `answered` is the sequence number if it is a probe's ack. Returns true if our member
+   * list must be discarded.
    */
   onHeard(link: LinkState, answered: number | undefined, now: number): boolean {
     if (this.#sleptMs > 0 && !this.#isSettled(link, answered, now)) return false;
@@ -65,7 +65,7 @@ export class Absence {
     return isLong;
   }
 
-  /** Whether it is known by now if we slept. */
+  /** Whether we now know if we slept. */
   #isSettled(link: LinkState, answered: number | undefined, now: number): boolean {
     // A frame on such a link may have arrived before a sleep and waited. An answer to a later probe cannot have.
     const isOutlasting = this.#isFromBefore(link) && this.#isAskedSince(link, answered);
@@ -73,21 +73,23 @@ export class Absence {
     if (isOutlasting && this.#asked.delete(link.id)) this.#outlasting += 1;
     const silent = this.#silent(this.#asked);
     if (this.#outlasting > 0 && this.#outlasting >= silent.length) {
-      // The clock was set. A few do not show that: their other ends may have slept beside us.
+      // The clock was set. A minority of links does not prove that, because their other ends may have slept too.
       this.#sleptMs = 0;
       return true;
     }
     return !this.#maySettle(silent, now);
   }
 
-  /** Those that have not answered, except dead members: a machine that vanished has ended none of its links. */
+  /**
+   * The links that have not answered, except those to dead members: a machine that vanishes does not close its links.
+   */
   #silent(asked: ReadonlyMap<number, string>): number[] {
     return Array.from(asked)
       .filter(([, address]) => !this.#isDead(address))
       .map(([id]) => id);
   }
 
-  /** True while half of the links from before may still show that nobody slept. */
+  /** True while half of the earlier links may still prove that we did not sleep. */
   #maySettle(silent: readonly number[], now: number): boolean {
     if (silent.length === 0 || now - this.#sleptAtMs > this.#context.timing.linkTimeoutMs)
       return false;

@@ -1,5 +1,4 @@
-// Probes under way: which answer ends which, when one counts as missed, and what a broken link or a
-// pause of the process makes of them.
+// Pending probes: matching answers, missed deadlines, broken links and stalls of the process.
 
 import { describe, expect, test } from "vitest";
 import { addressOf } from "../../../test/support/native-records.js";
@@ -65,7 +64,7 @@ test("no number is given twice", () => {
     probes.nextSeq(),
   ];
   expect(new Set(numbers).size).toBe(4);
-  // 0 is what records that nobody asked for have.
+  // 0 is reserved for unrequested records.
   expect(numbers).not.toContain(0);
 });
 

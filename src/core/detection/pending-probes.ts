@@ -18,10 +18,10 @@ export interface PendingProbe {
   readonly sentAtMs: number;
   /** Whether it asked for a comparison of the two lists. */
   readonly isExchange: boolean;
-  /** Whether its link was there: the time to its answer is then that of a round trip. */
+  /** Whether its link was ready, so that the time to the answer is a round trip. */
   readonly isOnReadyLink: boolean;
   deadlineMs: number;
-  /** Its time is over; a late answer is still waited for. */
+  /** Its deadline has passed, but a late answer is still accepted. */
   isMissed: boolean;
 }
 
@@ -62,23 +62,23 @@ export class Probes {
     return probe;
   }
 
-  /** A number for a message that is no probe. */
+  /** A sequence number for a frame that is not a probe. */
   nextSeq(): number {
     this.#lastSeq += 1;
     return this.#lastSeq;
   }
 
-  /** True while an answer of that member is waited for, and not yet missed. */
+  /** True while a probe of the member is pending and not yet missed. */
   isProbing(address: string): boolean {
     return this.#isWaitingFor((probe) => probe.address === address);
   }
 
-  /** True while an answer on that link is waited for, and not yet missed. */
+  /** True while a probe on the link is pending and not yet missed. */
   isProbingOn(linkId: number): boolean {
     return this.#isWaitingFor((probe) => probe.linkId === linkId);
   }
 
-  /** True while the outcome of a comparison of lists on that link is waited for, and not yet missed. */
+  /** True while an exchange's probe on the link is pending and not yet missed. */
   isComparingOn(linkId: number): boolean {
     return this.#isWaitingFor((probe) => probe.linkId === linkId && probe.isExchange);
   }
@@ -88,13 +88,13 @@ export class Probes {
     return false;
   }
 
-  /** When the probe was sent on that link that is waited for by that number. */
+  /** When the pending probe with this sequence number was sent on this link. */
   sentAtMs(seq: number, linkId: number): number | undefined {
     const probe = this.#pending.get(seq);
     return probe?.linkId === linkId ? probe.sentAtMs : undefined;
   }
 
-  /** An answer came on that link: gives the probe that it answers. */
+  /** Removes and returns the probe that an answer on this link belongs to. */
   end(seq: number, linkId: number): PendingProbe | undefined {
     const probe = this.#pending.get(seq);
     if (probe === undefined || probe.linkId !== linkId) return undefined;
@@ -102,7 +102,7 @@ export class Probes {
     return probe;
   }
 
-  /** Counts what came of an exchange; one that was missed is counted by then. */
+  /** Counts the outcome of an exchange. A missed one has already been counted. */
   noteOutcome({ isExchange, isMissed }: PendingProbe, outcome: ExchangeOutcome): void {
     if (isExchange && !isMissed) this.#outcomes[outcome] += 1;
   }
@@ -122,7 +122,7 @@ export class Probes {
     return missed;
   }
 
-  /** The link is gone: what was asked on it will not be answered. */
+  /** Removes and returns the probes on a link that has ended. */
   endAllOn(linkId: number): PendingProbe[] {
     const ended = [...this.#pending.values()].filter((probe) => probe.linkId === linkId);
     for (const probe of ended) {
@@ -132,7 +132,7 @@ export class Probes {
     return ended;
   }
 
-  /** Time in which nothing could be heard does not count. */
+  /** Extends the deadlines by the length of a stall. */
   delayBy(durationMs: number): void {
     for (const probe of this.#pending.values()) probe.deadlineMs += durationMs;
   }

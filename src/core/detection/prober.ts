@@ -23,7 +23,7 @@ import type { ExchangePartner } from "./exchange-partner.js";
 import type { LocalHealth } from "./local-health.js";
 import type { PendingProbe, Probes } from "./pending-probes.js";
 
-/** What probing works on. */
+/** The dependencies of {@link Prober}. */
 export interface ProberContext {
   readonly table: MembershipTable;
   readonly links: LinkTable;
@@ -38,7 +38,7 @@ export interface ProberContext {
   readonly newcomers: Newcomers;
   readonly neighbourLinks: NeighbourLinks;
   readonly timing: NativeTiming;
-  /** The link to that member, opened where there is none. */
+  /** The link to a member, opened if there is none. */
   linkTo(address: string, now: number): LinkState | undefined;
   send(link: LinkState, frame: Frame): void;
   readonly control: { close(link: LinkState, reason: string): void };
@@ -52,7 +52,7 @@ export class Prober {
     this.#context = context;
   }
 
-  /** Probes a member over a link to it; with an exchange where that is wanted, and none is under way. */
+  /** Probes a member. Includes an exchange if one is wanted and none is running. */
   probe(address: string, wantsExchange: boolean, now: number): void {
     const { exchanges, linkTo } = this.#context;
     const link = linkTo(address, now);
@@ -81,7 +81,7 @@ export class Prober {
     send(link, { type: "probe", seq, fingerprint: isExchange ? table.fingerprint : undefined });
   }
 
-  /** Has the lists compared over that link: once for all that asks for it before the answer. */
+  /** Starts an exchange on a link, unless one is already running there. */
   compareOver(link: LinkState, address: string, now: number): void {
     const { exchanges, probes } = this.#context;
     const isUnderWay = exchanges.isBusy(link, now) || probes.isComparingOn(link.id);
@@ -91,7 +91,7 @@ export class Prober {
   #timeoutMs(address: string, { isReady }: LinkState, now: number): number {
     const { timing, health, newcomers } = this.#context;
     const timeoutMs = timing.probeTimeoutMs * health.factor;
-    // Those that join it all at once would else suspect it, and each dial it anew.
+    // Otherwise peers that all join through this member at once would suspect it, and each would redial it.
     if (newcomers.teacher(now) === address) {
       return Math.max(timeoutMs, Math.min(NEWCOMER_MS, TAUGHT_PERIODS * timing.pingPeriodMs));
     }
@@ -131,13 +131,13 @@ export class Prober {
     peerStatistics.onAnswered(address, isOnReadyLink ? now - sentAtMs : undefined, !isMissed);
   }
 
-  /** Looks for probes whose time is over; a link that brings nothing at all is replaced. */
+  /** Handles the probes that have timed out. A link that receives nothing at all is replaced. */
   onTimeout(now: number): void {
     const { links, probes, neighbourLinks, control } = this.#context;
     for (const { address, linkId, sentAtMs } of probes.takeMissed(now)) {
       const link = links.get(linkId);
       if (link !== undefined && this.#isOfFormerBoot(link)) {
-        // A machine that vanished has ended none of its links: it was not asked, and is by another one.
+        // A machine that vanishes does not close its links. This is no miss: the new boot never got the probe.
         control.close(link, "its process has ended");
         continue;
       }
@@ -149,7 +149,7 @@ export class Prober {
     }
   }
 
-  /** Whether the process at its other end was started before the one that is listed. */
+  /** Whether the link leads to an earlier boot than the listed one. */
   #isOfFormerBoot({ address, generation, isReady }: LinkState): boolean {
     const record = address === undefined ? undefined : this.#context.table.get(address)?.record;
     return isReady && record !== undefined && generation < record.generation;

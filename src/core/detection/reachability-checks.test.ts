@@ -1,4 +1,4 @@
-// Looks at a member: what is done for each, how it ends, and who is told.
+// Reachability checks: their steps, their results, and the askers that get them.
 
 import { beforeEach, describe, expect, test } from "vitest";
 import { addressOf } from "../../../test/support/native-records.js";

@@ -4,13 +4,13 @@
 import { MAX_CHECK_MS, SECOND_PORT_PROBE_MS } from "../base/native-timing.js";
 import type { ProbeResult } from "../links/frames.js";
 
-/** So many may wait for one result: more than any member has watchers. */
+/** Maximum number of askers that wait for one result. No member has this many watchers. */
 export const MAX_ASKERS = 32;
 
-/** Links that break one after another before that counts as silence: the first may be of a reset. */
+/** Consecutive broken links before the member counts as silent. The first may be a mere reset. */
 const MAX_RELINKS = 2;
 
-/** Whoever waits for the result of a check. */
+/** A peer that waits for the result of a check. */
 export interface Asker {
   readonly linkId: number;
   readonly seq: number;
@@ -19,19 +19,19 @@ export interface Asker {
 interface Check {
   readonly address: string;
   readonly askers: Asker[];
-  /** Dials that were refused, one after another. */
+  /** Consecutive refused dials. */
   refusals: number;
-  /** How often a link was opened anew after a port was found open. */
+  /** How often the link was reopened during this check. */
   relinks: number;
   /** When the second port probe is due. */
   portProbeAtMs: number | undefined;
-  /** When it ends, whatever became of what was sent. */
+  /** The check's overall deadline. */
   endAtMs: number;
 }
 
-/** What checks do. */
+/** The dependencies of {@link Checks}. */
 export interface CheckContext {
-  /** Sends a probe, opening a link where there is none. */
+  /** Sends a probe, opening a link if there is none. */
   probe(address: string, now: number): void;
   probePort(address: string, now: number): void;
   onResult(address: string, result: ProbeResult, askers: readonly Asker[], now: number): void;
@@ -74,7 +74,7 @@ export class Checks {
     this.#context.probe(address, now);
   }
 
-  /** Its link broke: it is looked at once whether its port is closed. */
+  /** The member's link broke, so we check at once whether its port is closed. */
   onLinkBroken(address: string, now: number): void {
     const check = this.#checks.get(address) ?? this.#start(address, undefined, now);
     if (check.relinks >= MAX_RELINKS) {
@@ -84,7 +84,7 @@ export class Checks {
     if (check.portProbeAtMs === undefined) this.#probePort(check, now);
   }
 
-  /** Another program answers at its port: its process has ended, as if the port was closed. */
+  /** Another program answers at the member's port, so its process has ended. This counts as a closed port. */
   onReplaced(address: string, now: number): void {
     this.#end(this.#checks.get(address) ?? this.#start(address, undefined, now), "refused", now);
   }
@@ -134,7 +134,7 @@ export class Checks {
     return nextAtMs;
   }
 
-  /** Time in which nothing could be heard does not count. */
+  /** Extends the deadlines by the length of a stall. */
   delayBy(durationMs: number): void {
     for (const check of this.#checks.values()) {
       check.endAtMs += durationMs;
@@ -156,7 +156,7 @@ export class Checks {
   }
 
   #probePort(check: Check, now: number): void {
-    // Until the outcome, so that a link that breaks meanwhile does not port probe again.
+    // Marks the port probe as running, so that a link that breaks meanwhile does not start another.
     check.portProbeAtMs = Number.POSITIVE_INFINITY;
     this.#context.probePort(check.address, now);
   }

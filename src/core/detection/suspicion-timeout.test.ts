@@ -1,5 +1,4 @@
-// How long a member is suspected: from the longest time when nobody confirms it to the shortest when
-// most watchers do, and never beyond either.
+// The suspicion timeout falls from its maximum with no confirmation to its minimum with most watchers confirming.
 
 import { expect, test } from "vitest";
 import { nativeTiming } from "../base/native-timing.js";

@@ -2,9 +2,7 @@
 
 import type { NativeTiming } from "../base/native-timing.js";
 
-/**
- * How many confirmations settle a suspicion: most of the other watchers. One is enough of one or two.
- */
+/** The confirmations that settle a suspicion: half of the other watchers, rounded up, and at least one. */
 export function confirmationsNeeded(watchers: number): number {
   return Math.max(1, Math.ceil(watchers / 2));
 }

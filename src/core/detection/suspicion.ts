@@ -16,66 +16,66 @@ import type { Isolation, IsolationContext } from "./isolation.js";
 import type { Checks } from "./reachability-checks.js";
 import { confirmationsNeeded, suspicionMs } from "./suspicion-timeout.js";
 
-/** How much more slowly a peer looks at its suspects while nobody answers it. */
+/** A peer without recent acks rechecks its suspects this many times more slowly. */
 const UNPROVEN_PAUSE = 4;
 
 /** A result that confirms a suspicion. */
 export type Confirmation = Exclude<ProbeResult, "reachable">;
 
-/** A question to a watcher, until it is answered. */
+/** An unanswered indirect probe. */
 interface Question {
   readonly seq: number;
   deadlineMs: number;
 }
 
-/** What suspicions work on. */
+/** The dependencies of a {@link Suspicion}. */
 export interface SuspicionContext extends Pick<IsolationContext, "table" | "timing" | "health"> {
   readonly history: History;
   readonly checks: Checks;
   readonly isolation: Isolation;
-  /** True while we are said to have failed ourselves: then we declare no failures. */
+  /** True while this peer is itself declared failed, and so declares no failures. */
   isDeclaredFailed(): boolean;
-  /** When another member last went, or was forgotten. */
+  /** When another member last died or was forgotten. */
   lastDeadAtMs(): number;
-  /** Sends a probe over a fresh link too, where the one that there is brought no answer. */
+  /** Also probes over a fresh link, if the existing one brought no answer. */
   probeAfresh(address: string, now: number): void;
-  /** Asks a watcher what it finds. Returns the number of the question, where there is a link. */
+  /** Sends a watcher an indirect probe. Returns its sequence number, or undefined if there is no link. */
   ask(watcher: string, address: string, qualityCheck: number, now: number): number | undefined;
-  /** Ends the suspicion: the member is there. */
+  /** Ends the suspicion because the member is alive. */
   clear(address: string, reason: string, now: number): void;
   /** A watcher reaches the member that we cannot reach. */
   onReachedBy(watcher: string, address: string, now: number): void;
-  /** Ends it with a declaration; `isAgreed`: most of the other watchers found the same. */
+  /** Ends the suspicion with a declaration. `isAgreed` says that most other watchers confirmed it. */
   declareFailed(address: string, reason: string, isAgreed: boolean, now: number): void;
-  /** Ends it without one: it is we who are cut off. */
+  /** Ends the suspicion without a declaration, because this peer is the one that is cut off. */
   setOutOfReach(address: string, now: number): void;
 }
 
 /** The suspicion of one member, from its first missed answer on. */
 export class Suspicion {
-  /** When there is something to do about it. */
+  /** When {@link evaluate} is next due. */
   dueAtMs = 0;
-  /** What we found ourselves. */
+  /** The result of our own check. */
   ownResult: Confirmation;
   readonly #context: SuspicionContext;
-  /** What was held of the member when it began. */
+  /** The member's record when the suspicion began. */
   readonly #record: MemberRecord;
   #startedAtMs: number;
-  /** Since when others answer us. */
+  /** Since when other peers have been answering us. */
   #soundSinceMs: number;
-  /** What those watchers found that confirm it. */
+  /** The results of the watchers that confirm the suspicion. */
   readonly #confirmations = new Map<string, Confirmation>();
   readonly #questions = new Map<string, Question>();
   /** Watchers that did not answer us. */
   readonly #unanswering = new Set<string>();
   #hasAskedAgain = false;
-  /** Before that another watcher is left to collect. */
+  /** Until then we leave the coordination to another watcher. */
   #askAtMs: number;
-  /** When all are asked, and not only a few. */
+  /** When we ask all watchers, not just the first few. */
   #askAllAtMs: number;
-  /** When we look at it again. */
+  /** When we check the member again. */
   #lookAtMs: number;
-  /** Whether others answered us when we looked last. */
+  /** Whether other peers were answering us at the last check. */
   #wasProven = true;
   /** Since when most watchers have found its port closed. */
   #refusedAtMs = Number.POSITIVE_INFINITY;
@@ -96,12 +96,12 @@ export class Suspicion {
     this.#startedAtMs = now;
     this.#soundSinceMs = now;
     this.#askAtMs = askAtMs;
-    // A closed port is to be settled at once.
+    // A closed port is settled at once.
     this.#askAllAtMs = askAtMs + (ownResult === "refused" ? 0 : ASK_ALL_MS);
     this.#lookAtMs = now + context.timing.probeTimeoutMs;
   }
 
-  /** True while the member has not refuted it, nor started anew. */
+  /** True while the member has neither refuted the suspicion nor restarted. */
   isOf({ generation, incarnation }: MemberRecord): boolean {
     return generation === this.#record.generation && incarnation === this.#record.incarnation;
   }
@@ -112,7 +112,7 @@ export class Suspicion {
     this.#askAtMs = Math.max(this.#askAtMs, now + COORDINATOR_PATIENCE_MS);
   }
 
-  /** A watcher answers; false where that was no question of ours. */
+  /** Handles a watcher's answer. Returns false if we did not ask for it. */
   onIndirectResult(watcher: string, { seq, result }: IndirectResult, now: number): boolean {
     const { history, isolation, clear } = this.#context;
     const { address } = this.#record;
@@ -133,13 +133,13 @@ export class Suspicion {
     return true;
   }
 
-  /** We hear others again after a silence of all: what was silent in it counts anew. */
+  /** We hear other peers again after all were silent, so the timeout restarts. */
   onHeardAgain(now: number): void {
     this.#startedAtMs = now;
     this.#soundSinceMs = now;
   }
 
-  /** We may have slept: what anybody found before says nothing of the present. */
+  /** We may have slept, so all earlier results are out of date. */
   onSlept(now: number): void {
     this.onHeardAgain(now);
     this.#confirmations.clear();
@@ -152,7 +152,7 @@ export class Suspicion {
     this.dueAtMs = now;
   }
 
-  /** Time in which nothing could be heard does not count. */
+  /** Extends the deadlines by the length of a stall. */
   delayBy(durationMs: number): void {
     this.#startedAtMs += durationMs;
     this.#soundSinceMs += durationMs;
@@ -164,7 +164,7 @@ export class Suspicion {
     for (const question of this.#questions.values()) question.deadlineMs += durationMs;
   }
 
-  /** Looks again, asks the watchers, and decides, each where its time has come. */
+  /** Rechecks the member, asks the watchers and decides, each when it is due. */
   evaluate(now: number): void {
     this.#lookAgain(now);
     this.#giveUpQuestions(now);
@@ -179,16 +179,16 @@ export class Suspicion {
     const isProven = isolation.isProven(now);
     const isBack = isProven && !this.#wasProven;
     if (now < this.#lookAtMs && !isBack) return;
-    // Others answer us again, and it was not asked since: that comes before any declaration.
+    // Other peers answer us again, so the member must be probed once more before any declaration.
     if (isBack) this.#soundSinceMs = now;
     this.#wasProven = isProven;
     this.#lookAtMs = now + (isProven ? 1 : UNPROVEN_PAUSE) * timing.probeTimeoutMs;
     checks.begin(this.#record.address, undefined, now);
-    // The link may be at fault, and not the member. What others ask is not to wait for that.
+    // The link may be at fault instead of the member. The checks that others request do not wait for this.
     probeAfresh(this.#record.address, now);
   }
 
-  /** A watcher that does not answer us is looked at itself. */
+  /** A watcher that does not answer us gets checked itself. */
   #giveUpQuestions(now: number): void {
     const { table, checks } = this.#context;
     for (const [watcher, { deadlineMs }] of this.#questions) {
@@ -199,7 +199,7 @@ export class Suspicion {
     }
   }
 
-  /** A few first: mostly one of them reaches it. Then all. */
+  /** Asks a few watchers first, since usually one of them reaches the member, and then all. */
   #ask(watchers: ReadonlySet<string>, now: number): void {
     const { history, timing, health, ask } = this.#context;
     const { address } = this.#record;
@@ -211,7 +211,7 @@ export class Suspicion {
       room -= 1;
       const seq = ask(watcher, address, 0, now);
       if (seq === undefined) continue;
-      // The watcher takes a probe's time itself.
+      // The watcher needs time for its own probe.
       const deadlineMs = now + 2.5 * timing.probeTimeoutMs * health.factor;
       this.#questions.set(watcher, { seq, deadlineMs });
       history.add(address, { type: "asked", watcher }, now);
@@ -260,14 +260,14 @@ export class Suspicion {
     for (const watcher of this.#context.isolation.answering()) this.#unanswering.delete(watcher);
   }
 
-  /** Most found its port closed; one that still looks may yet reach it, past a firewall. */
+  /** Most watchers found the port closed, but one that is still checking may yet reach the member past a firewall. */
   #isAckedByNone(watchers: ReadonlySet<string>, now: number): boolean {
     this.#refusedAtMs = Math.min(this.#refusedAtMs, now);
     if (now >= this.#refusedAtMs + ACK_PATIENCE_MS) return true;
     return ![...watchers].some((watcher) => this.#questions.has(watcher));
   }
 
-  /** Nobody answers us: it may be us. We ask some of the others, and wait far longer. */
+  /** No peer answers us, so the fault may be ours. We probe some others, and wait far longer. */
   #doubtOurselves(watchers: ReadonlySet<string>, now: number): void {
     const { isolation, setOutOfReach } = this.#context;
     const isAskedOut = [...watchers].every((watcher) => this.#unanswering.has(watcher));
@@ -281,14 +281,14 @@ export class Suspicion {
     const { timing, health, lastDeadAtMs } = this.#context;
     let waitMs = suspicionMs(this.#confirmations.size, confirmationsNeeded(watchers), timing);
     if (this.ownResult === "refused" && watchers === 0) {
-      // Others that have just left watch no longer, but may yet tell that this one left, too.
+      // Members that have just left are no longer watchers, but may still report that this one left too.
       const isAfterOther = now - lastDeadAtMs() < JUST_DEAD_PERIODS * timing.pingPeriodMs;
       waitMs = isAfterOther ? timing.pingPeriodMs : REFUSED_ALONE_MS;
     }
     return waitMs * health.factor;
   }
 
-  /** Why the member is given up, for people. */
+  /** A readable reason for the declaration. */
   #reason(watchers: number): string {
     const own = this.ownResult === "refused" ? "its port is closed" : "it does not answer us";
     if (watchers === 0) return own;
@@ -298,7 +298,7 @@ export class Suspicion {
   #nextAtMs(now: number): number {
     const deadlinesMs = Array.from(this.#questions.values(), ({ deadlineMs }) => deadlineMs);
     const ackedByMs = this.#refusedAtMs + ACK_PATIENCE_MS;
-    // Once the time is over it is looked at with each step of the rest.
+    // Past deadlines need no timer: every later evaluation checks them.
     const stepsMs = [this.#askAtMs, this.#askAllAtMs, this.#decideAtMs, ackedByMs];
     return Math.min(this.#lookAtMs, ...deadlinesMs, ...stepsMs.filter((atMs) => atMs > now));
   }

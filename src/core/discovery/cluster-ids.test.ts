@@ -1,4 +1,4 @@
-// Which clusters are one: the smaller id stays, and those that were merged are known.
+// Merging clusters: the smallest id stays current, and the merged ids are remembered.
 
 import fc from "fast-check";
 import { expect, test } from "vitest";

@@ -3,14 +3,14 @@
 // its id when they meet. A merge keeps the smaller id and remembers the other, to recognise peers that have not
 // heard of the merge.
 
-/** Ids that are remembered beside the present one: the smallest, and one that was there from the start. */
+/** Maximum number of ids remembered beside the current one: the smallest, and one that was there from the start. */
 export const MAX_FORMER_IDS = 255;
 
 /** The ids of one peer's cluster. */
 export class ClusterIds {
-  /** The smallest first, which is the present one, then those that became part of it. */
+  /** In ascending order: the current id, then those merged into it. */
   #ids: readonly number[];
-  /** However many others a member tells of: by this one those know us who were away meanwhile. */
+  /** An id that is never evicted, however many others a member reports. Peers that were away recognise us by it. */
   #lasting: number | undefined;
 
   constructor(ids: readonly number[]) {
@@ -18,7 +18,7 @@ export class ClusterIds {
     this.#lasting = this.#ids.at(-1);
   }
 
-  /** The present one first; empty for a peer that was never part of a cluster. */
+  /** The current id first; empty for a peer that was never part of a cluster. */
   get all(): readonly number[] {
     return this.#ids;
   }
@@ -27,7 +27,7 @@ export class ClusterIds {
     return this.#ids.length === 0;
   }
 
-  /** True when one of them is ours too. */
+  /** True if we share an id with them. */
   knowsOneOf(theirs: readonly number[]): boolean {
     if (theirs[0] === this.#ids[0]) return theirs.length > 0;
     const ours = new Set(this.#ids);
@@ -35,8 +35,9 @@ export class ClusterIds {
   }
 
   /**
-   * Those are of our cluster too. Returns whether that is new. Of too many the smallest stay, at all peers
-   * the same but for one: otherwise peers would tell each other again and again what the others have just forgotten.
+   * Adds these ids to our cluster's, and returns whether any was new. If there are too many, the smallest stay, so that
+   * all peers keep the same ones (except `#lasting`). Otherwise peers would keep telling each other the ids that the
+   * others had just evicted.
    */
   merge(theirs: readonly number[]): boolean {
     const all = [...new Set([...this.#ids, ...theirs])].sort((a, b) => a - b);

@@ -1,5 +1,4 @@
-// The reasons to dial that wait for their turn: how many wait, are under way and begin in a second,
-// who makes room when the queue is full, and how long an address rests after a dial.
+// The dial queue's limits on waiting, running and started dials, its eviction when full, and its backoff.
 
 import fc from "fast-check";
 import { describe, expect, test } from "vitest";
@@ -185,7 +184,7 @@ describe("a full queue", () => {
       queue.end(address);
       if (address === "real") dialled += 1;
     }
-    // Were it kept out by those that came first, or pushed out by those that come after, never.
+    // It would never be dialled if earlier addresses kept it out, or later ones always pushed it out.
     expect(dialled).toBeGreaterThan(10);
   });
 });
@@ -206,7 +205,7 @@ describe("dials", () => {
     for (const address of addresses(10)) queue.suggest(address, NOW);
     const taken = takeAll(queue, NOW);
     expect(taken.length).toBe(3);
-    // Nothing to be woken for: the end of a dial will be told.
+    // No wake-up is needed, because the end of a dial is reported.
     expect(queue.nextAtMs(NOW)).toBeUndefined();
     queue.end(taken[0] ?? "");
     expect(queue.nextAtMs(NOW)).toBe(NOW);

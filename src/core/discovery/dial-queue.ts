@@ -8,15 +8,15 @@ import { RandomSet } from "../base/random-set.js";
 import { RateLimit } from "../base/rate-limit.js";
 import type { BackoffRange } from "../base/shared-timing.js";
 
-/** How often an address was dialled in a row, and until when it is left alone. */
+/** An address's consecutive dials, and the end of its backoff. */
 interface Rest {
   readonly attempts: number;
   readonly untilMs: number;
 }
 
 /**
- * Bounds how many such dials wait, are under way, and begin in a second, and lets each address rest
- * after a dial, the longer the more often it was dialled in vain.
+ * Limits how many of these dials wait, run, and start per second. After a dial the address backs off, longer with each
+ * consecutive attempt.
  */
 export class DialQueue {
   readonly #limits: Limits;
@@ -24,7 +24,7 @@ export class DialQueue {
   readonly #rate: RateLimit;
   readonly #waiting = new RandomSet();
   readonly #underWay = new Set<string>();
-  /** Of these, those where somebody may have been started since the dial began. */
+  /** Running dials to repeat, because a peer may have started at the address since they began. */
   readonly #again = new Set<string>();
   /** In the order of their last dial; the oldest is forgotten first. */
   readonly #resting = new Map<string, Rest>();
@@ -40,14 +40,14 @@ export class DialQueue {
     return this.#waiting.size;
   }
 
-  /** True when the address waits or is being dialled. */
+  /** True if the address is queued or being dialled. */
   has(address: string): boolean {
     return this.#waiting.has(address) || this.#underWay.has(address);
   }
 
   /**
-   * Puts in an address, unless it is there, or rests. In a full queue it takes the place of another
-   * at random, which is returned.
+   * Queues an address, unless it is already queued or in backoff. If the queue is full, a random address is evicted and
+   * returned.
    */
   suggest(address: string, now: number): string | undefined {
     if (this.has(address)) return undefined;
@@ -73,7 +73,7 @@ export class DialQueue {
     return address;
   }
 
-  /** When {@link take} can next give something; undefined while it has to wait for a dial's end. */
+  /** When {@link take} can next return an address; undefined if none waits, or a dial must end first. */
   nextAtMs(now: number): number | undefined {
     if (this.#waiting.size === 0 || this.#underWay.size >= this.#limits.maxDials) return undefined;
     return this.#rate.nextAtMs(now);
@@ -85,32 +85,31 @@ export class DialQueue {
     if (this.#again.delete(address)) this.#waiting.add(address);
   }
 
-  /** Lets an address rest for a while that grows with each time in a row. */
+  /** Starts an address's backoff, which grows with each consecutive attempt. */
   rest(address: string, range: BackoffRange, now: number): void {
     const last = this.#resting.get(address);
-    // What was left alone for longer than the longest rest counts anew.
+    // The count restarts after a pause longer than the maximum backoff.
     const isInARow = last !== undefined && now <= last.untilMs + range.maxMs;
     const attempts = isInARow ? last.attempts + 1 : 1;
     const untilMs = now + backoffMs(attempts, range, this.#random);
-    // Twice the queue: those that rest must outnumber those that wait, or a flood would wash out
-    // the memory of what was dialled in vain.
+    // Twice the queue's size, or a flood of addresses would evict the record of failed dials.
     setLatest(this.#resting, address, { attempts, untilMs }, 2 * this.#limits.maxCandidates);
   }
 
-  /** Somebody may just have been started there: it is rested enough, and the next rest is none the shorter. */
+  /** A peer may just have started at the address. Ends its backoff, but keeps the count of attempts. */
   endRest(address: string, now: number): void {
     const rest = this.#resting.get(address);
     if (rest !== undefined) this.#resting.set(address, { ...rest, untilMs: now });
     if (this.#underWay.has(address)) this.#again.add(address);
   }
 
-  /** Nobody needs to know any more what is at that address. */
+  /** Drops an address that no longer needs a dial. */
   giveUp(address: string): void {
     this.#again.delete(address);
     this.#waiting.delete(address);
   }
 
-  /** All questions about that address are settled: the next reason to dial it counts anew. */
+  /** Drops an address and its backoff, so that its next dial counts as the first. */
   forget(address: string): void {
     this.#again.delete(address);
     this.#waiting.delete(address);

@@ -5,10 +5,10 @@ import type { Limits } from "../base/limits.js";
 import { type Random, randomIndex } from "../base/random.js";
 import type { KeptMember } from "./snapshot.js";
 
-/** Looked for at once while nobody is there; once somebody is, one after another. */
+/** Former members dialled at once while this peer is alone. Otherwise it dials one at a time. */
 const SOUGHT_ALONE = 16;
 
-/** Those who were members, and may be again. */
+/** Former members that may come back. */
 export class FormerMembers {
   readonly #limit: number;
   readonly #untilMs = new Map<string, number>();
@@ -22,7 +22,7 @@ export class FormerMembers {
     for (const member of members) this.add(member, now);
   }
 
-  /** Is to be looked for from now on, as far as there is room. */
+  /** Starts looking for a member, if there is room. */
   add({ address, remainingMs }: KeptMember, now: number): void {
     if (this.#untilMs.size < this.#limit) this.#untilMs.set(address, now + remainingMs);
   }
@@ -35,12 +35,12 @@ export class FormerMembers {
     return this.#untilMs.has(address);
   }
 
-  /** More is known of it by now than that it was there once. */
+  /** Stops looking for a member, because we now have newer information about it. */
   delete(address: string): void {
     this.#untilMs.delete(address);
   }
 
-  /** Those to look for now, drawn at random. */
+  /** The addresses to dial now, chosen at random. */
   take(isAlone: boolean, random: Random, now: number): string[] {
     for (const [address, untilMs] of this.#untilMs) if (untilMs <= now) this.delete(address);
     const left = [...this.#untilMs.keys()];
@@ -51,7 +51,7 @@ export class FormerMembers {
     });
   }
 
-  /** What of it the next boot has to know. */
+  /** The former members to save for the next boot. */
   *kept(now: number): Generator<KeptMember> {
     for (const [address, untilMs] of this.#untilMs) yield { address, remainingMs: untilMs - now };
   }

@@ -17,7 +17,7 @@ export function* keptOf(
   for (const { address, record } of table.entries()) {
     if (address === table.own.address) continue;
     const { status, expiresAt } = record;
-    // Who is live now has as long as one that goes now.
+    // A live member is kept as long as one that dies now.
     const expiryMinutes = status === "live" ? wallClock.expiry(now) : expiresAt;
     if (status !== "live" && status !== "failed") continue;
     yield { address, remainingMs: expiryMinutes * MINUTE_MS - nowMs };

@@ -7,7 +7,7 @@ import { MASS_JOIN_MS, NEWCOMER_MS, RUMOR_FLUSH_MS } from "../base/native-timing
 import { mostBytesOf } from "../membership/record-size.js";
 import { MASS_JOIN_BYTES_PER_SECOND } from "./mass-join.js";
 
-/** A peer whose seed tells it of so many members that have just started, and so many that have run for long. */
+/** A peer whose seed reports `young` members that have just started, and `old` long-running ones. */
 function told(young: number, old = 0, now = 0) {
   const parts = loneParts();
   const link = readyLink(parts, ALICE);

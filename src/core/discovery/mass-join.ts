@@ -19,12 +19,12 @@ import { mostBytesOf } from "../membership/record-size.js";
 import { FULL_MESH_MEMBERS } from "../membership/rings.js";
 import type { WallClock } from "../self/wall-clock.js";
 
-/** Rumors to peers that are no neighbours. Beyond it they see no growth, and link to their neighbours. */
+/** The budget for rumors to non-neighbours. Beyond it they see no growth, and link to their neighbours. */
 export const MASS_JOIN_BYTES_PER_SECOND = 16_777_216;
-/** What a frame counts for beside its records. */
+/** The charge for a frame on top of its records. */
 const FRAME_COST_BYTES = 2_048;
 
-/** What it works on. */
+/** The dependencies of {@link MassJoin}. */
 export interface MassJoinContext {
   readonly table: MembershipTable;
   readonly links: LinkTable;
@@ -41,9 +41,9 @@ export class MassJoin {
   #count = 0;
   #seriesAtMs = 0;
   #grownAtMs = Number.NEGATIVE_INFINITY;
-  /** Who told us of the first of them, and so is to tell us of the rest. */
+  /** The peer that reported the first of them, and so is expected to report the rest. */
   #source = "";
-  /** When it last did. Nobody else can keep this peer from its neighbours. */
+  /** When that peer last reported one. No other peer can delay our links to neighbours. */
   #toldAtMs = 0;
 
   constructor(context: MassJoinContext, now: number) {
@@ -66,7 +66,7 @@ export class MassJoin {
     if (link !== undefined && this.postponedUntilMs(now) !== undefined) link.usedAtMs = now;
   }
 
-  /** This process stood still: that it heard of nobody meanwhile does not mean that the list has stopped growing. */
+  /** Discounts a stall of this process: hearing of no members during it does not mean that the list stopped growing. */
   delayBy(durationMs: number, now: number): void {
     if (!this.#isLarge(now - durationMs)) return;
     this.#startedAtMs += durationMs;
@@ -75,12 +75,12 @@ export class MassJoin {
     this.#toldAtMs += durationMs;
   }
 
-  /** True during one, and while the overlay forms after it. */
+  /** True during a mass join, and while the overlay forms after it. */
   #isOn(now: number): boolean {
     return now - this.#grownAtMs <= NEWCOMER_MS && 2 * this.#count >= this.#context.table.liveCount;
   }
 
-  /** How long rumors of new members wait for each other. */
+  /** How long rumors of new members wait to be batched. */
   pauseMs(now: number): number {
     const { table, timing } = this.#context;
     if (!this.#isLarge(now)) return RUMOR_FLUSH_MS;
@@ -90,7 +90,7 @@ export class MassJoin {
     );
   }
 
-  /** Until when this peer opens no links to neighbours and begins no exchanges; undefined where it does. */
+  /** Until when this peer postpones its neighbour links and exchanges; undefined if it does not. */
   postponedUntilMs(now: number): number | undefined {
     if (!this.#isLarge(now) || this.#context.links.readyTo(this.#source) === undefined)
       return undefined;
@@ -99,12 +99,15 @@ export class MassJoin {
     return now < untilMs ? untilMs : undefined;
   }
 
-  /** True where it is for that neighbour to dial: all begin at once, and would link each pair twice. Each dials about half. */
+  /**
+   * True if we wait for this neighbour to dial us. All peers start at once and would link each pair twice, so each
+   * dials about half of its neighbours.
+   */
   awaitsDial(address: string, now: number): boolean {
     const { table, links } = this.#context;
     if (!this.#isLarge(now) || links.to(address) !== undefined) return false;
     if (now - this.#startedAtMs > MASS_JOIN_MS + NEWCOMER_MS) return false;
-    // One at a time, so that a machine that is behind makes itself no more work.
+    // One dial at a time, so that an overloaded machine does not add to its own load.
     for (const neighbour of table.neighbours()) if (links.isOpening(neighbour)) return true;
     const own = table.own.address;
     const isSmallerDialling = ((hashText(own, 0) ^ hashText(address, 0)) & 1) === 0;
@@ -122,7 +125,7 @@ export class MassJoin {
       .filter((address) => !table.neighbours().has(address) && this.#budget.take(now, bytes));
   }
 
-  /** In a full mesh no link is opened in vain. */
+  /** A full mesh needs no special handling, because none of its links is wasted. */
   #isLarge(now: number): boolean {
     return this.#context.table.liveCount > FULL_MESH_MEMBERS && this.#isOn(now);
   }

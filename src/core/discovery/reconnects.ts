@@ -15,7 +15,7 @@ import type { FormerMembers } from "./former-members.js";
 /** The most recently lost members are dialled in every period: after a split they are the other side. */
 const RECENTLY_LOST = 4;
 
-/** What reconnects work on. */
+/** The dependencies of {@link Reconnects}. */
 export interface ReconnectsContext {
   readonly control: LinkControl;
   readonly dials: DialQueue;
@@ -42,7 +42,7 @@ export class Reconnects {
     this.#seekFormer(now);
   }
 
-  /** Never while nobody is dead. Once a member dies the time may be long past, which must not look like a stall. */
+  /** Infinity while no member is dead. When one dies the time may be long past, which must not look like a stall. */
   nextAtMs(now: number): number {
     const { table, former } = this.#context;
     return table.deadCount + former.size > 0 ? Math.max(now, this.#atMs) : Number.POSITIVE_INFINITY;

@@ -5,13 +5,13 @@ import { parseAddress } from "../base/address.js";
 import type { Limits } from "../base/limits.js";
 import type { SeedOutcome, SeedSchedule } from "./seed-schedule.js";
 
-/** A seed's name was looked up; without addresses the look-up failed for `reason`. */
+/** The result of looking up a seed's name. If there are no addresses, the look-up failed for `reason`. */
 export interface SeedResolved {
   readonly type: "seed-resolved";
   readonly seed: string;
   readonly addresses: readonly string[];
   readonly reason: string;
-  /** The error underneath; passed on, never looked into. */
+  /** The underlying error, which is only passed on. */
   readonly cause?: unknown;
 }
 
@@ -21,10 +21,10 @@ export interface SeedLookup {
   readonly seed: string;
 }
 
-/** What the dials of seeds ask for, and what came of each attempt. */
+/** The look-ups that seed dialling requests, and the outcome of each attempt. */
 export type SeedEffect = SeedLookup | SeedOutcome;
 
-/** Why a dial or a look-up failed, in words, and the error underneath. */
+/** Why a dial or a look-up failed, and the underlying error. */
 export interface DialFailure {
   readonly reason: string;
   readonly cause?: unknown;
@@ -34,19 +34,19 @@ export interface DialFailure {
 const YIELDED =
   "another process goes by our address, and this one keeps still until that has ended";
 
-/** What the dials of seeds work on. */
+/** The dependencies of {@link SeedDials}. */
 export interface SeedDialsContext {
   /** Our own address. */
   readonly address: string;
   readonly limits: Limits;
   readonly schedule: SeedSchedule;
-  /** Whether there is nothing to find out at that address: it is a member, or a link to it stands. */
+  /** Whether the address needs no dial, because it is a member or already linked. */
   isKnown(address: string): boolean;
-  /** True while no other member is listed: then an answer is not what was looked for. */
+  /** True while no other member is listed, so an answer has not found the cluster. */
   isAlone(): boolean;
-  /** True while another process goes by our address, and we keep still. */
+  /** True while we stay quiet because another process uses our address. */
   hasYielded(): boolean;
-  /** Dials an address for a seed; the end of that is told by {@link SeedDials.onDialEnded}. */
+  /** Dials an address for a seed. The outcome is reported to {@link SeedDials.onDialEnded}. */
   dialSeed(address: string, seed: string, now: number): void;
   emit(effect: SeedEffect): void;
 }
@@ -54,7 +54,7 @@ export interface SeedDialsContext {
 /** The seeds of one peer, dialled for ever. */
 export class SeedDials {
   readonly #context: SeedDialsContext;
-  /** Where each seed led to at last. */
+  /** The addresses that each seed last resolved to. */
   readonly #addresses = new Map<string, readonly string[]>();
   /** Addresses that do not speak the native protocol, with the seeds that they were dialled for. */
   readonly #untried = new Map<string, readonly string[]>();
@@ -68,7 +68,7 @@ export class SeedDials {
     return this.#context.schedule.size;
   }
 
-  /** True for an address that a seed of ours leads to: somebody named it on purpose. */
+  /** True for an address of one of our seeds, which somebody chose on purpose. */
   leadsTo(address: string): boolean {
     for (const addresses of this.#addresses.values()) if (addresses.includes(address)) return true;
     return false;
@@ -87,12 +87,12 @@ export class SeedDials {
     return true;
   }
 
-  /** A member went: the seeds may know more. */
+  /** A member died, so the seeds may know more. */
   hurry(now: number): void {
     this.#context.schedule.hurry(now);
   }
 
-  /** We leave: no further address is dialled. */
+  /** Stops dialling, because this peer is leaving. */
   end(): void {
     this.#isEnded = true;
   }
@@ -110,22 +110,24 @@ export class SeedDials {
   onResolved(input: SeedResolved, now: number): void {
     const addresses = input.addresses.slice(0, this.#context.limits.maxAddressesPerSeed);
     if (addresses.length > 0) return this.#onAddresses(input.seed, addresses, now);
-    // It leads nowhere now: who comes to be where it led was named by nobody.
+    // Forget its old addresses: a peer that later takes one of them was never named as a seed.
     this.#addresses.delete(input.seed);
     this.#tell(this.#failed(input.seed, input, now));
   }
 
-  /** The native protocol is not spoken there: whether the legacy protocol is, {@link onTried} tells. */
+  /** The address does not speak the native protocol. {@link onTried} reports whether it speaks the legacy one. */
   onOtherDialect(seed: string, address: string): void {
     this.#untried.set(address, [...(this.#untried.get(address) ?? []), seed]);
   }
 
-  /** True while it is to be found out whether the legacy protocol is spoken at that address. */
+  /** True until we know whether the address speaks the legacy protocol. */
   isUntried(address: string): boolean {
     return this.#untried.has(address);
   }
 
-  /** A peer of the legacy protocol is there, or something else: any server of gRPC answers somehow. */
+  /**
+   * Reports whether a legacy peer is at the address. Any gRPC server gives some answer, so it may be something else.
+   */
   onTried(address: string, failure: string | undefined, now: number): void {
     const seeds = this.#untried.get(address) ?? [];
     this.#untried.delete(address);
@@ -133,12 +135,12 @@ export class SeedDials {
     for (const seed of seeds) this.onDialEnded(seed, failed, now);
   }
 
-  /** What was dialled for a seed has served, or failed. */
+  /** A dial for a seed has succeeded or failed. */
   onDialEnded(seed: string, failure: DialFailure | undefined, now: number): void {
     this.#endDial(failure ? this.#failed(seed, failure, now) : this.#answered(seed, now), now);
   }
 
-  /** What was dialled for a seed answered a ping only: somebody is there, and nothing was learnt. */
+  /** A seed's address answered only a ping: a peer is there, but we learnt nothing from it. */
   onPong(seed: string, now: number): void {
     this.#endDial(this.#context.schedule.onAnswered(seed, false, now), now);
   }
@@ -149,7 +151,7 @@ export class SeedDials {
     this.#dial(now);
   }
 
-  /** A seed list that is the same on all peers holds our own address too: it is not dialled. */
+  /** A seed list that all peers share includes our own address, which is not dialled. */
   #onAddresses(seed: string, addresses: readonly string[], now: number): void {
     const { schedule } = this.#context;
     this.#addresses.set(seed, addresses);
@@ -167,8 +169,8 @@ export class SeedDials {
     while (!this.#isEnded) {
       const next = schedule.takeDial();
       if (next === undefined) return;
-      // A seed that is listed is watched over and exchanged with as a member: were it dialled by all
-      // in every period, what it has to do would grow with the cluster.
+      // A listed seed gets probes and exchanges like any member. If all peers also dialled it every period, its load
+      // would grow with the cluster.
       if (!this.#context.isKnown(next.address)) {
         this.#context.dialSeed(next.address, next.seed, now);
         continue;
@@ -178,7 +180,7 @@ export class SeedDials {
     }
   }
 
-  /** Who is still alone asks again soon: it was itself that answered, or another that is alone. */
+  /** A peer that is still alone retries soon: the answer came from itself, or from another lone peer. */
   #answered(seed: string, now: number): SeedOutcome | undefined {
     const { schedule, isAlone } = this.#context;
     return schedule.onAnswered(seed, !isAlone(), now);

@@ -1,5 +1,4 @@
-// The seeds: dialled for ever, soon after a failure and ever less soon up to 5 s, and answered when
-// one of their addresses is.
+// Seeds are dialled for ever, with a backoff of up to 5 s. A seed has answered when any of its addresses has.
 
 import { describe, expect, test } from "vitest";
 import { seededRandom } from "../../../test/support/seeded-random.js";

@@ -5,11 +5,11 @@ import type { Limits } from "../base/limits.js";
 import { backoffMs, type Random } from "../base/random.js";
 import { SEED_BACKOFF, type Timing } from "../base/shared-timing.js";
 
-/** A seed, and how far its current attempt has come. */
+/** A seed and the state of its current attempt. */
 interface SeedEntry {
   readonly seed: string;
   dueMs: number;
-  /** Attempts in a row that nothing answered. */
+  /** Consecutive unanswered attempts. */
   failures: number;
   /** Steps of the current attempt that have not ended: its look-up, then its dials. */
   pending: number;
@@ -37,7 +37,7 @@ export type SeedOutcome =
       readonly type: "seed-failed";
       readonly seed: string;
       readonly reason: string;
-      /** The error underneath, where there is one. */
+      /** The underlying error, if any. */
       readonly cause?: unknown;
     };
 
@@ -65,7 +65,7 @@ export class SeedSchedule {
     return this.#seeds.has(seed);
   }
 
-  /** Adds a seed, due at once; one that is there and waits becomes due. False when full. */
+  /** Adds a seed that is due at once, or makes a known idle seed due. Returns false at the seed limit. */
   add(seed: string, now: number): boolean {
     const held = this.#seeds.get(seed);
     if (held !== undefined) {
@@ -127,7 +127,7 @@ export class SeedSchedule {
     this.#dialsUnderWay -= 1;
   }
 
-  /** A member went: the seeds may know more, so each is due within the longest back-off. */
+  /** A member died and the seeds may know more, so each becomes due within the maximum backoff. */
   hurry(now: number): void {
     for (const entry of this.#seeds.values()) {
       const soonMs = now + this.#random() * SEED_BACKOFF.maxMs;
@@ -136,8 +136,8 @@ export class SeedSchedule {
   }
 
   /**
-   * Notes that one of the attempt's dials was answered, which is an outcome at once. Without an
-   * exchange (it answered a ping only) nothing was learnt, and the seed is due again soon.
+   * Records an answered dial, which gives an outcome at once. If it answered only a ping, with no exchange, we learnt
+   * nothing and the seed is due again soon.
    */
   onAnswered(seed: string, exchanged: boolean, now: number): SeedOutcome | undefined {
     const entry = this.#seeds.get(seed);
@@ -148,7 +148,7 @@ export class SeedSchedule {
     return { type: "seed-answered", seed };
   }
 
-  /** Notes that one of the attempt's dials failed; the last one to end is an outcome. */
+  /** Records a failed dial. Only the attempt's last dial gives an outcome. */
   onFailed(seed: string, reason: string, now: number): SeedOutcome | undefined {
     const entry = this.#seeds.get(seed);
     if (entry === undefined) return undefined;
@@ -157,7 +157,7 @@ export class SeedSchedule {
     return entry.answered ? { type: "seed-answered", seed } : { type: "seed-failed", seed, reason };
   }
 
-  /** Returns whether it was the attempt's last. */
+  /** Returns whether this was the attempt's last dial. */
   #onDialEnded(entry: SeedEntry, now: number): boolean {
     entry.pending -= 1;
     if (entry.pending > 0) return false;

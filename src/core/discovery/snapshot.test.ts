@@ -4,7 +4,7 @@ import { GENERATION_EPOCH_MS, MAX_GENERATION_LEAD_MS } from "../base/own-record.
 import { beginningOf, keptMembers, type Snapshot } from "./snapshot.js";
 
 const CLOCK_MS = GENERATION_EPOCH_MS + 1_000_000;
-/** Where versions begin by a clock that is as early as that. */
+/** The first version for a clock this early. */
 const VERSION = LEGACY_VERSION_END;
 const KEPT: Snapshot = {
   generation: 400_000,

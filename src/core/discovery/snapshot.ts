@@ -6,42 +6,42 @@ import { MAX_GENERATION_LEAD_MS, startGeneration, startVersion } from "../base/o
 /** A member of an earlier boot, and for how long it is worth looking for. */
 export interface KeptMember {
   readonly address: string;
-  /** In milliseconds; time in which no peer of ours ran does not count. */
+  /** Time during which this peer was not running does not count. */
   readonly remainingMs: number;
 }
 
-/** What is kept. */
+/** The saved state. */
 export interface Snapshot {
-  /** The generation of the boot that kept it. */
+  /** The generation of the boot that saved it. */
   readonly generation: number;
   /** The version that our own record had reached. */
   readonly version: number;
-  /** When it was kept, by the wall clock of that boot: milliseconds since 2024. */
+  /** When it was saved, by that boot's wall clock, in milliseconds since 2024. */
   readonly savedAt: number;
   readonly members: readonly KeptMember[];
-  /** The ids of its cluster; not kept by versions that know none. */
+  /** The ids of its cluster. Versions without cluster ids save none. */
   readonly clusterIds?: readonly number[] | undefined;
 }
 
-/** What a boot begins with. */
+/** The initial state of a boot. */
 export interface Beginning {
   readonly generation: number;
   /** The time of day from which this boot counts, in milliseconds since 2024; the generation may lie ahead. */
   readonly wallMs: number;
   readonly version: number;
   readonly formerMembers: readonly KeptMember[];
-  /** The ids of the cluster that it was part of; undefined where they are not known. */
+  /** The ids of its previous cluster, if known. */
   readonly clusterIds?: readonly number[] | undefined;
 }
 
-/** Above it, nobody would believe a version. */
+/** Other peers would reject a higher version. */
 const HIGHEST_VERSION = 2 ** 30 - 1;
 
 /**
- * What a boot begins with: the clock, or what an earlier boot kept where the clock was set back since.
- * What we say of ourselves is then newer than what is still said of that boot, and others are not from
- * the future. A kept generation that nobody would believe is not outdone: nobody holds it either. Nor is
- * it a time of day: whoever had an earlier boot rise ahead of the clock would set that of all later ones.
+ * Computes a boot's initial state from the clock, or from the snapshot if the clock was set back since. Our record then
+ * supersedes what others still hold of the earlier boot, and their records do not seem to come from the future. A saved
+ * generation that no peer would accept is ignored, since no peer holds it. The generation is never used as the time of
+ * day: a peer that forced an earlier boot's generation up would then set the clock of all later boots.
  */
 export function beginningOf(snapshot: Snapshot | undefined, wallClockMs: number): Beginning {
   const generation = startGeneration(wallClockMs);
@@ -59,7 +59,7 @@ export function beginningOf(snapshot: Snapshot | undefined, wallClockMs: number)
   };
 }
 
-/** The members to keep, when there is room for so many: those first that are there for longest. */
+/** Selects at most `most` members to save, preferring those with the most time remaining. */
 export function keptMembers(members: Iterable<KeptMember>, most: number): KeptMember[] {
   const byAddress = new Map<string, KeptMember>();
   for (const member of members) {

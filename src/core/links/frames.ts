@@ -5,7 +5,7 @@ import type { MemberRecord, SentRecord } from "../membership/member-record.js";
 import type { ExchangeFrame } from "../replication/exchange-frames.js";
 import type { LinkDetail } from "./link-details.js";
 
-/** Who speaks, first thing on a link. */
+/** The first frame on a link, which identifies its sender. */
 export interface Hello {
   readonly type: "hello";
   readonly cluster: string;
@@ -13,17 +13,17 @@ export interface Hello {
   readonly generation: number;
   readonly minVersion: number;
   readonly maxVersion: number;
-  /** Members that speak the legacy protocol only, some of them. */
+  /** A sample of the members that speak only the legacy protocol. */
   readonly originals: readonly string[];
-  /** The time of day as the peer knows it, in milliseconds since 2024; 0 where it does not tell. */
+  /** The sender's time of day, in milliseconds since 2024; 0 if not sent. */
   readonly clock: number;
-  /** Drawn anew by each process; 0 where it does not tell, as of versions that know no cluster ids. */
+  /** A random number drawn by each process; 0 from versions without cluster ids. */
   readonly process: number;
-  /** The ids of its cluster, the present one first; none of who was never part of one. */
+  /** The ids of its cluster, the current one first; empty if it was never part of one. */
   readonly clusterIds: readonly number[];
-  /** Whether two clusters become one by this link. */
+  /** Whether this link merges two clusters. */
   readonly isMerging: boolean;
-  /** What it can beside membership: the sum of some of {@link CAPABILITIES}. */
+  /** What it supports beside membership: a sum of {@link CAPABILITIES}. */
   readonly capabilities: number;
 }
 
@@ -31,11 +31,11 @@ export interface Hello {
 export interface Rumors {
   readonly type: "rumors";
   readonly records: readonly SentRecord[];
-  /** True when the sender is where the rumors began. */
+  /** True if the rumors originate at the sender. */
   readonly first: boolean;
-  /** True when the declarations in it wait for what their subjects say. */
+  /** True if the declarations are unconfirmed, and wait for their subjects to refute them. */
   readonly unconfirmed: boolean;
-  /** How long each of them had been on its way when it was sent, as far as that is known. */
+  /** The age of each rumor when it was sent, if known. */
   readonly agesMs?: readonly (number | undefined)[] | undefined;
 }
 
@@ -45,7 +45,7 @@ export interface IndirectProbe {
   readonly seq: number;
   readonly address: string;
   readonly generation: number;
-  /** How many probes the watcher is to make before it answers; 0 for one. */
+  /** The number of probes that the watcher must make before it answers; 0 for a single probe. */
   readonly qualityCheck: number;
 }
 
@@ -57,7 +57,7 @@ export interface IndirectResult {
   readonly type: "indirect-result";
   readonly seq: number;
   readonly result: ProbeResult;
-  /** Of a quality check: how many probes were not answered in time. */
+  /** For a quality check, the number of probes that were not answered in time. */
   readonly late: number;
 }
 
@@ -67,14 +67,14 @@ export interface LinksRequest {
   readonly seq: number;
 }
 
-/** The links of the side that sends it. */
+/** The sender's links. */
 export interface Links {
   readonly type: "links";
   readonly seq: number;
   readonly links: readonly LinkDetail[];
 }
 
-/** A member that speaks the legacy protocol only did not answer the sender. */
+/** Reports that a legacy-only member did not answer the sender. */
 export interface SilentLegacyPeer {
   readonly type: "silent-original";
   readonly address: string;
@@ -86,7 +86,7 @@ interface Goodbye {
   readonly reason: string;
 }
 
-/** A piece of what the two say to each other for their applications; see core/messages. */
+/** A piece of the application message stream; see core/messages. */
 export interface Messages {
   readonly type: "messages";
   readonly data: Uint8Array;

@@ -1,4 +1,4 @@
-// What a hello is answered with, and who is refused.
+// How a hello is answered, and which peers are refused.
 
 import { expect, test } from "vitest";
 import { GENERATION } from "../../../test/support/lone-node.js";

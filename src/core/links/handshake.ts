@@ -24,7 +24,7 @@ import type { LinkPurposes } from "./link-purposes.js";
 import type { LinkState, LinkTable } from "./link-table.js";
 import type { NeighbourLinks } from "./neighbour-links.js";
 
-/** What it stands on. */
+/** The dependencies of {@link Handshake}. */
 export interface HandshakeContext {
   readonly address: string;
   readonly capabilities: MemberCapabilities;
@@ -51,7 +51,7 @@ export interface HandshakeContext {
   readonly view: NodeView;
 }
 
-/** Takes in who is at the other end of a link. */
+/** Handles the hello of each link. */
 export class Handshake {
   readonly #parts: HandshakeContext;
 
@@ -67,7 +67,7 @@ export class Handshake {
     }
     const { address, generation } = hello;
     const isOurs = hello.process === this.#parts.process;
-    // What we say to a seed merges clusters, and what we answer does not: this is what we said.
+    // Our hello to a seed has `isMerging` set and our reply never does, so this is an echo of our own hello.
     if (isOurs && link.isOutbound && hello.isMerging) return this.#parts.control.refuse(link, ECHO);
     if (address === this.#parts.address) return this.#onOwnAddress(link, isOurs, generation, now);
     const isFirst = !link.isReady;
@@ -106,23 +106,23 @@ export class Handshake {
     else this.#parts.purposes.serve(link, now);
   }
 
-  /** Who answers goes by our own address: ourselves, by an alias of it as a seed too, or another. */
+  /** The other side claims our own address. It is this process (perhaps through an alias as a seed) or a rival. */
   #onOwnAddress(link: LinkState, isOurs: boolean, generation: number, now: number): void {
     const { address, control, purposes, addressConflict } = this.#parts;
-    // Our other end has to see that too.
+    // The dialling end must find out too.
     if (!link.isOutbound) control.send(link, control.hello(link));
     purposes.serve(link, now);
     control.close(link, "linked to itself");
-    // Whoever answers elsewhere proves nothing of who is at our address.
+    // An answer from another address does not show which process is at ours.
     const isAtOurs = link.isOutbound && link.address === address;
     const ip = link.isOutbound ? undefined : link.host;
     addressConflict.onAnswer({ isOurs, generation, ip }, isAtOurs, now);
   }
 
-  /** Whether the other side is of our cluster, from now on too. Who is not is told so, and refused. */
+  /** Whether the other side is in our cluster, or merges into it now. Otherwise it is refused, with the reason. */
   #isOfOneCluster(link: LinkState, hello: Hello, now: number): boolean {
     const { clusterIds, isMerging, process } = hello;
-    // A version that knows no clusters.
+    // A version without cluster ids.
     if (process === 0) return true;
     const ids = this.#parts.clusterIds;
     if (!ids.knowsOneOf(clusterIds)) {
@@ -135,7 +135,7 @@ export class Handshake {
     }
     this.#parts.warnings.clear("other-cluster", hello.address);
     if (!ids.merge(clusterIds)) return true;
-    // Those whom we are linked to hear of it before they hear of any member of the other side.
+    // Our linked peers must learn the new ids before they hear of any member of the other cluster.
     this.#parts.control.tellHello();
     return true;
   }
@@ -150,7 +150,7 @@ export class Handshake {
     return cluster !== "" && ids.isEmpty !== (clusterIds.length === 0);
   }
 
-  /** We go on, and so do they. */
+  /** Refuses a peer of another cluster. Both clusters carry on separately. */
   #onOtherCluster(link: LinkState, { address, clusterIds }: Hello, now: number): void {
     if (!link.isOutbound) this.#parts.control.send(link, this.#parts.control.hello(link));
     if (clusterIds.length === 0 || this.#parts.clusterIds.isEmpty) {
@@ -165,14 +165,14 @@ export class Handshake {
     this.#refuseOther(link, address, "it is of another cluster", now);
   }
 
-  /** Where a member of ours was at that address, its process has ended. */
+  /** If one of our members was at this address, its process has ended. */
   #refuseOther(link: LinkState, address: string, reason: string, now: number): void {
     this.#parts.control.refuse(link, reason);
     if (this.#parts.links.to(address) === undefined)
       this.#parts.detector.onLinkBroken(address, reason, now);
   }
 
-  /** A seed has answered once the exchange with it is over: by then it is listed. */
+  /** A seed counts as answered once the exchange with it is over, because it is listed by then. */
   onSeedHeard(link: LinkState, now: number): void {
     if (!this.#parts.purposes.isForSeed(link) || !link.isReady) return;
     const isAsked =
@@ -190,7 +190,7 @@ export class Handshake {
     }
   }
 
-  /** A seed that said hello and then nothing has answered all the same. */
+  /** A seed that sent a hello and then nothing still counts as answered. */
   goOnWithSeeds(now: number): void {
     for (const linkId of this.#parts.purposes.seedLinkIds()) {
       const link = this.#parts.links.get(linkId);

@@ -3,10 +3,10 @@
 import { parseAddress } from "../base/address.js";
 import type { Hello } from "./frames.js";
 
-/** The protocol versions that are spoken. */
+/** The protocol version that this peer speaks. */
 export const PROTOCOL_VERSION = 1;
 
-/** What a peer can that not all can, as the numbers whose sum its hello tells. */
+/** Optional features, as the bits whose sum a hello carries. */
 export const CAPABILITIES = {
   requests: 1,
   topics: 2,
@@ -18,10 +18,10 @@ export const CAPABILITIES = {
   /** Shards and singletons, and the owner rules that came with them. */
   shards: 64,
 } as const;
-/** All that this version can. */
+/** All capabilities of this version. */
 export const OWN_CAPABILITIES = Object.values<number>(CAPABILITIES).reduce((sum, bit) => sum | bit);
 
-/** Why we do not link with a peer that says this; undefined when we do. */
+/** Why we refuse a peer with this hello; undefined if we accept it. */
 export function helloFault(hello: Hello, ownCluster: string): string | undefined {
   const { cluster, minVersion, maxVersion, address } = hello;
   if (cluster !== ownCluster) {

@@ -30,7 +30,7 @@ import type { LinkOutcome, LinkPurpose, LinkPurposes } from "./link-purposes.js"
 import { isHung, type LinkState, type LinkTable } from "./link-table.js";
 import type { NeighbourLinks } from "./neighbour-links.js";
 
-/** What it stands on. */
+/** The dependencies of {@link LinkControl}. */
 export interface LinkControlContext {
   readonly address: string;
   readonly cluster: string;
@@ -64,7 +64,7 @@ export interface LinkControlContext {
   readonly warnings: Warnings;
 }
 
-/** Opens links, and ends them. */
+/** Opens and closes links. */
 export class LinkControl {
   readonly #parts: LinkControlContext;
 
@@ -72,7 +72,7 @@ export class LinkControl {
     this.#parts = parts;
   }
 
-  /** Opens a link; with an exchange where we want to know what the other side knows. */
+  /** Opens a link. With `exchange`, it also starts an exchange on it. */
   open(address: string, purpose: LinkPurpose, exchange: boolean, now: number): LinkState {
     const link = this.#parts.links.addOutbound(address, now);
     link.isMerging = this.#mergesBy(purpose, address) || this.#parts.seeds.leadsTo(address);
@@ -88,8 +88,8 @@ export class LinkControl {
   }
 
   /**
-   * Seeds merge clusters, and so do those of whom legacy peers tell us, which know no clusters; memory does
-   * not. Who has members and no id has met only peers of versions that know none.
+   * Links to seeds merge clusters, and so do links to addresses from legacy peers, which know no clusters. Links to
+   * remembered addresses do not. A peer with members but no id has met only versions without ids.
    */
   #mergesBy(purpose: LinkPurpose, address: string): boolean {
     if (purpose.type === "seed") return true;
@@ -138,7 +138,7 @@ export class LinkControl {
     return isInDoubt ? this.openOther(address, now) : undefined;
   }
 
-  /** A new link, where there may be one more. */
+  /** Opens a new link, unless the link limit is reached. */
   openOther(address: string, now: number): LinkState | undefined {
     if (this.#parts.links.size >= this.#parts.limits.maxLinks) return undefined;
     return this.open(address, { type: "other" }, false, now);
@@ -155,13 +155,13 @@ export class LinkControl {
     this.askElsewhere(link, this.#parts.now);
   }
 
-  /** A link is over that was no longer needed: what was asked on it is asked again. */
+  /** An unneeded link was closed, so the probes that were pending on it are repeated. */
   askElsewhere({ id, address }: LinkState, now: number): void {
     const lost = this.#parts.probes.endAllOn(id).filter((probe) => !probe.isMissed);
     if (address !== undefined && lost.length > 0) this.#parts.detector.onUnneeded(address, now);
   }
 
-  /** The link is no more; what it was opened for, and has not come to pass, has failed. */
+  /** Removes a link. If its purpose was not yet served, that purpose has failed. */
   forget(link: LinkState, reason: string, outcome: LinkOutcome = { type: "failed", reason }): void {
     this.#parts.links.delete(link.id);
     if (link.isReady) this.#parts.effects.push({ type: "link-over", linkId: link.id });
@@ -210,7 +210,7 @@ export class LinkControl {
     this.#parts.effects.push({ type: "refuse-link", linkId, reason });
   }
 
-  /** Once more, on all links on which we have said it: something of it has changed. */
+  /** Resends our hello on every link that already had it, because its content has changed. */
   tellHello(): void {
     for (const link of this.#parts.links.values()) {
       if (link.isReady || link.isOutbound) this.send(link, this.hello(link));
@@ -242,7 +242,7 @@ export class LinkControl {
     if (address === undefined || this.#parts.view.isLeaving) return;
     if (!isReady) this.#parts.neighbourLinks.onLinkFailed(address, now);
     if (end === "unserved") {
-      // From here on it is the legacy protocol's to look for.
+      // From now on the legacy protocol looks for this member.
       this.#parts.former.delete(address);
       this.#parts.effects.push({ type: "dialect", address, dialect: "seed" });
     }
@@ -260,7 +260,7 @@ export class LinkControl {
     if (ready.every(isHung)) for (const link of ready) this.close(link, "nothing comes over it");
   }
 
-  /** A machine that vanished has ended none of its links; nobody is at their other end any more. */
+  /** Closes links to earlier boots at this address. A machine that vanishes does not close its links. */
   closeBefore(address: string, generation: number): void {
     for (const link of this.#parts.links.readyBefore(address, generation)) {
       this.close(link, "its process has ended");

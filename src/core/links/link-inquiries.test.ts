@@ -1,5 +1,4 @@
-// Asking others for their links and telling ours, by one core with forged peers at its links: how
-// often, how many at once, and what comes of it when nobody answers.
+// Link inquiries between one core and forged peers: their rate, their concurrency, and their timeouts.
 
 import { describe, expect, test } from "vitest";
 import { type ForgedPeer, forged, LoneNode } from "../../../test/support/lone-node.js";
@@ -17,7 +16,7 @@ const LINK = {
   isLatestProbeTimely: true,
 };
 
-/** A core that has links to so many members. */
+/** A core with links to `count` members. */
 function linkedTo(count: number): { lone: LoneNode; peers: ForgedPeer[] } {
   const lone = new LoneNode();
   const peers = Array.from({ length: count }, (_, index) => lone.meets(addressOf(index + 2)));
@@ -29,7 +28,7 @@ function ask(lone: LoneNode, id: number, address: string, timeoutMs = TIMEOUT_MS
   lone.act((core, now) => core.askLinks(id, address, timeoutMs, now));
 }
 
-/** The numbers of the questions that a peer was asked. */
+/** The sequence numbers of the inquiries that a peer received. */
 function questionsTo(peer: ForgedPeer | undefined): number[] {
   const frames = peer?.received ?? [];
   return frames.flatMap((frame) => (frame.type === "links-request" ? [frame.seq] : []));
@@ -80,7 +79,7 @@ describe("a peer that asks", () => {
     ask(lone, 2, one?.address ?? "");
     const [seq = 0, ...more] = questionsTo(one);
     expect(more).toEqual([]);
-    // The word of somebody else, or to another question, is none.
+    // An answer from another peer, or with another sequence number, is ignored.
     other?.sends({ type: "links", seq, links: [LINK] });
     one?.sends({ type: "links", seq: seq + 1, links: [LINK] });
     expect(lone.inquiries).toEqual([]);
@@ -136,7 +135,7 @@ describe("a peer that asks", () => {
     const strangers = Array.from({ length: 200 }, (_, index) => addressOf(100 + index));
     lone.knows(...strangers);
     const before = lone.opened.length;
-    // Nobody answers these: each gives its place to the next at its end.
+    // Nobody answers these, so each frees its slot when it times out.
     for (const [index, address] of strangers.entries()) ask(lone, index, address, 10);
     for (let round = 0; round < 10; round += 1) {
       lone.advance(10);
@@ -146,7 +145,7 @@ describe("a peer that asks", () => {
     }
     const opened = lone.opened.length - before;
     expect(opened).toBeGreaterThanOrEqual(INQUIRY_LINKS_PER_SECOND);
-    // Those that the overlay opens meanwhile are among them.
+    // The count includes the links that the overlay opens meanwhile.
     expect(opened).toBeLessThan(INQUIRY_LINKS_PER_SECOND + 12);
   });
 

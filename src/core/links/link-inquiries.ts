@@ -11,31 +11,31 @@ import type { Frame, Links, LinksRequest } from "./frames.js";
 import { linkDetails } from "./link-details.js";
 import type { LinkState, LinkTable } from "./link-table.js";
 
-/** Peers that are asked at once; the others wait for their turn. */
+/** Maximum number of concurrent inquiries. Further ones wait. */
 export const MAX_LINK_INQUIRIES = 16;
-/** Links opened in a second for the sake of asking, with a burst of as many. */
+/** The rate and burst of links opened for inquiries. */
 export const INQUIRY_LINKS_PER_SECOND = 20;
-/** The links that one answer tells of, those to neighbours first. */
+/** Maximum number of links in one answer. Links to neighbours come first. */
 export const MAX_LINKS_TOLD = 256;
 
-/** What inquiries work on. */
+/** The dependencies of {@link LinkInquiries}. */
 export interface LinkInquiriesContext {
   readonly table: MembershipTable;
   readonly links: LinkTable;
   readonly peerStatistics: PeerStatistics;
   readonly rejections: RejectionCounter;
   readonly probes: { nextSeq(): number };
-  /** The link to that member, opened where there is none. */
+  /** The link to a member, opened if there is none. */
   linkTo(address: string, now: number): LinkState | undefined;
   send(link: LinkState, frame: Frame): void;
   readonly control: { close(link: LinkState, reason: string): void };
   emit(end: LinkInquiryEnded): void;
 }
 
-/** One peer that is asked, or is to be, for all who want to know. */
+/** A pending inquiry to one peer, shared by all callers that asked about it. */
 interface Inquiry {
   readonly address: string;
-  /** The deadline of each who wants to know. */
+  /** Each caller's deadline, by id. */
   readonly deadlines: Map<number, number>;
   /** What was sent; undefined while it waits for its turn. */
   sent: SentInquiry | undefined;
@@ -44,7 +44,7 @@ interface Inquiry {
 interface SentInquiry {
   readonly seq: number;
   readonly link: LinkState;
-  /** Whether the link was opened for it. */
+  /** Whether the link was opened for this inquiry. */
   readonly isTemporary: boolean;
   readonly atMs: number;
 }
@@ -62,7 +62,7 @@ export class LinkInquiries {
     this.#rate = new RateLimit(INQUIRY_LINKS_PER_SECOND, now);
   }
 
-  /** Asks a member; what comes of it is told under that id. */
+  /** Asks a member for its links. The outcome is reported under `id`. */
   ask(id: number, address: string, timeoutMs: number, now: number): void {
     const inquiry = this.#inquiries.get(address) ?? {
       address,
@@ -74,7 +74,7 @@ export class LinkInquiries {
     this.#takeTurns(now);
   }
 
-  /** Another wants to know our links. */
+  /** Answers another peer's inquiry. */
   onRequest(link: LinkState, { seq }: LinksRequest, now: number): void {
     const { table, links, peerStatistics, rejections, send } = this.#context;
     if (now - link.linksToldAtMs < LINKS_TOLD_PERIOD_MS) {
@@ -87,7 +87,7 @@ export class LinkInquiries {
     send(link, { type: "links", seq, links: told.slice(0, MAX_LINKS_TOLD) });
   }
 
-  /** Another told us its links. */
+  /** Handles the answer to our inquiry. */
   onLinks(link: LinkState, { seq, links }: Links, now: number): void {
     const inquiry = this.#inquiryOn(link, seq);
     if (inquiry === undefined) return;
@@ -97,7 +97,7 @@ export class LinkInquiries {
     this.#takeTurns(now);
   }
 
-  /** What was asked on a link will not be answered. */
+  /** Fails the inquiries on a link that has ended. */
   onLinkEnded({ id: linkId }: LinkState, reason: string, now: number): void {
     for (const inquiry of this.#inquiries.values()) {
       if (inquiry.sent?.link.id !== linkId) continue;
@@ -128,7 +128,7 @@ export class LinkInquiries {
     return nextAtMs;
   }
 
-  /** Asks those whose turn it is. */
+  /** Sends the inquiries that may go now. */
   #takeTurns(now: number): void {
     this.#turnAtMs = Number.POSITIVE_INFINITY;
     let asked = 0;
@@ -141,7 +141,7 @@ export class LinkInquiries {
     }
   }
 
-  /** Whether a member can be asked now; where it cannot, notes when. */
+  /** Whether a member can be asked now. If not, schedules the next try. */
   #mayAsk(address: string, now: number): boolean {
     const link = this.#context.links.to(address);
     if (link === undefined) {
@@ -176,7 +176,7 @@ export class LinkInquiries {
     return sent?.seq === seq && sent.link === link ? inquiry : undefined;
   }
 
-  /** It is over; a link that nobody else has used meanwhile goes with it. */
+  /** Ends an inquiry, and closes its temporary link unless something else has used it. */
   #end({ address, sent }: Inquiry): void {
     this.#inquiries.delete(address);
     if (sent === undefined) return;

@@ -1,4 +1,4 @@
-// Which links are closed, and by whom: at the limit of each patience, and one millisecond past it.
+// Which links are closed, and by which side: at each time limit, and one millisecond past it.
 
 import { describe, expect, test } from "vitest";
 import { addressOf } from "../../../test/support/native-records.js";
@@ -7,7 +7,7 @@ import { careFor } from "./link-lifetime.js";
 import { type LinkState, LinkTable } from "./link-table.js";
 
 const [OWN, BOB] = [addressOf(1), addressOf(2)];
-/** An address before ours: of two links between us, the one that it opened is kept. */
+/** An address that sorts before ours: of two links between us, the one that it opened is kept. */
 const ABEL = addressOf(0);
 const KEEP = { type: "keep" };
 

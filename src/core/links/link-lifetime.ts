@@ -9,13 +9,13 @@ import {
 } from "../base/native-timing.js";
 import { isHung, type LinkState, type LinkTable } from "./link-table.js";
 
-/** What becomes of a link. */
+/** The decision about a link. */
 export type LinkLifetime =
   | { readonly type: "keep" }
   | { readonly type: "close"; readonly reason: string }
   | { readonly type: "refuse"; readonly reason: string };
 
-/** What that depends on beside the link. */
+/** The other inputs of the decision. */
 export interface LinkLifetimeContext {
   readonly links: LinkTable;
   readonly neighbours: ReadonlySet<string>;
@@ -26,13 +26,13 @@ export interface LinkLifetimeContext {
 
 const KEEP: LinkLifetime = { type: "keep" };
 
-/** Says what becomes of that link now. */
+/** Decides whether to keep, close or refuse a link now. */
 export function careFor(link: LinkState, context: LinkLifetimeContext, now: number): LinkLifetime {
   const { links, neighbours, pingPeriodMs } = context;
   const staleMs = Math.max(STALE_LINK_MS, STALE_LINK_PERIODS * pingPeriodMs);
   const silentMs = now - link.heardAtMs;
-  // The side that opened a second link closes it soon: where that was not heard of, the link would hide that the
-  // other one breaks.
+  // The opener of a second link soon closes it. If we missed that close, the dead link would hide a break of the other
+  // one.
   const isReplaced = (isHung(link) || silentMs > IDLE_LINK_MS) && links.isSuperfluous(link);
   if (isReplaced || silentMs > staleMs) {
     return { type: "close", reason: "nothing comes over it" };

@@ -18,14 +18,14 @@ export type LinkPurpose =
   | { readonly type: "own-address" }
   | { readonly type: "other" };
 
-/** What came of a link. */
+/** The outcome of opening a link. */
 export type LinkOutcome =
   | { readonly type: "served" }
   | { readonly type: "failed"; readonly reason: string }
   /** The other side speaks the legacy protocol. */
   | { readonly type: "served-otherwise" };
 
-/** What purposes work on. */
+/** The dependencies of {@link LinkPurposes}. */
 export interface LinkPurposesContext {
   readonly seeds: SeedDials;
   readonly dials: DialQueue;
@@ -39,7 +39,7 @@ export interface LinkPurposesContext {
 export class LinkPurposes {
   readonly #context: LinkPurposesContext;
   readonly #purposes = new Map<number, LinkPurpose>();
-  /** Those of them that are for a seed: asked for once a period, and mostly none. */
+  /** The links that are for a seed. Kept apart because they are queried every period, and usually there are none. */
   readonly #seedLinkIds = new Set<number>();
 
   constructor(context: LinkPurposesContext) {
@@ -55,12 +55,12 @@ export class LinkPurposes {
     return this.#seedLinkIds.has(link.id);
   }
 
-  /** The ids of the links to seeds that have not served yet. */
+  /** The ids of the links to seeds that have not answered yet. */
   seedLinkIds(): number[] {
     return [...this.#seedLinkIds];
   }
 
-  /** The link is gone. */
+  /** Removes an ended link, and reports its outcome. */
   delete(link: LinkState, outcome: LinkOutcome, now: number): void {
     const purpose = this.#purposes.get(link.id);
     this.#purposes.delete(link.id);
@@ -68,7 +68,7 @@ export class LinkPurposes {
     this.#tell(link, purpose, outcome, now);
   }
 
-  /** What the link was opened for has come to pass; it stays for other uses. */
+  /** Reports that the link has served its purpose. It stays open for other uses. */
   serve(link: LinkState, now: number): void {
     const purpose = this.#purposes.get(link.id);
     this.#purposes.set(link.id, { type: "other" });

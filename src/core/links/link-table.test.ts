@@ -1,5 +1,4 @@
-// The links of a peer: found by whom they lead to, and of two between one pair both ends use the
-// same one.
+// Links are found by remote address, and if a pair has two, both ends use the same one.
 
 import fc from "fast-check";
 import { describe, expect, test } from "vitest";
@@ -7,7 +6,7 @@ import { addressOf } from "../../../test/support/native-records.js";
 import { LinkTable } from "./link-table.js";
 
 const [OWN, BOB, CAROL] = [addressOf(1), addressOf(2), addressOf(3)];
-/** An address before ours: whom a link belongs to that both could have opened. */
+/** An address that sorts before ours, which decides the link to keep if both sides opened one. */
 const ABEL = addressOf(0);
 
 describe("a link", () => {
@@ -117,7 +116,7 @@ test("a link on which two probes in a row were not answered hangs: another is us
   accepted.missed = 2;
   expect(links.to(BOB)).toBe(opened);
   expect(links.readyTo(BOB)).toBeUndefined();
-  // None is closed for the sake of one that hangs itself.
+  // A link is never closed in favour of one that hangs too.
   expect([links.isSuperfluous(opened), links.isSuperfluous(accepted)]).toEqual([false, false]);
 });
 

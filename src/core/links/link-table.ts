@@ -1,5 +1,5 @@
-// A peer's inbound and outbound links, by remote peer. One link between two peers is enough; if there are two,
-// they use that of the smaller id.
+// A peer's inbound and outbound links, by remote peer. One link between two peers is enough; if there are two, they use
+// the one that the smaller address opened.
 
 import { bareIp, parseAddress } from "../base/address.js";
 
@@ -7,44 +7,41 @@ import { bareIp, parseAddress } from "../base/address.js";
 export interface LinkState {
   readonly id: number;
   readonly isOutbound: boolean;
-  /** Who is at the other end: whom we dialled, or who said so in its hello. */
+  /** The remote peer: the address that we dialled, or the one in its hello. */
   address: string | undefined;
-  /**
-   * The host at the other end: its IP address where that is known; else that of the address that we dialled,
-   * or that it says.
-   */
+  /** The remote host: its IP address if known, or else the host of the dialled or announced address. */
   host: string | undefined;
   /** The other side has said hello. */
   isReady: boolean;
-  /** We dialled the address that it goes by: so somebody is there. */
+  /** We dialled the address that the other side announces, which proves that the address is real. */
   isReached: boolean;
-  /** When the process at the other end was started, as its hello says; 0 before that. */
+  /** The remote process's start time, from its hello; 0 before that. */
   generation: number;
   /** The capabilities in its hello; undefined before that. */
   capabilities: number | undefined;
   readonly openedAtMs: number;
-  /** Whether it makes one cluster of two, where we opened it. */
+  /** For an outbound link, whether it merges two clusters. */
   isMerging: boolean;
-  /** When it was last used for something that it was opened for. */
+  /** When it was last used for real work. */
   usedAtMs: number;
-  /** When something last came over it. */
+  /** When it last received a frame. */
   heardAtMs: number;
-  /** Probes in a row that were not answered on it, with nothing heard since they were sent. */
+  /** Consecutive probes that went unanswered, with nothing received since they were sent. */
   missed: number;
   /** When a new link to the same process became ready while this one brought no answer. */
   bypassedAtMs: number;
-  /** When we were last asked for our links on it, and told them. */
+  /** When we last answered a link inquiry on it. */
   linksToldAtMs: number;
-  /** When we last asked the other side for its links on it. */
+  /** When we last sent a link inquiry on it. */
   linksAskedAtMs: number;
-  /** The time of day at the other side, less ours of the core, as its hello told; undefined: not told. */
+  /** The time of day in the other side's hello, minus the core's time; undefined if it sent none. */
   clockOffsetMs: number | undefined;
 }
 
-/** From so many on a link hangs: TCP waits ever longer, or the other end is no longer there. */
+/** A link hangs after this many missed probes: TCP is backing off, or the other end is gone. */
 const HUNG_PROBES = 2;
 
-/** True when a fresh link is better than to wait for this one. */
+/** True if opening a fresh link is better than waiting for this one. */
 export function isHung({ missed }: LinkState): boolean {
   return missed >= HUNG_PROBES;
 }
@@ -62,7 +59,7 @@ export class LinkTable {
     this.#limit = limit;
   }
 
-  /** True when there are as many links as there may be. */
+  /** True at the link limit. */
   get isFull(): boolean {
     return this.#links.size >= this.#limit;
   }
@@ -85,20 +82,20 @@ export class LinkTable {
     return this.#add(this.#lastId, true, address, now);
   }
 
-  /** Adds a link that another opened, under an id below zero. */
+  /** Adds an inbound link, which has a negative id. */
   addInbound(id: number, now: number): LinkState {
     return this.#add(id, false, undefined, now);
   }
 
-  /** A hello came from that IP address. */
+  /** Records the IP address that a hello came from. */
   setRemoteIp(id: number, ip: string): void {
     const link = this.#links.get(id);
     if (link !== undefined) link.host = bareIp(ip);
   }
 
-  /** The other side has said who it is, and since when it runs. */
+  /** Records the address and generation in the other side's hello. */
   setReady(link: LinkState, address: string, generation: number): void {
-    // One port may say that it is many.
+    // One port could claim many addresses.
     link.isReached = link.isOutbound && link.address === address;
     if (link.address !== address) {
       this.#unindex(link);
@@ -110,7 +107,7 @@ export class LinkTable {
     link.generation = generation;
   }
 
-  /** It says of itself that it began then, since it rose above what was said of its address: so on all its links. */
+  /** The remote peer raised its generation to refute a claim about its address. Updates all its links. */
   noteGeneration({ address = "", generation: former }: LinkState, generation: number): void {
     if (generation <= former) return;
     for (const link of this.#byAddress.get(address) ?? []) {
@@ -125,7 +122,7 @@ export class LinkTable {
     }
   }
 
-  /** Ready links to processes that ran at an address before the one of that generation. */
+  /** The ready links to boots at this address that are older than `generation`. */
   readyBefore(address: string, generation: number): LinkState[] {
     const links = this.#byAddress.get(address) ?? [];
     return links.filter((link) => link.isReady && link.generation < generation);
@@ -139,7 +136,7 @@ export class LinkTable {
     return link;
   }
 
-  /** The link to use towards that member, ready or on its way to be; undefined when there is none. */
+  /** The best link to a member, ready or still opening; undefined if there is none. */
   to(address: string): LinkState | undefined {
     const links = this.#byAddress.get(address);
     if (links === undefined) return undefined;
@@ -153,18 +150,18 @@ export class LinkTable {
     return this.#byAddress.get(address)?.some((link) => link.isOutbound && !link.isReady) ?? false;
   }
 
-  /** True while a link stands that we opened to that address, and that it answered by that name. */
+  /** True while we have an outbound link to this address, and the peer there announced the same address. */
   isReached(address: string): boolean {
     return this.#byAddress.get(address)?.some((link) => link.isReached) ?? false;
   }
 
-  /** The ready link to that member, where it does not hang. */
+  /** The ready link to a member, unless it hangs. */
   readyTo(address: string): LinkState | undefined {
     const link = this.to(address);
     return link?.isReady === true && !isHung(link) ? link : undefined;
   }
 
-  /** Everyone to whom there is a ready link. */
+  /** The addresses with a ready link. */
   readyAddresses(): string[] {
     const addresses = new Set<string>();
     for (const { address, isReady } of this.#links.values()) {
@@ -173,7 +170,7 @@ export class LinkTable {
     return [...addresses];
   }
 
-  /** True when a link to any other than that member is ready. */
+  /** True if a link to any other member is ready. */
   hasReadyBeside(address: string): boolean {
     for (const link of this.#links.values()) {
       if (link.isReady && link.address !== address) return true;
@@ -191,7 +188,7 @@ export class LinkTable {
   #isBetter(link: LinkState, than: LinkState): boolean {
     if (isHung(link) !== isHung(than)) return !isHung(link);
     if (link.isReady !== than.isReady) return link.isReady;
-    // One that brought no answer may have been forgotten by something on the way.
+    // A link that missed an answer may have been dropped by a middlebox.
     if (link.missed > 0 !== than.missed > 0) return link.missed === 0;
     const isPreferred = this.#isBySmallerId(link);
     if (isPreferred !== this.#isBySmallerId(than)) return isPreferred;

@@ -1,4 +1,4 @@
-// The links to the neighbours: how many are opened in a second, and which of them count.
+// The rate at which links to neighbours are opened, and which links count against it.
 
 import { beforeEach, describe, expect, test } from "vitest";
 import { forged, GENERATION } from "../../../test/support/lone-node.js";
@@ -13,7 +13,7 @@ import { LinkTable } from "./link-table.js";
 import { NeighbourLinks } from "./neighbour-links.js";
 
 const MEMBERS = 4;
-/** No newcomer any more. */
+/** Late enough for the peer to be no newcomer. */
 const START_MS = NEWCOMER_MS + LINK_PATIENCE_MS;
 
 let table: MembershipTable;
@@ -44,7 +44,7 @@ beforeEach(() => {
   overlay.maintain(START_MS);
 });
 
-/** The one that was opened last, when no other was. */
+/** The one link that was opened since the last call. */
 function theOpened(): string {
   const [address, ...others] = opened.splice(0);
   expect(others).toEqual([]);

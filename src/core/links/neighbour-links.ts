@@ -15,14 +15,14 @@ import type { MembershipTable } from "../membership/membership-table.js";
 import type { WallClock } from "../self/wall-clock.js";
 import { isHung, type LinkTable } from "./link-table.js";
 
-/** What an overlay works on. */
+/** The dependencies of {@link NeighbourLinks}. */
 export interface NeighbourLinksContext {
   readonly table: MembershipTable;
   readonly links: LinkTable;
   readonly wallClock: WallClock;
   readonly massJoin: Pick<MassJoin, "postponedUntilMs" | "awaitsDial">;
   readonly random: Random;
-  /** It remembers as many failed dials as there may be links. */
+  /** `maxLinks` also bounds the number of remembered dial failures. */
   readonly limits: { readonly maxLinks: number };
   readonly control: {
     open(address: string, purpose: { type: "other" }, exchange: boolean, now: number): unknown;
@@ -34,11 +34,11 @@ export class NeighbourLinks {
   readonly #context: NeighbourLinksContext;
   readonly #startedAtMs: number;
   readonly #rate: RateLimit;
-  /** Until when a neighbour that could not be linked is left alone, and how often it failed. */
+  /** For each neighbour that could not be linked: the number of failures, and the end of its backoff. */
   readonly #failures = new Map<string, { attempts: number; untilMs: number }>();
-  /** Since when a neighbour is without a link. */
+  /** Since when each neighbour has had no link. */
   readonly #unlinkedSince = new Map<string, number>();
-  /** Neighbours to whom a link was opened of which it is not known yet what came of it. */
+  /** Neighbours with a link attempt whose outcome is not known yet. */
   readonly #opened = new Set<string>();
   #listVersion = -1;
   #dueAtMs: number;
@@ -55,7 +55,7 @@ export class NeighbourLinks {
     return this.#dueAtMs;
   }
 
-  /** Links to the neighbours to whom there is none, a few at a time. */
+  /** Opens the missing links to neighbours, a few at a time. */
   maintain(now: number): void {
     const { table, links, massJoin } = this.#context;
     const isChanged = this.#listVersion !== table.listVersion;
@@ -76,8 +76,8 @@ export class NeighbourLinks {
   }
 
   /**
-   * A link to who turned out not to answer cost nearly nothing, so that it does not count: after the
-   * loss of most of the cluster, many are tried before one answers.
+   * Refunds attempts at members that turned out not to answer, which cost almost nothing. After most of a cluster is
+   * lost, many must be tried before one answers.
    */
   #giveBack(): void {
     const { table } = this.#context;
@@ -88,18 +88,18 @@ export class NeighbourLinks {
     }
   }
 
-  /** A link has gone, or hangs: it is looked at soon. */
+  /** Schedules maintenance now, because a link has ended or hangs. */
   hurry(now: number): void {
     this.#dueAtMs = Math.min(this.#dueAtMs, now);
   }
 
-  /** True while a member that could not be linked is left alone. */
+  /** True while a member is in backoff after a failed link. */
   isResting(address: string, now: number): boolean {
     const failure = this.#failures.get(address);
     return failure !== undefined && now < failure.untilMs;
   }
 
-  /** There is a reason to try it again at once. */
+  /** Ends a member's backoff, so that it can be tried at once. */
   forgetFailure(address: string): void {
     this.#failures.delete(address);
   }
@@ -130,7 +130,7 @@ export class NeighbourLinks {
     } else this.#dueAtMs = Math.min(this.#dueAtMs, this.#rate.nextAtMs(now));
   }
 
-  /** A newcomer dials; of two that learn of each other together, the smaller id does. */
+  /** A newcomer dials first. If two peers learn of each other at the same time, the smaller address does. */
   #patienceMs(address: string, now: number): number {
     if (this.#context.massJoin.awaitsDial(address, now)) return NEWCOMER_MS;
     if (now - this.#startedAtMs < NEWCOMER_MS) return 0;

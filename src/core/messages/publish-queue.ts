@@ -10,7 +10,7 @@ import type { LogId } from "./topic-frames.js";
 import { CONFIRM_DELAY_MS, JOIN_MS, STALL_MS } from "./topic-timing.js";
 import type { TopicsContext } from "./topics-context.js";
 
-/** Who confirms retained messages: all members, or the neighbours, which will pass them on. */
+/** The members that must confirm retained messages: all, or only the neighbours, which will pass them on. */
 export type Reach = "all" | "neighbours";
 
 /** The dependencies of {@link PublishQueue}. */
@@ -63,7 +63,10 @@ export class PublishQueue {
   #lastId = 0;
   readonly #rounds: Round[] = [];
   readonly #flushes = new Set<Flush>();
-  /** What has grown since the last round; and the logs since the last round that reached all members. */
+  /**
+   * The logs and channels that grew since the last round, and the logs that grew since the last round that reached all
+   * members.
+   */
   #changedLogs = new Set<HeldLog>();
   readonly #changedChannels = new Set<string>();
   readonly #unflushedLogs = new Set<HeldLog>();
@@ -71,7 +74,7 @@ export class PublishQueue {
   /** Messages without retention that wait until this peer knows the subscribers. */
   #held: { readonly log: LogId; readonly batch: Batch }[] = [];
   #registry: "unread" | "reading" | "read" = "unread";
-  /** Since when messages wait for the join, and when that is next looked at. */
+  /** When messages began to wait for the join, and the time of the next check. */
   #hold: { readonly sinceMs: number; pollAtMs: number } | undefined;
 
   constructor(parts: PublishQueueParts) {

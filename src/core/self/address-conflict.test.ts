@@ -1,5 +1,5 @@
-// Two processes at one address: who is reached there keeps it, and the other keeps still; and where both
-// are, neither tells everyone of it all the time.
+// Two processes at one address: the one that is reached there keeps it, and the other stays quiet. If both are reached,
+// their refutations are rate limited.
 
 import { beforeEach, describe, expect, test } from "vitest";
 import { nativeRecord } from "../../../test/support/native-records.js";

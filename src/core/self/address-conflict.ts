@@ -13,32 +13,32 @@ import {
 import { GENERATION_EPOCH_MS } from "../base/own-record.js";
 import type { MemberRecord } from "../membership/member-record.js";
 
-/** Outdone so often in a row, it is no clock that was set back. */
+/** Being superseded this many times in a row cannot be explained by a clock that was set back. */
 const OFTEN = 4;
 
 /** What a peer does about a conflict. */
 export interface ConflictActions {
   /** Opens a link to our own address; ends with {@link AddressConflict.onAnswer} or {@link AddressConflict.onNoAnswer}. */
   dialOwnAddress(now: number): void;
-  /** Rises above what was said of us. */
+  /** Raises our record above the claim. */
   riseAbove(claim: MemberRecord, now: number): void;
-  /** Another answers at our address: nothing more is to be said or done by us. */
+  /** Another process answers at our address, so this peer must go quiet. */
   onYield(now: number): void;
-  /** Nobody else answers there any more. */
+  /** The other process no longer answers there. */
   onResume(now: number): void;
   onConflict(message: string, now: number): void;
 }
 
-/** Who said hello as the one at our address. */
+/** The sender of a hello that claims our address. */
 export interface Answer {
   /** It was this process itself. */
   readonly isOurs: boolean;
   readonly generation: number;
-  /** Where it called from; undefined where we dialled it. */
+  /** The IP address that it called from; undefined if we dialled it. */
   readonly ip?: string | undefined;
 }
 
-/** One peer's care for its address. */
+/** Handles conflicts over this peer's address. */
 export class AddressConflict {
   readonly #context: ConflictActions;
   readonly #address: string;
@@ -46,9 +46,9 @@ export class AddressConflict {
   #isDialling = false;
   #roseAtMs = Number.NEGATIVE_INFINITY;
   #timesInARow = 0;
-  /** What we have not outdone yet, and when we shall. */
+  /** A claim that we have not refuted yet, and when we will. */
   #held: { readonly claim: MemberRecord; readonly dueAtMs: number } | undefined;
-  /** While we keep still: when we look again, and how long we wait after that. */
+  /** While we stay quiet: the time of the next check, and the pause after it. */
   #still: { readonly lookAtMs: number; readonly waitMs: number } | undefined;
 
   /** `startedAt`: when this process began, in milliseconds since 2024. */
@@ -58,7 +58,7 @@ export class AddressConflict {
     this.#context = context;
   }
 
-  /** True while another goes by our address, and we keep still. */
+  /** True while we stay quiet because another process uses our address. */
   get hasYielded(): boolean {
     return this.#still !== undefined;
   }
@@ -68,7 +68,7 @@ export class AddressConflict {
     return this.#still?.lookAtMs ?? this.#held?.dueAtMs ?? Number.POSITIVE_INFINITY;
   }
 
-  /** Someone lives at our address by a record that we did not write, and that beats ours. */
+  /** A live record at our address supersedes ours, and we did not write it. */
   onOutdone(claim: MemberRecord, now: number): void {
     if (this.hasYielded) return;
     this.#look(now);
@@ -84,7 +84,7 @@ export class AddressConflict {
     else this.#held = { claim, dueAtMs };
   }
 
-  /** Whoever is at our address said hello: on a link that we dialled, or on one that it did. */
+  /** A hello claimed our address, on an outbound or an inbound link. */
   onAnswer({ isOurs, generation, ip }: Answer, isDialledByUs: boolean, now: number): void {
     if (isDialledByUs) this.#isDialling = false;
     if (isOurs) {
@@ -144,7 +144,7 @@ export class AddressConflict {
   }
 }
 
-/** The last time that a `Date` can be; others may say that they began later. */
+/** The latest time that a `Date` can hold. Other peers may claim a later start. */
 const LAST_DATE_MS = 8_640_000_000_000_000;
 
 function timeOf(generation: number): string {

@@ -1,4 +1,4 @@
-// Whose word on the time of day counts.
+// Which peers' clocks count.
 
 import { beforeEach, expect, test } from "vitest";
 import { addressOf } from "../../../test/support/native-records.js";
@@ -43,7 +43,7 @@ function newComparison(): ClockComparison {
   });
 }
 
-/** A peer tells the time on a link that we dialled, or on one that it did. */
+/** A peer reports its time on an outbound or an inbound link. */
 function tells(
   index: number,
   leadMs: number,

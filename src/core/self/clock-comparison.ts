@@ -7,13 +7,13 @@ import { CLOCK_COMPARISON_MS, COMPARED_PERIODS } from "../base/native-timing.js"
 import type { LinkState, LinkTable } from "../links/link-table.js";
 import { FEWEST_CLOCKS, medianOf, type WallClock } from "./wall-clock.js";
 
-/** What the care for the clock works on. */
+/** The dependencies of {@link ClockComparison}. */
 export interface ClockComparisonContext {
   /** The host of our own address. */
   readonly ownHost: string | undefined;
   readonly wallClock: WallClock;
   readonly links: LinkTable;
-  /** After a step, what others told is asked again for so long, and believed once heard that much later. */
+  /** After a clock jump, a link's report counts again once the link is heard a ping period later. */
   readonly timing: { readonly pingPeriodMs: number };
   /** True while no other member is listed. */
   isAlone(): boolean;
@@ -22,36 +22,36 @@ export interface ClockComparisonContext {
 
 /** What a peer does about its clock. */
 interface ClockActions {
-  /** The time that we go by is another. */
+  /** The peer's time has changed. */
   onClockChanged(now: number): void;
-  /** Opens links to so many members that we have not dialled, which tell their time on them. */
+  /** Opens links to `count` members that we have not dialled, to learn their time. */
   dialForClocks(count: number, now: number): void;
-  /** Most of those that are linked to us go by a time that is as far from ours; undefined: they do not. */
+  /** Most linked peers' time is `leadMs` from ours; undefined if it is not far. */
   onClocksCompared(leadMs: number | undefined, now: number): void;
 }
 
 /**
- * With more links than that, what they tell is looked at once in so long: each look goes over all of them, and a
- * seed is told the time by everyone that joins.
+ * With more links than this, comparisons are rate limited: each one scans all links, and a seed is told the time by
+ * every peer that joins.
  */
 const MANY_LINKS = 32;
 
-/** One peer's care for its clock. */
+/** Keeps one peer's time in line with the others'. */
 export class ClockComparison {
   readonly #context: ClockComparisonContext;
-  /** When this machine's clock was last seen to have stepped. */
+  /** When this machine's clock last jumped. */
   #steppedAtMs = Number.NEGATIVE_INFINITY;
   #lookedAtMs = Number.NEGATIVE_INFINITY;
-  /** Whether something was told since then. */
+  /** Whether a clock was reported since the last comparison. */
   #isUnseen = false;
-  /** Of which links it is known that they go by our time, all of them; undefined where that is not so. */
+  /** The hash of the links when all of them agreed with our time; undefined if they did not. */
   #agreeing: number | undefined;
 
   constructor(context: ClockComparisonContext) {
     this.#context = context;
   }
 
-  /** The other side of a link told its time of day, in milliseconds since 2024; 0 where it does not. */
+  /** The other side of a link reported its time of day, in milliseconds since 2024; 0 for none. */
   onTold(link: LinkState, clock: number, now: number): void {
     if (clock === 0) return;
     link.clockOffsetMs = clock - now;
@@ -68,7 +68,7 @@ export class ClockComparison {
     this.#context.wallClock.hear(clocks);
   }
 
-  /** This machine's clock went ahead by so much of its monotonic one. */
+  /** The wall clock jumped by `byMs` against the monotonic clock. */
   onStep(byMs: number, now: number): void {
     const { wallClock, isAlone, selfCorrection } = this.#context;
     this.#steppedAtMs = now;
@@ -99,7 +99,7 @@ export class ClockComparison {
     if (missing > 0) selfCorrection.dialForClocks(missing, now);
   }
 
-  /** A number for the links on which the time was told: another one for others. */
+  /** A hash of the set of links that reported a time. */
   get #linksTold(): number {
     let links = 0;
     for (const { id, clockOffsetMs } of this.#context.links.values()) {
@@ -141,8 +141,7 @@ export class ClockComparison {
   }
 
   /**
-   * Where the machine slept, what a link told before is as old as the sleep was long: only a link that still
-   * carries something counts.
+   * After a sleep, an earlier report is off by the length of the sleep. Only links that are new or still active count.
    */
   #isFresh({ openedAtMs, heardAtMs }: LinkState): boolean {
     const countsFromMs = this.#steppedAtMs + this.#context.timing.pingPeriodMs;

@@ -1,4 +1,4 @@
-// How a peer tells the others that it leaves. `leaving.ts` tracks who has heard of it.
+// How a peer tells the others that it is leaving. `leaving.ts` tracks which of them have heard.
 
 import type { NativeTiming } from "../base/native-timing.js";
 import type { Probes } from "../detection/pending-probes.js";
@@ -13,7 +13,7 @@ import type { Updates } from "../updates/updates.js";
 import { type Leaving, leftLately } from "./leaving.js";
 import type { WallClock } from "./wall-clock.js";
 
-/** What the announcement works on. */
+/** The dependencies of the announcement. */
 export interface AnnouncementContext {
   readonly address: string;
   readonly control: LinkControl;

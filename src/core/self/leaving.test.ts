@@ -1,5 +1,4 @@
-// Our own leaving: it ends once all have heard of it, one of those that stay among them, or when its time
-// is over.
+// A leave ends when all told peers have heard of it, including one that stays, or at its timeout.
 
 import { describe, expect, test } from "vitest";
 import { forged, LoneNode } from "../../../test/support/lone-node.js";

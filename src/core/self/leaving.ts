@@ -1,37 +1,37 @@
-// Our own leaving: who has to be told, and when it ends, told or not.
+// Tracks our own leave: which peers must be told, and when it ends.
 
 import { LEFT_LATELY_MS } from "../base/native-timing.js";
 import type { MemberRecord } from "../membership/member-record.js";
 
-/** How a departure ended: so many neighbours have answered since they were told, so many not. */
+/** How a leave ended: the numbers of peers that did and did not acknowledge it. */
 export interface LeavingEnd {
   readonly told: number;
   readonly untold: number;
 }
 
-/** What a departure works on. */
+/** The dependencies of {@link Leaving}. */
 export interface LeavingContext {
-  /** Tells these of it, each over a link made for that. */
+  /** Announces the leave to these members, each over a new link. */
   tell(addresses: readonly string[]): void;
-  /** Members that are still listed, those who would notice first. */
+  /** The listed members that would be the first to notice our absence. */
   listed(): Iterable<string>;
   onEnded(end: LeavingEnd): void;
 }
 
-/** So many are told over links made for it, where all that were linked to leave too. */
+/** Maximum number of further members to tell over new links, if all linked peers are leaving too. */
 export const MAX_TOLD_LATE = 32;
-/** They also hear of at most so many others that left lately. */
+/** Maximum number of other recent leaves that they are also told of. */
 export const MOST_LEFT_LATELY = 64;
 
-/** A peer's leaving, which begins at most once. */
+/** A peer's leave, which begins at most once. */
 export class Leaving {
   readonly #context: LeavingContext;
   readonly #untold = new Set<string>();
-  /** Who has heard of it, and stays as far as we know. */
+  /** The peers that have heard of the leave, and that stay as far as we know. */
   readonly #heard = new Set<string>();
-  /** All who were told, or were to be. */
+  /** All peers that we told or tried to tell. */
   readonly #tried = new Set<string>();
-  /** Told over a link made for that, as is each whose own ended before it answered; no more than once. */
+  /** The peers told over a new link, such as those whose link ended before they answered. Each gets one such try. */
   readonly #toldAnew = new Set<string>();
   #toTellAnew: string[] = [];
   #lost = 0;
@@ -53,12 +53,12 @@ export class Leaving {
     return this.#hasEnded;
   }
 
-  /** When it ends, whoever was told by then; never, before it begins. */
+  /** The leave's deadline; Infinity before it begins. */
   get endsAtMs(): number {
     return this.#endsAtMs ?? Number.POSITIVE_INFINITY;
   }
 
-  /** Each of these is told; the answer to a probe after `lastSeq`, the latest before, shows that it heard. */
+  /** Waits for these peers to hear of the leave. An ack of any probe after `lastSeq` proves that one has. */
   begin(addresses: readonly string[], lastSeq: number, endsAtMs: number): void {
     this.#lastSeq = lastSeq;
     this.#endsAtMs = endsAtMs;
@@ -66,19 +66,19 @@ export class Leaving {
   }
 
   onAnswered(address: string, seq: number): void {
-    // What was under way before says nothing of whether it heard.
+    // An ack of an earlier probe does not show that it heard.
     if (seq <= this.#lastSeq || !this.#untold.delete(address)) return;
     this.#told += 1;
     this.#heard.add(address);
   }
 
-  /** Who goes too is not waited for, and tells nobody. */
+  /** A member that is gone too is not waited for, and cannot pass the news on. */
   onDead(address: string): void {
     this.#untold.delete(address);
     this.#heard.delete(address);
   }
 
-  /** No link leads there any more. */
+  /** The last link to the member has ended. */
   onLost(address: string): void {
     if (!this.#untold.has(address)) return;
     if (this.#toldAnew.has(address)) {
@@ -91,9 +91,9 @@ export class Leaving {
   }
 
   /**
-   * Ends it where all have heard. Asked once an input is dealt with, and not within: what that input told, as
-   * of others that leave too, is for us to pass on first. Where all that were told leave as well, those that
-   * stay would take us for dead: then others of the list are told.
+   * Ends the leave if all peers have heard. Call this after an input, not during it, so that we first pass on what the
+   * input told us, such as other leaves. If all the told peers are leaving too, the rest would take us for failed, so
+   * further members are told.
    */
   endIfTold(): void {
     if (!this.isBegun || this.#hasEnded) return;
@@ -134,7 +134,7 @@ export class Leaving {
   }
 }
 
-/** Those of whom the ones that stay may not have heard that they left, since all who did may be dead. */
+/** Recent leaves that the remaining members may not know of, since every peer that heard of them may be gone. */
 export function leftLately(
   records: readonly MemberRecord[],
   changedAtMs: (address: string) => number,

@@ -1,4 +1,4 @@
-// When a declaration on ourselves is contradicted at once, and when it costs time.
+// When a peer refutes a declaration about itself at once, and when it must wait.
 
 import { expect, test } from "vitest";
 import { addressOf, nativeRecord } from "../../../test/support/native-records.js";
@@ -15,7 +15,7 @@ const [FIRST, SECOND] = WATCHERS;
 const STRANGER = "10.0.9.9:7946";
 const PERIOD_MS = 1_000;
 
-/** A peer with four watchers, that answer it unless said otherwise. */
+/** A peer with four watchers, which answer it by default. */
 class Subject {
   readonly table = new MembershipTable({
     own: nativeRecord(ME),
@@ -42,27 +42,27 @@ class Subject {
     return this.table.own.status !== "live";
   }
 
-  /** So many probes of each of these go unanswered. */
+  /** Each of these members misses `count` probes. */
   misses(count: number, ...of: readonly string[]): void {
     for (let index = 0; index < count; index += 1) {
       for (const address of of) this.refutation.onMissed(address, this.#now);
     }
   }
 
-  /** So many probes of each of these are answered in time. */
+  /** Each of these members answers `count` probes in time. */
   isAnswered(count: number, ...by: readonly string[]): void {
     for (let index = 0; index < count; index += 1) {
       for (const address of by) this.refutation.onTimely(address, this.#now);
     }
   }
 
-  /** Those say that we failed, as we are now. */
+  /** These members declare our current incarnation failed. */
   hears(claimKind: ClaimKind, ...from: readonly string[]): void {
     const claim = { ...this.table.own, status: "failed" as const, expiresAt: 1_000_000 };
     for (const address of from) this.refutation.onClaim(claim, claimKind, address, this.#now);
   }
 
-  /** How many periods it takes to be back, with answers in time from now on. */
+  /** The number of periods until the peer rejoins, if all further probes are answered in time. */
   periodsOut(): number {
     let periods = 0;
     for (; this.isOut && periods < 1_000; periods += 1) this.#pass();
@@ -133,7 +133,7 @@ test("who saw itself that most members are silent needs no second watcher", () =
   const subject = new Subject();
   subject.misses(2, ...WATCHERS);
   subject.hears("reported", FIRST);
-  // It is back at once; but it has failed, and the next time shows it.
+  // It rejoins at once, but the failure counts, as the next one shows.
   expect(subject.isOut).toBe(false);
   subject.hears("passed", FIRST, SECOND);
   expect(subject.periodsOut()).toBe(11);

@@ -11,21 +11,21 @@ import { compareLife } from "../membership/merge.js";
 import { MAX_COUNTER, risenAbove } from "../membership/own-member.js";
 import { RejoinBackoff } from "./rejoin-backoff.js";
 
-/** A declaration that so many watchers of ours hold is no invention of one that lies. */
+/** A declaration that this many of our watchers hold cannot be the invention of one liar. */
 const MANY_HOLD = 2;
 const MAX_OUTCOMES = 32;
-/** So many members have to be silent, or all of fewer: one alone can be so on purpose. */
+/** Minimum number of silent members, or all if there are fewer. One is not enough: it may stay silent on purpose. */
 const FEW_SILENT = 3;
-/** So many acks after a missed one mean a bad network, not a single outage. */
+/** Acks that resume this many times after a miss mean a bad network, not a single outage. */
 const FEW_RETURNS = 3;
-/** So many are asked where most of our neighbours never answered us. */
+/** The number of members to probe if most of our neighbours have never answered us. */
 const FEW_JUDGES = 8;
 
 /**
- * How something is said of a member:
+ * How a claim about a member arrived:
  * - `passed`: as a declaration that most watchers agreed on;
- * - `reported`: as one that has not taken effect yet, even where it is told;
- * - `exchanged`: as what the other side holds; whether most agreed on it cannot be told.
+ * - `reported`: as a declaration that has not taken effect yet, even at its sender;
+ * - `exchanged`: as the other side's record in an exchange, which does not show whether most agreed.
  */
 export type ClaimKind = "passed" | "reported" | "exchanged";
 
@@ -41,7 +41,7 @@ export interface RefutationContext {
   readonly updates: { tell(record: MemberRecord, now: number): void };
 }
 
-/** What became of one probe of ours. */
+/** The outcome of one of our probes. */
 interface Outcome {
   readonly address: string;
   readonly incarnation: number;
@@ -52,19 +52,19 @@ interface Outcome {
 /** The watchers that we probed in order to rejoin, and those that acked in time. */
 interface Round {
   readonly asked: ReadonlySet<string>;
-  /** Whether the answers of those count, too, that were asked for another reason. */
+  /** Whether acks from members that were probed for another reason also count. */
   readonly isOpen: boolean;
   readonly timely: Set<string>;
 }
 
-/** How this peer stands with the others. */
+/** Handles other peers' claims about this peer. */
 export class Refutation {
   readonly #context: RefutationContext;
   readonly #rejoinBackoff = new RejoinBackoff();
   #round: Round = { asked: new Set(), isOpen: false, timely: new Set() };
-  /** The declaration that was heard last, which of our watchers hold it, and whether it may still count. */
+  /** The latest declaration, the watchers that hold it, and whether it may still count as a failure. */
   #declaration = { generation: -1, incarnation: -1, heldBy: new Set<string>(), mayCount: false };
-  /** What became of our latest probes. */
+  /** The outcomes of our latest probes. */
   readonly #outcomes: Outcome[] = [];
 
   constructor(context: RefutationContext) {
@@ -138,7 +138,7 @@ export class Refutation {
     return Math.max(1, Math.min(FEW_SILENT, this.#context.table.neighbours().size));
   }
 
-  /** Who is not listed was expected to be silent. */
+  /** Ignores unlisted members, whose silence is expected. */
   #noteOutcome(address: string, isTimely: boolean, now: number): void {
     const incarnation = this.#context.table.live(address)?.record.incarnation;
     if (incarnation === undefined) return;
@@ -146,7 +146,7 @@ export class Refutation {
     if (this.#outcomes.length > MAX_OUTCOMES) this.#outcomes.shift();
   }
 
-  /** True when most of those whom we probed in the last while left most of our probes unanswered. */
+  /** True if most of the members that we probed recently missed most of our probes. */
   #isInTrouble(now: number): boolean {
     const balances = new Map<string, number>();
     for (const { address, isTimely } of this.#recentOutcomes(now)) {
@@ -175,7 +175,7 @@ export class Refutation {
     this.#rejoinBackoff.confirm(now);
   }
 
-  /** A declaration counts once several of our watchers hold it; also those that tell us after our return. */
+  /** A declaration counts once several of our watchers hold it, even if they tell us after we have rejoined. */
   #noteHeld({ generation, incarnation, status }: MemberRecord, from: string, now: number): void {
     const held = this.#declaration;
     const isSame = generation === held.generation && incarnation === held.incarnation;

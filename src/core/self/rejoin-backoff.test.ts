@@ -1,5 +1,4 @@
-// How long a peer that is said to have failed has to prove itself: not at all the first time, and
-// twice as long with each further failure in ten minutes.
+// The rejoin backoff is zero at the first failure, and doubles with each further one within ten minutes.
 
 import { describe, expect, test } from "vitest";
 import { RejoinBackoff } from "./rejoin-backoff.js";
@@ -7,7 +6,7 @@ import { RejoinBackoff } from "./rejoin-backoff.js";
 const START_MS = 123_456;
 const MEMORY_MS = 10 * 60_000;
 
-/** Fails, and does well from then on; returns how long it took to come back. */
+/** Fails once and is healthy afterwards. Returns the time until it rejoins. */
 function failAndReturn(rejoinBackoff: RejoinBackoff, now: number): number {
   rejoinBackoff.begin(false, now);
   rejoinBackoff.confirm(now);
@@ -63,7 +62,7 @@ describe("a failure longer ago than ten minutes", () => {
 });
 
 describe("a round that is not sound", () => {
-  /** How many seconds a second failure takes, with a round in each: those of `isSound`, over and over. */
+  /** The seconds until a peer rejoins after a second failure, with one round a second, cycling through `isSound`. */
   function secondsOut(isSound: readonly boolean[]): number {
     const rejoinBackoff = new RejoinBackoff();
     failAndReturn(rejoinBackoff, START_MS);

@@ -10,18 +10,18 @@ import {
   REJOIN_BACKOFF_MEMORY_MS,
 } from "../base/native-timing.js";
 
-/** A round that was not sound takes away the time of so many that were. */
+/** One bad round cancels the progress of this many good ones. */
 const UNSOUND_COST = 2;
 
-/** A peer's way back. */
+/** One peer's rejoin backoff. */
 export class RejoinBackoff {
-  /** When declarations on us were heard that several of our watchers held. */
+  /** The times of our confirmed failures. */
   #failures: number[] = [];
   #isOn = false;
-  /** Since when it would have to have been sound without a break, for what it has shown. */
+  /** The start of an unbroken healthy stretch that would equal the progress so far. */
   #soundSinceMs: number | undefined;
   #latestRoundMs = 0;
-  /** How long this one takes, once it is confirmed. */
+  /** The length of this backoff, if the failure is confirmed. */
   #durationMs = 0;
   #isConfirmed = false;
 
@@ -29,12 +29,12 @@ export class RejoinBackoff {
     return this.#isOn;
   }
 
-  /** True while a declaration on us stands, and for a while after one that counts. */
+  /** True while a declaration about us stands, and for a while after a confirmed one. */
   hasFailedLately(now: number): boolean {
     return this.#isOn || this.#failures.some((atMs) => now - atMs < REJOIN_BACKOFF_MEMORY_MS);
   }
 
-  /** A declaration on us was heard; `isOnBadLine` when answers to our own probes come and go. */
+  /** A declaration about us arrived. `isOnBadLine` says that acks of our own probes come and go. */
   begin(isOnBadLine: boolean, now: number): void {
     if (this.#isOn) return;
     this.#isOn = true;
@@ -49,7 +49,7 @@ export class RejoinBackoff {
     this.#soundSinceMs = undefined;
   }
 
-  /** Several of our watchers hold the declaration that was heard last: it counts, also once we are back. */
+  /** Several of our watchers hold the latest declaration, so it counts, even if we have already rejoined. */
   confirm(now: number): void {
     this.#isConfirmed = true;
     this.#failures.push(now);

@@ -1,4 +1,4 @@
-// How a peer begins anew, and what it warns of.
+// How a peer starts a new generation, and what it warns of.
 
 import { expect, test } from "vitest";
 import { forged, GENERATION, LoneNode } from "../../../test/support/lone-node.js";

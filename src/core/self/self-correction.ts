@@ -25,10 +25,10 @@ import type { ClaimKind, Refutation } from "./refutation.js";
 import type { WallClock } from "./wall-clock.js";
 import type { Warnings } from "./warnings.js";
 
-/** So often a peer follows what earlier boots at its address had written: two at one address would for ever. */
+/** How often a peer rises above an earlier boot's version at most. Two peers at one address would do so for ever. */
 const MAX_FORMER_BOOTS = 16;
 
-/** What it stands on. */
+/** The dependencies of {@link SelfCorrection}. */
 export interface SelfCorrectionContext {
   readonly address: string;
   readonly former: FormerMembers;
@@ -49,7 +49,7 @@ export interface SelfCorrectionContext {
   readonly view: NodeView;
 }
 
-/** Sets this peer right. */
+/** Corrects this peer's own record and state. */
 export class SelfCorrection {
   readonly #parts: SelfCorrectionContext;
   /** How often we rose above an earlier boot of ours. */
@@ -78,7 +78,7 @@ export class SelfCorrection {
     );
   }
 
-  /** Those were members, and may still be. */
+  /** Looks for these former members, which may still be alive. */
   #seek(addresses: readonly string[], now: number): void {
     const remainingMs = this.#parts.timing.deadRetentionMs;
     for (const address of addresses) this.#parts.former.add({ address, remainingMs }, now);
@@ -90,7 +90,7 @@ export class SelfCorrection {
    */
   onClockChanged(now: number): void {
     this.warnOfClock(now);
-    // Those who go by what we told before may follow us.
+    // Peers that rely on the time in our earlier hello may follow the change.
     this.#parts.control.tellHello();
     const reason = "its clock is far ahead";
     // No peer would accept the times that the old clock wrote, such as a tombstone's expiry.
@@ -108,7 +108,7 @@ export class SelfCorrection {
     this.#parts.rumors.add(wholeRecord(this.#parts.table.own), undefined, false, now);
   }
 
-  /** Legacy peers take nothing from us that is older than what they hold of an earlier boot. */
+  /** Legacy peers ignore our record if it is older than the one that they hold of an earlier boot. */
   riseAboveFormer(former: MemberRecord, now: number): void {
     const version = versionAboveFormer(this.#parts.table.own, former);
     if (
@@ -121,7 +121,9 @@ export class SelfCorrection {
     this.raiseVersion(version, now);
   }
 
-  /** To members that others dialled: they tell us the time as those do whom we chose. */
+  /**
+   * Dials neighbours that we have no outbound link to, because only the clocks of peers that we dialled are trusted.
+   */
   dialForClocks(count: number, now: number): void {
     const dialled = new Set(
       Array.from(this.#parts.links.values(), (link) =>
@@ -137,7 +139,7 @@ export class SelfCorrection {
    * peers can claim anything, so we do not believe them, but an operator who reads the warning can check.
    */
   onClocksCompared(leadMs: number | undefined, now: number): void {
-    // Clocks that lie hours apart may agree on a time by which our own start is from the far future.
+    // Clocks that are hours apart may agree on a time by which our own start lies in the far future.
     this.#beginInPresent(now);
     if (leadMs === undefined) return this.#parts.warnings.clear("clock-wrong", "doubted");
     const hours = Math.abs(leadMs / 3_600_000).toFixed(1);
@@ -161,7 +163,7 @@ export class SelfCorrection {
     this.#parts.warnings.raise("generation-ahead", "", message, now);
   }
 
-  /** Another peer claims this of us. */
+  /** Handles another peer's claim about us. */
   onClaim(record: MemberRecord, claimKind: ClaimKind, from: string, now: number): void {
     const { view, table, refutation, addressConflict, updates } = this.#parts;
     if (view.isLeaving) return;
@@ -200,7 +202,7 @@ export class SelfCorrection {
     this.#parts.seeds.hurry(now);
   }
 
-  /** We are the only ones at our address again, and begin anew. */
+  /** We are alone at our address again, and start a new generation. */
   onResume(now: number): void {
     this.#parts.warnings.clear("address-taken", "");
     const generation = Math.max(
@@ -227,7 +229,7 @@ export class SelfCorrection {
       const message = `${reason}: members with more than their share of it are not listed, and changes that need more are rejected`;
       this.#parts.warnings.raise("metadata-full", "", message, now);
     }
-    // Of what a member says itself: of what others tell, they are told.
+    // Warn only of a member's own record. If a third party relayed it, that peer gets the warning.
     if (fault !== "generation-out-of-range" || !isFirstHand) return;
     const message = `${address} is not listed, since ${reason}`;
     this.#parts.warnings.raise("clock-wrong", address, message, now);

@@ -9,7 +9,7 @@ import type { Probes } from "../detection/pending-probes.js";
 import type { MassJoin } from "../discovery/mass-join.js";
 import type { Updates } from "../updates/updates.js";
 
-/** Who has to know of a stall. */
+/** The parts that must be told of a stall. */
 export interface StallsContext {
   readonly counters: NodeCounters;
   readonly health: LocalHealth;
@@ -22,7 +22,7 @@ export interface StallsContext {
 /** The stalls of one peer. */
 export class Stalls {
   readonly #context: StallsContext;
-  /** When the core is to be woken. */
+  /** When the core is due to wake up. */
   dueAtMs = Number.POSITIVE_INFINITY;
   #untilMs = Number.NEGATIVE_INFINITY;
 
@@ -30,14 +30,14 @@ export class Stalls {
     this.#context = context;
   }
 
-  /** When the latest one ended. */
+  /** When the latest stall ended. */
   get untilMs(): number {
     return this.#untilMs;
   }
 
-  /** Something comes in. */
+  /** Call on every input. */
   onInput(now: number): void {
-    // What is due stays overdue until its timer runs: until then the same stall is met again.
+    // A deadline stays overdue until its timer runs, so the same stall must not be counted twice.
     const lateMs = now - Math.max(this.dueAtMs, this.#untilMs);
     this.dueAtMs = Number.POSITIVE_INFINITY;
     if (lateMs < STALL_MS) return;

@@ -1,4 +1,4 @@
-// The time of day as a peer knows it: what lies too far ahead of it, and when it was wrong itself.
+// A peer's time of day: which timestamps are too far ahead of it, and when it corrects itself.
 
 import { describe, expect, test } from "vitest";
 import { nativeRecord } from "../../../test/support/native-records.js";

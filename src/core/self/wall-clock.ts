@@ -12,12 +12,12 @@ import { MAX_COUNTER } from "../membership/own-member.js";
 /** Tombstones expire at multiples of this, so that peers forget together. */
 const EXPIRY_STEP_MINUTES = 10;
 const MINUTE_MS = 60_000;
-/** So many others have to tell the time before a peer that is not alone believes them. */
+/** Minimum number of other clocks before a peer that is not alone believes them. */
 export const FEWEST_CLOCKS = 3;
 /** How far ahead of our clock a tombstone may expire. */
 const MAX_EXPIRY_LEAD_MINUTES = 60 * 24 * 60;
 
-/** The next minute at which tombstones expire, from that one on; one that fits in 32 bits. */
+/** Rounds up to the next minute at which tombstones expire, capped to fit in 32 bits. */
 export function sharedExpiry(minutes: number): number {
   const steps = Math.min(minutes, 2 ** 32 - EXPIRY_STEP_MINUTES) / EXPIRY_STEP_MINUTES;
   return Math.ceil(steps) * EXPIRY_STEP_MINUTES;
@@ -25,21 +25,21 @@ export function sharedExpiry(minutes: number): number {
 
 /** The time of day, in milliseconds and in minutes since 2024. */
 export class WallClock {
-  /** The time of day that we go by, at zero of the core's own time. */
+  /** Our time of day at zero of the core's time. */
   #offsetMs: number;
-  /** That of this machine's clock, however wrong. */
+  /** The same by this machine's clock, however wrong that is. */
   #systemOffsetMs: number;
-  /** How far ahead that clock was when we last went by another time, so that it is known to be wrong; else 0. */
+  /** How far ahead the machine's clock was when we last adopted another time, so its known error; otherwise 0. */
   #systemErrorMs: number;
-  /** What we went by before we followed this machine's clock ahead; undefined where we did not. */
+  /** Our offset before we followed a forward jump of the machine's clock; undefined if we did not. */
   #beforeStepMs: number | undefined;
-  /** That of most others, as they last told it; undefined while too few have. */
+  /** The median of the other peers' offsets, as last reported; undefined while there are too few. */
   #othersOffsetMs: number | undefined;
-  /** The median of those near ours, and ours; undefined where nobody has told any since ours changed. */
+  /** The median of our offset and those near it; undefined if none was reported since ours changed. */
   #commonOffsetMs: number | undefined;
   readonly #deadRetentionMs: number;
 
-  /** Begins at that time of day, which an earlier boot may have kept; `systemMs` is this machine's. */
+  /** Starts at `startMs`, which may come from an earlier boot. `systemMs` is the machine's own time. */
   constructor(startMs: number, systemMs: number, deadRetentionMs: number, now: number) {
     this.#offsetMs = startMs - now;
     this.#systemOffsetMs = systemMs - now;
@@ -47,7 +47,7 @@ export class WallClock {
     this.#deadRetentionMs = deadRetentionMs;
   }
 
-  /** How far this machine's clock is from the time that we go by, for people; undefined where it is near. */
+  /** How far this machine's clock is from our time, as readable text; undefined if it is near. */
   get systemFault(): string | undefined {
     const leadMs = this.#farLeadMs;
     if (leadMs === 0) return undefined;
@@ -55,7 +55,7 @@ export class WallClock {
     return `${hours} h ${leadMs > 0 ? "ahead of" : "behind"}`;
   }
 
-  /** How far this machine's clock is ahead of the time that we go by; 0 where it is near. */
+  /** How far this machine's clock is ahead of our time; 0 if it is near. */
   get #farLeadMs(): number {
     return this.isFar(this.#systemOffsetMs) ? this.#systemOffsetMs - this.#offsetMs : 0;
   }
@@ -76,12 +76,12 @@ export class WallClock {
     return Math.floor(this.commonMs(now) / MINUTE_MS);
   }
 
-  /** How long it is until that minute; below 0 where it has passed. */
+  /** The time until that minute; negative if it has passed. */
   untilMinuteMs(minutes: number, now: number): number {
     return minutes * MINUTE_MS - this.commonMs(now);
   }
 
-  /** Takes in the clocks of others, trusted or not. Their effect is bounded by how far a clock may be from ours. */
+  /** Records other peers' clocks, trusted or not. Their effect is bounded, because far clocks are ignored. */
   hear(offsetsMs: readonly number[]): void {
     const near = offsetsMs.filter((each) => !this.isFar(each));
     this.#commonOffsetMs = medianOf([this.#offsetMs, ...near]);
@@ -116,8 +116,8 @@ export class WallClock {
   }
 
   /**
-   * The same of any number of others, whoever they are: most are believed where this machine's clock says so
-   * too, or where we went by that time before this machine's clock was set.
+   * Like {@link compare}, for any number of untrusted clocks. The majority is believed only if the machine's clock
+   * agrees, or if we used that time before the machine's clock was set.
    */
   confirm(offsetsMs: readonly number[]): boolean {
     if (offsetsMs.length === 0) return false;
@@ -130,7 +130,7 @@ export class WallClock {
     return isOfMost && ours.some(isMedian) && this.#take(median);
   }
 
-  /** True when that other time is far from the one that we go by. */
+  /** True if this offset is far from ours. */
   isFar(offsetMs: number): boolean {
     return !isNear(offsetMs, this.#offsetMs);
   }
@@ -145,11 +145,10 @@ export class WallClock {
   }
 
   /**
-   * This machine's clock went ahead by that much of its monotonic one, or back where below 0: it was
-   * set, or the machine slept. Far ahead we follow it, since time in which we slept has passed. Back only
-   * to where we came from, or where we are alone: what we and others wrote would be from the far future.
-   * What this machine's clock is known to have been wrong by before is no part of a step, and never followed
-   * ahead. Returns whether the time that we go by was changed.
+   * The wall clock jumped by `byMs` against the monotonic clock: it was set, or the machine slept. We follow a large
+   * jump forward, since time passed while we slept. We follow a jump back only if it undoes one, or if we are alone,
+   * because existing records would then lie in the far future. The clock's known earlier error is not part of a jump,
+   * and is never followed forward. Returns whether our time changed.
    */
   step(byMs: number, isAlone: boolean): boolean {
     this.#systemOffsetMs += byMs;
@@ -183,7 +182,7 @@ export class WallClock {
     return this.faultOf(record, now + leadMs);
   }
 
-  /** Why a record is not taken in whose numbers lie too far ahead; undefined where they do not. */
+  /** Why a record is rejected for numbers that lie too far ahead; undefined if they do not. */
   faultOf(record: MemberRecord, now: number): RejectionReason | undefined {
     const { generation, incarnation, version, expiresAt } = record;
     if (incarnation > MAX_COUNTER || version > MAX_COUNTER) return "version-out-of-range";
@@ -192,7 +191,7 @@ export class WallClock {
   }
 }
 
-/** Of two the lower one; of none no number. */
+/** The median: the lower middle value for an even count, and NaN for none. */
 export function medianOf(offsetsMs: readonly number[]): number {
   const sorted = [...offsetsMs].sort((a, b) => a - b);
   return sorted[Math.floor((sorted.length - 1) / 2)] ?? Number.NaN;

@@ -1,4 +1,4 @@
-// What is wrong around a peer: told once, and standing for as long as it lasts.
+// A warning is reported once, and stays visible while its cause lasts.
 
 import { expect, test } from "vitest";
 import { WARNING_LASTS_MS, WARNING_SETTLES_MS } from "../base/native-timing.js";

@@ -5,7 +5,7 @@ import { setLatest } from "../base/latest-entries.js";
 import { WARNING_LASTS_MS, WARNING_SETTLES_MS } from "../base/native-timing.js";
 import type { PeerWarning } from "../membership/member.js";
 
-/** Told of so many addresses; the oldest are forgotten first. */
+/** Maximum number of warnings kept. The oldest is evicted first. */
 export const MAX_WARNINGS = 64;
 
 interface Warning {
@@ -15,7 +15,7 @@ interface Warning {
   readonly isTold: boolean;
 }
 
-/** Whether it lasts until it is cleared, passes once it is not seen again, or may even settle before it is told. */
+/** Whether a warning lasts until it is cleared, expires unless it recurs, or is reported only if it persists. */
 type Course = "stays" | "passes" | "may-settle";
 
 /** The warnings of one peer. */
@@ -27,7 +27,7 @@ export class Warnings {
     this.#onWarning = onWarning;
   }
 
-  /** It is so, concerning `subject`: told where it was not so before. */
+  /** Raises a warning about `subject`, and reports it unless it is already active. */
   raise(
     warning: PeerWarning,
     subject: string,
@@ -45,12 +45,12 @@ export class Warnings {
     if (isTold && held?.isTold !== true) this.#onWarning(warning, message);
   }
 
-  /** It is no longer so. */
+  /** Ends a warning. */
   clear(warning: PeerWarning, subject: string): void {
     if (this.#warnings.size > 0) this.#warnings.delete(`${warning} ${subject}`);
   }
 
-  /** What is wrong now, for people. */
+  /** The messages of the active warnings. */
   messages(now: number): string[] {
     const lasting = [...this.#warnings.values()].filter(
       ({ isTold, untilMs }) => isTold && untilMs > now,

@@ -6,18 +6,18 @@ import { RateLimit } from "../base/rate-limit.js";
 import type { MemberRecord } from "../membership/member-record.js";
 import { mostBytesOf } from "../membership/record-size.js";
 
-/** Shorter records change as often as their member likes. */
+/** Records up to this size may change at any rate. */
 const SHORT_BYTES = 4_096;
-/** Of one member, in a second. */
+/** Per member. */
 const CHANGED_BYTES_PER_SECOND = 262_144;
-/** Members that are counted; the one that changed last is counted for longest. */
+/** Maximum number of members tracked. The one that changed least recently is evicted first. */
 const MAX_COUNTED = 256;
 
 /** What each member has changed lately. */
 export class ChangeRates {
   readonly #rates = new Map<string, RateLimit>();
 
-  /** Whether a member may say that now; then it counts. */
+  /** Whether the member may make this change now. If so, charges for it. */
   allows(record: MemberRecord, now: number): boolean {
     const bytes = mostBytesOf(record);
     if (bytes <= SHORT_BYTES) return true;

@@ -1,4 +1,4 @@
-// When another name or other metadata of a member is in dispute.
+// When a member's name or metadata counts as disputed.
 
 import { expect, test } from "vitest";
 import { nativeRecord } from "../../../test/support/native-records.js";
@@ -10,7 +10,7 @@ const NOW = 123_456;
 const TRUE = { ...nativeRecord(MEMBER), name: "true" };
 const FALSE = { ...nativeRecord(MEMBER), name: "false" };
 
-/** Another name, taken back after so long, so often; one after the other from `NOW` on. */
+/** Another name is claimed `times` times from `NOW` on, and refuted after `afterMs` each time. */
 function takenBack(times: number, afterMs: number): DisputedInfo {
   const disputed = new DisputedInfo();
   for (let turn = 0; turn < times; turn += 1) {

@@ -7,9 +7,9 @@ import { RecentCounts } from "../base/recent-counts.js";
 import { compareContent } from "../membership/info-order.js";
 import type { MemberRecord } from "../membership/member-record.js";
 
-/** Info that was refuted so often within that time is in dispute. An application may change it now and then. */
+/** Info that is reverted this often within `DISPUTE_MS` is disputed. An application may revert it now and then. */
 const OFTEN = 3;
-/** Members whose last change is remembered, and that were seen to take something back. */
+/** Maximum number of members whose last change, and whose reverts, are remembered. */
 const MAX_REMEMBERED = 256;
 
 interface Change {
@@ -19,7 +19,7 @@ interface Change {
 
 /** The members whose info is in dispute. */
 export class DisputedInfo {
-  /** The last change of each. */
+  /** Each member's last change. */
   readonly #changes = new Map<string, Change>();
   readonly #takenBack = new RecentCounts({
     often: OFTEN,
@@ -27,7 +27,7 @@ export class DisputedInfo {
     maxSubjects: MAX_REMEMBERED,
   });
 
-  /** What a member is said to say of itself is another now. */
+  /** A member's record changed, perhaps with other info. */
   onChanged(before: MemberRecord, after: MemberRecord, now: number): void {
     const { address } = after;
     if (compareContent(before, after) === 0) return;
@@ -37,7 +37,7 @@ export class DisputedInfo {
     if (compareContent(last.before, after) === 0) this.onTakenBack(address, now);
   }
 
-  /** Another said something of that member, and it said otherwise. */
+  /** The member contradicted another peer's claim about its info. */
   onTakenBack(address: string, now: number): void {
     this.#takenBack.add(address, now);
   }

@@ -1,4 +1,4 @@
-// What becomes of declarations that wait for what their subjects say.
+// Declarations that wait for their subjects to refute them.
 
 import { expect, test } from "vitest";
 import { addressOf, nativeRecord } from "../../../test/support/native-records.js";

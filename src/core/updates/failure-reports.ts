@@ -6,29 +6,29 @@
 import type { MemberRecord } from "../membership/member-record.js";
 import { compareInfo, compareLife } from "../membership/merge.js";
 
-/** A record that waits. */
+/** A record in its grace period. */
 export interface FailureReport {
   readonly record: MemberRecord;
-  /** Who told us; undefined where we found it ourselves. */
+  /** The reporter; undefined for our own declaration. */
   readonly from: string | undefined;
   /** Whether it is a declaration that even its reporter calls unconfirmed by most watchers. */
   readonly isDoubted: boolean;
-  /** Why, for people. */
+  /** A readable reason. */
   readonly reason: string;
   dueAtMs: number;
 }
 
 const NONE: readonly FailureReport[] = [];
 
-/** The failure reports that wait, one a member. */
+/** The pending failure reports, one per member. */
 export class FailureReports {
   readonly #graceMs: number;
   readonly #limit: number;
   readonly #waiting = new Map<string, FailureReport>();
-  /** How many of them each reporter has told. */
+  /** The number of pending reports from each reporter. */
   readonly #counts = new Map<string, number>();
 
-  /** At most `limit` of one reporter wait at once. */
+  /** At most `limit` reports from one reporter may be pending. */
   constructor(graceMs: number, limit: number) {
     this.#graceMs = graceMs;
     this.#limit = limit;
@@ -38,7 +38,7 @@ export class FailureReports {
     return this.#waiting.size;
   }
 
-  /** Lets a record wait, unless one that says as much waits already, or too many of that reporter. */
+  /** Holds a record, unless an equal or newer one is pending, or its reporter has too many. */
   hold(
     failureReport: Omit<FailureReport, "dueAtMs">,
     now: number,
@@ -61,7 +61,7 @@ export class FailureReports {
     return "held";
   }
 
-  /** Those whose grace is over. */
+  /** Removes and returns the reports whose grace period is over. */
   takeDue(now: number): readonly FailureReport[] {
     if (this.#waiting.size === 0) return NONE;
     const due = Array.from(this.#waiting.values()).filter(({ dueAtMs }) => dueAtMs <= now);
@@ -69,7 +69,7 @@ export class FailureReports {
     return due;
   }
 
-  /** That is held of the member now: what waits and says no more is over, and is given. */
+  /** The table now holds `record`. Removes and returns the pending record, unless that is newer. */
   settle(record: MemberRecord): MemberRecord | undefined {
     const waiting = this.#waiting.get(record.address);
     if (waiting === undefined || isNewer(waiting.record, record)) return undefined;
@@ -92,7 +92,7 @@ export class FailureReports {
     return nextAtMs;
   }
 
-  /** Time in which nothing could be heard does not count. */
+  /** Extends the grace periods by the length of a stall. */
   delayBy(durationMs: number): void {
     for (const failureReport of this.#waiting.values()) failureReport.dueAtMs += durationMs;
   }
@@ -106,7 +106,7 @@ export class FailureReports {
   }
 }
 
-/** Another tombstone's expiry alone is no reason to wait anew. */
+/** A different tombstone expiry alone does not restart the grace period. */
 function isNewer(record: MemberRecord, held: MemberRecord): boolean {
   if (record.generation !== held.generation) return record.generation > held.generation;
   const life = compareLife(record, { ...held, expiresAt: record.expiresAt });

@@ -7,10 +7,10 @@ interface Claim {
 
 const NONE: readonly string[] = [];
 
-/** Claims about addresses, one an address, each for the same time. */
+/** Claims about addresses: one per address, all with the same lifetime. */
 export class Claims {
   readonly #lastingMs: number;
-  /** In the order of their end. */
+  /** In order of expiry. */
   readonly #claims = new Map<string, Claim>();
   readonly #counts = new Map<string, number>();
 
@@ -26,19 +26,19 @@ export class Claims {
     return this.#claims.has(address);
   }
 
-  /** How many of that reporter count. */
+  /** The number of active claims of a reporter. */
   of(reporter: string): number {
     return this.#counts.get(reporter) ?? 0;
   }
 
-  /** That reporter told of an address; from now on it counts anew. */
+  /** Records a reporter's claim about an address, replacing any earlier one. */
   add(address: string, reporter: string, now: number): void {
     this.delete(address);
     this.#claims.set(address, { reporter, untilMs: now + this.#lastingMs });
     this.#counts.set(reporter, this.of(reporter) + 1);
   }
 
-  /** What was told of that address counts no longer. */
+  /** Removes the claim about an address. */
   delete(address: string): boolean {
     const claim = this.#claims.get(address);
     if (claim === undefined) return false;
@@ -49,7 +49,7 @@ export class Claims {
     return true;
   }
 
-  /** Ends those whose time is over; gives their addresses. */
+  /** Removes the expired claims, and returns their addresses. */
   takeDue(now: number): readonly string[] {
     if (this.#claims.size === 0) return NONE;
     const due: string[] = [];

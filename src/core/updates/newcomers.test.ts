@@ -1,4 +1,4 @@
-// Members that others tell of: who is listed at once, who has to answer first, and whose place nobody takes.
+// Members that others report: which are listed at once, which must answer first, and which cannot be displaced.
 
 import fc from "fast-check";
 import { describe, expect, test } from "vitest";
@@ -78,7 +78,7 @@ describe("a member that is new to us", () => {
   });
 });
 
-/** A peer that lists some who have introduced themselves, and one among them that lies. */
+/** A peer that lists some members that introduced themselves, one of which lies. */
 function attacked(invented: number) {
   const lone = new LoneNode();
   const honest = Array.from({ length: 5 }, (_, index) => `10.0.1.${index}:7946`);
@@ -134,7 +134,7 @@ test("while we join, another than the one by whom we do fills half of the list a
   liar.tells(forged(liar.address));
   for (let index = 0; index < 200; index += 1) liar.tells(forged(`10.1.0.${index}:7946`));
   expect(lone.core.liveCount).toBeLessThanOrEqual(2 + 100 / 2 + 1);
-  // Once it has joined, what they told is no reason to believe more.
+  // Once it has joined, the members learnt during the join do not raise a reporter's share.
   lone.advance(6_000);
   for (let index = 0; index < 200; index += 1) liar.tells(forged(`10.3.0.${index}:7946`));
   expect(lone.core.liveCount).toBeLessThanOrEqual(2 + 100 / 2 + 1);

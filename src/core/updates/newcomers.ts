@@ -15,34 +15,36 @@ import { RecentlyDead } from "../membership/recently-dead.js";
 import type { TableEntry } from "../membership/table-entry.js";
 import { Claims } from "./newcomer-claims.js";
 
-/** So many unproven members any reporter may tell of. */
+/** The number of unproven members that any reporter may introduce. */
 export const FEW_NEWCOMERS = 8;
-/** Or this part of all that we list, which joins of many at once need. */
+/** A reporter may instead introduce up to this fraction of the list, which mass joins need. */
 const MOST_OF_LIST = 1 / 2;
-/** Unless there are so many newcomers to each other member: else reporters would raise each other's shares. */
+/**
+ * The larger share ends at this many newcomers per established member, or reporters would raise each other's shares.
+ */
 const MOST_OF_OTHERS = 4;
-/** Unless more than this part of the list turned out to be silent newcomers. */
+/** It also ends if more than this fraction of the list turned out to be silent newcomers. */
 const SILENT_OF_LIST = 1 / 8;
-/** The account of those that anybody told while we joined: once we have, they take nothing from a reporter's share. */
+/** The account for members reported while we were joining. Afterwards they count against no reporter's share. */
 const JOINED_WITH_US = "joined with us";
 /** The part of all candidates that one reporter may bring. */
 const CANDIDATES_OF_ALL = 1 / 8;
 
-/** What is known when somebody tells of a member that is new to us. */
+/** What we know when a reporter introduces a member that is new to us. */
 export interface Introduction {
-  /** The member says so itself, over a link. */
+  /** The member introduces itself, over a link. */
   readonly isFirstHand: boolean;
-  /** Died a short while ago, and forgotten since there were too many: others may not know that yet. */
+  /** The member died recently, though its tombstone may have been evicted. Others may not know that yet. */
   readonly isGivenUp: boolean;
-  /** We join just now, by who tells this. */
+  /** We are joining through this reporter. */
   readonly isJoining: boolean;
-  /** Members that we list on that reporter's word alone, or did in the last while. */
+  /** Members that we list, or recently listed, on this reporter's word alone. */
   readonly told: number;
   /** Members that we list. */
   readonly listed: number;
-  /** Of these, newcomers by anybody's word since we joined. */
+  /** Listed members that are newcomers from any reporter since we joined. */
   readonly newcomers: number;
-  /** Newcomers of the last while that were given up without ever having answered us. */
+  /** Recent newcomers that were given up without ever having answered us. */
   readonly silent: number;
 }
 
@@ -58,7 +60,7 @@ export function placeOf(introduction: Introduction): "listed" | "candidate" {
   return told < Math.max(FEW_NEWCOMERS, share) ? "listed" : "candidate";
 }
 
-/** What newcomers work on. */
+/** The dependencies of {@link Newcomers}. */
 export interface NewcomersContext {
   readonly table: MembershipTable;
   readonly links: LinkTable;
@@ -78,21 +80,21 @@ interface Dialled extends Boot {
 /** The members that have not answered us yet, by reporter. */
 export class Newcomers {
   readonly #context: NewcomersContext;
-  /** Listed, or given up since. */
+  /** Introduced members, whether still listed or given up since. */
   readonly #told: Claims;
-  /** Of these, those that are listed. */
+  /** The introduced members that are still listed. */
   readonly #listed = new Set<string>();
   readonly #candidates: Claims;
-  /** For what each candidate was last dialled at once, and when. */
+  /** The boot for which each candidate was last dialled at once, and when. */
   readonly #dialled = new Map<string, Dialled>();
-  /** Given up without an answer. */
+  /** Members given up without an answer. */
   readonly #silent: Claims;
   readonly #dead: RecentlyDead;
-  /** Since when we join; undefined where we do not. */
+  /** When we began to join; undefined if we are not joining. */
   #joiningSinceMs: number | undefined;
-  /** Who was there first: of all others anybody may say that it is one. */
+  /** The first member that we reached. Any later peer could merely claim to be a member. */
   #joinedBy = "";
-  /** Whether our list has been that of another since. */
+  /** Whether our list has matched another peer's since then. */
   #hasAgreed = false;
 
   constructor(context: NewcomersContext) {
@@ -122,7 +124,7 @@ export class Newcomers {
     return isTaught ? this.#joinedBy : undefined;
   }
 
-  /** Whether a member that `from` tells of may be listed. Where it may not, it is dialled. */
+  /** Whether a member that `from` reports may be listed. If not, it is dialled. */
   admits(record: MemberRecord, from: string, now: number): boolean {
     const { table, links } = this.#context;
     const { address } = record;
@@ -130,11 +132,11 @@ export class Newcomers {
     const held = table.get(address)?.record;
     if (held !== undefined && !isSaidAfter(record, held)) return true;
     this.#tellOfLeave(record, from);
-    // Over a link of its own it speaks for itself: there is nothing to dial it for.
+    // A member with its own link speaks for itself, and needs no dial.
     const isSilent = this.#silent.has(address) && links.readyTo(address) === undefined;
     const isDead = isSilent || this.#dead.isBeforeEnd(record);
     const isGivenUp = isDead && table.live(address) === undefined;
-    // One that was said to be dead meanwhile, and counts already.
+    // A member that was reported dead meanwhile, and is already counted.
     if (this.#told.has(address) && !isGivenUp) return true;
     const joinedWithUs = this.#told.of(JOINED_WITH_US);
     const isJoining = this.#isJoiningBy(this.#joinedBy, now);
@@ -160,7 +162,7 @@ export class Newcomers {
     if (link !== undefined) this.#context.tellEntry(link, { record: left, isDoubted: false });
   }
 
-  /** What is held of it from now on is the word of `from`. */
+  /** The table has merged a new member's record on the word of `from`. */
   onMerged({ address, status }: MemberRecord, from: string, now: number): void {
     if (status === "live") this.#onListed(address, from, now);
     else this.#context.table.setUnproven(address, true);
@@ -177,7 +179,7 @@ export class Newcomers {
     if (!isFirstHand) this.#context.table.setUnproven(address, true);
   }
 
-  /** Somebody goes by that address on a link. Only where we dialled it, it cannot be one of many of one. */
+  /** A linked peer claims this address. Only if we dialled it do we know that it is not one peer posing as many. */
   onLinked({ isReached }: LinkState, address: string, now: number): void {
     this.#context.table.setUnproven(address, false);
     if (isReached) this.#onReached(address, now);
@@ -200,7 +202,7 @@ export class Newcomers {
     return dead?.status === "left" ? dead : undefined;
   }
 
-  /** It is listed no longer. What was told of it counts on, or one that lies could begin anew at once. */
+  /** The member is no longer listed. Its introduction still counts, or a liar could start again at once. */
   onDead(record: MemberRecord, now: number): void {
     const { address, status } = record;
     this.#dead.add(record, now);
@@ -240,7 +242,7 @@ export class Newcomers {
       return rejections.add("candidates-full", address);
     } else this.#candidates.add(address, reporter, now);
     this.#dialled.set(address, { generation, incarnation, atMs: now });
-    // A link to the process before it tells nothing of this one.
+    // A link to the previous process says nothing about this one.
     control.closeBefore(address, generation);
     dials.endRest(address, now);
     suggestDial(address, now);

@@ -8,7 +8,7 @@ import type { ClaimKind } from "../self/refutation.js";
 import type { WallClock } from "../self/wall-clock.js";
 import type { Newcomers } from "./newcomers.js";
 
-/** What the admission works on. */
+/** The dependencies of {@link RecordAdmission}. */
 export interface RecordAdmissionContext {
   readonly table: MembershipTable;
   readonly newcomers: Newcomers;
@@ -30,17 +30,17 @@ export class RecordAdmission {
     this.#context = context;
   }
 
-  /** Whether a record of another member may be merged; what is said of ourselves goes elsewhere. */
+  /** Whether a record of another member may be merged. Claims about this peer go to self-correction instead. */
   admits(record: MemberRecord, from: string, claimKind: ClaimKind, now: number): boolean {
     const { table, newcomers, rejections, wallClock, selfCorrection } = this.#context;
     const { address } = record;
     const isOwn = address === table.own.address;
-    // Whatever the clocks say.
+    // This applies even if the clock check below fails.
     if (isOwn) {
       selfCorrection.warnOfFuture(record, from, now);
       selfCorrection.riseAboveFormer(record, now);
     }
-    // What we believe of a member that says so itself is more than it would rise to.
+    // Be a little more lenient with a member's own record, so that we accept any generation that it rises to.
     const slackMs = from === address ? OWN_WORD_SLACK_MS : 0;
     const fault = isOwn
       ? wallClock.ownFaultOf(record, now)

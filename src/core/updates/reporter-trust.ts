@@ -7,7 +7,7 @@ import { REPORTER_TRUST_MEMORY_MS } from "../base/native-timing.js";
 import { RecentCounts } from "../base/recent-counts.js";
 import type { MemberRecord } from "../membership/member-record.js";
 
-/** Declarations that are remembered until they are contradicted, and reporters that were wrong. */
+/** Maximum number of believed declarations, and of wrong reporters, to remember. */
 const MAX_REMEMBERED = 1_024;
 
 interface Believed {
@@ -18,12 +18,12 @@ interface Believed {
 
 /** The reporters of declarations that were refuted. */
 export class ReporterTrust {
-  /** By the member that was said to be dead. */
+  /** By the member that was declared dead. */
   readonly #believed = new Map<string, Believed>();
   /** Reporters whose declarations were contradicted. */
   readonly #wrong: RecentCounts;
 
-  /** Once `limit` declarations of a reporter were contradicted, it is believed no longer at once. */
+  /** Once `limit` of a reporter's declarations were refuted, it is no longer believed at once. */
   constructor(limit: number) {
     this.#wrong = new RecentCounts({
       often: limit,
@@ -47,7 +47,7 @@ export class ReporterTrust {
     if (isSameBoot) this.#wrong.add(believed.from, now);
   }
 
-  /** True when that reporter was wrong too often in the last while. */
+  /** True if the reporter was wrong too often recently. */
   isSpent(from: string, now: number): boolean {
     return this.#wrong.isOften(from, now);
   }

@@ -1,4 +1,4 @@
-// Which updates are taken in at once, which wait, and which are refused.
+// Which updates are merged at once, which wait, and which are refused.
 
 import { expect, test } from "vitest";
 import { forged, GENERATION_MINUTES, LoneNode } from "../../../test/support/lone-node.js";

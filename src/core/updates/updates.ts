@@ -55,14 +55,14 @@ export interface UpdatesContext {
 /** How an update came. */
 interface Source {
   readonly from: string;
-  /** Whether it is for us to pass it on. */
+  /** Whether we must pass it on. */
   readonly passOn: boolean;
   readonly claimKind: ClaimKind;
 }
 
-/** Takes in updates, and passes them on. */
+/** Merges updates, and passes them on. */
 export class Updates {
-  /** How long updates had been on their way when they came by rumor. */
+  /** The age of updates when they arrived as rumors. */
   readonly arrivals = new Histogram();
   readonly #context: UpdatesContext;
   readonly #failureReports: FailureReports;
@@ -79,7 +79,7 @@ export class Updates {
     this.#reporterTrust = new ReporterTrust(context.limits.maxRefutedReports);
   }
 
-  /** Rumors came by a link. */
+  /** Handles a frame of rumors. */
   onRumors(link: LinkState, rumors: Rumors, now: number): void {
     const { records, agesMs } = rumors;
     for (let index = 0; index < records.length; index += 1) {
@@ -88,7 +88,7 @@ export class Updates {
     }
   }
 
-  /** `first`: it began at the other side. */
+  /** `first` means that the rumor originates at the sender. */
   #onRumor(
     link: LinkState,
     sent: SentRecord,
@@ -108,7 +108,7 @@ export class Updates {
     const claimKind = unconfirmed ? "reported" : "passed";
     const isUpdate = this.#learn(record, sent, { from, passOn: !isToldToAll, claimKind }, now);
     if (!isUpdate) return;
-    // No clock but our own is trusted: the way here took half of a round trip, as we measured it.
+    // We trust only our own clock, so the last hop counts as half of our measured round trip.
     const { roundTripMs } = this.#context.peerStatistics.of(from);
     if (sentAgeMs === undefined || roundTripMs === undefined) return;
     const ageMs = sentAgeMs + roundTripMs / 2;
@@ -145,13 +145,13 @@ export class Updates {
     if (link !== undefined && own !== undefined) this.tellEntry(link, own);
   }
 
-  /** Tells a peer what is held of an earlier boot at its address: what that one said is of no use. */
+  /** Sends a peer our record of an earlier boot at its address, without the metadata, which it does not need. */
   tellFormer(link: LinkState, { record }: TableEntry): void {
     const records = [wholeRecord({ ...record, metadata: new Map() })];
     this.#context.send(link, { type: "rumors", records, first: false, unconfirmed: false });
   }
 
-  /** Tells of a declaration of ours that most watchers have not agreed on. */
+  /** Reports a declaration of ours that most watchers have not agreed on. */
   reportFailure(record: MemberRecord, reason: string, now: number): void {
     this.#reportFailure(
       record,
@@ -161,7 +161,7 @@ export class Updates {
     );
   }
 
-  /** Lets take effect what nobody has contradicted in time. */
+  /** Applies the claims that nobody contradicted in time. */
   onTimeout(now: number): void {
     const { table, rumors } = this.#context;
     for (const { record, from, isDoubted, reason } of this.#failureReports.takeDue(now)) {
@@ -174,8 +174,8 @@ export class Updates {
   }
 
   /**
-   * The last link to that member ended. Where others said that it left, or that it was started anew, and only its
-   * answers spoke against that, it did: nothing else is to be concluded from the end of the link.
+   * The last link to a member ended. If others reported that it left or restarted, and only its answers spoke against
+   * that, the report takes effect now. The end of the link then implies nothing else.
    */
   onLinkBroken(address: string, now: number): void {
     const waiting = this.#failureReports.of(address);
@@ -193,15 +193,12 @@ export class Updates {
     return this.#failureReports.nextAtMs();
   }
 
-  /** Time in which nothing could be heard does not count. */
+  /** Extends the grace periods by the length of a stall. */
   delayBy(durationMs: number): void {
     this.#failureReports.delayBy(durationMs);
   }
 
-  /**
-   * Takes in what another holds of a member, and passes it on where it is new. Returns whether it
-   * was.
-   */
+  /** Merges another peer's record of a member, and passes it on if it is new. Returns whether it was. */
   #learn(told: MemberRecord, sent: SentRecord, source: Source, now: number): boolean {
     const { from, claimKind } = source;
     const record = this.#lasting(told, now);
@@ -221,7 +218,7 @@ export class Updates {
     return this.#takeIn(record, record === told ? sent : undefined, source, now);
   }
 
-  /** Holds what is newer, and passes it on: as it was sent, unless undefined. Returns whether anything was newer. */
+  /** Merges a record and passes it on, in the form `sent` if that is given. Returns whether anything was newer. */
   #takeIn(
     record: MemberRecord,
     sent: SentRecord | undefined,
@@ -246,7 +243,7 @@ export class Updates {
     this.#note(merged, from, now);
     const isJoin = isUnheard && merged.status === "live";
     if (isJoin) massJoin.onNewMember(merged, from, now);
-    // A newcomer is given the whole list by the only one that it is linked to.
+    // A newcomer with a single link has nobody to pass it on to.
     if (!passOn || !links.hasReadyBeside(from)) return true;
     const isAsSent = waiting === undefined && merged.version === sent?.version;
     const pauseMs = isJoin ? massJoin.pauseMs(now) : undefined;
@@ -268,7 +265,7 @@ export class Updates {
     return { ...told, expiresAt: wallClock.expiry(now) };
   }
 
-  /** The listed member that this says is dead; undefined where it says nothing of the kind. */
+  /** The listed record of the member that `record` declares dead; undefined if it declares no such thing. */
   #listedUnder(record: MemberRecord): MemberRecord | undefined {
     const listed = this.#context.table.live(record.address)?.record;
     if (listed === undefined || record.status === "live") return undefined;
@@ -280,8 +277,8 @@ export class Updates {
   }
 
   /**
-   * True for another name or other metadata of a member that changes its own too quickly; and for those that others
-   * tell, where all are linked to all and the member tells us itself, or where it took such words back again and again.
+   * True if a change of name or metadata must wait: the member changes it too quickly, or a third party reports it
+   * while the info is disputed, or in a full mesh, where the member tells us itself.
    */
   #isToWait(record: MemberRecord, from: string, now: number): boolean {
     const { table } = this.#context;
@@ -296,7 +293,7 @@ export class Updates {
     return table.liveCount <= FULL_MESH_MEMBERS && this.#isAnswering(address, now);
   }
 
-  /** It takes effect once the grace is over, unless the member says otherwise, which is to hear of it. */
+  /** The change takes effect after the grace period, unless the member, which is told of it, refutes it. */
   #holdWord(record: MemberRecord, sent: SentRecord, { from, passOn }: Source, now: number): false {
     const { rumors, links } = this.#context;
     const word = { record, from, isDoubted: false, reason: `${from} says so` };
@@ -371,14 +368,14 @@ export class Updates {
     this.#context.send(subject, { type: "rumors", records, first: false, unconfirmed: true });
   }
 
-  /** Writes a record that begins here, and tells the others. */
+  /** Merges a record that originates here, and tells the others. */
   tell(record: MemberRecord, now: number, reason = ""): void {
     const { table, rumors } = this.#context;
     const merged = table.merge(record, reason);
     if (merged !== undefined) rumors.add(wholeRecord(merged), undefined, false, now);
   }
 
-  /** Sends the rumors that wait. */
+  /** Sends the queued rumors. */
   flush(now: number): void {
     const { table, links, rumors, massJoin } = this.#context;
     const neighbours = [...table.neighbours()];
@@ -386,7 +383,7 @@ export class Updates {
     this.flushTo([...linked, ...massJoin.extraReceivers(rumors.records(), now)], now);
   }
 
-  /** Sends the rumors that wait to these, to whom there are links. */
+  /** Sends the queued rumors to these linked peers. */
   flushTo(addresses: readonly string[], now: number): void {
     const { rumors, links } = this.#context;
     for (const [address, batch] of rumors.take(addresses, now)) {
@@ -410,7 +407,7 @@ export class Updates {
     }
   }
 
-  /** Who told us what we know need not be told. */
+  /** A peer that sent us our current record need not be sent it. */
   #onDuplicate(record: MemberRecord, from: string): void {
     const { table, rumors } = this.#context;
     const held = table.get(record.address)?.record;

@@ -1,4 +1,4 @@
-// The figures that a peer gives of itself.
+// The figures that a peer reports about itself.
 
 import type { SharedResource } from "../../core/base/caller-accounts.js";
 import type { NodeCounters } from "../../core/base/counters.js";
@@ -80,7 +80,7 @@ export type EngineStats = Omit<
   readonly queues: Readonly<Record<Exclude<QueueName, "events" | SharedResource>, QueueFill>>;
 };
 
-/** What {@link Peer.stats} gives: counts since the start, and what is held at present. */
+/** The result of {@link Peer.stats}: counts since the start, and current sizes. */
 export interface PeerStats
   extends Readonly<LegacyCounters & NodeCounters & OwnershipFigures>,
     SnapshotFigures,
@@ -110,7 +110,7 @@ export interface PeerStats
   readonly links: number;
   /** Connections to others, open or being made. */
   readonly connections: number;
-  /** Frames that came over links, and that went, by kind; what could not be read is `rejected`. */
+  /** Frames received and sent over links, by kind. Unreadable ones count as `rejected`. */
   readonly framesIn: Readonly<FrameCounts>;
   /** See {@link framesIn}. */
   readonly framesOut: Readonly<FrameCounts>;
@@ -160,7 +160,7 @@ const NO_REJECTED = Object.fromEntries(
   REJECTION_REASONS.map((reason) => [reason, 0] as const),
 ) as Record<RejectionReason, number>;
 
-/** How full is what an engine keeps; `held` is how much there is of each, and 0 of what is not named. */
+/** The fill of an engine's queues. `held` gives each one's size, which defaults to 0. */
 export function queuesOf(
   limits: Limits,
   held: Partial<Record<keyof EngineStats["queues"], number>>,

@@ -1,4 +1,4 @@
-// What the checkers of a simulation watch over, and what they say where it does not hold.
+// The invariants that the checkers watch, and the violations that they report.
 
 /** What must hold of the state of peers after every step. */
 export const STATE_INVARIANTS = [
@@ -35,7 +35,7 @@ export const INVARIANTS = [...STATE_INVARIANTS, ...PROMISES, ...MESSAGE_PROMISES
 /** One of {@link INVARIANTS}. */
 export type Invariant = (typeof INVARIANTS)[number];
 
-/** What a member that lies may break, until all agree again once it has ended. */
+/** The invariants that a lying member may break, until all agree again after it has ended. */
 export const DECEIVED: ReadonlySet<Invariant> = new Set([
   "owner-writes",
   "returns-by-itself",
@@ -46,7 +46,7 @@ export const DECEIVED: ReadonlySet<Invariant> = new Set([
   "clock",
   "one-cluster",
   "shards",
-  // What is remembered for explanations is bounded, and soon full of members that it has invented.
+  // The history is bounded, and soon fills with the members that the liar invented.
   "truth",
 ]);
 
@@ -64,7 +64,7 @@ export interface Violation {
   readonly subject?: string | undefined;
 }
 
-/** Whom a violation concerns. */
+/** The peers that a violation concerns. */
 export interface Concerned {
   readonly observer?: string | undefined;
   readonly subject?: string | undefined;
