@@ -5,7 +5,8 @@ import { isTakingWork } from "../core/routing/working-members.js";
 import { knownOptions } from "../peer/options/call-options.js";
 import type { Peer } from "../peer/peer.js";
 
-export { type ClosableServer, type ShutdownOptions, shutDownOnSignal } from "./shutdown.js";
+export type { ClosableServer } from "./server-closer.js";
+export { type ShutdownOptions, shutDownOnSignal } from "./shutdown.js";
 
 /** The paths of {@link healthHandler}. */
 export interface HealthHandlerOptions {

@@ -1,29 +1,18 @@
 // Graceful shutdown on a signal, for `gossip/http`.
 
-import type { Server, Socket } from "node:net";
 import { constants } from "node:os";
 import { knownOptions } from "../peer/options/call-options.js";
 import type { Peer } from "../peer/peer.js";
-import { clearInterval, pause, setInterval } from "../transport/platform-timers.js";
+import { pause } from "../transport/platform-timers.js";
 import { checkDuration, checkOption } from "./option-checks.js";
+import { type ClosableServer, ServerCloser } from "./server-closer.js";
 
-const CLOSE_IDLE_MS = 50;
 /** When each step ends by default, counted from the end of the notice. Kubernetes kills a pod after 30 s. */
 const DEADLINES_MS = { requests: 13_000, handOver: 17_000, onShutdown: 21_000, leave: 28_000 };
 
-/** A server of `node:http` or `node:https`, or any server with a compatible `close`. */
-export interface ClosableServer {
-  /** Stops accepting connections, and calls back once the open ones have ended. */
-  close(onClosed: (error?: Error) => void): unknown;
-  /** Closes the connections without a request in flight. */
-  closeIdleConnections?(): void;
-  /** Closes every connection. */
-  closeAllConnections?(): void;
-}
-
 /** Options of {@link shutDownOnSignal}. */
 export interface ShutdownOptions {
-  /** Servers to close after `noticeMs`. Their running requests finish first. WebSockets stay open for `onShutdown`. */
+  /** Servers to close after `noticeMs`. Their running requests finish first. WebSockets and event streams stay open for `onShutdown`. */
   readonly servers?: readonly ClosableServer[] | undefined;
   /** The signals that start the shutdown. Default SIGTERM. */
   readonly signals?: readonly NodeJS.Signals[] | undefined;
@@ -108,6 +97,7 @@ async function shutDown(
   } catch {
     // The peer has stopped, or its protocol has no cordon. The leave informs the others.
   }
+  for (const closer of closers) closer.endKeepAlive();
   await pause(noticeMs);
   const { now } = peer.environment;
   const startMs = now();
@@ -130,56 +120,4 @@ async function shutDown(
     DEADLINES_MS.onShutdown,
   );
   await (timeoutMs === undefined ? inTime(peer.leave(), DEADLINES_MS.leave) : peer.leave());
-}
-
-/** Closes a server without waiting for its WebSockets, which never end by themselves. */
-class ServerCloser {
-  readonly #peer: Peer;
-  readonly #server: ClosableServer & Partial<Pick<Server, "on" | "getConnections">>;
-  readonly #sockets = new Set<Socket>();
-
-  constructor(peer: Peer, server: ClosableServer) {
-    this.#peer = peer;
-    this.#server = server;
-    if (this.#server.getConnections === undefined) return;
-    // Not the event `upgrade`: a listener for it changes how the server treats such requests.
-    this.#server.on?.(
-      "setSecureContext" in server ? "secureConnection" : "connection",
-      (socket: Socket) => {
-        this.#sockets.add(socket);
-        socket.once("close", () => this.#sockets.delete(socket));
-      },
-    );
-  }
-
-  /** Stops accepting connections, and resolves once no request is running. */
-  async drain(): Promise<void> {
-    const server = this.#server;
-    let timer: NodeJS.Timeout | undefined;
-    const close = (onDone: () => void): void => {
-      // Keep-alive connections outlast their last response, so close idle ones repeatedly.
-      timer = setInterval(() => {
-        void this.#peer.callOut("closing idle connections", () => {
-          server.closeIdleConnections?.();
-          server.getConnections?.((error, count) => {
-            if (!error && count > 0 && count <= this.#upgradedCount) onDone();
-          });
-        });
-      }, CLOSE_IDLE_MS);
-      server.close(() => onDone());
-    };
-    await this.#peer.callOut("closing a server", () => new Promise<void>(close));
-    clearInterval(timer);
-  }
-
-  cutRequests(): void {
-    void this.#peer.callOut("closing the connections of a server", () =>
-      this.#server.closeAllConnections?.(),
-    );
-  }
-
-  /** Node takes the HTTP parser off a socket that it hands over. */
-  get #upgradedCount(): number {
-    return [...this.#sockets].filter((socket) => Reflect.get(socket, "parser") === null).length;
-  }
 }

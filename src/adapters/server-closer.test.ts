@@ -1,0 +1,53 @@
+import { once } from "node:events";
+import { createServer, get } from "node:http";
+import { connect } from "node:net";
+import { buffer, text } from "node:stream/consumers";
+import { expect, onTestFinished, test } from "vitest";
+import { startPeer } from "../../test/support/peers.js";
+import { ServerCloser } from "./server-closer.js";
+
+async function serve(handler) {
+  const server = createServer(handler).listen(0, "127.0.0.1");
+  await once(server, "listening");
+  onTestFinished(() => server.closeAllConnections());
+  const { port } = server.address();
+  const request = async (path = "/", headers = {}) =>
+    (await once(get({ host: "127.0.0.1", port, path, headers }), "response"))[0];
+  return { server, port, request, closer: new ServerCloser(await startPeer(), server) };
+}
+
+test("a response that has ended but is still being sent arrives whole", async () => {
+  const { closer, request } = await serve((_, response) => response.end(Buffer.alloc(30e6)));
+  const download = await request();
+  const [body] = await Promise.all([buffer(download), closer.drain()]);
+  expect(body.length).toBe(30e6);
+});
+
+test("a connection that has sent nothing is closed", async () => {
+  const { server, port, closer } = await serve(() => {});
+  const socket = connect(port, "127.0.0.1");
+  await once(server, "connection");
+  const [received] = await Promise.all([text(socket), closer.drain()]);
+  expect(received).toBe("");
+});
+
+test.each([
+  ["a long poll of socket.io", "/socket.io/?EIO=4&transport=polling&t=1", {}],
+  ["a stream of events", "/events", { accept: "text/event-stream" }],
+])("%s is not waited for, and stays open for a farewell", async (_, path, headers) => {
+  const { server, closer, request } = await serve(() => {});
+  const answered = request(path, headers);
+  const [, response] = await once(server, "request");
+  await closer.drain();
+  closer.cutRequests();
+  response.end("farewell");
+  expect(await text(await answered)).toBe("farewell");
+});
+
+test("from the notice on, a response tells the client to close its connection", async () => {
+  const { closer, request } = await serve((_, response) => response.end());
+  expect((await request()).resume().headers.connection).toBe("keep-alive");
+  closer.endKeepAlive();
+  expect((await request()).resume().headers.connection).toBe("close");
+  await closer.drain();
+});
