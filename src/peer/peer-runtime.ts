@@ -244,15 +244,20 @@ export class PeerRuntime {
   }
 
   #newState(): PeerState {
-    const { options, environment, mapFile: file } = this.setup;
-    const { requests, readiness } = this;
-    const hasJoined = (): boolean => {
-      if (!readiness.hasAgreed) readiness.needAgreement();
-      return readiness.hasAgreed;
-    };
-    const { limits, logger } = options;
-    const driver = this.engine.messages;
-    return new PeerState({ limits, logger, environment, driver, requests, file, hasJoined });
+    const { options, environment, beginning, mapFile: file } = this.setup;
+    const { requests, readiness, seeds } = this;
+    return new PeerState({
+      ...{ limits: options.limits, logger: options.logger, environment, requests, file },
+      driver: this.engine.messages,
+      hasFormerMembers: (beginning?.formerMembers.length ?? 0) > 0,
+      isSeeking: () => this.#isSeeking,
+      hasAgreed: () => {
+        if (!readiness.hasAgreed) readiness.needAgreement();
+        // A leaving peer no longer looks for agreement, and its handlers may still write.
+        return readiness.hasAgreed || (this.isEnding && !this.#isSeeking);
+      },
+      seedFaults: () => seeds.faults,
+    });
   }
 
   #newShards(address: string): ShardGroups {

@@ -127,6 +127,9 @@ test("seenBy fails while the peer has not joined, and the write stays", async ()
   const error = await errorOf(map.set("k", "v", { ...ALL, timeoutMs: 100 }));
   expect(error).toMatchObject({ code: "NOT_READY", message: expect.stringContaining("joined") });
   expect(map.get("k")).toBe("v");
+  await eventually(async () => {
+    expect((await errorOf(map.ready({ timeoutMs: 0 }))).message).toContain(gone.address);
+  });
 });
 
 test("a cluster that was stopped whole gets its maps back, and deletes stay", async () => {
@@ -143,6 +146,26 @@ test("a cluster that was stopped whole gets its maps back, and deletes stay", as
   expect(flags(first).keys()).toEqual(["deleted", "kept"]);
   await startPeer({ dataDir: fresh, seeds: [first.address] });
   await eventually(() => expect(flags(first).entries()).toEqual([["kept", "1"]]));
+});
+
+test("a restarted peer without seeds is not ready before it has asked a member of its snapshot", async () => {
+  const dataDir = testFolder();
+  const first = await startPeer({ dataDir });
+  const other = await startPeer({ seeds: [first.address] });
+  await flags(other).set("k", "old", ALL);
+  await first.leave();
+  await flags(other).set("k", "new", ALL);
+  const restarted = flags(await startPeer({ dataDir }));
+  await restarted.ready();
+  expect(restarted.get("k")).toBe("new");
+});
+
+test("a peer that was always alone leaves without a wait or a warning", async () => {
+  const logger = new RecordingLogger();
+  const peer = await startPeer({ logger, leaveTimeoutMs: 600_000 });
+  flags(peer).set("k", "v");
+  await peer.leave();
+  expect(logger.lines.filter(({ level }) => level === "warn")).toEqual([]);
 });
 
 test("a map file of format 1 opens whole", async () => {

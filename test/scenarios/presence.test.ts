@@ -64,6 +64,13 @@ test("a slow reader gets the present entries, then only the newest state of each
   ]);
 });
 
+test("set and delete refuse options, which they would not honour", async () => {
+  const users = online(await startPeer());
+  expect(() => users.set("ann", { room: "1" }, { seenBy: "all" })).toThrow(/await ready/);
+  expect(() => users.delete("ann", { seenBy: "all" })).toThrow(/await ready/);
+  expect(users.size).toBe(0);
+});
+
 test("a signal ends a watch", async () => {
   const controller = new AbortController();
   const next = online(await startPeer())

@@ -48,7 +48,7 @@ export const GOSSIP_ERROR_CODES = [
   "INVALID_VALUE",
   /** This peer's subscriptions, handlers, shards and presence exceed their limit in bytes. */
   "REGISTRY_FULL",
-  /** A map exceeds `limits.maxMapBytes`. Raise the limit, or use a new name. */
+  /** A map exceeds `limits.maxMapBytes`, or all maps together exceed eight times that (at least 256 MiB). Raise the limit. */
   "MAP_FULL",
   /** Publishing outran its limit, and the message was not sent. Retry later. */
   "TOO_MANY_MESSAGES",

@@ -60,12 +60,13 @@ export class Maps {
   }
 
   /** Returns a function that names the neighbours which still lack something of what this peer holds now. */
-  handOver(now: number): () => string[] {
+  handOver(now: number): (now: number) => string[] {
     const held = Array.from(
       this.store.tables.values(),
       (table) => [table, table.heads(now)] as const,
     );
-    return () => {
+    return (at) => {
+      this.#context.members.update(at);
       const lacking = new Set(this.#context.members.neighbours);
       for (const link of this.#links.values()) {
         if (held.every(([table, heads]) => link.hasReached(table, heads)))

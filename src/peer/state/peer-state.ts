@@ -18,15 +18,23 @@ import { StateWaits, type StateWaitsContext } from "./state-waits.js";
 
 /** The names whose lifetimes are remembered, to notice a second lifetime. */
 const MAX_REMEMBERED_NAMES = 16_384;
+/** How long a restarted peer waits for a member of its snapshot before it trusts the maps on its disk. */
+const FORMER_MEMBERS_WAIT_MS = 3_000;
 
 /** What presence and maps need from their peer. */
 export interface PeerStateContext
-  extends Pick<StateWaitsContext, "environment" | "requests" | "hasJoined"> {
+  extends Pick<StateWaitsContext, "environment" | "requests" | "seedFaults"> {
   readonly limits: Limits;
   readonly logger: KindLogger;
   /** Undefined for a peer that speaks only the legacy protocol. */
   readonly driver: MessagesDriver | undefined;
   readonly file: MapFile | undefined;
+  /** Whether the snapshot of an earlier boot names other members. */
+  readonly hasFormerMembers: boolean;
+  /** Whether this peer has seeds and has met no member yet. */
+  isSeeking(): boolean;
+  /** Whether this peer's member list has been complete once. */
+  hasAgreed(): boolean;
 }
 
 /** The presence sets and maps of one peer. */
@@ -47,10 +55,15 @@ export class PeerState {
     const { maxPayloadBytes } = context.limits;
     this.#context = context;
     if (driver === undefined) return;
+    const aloneAtMs = environment.now() + (context.hasFormerMembers ? FORMER_MEMBERS_WAIT_MS : 0);
+    const hasJoined = (): boolean => {
+      const now = environment.now();
+      return (now >= aloneAtMs || driver.core.maps.members(now).size > 0) && context.hasAgreed();
+    };
     this.#parts = {
       driver,
       maxPayloadBytes,
-      waits: new StateWaits({ ...context, driver, maxPayloadBytes }),
+      waits: new StateWaits({ ...context, driver, maxPayloadBytes, hasJoined }),
       isClosed: () => this.#isLeaving || this.#isStopped,
       watchers: () => (this.#isStopped ? undefined : this.#watchers),
       observe: (id, onChange) => this.#observe(id, onChange),
@@ -115,19 +128,22 @@ export class PeerState {
     this.#isLeaving = true;
     if (this.#parts === undefined) return onDone();
     const { driver, waits } = this.#parts;
-    const { environment, logger, hasJoined } = this.#context;
+    const { environment, logger, isSeeking } = this.#context;
     const { maps } = driver.core;
     if (maps.store.tables.size === 0) return onDone();
     driver.drain();
     const lacking = maps.handOver(environment.now());
-    // A peer that has written and has met no member yet is the only holder.
-    const isAlone = (): boolean => maps.members(environment.now()).size === 0 && !hasJoined();
-    const isDone = (): boolean => lacking().length === 0 && !isAlone();
+    // A peer that has not found its cluster yet is the only holder of its writes.
+    const leastMembers = isSeeking() ? 1 : 0;
+    const isDone = (): boolean => {
+      const now = environment.now();
+      return maps.members(now).size >= leastMembers && lacking(now).length === 0;
+    };
     if (isDone()) return onDone();
     void waits.arrives(isDone, withinMs).then((hasArrived) => {
       if (this.#isStopped) return;
       if (!hasArrived) {
-        const members = lacking();
+        const members = lacking(environment.now());
         const who = members.length === 0 ? "any member" : members.join(", ");
         logger.warn({ members }, `leaving without a confirmation of the maps from ${who}`);
       }

@@ -1,6 +1,6 @@
 // The public class `Presence`: one table of the registry, typed by a schema.
 
-import type { GossipError } from "../../core/base/errors.js";
+import { GossipError } from "../../core/base/errors.js";
 import type { AsyncItems } from "../async-items.js";
 import { kept } from "../callbacks.js";
 import { stopped } from "../messages/publisher.js";
@@ -66,7 +66,9 @@ export class Presence<Schema extends StandardSchema | undefined = undefined, Val
    *
    * @throws {@link GossipError} INVALID_OPTION for a bad key; INVALID_VALUE; REGISTRY_FULL; STOPPED.
    */
-  set(key: string, value: PublishedValue<Schema, Value>): void {
+  set(key: string, value: PublishedValue<Schema, Value>): void;
+  set(key: string, value: unknown, options?: unknown): void {
+    refuseOptions(options);
     const { driver, isClosed } = this.#parts;
     if (isClosed()) throw stopped();
     checkKey(key);
@@ -75,7 +77,9 @@ export class Presence<Schema extends StandardSchema | undefined = undefined, Val
   }
 
   /** Deletes this member's entry for a key. It does nothing once the peer has stopped. */
-  delete(key: string): void {
+  delete(key: string): void;
+  delete(key: string, options?: unknown): void {
+    refuseOptions(options);
     const { driver, isClosed } = this.#parts;
     checkKey(key);
     if (isClosed()) return;
@@ -151,4 +155,11 @@ export class Presence<Schema extends StandardSchema | undefined = undefined, Val
   get #registry() {
     return this.#parts.driver.core.registry;
   }
+}
+
+/** Ignoring `seenBy` would let a caller believe that the others have the entry. */
+function refuseOptions(options: unknown): void {
+  if (typeof options !== "object" || options === null) return;
+  const message = `presence takes no options here (${Object.keys(options)}): await ready() after the call, to wait until all members have it`;
+  throw new GossipError("INVALID_OPTION", message);
 }

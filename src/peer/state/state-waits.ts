@@ -34,6 +34,8 @@ export interface StateWaitsContext {
   readonly maxPayloadBytes: number;
   /** Whether this peer's member list has been complete once. */
   hasJoined(): boolean;
+  /** The error of each seed that did not answer. */
+  seedFaults(): string;
 }
 
 /** Work in the background, for as long as somebody waits for it. */
@@ -248,7 +250,10 @@ export class StateWaits {
   }
 
   #whyNot(awaited: readonly string[]): string {
-    if (!this.#context.hasJoined()) return "this peer has not joined its cluster";
+    if (!this.#context.hasJoined()) {
+      const faults = this.#context.seedFaults();
+      return `this peer has not joined its cluster${faults === "" ? "" : ` (${faults})`}`;
+    }
     if (awaited.length === 0) return "the entries are still on their way";
     const more = awaited.length > NAMED_MEMBERS ? " and others" : "";
     return `no confirmation from ${awaited.slice(0, NAMED_MEMBERS).join(", ")}${more}`;
