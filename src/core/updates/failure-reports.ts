@@ -38,7 +38,10 @@ export class FailureReports {
     return this.#waiting.size;
   }
 
-  /** Holds a record, unless an equal or newer one is pending, or its reporter has too many. */
+  /**
+   * Holds a record, unless an equal or newer one is pending, or its reporter has too many. An equal report that is not
+   * doubted can shorten the pending one's grace period.
+   */
   hold(
     failureReport: Omit<FailureReport, "dueAtMs">,
     now: number,
@@ -81,7 +84,7 @@ export class FailureReports {
     return this.#waiting.get(address);
   }
 
-  /** Its grace is over by that time. */
+  /** Ends the report's grace period at `atMs`, unless it ends earlier. */
   hasten(failureReport: FailureReport, atMs: number): void {
     failureReport.dueAtMs = Math.min(failureReport.dueAtMs, atMs);
   }
