@@ -7,8 +7,8 @@ import { NativeBase } from "../../src/core/membership/shared-members.js";
 import { realEnvironment } from "../../src/peer/environment.js";
 import { resolveOptions } from "../../src/peer/options/options.js";
 import { Peer } from "../../src/peer/peer.js";
-import { LegacyRecordCache } from "../../src/wire/legacy-record-cache.js";
-import { NativeCodec } from "../../src/wire/native-dialect.js";
+import { LegacyRecordCache } from "../../src/wire/legacy/legacy-record-cache.js";
+import { NativeCodec } from "../../src/wire/native/native-dialect.js";
 import { Crowd } from "./crowd.js";
 import type { AgentMessage, AgentOrder } from "./messages.js";
 

@@ -13,7 +13,7 @@ import type {
   ListenOptions,
   Transport,
 } from "../../src/transport/transport.js";
-import type { NativeCodec } from "../../src/wire/native-dialect.js";
+import type { NativeCodec } from "../../src/wire/native/native-dialect.js";
 import { olderHello } from "../../test/support/older-hello.js";
 
 const GENERATION = 1_000_000;

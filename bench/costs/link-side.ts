@@ -6,7 +6,7 @@ import { DEFAULT_LIMITS } from "../../src/core/base/limits.js";
 import type { RejectionCounter } from "../../src/core/base/rejection.js";
 import type { Frame } from "../../src/core/links/frames.js";
 import type { Link, LinkListener, LinkService, Transport } from "../../src/transport/transport.js";
-import { LINK_METHOD, NativeCodec } from "../../src/wire/native-dialect.js";
+import { LINK_METHOD, NativeCodec } from "../../src/wire/native/native-dialect.js";
 
 const TIMEOUT_MS = 10_000;
 /** The most frequent frame of peers: some 40 bytes with its gRPC header. */

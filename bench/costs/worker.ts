@@ -9,11 +9,11 @@ import { SharedPeers } from "../../src/core/legacy/shared-peers.js";
 import { type Environment, realEnvironment } from "../../src/peer/environment.js";
 import { resolveOptions } from "../../src/peer/options/options.js";
 import { Peer } from "../../src/peer/peer.js";
-import { GrpcTransport } from "../../src/transport/grpc.js";
+import { GrpcTransport } from "../../src/transport/grpc/grpc-transport.js";
 import type { CallHandler, ListenOptions } from "../../src/transport/transport.js";
-import { PING_METHOD, SHARE_DATA_METHOD } from "../../src/wire/legacy-dialect.js";
-import { LegacyRecordCache } from "../../src/wire/legacy-record-cache.js";
-import { NativeCodec } from "../../src/wire/native-dialect.js";
+import { PING_METHOD, SHARE_DATA_METHOD } from "../../src/wire/legacy/legacy-dialect.js";
+import { LegacyRecordCache } from "../../src/wire/legacy/legacy-record-cache.js";
+import { NativeCodec } from "../../src/wire/native/native-dialect.js";
 import { LinkSide } from "./link-side.js";
 import type { Load, WorkerAnswer, WorkerRequest } from "./messages.js";
 

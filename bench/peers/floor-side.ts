@@ -14,8 +14,8 @@ import { setTimeout } from "node:timers/promises";
 import { DEFAULT_LIMITS } from "../../src/core/base/limits.js";
 import { RejectionCounter } from "../../src/core/base/rejection.js";
 import type { Frame } from "../../src/core/links/frames.js";
-import { GrpcTransport } from "../../src/transport/grpc.js";
-import { LINK_METHOD, NativeCodec } from "../../src/wire/native-dialect.js";
+import { GrpcTransport } from "../../src/transport/grpc/grpc-transport.js";
+import { LINK_METHOD, NativeCodec } from "../../src/wire/native/native-dialect.js";
 import type { Carrier, FloorAnswer, FloorRequest } from "./floor-messages.js";
 
 const TIMEOUT_MS = 10_000;

@@ -36,7 +36,7 @@ export type { StandardSchema } from "../peer/messages/standard-schema.js";
 export type { Subscription, TopicEvent, TopicSubscription } from "../peer/messages/subscription.js";
 export type { Topic } from "../peer/messages/topic.js";
 export type { RetainedMessage } from "../peer/messages/topic-stats.js";
-export { Acceptance } from "../peer/monitoring/accept-errors.js";
+export { AcceptErrors } from "../peer/monitoring/accept-errors.js";
 export { flatFigures } from "../peer/monitoring/flat-stats.js";
 export { HealthChecks } from "../peer/monitoring/grpc-health.js";
 export { type KindLogger, type Logger, SILENT_LOGGER } from "../peer/monitoring/logger.js";
@@ -93,10 +93,11 @@ export {
   typedAddress,
 } from "../peer/settings/typed-text.js";
 export { readRegularFile, replaceRegularFile } from "../peer/storage/regular-file.js";
-export { networkOf } from "../transport/address-filter.js";
-export { connectSocket, Dial } from "../transport/dial.js";
-export { listenAt } from "../transport/listening.js";
-export { NameResolver } from "../transport/name-resolver.js";
+export { networkOf } from "../transport/connections/address-filter.js";
+export { connectSocket, Dial } from "../transport/connections/dial.js";
+export { listenAt } from "../transport/connections/listening.js";
+export { forgetOnceClosed } from "../transport/connections/session-end.js";
+export { NameResolver } from "../transport/dns/name-resolver.js";
 export {
   clearInterval,
   clearTimeout,
@@ -107,9 +108,8 @@ export {
   setInterval,
   setTimeout,
 } from "../transport/platform-timers.js";
-export { forgetOnceClosed } from "../transport/session-end.js";
-export { TlsDoor } from "../transport/tls-accept.js";
-export { PEER_ID_PREFIX, TlsIdentity } from "../transport/tls-identity.js";
-export type { TransportTls } from "../transport/transport-tls.js";
-export { SERVING_STATUSES, type ServingStatus } from "../wire/health-check.js";
-export { type ReflectedFile, ServerReflection } from "../wire/server-reflection.js";
+export { TlsAcceptor } from "../transport/tls/tls-acceptor.js";
+export { PEER_ID_PREFIX, TlsIdentity } from "../transport/tls/tls-identity.js";
+export type { TransportTls } from "../transport/tls/transport-tls.js";
+export { SERVING_STATUSES, type ServingStatus } from "../wire/services/health-check.js";
+export { type ReflectedFile, ServerReflection } from "../wire/services/server-reflection.js";

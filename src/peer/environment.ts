@@ -6,7 +6,7 @@ import { formatAddress, parseAddress } from "../core/base/address.js";
 import { GossipError } from "../core/base/errors.js";
 import type { Random } from "../core/base/random.js";
 import type { SeedResolved } from "../core/discovery/seed-dials.js";
-import { NameResolver } from "../transport/name-resolver.js";
+import { NameResolver } from "../transport/dns/name-resolver.js";
 import {
   callSurely,
   clearTimeout,

@@ -2,21 +2,21 @@
 
 import { CallerAccounts } from "../core/base/caller-accounts.js";
 import { linkMessageBytes } from "../core/membership/record-size.js";
-import { AddressFilter } from "../transport/address-filter.js";
-import { GrpcTransport } from "../transport/grpc.js";
-import { NameResolver } from "../transport/name-resolver.js";
+import { AddressFilter } from "../transport/connections/address-filter.js";
+import { NameResolver } from "../transport/dns/name-resolver.js";
+import { GrpcTransport } from "../transport/grpc/grpc-transport.js";
 import { monotonicMs, nextTurn } from "../transport/platform-timers.js";
 import type { ListenOptions } from "../transport/transport.js";
-import { PING_METHOD, SHARE_DATA_METHOD } from "../wire/legacy-dialect.js";
-import { LegacyRecordCache } from "../wire/legacy-record-cache.js";
-import { LINK_METHOD, NativeCodec } from "../wire/native-dialect.js";
+import { PING_METHOD, SHARE_DATA_METHOD } from "../wire/legacy/legacy-dialect.js";
+import { LegacyRecordCache } from "../wire/legacy/legacy-record-cache.js";
+import { LINK_METHOD, NativeCodec } from "../wire/native/native-dialect.js";
 import type { Engine } from "./engine/engine.js";
 import type { EngineOrder } from "./engine/engine-setup.js";
 import { newEngine } from "./engine/new-engine.js";
 import { type Environment, realEnvironment } from "./environment.js";
 import { DEAF, FaultBarrier } from "./fault-barrier.js";
 import type { MessagesBase, MessagesSide } from "./messages/messages-driver.js";
-import { Acceptance } from "./monitoring/accept-errors.js";
+import { AcceptErrors } from "./monitoring/accept-errors.js";
 import type { PeerHealth } from "./monitoring/peer-health.js";
 import { advertisedAddress } from "./options/advertised-address.js";
 import { sourcesOf } from "./options/custom-lookup.js";
@@ -47,7 +47,7 @@ export class InThreadNetwork implements PeerNetwork {
   readonly #filter: AddressFilter | undefined;
   readonly #accounts: CallerAccounts;
   readonly barrier: FaultBarrier;
-  readonly #acceptance: Acceptance;
+  readonly #acceptance: AcceptErrors;
   #engine: Engine<MessagesSide> | undefined;
   #health = (): PeerHealth => STARTING;
   readonly #shutdown = new AbortController();
@@ -76,7 +76,7 @@ export class InThreadNetwork implements PeerNetwork {
     };
     const transport = new GrpcTransport({ ...limits, maxLinkMessageBytes }, security, names);
     this.barrier = new FaultBarrier(logger);
-    this.#acceptance = new Acceptance(logger);
+    this.#acceptance = new AcceptErrors(logger);
     this.environment = this.barrier.environment(realEnvironment(transport, names));
   }
 

@@ -2,15 +2,15 @@
 
 import { CONTRACTS } from "../gen/contracts.js";
 import type { StreamRefusal, StreamService } from "../transport/transport.js";
+import { SEED_SERVICE } from "../wire/legacy/legacy-dialect.js";
+import { NATIVE_SERVICE } from "../wire/native/native-dialect.js";
 import {
   HEALTH_CHECK_METHOD,
   HEALTH_WATCH_METHOD,
   readHealthRequest,
   writeHealthResponse,
-} from "../wire/health-check.js";
-import { SEED_SERVICE } from "../wire/legacy-dialect.js";
-import { NATIVE_SERVICE } from "../wire/native-dialect.js";
-import { REFLECTION_METHODS, ServerReflection } from "../wire/server-reflection.js";
+} from "../wire/services/health-check.js";
+import { REFLECTION_METHODS, ServerReflection } from "../wire/services/server-reflection.js";
 import { HealthChecks } from "./monitoring/grpc-health.js";
 import type { PeerHealth } from "./monitoring/peer-health.js";
 

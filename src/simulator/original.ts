@@ -5,8 +5,8 @@
 import type { PeerRecord } from "../core/base/record.js";
 import { RejectionCounter } from "../core/base/rejection.js";
 import type { CallHandler, CallOutcome } from "../transport/transport.js";
-import { EMPTY_MESSAGE, PING_METHOD, SHARE_DATA_METHOD } from "../wire/legacy-dialect.js";
-import type { LegacyRecordCache } from "../wire/legacy-record-cache.js";
+import { EMPTY_MESSAGE, PING_METHOD, SHARE_DATA_METHOD } from "../wire/legacy/legacy-dialect.js";
+import type { LegacyRecordCache } from "../wire/legacy/legacy-record-cache.js";
 import type { Host } from "./host.js";
 import { SimTransport, type SimWorld } from "./sim-transport.js";
 

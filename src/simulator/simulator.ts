@@ -4,8 +4,8 @@
 import { linkMessageBytes } from "../core/membership/record-size.js";
 import { type Limits, resolveLimits, withDeprecatedLimits } from "../peer/deprecated.js";
 import type { FailureDetection } from "../peer/options/options.js";
-import { LegacyRecordCache } from "../wire/legacy-record-cache.js";
-import { NativeCodec } from "../wire/native-dialect.js";
+import { LegacyRecordCache } from "../wire/legacy/legacy-record-cache.js";
+import { NativeCodec } from "../wire/native/native-dialect.js";
 import { firstDifference, listEachOther } from "./agreement.js";
 import { startConverged } from "./converged-start.js";
 import { MEASURED_COSTS } from "./costs.js";

@@ -6,7 +6,7 @@ import { RejectionCounter } from "../../src/core/base/rejection.js";
 import type { Frame, Hello } from "../../src/core/links/frames.js";
 import type { MemberRecord } from "../../src/core/membership/member-record.js";
 import { wholeRecord } from "../../src/core/membership/own-member.js";
-import { LINK_METHOD, NativeCodec } from "../../src/wire/native-dialect.js";
+import { LINK_METHOD, NativeCodec } from "../../src/wire/native/native-dialect.js";
 import { framed } from "../transport/http2-caller.js";
 
 const YEAR_2024_MS = Date.UTC(2024, 0, 1);

@@ -231,7 +231,7 @@ describe("the coverage of random runs", () => {
     expect(byName.has("src/core/legacy/legacy-io.ts")).toBe(false);
     const partner = byName.get("src/core/detection/exchange-partner.ts");
     expect(partner?.unreached.map(({ text }) => text)).toEqual(["? Number.POSITIVE_INFINITY"]);
-    const reflection = byName.get("src/wire/server-reflection.ts");
+    const reflection = byName.get("src/wire/services/server-reflection.ts");
     expect(reflection?.unreached.length).toBeGreaterThan(20);
     expect(reflection?.unreached.map(({ functionName }) => functionName)).toContain("writeFailure");
     // What a worker needs itself is counted from its beginning, too.

@@ -27,19 +27,19 @@ import { EngineLog } from "../../src/peer/monitoring/engine-log.js";
 import { resolveOptions } from "../../src/peer/options/options.js";
 import { Peer } from "../../src/peer/peer.js";
 import { PeerTls } from "../../src/peer/security/tls-reload.js";
-import { Inbox } from "../../src/transport/call-inbox.js";
-import { callError } from "../../src/transport/grpc-errors.js";
-import { framed, MAX_HELLO_BYTES, MessageReader } from "../../src/transport/grpc-message.js";
-import { InboundLink } from "../../src/transport/inbound-link.js";
-import { InboundStream } from "../../src/transport/inbound-stream.js";
+import { CallInbox } from "../../src/transport/grpc/call-inbox.js";
+import { callError } from "../../src/transport/grpc/grpc-errors.js";
+import { framed, MAX_HELLO_BYTES, MessageReader } from "../../src/transport/grpc/grpc-message.js";
+import { InboundLink } from "../../src/transport/grpc/inbound-link.js";
+import { InboundStream } from "../../src/transport/grpc/inbound-stream.js";
+import { ReadingTurns } from "../../src/transport/grpc/reading-turns.js";
 import * as platformTimers from "../../src/transport/platform-timers.js";
-import { ReadingTurns } from "../../src/transport/reading-turns.js";
-import { ByteWriter } from "../../src/wire/byte-writer.js";
-import { HEALTH_WATCH_METHOD } from "../../src/wire/health-check.js";
-import { LegacyRecordCache } from "../../src/wire/legacy-record-cache.js";
-import { deflated } from "../../src/wire/native-deflate.js";
-import { NativeCodec } from "../../src/wire/native-dialect.js";
-import { writeWhole } from "../../src/wire/native-record-codec.js";
+import { LegacyRecordCache } from "../../src/wire/legacy/legacy-record-cache.js";
+import { deflated } from "../../src/wire/native/native-deflate.js";
+import { NativeCodec } from "../../src/wire/native/native-dialect.js";
+import { writeWhole } from "../../src/wire/native/native-record-codec.js";
+import { ByteWriter } from "../../src/wire/protobuf/byte-writer.js";
+import { HEALTH_WATCH_METHOD } from "../../src/wire/services/health-check.js";
 import { TestAuthority } from "../support/certificates.js";
 import { eventually } from "../support/eventually.js";
 import { testFolder } from "../support/folder.js";
@@ -364,7 +364,7 @@ const BOUNDS: Readonly<Record<string, readonly Row[]>> = {
   ],
   "Bytes of messages taken in from one call": [
     fixed(64 * MIB, (bytes) => {
-      const inbox = new Inbox(1_000);
+      const inbox = new CallInbox(1_000);
       const message = new Uint8Array(MIB);
       const cost = 256;
       for (let left = bytes; left > 0; left -= MIB) {

@@ -16,8 +16,8 @@ import type { Request } from "../../src/core/messages/message.js";
 import type { TopicRun } from "../../src/core/messages/topic-frames.js";
 import { DEFAULT_RETENTION } from "../../src/core/messages/topic-log.js";
 import { EventQueue } from "../../src/peer/members/event-queue.js";
-import { Inbox } from "../../src/transport/call-inbox.js";
-import { NativeCodec } from "../../src/wire/native-dialect.js";
+import { CallInbox } from "../../src/transport/grpc/call-inbox.js";
+import { NativeCodec } from "../../src/wire/native/native-dialect.js";
 import { LoneCore, record } from "../support/lone-core.js";
 import { LoneMessagesCore, requestOf, runOf } from "../support/lone-messages-core.js";
 import { forged, LoneNode } from "../support/lone-node.js";
@@ -104,7 +104,7 @@ const LIMITS = {
     return queue.waiting === count;
   }),
   maxRecordsPerCall: few((count, maxRecordsPerCall) => {
-    const inbox = new Inbox(maxRecordsPerCall);
+    const inbox = new CallInbox(maxRecordsPerCall);
     for (let each = 0; each < count; each += 1) inbox.add(Uint8Array.of(1));
     return inbox.dropped === 0;
   }),

@@ -5,8 +5,8 @@ import type { SentRecord } from "../../src/core/membership/member-record.js";
 import { MEMBER_KIND } from "../../src/core/membership/member-replication.js";
 import { mostBytesOf } from "../../src/core/membership/record-size.js";
 import { FRAME_BYTES, frameBatches } from "../../src/core/replication/frame-batches.js";
-import { ByteWriter } from "../../src/wire/byte-writer.js";
-import { writeSent } from "../../src/wire/native-record-codec.js";
+import { writeSent } from "../../src/wire/native/native-record-codec.js";
+import { ByteWriter } from "../../src/wire/protobuf/byte-writer.js";
 import { addressOf, nativeRecord } from "../support/native-records.js";
 
 /** What one tells that has taken so many long keys out of its metadata. */

@@ -13,7 +13,7 @@ import type { Admin, AdminOptions } from "gossip/admin";
 import { startAdmin } from "gossip/admin";
 import { describe, expect, onTestFinished, test, vi } from "vitest";
 import { AdminService } from "../../src/agent/gen/gossip/admin/v1/admin_pb.js";
-import type { TlsMaterial } from "../../src/transport/transport-tls.js";
+import type { TlsMaterial } from "../../src/transport/tls/transport-tls.js";
 import { serve, startAgent } from "../admin/clients.js";
 import { TestAuthority } from "../support/certificates.js";
 import { errorOf, startPeer } from "../support/peers.js";

@@ -7,7 +7,7 @@ import { type ConnectionOptions, connect } from "node:tls";
 import { inspect } from "node:util";
 import type { Peer } from "gossip";
 import { describe, expect, onTestFinished, test } from "vitest";
-import { TransportKeys } from "../../src/transport/transport-keys.js";
+import { TransportKeys } from "../../src/transport/tls/transport-keys.js";
 import { TestAuthority } from "../support/certificates.js";
 import { eventually } from "../support/eventually.js";
 import { testFolder } from "../support/folder.js";

@@ -8,7 +8,7 @@ import {
   makeAuthority,
   makeSelfSigned,
 } from "../../src/agent/cli/certs/certificates.js";
-import type { TlsMaterial } from "../../src/transport/transport-tls.js";
+import type { TlsMaterial } from "../../src/transport/tls/transport-tls.js";
 
 const HOUR_MS = 3_600_000;
 

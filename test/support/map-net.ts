@@ -4,7 +4,7 @@ import { DEFAULT_LIMITS } from "../../src/core/base/limits.js";
 import { RejectionCounter } from "../../src/core/base/rejection.js";
 import { Maps } from "../../src/core/state/maps.js";
 import { MapAccount } from "../../src/simulator/checkers/map-writes.js";
-import { MessageCodec } from "../../src/wire/message-codec.js";
+import { MessageCodec } from "../../src/wire/messages/message-codec.js";
 import { seededRandom } from "./seeded-random.js";
 
 const CODEC = new MessageCodec({ ...DEFAULT_LIMITS, isAllowed: undefined });

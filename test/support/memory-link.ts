@@ -2,6 +2,7 @@
 // turn of its own.
 
 import { GossipError } from "../../src/core/base/errors.js";
+import { LINGER_MS } from "../../src/transport/grpc/write-batches.js";
 import { clearTimeout, setImmediate, setTimeout } from "../../src/transport/platform-timers.js";
 import type {
   Link,
@@ -11,7 +12,6 @@ import type {
   LinkService,
   ListenOptions,
 } from "../../src/transport/transport.js";
-import { LINGER_MS } from "../../src/transport/write-batches.js";
 
 /** An address that is listened on. */
 interface Host {

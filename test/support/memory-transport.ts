@@ -8,7 +8,7 @@ import {
   parseListenAddress,
 } from "../../src/core/base/address.js";
 import { GossipError, type GossipErrorCode } from "../../src/core/base/errors.js";
-import { Inbox } from "../../src/transport/call-inbox.js";
+import { CallInbox } from "../../src/transport/grpc/call-inbox.js";
 import {
   clearTimeout,
   queueMicrotask,
@@ -235,7 +235,7 @@ class MemoryCall {
     if (!methods.includes(method)) return this.fail("CALL_UNSUPPORTED", "no such method");
     this.#listener = listener;
     listener.calls.add(this);
-    const inbox = new Inbox(maxMessages);
+    const inbox = new CallInbox(maxMessages);
     for (const message of messages) inbox.add(message);
     const call = { method, messages: inbox.messages, dropped: inbox.dropped };
     handler(call, (answers) => this.#onAnswer(answers));
@@ -244,7 +244,7 @@ class MemoryCall {
   #onAnswer(answers: readonly Uint8Array[]): void {
     if (this.#isAnswered || this.#isEnded) return;
     this.#isAnswered = true;
-    const inbox = new Inbox(this.#request.maxMessages);
+    const inbox = new CallInbox(this.#request.maxMessages);
     for (const answer of answers) inbox.add(answer.slice());
     this.#step = setImmediate(() => {
       if (this.#network.isSilent(this.address)) return;

@@ -4,7 +4,7 @@ import { DEFAULT_LIMITS } from "../../src/core/base/limits.js";
 import { RejectionCounter } from "../../src/core/base/rejection.js";
 import { Registry } from "../../src/core/registry/registry.js";
 import { RegistryMembers } from "../../src/core/registry/registry-members.js";
-import { MessageCodec } from "../../src/wire/message-codec.js";
+import { MessageCodec } from "../../src/wire/messages/message-codec.js";
 
 const CODEC = new MessageCodec(DEFAULT_LIMITS);
 

@@ -1,6 +1,6 @@
 // Names as a test has them: each look-up waits until the test says what there is.
 
-import { NameResolver } from "../../src/transport/name-resolver.js";
+import { NameResolver } from "../../src/transport/dns/name-resolver.js";
 import { eventually } from "./eventually.js";
 
 type OnEnd = (addresses: readonly string[], code: string | undefined) => void;

@@ -2,8 +2,8 @@
 
 import { expect, test } from "vitest";
 import { DEFAULT_LIMITS } from "../../src/core/base/limits.js";
-import { GrpcTransport } from "../../src/transport/grpc.js";
-import { type TlsMaterial, TransportTls } from "../../src/transport/transport-tls.js";
+import { GrpcTransport } from "../../src/transport/grpc/grpc-transport.js";
+import { type TlsMaterial, TransportTls } from "../../src/transport/tls/transport-tls.js";
 import { TestAuthority } from "../support/certificates.js";
 import { eventually } from "../support/eventually.js";
 import { closedAtEnd } from "./calling.js";

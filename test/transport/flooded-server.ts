@@ -2,7 +2,7 @@
 // it kept, and how many it dropped.
 
 import { DEFAULT_LIMITS } from "../../src/core/base/limits.js";
-import { GrpcTransport } from "../../src/transport/grpc.js";
+import { GrpcTransport } from "../../src/transport/grpc/grpc-transport.js";
 
 const transport = new GrpcTransport(DEFAULT_LIMITS);
 const port = await transport.listen({

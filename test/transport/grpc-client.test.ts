@@ -6,7 +6,7 @@ import { connect } from "node:net";
 import { Server, ServerCredentials } from "@grpc/grpc-js";
 import { describe, expect, onTestFinished, test, vi } from "vitest";
 import { DEFAULT_LIMITS } from "../../src/core/base/limits.js";
-import { GrpcTransport, type TransportLimits } from "../../src/transport/grpc.js";
+import { GrpcTransport, type TransportLimits } from "../../src/transport/grpc/grpc-transport.js";
 import { eventually } from "../support/eventually.js";
 import { portOf, unusedAddress } from "../support/hosts.js";
 import {

@@ -1,8 +1,8 @@
 // What a failed call says of why it failed: short, and with the address once.
 
 import { expect, test } from "vitest";
-import { callError, listenError } from "../../src/transport/grpc-errors.js";
-import { STATUS } from "../../src/transport/grpc-status.js";
+import { callError, listenError } from "../../src/transport/grpc/grpc-errors.js";
+import { STATUS } from "../../src/transport/grpc/grpc-status.js";
 
 test.each([
   [

@@ -5,7 +5,7 @@ import { once } from "node:events";
 import { fileURLToPath } from "node:url";
 import { expect, onTestFinished, test } from "vitest";
 import { DEFAULT_LIMITS } from "../../src/core/base/limits.js";
-import { GrpcTransport } from "../../src/transport/grpc.js";
+import { GrpcTransport } from "../../src/transport/grpc/grpc-transport.js";
 import { fork } from "../support/child.js";
 import { callBy, closedAtEnd, message, textsOf } from "./calling.js";
 import { framed, Http2Caller } from "./http2-caller.js";

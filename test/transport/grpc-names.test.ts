@@ -4,7 +4,7 @@
 import { networkInterfaces } from "node:os";
 import { beforeEach, expect, test } from "vitest";
 import { DEFAULT_LIMITS } from "../../src/core/base/limits.js";
-import { GrpcTransport } from "../../src/transport/grpc.js";
+import { GrpcTransport } from "../../src/transport/grpc/grpc-transport.js";
 import { eventually } from "../support/eventually.js";
 import { hasIpv6Loopback, portOf } from "../support/hosts.js";
 import { TestNames } from "../support/test-names.js";

@@ -6,7 +6,7 @@ import { gzipSync } from "node:zlib";
 import { Client, credentials } from "@grpc/grpc-js";
 import { describe, expect, onTestFinished, test, vi } from "vitest";
 import { DEFAULT_LIMITS } from "../../src/core/base/limits.js";
-import { GrpcTransport, type TransportLimits } from "../../src/transport/grpc.js";
+import { GrpcTransport, type TransportLimits } from "../../src/transport/grpc/grpc-transport.js";
 import * as platformTimers from "../../src/transport/platform-timers.js";
 import type { CallHandler, IncomingCall, ListenOptions } from "../../src/transport/transport.js";
 import { eventually } from "../support/eventually.js";

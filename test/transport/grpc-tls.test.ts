@@ -1,8 +1,8 @@
 // The transport on gRPC over TLS conforms as it does without.
 
 import { DEFAULT_LIMITS } from "../../src/core/base/limits.js";
-import { GrpcTransport } from "../../src/transport/grpc.js";
-import { TransportTls } from "../../src/transport/transport-tls.js";
+import { GrpcTransport } from "../../src/transport/grpc/grpc-transport.js";
+import { TransportTls } from "../../src/transport/tls/transport-tls.js";
 import { TestAuthority } from "../support/certificates.js";
 import {
   hasIpv6Loopback,

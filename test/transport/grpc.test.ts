@@ -1,7 +1,7 @@
 // The transport on gRPC conforms.
 
 import { DEFAULT_LIMITS } from "../../src/core/base/limits.js";
-import { GrpcTransport } from "../../src/transport/grpc.js";
+import { GrpcTransport } from "../../src/transport/grpc/grpc-transport.js";
 import {
   hasIpv6Loopback,
   startFullHost,

@@ -1,7 +1,7 @@
 // How much of one call is kept.
 
 import { expect, test } from "vitest";
-import { Inbox } from "../../src/transport/call-inbox.js";
+import { CallInbox } from "../../src/transport/grpc/call-inbox.js";
 
 /** What two messages take beside their bytes. */
 const COSTS = 2 * 256;
@@ -16,7 +16,7 @@ test.each([
   ["few empty messages, which cost memory too", [0, 0, 0, 0], 5, COSTS, [0, 0], 2],
   ["nothing where nothing is allowed", [0, 1], 0, COSTS + 10, [], 2],
 ])("keeps %s", (_, lengths, maxMessages, maxBytes, kept, dropped) => {
-  const inbox = new Inbox(maxMessages, maxBytes);
+  const inbox = new CallInbox(maxMessages, maxBytes);
   for (const length of lengths) inbox.add(new Uint8Array(length));
   expect(inbox.messages.map((message) => message.byteLength)).toEqual(kept);
   expect(inbox.dropped).toBe(dropped);

@@ -4,9 +4,9 @@
 import { once } from "node:events";
 import { setImmediate as nextTurn } from "node:timers/promises";
 import { DEFAULT_LIMITS } from "../../src/core/base/limits.js";
-import { GrpcTransport } from "../../src/transport/grpc.js";
+import { GrpcTransport } from "../../src/transport/grpc/grpc-transport.js";
+import { type TlsMaterial, TransportTls } from "../../src/transport/tls/transport-tls.js";
 import type { CallHandler, Link, Transport } from "../../src/transport/transport.js";
-import { type TlsMaterial, TransportTls } from "../../src/transport/transport-tls.js";
 import { MemoryNetwork, MemoryTransport } from "../support/memory-transport.js";
 
 /** What the parent tells this process. */

@@ -9,8 +9,8 @@ import { LegacyCore } from "../../../src/core/legacy/legacy-core.js";
 import type { MemberRecord } from "../../../src/core/membership/member-record.js";
 import { firstRecord, wholeRecord } from "../../../src/core/membership/own-member.js";
 import { Node } from "../../../src/core/node.js";
-import { LegacyRecordCache } from "../../../src/wire/legacy-record-cache.js";
-import { NativeCodec } from "../../../src/wire/native-dialect.js";
+import { LegacyRecordCache } from "../../../src/wire/legacy/legacy-record-cache.js";
+import { NativeCodec } from "../../../src/wire/native/native-dialect.js";
 import { olderHello } from "../../../test/support/older-hello.js";
 import type { Figures } from "../../support/report.js";
 

@@ -10,7 +10,7 @@ import {
   NameResolver,
   parseListenAddress,
   setTimeout,
-  TlsDoor,
+  TlsAcceptor,
   type TransportTls,
   thrownText,
 } from "gossip/internal/peer.js";
@@ -37,7 +37,7 @@ export class PortMux {
   readonly #firstBytesTimeoutMs: number;
   readonly #listener: Server;
   readonly #sockets = new Set<Socket>();
-  readonly #door: TlsDoor | undefined;
+  readonly #acceptor: TlsAcceptor | undefined;
   readonly #unfollow: (() => void) | undefined;
 
   constructor(
@@ -69,7 +69,7 @@ export class PortMux {
     // A connection that could not be accepted is no reason to end.
     this.#listener.on("error", ({ message }) => acceptance.onFailed(message));
     if (tls === undefined) return;
-    this.#door = new TlsDoor({
+    this.#acceptor = new TlsAcceptor({
       tls,
       maxHandshakes: limits.maxConnections,
       isMutual: false,
@@ -94,7 +94,7 @@ export class PortMux {
 
   /** Takes no more connections; those that are open have so long to end. */
   async close(graceMs: number): Promise<void> {
-    this.#door?.close();
+    this.#acceptor?.close();
     this.#unfollow?.();
     const closed = new Promise<void>((resolve) => this.#listener.close(() => resolve()));
     this.#servers?.drain();
@@ -121,8 +121,8 @@ export class PortMux {
   #onConnection(socket: Socket): void {
     this.#sockets.add(socket);
     socket.once("close", () => this.#sockets.delete(socket));
-    if (this.#door === undefined) this.#sniff(socket);
-    else this.#door.accept(socket);
+    if (this.#acceptor === undefined) this.#sniff(socket);
+    else this.#acceptor.accept(socket);
   }
 
   #sniff(socket: Socket): void {

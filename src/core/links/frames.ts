@@ -1,4 +1,4 @@
-// The messages of the native protocol, as the core sees them; src/wire/native-dialect.ts has them as
+// The messages of the native protocol, as the core sees them; src/wire/native/native-dialect.ts has them as
 // bytes, and proto/gossip/v1/gossip.proto says what each field means.
 
 import type { MemberRecord, SentRecord } from "../membership/member-record.js";

@@ -1,4 +1,4 @@
-// The messages that peers exchange for their applications. src/wire/message-codec.ts encodes them, and
+// The messages that peers exchange for their applications. src/wire/messages/message-codec.ts encodes them, and
 // proto/gossip/v1/gossip.proto says what each field means.
 
 import type { Random } from "../base/random.js";

@@ -1,4 +1,4 @@
-// The frames of topics. src/wire/topic-codec.ts encodes them, and proto/gossip/v1/gossip.proto explains each field.
+// The frames of topics. src/wire/messages/topic-codec.ts encodes them, and proto/gossip/v1/gossip.proto explains each field.
 
 import type { Entries } from "./message-batch.js";
 

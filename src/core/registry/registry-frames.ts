@@ -1,4 +1,4 @@
-// The registry's messages and bounds. src/wire/registry-codec.ts encodes them.
+// The registry's messages and bounds. src/wire/messages/registry-codec.ts encodes them.
 
 /** How far a copy of one member's entries has got. Sequence number 0 means that there is no copy. */
 export interface Head {

@@ -1,4 +1,4 @@
-// The messages and bounds of shared maps. src/wire/map-codec.ts encodes them.
+// The messages and bounds of shared maps. src/wire/messages/map-codec.ts encodes them.
 
 /** Identifies a map. Maps with one name and different lifetimes are different maps. */
 export interface MapId {

@@ -3,8 +3,8 @@
 import type { SrvRecord } from "node:dns";
 import { formatAddress, parseAddress } from "../../core/base/address.js";
 import { GossipError } from "../../core/base/errors.js";
-import { NameFiles } from "../../transport/hosts-and-resolv-conf.js";
-import { DnsQueries } from "../../transport/name-resolver.js";
+import { NameFiles } from "../../transport/dns/hosts-and-resolv-conf.js";
+import { DnsQueries } from "../../transport/dns/name-resolver.js";
 import { knownOptions } from "../options/call-options.js";
 import { namedSource, type SeedSource } from "./seed-source.js";
 

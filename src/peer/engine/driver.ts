@@ -10,7 +10,7 @@ import type { Logger } from "../monitoring/logger.js";
 import { newRejectedCounts } from "../monitoring/stats.js";
 import { ClockSteps } from "./clock-offset.js";
 import type { EngineListener } from "./engine-setup.js";
-import { WakeUp } from "./wake-up-timer.js";
+import { WakeUpTimer } from "./wake-up-timer.js";
 
 /** A protocol as a state machine. */
 interface DrivenCore<Input, Effect> {
@@ -41,14 +41,14 @@ export abstract class Driver<Input, Effect> {
   protected isStopped = false;
   readonly #core: DrivenCore<Input, Effect>;
   readonly #clockSteps: ClockSteps;
-  readonly #wakeUp: WakeUp;
+  readonly #wakeUp: WakeUpTimer;
 
   constructor(core: DrivenCore<Input, Effect>, { environment, logger, listener }: DriverOptions) {
     this.#core = core;
     this.environment = environment;
     this.listener = listener;
     this.#clockSteps = new ClockSteps(environment);
-    this.#wakeUp = new WakeUp(environment, () => this.#onWake());
+    this.#wakeUp = new WakeUpTimer(environment, () => this.#onWake());
     this.log = new EngineLog(logger, core.address, this.now());
   }
 

@@ -14,7 +14,7 @@ import type { Node } from "../../core/node.js";
 import type { CallHandler, LinkService } from "../../transport/transport.js";
 import type { ExplainedStep } from "../members/explained-step.js";
 import type { MessagesDriver, MessagesSide } from "../messages/messages-driver.js";
-import { Traffic } from "../monitoring/frame-counters.js";
+import { FrameCounters } from "../monitoring/frame-counters.js";
 import { type EngineStats, newRejectedCounts, queuesOf } from "../monitoring/stats.js";
 import { ClockOffset } from "./clock-offset.js";
 import type { EngineSetup } from "./engine-setup.js";
@@ -214,7 +214,7 @@ export abstract class Engine<Messages extends MessagesSide = MessagesDriver> {
     const limits = { ...options.limits, maxUnsentBytes };
     return {
       ...(native?.counters ?? new NodeCounters()),
-      ...(driver?.traffic ?? new Traffic()).figures,
+      ...(driver?.traffic ?? new FrameCounters()).figures,
       ...held,
       exchanges: native?.exchangeOutcomes ?? newExchangeOutcomes(),
       roundTrips: native?.roundTrips ?? new Histogram().figures,

@@ -8,12 +8,12 @@ import { CallerAccounts } from "../../core/base/caller-accounts.js";
 import { DEFAULT_LIMITS } from "../../core/base/limits.js";
 import type { Hello } from "../../core/links/frames.js";
 import type { Link } from "../../transport/transport.js";
-import { MessageCodec } from "../../wire/message-codec.js";
-import { NativeCodec } from "../../wire/native-dialect.js";
+import { MessageCodec } from "../../wire/messages/message-codec.js";
+import { NativeCodec } from "../../wire/native/native-dialect.js";
 import { realEnvironment } from "../environment.js";
 import { MessagesDriver } from "../messages/messages-driver.js";
 import { SILENT_LOGGER } from "../monitoring/logger.js";
-import { Admission } from "../security/link-admission.js";
+import { LinkAdmission } from "../security/link-admission.js";
 import { NativeDriver } from "./native-driver.js";
 
 const NOTHING = (): void => {};
@@ -29,7 +29,7 @@ function driverAt(nowMs: number, limits = DEFAULT_LIMITS): NativeDriver<Messages
     codec: new NativeCodec(DEFAULT_LIMITS),
     limits,
     logger: SILENT_LOGGER,
-    admission: new Admission({ isSecure: false, allow: undefined }),
+    admission: new LinkAdmission({ isSecure: false, allow: undefined }),
     accounts: new CallerAccounts(limits, nowMs),
     isSeedDialectOff: false,
     newMessages: (links) =>

@@ -8,14 +8,14 @@ import type { Frame } from "../../core/links/frames.js";
 import type { Node } from "../../core/node.js";
 import type { Dialect, NodeEffect, NodeInput } from "../../core/node-io.js";
 import type { Link, LinkEnd, LinkListener, LinkService } from "../../transport/transport.js";
-import { LINK_METHOD, type NativeCodec } from "../../wire/native-dialect.js";
+import { LINK_METHOD, type NativeCodec } from "../../wire/native/native-dialect.js";
 import {
   MESSAGE_FRAMES_FACTOR,
   type MessageLinks,
   type MessagesSide,
 } from "../messages/messages-driver.js";
-import { Traffic } from "../monitoring/frame-counters.js";
-import type { Admission } from "../security/link-admission.js";
+import { FrameCounters } from "../monitoring/frame-counters.js";
+import type { LinkAdmission } from "../security/link-admission.js";
 import { Driver, type DriverOptions } from "./driver.js";
 import { type OpenLink, OpenLinks } from "./open-links.js";
 
@@ -38,7 +38,7 @@ export interface NativeDriverOptions<Messages> extends DriverOptions {
   readonly codec: NativeCodec;
   readonly limits: Limits;
   readonly legacy: BridgeHooks;
-  readonly admission: Admission;
+  readonly admission: LinkAdmission;
   readonly accounts: CallerAccounts;
   /** Whether peers that lack the native protocol are refused. */
   readonly isSeedDialectOff: boolean;
@@ -50,7 +50,7 @@ const SEED_DIALECT_ONLY =
   "it does not speak the native protocol, and a cluster name, TLS or allow turns the legacy protocol off";
 
 export class NativeDriver<Messages extends MessagesSide> extends Driver<NodeInput, NodeEffect> {
-  readonly traffic = new Traffic();
+  readonly traffic = new FrameCounters();
   readonly service: LinkService;
   readonly links: OpenLinks;
   readonly messages: Messages;

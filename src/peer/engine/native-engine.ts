@@ -7,7 +7,7 @@ import type { MemberDetail, MemberEvent } from "../../core/membership/member.js"
 import type { Membership } from "../../core/messages/member-lookup.js";
 import { Node } from "../../core/node.js";
 import type { MessagesBase, MessagesSide } from "../messages/messages-driver.js";
-import { Admission } from "../security/link-admission.js";
+import { LinkAdmission } from "../security/link-admission.js";
 import { Engine } from "./engine.js";
 import type { EngineSetup } from "./engine-setup.js";
 import { type BridgeHooks, NativeDriver } from "./native-driver.js";
@@ -152,7 +152,7 @@ export abstract class NativeEngine<
       logger,
       accounts,
       isSeedDialectOff,
-      admission: new Admission({ isSecure: options.tls !== undefined, isAllowed, allow }),
+      admission: new LinkAdmission({ isSecure: options.tls !== undefined, isAllowed, allow }),
       newMessages: (links, maxUnsentBytes) =>
         newMessages({ links, maxUnsentBytes, membership, isAllowed, process: core.process }),
       listener: {

@@ -1,5 +1,5 @@
 import { describe, expect, test, vi } from "vitest";
-import { LOST_AFTER_MS, WakeUp } from "./wake-up-timer.js";
+import { LOST_AFTER_MS, WakeUpTimer } from "./wake-up-timer.js";
 
 /** A clock and timers that the test lets run, or not. */
 class TestTimers {
@@ -25,7 +25,7 @@ class TestTimers {
 function makeWakeUp() {
   const timers = new TestTimers();
   const onWake = vi.fn();
-  return { timers, onWake, wakeUp: new WakeUp(timers, onWake) };
+  return { timers, onWake, wakeUp: new WakeUpTimer(timers, onWake) };
 }
 
 describe("a wake-up", () => {

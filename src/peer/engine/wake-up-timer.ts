@@ -10,7 +10,7 @@ export const LOST_AFTER_MS = 1_000;
 export type WakeUpEnvironment = Pick<Environment, "now" | "setTimer" | "callSurely">;
 
 /** Wakes at one time, which can be changed. */
-export class WakeUp {
+export class WakeUpTimer {
   readonly #environment: WakeUpEnvironment;
   readonly #onWake: () => void;
   #atMs: number | undefined;

@@ -15,7 +15,7 @@ interface Reading<Item> {
 }
 
 /** One reader of changes, by key. It never queues more than one change per item. */
-export class Changes<Value, Item> implements AsyncItems<Item> {
+export class CoalescedChanges<Value, Item> implements AsyncItems<Item> {
   readonly #itemOf: (key: string, change: Change<Value>) => Item;
   readonly #onEnd: () => void;
   readonly #isSame: (a: Value | undefined, b: Value | undefined) => boolean;

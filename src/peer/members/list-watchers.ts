@@ -9,7 +9,7 @@ import type { AsyncItems } from "../async-items.js";
 import type { Environment } from "../environment.js";
 import { type KeyMove, type OwnerOptions, type Ownership, ownersOf } from "../routing/ownership.js";
 import { type WaitOptions, Waits } from "../waits.js";
-import { type Change, Changes } from "./coalesced-changes.js";
+import { type Change, CoalescedChanges } from "./coalesced-changes.js";
 import { type MemberFilter, memberPredicateOf, withWhere } from "./member-filter.js";
 import type { MemberMap } from "./member-list.js";
 
@@ -136,10 +136,10 @@ export class ListWatchers {
     itemOf: (key: string, change: Change<Value>) => Item,
     isSame: (a: Value | undefined, b: Value | undefined) => boolean,
     signal: AbortSignal | undefined,
-    update: (changes: Changes<Value, Item>) => void,
+    update: (changes: CoalescedChanges<Value, Item>) => void,
   ): AsyncItems<Item> {
     signal?.throwIfAborted();
-    const changes = new Changes(itemOf, isSame, () => {
+    const changes = new CoalescedChanges(itemOf, isSame, () => {
       this.#watchers.delete(watcher);
       stopListening();
     });

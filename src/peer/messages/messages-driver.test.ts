@@ -4,8 +4,8 @@ import { MemoryNetwork, MemoryTransport } from "../../../test/support/memory-tra
 import { DEFAULT_LIMITS } from "../../core/base/limits.js";
 import { DEFAULT_RETENTION } from "../../core/messages/topic-log.js";
 import { FRAME_BYTES } from "../../core/replication/frame-batches.js";
-import { MessageCodec } from "../../wire/message-codec.js";
-import { MessageOutbox } from "../../wire/message-stream.js";
+import { MessageCodec } from "../../wire/messages/message-codec.js";
+import { MessageOutbox } from "../../wire/messages/message-stream.js";
 import { type Environment, realEnvironment } from "../environment.js";
 import { type MessageLinks, MessagesDriver } from "./messages-driver.js";
 

@@ -12,14 +12,14 @@ import { MessagesCore, type MessagesEffect } from "../../core/messages/messages-
 import type { Reply } from "../../core/messages/question-target.js";
 import type { ReadyLink } from "../../core/messages/ready-links.js";
 import { FRAME_BYTES } from "../../core/replication/frame-batches.js";
-import { MessageCodec } from "../../wire/message-codec.js";
+import { MessageCodec } from "../../wire/messages/message-codec.js";
 import {
   MAX_MESSAGE_STREAM_BYTES,
   MessageInbox,
   MessageOutbox,
-} from "../../wire/message-stream.js";
+} from "../../wire/messages/message-stream.js";
 import type { EngineOrder } from "../engine/engine-setup.js";
-import { WakeUp } from "../engine/wake-up-timer.js";
+import { WakeUpTimer } from "../engine/wake-up-timer.js";
 import type { Environment } from "../environment.js";
 import { MAX_ENCODED_BYTES, SendBacklog } from "./send-backlog.js";
 
@@ -154,7 +154,7 @@ export class MessagesDriver {
   readonly #pieceBytes: number;
   /** Messages wait while more than this is unsent on the link. */
   readonly #windowBytes: number;
-  readonly #wakeUp: WakeUp;
+  readonly #wakeUp: WakeUpTimer;
   readonly #streams = new Map<number, MessageStream>();
   /** The links with new messages to send. */
   readonly #unsent = new Set<number>();
@@ -174,7 +174,7 @@ export class MessagesDriver {
     this.#windowBytes = Math.min(WINDOW_BYTES, options.limits.maxUnsentBytes / 4);
     this.#pieceBytes = Math.min(this.#windowBytes, FRAME_BYTES) - FRAME_HEAD_BYTES;
     this.#framesPerSecond = Math.max(1, options.limits.maxFramesPerSecond * FRAMES_PART);
-    this.#wakeUp = new WakeUp(options.environment, () => {
+    this.#wakeUp = new WakeUpTimer(options.environment, () => {
       this.core.onTimeout(this.#environment.now());
       this.#links.drain();
     });

@@ -5,7 +5,7 @@ import { GossipError } from "../../core/base/errors.js";
 import type { MessageContent } from "../../core/messages/message-batch.js";
 import type { Retention } from "../../core/messages/topic-frames.js";
 import { DEFAULT_RETENTION } from "../../core/messages/topic-log.js";
-import { MAX_TOPIC_BYTES } from "../../wire/topic-codec.js";
+import { MAX_TOPIC_BYTES } from "../../wire/messages/topic-codec.js";
 import { kept } from "../callbacks.js";
 import { knownOptions, unknownOption } from "../options/call-options.js";
 import type { WaitOptions } from "../waits.js";

@@ -3,7 +3,7 @@
 import type { Logger } from "./logger.js";
 
 /** Counts and logs the connections that were not accepted. */
-export class Acceptance {
+export class AcceptErrors {
   readonly #logger: Logger;
   #failed = 0;
 

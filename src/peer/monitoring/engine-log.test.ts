@@ -4,7 +4,7 @@ import { expect, test } from "vitest";
 import { RecordingLogger } from "../../../test/support/recording-logger.js";
 import type { MemberEvent } from "../../core/membership/member.js";
 import { EngineLog } from "./engine-log.js";
-import { CollapsedLog, REPEATS_WRITTEN } from "./repeated-log-lines.js";
+import { REPEATS_WRITTEN, RepeatedLogLines } from "./repeated-log-lines.js";
 
 const member = {
   address: "10.0.0.2:7946",
@@ -33,14 +33,14 @@ test.each<[string, (each: number) => MemberEvent]>([
   ],
 ])("a hundred times %s, each for another reason, are a few lines", (_, eventOf) => {
   const logger = new RecordingLogger();
-  const log = new EngineLog(new CollapsedLog(logger, () => 0), "10.0.0.1:7946", 0);
+  const log = new EngineLog(new RepeatedLogLines(logger, () => 0), "10.0.0.1:7946", 0);
   for (let each = 0; each < 100; each += 1) log.event(eventOf(each));
   expect(logger.messages).toHaveLength(REPEATS_WRITTEN);
 });
 
 test("a seed that comes and goes is a few lines too", () => {
   const logger = new RecordingLogger();
-  const log = new EngineLog(new CollapsedLog(logger, () => 0), "10.0.0.1:7946", 0);
+  const log = new EngineLog(new RepeatedLogLines(logger, () => 0), "10.0.0.1:7946", 0);
   const seed = "10.0.0.2:7946";
   for (let each = 0; each < 100; each += 1) {
     log.seedOutcome({ type: "seed-failed", seed, reason: `after ${each} ms` });

@@ -22,7 +22,7 @@ export type FrameKind =
 export type FrameCounts = Record<FrameKind, number>;
 
 /** Counts frames and their bytes, both ways. */
-export class Traffic {
+export class FrameCounters {
   readonly framesIn = newFrameCounts();
   readonly framesOut = newFrameCounts();
   readonly bytesIn = newFrameCounts();

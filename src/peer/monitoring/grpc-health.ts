@@ -1,7 +1,7 @@
 // A peer's status for gRPC's health check, on its own port and on that of its admin service.
 
 import { pause } from "../../transport/platform-timers.js";
-import type { ServingStatus } from "../../wire/health-check.js";
+import type { ServingStatus } from "../../wire/services/health-check.js";
 import { onAbort } from "../abort-listeners.js";
 import type { PeerHealth } from "./peer-health.js";
 

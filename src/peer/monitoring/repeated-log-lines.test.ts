@@ -1,16 +1,16 @@
 import { expect, test } from "vitest";
 import { RecordingLogger } from "../../../test/support/recording-logger.js";
 import {
-  CollapsedLog,
   MAX_REPEATING,
   REPEAT_WINDOW_MS,
   REPEATS_WRITTEN,
+  RepeatedLogLines,
 } from "./repeated-log-lines.js";
 
 function started() {
   const logger = new RecordingLogger();
   const clock = { nowMs: 5_000 };
-  return { logger, clock, log: new CollapsedLog(logger, () => clock.nowMs) };
+  return { logger, clock, log: new RepeatedLogLines(logger, () => clock.nowMs) };
 }
 
 test("the first lines of one kind are written, and of the others it is told once, with the last of them", () => {

@@ -23,14 +23,14 @@ interface Repeats {
 
 /** Wraps a logger to collapse its repeats. The silent logger is returned as it is. */
 export function collapsed(logger: Logger, now: () => number): KindLogger {
-  return logger === SILENT_LOGGER ? logger : new CollapsedLog(logger, now);
+  return logger === SILENT_LOGGER ? logger : new RepeatedLogLines(logger, now);
 }
 
 /**
  * A logger that writes only a few of many similar lines. Lines are similar if they have the same `kind`, which defaults
  * to the message. Debug lines are always written.
  */
-export class CollapsedLog implements KindLogger {
+export class RepeatedLogLines implements KindLogger {
   readonly #logger: Logger;
   readonly #now: () => number;
   /** By level and kind, the oldest first. */

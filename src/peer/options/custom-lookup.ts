@@ -2,7 +2,7 @@
 
 import { isIP } from "node:net";
 import { thrownCode, thrownText } from "../../core/base/thrown.js";
-import type { NameSources } from "../../transport/name-resolver.js";
+import type { NameSources } from "../../transport/dns/name-resolver.js";
 
 /** Resolves a host name to IP addresses. For an unknown name it returns none, or rejects with the reason. */
 export type Lookup = (name: string) => Promise<readonly string[]>;

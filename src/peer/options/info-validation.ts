@@ -5,7 +5,7 @@ import { GossipError } from "../../core/base/errors.js";
 import type { Limits } from "../../core/base/limits.js";
 import type { MetadataValue, PeerInfo, PeerMetadata } from "../../core/base/record.js";
 import { OWN_KEYS } from "../../core/membership/availability.js";
-import { utf8Length } from "../../wire/utf8.js";
+import { utf8Length } from "../../wire/protobuf/utf8.js";
 import { readGiven } from "./read-given.js";
 
 /** The change that {@link Peer.update} applies. */

@@ -1,10 +1,10 @@
 // Runs the application's health check periodically.
 
 import { thrownText } from "../../core/base/thrown.js";
-import { WakeUp, type WakeUpEnvironment } from "../engine/wake-up-timer.js";
+import { type WakeUpEnvironment, WakeUpTimer } from "../engine/wake-up-timer.js";
 
 /** The application's own check; see {@link PeerOptions.health}. */
-export interface HealthCheckOptions {
+export interface ApplicationCheckOptions {
   /**
    * Checks whether this process can do its work. If it cannot, the check throws, rejects or returns false; a
    * text is the reason.
@@ -20,26 +20,26 @@ const INTERVAL_MS = 1_000;
 const TIMEOUT_MS = 1_000;
 
 /** Runs the health checks of one peer. */
-export class HealthCheck {
-  readonly #options: HealthCheckOptions;
+export class ApplicationCheck {
+  readonly #options: ApplicationCheckOptions;
   readonly #environment: WakeUpEnvironment;
   readonly #onChecked: (fault: string | undefined) => void;
   /** The number of the current check. Results of earlier ones come too late, and are ignored. */
   #latest = 0;
-  readonly #wakeUp: WakeUp;
+  readonly #wakeUp: WakeUpTimer;
   /** The action at the next wake-up. */
   #due: () => void = () => this.#check();
 
   /** `onChecked` gets the result of each check: the fault, or undefined if there is none. */
   constructor(
-    options: HealthCheckOptions,
+    options: ApplicationCheckOptions,
     environment: WakeUpEnvironment,
     onChecked: (fault: string | undefined) => void,
   ) {
     this.#options = options;
     this.#environment = environment;
     this.#onChecked = onChecked;
-    this.#wakeUp = new WakeUp(environment, () => this.#due());
+    this.#wakeUp = new WakeUpTimer(environment, () => this.#due());
   }
 
   /** Schedules the next check. */

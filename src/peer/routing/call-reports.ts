@@ -7,7 +7,7 @@ import type { Member, MemberEvent } from "../../core/membership/member.js";
 import { CallOutcomes } from "../../core/routing/call-outcomes.js";
 import { DegradedMembers } from "../../core/routing/degraded-members.js";
 import { REPORT_PERIOD_MS } from "../../core/routing/routing-timing.js";
-import { WakeUp, type WakeUpEnvironment } from "../engine/wake-up-timer.js";
+import { type WakeUpEnvironment, WakeUpTimer } from "../engine/wake-up-timer.js";
 
 /** The dependencies of {@link CallReports}. */
 export interface CallReportsContext {
@@ -27,13 +27,13 @@ export class CallReports {
   readonly #context: CallReportsContext;
   readonly #outcomes = new CallOutcomes();
   readonly #degraded = new DegradedMembers();
-  readonly #wakeUp: WakeUp;
+  readonly #wakeUp: WakeUpTimer;
   #nextReportAtMs = 0;
   #isOver = false;
 
   constructor(context: CallReportsContext) {
     this.#context = context;
-    this.#wakeUp = new WakeUp(context.environment, () => this.#onReportTimeout());
+    this.#wakeUp = new WakeUpTimer(context.environment, () => this.#onReportTimeout());
   }
 
   /** @throws GossipError INVALID_OPTION. */

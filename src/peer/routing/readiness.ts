@@ -8,11 +8,11 @@ import {
   type OwnsKeys,
   ownerEntries,
 } from "../../core/membership/availability.js";
-import { WakeUp, type WakeUpEnvironment } from "../engine/wake-up-timer.js";
+import { type WakeUpEnvironment, WakeUpTimer } from "../engine/wake-up-timer.js";
 import { knownOptions } from "../options/call-options.js";
 import type { CordonFile } from "../storage/cordon-file.js";
 import { type WaitOptions, Waits } from "../waits.js";
-import { HealthCheck, type HealthCheckOptions } from "./application-check.js";
+import { ApplicationCheck, type ApplicationCheckOptions } from "./application-check.js";
 
 /** When a peer becomes ready; see {@link PeerOptions.ready}. */
 export type ReadyMode = "auto" | "manual";
@@ -30,7 +30,7 @@ export interface ReadinessContext {
   readonly ownsKeys: OwnsKeys;
   readonly ownerId: string | undefined;
   /** The application's own check. */
-  readonly health: HealthCheckOptions | undefined;
+  readonly health: ApplicationCheckOptions | undefined;
   /** Whether phase and health can be announced. The legacy protocol has no fields for them. */
   readonly isTelling: boolean;
   /** The cordon that the peer starts with, and the file that keeps it for the next process. */
@@ -78,22 +78,22 @@ export class Readiness {
   /** No peer was ahead of this one at the latest check. */
   #isNext = false;
   #written = "{}";
-  readonly #nextLook: WakeUp;
-  readonly #healthCheck: HealthCheck | undefined;
+  readonly #nextLook: WakeUpTimer;
+  readonly #healthCheck: ApplicationCheck | undefined;
   #isOver = false;
 
   constructor(context: ReadinessContext) {
     this.#context = context;
     this.#ownsKeys = context.ownsKeys;
     this.#waits = new Waits(context.environment);
-    this.#nextLook = new WakeUp(context.environment, () => this.#look());
+    this.#nextLook = new WakeUpTimer(context.environment, () => this.#look());
     this.#isApplicationReady = context.mode !== "manual";
     const reason = context.cordonFile?.reason;
     this.#cordonReason = reason && shortened(reason);
     const { health, environment } = context;
     if (health === undefined) return;
     this.#healthFault = "its health was not checked yet";
-    this.#healthCheck = new HealthCheck(health, environment, (fault) => this.onChecked(fault));
+    this.#healthCheck = new ApplicationCheck(health, environment, (fault) => this.onChecked(fault));
   }
 
   /** Adds this peer's reserved keys to the application's info. By default a peer that takes work has none. */

@@ -1,6 +1,6 @@
 import { afterEach, beforeEach, expect, test, vi } from "vitest";
 import { renewTimers } from "../../transport/platform-timers.js";
-import { CertificateEnd, endedText } from "./certificate-expiry.js";
+import { CertificateExpiry, endedText } from "./certificate-expiry.js";
 
 const START_MS = Date.UTC(2030, 0, 1);
 const HOUR_MS = 3_600_000;
@@ -17,7 +17,7 @@ afterEach(() => {
 
 function followed(expiresAtMs: number) {
   const onEnd = vi.fn();
-  const end = new CertificateEnd(onEnd);
+  const end = new CertificateExpiry(onEnd);
   end.follow(expiresAtMs);
   return { end, onEnd };
 }

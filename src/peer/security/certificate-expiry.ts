@@ -10,7 +10,7 @@ export function endedText(expiresAtMs: number, nowMs: number): string | undefine
 }
 
 /** Calls back once when a certificate expires. It does not keep the process alive. */
-export class CertificateEnd {
+export class CertificateExpiry {
   readonly #onEnd: () => void;
   #stopAlarm: () => void = () => {};
 

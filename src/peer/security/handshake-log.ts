@@ -6,7 +6,7 @@ import {
   TLS_REFUSAL_CAUSES,
   type TlsFailure,
   type TlsRefusalCause,
-} from "../../transport/tls-refusal.js";
+} from "../../transport/tls/tls-refusal.js";
 import type { KindLogger } from "../monitoring/logger.js";
 import { hostOf } from "../monitoring/repeated-log-lines.js";
 

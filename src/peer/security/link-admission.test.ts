@@ -1,9 +1,9 @@
 // Which peers may link, by what is known of them.
 
 import { expect, test } from "vitest";
-import { Admission } from "./link-admission.js";
+import { LinkAdmission } from "./link-admission.js";
 
-const admission = new Admission({ isSecure: false, allow: undefined });
+const admission = new LinkAdmission({ isSecure: false, allow: undefined });
 
 test.each([
   ["127.0.0.1:7946", "10.0.0.7"],

@@ -30,7 +30,7 @@ export interface AdmissionRefusal {
 }
 
 /** The rules of admission. */
-export interface AdmissionOptions {
+export interface LinkAdmissionOptions {
   /** Whether every peer must have a certificate. */
   readonly isSecure: boolean;
   /** Whether a member may be at that address, by `allowedAddresses`. */
@@ -40,10 +40,10 @@ export interface AdmissionOptions {
 }
 
 /** Admits or refuses links. */
-export class Admission {
-  readonly #options: AdmissionOptions;
+export class LinkAdmission {
+  readonly #options: LinkAdmissionOptions;
 
-  constructor(options: AdmissionOptions) {
+  constructor(options: LinkAdmissionOptions) {
     this.#options = options;
   }
 

@@ -4,7 +4,7 @@ import { stat } from "node:fs/promises";
 import { isUint8Array } from "node:util/types";
 import { GossipError } from "../../core/base/errors.js";
 import { thrownText } from "../../core/base/thrown.js";
-import { TransportKeys } from "../../transport/transport-keys.js";
+import { TransportKeys } from "../../transport/tls/transport-keys.js";
 import type { KindLogger } from "../monitoring/logger.js";
 import { readGiven } from "../options/read-given.js";
 import { itemsOf, savedText } from "../settings/typed-text.js";

@@ -2,9 +2,9 @@
 
 import { GossipError } from "../../core/base/errors.js";
 import { thrownText } from "../../core/base/thrown.js";
-import { type TlsMaterial, TransportTls } from "../../transport/transport-tls.js";
+import { type TlsMaterial, TransportTls } from "../../transport/tls/transport-tls.js";
 import type { KindLogger } from "../monitoring/logger.js";
-import { CertificateEnd, endedText } from "./certificate-expiry.js";
+import { CertificateExpiry, endedText } from "./certificate-expiry.js";
 import { HandshakeLog, type TlsFigures } from "./handshake-log.js";
 import { readTls, type TlsOptions, tlsWarning } from "./tls-files.js";
 
@@ -16,7 +16,7 @@ export class PeerTls {
   readonly #option: string | undefined;
   readonly #handshakes: HandshakeLog;
   #options: TlsOptions;
-  readonly #end = new CertificateEnd(() => this.#onEnd());
+  readonly #end = new CertificateExpiry(() => this.#onEnd());
   /** The advertised address, once it is known. */
   #address: string | undefined;
 

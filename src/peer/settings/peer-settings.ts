@@ -3,7 +3,7 @@
 import { hostname } from "node:os";
 import { bracketsHint, parseAddress, parseListenAddress } from "../../core/base/address.js";
 import { GossipError } from "../../core/base/errors.js";
-import { networkOf } from "../../transport/address-filter.js";
+import { networkOf } from "../../transport/connections/address-filter.js";
 import { DEPRECATED_SETTINGS } from "../deprecated-settings.js";
 import { sourceAt } from "../discovery/source-urls.js";
 import type { PeerOptions } from "../options/options.js";

@@ -8,7 +8,7 @@ import { ShardClaims } from "../../core/ownership/shard-claims.js";
 import type { ShardDirectory } from "../../core/ownership/shard-directory.js";
 import type { GroupId } from "../../core/ownership/shard-entries.js";
 import type { CloseReason, Parcel } from "../../core/ownership/shard-slot.js";
-import { WakeUp } from "../engine/wake-up-timer.js";
+import { WakeUpTimer } from "../engine/wake-up-timer.js";
 import type { Environment } from "../environment.js";
 import type { MessagesDriver } from "../messages/messages-driver.js";
 import type { Requests } from "../messages/requests.js";
@@ -49,7 +49,7 @@ export class ShardHost<State = unknown> {
   readonly #timeoutMs: number;
   readonly #claims: ShardClaims;
   readonly #waits: Waits;
-  readonly #wakeUp: WakeUp;
+  readonly #wakeUp: WakeUpTimer;
   readonly #stopped = new AbortController();
   readonly #closes = { started: 0, ended: 0 };
   #isStepDue = false;
@@ -65,7 +65,7 @@ export class ShardHost<State = unknown> {
     this.#group = group;
     this.#timeoutMs = hosted.timeoutMs;
     this.#waits = new Waits(environment);
-    this.#wakeUp = new WakeUp(environment, () => this.#step());
+    this.#wakeUp = new WakeUpTimer(environment, () => this.#step());
     this.faults = new ShardFaults(group, environment, hosted.report);
     this.shards = new OpenShards(hosted, environment, this.#stopped.signal, this.faults);
     this.#claims = new ShardClaims({

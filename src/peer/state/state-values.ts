@@ -5,7 +5,7 @@ import { GossipError } from "../../core/base/errors.js";
 import { thrownText } from "../../core/base/thrown.js";
 import type { Payload } from "../../core/messages/message.js";
 import { MAX_KEY_BYTES } from "../../core/state/map-frames.js";
-import { ENCODINGS } from "../../wire/message-tags.js";
+import { ENCODINGS } from "../../wire/messages/message-tags.js";
 import { kept } from "../callbacks.js";
 import { type Codec, checkCodec, payloadOf, sentValue } from "../messages/payload-encoding.js";
 import { issuesText, type StandardSchema } from "../messages/standard-schema.js";

@@ -7,9 +7,9 @@
 import { createHash } from "node:crypto";
 import { thrownText } from "../../core/base/thrown.js";
 import { type MapDelta, type MapFrame, pagesOf } from "../../core/state/map-frames.js";
-import { ByteReader } from "../../wire/byte-reader.js";
-import { ByteWriter } from "../../wire/byte-writer.js";
-import { MAP_TAG, readMapFrame, writeMapFrame } from "../../wire/map-codec.js";
+import { MAP_TAG, readMapFrame, writeMapFrame } from "../../wire/messages/map-codec.js";
+import { ByteReader } from "../../wire/protobuf/byte-reader.js";
+import { ByteWriter } from "../../wire/protobuf/byte-writer.js";
 
 const MAGIC = Buffer.from("GOSSIPMAPS");
 const VERSION = 1;

@@ -5,7 +5,7 @@ import { GossipError } from "../../core/base/errors.js";
 import type { Limits } from "../../core/base/limits.js";
 import { thrownText } from "../../core/base/thrown.js";
 import { type Beginning, beginningOf, type Snapshot } from "../../core/discovery/snapshot.js";
-import { WakeUp } from "../engine/wake-up-timer.js";
+import { WakeUpTimer } from "../engine/wake-up-timer.js";
 import type { Environment } from "../environment.js";
 import type { Logger } from "../monitoring/logger.js";
 import { DataDir } from "./data-dir.js";
@@ -61,7 +61,7 @@ export class SnapshotKeeper {
   readonly #environment: SnapshotKeeperSetup["environment"];
   #take: (() => Snapshot) | undefined;
   #address = "";
-  readonly #wakeUp: WakeUp;
+  readonly #wakeUp: WakeUpTimer;
   #isTimerSoon = false;
   /** The write under way, if there is one. */
   #writing: Promise<void> | undefined;
@@ -78,7 +78,7 @@ export class SnapshotKeeper {
     this.#cluster = options.cluster;
     this.#logger = options.logger;
     this.#environment = environment;
-    this.#wakeUp = new WakeUp(environment, () => this.#onTimeout());
+    this.#wakeUp = new WakeUpTimer(environment, () => this.#onTimeout());
   }
 
   get figures(): SnapshotFigures {

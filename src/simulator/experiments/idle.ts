@@ -7,7 +7,7 @@ import { DEFAULT_TIMING } from "../../core/base/shared-timing.js";
 import type { SentRecord } from "../../core/membership/member-record.js";
 import { firstRecord, wholeRecord } from "../../core/membership/own-member.js";
 import { NativeBase } from "../../core/membership/shared-members.js";
-import { NativeCodec } from "../../wire/native-dialect.js";
+import { NativeCodec } from "../../wire/native/native-dialect.js";
 import { EPOCH_MS } from "../sim-peer.js";
 import { Simulator } from "../simulator.js";
 import type { Budget } from "./budget.js";

@@ -6,8 +6,12 @@ import type { PeerRecord } from "../../../src/core/base/record.js";
 import { RejectionCounter } from "../../../src/core/base/rejection.js";
 import type { SimPeer } from "../../../src/simulator/sim-peer.js";
 import type { IncomingCall, Respond } from "../../../src/transport/transport.js";
-import { EMPTY_MESSAGE, PING_METHOD, SHARE_DATA_METHOD } from "../../../src/wire/legacy-dialect.js";
-import { LegacyRecordCache } from "../../../src/wire/legacy-record-cache.js";
+import {
+  EMPTY_MESSAGE,
+  PING_METHOD,
+  SHARE_DATA_METHOD,
+} from "../../../src/wire/legacy/legacy-dialect.js";
+import { LegacyRecordCache } from "../../../src/wire/legacy/legacy-record-cache.js";
 
 const CODEC = new LegacyRecordCache(DEFAULT_LIMITS);
 /** A version as peers of our kind have them; those of originals are far below. */

@@ -8,9 +8,9 @@ import { errorCodeOf, errorOf, expectAllSeeAll } from "../../../../test/support/
 import { RecordingLogger } from "../../../../test/support/recording-logger.js";
 import { GossipError } from "../../../core/base/errors.js";
 import type { CallHandler } from "../../../transport/transport.js";
-import { PING_METHOD, SHARE_DATA_METHOD } from "../../../wire/legacy-dialect.js";
-import { LegacyRecordCache } from "../../../wire/legacy-record-cache.js";
-import { NativeCodec } from "../../../wire/native-dialect.js";
+import { PING_METHOD, SHARE_DATA_METHOD } from "../../../wire/legacy/legacy-dialect.js";
+import { LegacyRecordCache } from "../../../wire/legacy/legacy-record-cache.js";
+import { NativeCodec } from "../../../wire/native/native-dialect.js";
 import { type Environment, realEnvironment } from "../../environment.js";
 import { type PeerOptions, resolveOptions } from "../../options/options.js";
 import { Peer } from "../../peer.js";

@@ -14,8 +14,12 @@ import type {
   Respond,
   Transport,
 } from "../../../transport/transport.js";
-import { EMPTY_MESSAGE, PING_METHOD, SHARE_DATA_METHOD } from "../../../wire/legacy-dialect.js";
-import type { LegacyRecordCache } from "../../../wire/legacy-record-cache.js";
+import {
+  EMPTY_MESSAGE,
+  PING_METHOD,
+  SHARE_DATA_METHOD,
+} from "../../../wire/legacy/legacy-dialect.js";
+import type { LegacyRecordCache } from "../../../wire/legacy/legacy-record-cache.js";
 import type { EngineStats } from "../../monitoring/stats.js";
 import { Driver } from "../driver.js";
 import type { NativeStats } from "../engine.js";

@@ -1,0 +1,57 @@
+// The IP addresses that a peer may talk to: only those may connect, and only those are dialled.
+
+import { BlockList, isIP, isIPv6 } from "node:net";
+import { bareIp, parseAddress } from "../../core/base/address.js";
+
+/** A list of addresses and networks. */
+export class AddressFilter {
+  /** Called with the remote address of each refused connection. */
+  readonly onRefused: (from: string) => void;
+  readonly #allowed = new BlockList();
+
+  /** `allowed` holds IP addresses and networks as {@link networkOf} reads them. */
+  constructor(allowed: readonly string[], onRefused: (from: string) => void) {
+    this.onRefused = onRefused;
+    for (const text of allowed) {
+      const network = networkOf(text);
+      if (network !== undefined)
+        this.#allowed.addSubnet(network.ip, network.prefix, network.family);
+    }
+  }
+
+  /** Whether the IP address is allowed. */
+  allows(ip: string): boolean {
+    const bare = bareIp(ip);
+    return isIP(bare) !== 0 && this.#allowed.check(bare, familyOf(bare));
+  }
+
+  /** Whether a member may have this `host:port`. Names pass, because their addresses are checked when dialled. */
+  allowsMember(address: string): boolean {
+    const { host = "", hostType } = parseAddress(address) ?? {};
+    return hostType === "name" || this.allows(host);
+  }
+}
+
+/** A network, or one address. */
+interface Network {
+  readonly ip: string;
+  readonly prefix: number;
+  readonly family: "ipv4" | "ipv6";
+}
+
+/** Parses `10.0.0.0/8`, `fd00::/8` or a single address. Returns undefined for anything else. */
+export function networkOf(text: string): Network | undefined {
+  const [, ip = "", digits] = /^([\da-f:.]+)(?:\/(\d{1,3}))?$/i.exec(text) ?? [];
+  if (isIP(ip) === 0) return undefined;
+  const family = familyOf(ip);
+  const most = family === "ipv6" ? 128 : 32;
+  const prefix = digits === undefined ? most : Number(digits);
+  return prefix > most ? undefined : { ip, prefix, family };
+}
+
+/** Why an address is not dialled. */
+export const NOT_ALLOWED = "no address of it is within allowedAddresses";
+
+function familyOf(ip: string): "ipv4" | "ipv6" {
+  return isIPv6(ip) ? "ipv6" : "ipv4";
+}

@@ -1,0 +1,40 @@
+// The slot that an inbound connection takes within the limit on connections.
+
+import type { Socket } from "node:net";
+import { callerAt } from "../../core/base/caller-accounts.js";
+import type { CallerShares, Holder } from "../../core/base/caller-shares.js";
+import type { InboundConnection } from "./inbound-connection.js";
+
+/** One connection's slot, held from before its handshake until it closes. */
+export class ConnectionSlot implements Holder {
+  readonly #socket: Socket;
+  readonly #places: CallerShares;
+  #caller: string;
+  #connection: InboundConnection | undefined;
+
+  constructor(socket: Socket, places: CallerShares) {
+    this.#socket = socket;
+    this.#places = places;
+    this.#caller = callerAt(socket.remoteAddress ?? "");
+    places.hold(this, this.#caller, 1);
+    socket.once("close", () => places.hold(this, this.#caller, 0));
+  }
+
+  /** An idle connection must not keep out a caller that has work to do, and it can reconnect. */
+  get isSpare(): boolean {
+    return this.#connection?.isBusy !== true;
+  }
+
+  /** Called when the connection is ready for calls. Its certificate may now identify the caller. */
+  serve(connection: InboundConnection): void {
+    this.#connection = connection;
+    if (this.#socket.destroyed) return;
+    this.#places.hold(this, this.#caller, 0);
+    this.#caller = connection.caller;
+    this.#places.hold(this, this.#caller, 1);
+  }
+
+  letGo(): void {
+    this.#socket.destroy();
+  }
+}

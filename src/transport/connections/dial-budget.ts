@@ -1,0 +1,120 @@
+// Limits dials that no peer answers: their rate, in total and per IP address, and how soon a port is retried. Peers
+// dial the addresses that they hear of, so without this a malicious member could aim them at a third party.
+
+import type { HostAndPort } from "../../core/base/address.js";
+import { callerAt } from "../../core/base/caller-accounts.js";
+import { setLatest } from "../../core/base/latest-entries.js";
+import { RateLimit } from "../../core/base/rate-limit.js";
+
+type Endpoint = Pick<HostAndPort, "host" | "port">;
+
+/** Rate and burst of unanswered dials: in total, and per IP address. */
+const IN_VAIN_PER_SECOND = 100;
+const TO_ONE_IP_PER_SECOND = 50;
+/** The burst for a machine from which a peer has linked to us: a hundred more peers may have died with it. */
+const TO_LINKER_AT_ONCE = 2_000;
+/** Consecutive attempts at a port before backoff starts. */
+const FREE_ATTEMPTS = 8;
+/**
+ * The same for a port that had a peer before, or is on a machine from which a peer has linked to us. These attempts are
+ * not charged to the general rates: the survivor of a host failure must check the other peers there repeatedly before
+ * it may give up on them.
+ */
+const FREE_ATTEMPTS_AT_PEER = 48;
+const FIRST_REST_MS = 250;
+/** Failed members may come back, so they are retried at least this often. */
+const LONGEST_REST_MS = 5_000;
+/** Maximum number of IP addresses, and of ports, to remember. */
+const MAX_REMEMBERED = 4_096;
+
+/** Why a port is not dialled. */
+export const TOO_OFTEN = "too many dials went unanswered";
+
+interface Attempts {
+  readonly count: number;
+  /** How many of the attempts were charged to the per-IP and total rates. */
+  readonly charged: number;
+  /** The end of the port's backoff. */
+  readonly untilMs: number;
+  /** Whether it ever led to a peer. */
+  readonly isPeer: boolean;
+}
+
+const UNTRIED: Attempts = { count: 0, charged: 0, untilMs: 0, isPeer: false };
+
+/** A peer's budget for dials that have not been answered yet. */
+export class DialBudget {
+  readonly #now: () => number;
+  readonly #all: RateLimit;
+  readonly #ofHosts = new Map<string, RateLimit>();
+  /** Attempts since the last answer, by IP address and port. */
+  readonly #attempts = new Map<string, Attempts>();
+  /** Machines from which others have linked to us. */
+  readonly #linkers = new Map<string, RateLimit>();
+
+  constructor(now: () => number) {
+    this.#now = now;
+    this.#all = new RateLimit(IN_VAIN_PER_SECOND, now());
+  }
+
+  /** Whether the endpoint may be dialled now. If so, charges the attempt. */
+  take({ host, port }: Endpoint): boolean {
+    const now = this.#now();
+    const endpoint = `${host} ${port}`;
+    const { count, charged, untilMs, ...last } = this.#attempts.get(endpoint) ?? UNTRIED;
+    const isPeer = last.isPeer || this.#linkers.has(callerAt(host));
+    if (now < untilMs) return false;
+    if (!last.isPeer && !(isPeer ? this.#linkerRate(host, now).take(now) : this.#charge(host, now)))
+      return false;
+    const next = {
+      count: count + 1,
+      charged: charged + (isPeer ? 0 : 1),
+      untilMs: now + restMs(count + 1, isPeer ? FREE_ATTEMPTS_AT_PEER : FREE_ATTEMPTS),
+      isPeer: last.isPeer,
+    };
+    setLatest(this.#attempts, endpoint, next, MAX_REMEMBERED);
+    return true;
+  }
+
+  /** Records an inbound link from this IP address, which cannot be spoofed. */
+  onLinkFrom(ip: string): void {
+    const now = this.#now();
+    setLatest(this.#linkers, callerAt(ip), this.#linkerRate(ip, now), MAX_REMEMBERED);
+  }
+
+  /** Refunds the attempts, because a gRPC server answered at the endpoint. */
+  onAnswered({ host, port }: Endpoint): void {
+    const endpoint = `${host} ${port}`;
+    const { charged } = this.#attempts.get(endpoint) ?? UNTRIED;
+    setLatest(this.#attempts, endpoint, { ...UNTRIED, isPeer: true }, MAX_REMEMBERED);
+    const ofHost = this.#ofHosts.get(host);
+    for (let given = 0; given < charged; given += 1) {
+      this.#all.giveBack();
+      ofHost?.giveBack();
+    }
+  }
+
+  #charge(host: string, now: number): boolean {
+    const ofHost = this.#ofHost(host, now);
+    if (ofHost.nextAtMs(now) > now || !this.#all.take(now)) return false;
+    return ofHost.take(now);
+  }
+
+  #linkerRate(ip: string, now: number): RateLimit {
+    return (
+      this.#linkers.get(callerAt(ip)) ?? new RateLimit(TO_ONE_IP_PER_SECOND, now, TO_LINKER_AT_ONCE)
+    );
+  }
+
+  #ofHost(host: string, now: number): RateLimit {
+    const rate = this.#ofHosts.get(host) ?? new RateLimit(TO_ONE_IP_PER_SECOND, now);
+    setLatest(this.#ofHosts, host, rate, MAX_REMEMBERED);
+    return rate;
+  }
+}
+
+/** A port's backoff after this number of consecutive attempts. */
+function restMs(attempts: number, free: number): number {
+  if (attempts < free) return 0;
+  return Math.min(LONGEST_REST_MS, FIRST_REST_MS * 2 ** (attempts - free));
+}

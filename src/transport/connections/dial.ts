@@ -1,0 +1,156 @@
+// Opens a TCP connection to a host that may have several addresses. Attempts start staggered, and none is
+// abandoned before the deadline (RFC 8305). Node's own method gives each address a quarter of a second, and
+// never returns to it.
+
+import { connect, isIP, type Socket } from "node:net";
+import type { HostAndPort } from "../../core/base/address.js";
+import type { NameResolver } from "../dns/name-resolver.js";
+import { clearTimeout, queueMicrotask, setTimeout } from "../platform-timers.js";
+import { type AddressFilter, NOT_ALLOWED } from "./address-filter.js";
+import { type DialBudget, TOO_OFTEN } from "./dial-budget.js";
+
+/** Delay before the next address is tried in parallel. */
+const NEXT_ATTEMPT_MS = 250;
+/** Maximum number of addresses tried for one name. */
+const MAX_ATTEMPTS = 16;
+
+/** TCP keepalive lets a side that only receives notice that the other machine has vanished. */
+const SOCKET_OPTIONS = { noDelay: true, keepAlive: true, keepAliveInitialDelay: 60_000 } as const;
+
+/** What a dial needs to make connections. */
+export interface DialSetup {
+  readonly names: Pick<NameResolver, "lookup">;
+  /** Without it all addresses are allowed. */
+  readonly filter?: AddressFilter | undefined;
+  /** Without it dials are not rate limited. */
+  readonly budget?: DialBudget | undefined;
+}
+
+/** The result of a dial: a connection, or the error of each attempt (at least one). */
+export type DialEnd<Connection> =
+  | { readonly type: "connected"; readonly connection: Connection }
+  | { readonly type: "failed"; readonly errors: readonly Error[] };
+
+/** Callbacks for the result of an attempt. Only the first call counts. */
+export interface Connecting {
+  onConnected(): void;
+  onFailed(error: Error): void;
+}
+
+/** An IP address with a port. */
+export type Endpoint = Pick<HostAndPort, "host" | "port">;
+
+/** Begins an attempt at one IP address. */
+type Connect<Connection> = (to: Endpoint, connecting: Connecting) => Connection;
+
+/** Opens a socket. Every outbound connection starts here, so the filter and the budget apply to all of them. */
+export function openSocket(to: Endpoint, { filter, budget }: Omit<DialSetup, "names">): Socket {
+  const socket = connect({ ...to, ...SOCKET_OPTIONS });
+  // Nothing has been sent yet: Node connects on the next tick.
+  if (filter?.allows(to.host) === false) socket.destroy(new Error(NOT_ALLOWED));
+  else if (budget?.take(to) === false) socket.destroy(new Error(TOO_OFTEN));
+  return socket;
+}
+
+/** Connects by TCP alone. */
+export function connectSocket(
+  to: Endpoint,
+  { onConnected, onFailed }: Connecting,
+  setup: Omit<DialSetup, "names"> = {},
+): Socket {
+  const socket = openSocket(to, setup);
+  socket.once("connect", onConnected);
+  // Stays attached, because an error may come after the attempt has ended.
+  socket.on("error", onFailed);
+  return socket;
+}
+
+/** A connection in progress. It has no timeout: the caller cancels it. */
+export class Dial<Connection extends { destroy(): void }> {
+  readonly #port: number;
+  readonly #filter: AddressFilter | undefined;
+  readonly #connect: Connect<Connection>;
+  readonly #onEnd: (end: DialEnd<Connection>) => void;
+  readonly #stopLookup: () => void;
+  /** The attempts that have not failed. */
+  readonly #attempts = new Set<Connection>();
+  readonly #errors: Error[] = [];
+  #left: string[] = [];
+  #timer: NodeJS.Timeout | undefined;
+  #isEnded = false;
+
+  /** `onEnd` is called once, and never before this returns. */
+  constructor(
+    { host, port }: HostAndPort,
+    setup: DialSetup,
+    connect: Connect<Connection>,
+    onEnd: (end: DialEnd<Connection>) => void,
+  ) {
+    this.#connect = connect;
+    this.#port = port;
+    this.#filter = setup.filter;
+    this.#onEnd = onEnd;
+    if (isIP(host.split("%", 1)[0] ?? "") !== 0) {
+      this.#stopLookup = () => {};
+      queueMicrotask(() => this.#begin([host]));
+      return;
+    }
+    this.#stopLookup = setup.names.lookup(host, (answer) => {
+      if (answer.type === "found") this.#begin(answer.addresses);
+      else this.#end({ type: "failed", errors: [answer.error] });
+    });
+  }
+
+  /** Cancels the dial without calling `onEnd`. */
+  cancel(): void {
+    if (this.#isEnded) return;
+    this.#isEnded = true;
+    this.#stopLookup();
+    clearTimeout(this.#timer);
+    for (const attempt of this.#attempts) attempt.destroy();
+    this.#attempts.clear();
+  }
+
+  #begin(addresses: readonly string[]): void {
+    if (this.#isEnded) return;
+    const allowed = addresses.filter((ip) => this.#filter?.allows(ip) !== false);
+    this.#left = allowed.slice(0, MAX_ATTEMPTS);
+    if (this.#left.length > 0) this.#tryNext();
+    else this.#end({ type: "failed", errors: [new Error(NOT_ALLOWED)] });
+  }
+
+  #tryNext(): void {
+    clearTimeout(this.#timer);
+    const host = this.#left.shift();
+    if (host === undefined) {
+      if (this.#attempts.size === 0) this.#end({ type: "failed", errors: this.#errors });
+      return;
+    }
+    const attempt = this.#connect(
+      { host, port: this.#port },
+      {
+        onConnected: () => this.#onConnected(attempt),
+        onFailed: (error) => this.#onFailed(attempt, error),
+      },
+    );
+    this.#attempts.add(attempt);
+    if (this.#left.length > 0) this.#timer = setTimeout(() => this.#tryNext(), NEXT_ATTEMPT_MS);
+  }
+
+  #onConnected(connection: Connection): void {
+    if (!this.#attempts.delete(connection)) return;
+    this.#end({ type: "connected", connection });
+  }
+
+  #onFailed(attempt: Connection, error: Error): void {
+    if (!this.#attempts.delete(attempt)) return;
+    this.#errors.push(error);
+    this.#tryNext();
+  }
+
+  #end(end: DialEnd<Connection>): void {
+    if (this.#isEnded) return;
+    this.cancel();
+    this.#onEnd(end);
+  }
+}

@@ -1,0 +1,184 @@
+// An outbound HTTP/2 connection to an IP address or a name. Links and gRPC calls open their streams on it. Closing it
+// at any stage leaves no socket behind.
+
+import type { ClientHttp2Stream, OutgoingHttpHeaders } from "node:http2";
+import { parseAddress } from "../../core/base/address.js";
+import { queueMicrotask } from "../platform-timers.js";
+import { KeyRefusedError } from "../tls/key-dial.js";
+import type { TlsTarget } from "../tls/tls-dial.js";
+import type { TlsIdentity } from "../tls/tls-identity.js";
+import type { TransportKeys } from "../tls/transport-keys.js";
+import type { TransportTls } from "../tls/transport-tls.js";
+import { ClientSession } from "./client-session.js";
+import { type Connecting, Dial, type DialSetup, type Endpoint, openSocket } from "./dial.js";
+
+/** The settings of a connection. It uses plain text unless `tls` or `keys` is set. */
+export interface ConnectionSetup extends DialSetup {
+  readonly tls?: TransportTls | undefined;
+  readonly keys?: TransportKeys | undefined;
+  /**
+   * True if the connection carries several streams, which then wait for the other side's stream limit. Otherwise its
+   * only stream starts with the connection.
+   */
+  readonly isShared: boolean;
+}
+
+/** A request for a stream. Exactly one of the callbacks is called, once. */
+export interface StreamWaiter {
+  readonly headers: OutgoingHttpHeaders;
+  onStream(stream: ClientHttp2Stream): void;
+  onFailure(failure: Error): void;
+}
+
+/** An attempt at one IP address. Each shared key that it offers takes a new session. */
+interface Attempt {
+  session: ClientSession;
+  destroy(): void;
+}
+
+/** An outbound connection. */
+export class Http2Connection {
+  readonly #target: TlsTarget;
+  readonly #setup: ConnectionSetup;
+  readonly #dial: Dial<Attempt> | undefined;
+  #attempt: Attempt | undefined;
+  /** Where the latest attempt went. */
+  #endpoint: Endpoint | undefined;
+  /** True once streams may begin on the session. */
+  #isReady = false;
+  #waiting: StreamWaiter[] = [];
+  #failure: Error | undefined;
+
+  constructor(target: TlsTarget, setup: ConnectionSetup) {
+    this.#target = target;
+    this.#setup = setup;
+    const parts = parseAddress(target.address);
+    if (parts === undefined) {
+      queueMicrotask(() => this.#fail(new Error("no host:port to dial")));
+    } else if (parts.hostType === "name") {
+      this.#dial = new Dial(
+        parts,
+        setup,
+        (to, connecting) => this.#open(to, connecting),
+        (end) => {
+          if (end.type === "failed") return this.#fail(end.errors[0] ?? new Error("not found"));
+          this.#attempt = end.connection;
+          this.#begin();
+        },
+      );
+    } else {
+      this.#attempt = this.#open(parts, {
+        onConnected: () => this.#begin(),
+        onFailed: (error) => this.#fail(error),
+      });
+      // With keys, a stream waits until one is accepted.
+      if (!setup.isShared && setup.keys === undefined) this.#begin();
+    }
+  }
+
+  get #session(): ClientSession | undefined {
+    return this.#attempt?.session;
+  }
+
+  /** False once the connection accepts no more streams. */
+  get isUsable(): boolean {
+    return this.#failure === undefined && this.#session?.isUsable !== false;
+  }
+
+  /** Why the connection failed or broke; undefined while it works. */
+  get failure(): Error | undefined {
+    return this.#session?.isBroken === true ? this.#session.failure : this.#failure;
+  }
+
+  /** The identity in the other side's certificate, available once it has sent data. */
+  get holder(): TlsIdentity | undefined {
+    return this.#session?.holder;
+  }
+
+  /** The remote IP address, while connected. */
+  get remoteIp(): string | undefined {
+    return this.#session?.remoteIp;
+  }
+
+  /** Opens a stream as soon as the connection is ready. */
+  request(waiter: StreamWaiter): void {
+    if (!this.isUsable) {
+      queueMicrotask(() => waiter.onFailure(this.failure ?? new Error("the connection closes")));
+      return;
+    }
+    this.#waiting.push(waiter);
+    if (this.#isReady) this.#begin();
+  }
+
+  /** Records that the other side answered in gRPC. */
+  onAnswered(): void {
+    if (this.#endpoint !== undefined) this.#setup.budget?.onAnswered(this.#endpoint);
+    this.#endpoint = undefined;
+  }
+
+  /** See `TlsDial.tellEnded`. */
+  tellEnded(): string | undefined {
+    return this.#session?.tellEnded();
+  }
+
+  /** Closes at once, without notifying the waiters. */
+  close(): void {
+    this.#waiting = [];
+    this.#failure ??= new Error("the connection was closed");
+    this.#dial?.cancel();
+    this.#attempt?.destroy();
+  }
+
+  #open(to: Endpoint, { onConnected, onFailed }: Connecting): Attempt {
+    const { tls, keys, filter } = this.#setup;
+    this.#endpoint = to;
+    const offered = new Set<string>();
+    let isDestroyed = false;
+    const open = (setup: Omit<DialSetup, "names">): ClientSession => {
+      // The keys may have been reloaded since the last offer.
+      const left = keys?.all.filter(({ id }) => !offered.has(id)) ?? [];
+      const key = left[0] ?? keys?.all[0];
+      const offer = keys && key && { keys, key, isLast: left.length <= 1 };
+      if (key !== undefined) offered.add(key.id);
+      const onSessionFailed = (error: Error): void => {
+        const isRetried = error instanceof KeyRefusedError && left.length > 1 && !isDestroyed;
+        // The dial budget has paid for this address already.
+        if (isRetried) attempt.session = open({ filter });
+        else onFailed(error);
+      };
+      const connecting = { onConnected, onFailed: onSessionFailed };
+      return new ClientSession(
+        openSocket(to, setup),
+        { target: this.#target, tls, offer },
+        connecting,
+      );
+    };
+    const attempt: Attempt = {
+      session: open(this.#setup),
+      destroy: () => {
+        isDestroyed = true;
+        attempt.session.destroy();
+      },
+    };
+    return attempt;
+  }
+
+  #begin(): void {
+    this.#isReady = true;
+    if (this.#session === undefined) return;
+    const { session } = this.#session;
+    for (const { headers, onStream } of this.#waiting.splice(0)) {
+      onStream(session.request({ ...headers, ":authority": authorityOf(this.#target.address) }));
+    }
+  }
+
+  #fail(failure: Error): void {
+    this.#failure ??= failure;
+    for (const { onFailure } of this.#waiting.splice(0)) onFailure(this.#failure);
+  }
+}
+
+/** Strips the IPv6 zone, which has a meaning only on this machine. */
+function authorityOf(address: string): string {
+  return address.replace(/%[^\]]*\]/, "]");
+}

@@ -1,0 +1,63 @@
+// Listens on an address that may be a name, using the first of its IP addresses that this machine has.
+
+import type { AddressInfo, Server } from "node:net";
+import { addressHint, parseListenAddress } from "../../core/base/address.js";
+import { GossipError } from "../../core/base/errors.js";
+import type { NameResolver } from "../dns/name-resolver.js";
+import { listenError } from "../grpc/grpc-errors.js";
+import { stoppedError } from "../transport.js";
+
+/**
+ * The accept backlog, as large as the connection limit. Node's 511 is too small for a cluster that starts all at once
+ * through one seed: a caller that finds it full retries only after a second.
+ */
+const BACKLOG = 4_096;
+
+/** A pending `listen`. */
+export interface Listening {
+  /** The port. Rejects with INVALID_ADDRESS, ADDRESS_IN_USE, LISTEN_FAILED, or STOPPED. */
+  readonly port: Promise<number>;
+  /** Cancels the attempt if it is still pending. */
+  cancel(): void;
+}
+
+/** Begins to listen. */
+export function listenAt(
+  server: Server,
+  address: string,
+  names: Pick<NameResolver, "lookup">,
+): Listening {
+  let cancel = (): void => {};
+  const port = new Promise<number>((resolve, reject) => {
+    const parts = parseListenAddress(address);
+    if (parts === undefined) {
+      const message = `${address} is no host:port to listen on: ${addressHint(address, "127.0.0.1:7946")}`;
+      reject(new GossipError("INVALID_ADDRESS", message));
+      return;
+    }
+    const tryNext = ([host, ...rest]: readonly string[]): void => {
+      const onError = (cause: NodeJS.ErrnoException): void => {
+        if (cause.code === "EADDRNOTAVAIL" && rest.length > 0) tryNext(rest);
+        else reject(listenError(address, cause));
+      };
+      server.once("error", onError);
+      // Without `exclusive`, node:cluster workers would share the port and its calls.
+      server.listen({ host, port: parts.port, exclusive: true, backlog: BACKLOG }, () => {
+        server.off("error", onError);
+        resolve((server.address() as AddressInfo).port);
+      });
+    };
+    const stop = (): void => reject(stoppedError(address));
+    cancel = stop;
+    if (parts.hostType !== "name") return tryNext([parts.host]);
+    const stopLookup = names.lookup(parts.host, (answer) => {
+      if (answer.type === "found") tryNext(answer.addresses);
+      else reject(listenError(address, answer.error));
+    });
+    cancel = () => {
+      stopLookup();
+      stop();
+    };
+  });
+  return { port, cancel: () => cancel() };
+}

@@ -1,0 +1,109 @@
+import { rmSync, utimesSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { beforeEach, describe, expect, test } from "vitest";
+import { makePipe, testFolder } from "../../../test/support/folder.js";
+import { NameFiles } from "./hosts-and-resolv-conf.js";
+
+let hosts = "";
+let resolvConf = "";
+let files: NameFiles;
+
+beforeEach(() => {
+  const folder = testFolder();
+  hosts = join(folder, "hosts");
+  resolvConf = join(folder, "resolv.conf");
+  files = new NameFiles({ hosts, resolvConf }, { env: {}, hostname: () => "host" });
+});
+
+describe("the hosts file", () => {
+  test("has the addresses of a name in its order, however that is written", () => {
+    writeFileSync(
+      hosts,
+      [
+        "# 10.0.0.9 one",
+        "10.0.0.1\tone.example one # the first",
+        "fd00::1 one one.example",
+        "10.0.0.1 one",
+        "no-address one",
+        "fe80::1%eth0 two\r",
+      ].join("\n"),
+    );
+    expect(files.addressesOf("one")).toEqual(["10.0.0.1", "fd00::1"]);
+    expect(files.addressesOf("ONE.Example.")).toEqual(["10.0.0.1", "fd00::1"]);
+    expect(files.addressesOf("two")).toEqual(["fe80::1%eth0"]);
+    expect(files.addressesOf("first")).toEqual([]);
+  });
+
+  test("is read again once it has changed, and may be missing", () => {
+    expect(files.addressesOf("one")).toEqual([]);
+    writeFileSync(hosts, "10.0.0.1 one\n");
+    expect(files.addressesOf("one")).toEqual(["10.0.0.1"]);
+    writeFileSync(hosts, "10.0.0.2 one\n");
+    utimesSync(hosts, 1, 1);
+    expect(files.addressesOf("one")).toEqual(["10.0.0.2"]);
+    rmSync(hosts);
+    expect(files.addressesOf("one")).toEqual([]);
+  });
+});
+
+test("a pipe in the place of a file is not waited for, and as one that is empty", () => {
+  makePipe(hosts);
+  makePipe(resolvConf);
+  expect(files.addressesOf("one")).toEqual([]);
+  expect(files.candidatesOf("one")).toEqual(["one"]);
+});
+
+describe("the names that DNS is asked for", () => {
+  test("are the name alone where there is no search list", () => {
+    expect(files.candidatesOf("one")).toEqual(["one"]);
+  });
+
+  test("are those of the search list first for a name with few dots", () => {
+    writeFileSync(
+      resolvConf,
+      "domain old.example\nsearch pods.example. example\noptions timeout:1 ndots:2\n",
+    );
+    expect(files.candidatesOf("one")).toEqual(["one.pods.example", "one.example", "one"]);
+    expect(files.candidatesOf("a.b.one")).toEqual([
+      "a.b.one",
+      "a.b.one.pods.example",
+      "a.b.one.example",
+    ]);
+  });
+
+  test.each([
+    ["", {}, "host.corp.example", ["one.corp.example", "one"]],
+    ["search .", {}, "host.corp.example", ["one"]],
+    ["search a . b", {}, "host", ["one.a", "one", "one.b"]],
+    ["search a\nsearch \n search b\n#search c\n;search d", {}, "host", ["one.a", "one"]],
+    ["search a\ndomain b c\r", {}, "host", ["one.b", "one"]],
+    ["search a", { LOCALDOMAIN: "b c" }, "host", ["one.b", "one.c", "one"]],
+    ["search a\noptions ndots:5", { RES_OPTIONS: "ndots:0" }, "host", ["one", "one.a"]],
+    ["search a\noptions no-tld-query", {}, "host", ["one.a"]],
+    ["options no-tld-query", {}, "host", ["one"]],
+  ])("follow the C library for %j with %j on %s", (text, env, name, expected) => {
+    writeFileSync(resolvConf, text);
+    expect(
+      new NameFiles({ hosts, resolvConf }, { env, hostname: () => name }).candidatesOf("one"),
+    ).toEqual(expected);
+  });
+
+  test("are the alias that the file in HOSTALIASES gives", () => {
+    writeFileSync(hosts, "ONE one.example\none other.example\n");
+    const system = { env: { HOSTALIASES: hosts }, hostname: () => "host" };
+    expect(new NameFiles({ hosts, resolvConf }, system).candidatesOf("one")).toEqual([
+      "one.example",
+    ]);
+  });
+
+  test("are asked for without IPv6 under the option no-aaaa", () => {
+    expect(files.families).toEqual([4, 6]);
+    writeFileSync(resolvConf, "options no-aaaa\n");
+    expect(files.families).toEqual([4]);
+  });
+
+  test("are the name alone where it ends with a dot", () => {
+    writeFileSync(resolvConf, "search example\n");
+    expect(files.candidatesOf("one.")).toEqual(["one."]);
+  });
+});

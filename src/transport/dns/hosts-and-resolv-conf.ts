@@ -1,0 +1,184 @@
+// The system's resolver configuration: /etc/hosts, /etc/resolv.conf, and the variables LOCALDOMAIN, RES_OPTIONS and
+// HOSTALIASES.
+
+import { readFileSync, statSync } from "node:fs";
+import { isIP } from "node:net";
+import { hostname } from "node:os";
+import { thrownCode } from "../../core/base/thrown.js";
+
+/** Larger than any realistic file of this kind. */
+const MAX_FILE_BYTES = 16 * 1_024 * 1_024;
+/** The C library's default. */
+const DEFAULT_MIN_DOTS = 1;
+const MAX_MIN_DOTS = 15;
+
+/** Where the files are. */
+export interface NameFilePaths {
+  readonly hosts: string;
+  readonly resolvConf: string;
+}
+
+/** The system's files. Windows keeps its hosts file elsewhere, and has no file for the search list. */
+const SYSTEM_NAME_FILES: NameFilePaths =
+  process.platform === "win32"
+    ? {
+        hosts: `${process.env["SystemRoot"] ?? "C:\\Windows"}\\System32\\drivers\\etc\\hosts`,
+        resolvConf: "",
+      }
+    : { hosts: "/etc/hosts", resolvConf: "/etc/resolv.conf" };
+
+/** The parts of resolv.conf(5) that decide which names are asked for. Node's resolver reads the name servers itself. */
+interface ResolvConf {
+  /** Undefined if the file has no search list. */
+  readonly domains: readonly string[] | undefined;
+  readonly options: readonly string[];
+}
+
+/**
+ * Reads the files, and rereads each only when it changes. Reads are synchronous: the files are small and local, and the
+ * application may be occupying the thread pool.
+ */
+export class NameFiles {
+  readonly #hosts: WatchedFile<ReadonlyMap<string, readonly string[]>>;
+  readonly #resolvConf: WatchedFile<ResolvConf>;
+  readonly #aliases: WatchedFile<ReadonlyMap<string, string>>;
+  readonly #system: { readonly env: NodeJS.ProcessEnv; hostname(): string };
+
+  constructor(
+    paths: NameFilePaths = SYSTEM_NAME_FILES,
+    system: { env: NodeJS.ProcessEnv; hostname(): string } = { env: process.env, hostname },
+  ) {
+    this.#system = system;
+    this.#aliases = new WatchedFile(system.env["HOSTALIASES"] ?? "", readAliases);
+    this.#hosts = new WatchedFile(paths.hosts, readHosts);
+    this.#resolvConf = new WatchedFile(paths.resolvConf, readResolvConf);
+  }
+
+  /** Why one of the files is permanently unreadable, if it is. */
+  get fault(): string | undefined {
+    return this.#hosts.fault ?? this.#resolvConf.fault;
+  }
+
+  /** The addresses of a name in the hosts file, in file order. */
+  addressesOf(name: string): readonly string[] {
+    return this.#hosts.read().get(canonical(name)) ?? [];
+  }
+
+  /** The address families to ask DNS for. */
+  get families(): readonly (4 | 6)[] {
+    return this.#options.includes("no-aaaa") ? [4] : [4, 6];
+  }
+
+  /** The names to query in DNS for `name`, in order. */
+  candidatesOf(name: string): readonly string[] {
+    if (name.endsWith(".")) return [name];
+    const dots = name.split(".").length - 1;
+    const alias = dots === 0 ? this.#aliases.read().get(canonical(name)) : undefined;
+    if (alias !== undefined) return [alias];
+    const options = this.#options;
+    const given = options.flatMap((option) => /^ndots:(\d+)/.exec(option)?.[1] ?? []).at(-1);
+    const minDots = Math.min(Number(given ?? DEFAULT_MIN_DOTS), MAX_MIN_DOTS);
+    // The domain "." is the root, and stands for the name itself.
+    const searched = this.#domains.map((domain) =>
+      `${name}.${domain.replace(/^\./, "")}`.replace(/\.$/, ""),
+    );
+    const skipsBare =
+      dots === 0 &&
+      searched.length > 0 &&
+      options.some((option) => /^no[-_]tld[-_]query/.test(option));
+    return [
+      ...new Set(
+        dots >= minDots ? [name, ...searched] : [...searched, ...(skipsBare ? [] : [name])],
+      ),
+    ];
+  }
+
+  get #options(): readonly string[] {
+    return [...this.#resolvConf.read().options, ...wordsOf(this.#system.env["RES_OPTIONS"] ?? "")];
+  }
+
+  /** Without a search list, the domain of this machine's own name is searched. */
+  get #domains(): readonly string[] {
+    const { env, hostname } = this.#system;
+    if (env["LOCALDOMAIN"] !== undefined) return wordsOf(env["LOCALDOMAIN"]);
+    return this.#resolvConf.read().domains ?? /\.(.+)/.exec(hostname())?.slice(1) ?? [];
+  }
+}
+
+const NO_FILE = { ino: 0, size: 0, mtimeMs: 0, ctimeMs: 0 };
+
+/** Caches a file's parsed content until it changes. A file that was never readable counts as empty. */
+class WatchedFile<T> {
+  readonly #path: string;
+  readonly #parse: (text: string) => T;
+  #version = "";
+  #content: T;
+  /** Node's permissions do not change while it runs. */
+  fault: string | undefined;
+
+  constructor(path: string, parse: (text: string) => T) {
+    this.#path = path;
+    this.#parse = parse;
+    this.#content = parse("");
+  }
+
+  read(): T {
+    if (this.#path === "") return this.#content;
+    try {
+      const stats = statSync(this.#path, { throwIfNoEntry: false });
+      const { ino, size, mtimeMs, ctimeMs } = stats ?? NO_FILE;
+      const version = [ino, size, mtimeMs, ctimeMs].join();
+      if (version === this.#version) return this.#content;
+      // Reading a pipe would block the whole process.
+      const isRead = stats?.isFile() === true && size <= MAX_FILE_BYTES;
+      this.#content = this.#parse(isRead ? readFileSync(this.#path, "utf8") : "");
+      this.#version = version;
+    } catch (error) {
+      if (thrownCode(error) === "ERR_ACCESS_DENIED") {
+        this.fault = `${this.#path} may not be read: allow it with --allow-fs-read=${this.#path}`;
+      }
+      // Keep the previous content, for example when file descriptors have run out.
+    }
+    return this.#content;
+  }
+}
+
+function readHosts(text: string): ReadonlyMap<string, readonly string[]> {
+  const addresses = new Map<string, string[]>();
+  for (const line of text.split("\n")) {
+    const [address = "", ...names] = wordsOf(line.replace(/#.*/, ""));
+    if (isIP(address.split("%", 1)[0] ?? "") === 0) continue;
+    for (const name of names) {
+      const known = addresses.get(canonical(name)) ?? [];
+      if (!known.includes(address)) known.push(address);
+      addresses.set(canonical(name), known);
+    }
+  }
+  return addresses;
+}
+
+function readResolvConf(text: string): ResolvConf {
+  let domains: string[] | undefined;
+  const options: string[] = [];
+  // As in the C library, a keyword begins its line, and there are no comments after it.
+  for (const [, keyword, rest = ""] of text.matchAll(/^(\w+)[ \t]+(\S.*)/gm)) {
+    if (keyword === "search") domains = wordsOf(rest);
+    if (keyword === "domain") domains = wordsOf(rest).slice(0, 1);
+    if (keyword === "options") options.push(...wordsOf(rest));
+  }
+  return { domains, options };
+}
+
+/** The file of hostname(7): an alias and a full name on each line. The first line of an alias counts. */
+function readAliases(text: string): ReadonlyMap<string, string> {
+  const lines = Array.from(text.matchAll(/^(\S+)[ \t]+(\S+)/gm));
+  return new Map(lines.reverse().map(([, alias = "", name = ""]) => [canonical(alias), name]));
+}
+
+function wordsOf(text: string): string[] {
+  return text.match(/\S+/g) ?? [];
+}
+
+function canonical(name: string): string {
+  return name.toLowerCase().replace(/\.$/, "");
+}

@@ -1,0 +1,42 @@
+// Collects the incoming messages of one call, up to a count and a size, and counts the rest.
+
+/** Bytes kept per call: far more than a whole member list needs, but a bound on the memory a caller can use. */
+const MAX_CALL_BYTES = 64 * 1_024 * 1_024;
+/** Approximate overhead per message, so that empty messages count too. */
+const MESSAGE_COST_BYTES = 256;
+
+/** Keeps messages until it is full, then only counts them. */
+export class CallInbox {
+  readonly messages: Uint8Array[] = [];
+  readonly #maxMessages: number;
+  readonly #maxBytes: number;
+  #byteLength = 0;
+  #dropped = 0;
+
+  constructor(maxMessages: number, maxBytes: number = MAX_CALL_BYTES) {
+    this.#maxMessages = maxMessages;
+    this.#maxBytes = maxBytes;
+  }
+
+  /** Approximate memory used by the kept messages. */
+  get byteLength(): number {
+    return this.#byteLength;
+  }
+
+  /** The number of dropped messages. */
+  get dropped(): number {
+    return this.#dropped;
+  }
+
+  /** Keeps or drops a message. Once one is dropped, all later ones are too. */
+  add(message: Uint8Array): void {
+    const isFull = this.messages.length >= this.#maxMessages;
+    const cost = message.byteLength + MESSAGE_COST_BYTES;
+    if (this.#dropped > 0 || isFull || this.#byteLength + cost > this.#maxBytes) {
+      this.#dropped += 1;
+      return;
+    }
+    this.#byteLength += cost;
+    this.messages.push(message);
+  }
+}

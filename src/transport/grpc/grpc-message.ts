@@ -1,0 +1,207 @@
+// gRPC's message framing: a flag, a length, and the bytes. Writes messages, and reassembles them from HTTP/2's
+// chunks.
+
+import { gunzipSync, inflateSync } from "node:zlib";
+import { ANY_INFLATION, type Inflation } from "../../core/base/caller-accounts.js";
+import { thrownCode } from "../../core/base/thrown.js";
+import { type GrpcStatus, STATUS } from "./grpc-status.js";
+
+const HEADER_BYTES = 5;
+const NOTHING: Buffer = Buffer.alloc(0);
+/** Size limit of a link's first message, which comes before the caller is known. The largest hello fits. */
+export const MAX_HELLO_BYTES = 32_768;
+/**
+ * A message may arrive in this many pieces of any size. Beyond that, pieces must average `SHORT_PIECE_BYTES`, because
+ * each costs as much as a whole message.
+ */
+const MAX_SHORT_PIECES = 1_000;
+const SHORT_PIECE_BYTES = 64;
+/** The minimum cost of a decompression, in time and memory, expressed in bytes. */
+const LEAST_INFLATED_BYTES = 16_384;
+/** Decompressors by encoding name. */
+const DECODERS: ReadonlyMap<string, typeof gunzipSync> = new Map([
+  ["gzip", gunzipSync],
+  ["deflate", inflateSync],
+]);
+
+/** The message encodings that we accept. */
+export const ACCEPTED_ENCODINGS = ["identity", ...DECODERS.keys()].join(",");
+
+/** True when messages of that encoding can be read. */
+export function isKnownEncoding(encoding: string | undefined): boolean {
+  return encoding === undefined || encoding === "identity" || DECODERS.has(encoding);
+}
+
+/** Concatenates messages, each with its gRPC header. */
+export function framed(messages: readonly Uint8Array[]): Buffer {
+  const length = messages.reduce((sum, { byteLength }) => sum + HEADER_BYTES + byteLength, 0);
+  const bytes = Buffer.allocUnsafe(length);
+  let offset = 0;
+  for (const message of messages) {
+    bytes[offset] = 0;
+    bytes.writeUInt32BE(message.byteLength, offset + 1);
+    bytes.set(message, offset + HEADER_BYTES);
+    offset += HEADER_BYTES + message.byteLength;
+  }
+  return bytes;
+}
+
+/** The options of a {@link MessageReader}. */
+export interface MessageReaderOptions {
+  /** Size limit of a message after decompression. */
+  readonly maxBytes: number;
+  /** A lower size limit for the first message. */
+  readonly maxFirstBytes?: number | undefined;
+  /** By default anything may be decompressed. */
+  readonly inflation?: Inflation | undefined;
+  /** The encoding of compressed messages. */
+  readonly encoding: string | undefined;
+  onMessage(message: Buffer): void;
+}
+
+/** Reassembles messages from chunks. */
+export class MessageReader {
+  readonly #options: MessageReaderOptions;
+  /** The bytes received of the incomplete message. */
+  readonly #unfinished = new GrowingBuffer();
+  #maxBytes: number;
+  /** The number of chunks in the incomplete message so far. */
+  #pieces = 0;
+  /** The length of that message with its header; 0 while that is not known. */
+  #wanted = 0;
+
+  constructor(options: MessageReaderOptions) {
+    this.#options = options;
+    this.#maxBytes = options.maxFirstBytes ?? options.maxBytes;
+  }
+
+  /** Bytes buffered for the incomplete message. */
+  get unfinishedBytes(): number {
+    return this.#unfinished.byteLength;
+  }
+
+  /** True between messages, where the stream may end. */
+  get isBetween(): boolean {
+    return this.#unfinished.byteLength === 0;
+  }
+
+  /** Reads a chunk. Returns a status on error, after which nothing more may be pushed. */
+  push(chunk: Buffer): GrpcStatus | undefined {
+    if (this.isBetween) return this.#read(chunk);
+    const missing = this.#wanted - this.#unfinished.byteLength;
+    if (missing > 0 && missing < chunk.byteLength) {
+      // The messages that follow are read in place.
+      return this.push(chunk.subarray(0, missing)) ?? this.push(chunk.subarray(missing));
+    }
+    this.#unfinished.append(chunk, this.#wanted);
+    const { bytes } = this.#unfinished;
+    this.#pieces += 1;
+    if (this.#pieces > MAX_SHORT_PIECES && bytes.byteLength < this.#pieces * SHORT_PIECE_BYTES) {
+      return { code: STATUS.RESOURCE_EXHAUSTED, details: "a message in too many pieces" };
+    }
+    if (bytes.byteLength < HEADER_BYTES) return undefined;
+    const length = bytes.readUInt32BE(1);
+    if (length > this.#maxBytes) return this.#tooLarge(length);
+    this.#wanted = HEADER_BYTES + length;
+    if (bytes.byteLength < this.#wanted) return undefined;
+    this.#unfinished.clear();
+    return this.#read(bytes);
+  }
+
+  #read(bytes: Buffer): GrpcStatus | undefined {
+    const { onMessage } = this.#options;
+    let offset = 0;
+    this.#wanted = 0;
+    while (bytes.byteLength - offset >= HEADER_BYTES) {
+      const length = bytes.readUInt32BE(offset + 1);
+      if (length > this.#maxBytes) return this.#tooLarge(length);
+      const end = offset + HEADER_BYTES + length;
+      if (end > bytes.byteLength) {
+        this.#wanted = end - offset;
+        break;
+      }
+      const message = bytes.subarray(offset + HEADER_BYTES, end);
+      const isCompressed = bytes[offset] !== 0;
+      offset = end;
+      this.#maxBytes = this.#options.maxBytes;
+      if (isCompressed) {
+        const fault = this.#decompress(message);
+        if (fault !== undefined) return fault;
+      } else onMessage(message);
+    }
+    if (offset < bytes.byteLength) {
+      this.#unfinished.append(bytes.subarray(offset), this.#wanted);
+      this.#pieces = 1;
+    }
+    return undefined;
+  }
+
+  #tooLarge(length: number): GrpcStatus {
+    const details = `Received message larger than max (${length} vs ${this.#maxBytes})`;
+    return { code: STATUS.RESOURCE_EXHAUSTED, details };
+  }
+
+  #decompress(message: Buffer): GrpcStatus | undefined {
+    const { maxBytes, encoding, inflation = ANY_INFLATION, onMessage } = this.#options;
+    const decode = DECODERS.get(encoding ?? "identity");
+    if (decode === undefined) {
+      return { code: STATUS.INTERNAL, details: "a compressed message without an encoding" };
+    }
+    if (!inflation.isOpen()) {
+      const details = "too much was decompressed for this caller: send it as it is";
+      return { code: STATUS.RESOURCE_EXHAUSTED, details };
+    }
+    let decompressed: Buffer;
+    try {
+      decompressed = decode(message, { maxOutputLength: maxBytes });
+    } catch (error) {
+      const isTooLong = thrownCode(error) === "ERR_BUFFER_TOO_LARGE";
+      // An oversized message costs as much work as one of the maximum size.
+      inflation.onInflated(isTooLong ? maxBytes : message.byteLength);
+      return isTooLong
+        ? {
+            code: STATUS.RESOURCE_EXHAUSTED,
+            details: `Received message that decompresses to a size larger than max (${maxBytes})`,
+          }
+        : { code: STATUS.INTERNAL, details: `Failed to decompress a message of ${encoding}` };
+    }
+    inflation.onInflated(Math.max(decompressed.byteLength, LEAST_INFLATED_BYTES));
+    // Copy a short message, or it would keep the whole decompression buffer alive.
+    onMessage(
+      decompressed.byteLength < LEAST_INFLATED_BYTES ? Buffer.from(decompressed) : decompressed,
+    );
+    return undefined;
+  }
+}
+
+/** Collects small pieces in one contiguous buffer. A buffer per byte would use a hundred times the memory. */
+class GrowingBuffer {
+  #memory = NOTHING;
+  #byteLength = 0;
+
+  get byteLength(): number {
+    return this.#byteLength;
+  }
+
+  /** All bytes so far. The returned view stays valid after {@link clear}. */
+  get bytes(): Buffer {
+    return this.#memory.subarray(0, this.#byteLength);
+  }
+
+  /** `expected` is the announced total length. It is trusted only up to four times the bytes received. */
+  append(piece: Buffer, expected: number): void {
+    const needed = this.#byteLength + piece.byteLength;
+    if (needed > this.#memory.byteLength) {
+      const grown = Buffer.allocUnsafe(Math.max(needed, Math.min(expected, 4 * needed)));
+      this.#memory.copy(grown, 0, 0, this.#byteLength);
+      this.#memory = grown;
+    }
+    piece.copy(this.#memory, this.#byteLength);
+    this.#byteLength = needed;
+  }
+
+  clear(): void {
+    this.#memory = NOTHING;
+    this.#byteLength = 0;
+  }
+}

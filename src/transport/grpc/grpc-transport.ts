@@ -1,0 +1,157 @@
+// The transport that peers use: gRPC, on node:http2.
+
+import { CallerAccounts, type SharedLimits } from "../../core/base/caller-accounts.js";
+import { GossipError } from "../../core/base/errors.js";
+import type { Limits } from "../../core/base/limits.js";
+import { DialBudget } from "../connections/dial-budget.js";
+import { handlesClosed } from "../connections/handles-closed.js";
+import { PortProbe } from "../connections/port-probe.js";
+import { NameResolver } from "../dns/name-resolver.js";
+import { monotonicMs } from "../platform-timers.js";
+import type { TransportSecurity } from "../tls/transport-security.js";
+import {
+  type CallOutcome,
+  type CallRequest,
+  type Link,
+  type LinkListener,
+  type LinkRequest,
+  type ListenOptions,
+  type PortProbeOutcome,
+  stoppedError,
+  type Transport,
+} from "../transport.js";
+import { GrpcPool } from "./grpc-pool.js";
+import { GrpcServer } from "./grpc-server.js";
+import { OutboundCall } from "./outbound-call.js";
+import { OutboundLink } from "./outbound-link.js";
+
+/** The limits that the transport enforces. */
+export type TransportLimits = Pick<
+  Limits,
+  | "maxConnections"
+  | "maxInboundConnections"
+  | "maxMessageBytes"
+  | "maxCallsPerConnection"
+  | "maxCallsPerSecond"
+  | "maxHandshakes"
+> &
+  SharedLimits & {
+    /** The size limit of a message on a link. Defaults to `maxMessageBytes`. */
+    readonly maxLinkMessageBytes?: number;
+  };
+
+/** gRPC over TCP, or over TLS. */
+export class GrpcTransport implements Transport {
+  readonly #limits: TransportLimits;
+  readonly #security: TransportSecurity & { readonly accounts: CallerAccounts };
+  readonly #names: NameResolver;
+  readonly #budget: DialBudget;
+  readonly #pool: GrpcPool;
+  readonly #calls = new Set<OutboundCall>();
+  readonly #links = new Set<OutboundLink>();
+  readonly #portProbes = new Set<PortProbe>();
+  #server: GrpcServer | undefined;
+  #closing: Promise<void> | undefined;
+
+  /** The transport owns the resolver `names`, and closes it. */
+  constructor(
+    limits: TransportLimits,
+    security: TransportSecurity = {},
+    names: NameResolver = new NameResolver(),
+  ) {
+    this.#limits = limits;
+    const accounts = security.accounts ?? new CallerAccounts(limits, monotonicMs());
+    this.#security = { ...security, accounts };
+    this.#names = names;
+    this.#budget = new DialBudget(monotonicMs);
+    this.#pool = new GrpcPool(limits, { ...this.#dialSetup, isShared: true });
+  }
+
+  /** The settings of all outbound connections. */
+  get #dialSetup() {
+    return { ...this.#security, names: this.#names, budget: this.#budget };
+  }
+
+  get #maxLinkMessageBytes(): number {
+    return this.#limits.maxLinkMessageBytes ?? this.#limits.maxMessageBytes;
+  }
+
+  get connectionCount(): number {
+    return this.#pool.size + this.#links.size;
+  }
+
+  isConnectedTo(address: string): boolean {
+    return this.#pool.isConnectedTo(address);
+  }
+
+  async listen(options: ListenOptions): Promise<number> {
+    if (this.#closing !== undefined) throw stoppedError(options.address);
+    if (this.#server !== undefined) {
+      throw new GossipError("LISTEN_FAILED", `${options.address}: this transport listens already`);
+    }
+    const server = new GrpcServer({
+      listen: options,
+      maxCallsPerSecond: this.#limits.maxCallsPerSecond,
+      maxCallsPerConnection: this.#limits.maxCallsPerConnection,
+      maxMessageBytes: this.#limits.maxMessageBytes,
+      maxLinkMessageBytes: this.#maxLinkMessageBytes,
+      maxHandshakes: this.#limits.maxHandshakes,
+      names: this.#names,
+      onLinkFrom: (ip) => this.#budget.onLinkFrom(ip),
+      ...this.#security,
+    });
+    this.#server = server;
+    try {
+      return await server.listen();
+    } catch (error) {
+      this.#server = undefined;
+      throw error;
+    }
+  }
+
+  call(request: CallRequest, onEnd: (outcome: CallOutcome) => void): void {
+    const call = new OutboundCall(request, this.#pool, (outcome) => {
+      this.#calls.delete(call);
+      onEnd(outcome);
+    });
+    this.#calls.add(call);
+    if (this.#closing === undefined) call.start();
+    else call.fail(stoppedError(request.address));
+  }
+
+  openLink(request: LinkRequest, listener: LinkListener): Link {
+    const link = new OutboundLink(request, listener, this.#maxLinkMessageBytes, () =>
+      this.#links.delete(link),
+    );
+    this.#links.add(link);
+    if (this.#closing === undefined) link.start({ ...this.#dialSetup, isShared: false });
+    else link.abandon();
+    return link;
+  }
+
+  probePort(address: string, timeoutMs: number, onEnd: (outcome: PortProbeOutcome) => void): void {
+    if (this.#closing !== undefined) return;
+    const probePort = new PortProbe({ address, timeoutMs }, this.#dialSetup, (outcome) => {
+      this.#portProbes.delete(probePort);
+      onEnd(outcome);
+    });
+    this.#portProbes.add(probePort);
+  }
+
+  close(): Promise<void> {
+    this.#closing ??= this.#close();
+    return this.#closing;
+  }
+
+  async #close(): Promise<void> {
+    // The pool first, so that no connection given back is lent again.
+    this.#pool.close();
+    for (const call of this.#calls) call.fail(stoppedError(call.address));
+    for (const link of this.#links) link.abandon();
+    for (const probePort of this.#portProbes) probePort.cancel();
+    this.#portProbes.clear();
+    this.#names.close();
+    await this.#server?.close();
+    await handlesClosed();
+  }
+}

@@ -1,0 +1,131 @@
+// An inbound link: one stream of frames that lasts until either side closes it.
+
+import { GossipError } from "../../core/base/errors.js";
+import type { InboundConnection } from "../connections/inbound-connection.js";
+import { clearTimeout, nextTurn, setTimeout } from "../platform-timers.js";
+import type { TlsIdentity } from "../tls/tls-identity.js";
+import type { Link, LinkEnd, LinkListener, LinkService } from "../transport.js";
+import { STATUS } from "./grpc-status.js";
+import type { InboundStream, InboundStreamListener } from "./inbound-stream.js";
+import { LINGER_MS, WriteBatches } from "./write-batches.js";
+
+/** Frames in flight when we close a link are ignored. A caller that keeps sending is cut off. */
+const MAX_LATE_FRAMES = 1_000;
+
+type LinkStream = Pick<InboundStream, "send" | "end">;
+
+type LinkConnection = Pick<
+  InboundConnection,
+  "name" | "caller" | "holder" | "remoteIp" | "cut" | "drain" | "onCallStarted" | "onCallEnded"
+>;
+
+/** A link that another peer opened. */
+export class InboundLink implements Link, InboundStreamListener {
+  readonly #stream: LinkStream;
+  readonly #connection: LinkConnection;
+  readonly #frames: WriteBatches;
+  readonly #onGone: () => void;
+  #listener: LinkListener | undefined;
+  #state: "open" | "closing" | "ended" = "open";
+  #hasCallerFinished = false;
+  /** Frames received after we closed the link. */
+  #lateFrames = 0;
+  /** The close timeout. */
+  #timer: NodeJS.Timeout | undefined;
+
+  /** `onGone` is called once the stream has ended, from either side. */
+  constructor(stream: LinkStream, connection: LinkConnection, onGone: () => void) {
+    this.#stream = stream;
+    this.#connection = connection;
+    this.#frames = new WriteBatches(
+      (batch, onSent) => stream.send(batch, onSent),
+      () => {
+        if (this.#state === "open") this.#listener?.onDrained();
+      },
+    );
+    this.#onGone = onGone;
+    connection.onCallStarted();
+  }
+
+  get unsentBytes(): number {
+    return this.#state === "ended" ? 0 : this.#frames.unsentBytes;
+  }
+
+  get holder(): TlsIdentity | undefined {
+    return this.#connection.holder;
+  }
+
+  get caller(): string {
+    return this.#connection.caller;
+  }
+
+  get remoteIp(): string | undefined {
+    return this.#connection.remoteIp;
+  }
+
+  /** Hands the link to the service. */
+  start(service: LinkService): void {
+    this.#listener = service.onLink(this);
+  }
+
+  send(frame: Uint8Array): void {
+    if (this.#state === "open") this.#frames.send(frame);
+  }
+
+  close(): void {
+    if (this.#beginClose()) this.#frames.end(() => this.#stream.end());
+  }
+
+  refuse(reason: string): void {
+    if (!this.#beginClose()) return;
+    this.#frames.end(() => {
+      this.#stream.end({ code: STATUS.FAILED_PRECONDITION, details: reason });
+    });
+  }
+
+  onMessage(frame: Uint8Array): void {
+    if (this.#state === "open") return this.#listener?.onFrame(frame);
+    this.#lateFrames += 1;
+    if (this.#lateFrames > MAX_LATE_FRAMES) this.#connection.cut();
+  }
+
+  /** Stops sending and reporting. Leaves the connection open. */
+  abandon(): void {
+    this.#state = "ended";
+    clearTimeout(this.#timer);
+  }
+
+  /** Starts the time limit for sending queued frames. Returns false if the link is already closing. */
+  #beginClose(): boolean {
+    if (this.#state !== "open") return false;
+    this.#state = "closing";
+    this.#timer = setTimeout(() => this.#connection.cut(), LINGER_MS);
+    return true;
+  }
+
+  /** Closes our side and reports the end. */
+  #tell(end: LinkEnd): void {
+    this.close();
+    this.#listener?.onEnd(end);
+  }
+
+  /** A stream that was cut also reports this, right before its end. It is a clean close only if no end follows. */
+  onCallerFinished(): void {
+    this.#hasCallerFinished = true;
+    void nextTurn().then(() => {
+      if (this.#state === "open") this.#tell({ type: "closed" });
+    });
+  }
+
+  onEnded(): void {
+    if (this.#state === "open") {
+      const message = `${this.#connection.name}: the link broke`;
+      this.#tell({ type: "broken", error: new GossipError("CALL_UNREACHABLE", message) });
+    }
+    this.abandon();
+    this.#connection.onCallEnded();
+    // If the caller never closes its side, the stream would last as long as the connection.
+    if (!this.#hasCallerFinished) this.#connection.drain();
+    this.#onGone();
+  }
+}

@@ -1,0 +1,217 @@
+// The stream of an inbound gRPC call on HTTP/2: messages both ways, and a status at the end. It uses node:http2
+// directly, since links run on it and the cost per frame is the cost of an idle peer.
+
+import type { IncomingHttpHeaders, ServerHttp2Stream } from "node:http2";
+import type { CallerShares, Holder } from "../../core/base/caller-shares.js";
+import type { InboundConnection } from "../connections/inbound-connection.js";
+import { clearTimeout, queueMicrotask, setTimeout } from "../platform-timers.js";
+import { deadlineMs, encodeDetails } from "./grpc-headers.js";
+import {
+  ACCEPTED_ENCODINGS,
+  framed,
+  isKnownEncoding,
+  MessageReader,
+  type MessageReaderOptions,
+} from "./grpc-message.js";
+import { type GrpcStatus, STATUS } from "./grpc-status.js";
+import type { ReadingTurns } from "./reading-turns.js";
+
+const RESPONSE = {
+  ":status": 200,
+  "content-type": "application/grpc+proto",
+  "grpc-accept-encoding": ACCEPTED_ENCODINGS,
+} as const;
+
+/** Receives the events of an inbound stream. */
+export interface InboundStreamListener {
+  onMessage(message: Buffer): void;
+  /** The caller has closed its side. Also called for a stream that was cut, followed by `onEnded`. */
+  onCallerFinished(): void;
+  /** Once, at the end of every call: our side is closed, or the stream is gone. */
+  onEnded(): void;
+}
+
+/** The approximate memory that a running call uses, apart from its messages. */
+const CALL_COST_BYTES = 4_096;
+
+/** Chunks in flight when a call is refused are ignored. A caller that keeps sending is cut off. */
+const MAX_LATE_PIECES = 1_000;
+
+/** How a stream is read. */
+export interface ReadingOptions
+  extends Pick<MessageReaderOptions, "maxBytes" | "maxFirstBytes" | "inflation"> {
+  /** Accounts for the memory of unfinished calls and messages. */
+  readonly unfinished: CallerShares;
+  /** Keeps a busy stream from starving the others. */
+  readonly turns: ReadingTurns;
+}
+
+type StreamConnection = Pick<InboundConnection, "caller" | "cut" | "onCallReset">;
+
+/** A call's stream. */
+export class InboundStream implements Holder {
+  readonly #stream: ServerHttp2Stream;
+  readonly #reader: MessageReader;
+  readonly #connection: StreamConnection;
+  readonly #unfinished: CallerShares;
+  readonly #turns: ReadingTurns;
+  #keptBytes = 0;
+  #listener: InboundStreamListener | undefined;
+  #timer: NodeJS.Timeout | undefined;
+  /** The final status, once it is decided. */
+  #status: GrpcStatus | undefined;
+  #isUnreadable = false;
+  #latePieces = 0;
+  #isEnded = false;
+
+  constructor(
+    stream: ServerHttp2Stream,
+    headers: IncomingHttpHeaders,
+    connection: StreamConnection,
+    { unfinished, turns, ...reading }: ReadingOptions,
+  ) {
+    this.#stream = stream;
+    this.#connection = connection;
+    this.#unfinished = unfinished;
+    this.#turns = turns;
+    // Ignore the encoding if decompression is not allowed.
+    const encoding = reading.inflation === undefined ? undefined : headers["grpc-encoding"];
+    this.#reader = new MessageReader({
+      ...reading,
+      encoding: typeof encoding === "string" ? encoding : undefined,
+      onMessage: (message) => this.#listener?.onMessage(message),
+    });
+  }
+
+  /** Evicts this call because other callers need its memory. */
+  letGo(): void {
+    this.#connection.cut();
+  }
+
+  /** Sets the number of received bytes that the listener keeps until the call ends. */
+  keep(bytes: number): void {
+    this.#keptBytes = bytes;
+    this.#count();
+  }
+
+  /** Starts reading, and sends the response headers. */
+  start(listener: InboundStreamListener, timeoutMs: number | undefined): void {
+    this.#listener = listener;
+    this.#count();
+    const stream = this.#stream;
+    stream.on("data", (chunk: Buffer) => this.#onData(chunk));
+    stream.on("end", () => this.#onCallerFinished());
+    stream.on("wantTrailers", () => this.#sendTrailers());
+    stream.once("close", () => this.#onEnded());
+    if (timeoutMs !== undefined) {
+      const details = "Deadline exceeded";
+      this.#timer = setTimeout(
+        () => this.end({ code: STATUS.DEADLINE_EXCEEDED, details }),
+        timeoutMs,
+      );
+    }
+    if (!stream.destroyed) stream.respond(RESPONSE, { waitForTrailers: true });
+  }
+
+  /** Sends messages, and calls back once the network has taken them. Returns false if the write buffer is full. */
+  send(messages: readonly Uint8Array[], onSent?: () => void): boolean {
+    if (this.#status !== undefined || this.#stream.destroyed) return true;
+    return this.#stream.write(framed(messages), onSent);
+  }
+
+  /** Calls back when the write buffer has drained. */
+  onceDrained(callback: () => void): void {
+    this.#stream.once("drain", callback);
+  }
+
+  /** Ends our side after the messages already sent. The status defaults to OK. */
+  end(reason: GrpcStatus = { code: STATUS.OK, details: "OK" }): void {
+    if (this.#status !== undefined || this.#stream.destroyed) return;
+    this.#status = reason;
+    clearTimeout(this.#timer);
+    this.#stream.end();
+    // Drain what is still in flight, so that the caller can finish.
+    this.#stream.resume();
+  }
+
+  #onData(chunk: Buffer): void {
+    if (this.#isUnreadable) return this.#onLate();
+    const before = this.#reader.unfinishedBytes;
+    this.#turns.begin();
+    const fault = this.#reader.push(chunk);
+    this.#turns.end(this.#stream);
+    if (this.#reader.unfinishedBytes !== before) this.#count();
+    if (fault === undefined) return;
+    this.#isUnreadable = true;
+    this.end(fault);
+  }
+
+  /** The caller has already been told that we stopped reading. */
+  #onLate(): void {
+    this.#latePieces += 1;
+    if (this.#latePieces > MAX_LATE_PIECES) this.#connection.cut();
+  }
+
+  #count(): void {
+    if (this.#isEnded) return;
+    const bytes = CALL_COST_BYTES + this.#keptBytes + this.#reader.unfinishedBytes;
+    this.#unfinished.hold(this, this.#connection.caller, bytes);
+  }
+
+  #onCallerFinished(): void {
+    if (!this.#isUnreadable && !this.#reader.isBetween) {
+      this.end({ code: STATUS.INTERNAL, details: "the last message is not complete" });
+    }
+    this.#listener?.onCallerFinished();
+  }
+
+  #sendTrailers(): void {
+    const { code, details } = this.#status ?? { code: STATUS.UNKNOWN, details: "" };
+    this.#stream.sendTrailers({ "grpc-status": code, "grpc-message": encodeDetails(details) });
+    queueMicrotask(() => this.#onEnded());
+  }
+
+  #onEnded(): void {
+    if (this.#isEnded) return;
+    this.#isEnded = true;
+    clearTimeout(this.#timer);
+    this.#unfinished.hold(this, this.#connection.caller, 0);
+    this.#listener?.onEnded();
+    if (this.#status === undefined) this.#connection.onCallReset();
+  }
+}
+
+/** Validates a call's headers. If they are invalid, refuses the call and returns undefined. */
+export function acceptStream(
+  stream: ServerHttp2Stream,
+  headers: IncomingHttpHeaders,
+): { readonly method: string; readonly timeoutMs: number | undefined } | undefined {
+  if (headers["content-type"]?.startsWith("application/grpc") !== true) {
+    stream.respond({ ":status": 415 }, { endStream: true });
+    return undefined;
+  }
+  const encoding = headers["grpc-encoding"];
+  if (typeof encoding === "string" && !isKnownEncoding(encoding)) {
+    const details = `messages of the encoding ${encoding} are not read here`;
+    refuseStream(stream, { code: STATUS.UNIMPLEMENTED, details });
+    return undefined;
+  }
+  const text = headers["grpc-timeout"];
+  const timeoutMs = typeof text === "string" ? deadlineMs(text) : undefined;
+  if (typeof text === "string" && timeoutMs === undefined) {
+    refuseStream(stream, {
+      code: STATUS.INTERNAL,
+      details: `Invalid grpc-timeout value "${text}"`,
+    });
+    return undefined;
+  }
+  return { method: headers[":path"] ?? "", timeoutMs };
+}
+
+/** Ends a call at once with that status. */
+export function refuseStream(stream: ServerHttp2Stream, { code, details }: GrpcStatus): void {
+  if (stream.destroyed) return;
+  const trailers = { "grpc-status": code, "grpc-message": encodeDetails(details) };
+  stream.respond({ ...RESPONSE, ...trailers }, { endStream: true });
+  stream.resume();
+}

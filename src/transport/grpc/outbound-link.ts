@@ -1,0 +1,186 @@
+// An outbound gRPC link: one stream of frames on a dedicated connection.
+
+import { parseAddress } from "../../core/base/address.js";
+import { type CallerAccounts, callerAt } from "../../core/base/caller-accounts.js";
+import type { CallerShares, Holder } from "../../core/base/caller-shares.js";
+import { GossipError } from "../../core/base/errors.js";
+import { type ConnectionSetup, Http2Connection } from "../connections/http2-connection.js";
+import { clearTimeout, monotonicMs, setImmediate, setTimeout } from "../platform-timers.js";
+import type { TlsIdentity } from "../tls/tls-identity.js";
+import type { TransportTls } from "../tls/transport-tls.js";
+import type { Link, LinkEnd, LinkListener, LinkRequest } from "../transport.js";
+import { expiredError, linkEnd } from "./grpc-errors.js";
+import { MAX_HELLO_BYTES } from "./grpc-message.js";
+import { type GrpcStatus, STATUS } from "./grpc-status.js";
+import { OutboundStream } from "./outbound-stream.js";
+import { LINGER_MS, WriteBatches } from "./write-batches.js";
+
+/**
+ * A timer this late means that the process stalled or is overloaded, so the silence may not be the other side's fault.
+ * The timeout then restarts, a few times at most. Otherwise a slow process would time out its links faster than it can
+ * open them.
+ */
+const STALL_MS = 100;
+const MAX_STALLS = 4;
+
+/** The connection settings of a link, and the accounts charged for its input. */
+export interface LinkSetup extends ConnectionSetup {
+  readonly accounts: CallerAccounts;
+}
+
+/** A link that we opened. */
+export class OutboundLink implements Link, Holder {
+  readonly caller: string;
+  readonly #request: LinkRequest;
+  readonly #listener: LinkListener;
+  readonly #onGone: () => void;
+  readonly #maxMessageBytes: number;
+  readonly #frames: WriteBatches;
+  #unfinished: CallerShares | undefined;
+  #connection: Http2Connection | undefined;
+  #stream: OutboundStream | undefined;
+  #state: "open" | "closing" | "ended" = "open";
+  #hasHeard = false;
+  #stalls = 0;
+  /** The timeout for the first frame, then for the close. */
+  #timer: NodeJS.Timeout | undefined;
+  #holder: TlsIdentity | undefined;
+  #unwatch: () => void = () => {};
+  #tls: TransportTls | undefined;
+
+  /** `onGone` is called once the link is fully released, whichever side ended it. */
+  constructor(
+    request: LinkRequest,
+    listener: LinkListener,
+    maxMessageBytes: number,
+    onGone: () => void,
+  ) {
+    this.#request = request;
+    this.caller = callerAt(parseAddress(request.address)?.host ?? "");
+    this.#listener = listener;
+    this.#maxMessageBytes = maxMessageBytes;
+    this.#onGone = onGone;
+    this.#frames = new WriteBatches(
+      (batch, onSent) => this.#stream?.write(batch, onSent),
+      () => {
+        if (this.#state === "open") this.#listener.onDrained();
+      },
+    );
+  }
+
+  get unsentBytes(): number {
+    return this.#state === "ended" ? 0 : this.#frames.unsentBytes;
+  }
+
+  get holder(): TlsIdentity | undefined {
+    return this.#holder;
+  }
+
+  get remoteIp(): string | undefined {
+    return this.#connection?.remoteIp;
+  }
+
+  start(setup: LinkSetup): void {
+    this.#unfinished = setup.accounts.unfinishedBytes;
+    this.#tls = setup.tls;
+    const connection = new Http2Connection(this.#request, setup);
+    const { method } = this.#request;
+    this.#connection = connection;
+    this.#waitForFirst();
+    this.#stream = new OutboundStream(
+      connection,
+      { method, maxMessageBytes: this.#maxMessageBytes, maxFirstBytes: MAX_HELLO_BYTES },
+      {
+        onMessage: (frame) => this.#onFrame(frame),
+        onUnfinished: (bytes) => {
+          if (this.#state !== "ended") this.#unfinished?.hold(this, this.caller, bytes);
+        },
+        onEnd: (status) => this.#end(this.#endBy(status)),
+      },
+    );
+  }
+
+  send(frame: Uint8Array): void {
+    if (this.#state === "open") this.#frames.send(frame);
+  }
+
+  close(): void {
+    if (this.#state !== "open") return;
+    this.#state = "closing";
+    clearTimeout(this.#timer);
+    this.#frames.end(() => this.#stream?.end());
+    this.#timer = setTimeout(() => this.abandon(), LINGER_MS);
+  }
+
+  /** Evicts this link because others need the memory of its unfinished frame. */
+  letGo(): void {
+    const details = "it sent too much that is not complete";
+    this.#end(this.#endBy({ code: STATUS.RESOURCE_EXHAUSTED, details }));
+  }
+
+  /** Only inbound links can be refused, so this just closes. */
+  refuse(): void {
+    this.close();
+  }
+
+  /** Ends the link at once, without notifying the listener or the other side. */
+  abandon(): void {
+    if (this.#state === "ended") return;
+    this.#state = "ended";
+    clearTimeout(this.#timer);
+    this.#unwatch();
+    this.#unfinished?.hold(this, this.caller, 0);
+    this.#connection?.close();
+    this.#onGone();
+  }
+
+  #onFrame(frame: Uint8Array): void {
+    if (this.#state !== "open") return;
+    if (!this.#hasHeard) this.#onFirstFrame();
+    this.#listener.onFrame(frame);
+  }
+
+  #waitForFirst(): void {
+    const { timeoutMs } = this.#request;
+    const dueAtMs = monotonicMs() + timeoutMs;
+    this.#timer = setTimeout(() => {
+      const isLate = monotonicMs() > dueAtMs + STALL_MS;
+      if (isLate && this.#stalls < MAX_STALLS) {
+        this.#stalls += 1;
+        this.#waitForFirst();
+        return;
+      }
+      // Timers fire before waiting frames are read. Read those first.
+      setImmediate(() => this.#onSilence());
+    }, timeoutMs);
+  }
+
+  #onFirstFrame(): void {
+    this.#hasHeard = true;
+    clearTimeout(this.#timer);
+    const holder = this.#connection?.holder;
+    this.#holder = holder;
+    if (holder === undefined || this.#tls === undefined) return;
+    this.#unwatch = this.#tls.watch(holder, () => {
+      this.#end({ type: "broken", error: expiredError(this.#request.address) });
+    });
+  }
+
+  #onSilence(): void {
+    if (this.#state !== "open" || this.#hasHeard) return;
+    const { address, timeoutMs } = this.#request;
+    const message = `${address} did not answer within ${timeoutMs} ms`;
+    this.#end({ type: "timed-out", error: new GossipError("CALL_TIMEOUT", message) });
+  }
+
+  #endBy(status: GrpcStatus): LinkEnd {
+    if (status.code === STATUS.OK) return { type: "closed" };
+    return linkEnd(this.#request.address, status);
+  }
+
+  #end(end: LinkEnd): void {
+    const isTold = this.#state === "open";
+    this.abandon();
+    if (isTold) this.#listener.onEnd(end);
+  }
+}

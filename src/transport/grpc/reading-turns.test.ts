@@ -1,0 +1,74 @@
+import * as timers from "node:timers";
+import { expect, onTestFinished, test, vi } from "vitest";
+import { monotonicMs, nextTurn } from "../platform-timers.js";
+import { ReadingTurns } from "./reading-turns.js";
+
+class Stream {
+  isPaused = false;
+
+  pause(): this {
+    this.isPaused = true;
+    return this;
+  }
+
+  resume(): this {
+    this.isPaused = false;
+    return this;
+  }
+}
+
+/** Simulates a read from the stream that takes `durationMs`. */
+function read(turns: ReadingTurns, stream: Stream, durationMs: number): void {
+  turns.begin();
+  const endsAtMs = monotonicMs() + durationMs;
+  while (monotonicMs() < endsAtMs);
+  turns.end(stream);
+}
+
+test("a link that was read for as long as a turn may take waits for the next one", async () => {
+  const turns = new ReadingTurns();
+  const stream = new Stream();
+  read(turns, stream, 0);
+  expect(stream.isPaused).toBe(false);
+  read(turns, stream, 10);
+  expect(stream.isPaused).toBe(true);
+  await nextTurn();
+  expect(stream.isPaused).toBe(false);
+});
+
+test("few links wait at once, and others go on", async () => {
+  const turns = new ReadingTurns();
+  const streams = Array.from({ length: 5 }, () => new Stream());
+  for (const stream of streams) read(turns, stream, 10);
+  expect(streams.map(({ isPaused }) => isPaused)).toEqual([true, true, true, true, false]);
+  await nextTurn();
+  expect(streams.some(({ isPaused }) => isPaused)).toBe(false);
+});
+
+test("a link goes on also where the timers were doubles as this package was loaded", async () => {
+  vi.resetModules();
+  vi.doMock("node:timers", () => ({ ...timers, setImmediate: () => {} }));
+  onTestFinished(() => {
+    vi.doUnmock("node:timers");
+    vi.resetModules();
+  });
+  const { ReadingTurns: Late } = await import("./reading-turns.js");
+  const stream = new Stream();
+  read(new Late(), stream, 10);
+  expect(stream.isPaused).toBe(true);
+  await new Promise((resolve) => setImmediate(() => setImmediate(resolve)));
+  expect(stream.isPaused).toBe(false);
+});
+
+test("jobs beyond a turn wait for the next one, in their order, unless they are cancelled", async () => {
+  const turns = new ReadingTurns();
+  const done: string[] = [];
+  const jobOf = (name: string) => () => void done.push(name);
+  turns.run(jobOf("at once"));
+  read(turns, new Stream(), 10);
+  const cancelled = jobOf("cancelled");
+  for (const job of [jobOf("second"), cancelled, jobOf("third")]) turns.run(job);
+  turns.cancel(cancelled);
+  expect(done).toEqual(["at once"]);
+  await vi.waitFor(() => expect(done).toEqual(["at once", "second", "third"]));
+});

@@ -1,0 +1,88 @@
+// Limits how long one turn of the event loop reads input and answers calls. The rest waits for the next turn,
+// so that timers, acks and other links run in between.
+
+import { monotonicMs, nextTurn } from "../platform-timers.js";
+
+/** The time budget of one turn, shared by all streams. */
+const READING_TURN_MS = 10;
+/** Maximum number of paused streams. Their input is buffered in the chunks in which it arrives. */
+const MAX_WAITING_STREAMS = 4;
+
+interface Stream {
+  pause(): unknown;
+  resume(): unknown;
+}
+
+/** The turns of one server. */
+export class ReadingTurns {
+  readonly #waiting = new Set<Stream>();
+  /** Oldest first. Each job belongs to a call that is charged to the unfinished bytes, which bounds the set. */
+  readonly #jobs = new Set<() => void>();
+  #isNextAsked = false;
+  #spentMs = 0;
+  /** When reading last began or ended. */
+  #atMs = 0;
+
+  /** Call before reading a chunk. */
+  begin(): void {
+    const now = monotonicMs();
+    // Time between reads was available to others, so refund it. A light sender then never waits, and costs no extra
+    // turn.
+    if (!this.#isNextAsked) this.#spentMs = Math.max(0, this.#spentMs - (now - this.#atMs));
+    this.#atMs = now;
+  }
+
+  /** Call after reading a chunk. Pauses the stream if the turn's budget is spent. */
+  end(stream: Stream): void {
+    this.#charge();
+    if (!this.#isSpent || this.#waiting.size >= MAX_WAITING_STREAMS) return;
+    this.#waiting.add(stream);
+    stream.pause();
+    this.#askForNext();
+  }
+
+  /** Runs a job in this turn if there is time, or else later, after the jobs already queued. */
+  run(job: () => void): void {
+    this.#jobs.add(job);
+    this.#work();
+  }
+
+  /** Removes a queued job. */
+  cancel(job: () => void): void {
+    this.#jobs.delete(job);
+  }
+
+  get #isSpent(): boolean {
+    return this.#spentMs >= READING_TURN_MS;
+  }
+
+  #charge(): void {
+    const now = monotonicMs();
+    this.#spentMs += now - this.#atMs;
+    this.#atMs = now;
+  }
+
+  #work(): void {
+    this.begin();
+    for (const job of this.#jobs) {
+      if (this.#isSpent) return this.#askForNext();
+      this.#jobs.delete(job);
+      job();
+      this.#charge();
+    }
+  }
+
+  #askForNext(): void {
+    if (this.#isNextAsked) return;
+    this.#isNextAsked = true;
+    void nextTurn().then(() => this.#goOn());
+  }
+
+  #goOn(): void {
+    this.#isNextAsked = false;
+    this.#spentMs = 0;
+    for (const stream of this.#waiting) stream.resume();
+    this.#waiting.clear();
+    this.#work();
+  }
+}

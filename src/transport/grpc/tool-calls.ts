@@ -1,0 +1,105 @@
+// Serves the standard services that gRPC tools call. It allows few calls and few waiting requests at once, and
+// answers message by message, no faster than the caller reads.
+
+import { Readable } from "node:stream";
+import type { InboundConnection } from "../connections/inbound-connection.js";
+import type { StreamRefusal, StreamService } from "../transport.js";
+import { STATUS, type StatusCode } from "./grpc-status.js";
+import type { InboundStream } from "./inbound-stream.js";
+
+/** Concurrent calls across all connections. Tools are few, but some keep their calls open. */
+const MAX_STREAMS = 64;
+/** Unanswered requests per call. Tools send one request at a time. */
+const MAX_WAITING_REQUESTS = 64;
+/** The size limit of a request, which holds little more than a name. */
+export const MAX_TOOL_REQUEST_BYTES = 4_096;
+
+const STATUSES: Readonly<Record<StreamRefusal["type"], StatusCode>> = {
+  malformed: STATUS.INVALID_ARGUMENT,
+  "not-found": STATUS.NOT_FOUND,
+  refused: STATUS.FAILED_PRECONDITION,
+};
+
+/** The calls that are under way. */
+export class ToolCalls {
+  /** The oldest first. */
+  readonly #open = new Set<InboundStream>();
+
+  /**
+   * Serves a call. If there are too many, the oldest is ended: long-lived calls must not keep out a health check,
+   * because a failed check gets the process restarted.
+   */
+  serve(
+    service: StreamService,
+    stream: InboundStream,
+    connection: InboundConnection,
+    timeoutMs: number | undefined,
+  ): void {
+    const gone = new AbortController();
+    const requests = new Readable({
+      objectMode: true,
+      highWaterMark: MAX_WAITING_REQUESTS + 1,
+      read: () => {},
+    });
+    let hasCallerFinished = false;
+    let isFlooded = false;
+    connection.onCallStarted();
+    this.#open.add(stream);
+    const listener = {
+      onMessage: (message: Buffer): void => {
+        if (isFlooded || requests.push(message)) return;
+        // End the call instead of pausing it: a paused stream would buffer tiny chunks at a hundred times their size.
+        isFlooded = true;
+        const details = `more than ${MAX_WAITING_REQUESTS} requests wait for their answers`;
+        stream.end({ code: STATUS.RESOURCE_EXHAUSTED, details });
+      },
+      onCallerFinished: (): void => {
+        hasCallerFinished = true;
+        requests.push(null);
+      },
+      onEnded: (): void => {
+        requests.destroy();
+        gone.abort();
+        this.#open.delete(stream);
+        connection.onCallEnded();
+        // If the caller never closes its side, the stream would last as long as the connection.
+        if (!hasCallerFinished) connection.drain();
+      },
+    };
+    stream.start(listener, timeoutMs);
+    void answer(service, stream, requests, gone.signal);
+    const [oldest] = this.#open;
+    if (this.#open.size <= MAX_STREAMS || oldest === undefined) return;
+    this.#open.delete(oldest);
+    const details = `there are more than ${MAX_STREAMS} such calls, of which this was the oldest`;
+    oldest.end({ code: STATUS.RESOURCE_EXHAUSTED, details });
+  }
+}
+
+async function answer(
+  service: StreamService,
+  stream: InboundStream,
+  requests: Readable,
+  signal: AbortSignal,
+): Promise<void> {
+  try {
+    // A service that stops reading requests must still be able to answer.
+    const answers = service.serve(requests.iterator({ destroyOnReturn: false }), signal);
+    let next = await answers.next();
+    for (; next.done !== true; next = await answers.next()) {
+      if (!stream.send([next.value])) await drained(stream, signal);
+    }
+    if (next.value === undefined) stream.end();
+    else stream.end({ code: STATUSES[next.value.type], details: next.value.reason });
+  } catch {
+    // The caller went away in mid-call, and will not see this status.
+    stream.end({ code: STATUS.CANCELLED, details: "the call broke off" });
+  }
+}
+
+function drained(stream: InboundStream, signal: AbortSignal): Promise<void> {
+  return new Promise((resolve, reject) => {
+    signal.addEventListener("abort", () => reject(new Error("the caller is gone")), { once: true });
+    stream.onceDrained(resolve);
+  });
+}

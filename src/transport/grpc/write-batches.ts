@@ -1,0 +1,88 @@
+// The sending half of a gRPC link. It batches frames that are sent together, writes no more at once than the
+// network can take soon, and counts the bytes that wait.
+
+import { queueMicrotask } from "../platform-timers.js";
+/** How long a link may take to finish once one side has closed it. */
+export const LINGER_MS = 1_000;
+/**
+ * A batch ends at this size. Each write costs a turn of the event loop, but a batch should fit HTTP/2's initial window,
+ * so that a slow reader's progress shows.
+ */
+const BATCH_BYTES = 32_000;
+
+/** Writes some frames as one; `onSent` is called once the network has taken them. */
+export type WriteFrames = (frames: readonly Uint8Array[], onSent: () => void) => void;
+
+/** Writes frames to a stream, in their order. */
+export class WriteBatches {
+  readonly #write: WriteFrames;
+  readonly #onDrained: () => void;
+  #waiting: Uint8Array[] = [];
+  #unsentBytes = 0;
+  /** The size of the batch being written; undefined if there is none. */
+  #batchBytes: number | undefined;
+  #onEnd: (() => void) | undefined;
+
+  /** `onDrained` is called each time that the network has taken frames. */
+  constructor(write: WriteFrames, onDrained: () => void = () => {}) {
+    this.#write = write;
+    this.#onDrained = onDrained;
+  }
+
+  /** Bytes given to `send` that the network has not taken. */
+  get unsentBytes(): number {
+    return this.#unsentBytes;
+  }
+
+  send(frame: Uint8Array): void {
+    this.#unsentBytes += frame.byteLength;
+    this.#waiting.push(frame);
+    if (this.#batchBytes !== undefined) return;
+    this.#batchBytes = 0;
+    // Deferred, so that other frames sent in this turn join the batch.
+    queueMicrotask(this.#writeNext);
+  }
+
+  /** Calls back once all frames have been written. Send no frames after this. */
+  end(onEnd: () => void): void {
+    if (this.#batchBytes !== undefined) this.#onEnd = onEnd;
+    else onEnd();
+  }
+
+  readonly #writeNext = (): void => {
+    const batch = this.#takeBatch();
+    let bytes = 0;
+    for (const { byteLength } of batch) bytes += byteLength;
+    this.#batchBytes = bytes;
+    this.#write(batch, this.#onSent);
+    // The end can follow the last batch without waiting for the network to take it.
+    if (this.#waiting.length === 0) this.#finish();
+  };
+
+  readonly #onSent = (): void => {
+    this.#unsentBytes -= this.#batchBytes ?? 0;
+    // The batch still counts as in progress, so frames sent from the callback are queued as usual.
+    this.#onDrained();
+    if (this.#waiting.length > 0) return this.#writeNext();
+    this.#batchBytes = undefined;
+    this.#finish();
+  };
+
+  #takeBatch(): readonly Uint8Array[] {
+    const waiting = this.#waiting;
+    let bytes = 0;
+    let count = 0;
+    while (count < waiting.length && bytes < BATCH_BYTES) {
+      bytes += waiting[count]?.byteLength ?? 0;
+      count += 1;
+    }
+    this.#waiting = waiting.splice(count);
+    return waiting;
+  }
+
+  #finish(): void {
+    const onEnd = this.#onEnd;
+    this.#onEnd = undefined;
+    onEnd?.();
+  }
+}

@@ -1,0 +1,170 @@
+// Inbound TLS: runs the handshake of each connection, with limits on time and concurrency, and hands on the
+// secured connections.
+
+import type { X509Certificate } from "node:crypto";
+import { Socket } from "node:net";
+import { createServer, type Server, type TLSSocket } from "node:tls";
+import { TlsIdentity } from "./tls-identity.js";
+import {
+  TLS_REFUSAL_REASONS,
+  type TlsDecision,
+  type TlsFailure,
+  tlsDecision,
+} from "./tls-refusal.js";
+import { KEYS_CONTEXT, MORE_KEYS, TransportKeys } from "./transport-keys.js";
+import type { TransportTls } from "./transport-tls.js";
+
+/** A normal handshake takes milliseconds, or a second from a distant or busy machine. */
+const HANDSHAKE_TIMEOUT_MS = 5_000;
+
+/** The handshake settings of a listening port. */
+export interface TlsAcceptorOptions {
+  /** Never both: a server with a key and a certificate admits a caller that has neither. */
+  readonly tls: TransportTls | TransportKeys;
+  /** Maximum number of concurrent handshakes. Beyond it, the oldest is aborted. */
+  readonly maxHandshakes: number;
+  readonly handshakeTimeoutMs?: number | undefined;
+  /** Whether a client certificate is required or optional. */
+  readonly isMutual: boolean;
+  readonly protocols: readonly string[];
+  /** `holder` is undefined if the caller presented no valid certificate. */
+  onSecure(socket: TLSSocket, holder: TlsIdentity | undefined): void;
+}
+
+/** Runs the TLS handshakes of inbound connections. */
+export class TlsAcceptor {
+  readonly #options: TlsAcceptorOptions;
+  readonly #server: Server;
+  readonly #unfollow: () => void = () => {};
+  /** Connections still in their handshake, oldest first, by remote address. */
+  readonly #pending = new Map<string, Socket>();
+  /** The authorities that were trusted when each handshake began. */
+  readonly #trusted = new WeakMap<Socket, unknown>();
+  /** The name of the shared key that each caller offered. */
+  readonly #offers = new WeakMap<TLSSocket, string>();
+
+  constructor(options: TlsAcceptorOptions) {
+    const { tls, isMutual, protocols, handshakeTimeoutMs = HANDSHAKE_TIMEOUT_MS } = options;
+    this.#options = options;
+    const common = { handshakeTimeout: handshakeTimeoutMs, ALPNProtocols: [...protocols] };
+    if (tls instanceof TransportKeys) {
+      const pskCallback = (socket: TLSSocket, offer: string) => this.#keyFor(tls, socket, offer);
+      this.#server = createServer({ ...KEYS_CONTEXT, ...common, pskCallback });
+    } else {
+      const callers = { requestCert: true, rejectUnauthorized: isMutual };
+      this.#server = createServer({ ...tls.contextOptions, ...common, ...callers });
+      this.#unfollow = tls.follow((changed) => this.#server.setSecureContext(changed));
+    }
+    this.#server.on("secureConnection", (socket) => this.#onSecure(socket));
+    this.#server.on("tlsClientError", (error, socket) => this.#onError(error, socket));
+  }
+
+  /** Does the handshake of a connection. */
+  accept(socket: Socket): void {
+    const name = `${socket.remoteAddress}:${socket.remotePort}`;
+    if (this.#pending.size >= this.#options.maxHandshakes) this.#giveUpOldest();
+    this.#pending.set(name, socket);
+    this.#trusted.set(socket, this.#authorities);
+    socket.once("close", () => {
+      if (this.#pending.get(name) === socket) this.#pending.delete(name);
+    });
+    // The TLS server reports handshake errors.
+    socket.on("error", () => {});
+    names.set(socket, name);
+    this.#server.emit("connection", socket);
+  }
+
+  close(): void {
+    this.#unfollow();
+  }
+
+  get #authorities(): unknown {
+    const { tls } = this.#options;
+    return tls instanceof TransportKeys ? undefined : tls.contextOptions.ca;
+  }
+
+  /** Never throws: on Node before 20.20 that can end the process. */
+  #keyFor(keys: TransportKeys, socket: TLSSocket, offer: string): Uint8Array | null {
+    try {
+      this.#offers.set(socket, offer);
+      const key = keys.find(offer.endsWith(MORE_KEYS) ? offer.slice(0, -1) : offer);
+      if (key !== undefined) keys.track(socket, key);
+      return key?.bytes ?? null;
+    } catch {
+      return null;
+    }
+  }
+
+  #giveUpOldest(): void {
+    for (const [name, socket] of this.#pending) {
+      this.#pending.delete(name);
+      given.add(socket);
+      this.#tell(name, { cause: "too-many", reason: TLS_REFUSAL_REASONS["too-many"] });
+      socket.destroy();
+      return;
+    }
+  }
+
+  #onSecure(socket: TLSSocket): void {
+    const name = `${socket.remoteAddress}:${socket.remotePort}`;
+    const raw = this.#pending.get(name);
+    this.#pending.delete(name);
+    // If the authorities changed during the handshake, the caller must start again: its own may have been removed.
+    const isOutdated = raw !== undefined && this.#trusted.get(raw) !== this.#authorities;
+    const { tls } = this.#options;
+    if (tls instanceof TransportKeys && !tls.isProven(socket)) socket.destroy();
+    const certificate = socket.authorized ? certificateOf(socket) : undefined;
+    const holder = certificate === undefined ? undefined : new TlsIdentity(certificate);
+    // The socket may also have just been aborted or closed.
+    if (isOutdated || socket.destroyed || socket.remoteAddress === undefined) socket.destroy();
+    else this.#options.onSecure(socket, holder);
+  }
+
+  #onError(error: NodeJS.ErrnoException, socket: TLSSocket): void {
+    // Node leaves the socket open after a handshake timeout.
+    socket.destroy();
+    const raw = rawSocketOf(socket);
+    if (raw === undefined || given.has(raw)) return;
+    const refused = refusedFor(socket);
+    // The caller sent nothing, so it only checked whether the port is open.
+    if (refused === undefined && raw.bytesRead === 0 && error.code === "ECONNRESET") return;
+    const decision = this.#keyDecision(error, socket) ?? tlsDecision(error, refused);
+    // A caller that has another key to offer is not refused yet.
+    if (decision.cause === "wrong-key" && this.#offers.get(socket)?.endsWith(MORE_KEYS)) return;
+    this.#tell(names.get(raw) ?? "a caller", decision);
+  }
+
+  /** Without a key in common, OpenSSL looks for a certificate of ours, and reports that there is none. */
+  #keyDecision({ code = "" }: NodeJS.ErrnoException, socket: TLSSocket): TlsDecision | undefined {
+    const isKeyFault = /NO_SUITABLE_SIGNATURE|NO_SHARED_CIPHER|BINDER/.test(code);
+    if (!isKeyFault || !(this.#options.tls instanceof TransportKeys)) return undefined;
+    const cause = this.#offers.has(socket) ? "wrong-key" : "no-key";
+    return { cause, reason: TLS_REFUSAL_REASONS[cause] };
+  }
+
+  #tell(from: string, decision: TlsDecision): void {
+    const failure: TlsFailure = { ...decision, direction: "inbound", from };
+    this.#options.tls.onFailure(failure);
+  }
+}
+
+/** The remote address of each connection, which a closed socket no longer knows. */
+const names = new WeakMap<Socket, string>();
+/** Connections whose handshake we aborted and already reported. */
+const given = new WeakSet<Socket>();
+
+function certificateOf(socket: TLSSocket): X509Certificate | undefined {
+  return socket.getPeerX509Certificate();
+}
+
+/** The underlying TCP socket. Node exposes it only through an internal property. */
+function rawSocketOf(socket: TLSSocket): Socket | undefined {
+  const parent: unknown = Reflect.get(socket, "_parent");
+  return parent instanceof Socket ? parent : undefined;
+}
+
+/** The fault that Node found in the certificate, if any. Node's type wrongly says that there always is one. */
+function refusedFor(socket: TLSSocket): string | undefined {
+  const fault: unknown = socket.authorizationError;
+  return fault === null || fault === undefined ? undefined : String(fault);
+}

@@ -1,0 +1,111 @@
+// Outbound TLS: fully verifies the peer that answers, and gives the reason when that fails.
+
+import { X509Certificate } from "node:crypto";
+import type { Socket } from "node:net";
+import { connect, type PeerCertificate, type TLSSocket } from "node:tls";
+import { parseAddress } from "../../core/base/address.js";
+import { TlsIdentity } from "./tls-identity.js";
+import { endedByOther, TLS_REFUSAL_REASONS, type TlsDecision, tlsDecision } from "./tls-refusal.js";
+import type { TransportTls } from "./transport-tls.js";
+
+/** The address to dial. */
+export interface TlsTarget {
+  readonly address: string;
+  /** The host name that resolved to the address, if any. The certificate may name either. */
+  readonly foundBy?: string | undefined;
+}
+
+/** The certificate does not name the host that we dialled. */
+class WrongNameError extends Error {}
+
+/** The handshakes with one address. */
+export class TlsDial {
+  readonly #tls: TransportTls;
+  readonly #target: TlsTarget;
+  /** The other side's alert about our certificate, which it checks after our handshake has finished. */
+  #said: TlsDecision | undefined;
+  #isSecured = false;
+
+  constructor(tls: TransportTls, target: TlsTarget) {
+    this.#tls = tls;
+    this.#target = target;
+  }
+
+  /** Starts TLS on a connected or connecting socket. `onFailure` gets the reason if the handshake fails. */
+  secure(socket: Socket, onFailure: (error: Error) => void): TLSSocket {
+    const secure = connect({
+      socket,
+      secureContext: this.#tls.context,
+      // Explicit, so that NODE_TLS_REJECT_UNAUTHORIZED cannot turn verification off.
+      rejectUnauthorized: true,
+      ALPNProtocols: ["h2"],
+      checkServerIdentity: (_, certificate) => this.#nameFault(certificate),
+    });
+    trusted.set(secure, String(this.#tls.contextOptions.ca));
+    secure.once("secureConnect", () => {
+      this.#isSecured = true;
+    });
+    // Stays attached, because an error may come after the handshake.
+    secure.on("error", (error: NodeJS.ErrnoException) => {
+      if (this.#isSecured) this.#onLateError(error);
+      else onFailure(this.#refuse(error, socket));
+    });
+    return secure;
+  }
+
+  /**
+   * Reports that the other side closed the connection before sending anything, and returns the reason. Returns
+   * undefined if there was no handshake, or if it failed and was already reported.
+   */
+  tellEnded(): string | undefined {
+    if (!this.#isSecured) return undefined;
+    const decision = this.#said ?? endedByOther();
+    this.#tell(decision);
+    return decision.reason;
+  }
+
+  /** Replaces Node's own host name check, so it must be complete. */
+  #nameFault({ raw }: PeerCertificate): Error | undefined {
+    const { address, foundBy } = this.#target;
+    const identity = new TlsIdentity(new X509Certificate(raw));
+    const hosts = [parseAddress(address)?.host, foundBy];
+    if (hosts.some((host) => host !== undefined && identity.namesHost(host))) return undefined;
+    const names = identity.hosts.length === 0 ? "none" : identity.hosts.join(", ");
+    return new WrongNameError(`${TLS_REFUSAL_REASONS["wrong-name"]} (it names ${names})`);
+  }
+
+  /** In TLS 1.3 the server checks our certificate after we have finished checking its own. */
+  #onLateError(error: NodeJS.ErrnoException): void {
+    if (error.code?.includes("_ALERT_") === true) this.#said = tlsDecision(error);
+  }
+
+  #refuse(error: NodeJS.ErrnoException, socket: Socket): Error {
+    // We aborted the handshake, or the connection was never established.
+    if (error.name === "AbortError" || socket.bytesWritten === 0) return error;
+    const decision: TlsDecision =
+      error instanceof WrongNameError
+        ? { cause: "wrong-name", reason: error.message }
+        : tlsDecision(error, faultOf(error));
+    this.#tell(decision);
+    return new Error(decision.reason, { cause: error });
+  }
+
+  #tell(decision: TlsDecision): void {
+    this.#tls.onFailure({ ...decision, direction: "outbound", from: this.#target.address });
+  }
+}
+
+/** Node passes on OpenSSL's certificate errors as error codes without a prefix. */
+function faultOf({ code }: NodeJS.ErrnoException): string | undefined {
+  if (code === undefined || /^(ERR_|E[A-Z]+$|ABORT)/.test(code)) return undefined;
+  return code;
+}
+
+/** The authorities that were trusted when each connection's handshake began. */
+const trusted = new WeakMap<TLSSocket, string>();
+
+/** The identity in the other side's verified certificate. */
+export function holderOf(socket: TLSSocket): TlsIdentity | undefined {
+  const certificate = socket.authorized ? socket.getPeerX509Certificate() : undefined;
+  return certificate === undefined ? undefined : new TlsIdentity(certificate, trusted.get(socket));
+}

@@ -1,0 +1,116 @@
+// A transport's TLS settings for both directions: its certificate, the trusted authorities, and the listener
+// for failed handshakes.
+
+import { constants, X509Certificate } from "node:crypto";
+import { createSecureContext, type SecureContext, type SecureContextOptions } from "node:tls";
+import { setAlarm } from "../alarm.js";
+import { queueMicrotask } from "../platform-timers.js";
+import { TlsIdentity } from "./tls-identity.js";
+import type { TlsFailure } from "./tls-refusal.js";
+
+/** Certificates and keys, as PEM. */
+export interface TlsMaterial {
+  /** The authorities that are trusted, one after another. */
+  readonly ca: string;
+  /** Our own certificate, followed by any intermediate certificates. */
+  readonly cert: string;
+  readonly key: string;
+}
+
+/**
+ * Explicit, because an application may have changed the process defaults for its other connections, which could leave
+ * the two sides without a common version or cipher.
+ */
+const PROTOCOL = {
+  minVersion: "TLSv1.3",
+  maxVersion: "TLSv1.3",
+  ciphers: "TLS_AES_256_GCM_SHA384:TLS_CHACHA20_POLY1305_SHA256:TLS_AES_128_GCM_SHA256",
+} as const satisfies SecureContextOptions;
+
+type ContextOptions = TlsMaterial & typeof PROTOCOL & { readonly secureOptions: number };
+
+/** What both directions use. The public types reach it, so what needs Node's types is internal. */
+export class TransportTls {
+  readonly onFailure: (failure: TlsFailure) => void;
+  readonly #onChange = new Set<(options: ContextOptions) => void>();
+  #options: ContextOptions;
+  #context: SecureContext;
+  #own: TlsIdentity;
+
+  constructor(material: TlsMaterial, onFailure: (failure: TlsFailure) => void = () => {}) {
+    this.onFailure = onFailure;
+    this.#options = contextOptions(material);
+    this.#context = createSecureContext(this.#options);
+    this.#own = new TlsIdentity(new X509Certificate(material.cert));
+  }
+
+  /** The identity in our own certificate. @internal */
+  get own(): TlsIdentity {
+    return this.#own;
+  }
+
+  /** For the connections that we make. @internal */
+  get context(): SecureContext {
+    return this.#context;
+  }
+
+  get contextOptions(): ContextOptions {
+    return this.#options;
+  }
+
+  /** Uses new certificates for future handshakes. Throws, and changes nothing, if they are invalid. */
+  change(material: TlsMaterial): void {
+    const options = contextOptions(material);
+    const context = createSecureContext(options);
+    this.#own = new TlsIdentity(new X509Certificate(material.cert));
+    this.#options = options;
+    this.#context = context;
+    for (const onChange of this.#onChange) onChange(options);
+  }
+
+  /**
+   * Calls `onInvalid` when the other side's certificate expires, or when its authority is no longer trusted. The
+   * returned function ends the watch.
+   * @internal
+   */
+  watch(holder: TlsIdentity, onInvalid: () => void): () => void {
+    const stopAlarm = setAlarm(holder.expiresAtMs, onInvalid);
+    let ca = holder.trustedBy ?? String(this.#options.ca);
+    const check = (changed: ContextOptions): void => {
+      if (changed.ca === ca) return;
+      ca = String(changed.ca);
+      // A certificate signed by an intermediate fails this check. The next handshake shows whether it is still trusted.
+      if (!holder.isSignedByOneOf(certificatesOf(ca))) onInvalid();
+    };
+    const unfollow = this.follow(check);
+    // The authorities may have changed since the handshake. Deferred so that the caller can cancel the watch.
+    queueMicrotask(() => check(this.#options));
+    return () => {
+      stopAlarm();
+      unfollow();
+    };
+  }
+
+  /** Calls `onChange` at each change. The returned function unsubscribes. */
+  follow(onChange: (options: ContextOptions) => void): () => void {
+    this.#onChange.add(onChange);
+    return () => this.#onChange.delete(onChange);
+  }
+}
+
+/** Parses the certificates in PEM text. @internal */
+export function certificatesOf(pem: string): X509Certificate[] {
+  const blocks = pem.match(/-----BEGIN CERTIFICATE-----[^-]+-----END CERTIFICATE-----/g) ?? [];
+  return blocks.map((block) => new X509Certificate(block));
+}
+
+function contextOptions({ ca, cert, key }: TlsMaterial): ContextOptions {
+  return {
+    ca,
+    cert,
+    key,
+    ...PROTOCOL,
+    // A resumed session presents no certificate, so it would outlive the removal of its authority.
+    secureOptions: constants.SSL_OP_NO_TICKET,
+  };
+}
