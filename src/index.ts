@@ -136,7 +136,7 @@ export type { FailureDetection, PeerOptions } from "./peer/options/options.js";
 export type { Profile } from "./peer/options/profiles.js";
 export { Peer } from "./peer/peer.js";
 export type { PeerView } from "./peer/peer-view.js";
-export type { ApplicationCheckOptions } from "./peer/routing/application-check.js";
+export type { HealthCheckOptions } from "./peer/routing/application-check.js";
 export type { OwnerRequestOptions } from "./peer/routing/owner-request.js";
 export type { KeyMove, OwnerOptions, OwnersOptions } from "./peer/routing/ownership.js";
 export type { CordonOptions, ReadyMode } from "./peer/routing/readiness.js";

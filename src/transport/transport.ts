@@ -13,7 +13,7 @@ export interface CallRequest {
   readonly messages: readonly Uint8Array[];
   /** How long the whole call may take, including the time for a connection to be made. */
   readonly timeoutMs: number;
-  /** Maximum number of answer messages to keep (Inbox also limits their bytes). The rest are dropped and counted. */
+  /** Maximum number of answer messages to keep (CallInbox also limits their bytes). The rest are dropped and counted. */
   readonly maxMessages: number;
 }
 
@@ -53,7 +53,7 @@ export interface ListenOptions {
   /** The paths that are served; a call of any other is answered with UNIMPLEMENTED. */
   readonly methods: readonly string[];
   readonly handler: CallHandler;
-  /** Maximum number of messages to keep per call (Inbox also limits their bytes). The rest are dropped and counted. */
+  /** Maximum number of messages to keep per call (CallInbox also limits their bytes). The rest are dropped and counted. */
   readonly maxMessages: number;
   /**
    * How long a caller may take to send its messages. After that the handler gets what has arrived, so a slow or silent

@@ -3,7 +3,7 @@
 import { setMaxListeners } from "node:events";
 import type { TlsOptions } from "gossip";
 import {
-  Acceptance,
+  AcceptErrors,
   Callbacks,
   collapsed,
   isLoopback,
@@ -79,7 +79,7 @@ export class Admin implements AsyncDisposable {
       servers,
       limits,
       callers,
-      { calls, acceptance: new Acceptance(logger) },
+      { calls, acceptance: new AcceptErrors(logger) },
       tls?.transport,
     );
     const end = async (): Promise<void> => {

@@ -3,7 +3,7 @@
 
 import { createServer, type Server, type Socket } from "node:net";
 import {
-  type Acceptance,
+  type AcceptErrors,
   clearTimeout,
   formatAddress,
   listenAt,
@@ -27,7 +27,7 @@ const TCP_KEEPALIVE_MS = 60_000;
 /** Who has a place, and who is told of those that find none. */
 interface Room {
   readonly calls: OpenCalls;
-  readonly acceptance: Acceptance;
+  readonly acceptance: AcceptErrors;
 }
 
 /** A listening port that serves both. */

@@ -9,7 +9,7 @@ import { MAX_TIMER_MS } from "../../transport/platform-timers.js";
 import { DEFAULT_LIMITS, RENAMED_LIMITS } from "../deprecated.js";
 import type { SeedSource } from "../discovery/seed-source.js";
 import type { Logger } from "../monitoring/logger.js";
-import type { ApplicationCheckOptions } from "../routing/application-check.js";
+import type { HealthCheckOptions } from "../routing/application-check.js";
 import type { LinkCandidate } from "../security/link-admission.js";
 import type { SharedKeys } from "../security/shared-keys.js";
 import { isSource, type TlsSource } from "../security/tls-files.js";
@@ -132,7 +132,7 @@ export const OPTIONS_SCHEMA = v.strictObject({
   ready: v.optional(v.picklist(["auto", "manual"], 'must be "auto" or "manual"')),
   health: v.optional(
     v.strictObject({
-      check: v.custom<ApplicationCheckOptions["check"]>(
+      check: v.custom<HealthCheckOptions["check"]>(
         (value) => typeof value === "function",
         "must be a function",
       ),

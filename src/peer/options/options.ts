@@ -18,7 +18,7 @@ import {
 } from "../deprecated.js";
 import type { SeedSource } from "../discovery/seed-source.js";
 import { type KindLogger, type Logger, SILENT_LOGGER } from "../monitoring/logger.js";
-import type { ApplicationCheckOptions } from "../routing/application-check.js";
+import type { HealthCheckOptions } from "../routing/application-check.js";
 import type { ReadyMode } from "../routing/readiness.js";
 import type { LinkCandidate } from "../security/link-admission.js";
 import { shownValue } from "../security/secrets.js";
@@ -152,7 +152,7 @@ export interface PeerOptions extends DeprecatedOptions {
    * The application's health check: `{ check, intervalMs, timeoutMs }`. Default none. While the
    * check fails, the peer is `not-serving` and stays a member.
    */
-  readonly health?: ApplicationCheckOptions | undefined;
+  readonly health?: HealthCheckOptions | undefined;
   /**
    * The number of members that must be ready before any member owns a key. Default 1. From 1 to
    * 1,000,000.
@@ -214,7 +214,7 @@ export interface ResolvedOptions {
   /** An absolute path. */
   readonly dataDir: string | undefined;
   readonly ready: ReadyMode | undefined;
-  readonly health: ApplicationCheckOptions | undefined;
+  readonly health: HealthCheckOptions | undefined;
   readonly minMembers: number;
   readonly ownerId: string | undefined;
   readonly ownsKeys: OwnsKeys;

@@ -4,7 +4,7 @@ import { thrownText } from "../../core/base/thrown.js";
 import { type WakeUpEnvironment, WakeUpTimer } from "../engine/wake-up-timer.js";
 
 /** The application's own check; see {@link PeerOptions.health}. */
-export interface ApplicationCheckOptions {
+export interface HealthCheckOptions {
   /**
    * Checks whether this process can do its work. If it cannot, the check throws, rejects or returns false; a
    * text is the reason.
@@ -21,7 +21,7 @@ const TIMEOUT_MS = 1_000;
 
 /** Runs the health checks of one peer. */
 export class ApplicationCheck {
-  readonly #options: ApplicationCheckOptions;
+  readonly #options: HealthCheckOptions;
   readonly #environment: WakeUpEnvironment;
   readonly #onChecked: (fault: string | undefined) => void;
   /** The number of the current check. Results of earlier ones come too late, and are ignored. */
@@ -32,7 +32,7 @@ export class ApplicationCheck {
 
   /** `onChecked` gets the result of each check: the fault, or undefined if there is none. */
   constructor(
-    options: ApplicationCheckOptions,
+    options: HealthCheckOptions,
     environment: WakeUpEnvironment,
     onChecked: (fault: string | undefined) => void,
   ) {

@@ -12,7 +12,7 @@ import { type WakeUpEnvironment, WakeUpTimer } from "../engine/wake-up-timer.js"
 import { knownOptions } from "../options/call-options.js";
 import type { CordonFile } from "../storage/cordon-file.js";
 import { type WaitOptions, Waits } from "../waits.js";
-import { ApplicationCheck, type ApplicationCheckOptions } from "./application-check.js";
+import { ApplicationCheck, type HealthCheckOptions } from "./application-check.js";
 
 /** When a peer becomes ready; see {@link PeerOptions.ready}. */
 export type ReadyMode = "auto" | "manual";
@@ -30,7 +30,7 @@ export interface ReadinessContext {
   readonly ownsKeys: OwnsKeys;
   readonly ownerId: string | undefined;
   /** The application's own check. */
-  readonly health: ApplicationCheckOptions | undefined;
+  readonly health: HealthCheckOptions | undefined;
   /** Whether phase and health can be announced. The legacy protocol has no fields for them. */
   readonly isTelling: boolean;
   /** The cordon that the peer starts with, and the file that keeps it for the next process. */
