@@ -112,7 +112,9 @@ async function shutDown(
   };
   await inTime(Promise.all(closers.map((closer) => closer.drain())), DEADLINES_MS.requests);
   for (const closer of closers) closer.cutRequests();
-  await inTime(peer.handlersSettled(), DEADLINES_MS.requests);
+  const settled = peer.handlersSettled().then(() => true);
+  await inTime(settled, DEADLINES_MS.requests);
+  if (!(await Promise.race([settled, false]))) peer.runtime.shards.abandonHandlers();
   // Before `onShutdown`, which may close the database that `close` writes to.
   await inTime(peer.handOver(), DEADLINES_MS.handOver);
   await inTime(

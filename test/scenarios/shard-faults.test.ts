@@ -55,6 +55,22 @@ test("a handler that hangs fails its own request, and the state is still handed 
   expect((await hanging).code).toBe("STOPPED");
 });
 
+test("a shutdown that is out of time hands a shard over without its hanging handler", async () => {
+  const [a, b] = await pair();
+  const { shards } = counters(a, { count: 1, timeoutMs: 600_000 });
+  const started = vi.fn(never);
+  shards.handle("hang", {}, started);
+  await shards.request("key", "add");
+  const hanging = errorOf(shards.request("key", "hang", 1, { timeoutMs: 60_000 }));
+  await eventually(() => expect(started).toHaveBeenCalled());
+  const next = await standBy(b);
+  b.uncordon();
+  a.runtime.shards.abandonHandlers();
+  await shards.stop();
+  expect(await next.shards.request("key", "add")).toBe(2);
+  await Promise.all([a.stop(), hanging]);
+});
+
 test.each([
   ["disk is full", () => Promise.reject(new Error("disk is full"))],
   ["it must return a Uint8Array", () => "text"],

@@ -71,7 +71,7 @@ export function checkedLease(lease: Lease): Lease {
 export interface TenureContext {
   readonly lease: Lease;
   readonly name: string;
-  /** Unique to this tenure. */
+  /** Unique to this runner, whose tenures follow one another. */
   readonly holder: string;
   readonly environment: Pick<Environment, "now" | "setTimer">;
   onFault(what: string, cause?: unknown): void;
@@ -105,7 +105,7 @@ export class Tenure {
         const now = environment.now();
         if (seen === undefined || seen.revision !== stored?.revision)
           seen = { revision: stored?.revision, atMs: now };
-        // Our own name is there if an earlier write took effect without an answer.
+        // Our own name is there after an earlier tenure, or if a write took effect without an answer.
         const isHeld = stored !== undefined && stored.holder !== "" && stored.holder !== holder;
         if (isHeld && now - seen.atMs < stored.durationMs) return;
         await this.#write(holder, (stored?.token ?? 0) + 1, stored?.revision, each);

@@ -44,6 +44,8 @@ export class OpenShards<State> {
   readonly #environment: Environment;
   readonly #stopped: AbortSignal;
   readonly #faults: ShardFaults;
+  /** Aborted once running handlers are no longer waited for. */
+  readonly #patience = new AbortController();
   readonly #shards = new Map<number, OpenShard<State>>();
 
   constructor(
@@ -80,7 +82,8 @@ export class OpenShards<State> {
       const idle = new Promise<void>((resolve) => {
         open.onIdle = resolve;
       });
-      await this.#inTime(() => idle).catch((cause) =>
+      const { timeoutMs } = this.#lifecycle;
+      await withTimeout(this.#environment, timeoutMs, this.#patience.signal, () => idle).catch((cause) =>
         this.#faults.add("SHARD_FAILED", "a handler did not finish", shard, cause),
       );
     }
@@ -116,8 +119,14 @@ export class OpenShards<State> {
     });
   }
 
+  /** From now on a shard closes without its running handlers. */
+  abandonHandlers(reason: unknown): void {
+    this.#patience.abort(reason);
+  }
+
   /** Lets the application release its resources, without waiting for it. */
   stop(): void {
+    this.abandonHandlers(this.#stopped.reason);
     for (const [shard, open] of this.#shards) {
       open.isClosed = true;
       void this.#discard(shard, open.state).then((bytes) => {

@@ -184,6 +184,12 @@ export class ShardGroups {
     await Promise.all([...this.#hosts.values()].map((host) => host.handedOver()));
   }
 
+  /** The process is about to end, and waiting for a slow handler would lose the state of its whole shard. */
+  abandonHandlers(): void {
+    const reason = new Error("the time for requests in a shutdown is over");
+    for (const host of this.#hosts.values()) host.shards.abandonHandlers(reason);
+  }
+
   async endAll(): Promise<void> {
     await Promise.all([...this.#hosts].map(([group, host]) => this.end(group, host)));
   }

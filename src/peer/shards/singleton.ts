@@ -86,11 +86,14 @@ interface RunnerParts {
 class Runner {
   readonly #parts: RunnerParts;
   readonly #ending = new AbortController();
+  /** The same in all tenures, so that none waits for the record of the one before to expire. */
+  readonly #holder: string;
   readonly #ended: Promise<void>;
   #signal: AbortSignal | undefined;
 
   constructor(parts: RunnerParts) {
     this.#parts = parts;
+    this.#holder = `${parts.address} ${parts.environment.uniqueId().toString(36)}`;
     this.#ended = this.#runUntilEnd();
   }
 
@@ -154,12 +157,11 @@ class Runner {
   }
 
   #newTenure(): Tenure | undefined {
-    const { lease, name, address, environment, faults } = this.#parts;
+    const { lease, name, environment, faults } = this.#parts;
     if (lease === undefined) return undefined;
-    const holder = `${address} ${environment.uniqueId().toString(36)}`;
     const onFault = (what: string, cause: unknown): void =>
       faults.add("LEASE_FAILED", what, 0, cause);
-    return new Tenure({ lease, name, holder, environment, onFault });
+    return new Tenure({ lease, name, holder: this.#holder, environment, onFault });
   }
 }
 
