@@ -40,7 +40,7 @@ export interface PeerSetup {
 /** Where a peer's engine runs, with its port: in this thread, in a worker, or in the simulator. */
 export interface PeerNetwork {
   readonly tls?: Pick<PeerTls, "fault" | "reload"> | undefined;
-  readonly keys?: Pick<PeerKeys, "reload"> | undefined;
+  readonly keys?: Pick<PeerKeys, "reload" | "ids"> | undefined;
   /** Sets the addresses that the seed source of that name stands for. */
   suggest?(source: string, addresses: readonly string[]): void;
   newEngine(order: EngineOrder, newMessages: (base: MessagesBase) => MessagesDriver): EngineApi;

@@ -119,3 +119,13 @@ test("events and metrics show a member that stops taking work, with its reason",
     / not-serving .*\) db is down\n.* serving .*\)\n.* cordoned .*\) new disks\n/,
   );
 });
+
+test("it finds a member that missed a step of a rotation, and a seed source that fails", async () => {
+  const [old, next] = [1, 2].map((byte) => new Uint8Array(32).fill(byte));
+  const [peer] = await startCluster(2, { keys: [next, old] });
+  const broken = () => Promise.reject(new Error("no such file"));
+  const late = await startPeer({ name: "late", keys: [old], seeds: [peer.address, broken] });
+  await eventually(() => expect([peer.members().size, late.members().size]).toEqual([3, 3]));
+  const { found } = await doctor(peer);
+  expect(found.filter((finding: string) => !finding.includes("event-loop"))).toEqual(["warning keys late", "warning seeds late"]);
+});

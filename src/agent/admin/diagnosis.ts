@@ -28,6 +28,8 @@ const REPORT = v.object({
   unreachable: TEXTS,
   exposedAt: v.optional(TEXT),
   certificateExpiresAt: v.optional(NUMBER),
+  keyIds: v.optional(TEXTS),
+  sourceFaults: v.optional(TEXTS),
   queues: v.record(TEXT, v.object({ length: v.number(), limit: v.number() })),
   warnings: TEXTS,
 });

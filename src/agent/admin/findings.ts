@@ -51,6 +51,7 @@ export function findingsOf(
   );
   const clock = medianClock([...reports.values()]);
   const version = commonest(Array.from(reports.values(), ({ report }) => report.version));
+  const keys = commonest(Array.from(reports.values(), ({ report }) => keysText(report)));
   const findings = members.flatMap((member) => {
     const { address, info, isSelf } = member;
     const examination = live.has(address) ? examined.get(address) : undefined;
@@ -63,6 +64,7 @@ export function findingsOf(
         ...reachProblems(address, reports, live),
         ...clockProblems(examination, clock),
         ...ownProblems(examination.report),
+        ...settingProblems(examination.report, keys),
       );
     }
     if (examination !== undefined) problems.push(...answerProblems(examination, version));
@@ -194,6 +196,20 @@ function* ownProblems(report: SelfReport): Generator<Problem> {
     const [, problem = warning, remedy = "see its log"] = /^(.*): (.*)$/s.exec(warning) ?? [];
     yield ["warning", "warning", problem, remedy];
   }
+}
+
+function* settingProblems(report: SelfReport, usualKeys: string | undefined): Generator<Problem> {
+  if (keysText(report) !== usualKeys) {
+    const problem = `its keys are ${keysText(report)}, and most members have ${usualKeys}`;
+    yield ["keys", "warning", problem, "finish this step of the rotation before you begin the next"];
+  }
+  for (const fault of report.sourceFaults ?? []) {
+    yield ["seeds", "warning", `a seed source fails: ${fault}`, "repair it, or the member may not join after a restart"];
+  }
+}
+
+function keysText({ keyIds = [] }: SelfReport): string {
+  return `[${keyIds.toSorted().join(", ")}]`;
 }
 
 function commonest(values: readonly string[]): string | undefined {

@@ -16,12 +16,14 @@ import type { Requests } from "../messages/requests.js";
 import { sourcesOf } from "../options/custom-lookup.js";
 import { isUnspecified } from "../options/options.js";
 import type { PeerSetup } from "../peer-setup.js";
+import type { Seeds } from "../seeds.js";
 import type { PeerStats } from "./stats.js";
 
 const WATCH_MS = 3_000;
 const TICK_MS = 50;
 /** In address order, a member dials this many members on each side, so that both ends of a pair try. */
 const DIALLED_PER_SIDE = 32;
+const MAX_TEXT_LENGTH = 1_000;
 const DIAL_SPACING_MS = 30;
 const DIAL_TIMEOUT_MS = 1_500;
 
@@ -37,6 +39,10 @@ export interface SelfReport {
   /** A public IP address at which it accepts plain text. */
   readonly exposedAt?: string | undefined;
   readonly certificateExpiresAt?: number | undefined;
+  /** The public names of its shared keys. */
+  readonly keyIds?: readonly string[] | undefined;
+  /** The seed sources whose latest poll failed, each with its error. */
+  readonly sourceFaults?: readonly string[] | undefined;
   readonly queues: Readonly<Record<string, { readonly length: number; readonly limit: number }>>;
   readonly warnings: readonly string[];
 }
@@ -46,6 +52,7 @@ interface Reporter {
   readonly requests: Requests;
   readonly engine: EngineApi;
   readonly members: MemberList;
+  readonly seeds: Seeds;
   stats(): PeerStats;
 }
 
@@ -70,7 +77,11 @@ async function selfReport(peer: Reporter, signal: AbortSignal): Promise<SelfRepo
   const { certificateExpiresAt, queues } = peer.stats();
   const { warnings } = peer.engine;
   const measured = { blockedMs, unreachable, exposedAt, certificateExpiresAt, queues, warnings };
-  return { version: VERSION, askedAt, answeredAt: environment.wallClockMs(), ...measured };
+  const keyIds = await peer.setup.network.keys?.ids();
+  const sourceFaults = peer.seeds.latest.flatMap(({ seed, source }) =>
+    source?.error === undefined ? [] : [`${seed}: ${source.error}`.slice(0, MAX_TEXT_LENGTH)],
+  );
+  return { keyIds, sourceFaults, version: VERSION, askedAt, answeredAt: environment.wallClockMs(), ...measured };
 }
 
 async function longestBlockMs(signal: AbortSignal): Promise<number> {

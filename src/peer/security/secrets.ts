@@ -9,6 +9,7 @@ const HIDDEN = "[hidden]";
 /** Options and settings that hold a secret, or can be given one by mistake. `options` is the whole object. */
 const SECRET_OPTION = /^(?:options$|tls|token|keys?\b|keysFile|adminToken|checkHttp)/;
 const PRIVATE_KEY = /-*BEGIN [A-Z ]*PRIVATE KEY[\s\S]*/;
+const SHARED_KEY = /[\w+/-]{43}=/g;
 /** A name with an extension, which base64, hex and a JWT lack; or an absolute path that is shorter than any token. */
 const PATH = /^(?:.{1,255}\.[a-z]{2,5}|\/.{0,14})$/;
 /** A file of certificates, a key or a token has some kilobytes. */
@@ -20,9 +21,9 @@ export function shownValue(option: string, text: string): string {
   return /^(?:null|undefined|true|false|Object|Array|"")$/.test(text) ? text : HIDDEN;
 }
 
-/** Cuts a text where a private key in PEM begins. */
+/** Cuts a text where a private key in PEM begins, and hides shared keys. */
 export function withoutPrivateKey(text: string): string {
-  return text.replace(PRIVATE_KEY, HIDDEN);
+  return text.replace(PRIVATE_KEY, HIDDEN).replace(SHARED_KEY, HIDDEN);
 }
 
 /** A text that should be a path, if it evidently is one: by its form, or because its first part exists. */

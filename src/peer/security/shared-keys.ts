@@ -81,6 +81,11 @@ export class PeerKeys {
     return new PeerKeys(await readKeys(keys), keys, logger);
   }
 
+  /** The public names of the keys, the current one first. */
+  ids(): Promise<string[]> {
+    return Promise.resolve(this.transport.all.map(({ id }) => id));
+  }
+
   /** Takes these checked keys, or rereads the file. A failure changes nothing, and is logged too. */
   reload(keys: readonly Uint8Array[] | undefined): Promise<void> {
     const reloaded = this.#lastReload.then(() => this.#reload(keys));
@@ -95,7 +100,7 @@ export class PeerKeys {
     const keys = given ?? (this.#file === undefined ? undefined : await readKeys(this.#file));
     if (keys === undefined) throw invalid("this peer has no keysFile to reread: pass the new keys");
     const replaced = this.transport.change(keys);
-    const keyIds = this.transport.all.map(({ id }) => id);
+    const keyIds = await this.ids();
     this.#logger.info(
       { address: this.handshakes.address, keyIds, replaced },
       `keys reloaded: ${keyIds.join(", ")}; ${replaced} connections are replaced`,

@@ -73,6 +73,10 @@ describe("a probable slip causes a warning", () => {
     [{ GOSSIP_METADATA: "zone=eu role=web" }, /all after zone= is one value/],
     [{ GOSSIP_METADATA: "zone=eu;role=web" }, /all after zone= is one value/],
     [{ GOSSIP_KEY: KEY }, /^GOSSIP_KEY is no setting: is it GOSSIP_KEYS\?$/],
+    [{ GOSSIP_ENCRYPTION_KEY: KEY, GOSSIP_SERVICE_HOST: "10.0.0.1" }, /is it GOSSIP_KEYS\?$/],
+    [{ GOSSIP_KEYFILE: "/run/keys" }, /is it GOSSIP_KEYS_FILE\?$/],
+    [{ GOSSIP_ADVERTISE_ADDRESS: "10.0.0.1:7946" }, /is it GOSSIP_ADVERTISE\?$/],
+    [{ GOSSIP_PING_PERIOD_MS: "500" }, /is it GOSSIP_PING_PERIOD\?$/],
   ])("%#", (variables, text) => {
     const warn = vi.spyOn(process, "emitWarning").mockReturnValue();
     onTestFinished(() => warn.mockRestore());
@@ -85,4 +89,8 @@ test("a printed duration reads back exactly", () => {
   for (const ms of [0, 1, 999, 1_000, 1_234, 1_500, 100_000, 5_400_000, 95_040_000, 2 ** 31 - 1]) {
     expect(durationMsOf(durationText(ms))).toBe(ms);
   }
+});
+
+test("a key that is pasted into another variable is not repeated", () => {
+  expect(() => optionsFromEnv({ GOSSIP_SEEDS: KEY })).toThrow(/GOSSIP_SEEDS.*\[hidden\]/);
 });

@@ -5,8 +5,14 @@ import { givenVariable, optionsOfSettings, PEER_SETTINGS } from "./peer-settings
 import { parseSetting, type Setting, variableOf } from "./setting-types.js";
 import { metadataHints } from "./typed-text.js";
 
-/** Slips that would leave a peer unencrypted or alone. */
-const SINGULARS = { GOSSIP_KEY: "keys", GOSSIP_KEY_FILE: "keysFile", GOSSIP_SEED: "seeds" };
+/** Slips that would leave a peer unencrypted or alone. Other unknown variables may be the agent's, or Kubernetes'. */
+const SLIPS = [
+  [/KEYS?_?(FILE|PATH)$/, "keysFile"],
+  [/(?<!TLS_)KEYS?$|ENCRYPT|SECRET/, "keys"],
+  [/SEED|JOIN|PEERS/, "seeds"],
+  [/ADVERTISE/, "advertise"],
+  [/^GOSSIP_(ADDR|ADDRESS|BIND|BIND_ADDRESS)$/, "listen"],
+] as const;
 
 /**
  * Reads the options of {@link Peer.start} from the `GOSSIP_` variables that `gossip agent` reads, such as
@@ -29,9 +35,17 @@ export function optionsFromEnv(
   }
   const hints = metadataHints((settings["metadata"] ?? {}) as Record<string, string>);
   for (const hint of hints) process.emitWarning(`GOSSIP_METADATA: ${hint}`, "GossipWarning");
-  for (const [name, key] of Object.entries(SINGULARS)) {
-    if (!variables[name] || key in settings) continue;
+  for (const [name, value] of Object.entries(variables)) {
+    const key = value && name.startsWith("GOSSIP_") ? meantBy(name) : undefined;
+    if (key === undefined || key in settings) continue;
     process.emitWarning(`${name} is no setting: is it ${variableOf(key)}?`, "GossipWarning");
   }
   return optionsOfSettings(settings);
+}
+
+/** The setting that an unknown variable probably means. */
+function meantBy(name: string): string | undefined {
+  const keyOf = (variable: string) => Object.keys(PEER_SETTINGS).find((key) => variableOf(key) === variable);
+  if (keyOf(name) !== undefined) return undefined;
+  return keyOf(name.replace(/_MS$/, "")) ?? SLIPS.find(([pattern]) => pattern.test(name))?.[1];
 }

@@ -82,6 +82,10 @@ export class WorkerHost {
     await this.#network.keys?.reload(keys);
   }
 
+  async keyIds(): Promise<string[]> {
+    return (await this.#network.keys?.ids()) ?? [];
+  }
+
   suggest(source: string, addresses: readonly string[]): void {
     this.#network.suggest(source, addresses);
   }
