@@ -41,7 +41,7 @@ async function checkReleases(): Promise<void> {
       },
       "README programs and examples": () => runPrograms(release, build),
       "snapshot, config file and certificates": () => openStored(release, build),
-      "shards and owners beside it": () => shareOwnership(release, build),
+      "shards, maps and owners beside it": () => shareOwnership(release, build),
       "upgrade in place": () => upgrade(release, build, true),
       "upgrade at new addresses": () => upgrade(release, build, false),
       ...(entriesOf(release).has("gossip/socket.io") && {

@@ -35,5 +35,15 @@ serve({
     });
   },
   add: async () => [...new Set(await Promise.all(KEYS.map((key) => shards.request(key, "add"))))],
+  async write() {
+    peer.presence("online").set("ann", Uint8Array.of(1));
+    await peer.map("flags").set("checkout", Uint8Array.of(1), { seenBy: "all" });
+  },
+  async read() {
+    const [online, flags] = [peer.presence("online"), peer.map("flags")];
+    await Promise.all([online.ready(), flags.ready()]);
+    return [...online.keys(), ...flags.keys()];
+  },
+  rejected: () => Object.entries(peer.stats().rejected).filter(([, count]) => count > 0),
   leave: () => peer.leave(),
 });

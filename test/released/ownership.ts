@@ -1,4 +1,4 @@
-// Shards move with their state, and key owners agree, while a member of a release is in the cluster.
+// Shards move with their state, maps and presence spread, and key owners agree, while a member of a release is in the cluster.
 
 import { deepEqual, equal, ok, rejects } from "node:assert/strict";
 import type { BuiltRevision } from "../../scripts/revision.js";
@@ -40,6 +40,10 @@ export async function shareOwnership(release: BuiltRevision, build: BuiltRevisio
     if (open === undefined) await rejects(first.call("askWhere", address), /cannot check where/);
   }
   await rejects(first.call("askNobody"), /no candidate.*of a release that has shards/);
+
+  await first.call("write");
+  deepEqual(await second.call("read"), ["ann", "checkout"]);
+  deepEqual(await old.call("rejected"), []);
 
   await first.call("hold");
   deepEqual(await first.call("add"), [1]);
