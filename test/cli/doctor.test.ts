@@ -127,5 +127,8 @@ test("it finds a member that missed a step of a rotation, and a seed source that
   const late = await startPeer({ name: "late", keys: [old], seeds: [peer.address, broken] });
   await eventually(() => expect([peer.members().size, late.members().size]).toEqual([3, 3]));
   const { found } = await doctor(peer);
-  expect(found.filter((finding: string) => !finding.includes("event-loop"))).toEqual(["warning keys late", "warning seeds late"]);
+  expect(found.filter((finding: string) => !finding.includes("event-loop"))).toEqual([
+    "warning keys late",
+    "warning seeds late",
+  ]);
 });

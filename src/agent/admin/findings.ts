@@ -201,10 +201,20 @@ function* ownProblems(report: SelfReport): Generator<Problem> {
 function* settingProblems(report: SelfReport, usualKeys: string | undefined): Generator<Problem> {
   if (keysText(report) !== usualKeys) {
     const problem = `its keys are ${keysText(report)}, and most members have ${usualKeys}`;
-    yield ["keys", "warning", problem, "finish this step of the rotation before you begin the next"];
+    yield [
+      "keys",
+      "warning",
+      problem,
+      "finish this step of the rotation before you begin the next",
+    ];
   }
   for (const fault of report.sourceFaults ?? []) {
-    yield ["seeds", "warning", `a seed source fails: ${fault}`, "repair it, or the member may not join after a restart"];
+    yield [
+      "seeds",
+      "warning",
+      `a seed source fails: ${fault}`,
+      "repair it, or the member may not join after a restart",
+    ];
   }
 }
 

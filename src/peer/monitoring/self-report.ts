@@ -81,7 +81,14 @@ async function selfReport(peer: Reporter, signal: AbortSignal): Promise<SelfRepo
   const sourceFaults = peer.seeds.latest.flatMap(({ seed, source }) =>
     source?.error === undefined ? [] : [`${seed}: ${source.error}`.slice(0, MAX_TEXT_LENGTH)],
   );
-  return { keyIds, sourceFaults, version: VERSION, askedAt, answeredAt: environment.wallClockMs(), ...measured };
+  return {
+    keyIds,
+    sourceFaults,
+    version: VERSION,
+    askedAt,
+    answeredAt: environment.wallClockMs(),
+    ...measured,
+  };
 }
 
 async function longestBlockMs(signal: AbortSignal): Promise<number> {

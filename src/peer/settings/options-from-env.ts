@@ -45,7 +45,8 @@ export function optionsFromEnv(
 
 /** The setting that an unknown variable probably means. */
 function meantBy(name: string): string | undefined {
-  const keyOf = (variable: string) => Object.keys(PEER_SETTINGS).find((key) => variableOf(key) === variable);
+  const keyOf = (variable: string) =>
+    Object.keys(PEER_SETTINGS).find((key) => variableOf(key) === variable);
   if (keyOf(name) !== undefined) return undefined;
   return keyOf(name.replace(/_MS$/, "")) ?? SLIPS.find(([pattern]) => pattern.test(name))?.[1];
 }

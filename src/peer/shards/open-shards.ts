@@ -83,8 +83,8 @@ export class OpenShards<State> {
         open.onIdle = resolve;
       });
       const { timeoutMs } = this.#lifecycle;
-      await withTimeout(this.#environment, timeoutMs, this.#patience.signal, () => idle).catch((cause) =>
-        this.#faults.add("SHARD_FAILED", "a handler did not finish", shard, cause),
+      await withTimeout(this.#environment, timeoutMs, this.#patience.signal, () => idle).catch(
+        (cause) => this.#faults.add("SHARD_FAILED", "a handler did not finish", shard, cause),
       );
     }
     if (open.isClosed) return undefined;

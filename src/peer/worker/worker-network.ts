@@ -78,7 +78,10 @@ export class WorkerNetwork implements PeerNetwork {
       this.#notices.onLeaveEnded?.();
     });
     if (options.keys !== undefined)
-      this.keys = { reload: (keys) => this.#channel.ask("reloadKeys", keys), ids: () => this.#channel.ask("keyIds") };
+      this.keys = {
+        reload: (keys) => this.#channel.ask("reloadKeys", keys),
+        ids: () => this.#channel.ask("keyIds"),
+      };
     this.tls = options.tls && {
       fault: (nowMs) => endedText(this.figures().certificateExpiresAt ?? 0, nowMs),
       reload: async (tls) => {
