@@ -1,22 +1,22 @@
-// Who may act through the admin service: whoever can reach it where it listens on loopback alone; else
-// those who show the token, or a certificate.
+// Authorizes admin actions. On loopback any caller may act, unless a token or TLS is set; otherwise
+// the caller needs the token or a certificate.
 
 import { createHash, timingSafeEqual } from "node:crypto";
 import { Code, ConnectError } from "@connectrpc/connect";
 import { type Logger, monotonicMs, RateLimit } from "gossip/internal/peer.js";
 
-/** Lines about refused actions in a second. */
+/** Limits the log lines about refused actions. */
 const MAX_LINES_PER_SECOND = 10;
 
-/** What an action needs. */
+/** The credentials that the guard accepts, and its logger. */
 export interface ActionGuardOptions {
   readonly token: string | undefined;
-  /** Whether a certificate serves as well. */
+  /** Whether a client certificate is accepted too. */
   readonly takesCertificates: boolean;
   readonly logger: Logger;
 }
 
-/** Decides about actions. */
+/** Checks the credentials of each action. */
 export class ActionGuard {
   readonly #tokenHash: Buffer | undefined;
   readonly #takesCertificates: boolean;
@@ -29,7 +29,7 @@ export class ActionGuard {
     this.#logger = logger;
   }
 
-  /** Throws what the caller is told when it may not act. */
+  /** Throws `Unauthenticated` if the caller may not act. */
   check(method: string, authorization: string | null, isCertified: boolean): void {
     if (this.#tokenHash === undefined && !this.#takesCertificates) return;
     if (this.#takesCertificates && isCertified) return;
@@ -40,7 +40,7 @@ export class ActionGuard {
     throw new ConnectError(this.#advice(authorization !== null), Code.Unauthenticated);
   }
 
-  /** Both hashed, so that the comparison takes as long whatever was sent, its length included. */
+  /** Compares hashes, so that the time taken does not depend on the token or its length. */
   #isToken(authorization: string | null): boolean {
     const [, token] = /^Bearer +(\S+) *$/i.exec(authorization ?? "") ?? [];
     const given = hashOf(token ?? "");

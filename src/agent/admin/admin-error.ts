@@ -1,4 +1,4 @@
-// Failures as gRPC and Connect tell them: a code for programs, and the message for people.
+// Converts failures to gRPC and Connect errors: a code for programs, and a message for people.
 
 import { Code, ConnectError } from "@connectrpc/connect";
 import { GossipError, type GossipErrorCode } from "gossip/internal/peer.js";
@@ -33,7 +33,7 @@ const CODES: Readonly<Record<GossipErrorCode, Code>> = {
   STOPPED: Code.Unavailable,
 };
 
-/** What a caller is told; what is no failure of the peer's own kind is a fault of ours. */
+/** The error for the caller. Anything but a `ConnectError` or `GossipError` is an internal error. */
 export function adminError(error: unknown): ConnectError {
   if (error instanceof ConnectError) return error;
   if (error instanceof GossipError) return new ConnectError(error.message, CODES[error.code]);

@@ -1,5 +1,5 @@
-// All that answers on the admin port. With its libraries it is a third of an agent's memory, so an agent loads it for the
-// first client.
+// The servers of the admin port. With their libraries they take a third of an agent's memory, so an
+// agent loads them when the first client connects.
 
 import { ActionGuard } from "./action-guard.js";
 import { AdminActions, type AdminServiceParts } from "./admin-service.js";
@@ -18,7 +18,7 @@ import { RemoteHandlers } from "./remote-handlers.js";
 import { RpcHandler } from "./rpc-handler.js";
 import { WatcherSlots } from "./watcher-slots.js";
 
-/** What is there from the start. */
+/** The parts that exist before the first client connects. */
 export interface ServersSetup extends Omit<AdminServiceParts, "feeds" | "slots" | "handlers"> {
   readonly events: EventLog;
   readonly callers: CertifiedCallers;
@@ -26,7 +26,7 @@ export interface ServersSetup extends Omit<AdminServiceParts, "feeds" | "slots" 
   readonly shutdownSignal: AbortSignal;
 }
 
-/** Makes the servers; what they hold ends with the signal. */
+/** Creates the servers. `shutdownSignal` releases their resources. */
 export function newServers(setup: ServersSetup): HttpServers {
   const { peer, delay, options, logger, callers, calls, shutdownSignal } = setup;
   const { limits, token, allowedHosts } = options;

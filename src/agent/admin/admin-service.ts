@@ -1,4 +1,4 @@
-// What the admin service does, method by method, whatever the protocol by which it is asked.
+// The methods of the admin service, independent of the protocol that calls them.
 
 import { create, type MessageInitShape, toBinary } from "@bufbuild/protobuf";
 import { Code, ConnectError } from "@connectrpc/connect";
@@ -90,10 +90,10 @@ import { TopicReads } from "./topic-reads.js";
 import { ANY_VALUE, isAskedBy, replyMessage, sentValue, timeoutMsOf } from "./values.js";
 import type { WatcherSlots } from "./watcher-slots.js";
 
-/** How long a peer may take to be ready, where the caller does not say. */
+/** How long `SetReady` waits if the caller gives no timeout. */
 const READY_TIMEOUT_MS = 10_000;
 
-/** What the service is made from. */
+/** The dependencies of the service. */
 export interface AdminServiceParts {
   readonly peer: Peer;
   readonly feeds: Feeds;
@@ -103,7 +103,7 @@ export interface AdminServiceParts {
   readonly handlers: RemoteHandlers;
   readonly options: ResolvedAdminOptions;
   readonly logger: Logger;
-  /** Called once the peer has left because a client asked for it. */
+  /** Called after the peer has left at a client's request. */
   readonly onLeft: () => void;
 }
 
@@ -128,7 +128,7 @@ export class AdminActions {
     this.topics = new TopicReads(parts.peer, parts.slots, parts.options.limits);
   }
 
-  /** As many as fit into `maxBytes`. */
+  /** Lists as many members as fit into `maxBytes`. */
   listMembers(request: ListMembersRequest, maxBytes = MAX_LIST_BYTES) {
     const { limit } = request;
     const all = this.#peer.details();
@@ -196,7 +196,7 @@ export class AdminActions {
     const address = this.#peer.address;
     this.#parts.logger.info({ address }, "leaving because of a request to the admin service");
     await this.#peer.leave();
-    // After the answer is on its way.
+    // Lets the response go out first.
     void nextTurn().then(this.#parts.onLeft);
     return create(LeaveResponseSchema);
   }
@@ -372,7 +372,7 @@ export class AdminActions {
       warnings: [...warnings],
       score,
       eventLoopDelay: durationOf(this.#parts.delay.p99Ms),
-      // Anew each time: the clock may have been wrong at the start.
+      // Computed on each call: the clock may have been wrong at startup.
       startedAt: timestampOf(Date.now() - process.uptime() * 1_000),
       version: this.#version,
       runtime: process.version,
@@ -388,7 +388,7 @@ export class AdminActions {
       await this.#peer.addSeed(address);
       return { address, answered: true };
     } catch (error) {
-      // The error wraps the cause in advice for a program; a row of a table wants the cause alone.
+      // The error wraps the cause in advice for programmers; a table row needs only the cause.
       const ended = this.#peer.seeds().find(({ seed }) => seed === address)?.ended;
       const reason = ended?.type === "failed" ? ended.reason : thrownText(error);
       return { address, answered: false, reason };
@@ -407,7 +407,7 @@ function notKnown(address: string): ConnectError {
   return new ConnectError(message, Code.NotFound);
 }
 
-/** What came of a request, failures of the member's included. */
+/** The outcome of a request, including a failure of the member. */
 async function replyTo(answer: Promise<unknown>, from: string): Promise<QuestionReply> {
   try {
     return { type: "answered", from, value: await answer };

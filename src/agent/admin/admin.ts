@@ -1,4 +1,4 @@
-// The admin service of one peer: made from its parts, and listening on a port of its own.
+// The admin service of one peer, which listens on its own port.
 
 import { setMaxListeners } from "node:events";
 import type { TlsOptions } from "gossip";
@@ -23,12 +23,12 @@ import { OpenCalls } from "./open-calls.js";
 import type { AdminOptions, ResolvedAdminOptions } from "./options.js";
 import { PortMux } from "./port-mux.js";
 
-/** How long calls that are under way may take to end at the close. */
+/** How long calls in progress may take to finish on close. */
 const CLOSE_GRACE_MS = 1_000;
 
 /** A running admin service; {@link startAdmin} makes it. */
 export class Admin implements AsyncDisposable {
-  /** Where it listens, `host:port`. */
+  /** The listen address, `host:port`. */
   readonly address: string;
   /** Resolves when the peer has left because a client asked it to. */
   readonly left: Promise<void>;
@@ -56,7 +56,7 @@ export class Admin implements AsyncDisposable {
   ): Promise<Admin> {
     const { limits } = options;
     const logger = collapsed(new Callbacks().logger(options.logger), monotonicMs);
-    // First, since it may fail: what follows the peer from here on ends with the service.
+    // Opened first because it may fail: everything created below has to be stopped again.
     const tls =
       options.tls === undefined ? undefined : await PeerTls.open(options.tls, logger, "admin: tls");
     const events = new EventLog(peer, limits.maxLoggedEvents, logger);
@@ -66,7 +66,7 @@ export class Admin implements AsyncDisposable {
     );
     history.start();
     const shutdown = new AbortController();
-    // Each call listens to it until it ends: as many as there are calls, and no leak.
+    // Each open call adds a listener, so a high count is not a leak.
     setMaxListeners(0, shutdown.signal);
     let onLeft: () => void = () => {};
     const left = new Promise<void>((resolve) => {
@@ -108,16 +108,16 @@ export class Admin implements AsyncDisposable {
     }
   }
 
-  /** Where it listens, as a URL without a path. */
+  /** The listen address as a URL without a path. */
   get url(): string {
     return `${this.#tls === undefined ? "http" : "https"}://${this.address}`;
   }
 
   /**
-   * Reads the files of {@link AdminOptions.tls} again, or takes other certificates, for connections to
-   * come. Without TLS it does nothing.
+   * Reloads the files of {@link AdminOptions.tls}, or takes other certificates, for new
+   * connections. Does nothing without TLS.
    *
-   * @throws `GossipError` INVALID_TLS for what cannot be used; then nothing changes.
+   * @throws `GossipError` INVALID_TLS if the certificates are unusable; the old ones stay in use.
    */
   reloadTls(tls?: TlsOptions): Promise<void> {
     return kept(this.#tls?.reload(tls) ?? Promise.resolve());

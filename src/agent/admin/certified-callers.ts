@@ -1,15 +1,15 @@
-// Who has shown a certificate that counts, by the connection.
+// Tracks which connections have presented a valid client certificate.
 
 import type { TLSSocket } from "node:tls";
 import type { AdminRequest } from "./http-messages.js";
 import { connectionName } from "./open-calls.js";
 
-/** The connections whose other end is known by its certificate. */
+/** The connections whose client is authenticated by a certificate. */
 export class CertifiedCallers {
-  /** By the address of the other end; when the certificate ends, or that it is to be shown again. */
+  /** Certificate expiry by remote address; 0 if the certificate has to be presented again. */
   readonly #endsAtMs = new Map<string, number>();
 
-  /** A connection whose handshake is done. */
+  /** Records a connection after its handshake. */
   add(socket: TLSSocket): void {
     const certificate = socket.authorized ? socket.getPeerX509Certificate() : undefined;
     if (certificate === undefined) return;
@@ -18,17 +18,17 @@ export class CertifiedCallers {
     socket.once("close", () => this.#endsAtMs.delete(name));
   }
 
-  /** Other authorities are trusted now: whoever has shown a certificate is to show it again. */
+  /** Makes every client present its certificate again, because the trusted authorities changed. */
   distrustAll(): void {
     for (const name of this.#endsAtMs.keys()) this.#endsAtMs.set(name, 0);
   }
 
-  /** Whether the request came from one of them, and its certificate counts now. */
+  /** Whether the request's connection has a certificate that is still valid. */
   isCertified({ socket }: AdminRequest): boolean {
     return (this.#endsAtMs.get(connectionName(socket)) ?? 0) > Date.now();
   }
 
-  /** Whether it showed one that counts no longer, so that it is to connect anew. */
+  /** Whether the connection's certificate is no longer valid, so that the client has to reconnect. */
   isOutdated(request: AdminRequest): boolean {
     return this.#endsAtMs.has(connectionName(request.socket)) && !this.isCertified(request);
   }

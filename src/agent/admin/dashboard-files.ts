@@ -1,6 +1,5 @@
-// The dashboard: a static page, served at `/`. It is read whole when it is first asked for, so that no
-// later request touches the disk, and a page that is being built anew is never served in halves. What
-// cannot be read now is tried again when it is next asked for.
+// The dashboard: a static page, served at `/`. All files are read on the first request, so later requests do not touch
+// the disk and a rebuild never serves a mix of two versions. A failed read is retried on the next request.
 
 import { createHash } from "node:crypto";
 import { existsSync, readdirSync, readFileSync } from "node:fs";
@@ -11,7 +10,7 @@ import type { AdminRequest, AdminResponse } from "./http-messages.js";
 
 /** Files with a hash of their content in the name, which never change. */
 const HASHED = "/assets/";
-/** Nothing of elsewhere, nothing inline, and the page within no other. */
+/** Forbids other origins, inline code and framing. */
 const SECURITY_POLICY =
   "default-src 'self'; base-uri 'none'; form-action 'none'; frame-ancestors 'none'; object-src 'none'";
 
@@ -47,7 +46,7 @@ interface PageFile {
   readonly etag: string;
 }
 
-/** Serves the files of the page, and nothing else of the disk. */
+/** Serves the dashboard's files, and no other file on the disk. */
 export class DashboardFiles implements Responder {
   readonly #folder: string | undefined;
   #files: ReadonlyMap<string, PageFile> | undefined;
@@ -56,7 +55,7 @@ export class DashboardFiles implements Responder {
     this.#folder = folder;
   }
 
-  /** Answers where there is such a file; false where there is none. */
+  /** Serves the file at `path`; returns false if there is none. */
   handle(path: string, { method, headers }: AdminRequest, response: AdminResponse): boolean {
     if (method !== "GET" && method !== "HEAD") return false;
     this.#files ??= readPage(this.#folder);
@@ -70,14 +69,14 @@ export class DashboardFiles implements Responder {
       "Content-Security-Policy": SECURITY_POLICY,
       ...(!isHeld && { "Content-Type": contentType, "Content-Length": body.length }),
     });
-    // Of HEAD too: Node leaves the body out there.
+    // Node omits the body for HEAD.
     if (isHeld) response.end();
     else response.end(body);
     return true;
   }
 }
 
-/** Where the build puts the page. Undefined in a bundle, whose place says nothing of the package's. */
+/** The built dashboard's folder. Undefined in a bundle, whose location does not reveal the package's. */
 function builtPage(): string | undefined {
   const here = import.meta.url;
   if (!/^file:.*\/(admin|chunks)\/[^/]+$/.test(here)) return undefined;
@@ -86,7 +85,7 @@ function builtPage(): string | undefined {
   return existsSync(join(built, "admin/admin-servers.js")) ? join(built, "dashboard") : undefined;
 }
 
-/** The files by the path at which they are served. */
+/** The files by URL path. */
 function readPage(folder: string | undefined): ReadonlyMap<string, PageFile> {
   if (folder === undefined || !existsSync(join(folder, "index.html"))) {
     return new Map([["/", pageFile("/index.html", Buffer.from(NOT_BUILT))]]);
@@ -99,7 +98,7 @@ function readPage(folder: string | undefined): ReadonlyMap<string, PageFile> {
   return files;
 }
 
-/** Folder by folder: what Node tells of where an entry is differs between its versions. */
+/** Recurses by hand: Node versions differ in how they report an entry's folder. */
 function* filesBelow(folder: string): Generator<string> {
   for (const entry of readdirSync(folder, { withFileTypes: true })) {
     const path = join(folder, entry.name);

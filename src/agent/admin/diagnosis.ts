@@ -12,7 +12,7 @@ import * as v from "valibot";
 import { type DiagnoseResponse, DiagnoseResponseSchema } from "../gen/gossip/admin/v1/admin_pb.js";
 import { type Examination, findingsOf } from "./findings.js";
 
-/** Each member that is asked costs a link. */
+/** Examining a member opens a link to it. */
 const MAX_EXAMINED = 512;
 const MAX_AT_ONCE = 128;
 const TIMEOUT_MS = 12_000;

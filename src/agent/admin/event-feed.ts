@@ -1,5 +1,4 @@
-// What happens, for those who watch it: the latest events are kept, so that a watcher can begin with
-// them, and come back to where it was.
+// The event stream for watchers. Recent events are kept, so that a watcher can start with them or resume from a cursor.
 
 import { create } from "@bufbuild/protobuf";
 import type { PeerEvent } from "gossip/internal/peer.js";
@@ -23,7 +22,7 @@ export class EventFeed {
     this.#log = log;
   }
 
-  /** What a watcher is told, until it goes. */
+  /** Yields events until the watcher disconnects. */
   async *watch(
     { cursor, latest, pastOnly }: WatchEventsRequest,
     signal: AbortSignal,
@@ -41,7 +40,7 @@ export class EventFeed {
         yield this.#gap(position, missing);
       }
       await log.reaches(position, signal);
-      // One at a time, since each has a cursor of its own, and a slow watcher sees what it missed.
+      // One event at a time: each has its own cursor, and a slow watcher learns what it missed.
       const [event] = position < log.begin ? [] : log.since(position);
       if (event !== undefined) {
         position += 1;
@@ -51,7 +50,7 @@ export class EventFeed {
     }
   }
 
-  /** Told in place of events that are no longer held. */
+  /** The marker that replaces events that are no longer kept. */
   #gap(position: number, dropped: number): WatchEventsResponse {
     const reason =
       dropped === 0

@@ -11,7 +11,7 @@ import {
 } from "gossip/internal/peer.js";
 import { WatchBuffer } from "./watch-buffer.js";
 
-/** An event, with its member as that was then. */
+/** An event, with the state of its member at that time. */
 export interface LoggedEvent {
   readonly event: PeerEvent;
   readonly at: number;
@@ -38,14 +38,14 @@ function workStateOf({ phase, health, reason = "" }: Availability): WorkState {
 
 /** Reads the peer's events, once for all watchers. */
 export class EventLog {
-  /** Tells the cursors of this service from those of an earlier one. */
+  /** Distinguishes this service's cursors from those of an earlier one. */
   readonly epoch = randomBytes(6).toString("hex");
   readonly changes: WatchBuffer<LoggedEvent>;
   /** Resolves after the last event. */
   readonly ended: Promise<void>;
   onEvent: (event: PeerEvent) => void = () => {};
   readonly #source: ReturnType<Peer["events"]>;
-  /** Of each live member. */
+  /** The work state of each live member. */
   readonly #states = new Map<string, WorkState>();
 
   constructor(peer: Peer, maxEvents: number, logger: Logger) {
@@ -55,7 +55,7 @@ export class EventLog {
     this.ended = this.#follow(peer, logger);
   }
 
-  /** Watchers end once they have seen all. */
+  /** Stops logging. Watchers end after they have read the remaining events. */
   async close(): Promise<void> {
     await this.#source.return?.();
   }
@@ -82,7 +82,7 @@ export class EventLog {
         });
         this.onEvent(event);
       } catch (error) {
-        // That is no reason to tell none after it.
+        // One bad event must not stop the later ones.
         const reason = thrownText(error);
         logger.error({ type: event.type, reason }, `an event cannot be sent: ${reason}`);
       }

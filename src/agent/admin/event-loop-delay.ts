@@ -1,27 +1,27 @@
-// How late the process gets to what it has to do, over the last minute.
+// Measures the event loop delay over the last minute.
 
 import { type IntervalHistogram, monitorEventLoopDelay } from "node:perf_hooks";
 import { clearInterval, setInterval } from "gossip/internal/peer.js";
 
 /**
- * How often a timer looks; what it finds beyond that is the delay. Each look wakes the process: every
- * 10 ms that was most of what an agent at rest cost.
+ * The sampling interval; any time beyond it is the delay. Each sample wakes the process: at 10 ms,
+ * sampling was most of an idle agent's cost.
  */
 const RESOLUTION_MS = 50;
-/** Two of them are a minute: the one before, and the present one. */
+/** The previous window and the current one together cover a minute. */
 const WINDOW_MS = 30_000;
 
-/** It stops measuring after so many windows in which nobody looked: longer than scrapers wait. */
+/** Measuring stops after this many windows without a read, which is longer than a scrape interval. */
 const UNSEEN_WINDOWS = 10;
 
-/** Measures from the first look on, for as long as somebody looks. */
+/** Measures from the first read, for as long as reads continue. */
 export class EventLoopDelay {
   readonly #histogram: IntervalHistogram = monitorEventLoopDelay({ resolution: RESOLUTION_MS });
   #timer: NodeJS.Timeout | undefined;
   #unseenWindows = 0;
   #beforeMs = 0;
 
-  /** The 99th percentile of the last 30 to 60 seconds, in milliseconds; 0 at the first look. */
+  /** The 99th percentile of the last 30 to 60 seconds, in milliseconds; 0 on the first read. */
   get p99Ms(): number {
     this.#unseenWindows = 0;
     this.#histogram.enable();

@@ -1,31 +1,30 @@
-// What the figures were, for who comes to look later: in an incident the minutes before are what one
-// wants to see. A sample is a few numbers in memory, and their count is bounded.
+// Past figures for clients that connect later: in an incident, the preceding minutes matter most. A
+// sample is a few numbers in memory, and the number of samples is bounded.
 
 import { randomBytes } from "node:crypto";
 import { clearTimeout, setTimeout } from "gossip/internal/peer.js";
 import { WatchBuffer } from "./watch-buffer.js";
 
-/** How often the figures are read while somebody looks. */
+/** The sampling period while a client is watching. */
 const SAMPLE_PERIOD_MS = 1_000;
-/** How many samples are kept: ten minutes of them. */
+/** Ten minutes of samples. */
 const MAX_SAMPLES = 600;
-/** How often they are read while nobody looks; one sample of each such time is kept for longer. */
+/** The sampling period without a client. One sample of each such period is kept longer. */
 const COARSE_PERIOD_MS = 10_000;
-/** How many of those are kept: an hour of them. */
+/** An hour of coarse samples. */
 const MAX_COARSE_SAMPLES = 360;
-/** Who asked so long ago may still look. */
+/** How long a client counts as watching after its last request. */
 const LOOKING_MS = 5_000;
 
-/** The figures at one time. */
 interface FigureSample {
   readonly atMs: number;
   readonly values: readonly number[];
 }
 
-/** Reads the figures; those that cost something all the time only while somebody looks. */
+/** Reads the figures. Those with a constant cost are read only while a client is watching. */
 type ReadFigures = (isLookedAt: boolean) => readonly number[];
 
-/** What is told of the past, oldest first, and where to go on after it. */
+/** Past samples, oldest first, and the cursor to resume from. */
 export interface ToldSamples {
   readonly samples: readonly FigureSample[];
   readonly cursor: string;
@@ -37,13 +36,13 @@ export class FigureHistory {
   readonly #latest: WatchBuffer<FigureSample>;
   readonly #coarse: WatchBuffer<FigureSample>;
   /**
-   * By how much the time of day was set back, in all. Samples are kept without that, so that what was a
-   * minute ago is told as a minute ago by the new time too.
+   * The total by which the wall clock was set back. Stored times leave these steps out, so that a
+   * sample from a minute ago is still reported as a minute old by the new clock.
    */
   #setBackMs = 0;
   #takenAtMs = Number.NEGATIVE_INFINITY;
   #coarseAtMs = Number.NEGATIVE_INFINITY;
-  /** Samples that are still taken for the last one who asked. */
+  /** How many more samples to take at the fast rate. */
   #looks = 0;
   #timer: NodeJS.Timeout | undefined;
 
@@ -54,7 +53,7 @@ export class FigureHistory {
     this.#coarse = new WatchBuffer(epoch, MAX_COARSE_SAMPLES);
   }
 
-  /** Takes a sample now, and from now on. */
+  /** Takes a sample now, and then periodically. */
   start(): void {
     clearTimeout(this.#timer);
     this.take(Date.now());
@@ -67,7 +66,7 @@ export class FigureHistory {
     this.#timer = undefined;
   }
 
-  /** Takes one sample, at that time of day. */
+  /** Takes one sample at the wall-clock time `nowMs`. */
   take(nowMs: number): void {
     if (nowMs + this.#setBackMs <= this.#takenAtMs) {
       this.#setBackMs = this.#takenAtMs + SAMPLE_PERIOD_MS - nowMs;
@@ -81,7 +80,7 @@ export class FigureHistory {
     this.#looks = Math.max(0, this.#looks - 1);
   }
 
-  /** What came after that cursor; all that is kept where it is empty, or too old, or of another agent. */
+  /** The samples after `cursor`; all samples if it is empty, too old, or from another agent. */
   since(cursor: string): ToldSamples {
     const wasIdle = this.#looks === 0;
     this.#looks = LOOKING_MS / SAMPLE_PERIOD_MS;

@@ -13,7 +13,7 @@ const NEARLY_FULL = 0.8;
 const BLOCKED_REMEDY =
   'move long work off the event loop, give it more CPU, or use detector: "worker"';
 
-/** What came of asking one member. Times are by the agent's clock. */
+/** The outcome of asking one member. Times are by the agent's clock. */
 export type Examination =
   | {
       readonly type: "reported";
@@ -172,7 +172,7 @@ function* ownProblems(report: SelfReport): Generator<Problem> {
     yield ["certificate", leftMs < DAY_MS ? "critical" : "warning", problem, remedy];
   }
   for (const [queue, { length, limit }] of Object.entries(queues)) {
-    // The oldest dead members give way, which does no harm.
+    // A full list only evicts the oldest dead members, which is harmless.
     if (queue === "deadMembers" || limit === 0 || length < NEARLY_FULL * limit) continue;
     const remedy = "raise that limit (option limits, or --limit), or find what fills it";
     yield [

@@ -1,18 +1,18 @@
-// Who may ask: a request has to name this machine, and must not come from a web page of elsewhere.
-// Otherwise any page that a browser here has open could drive the peer, by a name that leads here.
+// Checks Host and Origin: a request has to name this machine and must not come from another site.
+// Otherwise any page open in a local browser could control the peer through DNS rebinding.
 
 import { isLoopback } from "gossip/internal/peer.js";
 
-/** The parts of a request that say where it was meant to go, and where it is from. */
+/** The parts of a request that identify its target and its origin. */
 export interface RequestOrigin {
   /** `Host` of HTTP/1.1, or `:authority`. */
   readonly authority: string | undefined;
-  /** The header `Origin`, which browsers send with whatever a page elsewhere asks for. */
+  /** The `Origin` header, which browsers send with cross-origin requests. */
   readonly origin: string | undefined;
   /** The headers `Sec-Fetch-Site` and `Sec-Fetch-Dest`. */
   readonly fetchSite: string | undefined;
   readonly fetchDest: string | undefined;
-  /** The address of this machine at which the connection came in. */
+  /** The local address that accepted the connection. */
   readonly localAddress: string | undefined;
 }
 
@@ -20,7 +20,7 @@ export interface RequestOrigin {
 export class HostGuard {
   readonly #allowedHosts: ReadonlySet<string>;
 
-  /** Names and addresses besides loopback and the address at which a connection came in. */
+  /** `allowedHosts` are accepted in addition to loopback and the connection's local address. */
   constructor(allowedHosts: readonly string[]) {
     this.#allowedHosts = new Set(allowedHosts.map((host) => canonical(host)));
   }
@@ -36,10 +36,10 @@ export class HostGuard {
     if (origin !== undefined && !isSameOrigin(origin, authority)) {
       return `the origin ${origin} is not this service's own: web pages of other sites are refused`;
     }
-    // A page elsewhere may still point an image or a script here, which sends no Origin.
+    // Another site can still load an image or a script from here, and that sends no Origin.
     const { fetchSite, fetchDest } = request;
     const isElsewhere = fetchSite === "cross-site" || fetchSite === "same-site";
-    // A link there leads a person here; a frame within that page does not.
+    // Following a link from another site is allowed; embedding in a frame is not.
     if (isElsewhere && fetchDest !== "document") {
       return "the request comes from another site: only this service's own pages may call it";
     }
@@ -48,12 +48,12 @@ export class HostGuard {
 
   #isAllowed(host: string, localAddress: string | undefined): boolean {
     if (isLoopback(host) || this.#allowedHosts.has(host)) return true;
-    // An address, unlike a name, cannot be made to lead elsewhere by who owns it.
+    // Unlike a name, an IP address cannot be rebound by its owner.
     return localAddress !== undefined && host === canonical(localAddress);
   }
 }
 
-/** The host of `host:port`, in the one form in which hosts are compared. */
+/** The host of `host:port`, in canonical form. */
 function hostOf(authority: string): string | undefined {
   const match = /^(\[[\da-f:.]+\]|[\w.-]+)(:\d{1,5})?$/i.exec(authority);
   return match?.[1] === undefined ? undefined : canonical(match[1]);
@@ -61,7 +61,7 @@ function hostOf(authority: string): string | undefined {
 
 function canonical(host: string): string {
   const bare = host.toLowerCase().replace(/^\[|\]$/g, "");
-  // How Node writes an IPv4 client of a socket that listens on IPv6.
+  // Node reports an IPv4 client of an IPv6 socket as an IPv4-mapped address.
   const mapped = bare.replace(/^::ffff:(?=\d+\.)/, "");
   return mapped.endsWith(".") ? mapped.slice(0, -1) : mapped;
 }

@@ -1,5 +1,4 @@
-// Every HTTP request that comes in: is it to be answered at all, and by what. What goes wrong meanwhile
-// ends that request, and nothing else.
+// Checks each incoming HTTP request and routes it to a responder. An error ends only that request.
 
 import { type KindLogger, thrownText } from "gossip/internal/peer.js";
 import type { HostGuard } from "./host-guard.js";
@@ -7,12 +6,12 @@ import type { AdminRequest, AdminResponse } from "./http-messages.js";
 import type { OpenCalls } from "./open-calls.js";
 import { sendText } from "./responses.js";
 
-/** What may answer a request by its path: at once, or until its promise ends; false where it is not meant. */
+/** Answers requests by path. Returns true or a promise if it answers, and false for other paths. */
 export interface Responder {
   handle(path: string, request: AdminRequest, response: AdminResponse): boolean | Promise<void>;
 }
 
-/** Guards the door, and asks each responder in turn. */
+/** Applies the host guard, then tries each responder in turn. */
 export class HttpHandler {
   readonly #guard: HostGuard;
   readonly #responders: readonly Responder[];
@@ -31,7 +30,7 @@ export class HttpHandler {
     this.#logger = logger;
   }
 
-  /** Never throws: whatever becomes of a request, the process goes on. */
+  /** Never throws: a failed request must not end the process. */
   handle(request: AdminRequest, response: AdminResponse): void {
     const onAnswered = this.#calls.begin(request, response);
     if (onAnswered === undefined) {
@@ -43,7 +42,7 @@ export class HttpHandler {
   }
 
   async #answer(request: AdminRequest, response: AdminResponse): Promise<void> {
-    // A client that goes, or breaks HTTP, ends its own call only.
+    // A client that disconnects or violates HTTP ends only its own call.
     request.on("error", () => {});
     response.on("error", () => {});
     response.setHeader("X-Content-Type-Options", "nosniff");
@@ -76,7 +75,7 @@ export class HttpHandler {
     const message = "a request could not be answered";
     this.#logger.error({ path, reason }, `${message}: ${reason}`, message);
     try {
-      // In the midst of an answer there is no other way to say that it is not whole.
+      // Once the headers are sent, only a reset can signal an incomplete response.
       if (response.headersSent) response.destroy();
       else sendText(response, 500, "the agent could not answer: see its log, and try again");
     } catch {
@@ -89,7 +88,7 @@ function headerOf(value: string | string[] | undefined): string | undefined {
   return typeof value === "string" ? value : value?.[0];
 }
 
-/** The path without the query; undefined where it is none. */
+/** The path without the query; undefined if the URL is not a path. */
 function pathOf(url: string | undefined): string | undefined {
   return url?.startsWith("/") === true && !url.startsWith("//") ? url.split("?", 1)[0] : undefined;
 }

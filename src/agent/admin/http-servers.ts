@@ -1,4 +1,4 @@
-// The servers of both versions of HTTP, with the timeouts and bounds that hold for each.
+// The HTTP/1.1 and HTTP/2 servers, with their timeouts and limits.
 
 import { createServer as createHttp1Server, type Server as Http1Server } from "node:http";
 import {
@@ -19,14 +19,14 @@ import { AdminService } from "../gen/gossip/admin/v1/admin_pb.js";
 import type { AdminRequest, AdminResponse } from "./http-messages.js";
 import type { AdminLimits } from "./limits.js";
 
-/** How often connections are looked at for the timeouts of HTTP/1.1. */
+/** How often Node checks connections for HTTP/1.1 timeouts. */
 const TIMEOUT_CHECK_PERIOD_MS = 1_000;
-/** How often it is looked, at the close, whether connections have become idle. */
+/** How often idle connections are closed during shutdown. */
 const DRAIN_PERIOD_MS = 20;
 
 const HANDLE_PATH = `/${AdminService.typeName}/${AdminService.method.handle.name}`;
 
-/** Two servers that share a handler; what listens for them hands them their connections. */
+/** Two servers that share a handler. They do not listen: `PortMux` hands them their connections. */
 export class HttpServers {
   readonly http1: Http1Server;
   readonly http2: Http2Server;
@@ -39,10 +39,10 @@ export class HttpServers {
   ) {
     const { headersTimeoutMs, requestTimeoutMs, idleTimeoutMs } = limits;
     this.http1 = createHttp1Server({
-      // The headers are a part of the request, and Node refuses to give them longer.
+      // Node rejects a headers timeout that exceeds the request timeout.
       headersTimeout: Math.min(headersTimeoutMs, requestTimeoutMs),
       requestTimeout: requestTimeoutMs,
-      // Node's 5 s end a connection in the midst of what a scraper that comes each 15 s asks over it.
+      // Node's default of 5 s can close a connection just as a scraper with a 15 s interval reuses it.
       keepAliveTimeout: idleTimeoutMs,
       connectionsCheckingInterval: TIMEOUT_CHECK_PERIOD_MS,
     });
@@ -52,11 +52,11 @@ export class HttpServers {
     this.http1.on("request", handle);
     this.http2.on("request", handle);
     this.http2.on("session", (session) => this.#onSession(session, limits));
-    // Only then does Node watch the timeouts of HTTP/1.1.
+    // Node enforces the HTTP/1.1 timeouts only after this event.
     this.http1.emit("listening");
   }
 
-  /** Lets go of each connection as soon as it has no call. */
+  /** Closes each connection as soon as it has no call. */
   drain(): void {
     this.http1.close();
     this.http2.close();
@@ -69,7 +69,7 @@ export class HttpServers {
     clearInterval(this.#draining);
   }
 
-  /** A connection without a call is closed; one that is watched may be silent for long. */
+  /** Closes an idle session only if it has no call: a watch may be silent for a long time. */
   #onSession(session: ServerHttp2Session, { idleTimeoutMs, requestTimeoutMs }: AdminLimits): void {
     let calls = 0;
     this.#sessions.add(session);
@@ -88,7 +88,7 @@ export class HttpServers {
   }
 }
 
-/** A request has to be whole in time, of HTTP/2, too: Node sees to that in HTTP/1.1 alone. */
+/** Enforces the request timeout on HTTP/2: Node does so only on HTTP/1.1. */
 function endInTime(stream: ServerHttp2Stream, timeoutMs: number, isHandler: boolean): void {
   if (stream.endAfterHeaders) return;
   const timer = setTimeout(() => {

@@ -6,7 +6,7 @@ import { cpuSeconds } from "./process-figures.js";
 
 type Delay = Pick<EventLoopDelay, "p99Ms">;
 
-/** Each by the name that it has in `GetStats`. */
+/** Keyed by their names in `GetStats`. */
 const FIGURES: Readonly<Record<string, (stats: PeerStats) => number>> = {
   "process.cpuSeconds": cpuSeconds,
   liveMembers: (stats) => stats.liveMembers,
@@ -26,13 +26,13 @@ const FIGURES: Readonly<Record<string, (stats: PeerStats) => number>> = {
 
 const NAMES = [...Object.keys(FIGURES), "process.eventLoopDelayMs"];
 
-/** The figures as they are now, with the delay where that is given: a bare list, since many are kept. */
+/** The current figures, with the delay if given. A plain array, because many samples are kept. */
 export function keptFigures(stats: PeerStats, delay: Delay | undefined): number[] {
   const values = Object.values(FIGURES).map((read) => read(stats));
   return delay === undefined ? values : [...values, delay.p99Ms];
 }
 
-/** Such a list with the names. */
+/** Names the values that `keptFigures` returned. */
 export function namedFigures(values: readonly number[]): Record<string, number> {
   return Object.fromEntries(values.map((value, index) => [NAMES[index] ?? "", value]));
 }

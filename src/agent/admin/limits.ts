@@ -70,7 +70,7 @@ export const DEFAULT_ADMIN_LIMITS: AdminLimits = {
   refreshPeriodMs: 2_000,
 };
 
-/** Clients of gRPC take 4 MiB in one answer, unless they are told otherwise. */
+/** By default, gRPC clients accept responses of up to 4 MiB. */
 export const MAX_LIST_BYTES = 3.5 * 1_048_576;
 
 /** Owners beyond this size come without their info, which leaves room for 10,000 of them. */

@@ -6,7 +6,7 @@ import { clearTimeout, setTimeout } from "gossip/internal/peer.js";
 import type { AdminLimits } from "./limits.js";
 import { timeoutMsOf } from "./values.js";
 
-/** Runs `poll` with a signal that aborts when the wait is over, the caller goes or the service closes. */
+/** Runs `poll` with a signal that aborts on timeout, on disconnect, or when the service closes. */
 export async function longPoll<T>(
   wait: Duration | undefined,
   { maxPollWaitMs }: Pick<AdminLimits, "maxPollWaitMs">,

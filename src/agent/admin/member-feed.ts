@@ -1,4 +1,4 @@
-// The list of members for those who watch it: whole first, then each change, and on from a cursor.
+// The member list for watchers: a snapshot, then each change. A watcher can resume from a cursor.
 
 import { create } from "@bufbuild/protobuf";
 import { clearInterval, type MemberDetail, type Peer, setInterval } from "gossip/internal/peer.js";
@@ -12,19 +12,18 @@ import { inParts } from "./member-parts.js";
 import { memberMessage } from "./messages.js";
 import { WatchBuffer } from "./watch-buffer.js";
 
-/** How large one answer becomes at most, however much metadata the members have. */
+/** The size limit of one response, however much metadata the members have. */
 const MAX_PART_BYTES = 262_144;
 
-/** What the list is read from. */
 type Listing = Pick<Peer, "detail" | "details">;
 
-/** Follows the list, as long as it is told of events, and compares it now and then while watched. */
+/** Tracks the member list through events, and compares it periodically while it has watchers. */
 export class MemberFeed {
   readonly #peer: Listing;
   readonly #refreshPeriodMs: number;
   /** The addresses of the members that changed. */
   readonly #log: WatchBuffer<string>;
-  /** What watchers were told last. */
+  /** The members as last reported to watchers. */
   #known = new Map<string, MemberDetail>();
   #watchers = 0;
   #timer: NodeJS.Timeout | undefined;
@@ -39,7 +38,7 @@ export class MemberFeed {
     this.#log = new WatchBuffer(epoch, limits.maxLoggedChanges);
   }
 
-  /** Something happened to that member. */
+  /** Logs a change if this member differs from its last reported state. */
   touch(address: string): void {
     const member = this.#peer.detail(address);
     const known = this.#known.get(address);
@@ -49,7 +48,7 @@ export class MemberFeed {
     this.#log.append(address);
   }
 
-  /** Compares the whole list with what watchers were told. */
+  /** Compares the whole list with the last reported state. */
   refresh(): void {
     const members = this.#peer.details();
     const known = this.#known;
@@ -61,12 +60,12 @@ export class MemberFeed {
     for (const address of known.keys()) this.#log.append(address);
   }
 
-  /** No more changes come: watchers end once they have seen all. */
+  /** Ends the feed. Watchers end after they have read the remaining changes. */
   close(): void {
     this.#log.close();
   }
 
-  /** What a watcher is told, until it goes; with `isPicked`, of some members alone. */
+  /** Yields a snapshot and changes until the watcher disconnects. `isPicked` filters the members. */
   async *watch(
     cursor: string,
     signal: AbortSignal,
@@ -90,7 +89,7 @@ export class MemberFeed {
   }
 
   #begin(signal: AbortSignal): void {
-    // Nobody watched until now: what has no event may have changed meanwhile.
+    // Changes without an event may have been missed while there was no watcher.
     this.refresh();
     this.#watchers += 1;
     this.#timer ??= setInterval(() => this.refresh(), this.#refreshPeriodMs);
@@ -112,7 +111,7 @@ export class MemberFeed {
       const snapshot = { members: part.map(memberMessage), first: index === 0, last };
       yield create(WatchMembersResponseSchema, {
         kind: { case: "snapshot", value: snapshot },
-        // Who has seen a part only has to begin anew.
+        // A watcher that received only part of the snapshot has to start again.
         cursor: last ? this.#log.cursorOf(position) : "",
       });
     }
@@ -143,7 +142,7 @@ export class MemberFeed {
   }
 }
 
-/** Of whom one watcher is told. */
+/** The members that one watcher receives. */
 class Selection {
   readonly #isPicked: ((member: MemberDetail) => boolean) | undefined;
   readonly #told = new Set<string>();
@@ -159,13 +158,13 @@ class Selection {
     return isPicked;
   }
 
-  /** Whether it was told of that member, which is picked no longer; who resumes may have been told of any. */
+  /** Whether to report a removal. Always true without a filter: a resuming watcher may know any member. */
   drops(address: string): boolean {
     return this.#isPicked === undefined || this.#told.delete(address);
   }
 }
 
-/** True when watchers know it as it is: that it is there, or not. */
+/** Whether watchers already know the member's current state, or its absence. */
 function isKnown(member: MemberDetail | undefined, known: MemberDetail | undefined): boolean {
   if (member === undefined || known === undefined) return member === known;
   return isSameMember(member, known);

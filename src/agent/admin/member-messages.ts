@@ -1,5 +1,5 @@
-// Members as messages, kept while nothing of them changes: most of a large list is the same each time
-// that it is asked for, and its messages are most of what an answer costs.
+// Caches the messages of unchanged members: most of a large list is the same on each request, and
+// building its messages is most of the cost of a response.
 
 import { MANY_KEYS, type MemberDetail } from "gossip/internal/peer.js";
 import type { Member } from "../gen/gossip/admin/v1/admin_pb.js";
@@ -10,17 +10,17 @@ interface Kept {
   readonly message: Member;
 }
 
-/** Makes messages of members; nobody may change one. */
+/** Converts members to messages. The messages are shared: do not modify them. */
 export class MemberMessages {
   #kept = new Map<string, Kept>();
 
-  /** The messages of a whole list; what is not in it is forgotten. */
+  /** The messages of a list. Members that are not in it are evicted from the cache. */
   ofList(members: readonly MemberDetail[]): Member[] {
     const kept = new Map<string, Kept>();
     const messages = members.map((member) => {
       const entry = this.#entryOf(member);
       const keys = Object.keys(entry.message.info?.metadata ?? {}).length;
-      // A message takes far more than the bytes that much metadata is held as.
+      // With many keys, a message takes far more memory than the encoded metadata.
       if (keys < MANY_KEYS) kept.set(member.address, entry);
       return entry.message;
     });
@@ -35,7 +35,7 @@ export class MemberMessages {
   }
 }
 
-/** True when the two tell the same of one member. */
+/** Whether two records describe the same state of one member. */
 export function isSameMember(a: MemberDetail, b: MemberDetail): boolean {
   return (
     a.status === b.status &&

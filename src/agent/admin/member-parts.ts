@@ -2,12 +2,12 @@
 
 import type { MemberDetail } from "gossip/internal/peer.js";
 
-/** What a member takes without its name and its metadata, about. */
+/** The approximate size of a member without its name and metadata. */
 const MEMBER_BYTES = 200;
-/** A code unit of a string in UTF-8, at most. */
+/** The maximum UTF-8 size of one UTF-16 code unit. */
 const MOST_UNIT_BYTES = 3;
 
-/** At least one part, each of members that take no more than that together, unless one alone does. */
+/** Yields at least one part. A part exceeds `maxBytes` only if it is a single member. */
 export function* inParts(
   members: readonly MemberDetail[],
   maxBytes: number,
@@ -27,7 +27,7 @@ export function* inParts(
   yield part;
 }
 
-/** No fewer bytes than the member takes; counted in full only where it may be many. */
+/** An upper bound on the member's size. Text is measured exactly only if it may be large. */
 function sizeOf({ info }: MemberDetail, maxBytes: number): number {
   const texts = [info.name];
   let bytes = MEMBER_BYTES;

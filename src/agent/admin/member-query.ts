@@ -4,10 +4,10 @@ import { type MemberDetail, predicateOf } from "gossip/internal/peer.js";
 import type { ListMembersRequest } from "../gen/gossip/admin/v1/admin_pb.js";
 import { statusOf } from "./messages.js";
 
-/** What members are asked for by; empty for all. */
+/** The filters of a request; an empty one matches all members. */
 type Wanted = Pick<ListMembersRequest, "statuses" | "contains" | "where">;
 
-/** Those that are asked for, of a list with the peer itself first and the others by address. */
+/** The members that match the request. `all` has the peer itself first, then the others by address. */
 export function pickedBy(
   request: ListMembersRequest,
   all: readonly MemberDetail[],
@@ -21,7 +21,7 @@ export function pickedBy(
   return all.filter((member) => isLeft(member) && isWanted(member));
 }
 
-/** Says which members are asked for. */
+/** A predicate for the request's filters. */
 export function isWantedBy({
   statuses,
   contains,
@@ -35,7 +35,7 @@ export function isWantedBy({
     isPicked(member);
 }
 
-/** Whether anything is asked for but the whole list. */
+/** Whether the request has any filter. */
 export function isSelective({ statuses, contains, where }: Wanted): boolean {
   return statuses.length > 0 || contains !== "" || where !== "";
 }

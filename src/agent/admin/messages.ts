@@ -1,4 +1,4 @@
-// What a peer knows, as the messages of the admin service.
+// Converts a peer's state to the messages of the admin service.
 
 import { create } from "@bufbuild/protobuf";
 import { BinaryWriter } from "@bufbuild/protobuf/wire";
@@ -49,13 +49,13 @@ const STATUSES = {
   left: WireStatus.LEFT,
 } as const;
 
-/** Whether a member is there; one that lives and is suspected is told as such. */
+/** A member's wire status, in which a live member under suspicion is SUSPECTED. */
 export function statusOf(member: MemberDetail): WireStatus {
   if (member.status === "live" && member.isSuspected) return WireStatus.SUSPECTED;
   return STATUSES[member.status];
 }
 
-/** A seed, and what came of the latest attempt at it. */
+/** A seed, and the outcome of its latest attempt. */
 export function seedMessage({ seed, ended }: SeedAttempt): WireSeedAttempt {
   return create(SeedAttemptSchema, {
     seed,
@@ -68,7 +68,7 @@ export function seedMessage({ seed, ended }: SeedAttempt): WireSeedAttempt {
   });
 }
 
-/** A member with all that is known of it. */
+/** A member with all its details. */
 export function memberMessage(member: MemberDetail): Member {
   return create(MemberSchema, {
     address: member.address,
@@ -105,7 +105,7 @@ export function infoMessage(info: PeerInfo): Info {
   return create(InfoSchema, { name: info.name, metadata });
 }
 
-/** A metadata value that came in; undefined where it has none. */
+/** The value of an incoming metadata entry; undefined if it is unset. */
 export function metadataValueOf({ kind }: WireValue): MetadataValue | undefined {
   return kind.value;
 }
@@ -121,13 +121,13 @@ export function linkMessage(link: LinkDetail): Link {
   });
 }
 
-/** What a member tells of those that it has probed; no links where it did not answer. */
+/** A member's report of its links; `links` is undefined if it did not answer. */
 export interface Reach {
   readonly address: string;
   readonly links: readonly LinkDetail[] | undefined;
 }
 
-/** Whom a member reaches: of a link without a probe nothing is known yet. */
+/** The members that a member reaches. Links that have not been probed yet are left out. */
 export function reachMessage({ address, links }: Reach): WireReach {
   const reached = (links ?? []).flatMap((link) =>
     link.isLatestProbeTimely === undefined
@@ -156,7 +156,7 @@ export function stepMessage(step: ExplainedStep): Step {
   });
 }
 
-/** The figures of the past. */
+/** The history of the figures. */
 export function historyMessage({ samples, cursor }: ToldSamples): GetStatsHistoryResponse {
   return create(GetStatsHistoryResponseSchema, {
     samples: samples.map(({ atMs, values }) => {
@@ -166,12 +166,12 @@ export function historyMessage({ samples, cursor }: ToldSamples): GetStatsHistor
   });
 }
 
-/** Milliseconds since 1970, fractions of them dropped. */
+/** Converts milliseconds since 1970, rounding down. */
 export function timestampOf(atMs: number): Timestamp {
   return timestampFromMs(Math.floor(atMs));
 }
 
-/** Milliseconds, to the nanosecond. */
+/** Converts milliseconds, rounding to the nanosecond. */
 export function durationOf(durationMs: number): Duration {
   const seconds = Math.floor(durationMs / 1_000);
   const nanos = Math.round((durationMs - seconds * 1_000) * 1_000_000);
@@ -188,8 +188,8 @@ function wireValue(value: MetadataValue): WireValue {
 }
 
 /**
- * A copy that messages take: in memory that is not shared, and by the library itself, which knows bytes
- * by its own class of them. That is another one where it was loaded into another realm than this file.
+ * Copies bytes into unshared memory for a message. The protobuf library makes the copy because it
+ * recognizes bytes by its own `Uint8Array` class, which differs if it was loaded in another realm.
  */
 export function copiedBytes(bytes: Uint8Array): Uint8Array<ArrayBuffer> {
   return new BinaryWriter().raw(bytes).finish();

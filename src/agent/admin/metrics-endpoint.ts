@@ -1,4 +1,4 @@
-// The metrics of the peer and its process, at `/metrics` in the text that Prometheus reads.
+// Serves the metrics of the peer and its process at `/metrics`, in the Prometheus text format.
 
 import { peerMetrics, processMetrics } from "gossip/internal/metrics.js";
 import { monotonicMs, type Peer } from "gossip/internal/peer.js";
@@ -10,7 +10,7 @@ import { sendBody } from "./responses.js";
 
 const PATH = "/metrics";
 
-/** So long one text serves all scrapes: who asks more often learns nothing more. */
+/** How long the text is cached for all scrapes. */
 const KEPT_MS = 1_000;
 
 /** Reads all metrics, at most once a second. */
@@ -24,7 +24,7 @@ export class MetricsEndpoint implements Responder {
     this.#registry = Registry.merge([ofPeer, processMetrics()]);
   }
 
-  /** Answers at its own path; false elsewhere. */
+  /** Answers at `/metrics`; returns false for other paths. */
   handle(path: string, { method }: AdminRequest, response: AdminResponse): false | Promise<void> {
     if (path !== PATH || (method !== "GET" && method !== "HEAD")) return false;
     return this.#answer(response);

@@ -1,5 +1,5 @@
-// The calls that are under way: how many there are, and on which connections. Who does not read what it asked for is let
-// go, since answers take memory until they are read.
+// Tracks the calls in progress and their connections. A client that does not read its response is
+// disconnected, because a response takes memory until it is read.
 
 import type { Socket } from "node:net";
 import { clearTimeout, setTimeout } from "gossip/internal/peer.js";
@@ -9,7 +9,7 @@ import type { AdminLimits } from "./limits.js";
 interface OpenCall {
   readonly response: AdminResponse;
   readonly connection: string;
-  /** Whether all of the answer is written, and only has to be read. */
+  /** Whether the whole response is written, and only has to be read. */
   isAnswered: boolean;
 }
 
@@ -24,8 +24,8 @@ export class OpenCalls {
   }
 
   /**
-   * A call has come. Gives what is to be called once its answer is written; undefined where there are too many calls
-   * already.
+   * Registers a call. Returns a function to call once the response is written, or undefined if
+   * there are too many calls.
    */
   begin({ socket }: AdminRequest, response: AdminResponse): (() => void) | undefined {
     if (this.#calls.size >= this.#limits.maxCalls && !this.#letGoUnread()) return undefined;
@@ -43,7 +43,7 @@ export class OpenCalls {
     };
   }
 
-  /** The connections on which something is still to be answered. */
+  /** The connections with a call that is not answered yet. */
   busyConnections(): ReadonlySet<string> {
     const busy = new Set<string>();
     for (const { connection, isAnswered } of this.#calls) if (!isAnswered) busy.add(connection);
@@ -61,7 +61,7 @@ export class OpenCalls {
   }
 }
 
-/** Node hides the socket of HTTP/2 behind another object, so that it cannot be a key itself. */
+/** A key for a connection. The socket cannot be the key: Node wraps it in a proxy for HTTP/2. */
 export function connectionName(socket: Pick<Socket, "remoteAddress" | "remotePort">): string {
   return `${socket?.remoteAddress}:${socket?.remotePort}`;
 }

@@ -1,4 +1,4 @@
-// The options of the admin service: what each means, its default, and the check of what a user gave.
+// The options of the admin service, with their defaults and validation.
 
 import type { Logger, TlsOptions } from "gossip";
 import {
@@ -128,7 +128,7 @@ export function resolveAdminOptions(given: AdminOptions): ResolvedAdminOptions {
   };
 }
 
-/** Whoever else is on the network must not be able to act. */
+/** Other hosts on the network must not be able to act without credentials. */
 function checkGuarded(address: string, { token, tls, isReadOnly }: AdminOptions): void {
   const host = parseListenAddress(address)?.host.toLowerCase() ?? "";
   if (isLoopback(host) || isReadOnly === true || token !== undefined || tls !== undefined) return;

@@ -1,4 +1,4 @@
-// The version of this package, as package.json has it.
+// The package version from package.json.
 
 import { VERSION } from "gossip/internal/peer.js";
 

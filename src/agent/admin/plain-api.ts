@@ -1,5 +1,5 @@
-// What can be read by a plain GET, without the library of any protocol: answers as JSON, streams as
-// lines of JSON or as server-sent events.
+// The read-only API over plain GET, which needs no client library. Responses are JSON; streams are
+// JSON lines or server-sent events.
 
 import {
   type DescMessage,
@@ -18,25 +18,25 @@ import { sendStream, streamFormat } from "./plain-stream.js";
 import { requestOf } from "./query-request.js";
 import { sendJson, sendText } from "./responses.js";
 
-/** Also what is false, 0 or empty: who reads an answer by hand is not to guess. */
+/** Emits false, 0 and empty fields too, so that a person who reads the response need not guess. */
 const WITH_ALL = { alwaysEmitImplicit: true } as const;
 
-/** What is answered at one path; the types of its messages are known only where it is made. */
+/** The handler of one path. Its message types are known only where it is created. */
 export interface PlainRoute {
   readonly path: string;
   answer(query: URLSearchParams, call: PlainCall): Promise<void>;
 }
 
-/** A GET that is being answered. */
+/** A GET request in progress. */
 interface PlainCall {
   readonly accept: string;
-  /** The cursor of the last answer that a browser has seen, when it comes back by itself. */
+  /** The last cursor that a browser received, which it sends when it reconnects. */
   readonly lastEventId: string | undefined;
   readonly response: AdminResponse;
   readonly signal: AbortSignal;
 }
 
-/** A method that answers once. With `isFine` false, the status is 503: what asks may be a probe. */
+/** A route for a unary method. If `isFine` returns false the status is 503, for health probes. */
 export function unaryRoute<I extends DescMessage, O extends DescMessage>(
   path: string,
   { input, output }: DescMethodUnary<I, O>,
@@ -55,7 +55,7 @@ export function unaryRoute<I extends DescMessage, O extends DescMessage>(
   };
 }
 
-/** A method that answers again and again. */
+/** A route for a server-streaming method. */
 export function streamRoute<I extends DescMessage, O extends DescMessage>(
   path: string,
   { input, output }: DescMethodServerStreaming<I, O>,
@@ -66,14 +66,14 @@ export function streamRoute<I extends DescMessage, O extends DescMessage>(
     answer: async (query, { accept, lastEventId, response, signal }) => {
       if (lastEventId !== undefined) query.set("cursor", lastEventId);
       const stream = answer(requestOf(input, query), signal);
-      // Messages are objects in JSON, unlike some of the well-known types.
+      // These messages are JSON objects, unlike some of the well-known types.
       const toObject = (message: MessageShape<O>) => toJson(output, message) as JsonObject;
       await sendStream(response, signal, streamFormat(accept), stream, toObject);
     },
   };
 }
 
-/** Answers what is read at its paths. */
+/** Serves the plain routes. */
 export class PlainApi {
   readonly #routes: ReadonlyMap<string, PlainRoute>;
   readonly #shutdownSignal: AbortSignal;
@@ -85,7 +85,7 @@ export class PlainApi {
     this.#logger = logger;
   }
 
-  /** Answers where the path is one of its own; false where it is not. */
+  /** Answers at a route's path; returns false for other paths. */
   handle(path: string, request: AdminRequest, response: AdminResponse): boolean | Promise<void> {
     const route = this.#routes.get(path);
     if (route === undefined) return false;
@@ -122,7 +122,7 @@ export class PlainApi {
 }
 
 function sendFailure(response: AdminResponse, error: ConnectError): void {
-  // In the midst of a stream there is no other way to say that it is not whole.
+  // Once the stream has started, only a reset can signal that it is incomplete.
   if (response.headersSent) response.destroy();
   else sendJson(response, codeToHttpStatus(error.code), errorToJson(error, undefined));
 }

@@ -1,14 +1,14 @@
-// The paths of the plain API, and the methods of the admin service that they stand for.
+// Maps the paths of the plain API to the methods of the admin service.
 
 import { AdminService } from "../gen/gossip/admin/v1/admin_pb.js";
 import type { AdminActions } from "./admin-service.js";
 import { type PlainRoute, streamRoute, unaryRoute } from "./plain-api.js";
 
-/** All that can be read; what acts is called by the methods themselves. */
+/** The read-only routes. Actions are available only as RPC methods. */
 export function plainRoutes(actions: AdminActions): readonly PlainRoute[] {
   const { method } = AdminService;
   return [
-    // Who reads a document takes it as long as it is.
+    // Plain HTTP clients have no limit on the response size.
     unaryRoute("/v1/members", method.listMembers, (request) => {
       return actions.listMembers(request, Number.POSITIVE_INFINITY);
     }),

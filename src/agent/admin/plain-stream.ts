@@ -1,4 +1,4 @@
-// A stream of answers over plain HTTP: a line of JSON for each, or a server-sent event.
+// Streams responses over plain HTTP, as JSON lines or server-sent events.
 
 import { once } from "node:events";
 import type { JsonObject } from "@bufbuild/protobuf";
@@ -18,19 +18,19 @@ const LINES: StreamFormat = {
 
 const EVENTS: StreamFormat = {
   contentType: "text/event-stream",
-  // The cursor is its id, so that a browser that lost the connection resumes by itself.
+  // The cursor is the event id, so that a browser resumes automatically after a disconnect.
   write: ({ cursor, ...message }) => {
     const id = typeof cursor === "string" && cursor !== "" ? `id: ${cursor}\n` : "";
     return `${id}data: ${JSON.stringify(message)}\n\n`;
   },
 };
 
-/** What the client asked for with its header `Accept`; lines of JSON unless it says otherwise. */
+/** The format that the `Accept` header asks for; JSON lines by default. */
 export function streamFormat(accept: string): StreamFormat {
   return accept.includes("text/event-stream") ? EVENTS : LINES;
 }
 
-/** Writes answers no faster than they are read, until the stream ends or the client is gone. */
+/** Writes messages with backpressure, until the stream ends or the client disconnects. */
 export async function sendStream<T>(
   response: AdminResponse,
   signal: AbortSignal,
@@ -41,11 +41,11 @@ export async function sendStream<T>(
   const messages = stream[Symbol.asyncIterator]();
   try {
     const first = messages.next();
-    // What fails at once can still be told by a status. What waits for something to happen is begun,
-    // so that the client knows that it is being served.
+    // An immediate failure can still set the status code. Otherwise send the headers without
+    // waiting for a message, so that the client knows that the stream is open.
     await Promise.race([first, nextTurn()]);
     response.writeHead(200, { "Content-Type": format.contentType, "Cache-Control": "no-store" });
-    // HTTP/2 sends them at once.
+    // HTTP/2 sends the headers immediately.
     if ("flushHeaders" in response) response.flushHeaders();
     for (let next = await first; next.done !== true; next = await messages.next()) {
       if (signal.aborted) break;

@@ -1,5 +1,5 @@
-// One port for HTTP/1.1 and HTTP/2: the first bytes of a connection tell which of the two
-// servers it is handed to. Who sends none is let go.
+// Serves HTTP/1.1 and HTTP/2 on one port: a connection's first bytes select the server. A
+// connection that sends nothing is closed.
 
 import { createServer, type Server, type Socket } from "node:net";
 import {
@@ -21,18 +21,18 @@ import { connectionName, type OpenCalls } from "./open-calls.js";
 
 /** What every HTTP/2 connection with prior knowledge begins with (RFC 9113, 3.4). */
 const PREFACE = Buffer.from("PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n", "latin1");
-/** The system's own probes: they find the clients that have vanished. */
+/** TCP keepalive detects clients that have vanished. */
 const TCP_KEEPALIVE_MS = 60_000;
 
-/** Who has a place, and who is told of those that find none. */
+/** The open calls, which identify idle connections, and the log of rejected connections. */
 interface Room {
   readonly calls: OpenCalls;
   readonly acceptance: AcceptErrors;
 }
 
-/** A listening port that serves both. */
+/** A listening port for both HTTP versions. */
 export class PortMux {
-  /** Made for the first connection. */
+  /** Created for the first connection. */
   #servers: HttpServers | undefined;
   readonly #firstBytesTimeoutMs: number;
   readonly #listener: Server;
@@ -66,7 +66,7 @@ export class PortMux {
       socket.destroy();
       acceptance.onFailed("the admin service is at its connection limit (limits.maxConnections)");
     });
-    // A connection that could not be accepted is no reason to end.
+    // A failed accept must not end the process.
     this.#listener.on("error", ({ message }) => acceptance.onFailed(message));
     if (tls === undefined) return;
     this.#acceptor = new TlsAcceptor({
@@ -86,13 +86,13 @@ export class PortMux {
     });
   }
 
-  /** Begins to listen, and gives the address with the port that it has. */
+  /** Starts listening, and returns the address with the bound port. */
   async listen(address: string): Promise<string> {
     const port = await listenAt(this.#listener, address, new NameResolver()).port;
     return formatAddress(parseListenAddress(address)?.host ?? "", port);
   }
 
-  /** Takes no more connections; those that are open have so long to end. */
+  /** Stops accepting connections. Open ones have `graceMs` to finish. */
   async close(graceMs: number): Promise<void> {
     this.#acceptor?.close();
     this.#unfollow?.();
@@ -106,7 +106,7 @@ export class PortMux {
     this.#servers?.onClosed();
   }
 
-  /** Who holds a connection open without asking anything can come again. */
+  /** Closes the oldest idle connection to make room; its client can reconnect. */
   #letGoIdle(calls: OpenCalls): boolean {
     const busy = calls.busyConnections();
     for (const socket of this.#sockets) {
@@ -126,7 +126,7 @@ export class PortMux {
   }
 
   #sniff(socket: Socket): void {
-    // A connection that breaks is the client's affair; its calls end by themselves.
+    // A broken connection needs no handling: its calls end on their own.
     socket.on("error", () => {});
     let head: Buffer = Buffer.alloc(0);
     const timer = setTimeout(() => socket.destroy(), this.#firstBytesTimeoutMs);
@@ -137,7 +137,7 @@ export class PortMux {
       const kind = protocolOf(head);
       if (kind === undefined) return;
       forget();
-      // Back to where the server will read it from.
+      // Puts the bytes back for the server to read.
       socket.unshift(head);
       this.#servers?.[kind].emit("connection", socket);
     };
@@ -157,7 +157,7 @@ export class PortMux {
   }
 }
 
-/** Which server these first bytes are for; undefined while they could still be a preface. */
+/** The server for these first bytes; undefined while they could still be a preface. */
 function protocolOf(head: Uint8Array): "http1" | "http2" | undefined {
   const length = Math.min(head.length, PREFACE.length);
   if (!PREFACE.subarray(0, length).equals(head.subarray(0, length))) return "http1";

@@ -1,8 +1,8 @@
-// What the process needs, as figures beside those of the peer: all of it, not the peer's part alone.
+// Resource figures of the whole process, not only of the peer.
 
 import type { EventLoopDelay } from "./event-loop-delay.js";
 
-/** CPU time since the start, memory at present, and how late the process gets to what it has to do. */
+/** CPU time since startup, resident memory and event loop delay. */
 export function processFigures(delay: EventLoopDelay): Record<string, number> {
   return {
     "process.cpuSeconds": cpuSeconds(),

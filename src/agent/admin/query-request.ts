@@ -1,4 +1,4 @@
-// The query of a URL as a request of the admin service: each parameter is a field.
+// Converts a URL query to a request of the admin service: each parameter is a field.
 
 import {
   type DescEnum,
@@ -12,7 +12,7 @@ import {
 import { Code, ConnectError } from "@connectrpc/connect";
 import { thrownText } from "gossip/internal/peer.js";
 
-/** Reads a request; what is no field of it, or no value of the field, is an INVALID_ARGUMENT. */
+/** Parses a request. An unknown field or an invalid value throws INVALID_ARGUMENT. */
 export function requestOf<T extends DescMessage>(
   schema: T,
   query: URLSearchParams,

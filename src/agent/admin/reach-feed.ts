@@ -1,5 +1,5 @@
-// Who reaches whom, as the members themselves tell, and how long one of them takes to answer: they are asked
-// in turn, at a bounded rate, and only while somebody watches.
+// Reachability and round trips, as reported by the members. They are asked in turn, at a bounded
+// rate, and only while there is a watcher.
 
 import { create } from "@bufbuild/protobuf";
 import { Code, ConnectError } from "@connectrpc/connect";
@@ -11,27 +11,26 @@ import {
 import type { AdminLimits } from "./limits.js";
 import { type Reach, reachMessage } from "./messages.js";
 
-/** Members that one watcher waits for at once, so that one that is silent holds up no other. */
+/** Concurrent requests per watcher, so that a silent member does not delay the others. */
 const MAX_PENDING = 8;
 /** How long a member may take to answer. */
 const ASK_TIMEOUT_MS = 2_000;
-/** How long it is from one round to the next, where a round does not take longer. */
+/** The minimum time between the starts of two rounds. */
 const ROUND_PERIOD_MS = 2_000;
 
-/** Nobody waits longer than that for a turn to measure a round trip. */
+/** The longest wait for a turn to measure a round trip. */
 const LONGEST_TURN_MS = 2_000;
 
-/** A request that nobody handles: that it is not handled is an answer, and all that is wanted. */
+/** A request name without a handler: the "no-handler" reply is enough to time a round trip. */
 const NOTHING = "gossip.nothing";
 
-/** Whom it asks through. */
 type Asker = Pick<Peer, "address" | "details" | "links" | "askLinks" | "request">;
 
-/** Asks for those who watch. */
+/** Polls members for their links on behalf of watchers. */
 export class ReachFeed {
   readonly #peer: Asker;
   readonly #limits: Pick<AdminLimits, "maxReachMembers" | "maxReachAsksPerSecond">;
-  /** When the next member may be asked, for whichever watcher. */
+  /** When the next member may be asked. All watchers share this rate limit. */
   #nextAskAtMs = 0;
 
   constructor(peer: Asker, limits: Pick<AdminLimits, "maxReachMembers" | "maxReachAsksPerSecond">) {
@@ -39,7 +38,7 @@ export class ReachFeed {
     this.#limits = limits;
   }
 
-  /** Asks these members, or all, again and again, until the watcher goes. */
+  /** Polls the given members, or all live ones, until the watcher disconnects. */
   async *watch(
     addresses: readonly string[],
     signal: AbortSignal,
@@ -54,18 +53,18 @@ export class ReachFeed {
   }
 
   /**
-   * How long a member takes to answer over a link that is there, in milliseconds.
+   * A member's round trip over an open link, in milliseconds.
    *
-   * @throws `GossipError` when it does not answer; `ConnectError` when too many wait for their turn.
+   * @throws `GossipError` if it does not answer; `ConnectError` if too many calls wait for their turn.
    */
   async roundTrip(address: string): Promise<number> {
-    // Whoever asks and hangs up has taken a turn all the same.
+    // A caller that disconnects still uses up its turn.
     if (this.#nextAskAtMs - monotonicMs() > LONGEST_TURN_MS) {
       const message = `too many members are asked just now (maxReachAsksPerSecond is ${this.#limits.maxReachAsksPerSecond}): try again`;
       throw new ConnectError(message, Code.ResourceExhausted);
     }
     await this.#turn();
-    // The first answer takes the opening of a link with it, which is kept for a while.
+    // The first request is not timed, because it may open the link, which then stays open for a while.
     await this.#answer(address);
     const askedAtMs = monotonicMs();
     await this.#answer(address);
@@ -109,12 +108,12 @@ export class ReachFeed {
     try {
       return { address, links: await this.#peer.askLinks(address, { timeoutMs: ASK_TIMEOUT_MS }) };
     } catch {
-      // That it does not answer is what the watcher is told.
+      // The watcher sees that the member did not answer.
       return { address, links: undefined };
     }
   }
 
-  /** Waits until one more may be asked. */
+  /** Waits until the rate limit allows another request. */
   async #turn(signal?: AbortSignal): Promise<void> {
     const now = monotonicMs();
     const at = Math.max(now, this.#nextAskAtMs);

@@ -1,11 +1,11 @@
-// What reflection tells of a file of contracts, from its generated code.
+// Builds the reflection data of a proto file from its generated code.
 
 import { type DescFile, toBinary } from "@bufbuild/protobuf";
 import { nestedTypes } from "@bufbuild/protobuf/reflect";
 import { FileDescriptorProtoSchema } from "@bufbuild/protobuf/wkt";
 import type { ReflectedFile } from "gossip/internal/peer.js";
 
-/** The file alone: what it imports is to be told beside it. */
+/** Describes one file. Its imports have to be added separately. */
 export function reflectedFile(file: DescFile): ReflectedFile {
   return {
     name: file.proto.name,

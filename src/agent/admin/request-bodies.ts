@@ -1,9 +1,9 @@
-// The bodies of requests that are on their way: how much of them is held, for all callers together.
+// Bounds the memory that the request bodies of all callers hold together.
 
 import { Code, ConnectError } from "@connectrpc/connect";
 import type { UniversalServerRequest, UniversalServerResponse } from "@connectrpc/connect/protocol";
 
-/** Counts what has come of requests that are not answered yet. */
+/** Counts the bytes received for requests that are not answered yet. */
 export class RequestBodies {
   readonly #maxBytes: number;
   readonly #maxBytesOfOne: number;
@@ -14,7 +14,7 @@ export class RequestBodies {
     this.#maxBytesOfOne = maxBytesOfOne;
   }
 
-  /** Answers a call, whose body counts until there is an answer. */
+  /** Runs `answer`, and counts the call's body until it settles. */
   async during(
     call: UniversalServerRequest,
     answer: (call: UniversalServerRequest) => Promise<UniversalServerResponse>,
@@ -31,7 +31,7 @@ export class RequestBodies {
 
   async *#each(body: AsyncIterable<Uint8Array>, held: { bytes: number }) {
     for await (const piece of body) {
-      // What comes after the answer, as in a stream, is not held.
+      // Bytes that arrive after the response has started, as in a stream, are not held.
       if (!Number.isNaN(held.bytes)) {
         held.bytes += piece.byteLength;
         this.#bytes += piece.byteLength;

@@ -1,19 +1,19 @@
-// Plain answers.
+// Helpers for plain HTTP responses.
 
 import type { JsonValue } from "@bufbuild/protobuf";
 import type { AdminResponse } from "./http-messages.js";
 
-/** A short answer for people; a newline is added. */
+/** Sends a short text for people, with a trailing newline. */
 export function sendText(response: AdminResponse, status: number, text: string): void {
   sendBody(response, status, "text/plain; charset=utf-8", `${text}\n`);
 }
 
-/** A JSON document; a newline is added, for those who read it in a terminal. */
+/** Sends a JSON document, with a trailing newline for terminals. */
 export function sendJson(response: AdminResponse, status: number, value: JsonValue): void {
   sendBody(response, status, "application/json", `${JSON.stringify(value)}\n`);
 }
 
-/** An answer that is whole, and that nobody is to keep. */
+/** Sends a complete response that must not be cached. */
 export function sendBody(
   response: AdminResponse,
   status: number,
@@ -25,6 +25,6 @@ export function sendBody(
     "Content-Length": Buffer.byteLength(body),
     "Cache-Control": "no-store",
   });
-  // Also for HEAD: Node leaves the body out there.
+  // Node omits the body for HEAD.
   response.end(body);
 }

@@ -1,4 +1,4 @@
-// The service by its three protocols (gRPC, gRPC-Web, Connect), which one handler serves.
+// One handler for the service's three protocols: gRPC, gRPC-Web and Connect.
 
 import type { DescMethod } from "@bufbuild/protobuf";
 import { MethodOptions_IdempotencyLevel } from "@bufbuild/protobuf/wkt";
@@ -31,10 +31,10 @@ import { refuseCaller } from "./rpc-refusal.js";
 import { addToolServices } from "./tool-services.js";
 import type { WatcherSlots } from "./watcher-slots.js";
 
-/** What a filter or an address takes. */
+/** The size limit of a read request, which holds only a filter or an address. */
 const MAX_QUESTION_BYTES = 262_144;
 
-/** What the handler is made from. */
+/** The dependencies of the handler. */
 export interface RpcHandlerParts {
   readonly actions: AdminActions;
   readonly callers: CertifiedCallers;
@@ -42,20 +42,20 @@ export interface RpcHandlerParts {
   readonly peer: Peer;
   readonly slots: WatcherSlots;
   readonly limits: Pick<AdminLimits, "maxRequestBytes" | "maxBodyBytes">;
-  /** Aborted when the service ends: streams end then. */
+  /** Aborts when the service closes, which ends all streams. */
   readonly shutdownSignal: AbortSignal;
   readonly logger: Logger;
 }
 
-/** Answers the calls of the protocols, by path. */
+/** Routes RPC calls by path. */
 export class RpcHandler {
   readonly #handlers: ReadonlyMap<string, UniversalHandler>;
   readonly #guard: ActionGuard;
   readonly #callers: CertifiedCallers;
-  /** Of those that act, and of those that read, which need no token: none keeps the others out. */
+  /** Separate budgets, so that reads, which need no token, and actions cannot starve each other. */
   readonly #acting: RequestBodies;
   readonly #reading: RequestBodies;
-  /** Of subscribers, whose cursors can be large and count for as long as they wait. */
+  /** The budget of subscribers, whose cursors can be large and count for as long as they wait. */
   readonly #subscribing: RequestBodies;
   readonly #logger: Logger;
 
@@ -69,7 +69,7 @@ export class RpcHandler {
     this.#logger = logger;
     const router = createConnectRouter({
       acceptCompression: [compressionGzip],
-      // A field that is written wrongly would else be passed over, and what it says not done.
+      // Otherwise a misspelled field would be silently ignored.
       jsonOptions: { ignoreUnknownFields: false },
       readMaxBytes: limits.maxRequestBytes,
       shutdownSignal,
@@ -83,14 +83,14 @@ export class RpcHandler {
     this.#handlers = new Map(router.handlers.map((handler) => [handler.requestPath, handler]));
   }
 
-  /** Answers where the path is one of its own; false where it is not. */
+  /** Answers at a method's path; returns false for other paths. */
   handle(path: string, request: AdminRequest, response: AdminResponse): false | Promise<void> {
     const handler = this.#handlers.get(path);
     if (handler === undefined) return false;
     return this.#answer(handler, request, response);
   }
 
-  /** Why its caller may not act; told before anything of the request is read. */
+  /** The error for a caller that may not act. Checked before the body is read. */
   #refusal({ method }: UniversalHandler, request: AdminRequest): ConnectError | undefined {
     if (!isAction(method)) return undefined;
     const { authorization = null } = request.headers;
@@ -128,7 +128,7 @@ export class RpcHandler {
       }
       await universalResponseToNodeResponse(answer, response);
     } catch (error) {
-      // The client is gone, or wrote what no HTTP client does; it is told nothing more.
+      // The client disconnected or violated HTTP, so it gets no response.
       this.#logger.debug({ error: ConnectError.from(error).message }, "an admin call broke off");
       response.destroy();
     }
@@ -186,7 +186,7 @@ function methodsOf(actions: AdminActions): ServiceImpl<typeof AdminService> {
 
 const UNSUPPORTED_TYPE = 415;
 
-/** For who calls by hand, and is told nothing by the protocols. */
+/** Advice for hand-written calls: the protocols send no explanation with this status. */
 function contentTypeAdvice({ method }: UniversalHandler): string {
   return method.methodKind === "unary"
     ? "send the header Content-Type: application/json, and JSON as the body"
@@ -201,7 +201,7 @@ function isAction({ parent, idempotency }: DescMethod): boolean {
   return parent === AdminService && idempotency !== MethodOptions_IdempotencyLevel.NO_SIDE_EFFECTS;
 }
 
-/** Failures become those of the protocols; what nobody foresaw is logged. */
+/** Converts failures to protocol errors, and logs unexpected ones. */
 function telling(logger: Logger): Interceptor {
   const told = (error: unknown, method: string): ConnectError => {
     const failure = adminError(error);

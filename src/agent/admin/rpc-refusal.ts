@@ -1,4 +1,4 @@
-// A call that is refused by its headers alone, in the words of its protocol: nothing of its body is read.
+// Rejects a call by its headers alone, in the format of its protocol. The body is never parsed.
 
 import type { ConnectError } from "@connectrpc/connect";
 import { codeToString } from "@connectrpc/connect/protocol-connect";
@@ -7,12 +7,12 @@ import type { AdminRequest, AdminResponse } from "./http-messages.js";
 import { sendJson } from "./responses.js";
 
 const UNAUTHENTICATED = 401;
-/** How long the body of a caller that is refused is read. */
+/** How long the body of a rejected call is drained. */
 const LINGER_MS = 1_000;
 
 /**
- * Answers a caller that is not known, and lets the rest of its request go. `isLast`: it may be known on another
- * connection, and is to make no more calls on this one.
+ * Rejects an unauthenticated caller and discards the rest of its request. `isLast` closes the
+ * connection too, because the caller may authenticate on a new one.
  */
 export function refuseCaller(
   error: ConnectError,
@@ -21,13 +21,13 @@ export function refuseCaller(
   isLast: boolean,
 ): void {
   if (request.httpVersionMajor >= 2) return answer(error, request, response, isLast);
-  // What may still come would be taken for the next request.
+  // Any remaining bytes would be parsed as the next request.
   response.setHeader("Connection", "close");
-  // One that is still sending would meet a closed connection, and never read why: what it sends is let go.
+  // Drain first: a client that is still sending would hit a closed connection and never read the error.
   letGo(request, () => answer(error, request, response, isLast));
 }
 
-/** Reads the rest of a body without keeping it, for a moment. */
+/** Discards the rest of a body, for at most `LINGER_MS`. */
 function letGo(request: AdminRequest, onEnd: () => void): void {
   const end = (): void => {
     clearTimeout(timer);

@@ -7,9 +7,8 @@ import { newServers } from "./admin-servers.js";
 import { type AdminOptions, resolveAdminOptions } from "./options.js";
 
 /**
- * Serves the admin service of that peer: gRPC, gRPC-Web, Connect and JSON by plain HTTP, on one port.
- * Resolves once it listens. It does not stop the peer when it is closed; and when the peer stops, it
- * stays until it is closed.
+ * Serves a peer's admin service on one port: gRPC, gRPC-Web, Connect and JSON over plain HTTP. Resolves once
+ * it listens. Closing the service does not stop the peer, and stopping the peer does not close the service.
  *
  * ```ts
  * const peer = await Peer.start({ address: "127.0.0.1:0" });
@@ -17,8 +16,8 @@ import { type AdminOptions, resolveAdminOptions } from "./options.js";
  * const { members } = await (await fetch(`${admin.url}/v1/members`)).json();
  * ```
  *
- * @throws `GossipError` INVALID_OPTION, INVALID_TLS or INVALID_ADDRESS for options that cannot be;
- * ADDRESS_IN_USE or LISTEN_FAILED when it cannot listen.
+ * @throws `GossipError` INVALID_OPTION, INVALID_TLS or INVALID_ADDRESS for invalid options;
+ * ADDRESS_IN_USE or LISTEN_FAILED if it cannot listen.
  */
 export function startAdmin(peer: Peer, options: AdminOptions = {}): Promise<Admin> {
   const start = async (): Promise<Admin> =>

@@ -8,7 +8,7 @@ export interface StepText {
   readonly other?: string | undefined;
 }
 
-/** Tells a step. */
+/** Describes a step. */
 export function stepText(step: HistoryStep): StepText {
   switch (step.type) {
     case "probe-missed":

@@ -1,4 +1,4 @@
-// What the admin port serves for the tools of gRPC: the health check of the peer, and reflection.
+// The services for gRPC tools on the admin port: health checking and reflection.
 
 import {
   create,
@@ -38,7 +38,7 @@ import type { WatcherSlots } from "./watcher-slots.js";
 
 const SERVED = [AdminService, Health, ReflectionV1, ReflectionV1alpha];
 
-/** Adds the services to those of the admin port. */
+/** Adds both services to the admin port's router. */
 export function addToolServices(router: ConnectRouter, peer: Peer, slots: WatcherSlots): void {
   addHealth(router, peer, slots);
   const reflection = new ServerReflection(filesOf(SERVED.map(({ file }) => file)));
@@ -50,14 +50,14 @@ export function addToolServices(router: ConnectRouter, peer: Peer, slots: Watche
   });
 }
 
-/** The files, and all that they import. */
+/** The files and their transitive imports. */
 function filesOf(files: readonly DescFile[]): ReflectedFile[] {
   const all = new Set(files);
   for (const { dependencies } of all) for (const imported of dependencies) all.add(imported);
   return Array.from(all, reflectedFile);
 }
 
-/** Reflection answers in bytes, which are the same in both versions. */
+/** Reflection works on encoded messages, which are the same in both versions. */
 function answered<Request extends DescMessage, Response extends DescMessage>(
   reflection: ServerReflection,
   request: Request,

@@ -5,7 +5,7 @@ import type { AdminLimits } from "./limits.js";
 /** Stands for the library's empty cursor, because an empty field means "now". */
 const START = "start";
 
-/** The library's `from` for that of a client. */
+/** Converts a client's `from` to the library's. */
 export function libraryFrom(from: string): string {
   if (from === "") return "now";
   return from === START ? "" : from;

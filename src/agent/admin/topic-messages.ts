@@ -1,4 +1,4 @@
-// Topics through the admin service: whatever is published, JSON or bytes, and what its subscribers are told.
+// Subscribes to topics of any payload, JSON or bytes, and converts their events to admin messages.
 
 import type { MessageInitShape } from "@bufbuild/protobuf";
 import type { Peer, Subscription, TopicEvent } from "gossip/internal/peer.js";
@@ -17,7 +17,7 @@ export function subscribeToAny(
   return peer.topic(topic, { schema }).subscribe(options);
 }
 
-/** What a subscriber is told, as a message without a cursor. */
+/** Converts a topic event to a message without a cursor. */
 export function topicMessage(
   event: TopicEvent<unknown>,
   isPattern: boolean,

@@ -42,7 +42,7 @@ export class TopicReads {
   }
 
   subscribe(request: SubscribeRequest, signal: AbortSignal) {
-    // Now, and not when the first answer is waited for: nothing is to be missed in between.
+    // Subscribe now, not on the first read, so that no message is missed in between.
     const events = subscribeToAny(this.#peer, request, signal);
     return this.#slots.hold(signal, this.#responses(events, request, signal));
   }

@@ -1,4 +1,4 @@
-// Requests and questions through the admin service: values, and what came of them, as messages.
+// Converts the values and outcomes of requests and questions to and from admin messages.
 
 import { isUint8Array } from "node:util/types";
 import { fromJson, type JsonValue, type MessageInitShape, toJson } from "@bufbuild/protobuf";
@@ -14,31 +14,31 @@ import type {
 } from "../gen/gossip/admin/v1/admin_pb.js";
 import { copiedBytes } from "./messages.js";
 
-/** The applications know what their values are; here all pass. */
+/** Accepts any value: only the applications know their schemas. */
 export const ANY_VALUE: StandardSchema = {
   "~standard": { version: 1, vendor: "gossip", validate: (value) => ({ value }) },
 };
 
-/** What an application sends, as a message. */
+/** Converts an application's value to a message. */
 export function valueMessage(value: unknown): MessageInitShape<typeof ValueSchema> {
   if (value === undefined) return {};
   if (isUint8Array(value)) return { kind: { case: "data", value: copiedBytes(value) } };
   try {
     return { kind: { case: "json", value: fromJson(JsonSchema, value as JsonValue) } };
   } catch {
-    // Nested too deep for a message: its text says the same.
+    // Too deeply nested for a message: send the JSON text instead.
     const text = new TextEncoder().encode(JSON.stringify(value));
     return { kind: { case: "data", value: copiedBytes(text) } };
   }
 }
 
-/** What a message stands for: bytes, whatever JSON has, or nothing. */
+/** The value in a message: bytes, a JSON value, or undefined. */
 export function sentValue(value: Value | undefined): unknown {
   if (value?.kind.case === "json") return toJson(JsonSchema, value.kind.value);
   return value?.kind.value;
 }
 
-/** What came of a request, or of a question at one member. */
+/** Converts one member's reply or failure to a message. */
 export function replyMessage(reply: QuestionReply): MessageInitShape<typeof ReplySchema> {
   const { from } = reply;
   if (reply.type === "answered") {
@@ -48,13 +48,13 @@ export function replyMessage(reply: QuestionReply): MessageInitShape<typeof Repl
   return { from, outcome: { case: "failure", value: { reason, message, code } } };
 }
 
-/** How long to wait, where that is said. */
+/** The duration in milliseconds, if it is set. */
 export function timeoutMsOf(timeout: Duration | undefined): number | undefined {
   if (timeout === undefined) return undefined;
   return Number(timeout.seconds) * 1_000 + timeout.nanos / 1_000_000;
 }
 
-/** Whom a question is for: those at one of the addresses, where any is given, with all of the metadata. */
+/** Selects the members that match a question's addresses (if any), all of its metadata and its filter. */
 export function isAskedBy(
   request: AskRequest | AskAllRequest,
   peer: Pick<Peer, "members">,

@@ -1,18 +1,18 @@
-// What happened, for those who watch: a bounded log that all watchers share. A watcher holds nothing
-// but its position in it, so one that is slow, or gone, costs no more than that.
+// A bounded log that all watchers share. A watcher holds only its position, so a slow or
+// disconnected watcher costs nothing more.
 
-/** Entries in the order in which they came, each at a position of its own; the oldest go first. */
+/** Entries in arrival order, each with its own position. The oldest are dropped first. */
 export class WatchBuffer<T> {
   readonly #epoch: string;
   readonly #maxEntries: number;
-  /** Up to twice as many as may be read: see `append`. */
+  /** Holds up to twice the number of readable entries: see `append`. */
   #entries: T[] = [];
-  /** The position of the first of them. */
+  /** The position of `#entries[0]`. */
   #first = 0;
   readonly #waiting = new Set<() => void>();
   #isClosed = false;
 
-  /** The epoch tells the positions of this log from those of another, such as one before a restart. */
+  /** The epoch distinguishes this log's cursors from those of another, such as one before a restart. */
   constructor(epoch: string, maxEntries: number) {
     this.#epoch = epoch;
     this.#maxEntries = maxEntries;
@@ -28,14 +28,14 @@ export class WatchBuffer<T> {
     return this.#first + this.#entries.length;
   }
 
-  /** True once no more entries come. */
+  /** Whether the log has ended. */
   get isClosed(): boolean {
     return this.#isClosed;
   }
 
   append(entry: T): void {
     this.#entries.push(entry);
-    // In halves, so that an append costs the same however many are kept.
+    // Drops half at a time, so that the amortized cost of an append is constant.
     if (this.#entries.length >= 2 * this.#maxEntries) {
       this.#first += this.#entries.length - this.#maxEntries;
       this.#entries = this.#entries.slice(-this.#maxEntries);
@@ -43,7 +43,7 @@ export class WatchBuffer<T> {
     this.#wake();
   }
 
-  /** No more entries come: whoever waits is woken. */
+  /** Ends the log, and wakes all waiting watchers. */
   close(): void {
     this.#isClosed = true;
     this.#wake();
@@ -59,14 +59,14 @@ export class WatchBuffer<T> {
     return `${this.#epoch}.${position}`;
   }
 
-  /** The position of a cursor; undefined for one that is of another log, or none at all. */
+  /** The position of a cursor; undefined if it is invalid or from another log. */
   positionOf(cursor: string): number | undefined {
     const [epoch, position = "", ...rest] = cursor.split(".");
     if (epoch !== this.#epoch || rest.length > 0 || !/^\d{1,15}$/.test(position)) return undefined;
     return Number(position) <= this.end ? Number(position) : undefined;
   }
 
-  /** Resolves when there is an entry at that position or after it, at the close, or at the abort. */
+  /** Resolves when an entry exists at or after `position`, the log closes, or the signal aborts. */
   async reaches(position: number, signal: AbortSignal): Promise<void> {
     while (this.end <= position && !this.#isClosed && !signal.aborted) {
       await new Promise<void>((resolve) => {

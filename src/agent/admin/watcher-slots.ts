@@ -1,4 +1,4 @@
-// How many streams there are at once: each has a slot, and gives it back whatever becomes of it.
+// Limits concurrent streams: each takes a slot, and releases it however it ends.
 
 import { Code, ConnectError } from "@connectrpc/connect";
 
@@ -11,12 +11,11 @@ export class WatcherSlots {
     this.#maxWatchers = maxWatchers;
   }
 
-  /** How many are taken. */
   get taken(): number {
     return this.#taken;
   }
 
-  /** The stream with a slot of its own, until it ends or its watcher is gone. */
+  /** Holds a slot for the stream until it ends or its watcher disconnects. */
   async *hold<T>(signal: AbortSignal, stream: AsyncIterable<T>): AsyncGenerator<T> {
     this.#take();
     let isHeld = true;
@@ -24,7 +23,7 @@ export class WatcherSlots {
       if (isHeld) this.#taken -= 1;
       isHeld = false;
     };
-    // Who is gone while an answer waits to be sent never asks for the next one.
+    // A watcher that disconnects while a message waits to be sent never resumes this generator.
     signal.addEventListener("abort", release, { once: true });
     try {
       yield* stream;

@@ -1,5 +1,5 @@
-// How commands ask a running agent: its admin service, with one deadline, and every failure as one
-// line that says what to do.
+// The commands' client for an agent's admin service. A call has one deadline, and each failure
+// becomes one line that says what to do.
 
 import type { SecureContextOptions } from "node:tls";
 import { type CallOptions, type Client, createClient, type Interceptor } from "@connectrpc/connect";
@@ -16,13 +16,13 @@ import { readText } from "./file-text.js";
 import { type OutputFlags, withOutputFlags } from "./output/answer-output.js";
 import { usage } from "./usage.js";
 
-/** The agent says by then which member did not answer. */
+/** Extra time for the agent to report which member did not answer. */
 export const AGENT_GRACE_MS = 2_000;
 
-/** How long an agent may take to answer, unless told otherwise. */
+/** The default of `--timeout`. */
 const DEFAULT_TIMEOUT_MS = 5_000;
 
-/** Which agent is asked, and how. */
+/** The flags that select an agent and say how to connect to it. */
 export interface ConnectionFlags {
   readonly admin: string;
   readonly timeout: number;
@@ -38,7 +38,7 @@ export interface ClientFlags extends ConnectionFlags, OutputFlags {}
 /** A client of the admin service. */
 export type AdminClient = Client<typeof AdminService>;
 
-/** A command that asks an agent, with the flags that all of them have. */
+/** Creates a command that calls an agent, with the flags that such commands share. */
 export function clientCommand(name: string, { timeoutMs = DEFAULT_TIMEOUT_MS } = {}): Command {
   const command = new Command(name)
     .addOption(
@@ -68,7 +68,7 @@ function fileFlag(flags: string, description: string): Option {
   return option.env(`GOSSIP_${name}`);
 }
 
-/** Asks the agent one thing. */
+/** Makes one call to the agent. */
 export async function ask<T>(
   flags: ConnectionFlags,
   call: (client: AdminClient, options: CallOptions) => Promise<T>,
@@ -81,8 +81,8 @@ export async function ask<T>(
 }
 
 /**
- * Follows a stream of the agent's until it ends, the reader breaks off, or `quit` is aborted. That an agent is there at
- * all is asked first: a stream on which nothing happens says nothing.
+ * Reads a stream from the agent until it ends, the reader stops, or `quit` aborts. Checks the
+ * agent's health first, because a quiet stream does not show whether an agent is there.
  */
 export async function* follow<T>(
   flags: ConnectionFlags,
@@ -131,7 +131,7 @@ async function tlsOf({
   if (tlsCa === undefined) return undefined;
   return {
     ca: await readPem(tlsCa, "--tls-ca"),
-    // Both, whatever NODE_OPTIONS say.
+    // Sets both bounds, so that NODE_OPTIONS cannot change them.
     minVersion: "TLSv1.3",
     maxVersion: "TLSv1.3",
     ...(tlsCert !== undefined && { cert: await readPem(tlsCert, "--tls-cert") }),
@@ -158,12 +158,12 @@ function bearing(token: string): Interceptor {
   };
 }
 
-/** A date has whole seconds, and takes a while to come here. */
+/** Smaller offsets are ignored: the Date header has whole seconds, and takes time to arrive. */
 const NEAR_MS = 3_000;
-/** How far the clock of each agent is ahead of ours, as its last answer said. */
+/** How far each agent's clock is ahead of ours, according to its last response. */
 const clockLeadsMs = new Map<string, number>();
 
-/** The time of day at the agent, by which all times are that it tells. */
+/** The current time by the agent's clock, which all its timestamps use. */
 export function agentNowMs({ admin }: Pick<ConnectionFlags, "admin">): number {
   return Date.now() + (clockLeadsMs.get(admin) ?? 0);
 }
@@ -172,13 +172,13 @@ function clocked(admin: string): Interceptor {
   return (next) => async (request) => {
     const response = await next(request);
     const leadMs = Date.parse(response.header.get("date") ?? "") - Date.now();
-    // An agent that says no date has ours.
+    // Without a Date header, assume that the clocks agree.
     clockLeadsMs.set(admin, Math.abs(leadMs) > NEAR_MS ? leadMs : 0);
     return response;
   };
 }
 
-/** True for what is written like an address rather than a name. */
+/** Whether the text looks like an address rather than a name. */
 export function isAddress(text: string): boolean {
   return parseAddress(text) !== undefined;
 }

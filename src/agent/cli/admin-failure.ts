@@ -1,4 +1,4 @@
-// What went wrong when an agent was asked, as one line that says what to do.
+// Turns a failed call to an agent into one line that says what to do.
 
 import { Code, ConnectError } from "@connectrpc/connect";
 import { printable, thrownCause, thrownCode, thrownTogether } from "gossip/internal/peer.js";
@@ -6,14 +6,14 @@ import { CommandFailed } from "./command-failed.js";
 import { EXIT_FAILURE, EXIT_NO_AGENT, EXIT_REFUSED } from "./exit-codes.js";
 import { formatDuration } from "./output/output.js";
 
-/** The agent answered, and the answer is no. */
+/** The agent answered, and refused the call. */
 export class AdminRefusal extends CommandFailed {
   constructor(message: string, cause?: unknown) {
     super(message, { exitCode: EXIT_REFUSED, cause });
   }
 }
 
-/** What the agent itself says no with; its words say why. */
+/** The codes with which the agent refuses a call; its message gives the reason. */
 const REFUSALS: ReadonlySet<Code> = new Set([
   Code.AlreadyExists,
   Code.FailedPrecondition,
@@ -67,7 +67,7 @@ export function adminFailure(
   );
 }
 
-/** What to do where a handshake with the agent failed; undefined for what is not of TLS. */
+/** Advice for a failed TLS handshake; undefined for other errors. */
 function tlsFaultOf(systemCode: string | undefined): string | undefined {
   if (
     systemCode === "ERR_SSL_WRONG_VERSION_NUMBER" ||
@@ -95,18 +95,18 @@ const UNREACHABLE: ReadonlySet<string> = new Set([
   "ESERVFAIL",
 ]);
 
-/** The system's code of the error at the bottom, such as ECONNREFUSED. */
+/** The system code of the root cause, such as ECONNREFUSED. */
 function systemCodeOf(error: unknown): string | undefined {
   const code = thrownCode(error);
   if (code !== undefined) return code;
-  // Node tries every address of a name, and gives the failures of all.
+  // Node tries every address of a name, and reports all the failures together.
   const [first] = thrownTogether(error) ?? [];
   if (first !== undefined) return systemCodeOf(first);
   const cause = thrownCause(error);
   return cause === undefined ? undefined : systemCodeOf(cause);
 }
 
-/** What is made of the answers of other servers: they have no words of the service. */
+/** The error messages that result from the responses of other servers. */
 const FOREIGN_MESSAGE = /^(|HTTP \d+|unsupported content type .*)$/;
 
 /** Whether the service wrote that error. */

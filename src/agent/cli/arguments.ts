@@ -44,7 +44,7 @@ export function parseCount(text: string): number {
   throw new InvalidArgumentError("Write a whole number from 1 to 999999999.");
 }
 
-/** A filter for members, as it is written; the agent reads it again. A member has to pass each that is given. */
+/** Validates a member filter, and keeps its text for the agent. Repeated filters are joined with `and`. */
 export function parseFilter(text: string, before = ""): string {
   const fault = faultOf(() => predicateOf(text));
   if (fault !== undefined) throw new InvalidArgumentError(fault);

@@ -1,4 +1,4 @@
-// What a command throws when it did what it was asked, and the outcome is a failure.
+// The error of a command that ran and failed.
 
 import { EXIT_FAILURE, type ExitCode } from "./exit-codes.js";
 
@@ -6,7 +6,6 @@ import { EXIT_FAILURE, type ExitCode } from "./exit-codes.js";
 export class CommandFailed extends Error {
   override readonly name = "CommandFailed";
 
-  /** With what the process ends. */
   readonly exitCode: ExitCode;
 
   constructor(

@@ -1,30 +1,30 @@
-// The connections that commands and checks make: to where they are told and nowhere else, whatever proxy
-// or leniency the environment asks for, and within their time.
+// Connections for commands and checks. They have a timeout, and ignore the environment's proxy and
+// TLS leniency settings.
 
 import type { ClientRequestArgs } from "node:http";
 import { isIP, type Socket } from "node:net";
 import { connect as connectTls, type SecureContextOptions, type TLSSocket } from "node:tls";
 import { connectSocket, Dial, NameResolver } from "gossip/internal/peer.js";
 
-/** How a connection is made. */
+/** The options of a connection. */
 export interface DirectSetup {
-  /** How long it may take until it is there. */
+  /** The connect timeout. */
   readonly timeoutMs: number;
-  /** Calls it off. */
+  /** Cancels the attempt. */
   readonly signal?: AbortSignal | undefined;
-  /** Has it speak TLS, and whom it then trusts: by default those that Node does. */
+  /** Enables TLS. Trusts Node's authorities unless `ca` is set. */
   readonly tls?: SecureContextOptions | undefined;
 }
 
 type CreateConnection = NonNullable<ClientRequestArgs["createConnection"]>;
 
-/** For `createConnection` of a request: no agent is used then, and so none that knows of proxies. */
+/** A request's `createConnection`. Such a request uses no HTTP agent, and therefore no proxy. */
 export function directConnection({ timeoutMs, signal, tls }: DirectSetup): CreateConnection {
   return ({ host, port }, onCreated) => {
     const name = (host ?? "").replace(/^\[(.*)\]$/, "$1");
     const fail = (error: Error): void => {
       stop();
-      // The type says that there is a socket in any case.
+      // The type requires a socket even with an error.
       onCreated(error, undefined as never);
     };
     const succeed = (socket: Socket): void => {
@@ -56,15 +56,14 @@ export function directConnection({ timeoutMs, signal, tls }: DirectSetup): Creat
   };
 }
 
-/** What comes of a handshake. */
 interface HandshakeEnd {
   succeed(socket: Socket): void;
   fail(error: Error): void;
 }
 
 /**
- * The whole check of who answers, also where NODE_TLS_REJECT_UNAUTHORIZED would have none. The socket is handed
- * over once it is secure: a request that waits on it may learn that it closed before it learns why.
+ * Always verifies the server, whatever NODE_TLS_REJECT_UNAUTHORIZED says. The socket is handed over
+ * only once it is secure: a waiting request could see it close before it sees the error.
  */
 function secured(
   socket: Socket,

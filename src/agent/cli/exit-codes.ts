@@ -1,12 +1,12 @@
 // The exit codes of every command, and what each means.
 
-/** It did what was asked. */
+/** The command succeeded. */
 export const EXIT_OK = 0;
-/** It could not do what was asked. */
+/** The command failed. */
 export const EXIT_FAILURE = 1;
-/** It was not asked rightly: an unknown flag, a value that cannot be. */
+/** A usage error, such as an unknown flag or an invalid value. */
 export const EXIT_USAGE = 2;
-/** No agent answered where one was asked for. */
+/** No agent answered at the admin address. */
 export const EXIT_NO_AGENT = 3;
 /** The agent answered, and refused. */
 export const EXIT_REFUSED = 4;
@@ -22,7 +22,7 @@ export type ExitCode =
   | typeof EXIT_REFUSED
   | typeof EXIT_CRITICAL;
 
-/** What each means; docs/CLI.md has the same table. */
+/** The meaning of each code; docs/CLI.md has the same table. */
 export const EXIT_MEANINGS: Readonly<Record<ExitCode, string>> = {
   [EXIT_OK]: "success",
   [EXIT_FAILURE]: "the command failed",

@@ -1,4 +1,4 @@
-// The files that a command is told to read, as text: files or pipes, and never without a bound.
+// Reads the files and pipes that a user names, as text of bounded size.
 
 import {
   readRegularFile,
@@ -13,12 +13,12 @@ import { pipeText } from "./pipe-text.js";
 /** A file of settings is far smaller. */
 const MAX_TEXT_BYTES = 1_048_576;
 
-/** What is wrong with a file, in words that go on from its name; or its text. */
+/** A file's text, or a fault that is worded to follow the file's name. */
 export type FileText =
   | { readonly type: "text"; readonly text: string }
   | { readonly type: "fault"; readonly fault: string; readonly cause?: unknown };
 
-/** Reads a file that a user named, of which a link may be the name. */
+/** Reads a file that a user named, following symbolic links. */
 export async function fileText(path: string): Promise<FileText> {
   try {
     const piped = await pipeText(path, MAX_TEXT_BYTES);
@@ -32,7 +32,7 @@ export async function fileText(path: string): Promise<FileText> {
   }
 }
 
-/** The text of a file with a key, a certificate or a token; fails with its fault and that advice. */
+/** Reads a key, certificate or token file. Fails with the fault and `advice`. */
 export async function readText(path: string, advice: string): Promise<string> {
   const piped = await pipeText(path, MAX_TEXT_BYTES).catch(() => undefined);
   if (piped?.type === "text") return strictPem(piped.text);

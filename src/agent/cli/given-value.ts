@@ -1,4 +1,4 @@
-// The value that a command sends: its argument, a file, or its standard input; and what is JSON of it.
+// Reads the value that a command sends from its argument, a file or standard input, as JSON or bytes.
 
 import { fstatSync } from "node:fs";
 import type { MessageInitShape } from "@bufbuild/protobuf";
@@ -10,7 +10,7 @@ import { CommandFailed } from "./command-failed.js";
 import { jsonOrBytes } from "./json-or-bytes.js";
 import { usage } from "./usage.js";
 
-/** As much as one request can carry. */
+/** The size limit of one request. */
 const MAX_VALUE_BYTES = 1_048_576;
 
 /** The flags of a command that sends a value. */
@@ -19,7 +19,7 @@ export interface ValueFlags {
   readonly raw?: true;
 }
 
-/** Adds the argument and the flags by which a value is given. */
+/** Adds the argument and the flags that supply a value. */
 export function takingValue(command: Command): Command {
   return command
     .argument(
@@ -30,7 +30,7 @@ export function takingValue(command: Command): Command {
     .option("--raw", "send the value as bytes, even if it is JSON");
 }
 
-/** The value as a message; a user gives it in one way, or none. */
+/** The value as a message. At most one source may be given. */
 export async function givenValue(
   text: string | undefined,
   { file, raw }: ValueFlags,
@@ -39,7 +39,7 @@ export async function givenValue(
     throw usage("a value and --file cannot both be sent: give one of them");
   }
   if (text === undefined && file === undefined) {
-    // Reading it unasked would hang or rob a script whose own input this is.
+    // Reading it unasked could hang, or consume the input of the calling script.
     if (hasPipedInput()) warn("no value is sent: to send the standard input, give - as the value");
     return {};
   }

@@ -2,7 +2,7 @@
 
 import { InvalidArgumentError, Option } from "commander";
 
-/** What the flag gives. */
+/** The parsed headers. */
 export interface HeaderFlags {
   readonly messageHeader?: Record<string, string>;
 }

@@ -10,13 +10,13 @@ import {
   EXIT_USAGE,
 } from "./exit-codes.js";
 
-/** What is taught of a command. */
+/** The extra help of a command. */
 export interface Lesson {
   /** Command lines, with what each does. */
   readonly examples: readonly (readonly [command: string, meaning: string])[];
   /** Paragraphs, wrapped by hand. */
   readonly text?: string;
-  /** What it means that it could not do what was asked, where more can be said. */
+  /** A more specific meaning of exit code 1. */
   readonly failure?: string;
   /** Whether it asks a running agent, which may be absent or refuse. */
   readonly asksAgent?: boolean;

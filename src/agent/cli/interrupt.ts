@@ -1,8 +1,8 @@
-// The end of a command that goes on until it is told to end.
+// Ends commands that run until they are interrupted.
 
 import { EXIT_OK } from "./exit-codes.js";
 
-/** From now on, Ctrl-C and SIGTERM are how the command is meant to end. */
+/** Makes Ctrl-C and SIGTERM exit with code 0. */
 export function endOnSignal(): void {
   for (const signal of ["SIGINT", "SIGTERM"] as const)
     process.once(signal, () => process.exit(EXIT_OK));

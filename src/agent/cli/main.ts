@@ -8,14 +8,14 @@ import { CommandFailed } from "./command-failed.js";
 import { EXIT_FAILURE, EXIT_OK, EXIT_USAGE, type ExitCode } from "./exit-codes.js";
 import { rootCommand } from "./root-command.js";
 
-// Keys of metadata and of filters are people's own, also `__proto__`: what reads messages fills plain objects with them.
-// Node's flag --disable-proto=delete does the same.
+// Metadata and filter keys are user input and may be `__proto__`, and the message decoder puts them
+// in plain objects. Node's flag --disable-proto=delete does the same.
 Reflect.deleteProperty(Object.prototype, "__proto__");
 
 /** Runs the command and gives the exit code; a failure is one line, without a stack trace. */
 async function run(argv: readonly string[]): Promise<ExitCode> {
   try {
-    // An agent runs for long, and is not to hold the code of all other commands.
+    // An agent is long-lived, and should not keep the code of the other commands in memory.
     const root =
       argv[2] === "agent"
         ? rootCommand([agentCommand()])
@@ -36,14 +36,14 @@ function isUsageError(error: GossipError): boolean {
   return error.code.startsWith("INVALID_") || error.code === "TOO_MANY_SEEDS";
 }
 
-// A reader that has seen enough, such as `head`, is no failure; a full disk is one.
+// A reader that closes the pipe early, such as `head`, is not a failure; a full disk is.
 process.stdout.on("error", (error: NodeJS.ErrnoException) => {
   if (error.code === "EPIPE") process.exit(EXIT_OK);
   process.stderr.write(`gossip: the output cannot be written: ${error.message}\n`);
   process.exit(EXIT_FAILURE);
 });
 
-// What went wrong is told by the exit code too, wherever its words cannot be written.
+// If the error cannot be written, the exit code still reports it.
 process.stderr.on("error", () => {});
 
 process.exitCode = await run(process.argv);

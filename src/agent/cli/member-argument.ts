@@ -1,5 +1,5 @@
-// The argument `<member>` of a command: an address, or a name that only one member has. Of those that are there and
-// those that are dead one kind is meant first: who came back under another address is remembered under the old one too.
+// The `<member>` argument of a command: an address, or a unique name. A command prefers either live or dead
+// members, because a member that came back at a new address is still listed as dead at the old one.
 
 import { bracketsHint, printable } from "gossip/internal/peer.js";
 import { type Member, MemberStatus } from "../gen/gossip/admin/v1/admin_pb.js";
@@ -7,7 +7,7 @@ import { type ClientFlags, isAddress } from "./admin-client.js";
 import { AdminRefusal } from "./admin-failure.js";
 import { listAll } from "./member-list.js";
 
-/** The address of the member that is meant: one that lives, or one that is dead, where there is any. */
+/** Resolves the argument to an address, preferring live or dead members according to `meant`. */
 export async function addressOf(
   member: string,
   flags: ClientFlags,

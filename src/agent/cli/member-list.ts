@@ -1,4 +1,4 @@
-// All members that an agent lists: more than fit into one answer come in several.
+// Fetches an agent's whole member list, which may take several pages.
 
 import type { MessageInitShape } from "@bufbuild/protobuf";
 import type {
@@ -7,7 +7,7 @@ import type {
 } from "../gen/gossip/admin/v1/admin_pb.js";
 import { ask, type ConnectionFlags } from "./admin-client.js";
 
-/** Asks until there are no more. */
+/** Requests pages until the list is complete. */
 export async function listAll(
   request: MessageInitShape<typeof ListMembersRequestSchema>,
   flags: ConnectionFlags,

@@ -68,7 +68,7 @@ export function program(): Command {
   return root;
 }
 
-/** `gossip completion`, and the hidden command that its scripts ask. */
+/** Adds `gossip completion`, and the hidden command that its scripts call. */
 function addCompletion(root: Command): void {
   tab(root, { completionCommandName: "completion" });
   const command = root.commands.find((known) => known.name() === "completion");

@@ -1,4 +1,4 @@
-// `gossip` itself, and how all of its commands fail.
+// The root command `gossip`, and the error format that all commands share.
 
 import { Command } from "commander";
 import { withoutPrivateKey } from "gossip/internal/peer.js";
@@ -16,13 +16,13 @@ export function rootCommand(commands: readonly Command[]): Command {
   return root;
 }
 
-/** The command and its own commands, with the settings of the root. */
+/** Applies the root's settings to the command and its subcommands. */
 function inheriting(command: Command, root: Command): Command {
   for (const child of command.commands) inheriting(child, root);
   return command.copyInheritedSettings(root);
 }
 
-/** Commander's words in the form of every other failure: one line that says what to do. */
+/** Formats Commander's errors like every other failure: one line that says what to do. */
 function oneLine(text: string): string {
   const words = withoutPrivateKey(text)
     // The value of a mistyped flag may be a secret.

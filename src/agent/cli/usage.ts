@@ -1,8 +1,8 @@
-// Errors of usage: what was asked for cannot be.
+// Usage errors: invalid flags, arguments or settings.
 
 import { GossipError } from "gossip/internal/peer.js";
 
-/** One line, exit code 2. */
+/** An error that prints as one line, and exits with code 2. */
 export function usage(message: string, cause?: unknown): GossipError {
   return new GossipError("INVALID_OPTION", message, { cause });
 }

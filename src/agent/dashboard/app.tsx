@@ -1,4 +1,4 @@
-// The page around the views: navigation, what is known of the agent, and whether it answers.
+// The frame around the views: navigation, the agent's details, and its connection state.
 
 import { WHOLE_LIST } from "./model/member-list.js";
 import { route } from "./model/route.js";
@@ -17,7 +17,7 @@ import { StateView } from "./views/state-view.js";
 import { TimelineView } from "./views/timeline-view.js";
 import { TopicsView } from "./views/topics-view.js";
 
-/** All of the page. */
+/** The whole page. */
 export function App() {
   return (
     <>
@@ -36,7 +36,7 @@ export function App() {
   );
 }
 
-/** A button, and not a link within the page, since the hash of the page names the view. */
+/** Called by a button, not an in-page link, because the URL hash selects the view. */
 function skip(): void {
   document.getElementById("main")?.focus();
 }

@@ -1,4 +1,4 @@
-// The start of the page: styles, the session with the agent, and the first drawing.
+// The page's entry point: loads the styles, starts the session with the agent, and renders.
 
 import "./styles/tokens.css";
 import "./styles/base.css";

@@ -1,5 +1,5 @@
-// A peer's open links: decides which frames go out at once and which wait for the reader, and charges the
-// caller at the other end for those that wait.
+// A peer's open links. Decides which frames are sent at once and which wait for the reader, and
+// charges the waiting bytes to the remote caller.
 
 import type { CallerAccounts } from "../../core/base/caller-accounts.js";
 import type { Holder } from "../../core/base/caller-shares.js";
@@ -9,19 +9,19 @@ import { longestRecordBytes } from "../../core/membership/record-size.js";
 import type { Link } from "../../transport/transport.js";
 import { SendQueue } from "./send-queue.js";
 
-/** Of records on their way over one link: as much as a fast network holds in a round trip. */
+/** The bytes of records in flight on one link: what a fast network carries in a round trip. */
 const WINDOW_BYTES = 262_144;
 
-/** A link with less that waits does not count among those that all wait for. */
+/** A link with fewer waiting bytes is not charged to the account that all links share. */
 const COUNTED_BYTES = 4_096;
 
-/** What open links are made from. */
+/** The dependencies of {@link OpenLinks}. */
 export interface OpenLinksOptions {
   readonly limits: Limits;
   readonly accounts: CallerAccounts;
-  /** The bytes of a frame that goes out now. */
+  /** Encodes a frame that is sent now. */
   encode(frame: Frame, to: string): Uint8Array;
-  /** A link was closed, since its reader does not keep up. */
+  /** Called after a link was closed because its reader is too slow. */
   onTooSlow(linkId: number): void;
 }
 
@@ -29,26 +29,26 @@ export interface OpenLinksOptions {
 export interface OpenLink extends Holder {
   readonly id: number;
   readonly link: Link;
-  /** Who is charged for it. */
+  /** The caller that is charged for the link. */
   readonly caller: string;
-  /** Who is at its other end, as far as it has told. */
+  /** The address of the remote peer, as far as it has declared one. */
   partner: string;
   hasSaidHello: boolean;
-  /** Records that go once the link has taken what is before them. */
+  /** Records that wait until the link has drained. */
   readonly waiting: SendQueue;
-  /** Messages of applications that wait elsewhere. */
+  /** The bytes of application messages that are held elsewhere for this link. */
   messageBytes: number;
 }
 
 /** Sends on links, and closes those that are not read. */
 export class OpenLinks {
-  /** What may wait on a link: two of the longest records always may, or their member would never be heard of. */
+  /** The unsent bytes allowed per link: at least two of the longest records, or their member could not spread. */
   readonly maxUnsentBytes: number;
-  /** With more than this on its way, records wait. */
+  /** Records wait while more than this is in flight. */
   readonly #windowBytes: number;
   readonly #options: OpenLinksOptions;
   readonly #links = new Map<number, OpenLink>();
-  /** Of the links of others, among all that there may be. */
+  /** The slots that inbound links hold in the shared limit. */
   readonly #places = new Map<number, Holder>();
   #isStopped = false;
 
@@ -63,16 +63,16 @@ export class OpenLinks {
     return this.#links.get(id);
   }
 
-  /** The most bytes that wait on one link for its reader. */
+  /** The largest number of unsent bytes on any link. */
   get unsentBytes(): number {
     let most = 0;
     for (const { link } of this.#links.values()) most = Math.max(most, link.unsentBytes);
     return most;
   }
 
-  /** Whether there is a place for a link of another, which it has until it is released, or `letGo` is called. */
+  /** Takes a slot for an inbound link; false if there is no room. The link keeps it until `release` or `letGo`. */
   takePlace(id: number, { caller }: Link, letGo: () => void): boolean {
-    // Where there are no addresses nobody can be told from others, and the core counts alone.
+    // Without addresses, callers cannot be distinguished, and only the core's limit applies.
     if (caller === undefined) return true;
     const { inboundLinks } = this.#options.accounts;
     if (inboundLinks.makeRoomFor(caller) === "none") return false;
@@ -105,7 +105,7 @@ export class OpenLinks {
     this.#links.set(id, open);
   }
 
-  /** The link is no more, or is to end. */
+  /** Releases the accounts of a link that has ended or is about to, and returns the link. */
   release(id: number): Link | undefined {
     const open = this.#links.get(id);
     if (open === undefined) return undefined;
@@ -118,7 +118,7 @@ export class OpenLinks {
     return open.link;
   }
 
-  /** Records are many: they wait for their turn, so that all else goes past them. */
+  /** Sends a frame. Records are numerous, so they queue and let all other frames pass. */
   send(id: number, frame: Frame): void {
     const open = this.#links.get(id);
     if (open === undefined) return;
@@ -133,7 +133,7 @@ export class OpenLinks {
     if (waiting.length > maxMembers + maxDeadMembers) this.#letGo(id);
   }
 
-  /** The link has taken some of what was sent. */
+  /** Sends the waiting records after the link has drained. */
   sendWaiting(id: number): void {
     const open = this.#links.get(id);
     if (open === undefined) return;
@@ -145,7 +145,7 @@ export class OpenLinks {
     this.#countUnsent(open);
   }
 
-  /** So many bytes of messages wait for that link, or have come on it and are not complete. */
+  /** Records the bytes of messages that wait for this link, or have arrived on it incomplete. */
   onMessagesHeld(id: number, bytes: number): void {
     const open = this.#links.get(id);
     if (open === undefined || open.messageBytes === bytes) return;
@@ -153,7 +153,7 @@ export class OpenLinks {
     this.#countUnsent(open);
   }
 
-  /** Does nothing any more. */
+  /** Stops sending, and forgets all links. */
   stop(): void {
     this.#isStopped = true;
     this.#links.clear();
@@ -167,15 +167,15 @@ export class OpenLinks {
   }
 
   #countUnsent(open: OpenLink): void {
-    // One that was let go as it was sent to holds nothing any more.
+    // A link that was closed during the send holds nothing any more.
     if (this.#links.get(open.id) !== open) return;
     const bytes = open.link.unsentBytes + open.waiting.byteLength + open.messageBytes;
-    // What leaves at once is not worth the count.
+    // Small amounts drain at once, and are not worth counting.
     const counted = bytes < COUNTED_BYTES ? 0 : bytes;
     this.#options.accounts.unsentBytesOfAll.hold(open, open.caller, counted);
   }
 
-  /** A reader that does not keep up is let go: its memory is its own, and so is ours. */
+  /** Closes a link whose reader is too slow, so that it cannot use up this peer's memory. */
   #letGo(id: number): void {
     const link = this.release(id);
     if (link === undefined) return;

@@ -1,17 +1,17 @@
-// Which known name a mistyped one is most like.
+// Suggests the known name that is closest to a mistyped one.
 
 import type * as v from "valibot";
 
-/** What of a schema says which keys it knows. */
+/** The part of a schema that lists its keys. */
 interface Shape {
   readonly entries?: Readonly<Record<string, Shape>>;
   readonly wrapped?: Shape;
 }
 
-/** Of all pairs of letters in two names, so many have to be in both. */
+/** The minimum share of letter pairs that two names must have in common. */
 const ALIKE = 0.5;
 
-/** Of the keys that the schema knows where that key was found, the one that is most like it; undefined where none is. */
+/** The schema's closest key to the issue's unknown key, at the same level; undefined if none is close. */
 export function likelyKey(
   schema: v.GenericSchema,
   issue: v.BaseIssue<unknown>,
@@ -23,7 +23,7 @@ export function likelyKey(
   return mostLike(name, Object.keys(entriesOf(shape) ?? {}));
 }
 
-/** The one of these that is most like that name; undefined where none is. */
+/** The entry of `known` that is closest to `name`; undefined if none is close. */
 export function mostLike(name: string, known: readonly string[]): string | undefined {
   const [likeliest] = known
     .map((each) => ({ each, share: sharedPairs(name, each) }))

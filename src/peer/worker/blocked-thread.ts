@@ -1,13 +1,13 @@
 // Whether the application's thread is blocked, as the worker sees it. That thread counts heartbeats in shared memory.
 
-/** The application's thread counts so often. */
+/** How often the application's thread increments the heartbeat counter. */
 export const HEARTBEAT_MS = 1_000;
-/** Without a heartbeat for so long it is blocked. */
+/** The thread counts as blocked after this long without a heartbeat. */
 const BLOCKED_MS = 1_500;
 /** A thread that blocks again within this time counts as blocked until it has run for this long without a block. */
 const CALM_MS = 10_000;
 
-/** Follows the heartbeats. It is to be asked about once for each. */
+/** Tracks the heartbeats. Call `check` at least once per heartbeat period. */
 export class BlockedThread {
   readonly #heartbeats: Int32Array;
   #count = 0;
@@ -21,10 +21,10 @@ export class BlockedThread {
     this.#checkedAtMs = now;
   }
 
-  /** Whether it counts as blocked now. Each change moves keys, so a busy thread must not flap. */
+  /** Whether the thread counts as blocked now. Each change moves keys, so a busy thread must not flap. */
   check(now: number): boolean {
     const count = Atomics.load(this.#heartbeats, 0);
-    // After a longer time the whole process may have stood still, and the heartbeat is about to come.
+    // Cap the interval: the whole process may have been paused, and the heartbeat is about to come.
     const passedMs = Math.min(now - this.#checkedAtMs, HEARTBEAT_MS);
     const wasSilent = this.#silentMs >= BLOCKED_MS;
     this.#silentMs = count === this.#count ? this.#silentMs + passedMs : 0;

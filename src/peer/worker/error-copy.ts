@@ -1,15 +1,15 @@
-// Errors on their way from the worker. One that is merely cloned loses its class, its code and those of its causes.
+// Copies errors across threads. A structured clone would lose an error's class, its code and those of its causes.
 
 import { GossipError, type GossipErrorCode } from "../../core/base/errors.js";
 import { thrownCause, thrownText } from "../../core/base/thrown.js";
 
-/** Causes may run in a circle. */
+/** Causes may form a cycle. */
 const MOST_CAUSES = 8;
 
 /** An error as plain data. */
 export interface ErrorCopy {
   readonly message: string;
-  /** Of a `GossipError`. */
+  /** Set only for a `GossipError`. */
   readonly code: GossipErrorCode | undefined;
   /** Such as Node's `code`, `errno` and `syscall`. */
   readonly fields: object;
@@ -35,12 +35,12 @@ export function errorOf({ message, code, fields, cause }: ErrorCopy): Error {
   return Object.assign(error, fields);
 }
 
-/** The arguments of a notice, as they are sent: an error is in them as a `cause`. */
+/** Prepares a notice's arguments for sending, by copying each `cause`. */
 export function withCausesCopied(argv: readonly unknown[]): readonly unknown[] {
   return withCauses(argv, copyOf);
 }
 
-/** The arguments of a notice, as they were given. */
+/** Restores each `cause` in a notice's arguments. */
 export function withCausesRestored(argv: readonly unknown[]): readonly unknown[] {
   return withCauses(argv, (cause) => errorOf(cause as ErrorCopy));
 }

@@ -1,5 +1,5 @@
-// Calls between the application's thread and the worker. The application may wait for the worker, which answers at once.
-// The worker waits for the application only when that is too far behind.
+// Calls between the application's thread and the worker. The application may wait for the worker,
+// which answers at once. The worker waits for the application only when its backlog is too large.
 
 import { MessageChannel, type MessagePort, receiveMessageOnPort } from "node:worker_threads";
 import { GossipError } from "../../core/base/errors.js";
@@ -13,14 +13,14 @@ import {
   withCausesRestored,
 } from "./error-copy.js";
 
-/** What may wait for a blocked application. Beyond it the worker stands still too, as a peer without one would. */
+/** The backlog limit for a blocked application. Beyond it the worker pauses too, as a peer without a worker would. */
 export const MAX_BACKLOG_BYTES = 64 * 1_024 * 1_024;
-/** What a notice counts for beside its payload. */
+/** The size charged for a notice, in addition to its payload. */
 const NOTICE_BYTES = 512;
-/** A worker that does not answer in so many waits, each so long, has ended. */
+/** A worker that does not answer within this many waits counts as ended. */
 const ANSWER_WAITS = 300;
 const ANSWER_WAIT_MS = 100;
-/** Places in the shared memory: a count of answers, the bytes that wait, and a count that wakes a worker that stands still. */
+/** Indexes in the shared memory: the answer count, the backlog in bytes, and a counter that wakes a paused worker. */
 const [ANSWERS, BACKLOG, BELL] = [0, 1, 2];
 const STOPPED = "the peer's worker thread does not answer: start a new peer";
 
@@ -31,7 +31,7 @@ type Answer = { readonly type: "answer"; readonly id: number } & (
   | { readonly value: unknown }
   | { readonly error: ErrorCopy }
 );
-/** How the caller wants the answer: not at all, while it waits, or later. */
+/** A call to the worker. `answer` says whether the caller wants no answer, blocks for it, or awaits it. */
 type Order = {
   readonly id: number;
   readonly call: Call;
@@ -41,7 +41,7 @@ type Report =
   | { readonly type: "notices"; readonly calls: readonly Call[]; readonly bytes: number }
   | Answer;
 
-/** What the worker's end is made from; the ports are to be transferred. */
+/** The handles for the worker's end. The ports must be transferred. */
 export interface ChannelHandles {
   readonly port: MessagePort;
   readonly answers: MessagePort;
@@ -87,7 +87,7 @@ export class ApplicationEnd<Calls extends Offer<Calls>> {
     ...argv: Parameters<Calls[Name]>
   ): ReturnType<Calls[Name]> {
     const answer = this.#answerTo(this.#order([name, argv], "now"));
-    // The application acts on the answer, so it must not be behind on what led to it.
+    // The application acts on the answer, so it must also see the notices that preceded it.
     this.#catchUpSoon();
     return resultOf(answer);
   }
@@ -106,7 +106,7 @@ export class ApplicationEnd<Calls extends Offer<Calls>> {
     return resultOf<Result>(await answer);
   }
 
-  /** Deals with all that the worker has told so far. False within a notice: the others wait for its end. */
+  /** Handles all notices received so far. Returns false inside a notice: the others wait until it ends. */
   catchUp(): boolean {
     if (this.#isRunning) return false;
     for (let next = receiveMessageOnPort(this.#port); next; next = receiveMessageOnPort(this.#port))
@@ -122,7 +122,7 @@ export class ApplicationEnd<Calls extends Offer<Calls>> {
     for (const resolve of this.#awaited.values()) resolve(undefined);
   }
 
-  /** Returns the number that the answer will have. */
+  /** Returns the id that the answer will have. */
   #order(call: Call, answer: Order["answer"]): number {
     this.#lastId += 1;
     try {
@@ -141,7 +141,7 @@ export class ApplicationEnd<Calls extends Offer<Calls>> {
     for (let waits = 0; !this.isClosed && waits < ANSWER_WAITS; ) {
       const count = Atomics.load(shared, ANSWERS);
       const answer: Answer | undefined = receiveMessageOnPort(this.#answers)?.message;
-      // Another is the late answer to a call that was given up.
+      // Any other id is a late answer to a call that timed out.
       if (answer?.id === id) return answer;
       if (answer !== undefined) continue;
       if (Atomics.wait(shared, ANSWERS, count, ANSWER_WAIT_MS) === "timed-out") waits += 1;
@@ -154,7 +154,7 @@ export class ApplicationEnd<Calls extends Offer<Calls>> {
     Atomics.notify(this.handles.shared, BELL);
   }
 
-  /** Not within the application's call. Until then all stays in the backlog: a blocked thread may call for ever. */
+  /** Runs after the application's call. Until then notices stay in the backlog: a blocked thread may call forever. */
   #catchUpSoon(): void {
     if (this.#isCatchUpDue) return;
     this.#isCatchUpDue = true;
@@ -198,20 +198,20 @@ export class WorkerEnd<Notices extends Offer<Notices>> {
     this.#handles = handles;
   }
 
-  /** Takes the application's calls from now on. */
+  /** Starts serving the application's calls. */
   serve(calls: object): void {
     this.#offer = calls;
     this.#handles.port.on("message", (order: Order) => this.#carryOut(order));
   }
 
-  /** Notices of one turn go together. */
+  /** Queues a notice. The notices of one turn are sent together. */
   notify<Name extends keyof Notices>(name: Name, ...argv: Parameters<Notices[Name]>): void {
     if (this.#calls.length === 0) queueMicrotask(() => this.#endTurn());
     this.#calls.push([name, withCausesCopied(argv)]);
     this.#bytes += NOTICE_BYTES;
   }
 
-  /** The last notice holds so many bytes of an application's data. */
+  /** Adds the size of the last notice's payload to the backlog. */
   charge(bytes: number): void {
     this.#bytes += bytes;
   }
@@ -232,7 +232,7 @@ export class WorkerEnd<Notices extends Offer<Notices>> {
     const fail = (error: unknown): void => reply({ error: copyOf(error) });
     try {
       const value = invoke(this.#offer, call);
-      // Without a promise: none settles while the worker stands still.
+      // Reply without a promise: none settles while the worker is paused.
       if (how === "now") reply({ value });
       else Promise.resolve(value).then((settled) => reply({ value: settled }), fail);
     } catch (error) {
@@ -240,7 +240,7 @@ export class WorkerEnd<Notices extends Offer<Notices>> {
     }
   }
 
-  /** While the application is too far behind, nothing is done but what it asks: it may be waiting for the answer. */
+  /** While the backlog is too large, the worker only serves the application's calls, which may be blocking it. */
   #endTurn(): void {
     const { port, shared } = this.#handles;
     for (;;) {

@@ -1,4 +1,4 @@
-// What the worker is started with, and what it tells the application's thread. `WorkerHost` has the calls the other way.
+// The worker's setup, and its notices to the application's thread. `WorkerHost` has the calls in the other direction.
 
 import type { EngineListener } from "../engine/engine-setup.js";
 import type { MessagesSide } from "../messages/messages-driver.js";
@@ -14,14 +14,14 @@ export interface WorkerSetup {
   readonly hasLogger: boolean;
 }
 
-/** What the worker tells. */
+/** The notices that the worker sends. */
 export interface WorkerNotices
   extends Omit<EngineListener, "onTried" | "onCoreChanged">,
     Pick<MessagesSide, "onLinkReady" | "onLinkOver" | "onData" | "onMemberDead" | "onClockStep"> {
   onCoreChanged(neighbours: ReadonlySet<string>): void;
   log(level: keyof Logger, fields: object, message: string, kind: string | undefined): void;
-  /** The network has taken so many more bytes of messages on that link. */
+  /** The network has accepted `bytes` more bytes of messages on this link. */
   onTaken(linkId: number, bytes: number): void;
-  /** The peer leaves; `onMessagesSent` answers. */
+  /** The peer is leaving; the application's thread answers with `onMessagesSent`. */
   onLeave(withinMs: number): void;
 }

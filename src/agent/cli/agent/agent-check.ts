@@ -1,4 +1,4 @@
-// The check that an agent's settings ask for: begun, ended, and begun anew when they change.
+// Starts and stops the service check that an agent's settings define, and restarts it when they change.
 
 import type { KindLogger } from "gossip/internal/peer.js";
 import type { FullSettings } from "./agent-settings.js";
@@ -6,7 +6,6 @@ import { commandCheck } from "./command-check.js";
 import { httpCheck } from "./http-check.js";
 import { type Check, type CheckedPeer, ServiceHealth, withdrawHealth } from "./service-health.js";
 
-/** The settings that it has. */
 type CheckSettings = Pick<
   FullSettings,
   "checkCommand" | "checkHttp" | "checkGrpc" | "checkInterval" | "checkTimeout"
@@ -17,7 +16,7 @@ export class AgentCheck {
   readonly #peer: CheckedPeer;
   readonly #logger: KindLogger;
   #health: ServiceHealth | undefined;
-  /** The end of what was asked for so far: one check is over before the next one begins. */
+  /** Serializes changes: one check ends before the next one starts. */
   #settled: Promise<void> = Promise.resolve();
 
   constructor(peer: CheckedPeer, settings: CheckSettings, logger: KindLogger) {
@@ -26,7 +25,7 @@ export class AgentCheck {
     this.#health = this.#begin(settings);
   }
 
-  /** Goes on by other settings; where they ask for no check, nothing is told of the health. */
+  /** Applies new settings. If they define no check, the published health is withdrawn. */
   change(settings: CheckSettings): Promise<void> {
     const changed = this.#settled.then(async () => {
       const hadCheck = this.#health !== undefined;
@@ -34,12 +33,12 @@ export class AgentCheck {
       this.#health = this.#begin(settings);
       if (hadCheck && this.#health === undefined) this.#withdraw();
     });
-    // What fails is told to whoever asked for it, and not to the next one.
+    // A failure rejects only this change, not the next one.
     this.#settled = changed.catch(() => {});
     return changed;
   }
 
-  /** Ends it; what was told stays. */
+  /** Stops checking. The published health stays. */
   stop(): Promise<void> {
     this.#settled = this.#settled.then(async () => {
       await this.#health?.stop();
@@ -52,7 +51,7 @@ export class AgentCheck {
     try {
       withdrawHealth(this.#peer);
     } catch {
-      // A peer that leaves takes its health with it.
+      // The peer is leaving, so its health no longer matters.
     }
   }
 

@@ -1,5 +1,5 @@
-// What SIGHUP does to a running agent: the config file is read again, what can change at once does,
-// and what cannot is named.
+// Reloads a running agent on SIGHUP: rereads the config file, applies the settings that can change
+// at once, and logs those that need a restart.
 
 import { isDeepStrictEqual } from "node:util";
 import { type Peer, parseAddress, thrownText } from "gossip/internal/peer.js";
@@ -13,7 +13,7 @@ import type { GivenSettings } from "./settings-precedence.js";
 /** A config file that can be read again. */
 export interface ConfigSource {
   readonly path: string;
-  /** All settings anew, checked. */
+  /** Rereads and validates all settings. */
   readonly gather: () => Promise<GivenSettings>;
 }
 
@@ -33,7 +33,7 @@ const RELOADABLE: ReadonlySet<SettingKey> = new Set([
   ...CHECK_KEYS,
 ]);
 
-/** What a reload works on. */
+/** The parts of the agent that a reload changes. */
 export interface AgentReloadSetup {
   readonly peer: Pick<
     Peer,
@@ -49,11 +49,11 @@ export interface AgentReloadSetup {
 /** Reloads one agent. */
 export class AgentReload {
   readonly #setup: AgentReloadSetup;
-  /** Those that need a restart stay what they were. */
+  /** Settings that need a restart keep their old values here. */
   #settings: FullSettings;
-  /** The end of the reload that was asked for last. */
+  /** Settles when the last requested reload ends. */
   #last: Promise<void> = Promise.resolve();
-  /** The one that has not begun yet. */
+  /** The queued reload, which has not started yet. */
   #next: Promise<void> | undefined;
 
   constructor(setup: AgentReloadSetup) {
@@ -61,14 +61,14 @@ export class AgentReload {
     this.#settings = setup.settings;
   }
 
-  /** As they are in force. */
+  /** The settings in force. */
   get settings(): FullSettings {
     return this.#settings;
   }
 
   /**
-   * Reads the config file, the keys and the certificates again, one time after the other: however often it is asked
-   * for meanwhile, once more is enough. A fault in them is logged, and changes nothing; never rejects.
+   * Rereads the config file, the keys and the certificates. Reloads run one at a time, and requests
+   * during a reload are merged into one more. A fault is logged and changes nothing; never rejects.
    */
   reload(): Promise<void> {
     this.#next ??= this.#last.then(async () => {
@@ -98,7 +98,7 @@ export class AgentReload {
     ]);
   }
 
-  /** Whatever fails as settings are reloaded, what runs goes on. */
+  /** Logs a failed reload, so that the agent keeps running. */
   async #guard(fault: string, reload: () => Promise<void>): Promise<void> {
     try {
       await reload();
@@ -126,7 +126,7 @@ export class AgentReload {
       await peer.reloadTls();
       await admin?.reloadTls();
     } catch {
-      // Both log what is wrong with them.
+      // The peer and the admin service log their own failures.
     }
   }
 
@@ -137,7 +137,7 @@ export class AgentReload {
     }
     if (now.includes("logLevel")) logger.level = settings.logLevel;
     for (const seed of settings.seeds.filter((known) => !before.seeds.includes(known))) {
-      // The peer logs how it goes, and dials on.
+      // The peer logs the outcome, and keeps retrying.
       peer.addSeed(seed).catch(() => {});
     }
     if (CHECK_KEYS.some((key) => now.includes(key))) {
@@ -146,12 +146,11 @@ export class AgentReload {
   }
 }
 
-/** What a reload does. */
 interface ReloadPlan {
   /** The settings that change at once, and those that wait for a restart. */
   readonly now: readonly SettingKey[];
   readonly later: readonly SettingKey[];
-  /** As they are in force after it: what waits for a restart is as before. */
+  /** The settings in force after the reload; those that need a restart are unchanged. */
   readonly settings: FullSettings;
 }
 

@@ -28,11 +28,11 @@ import { LogOutput } from "./log-output.js";
 import { PROGRAM_CONCURRENCY, programHandler, runForEach } from "./program-handler.js";
 import type { GivenSettings } from "./settings-precedence.js";
 
-/** How long all that is left may take to end once the others have been told, or could not be. */
+/** How long shutdown may take after the leave has finished or timed out. */
 export const STOP_GRACE_MS = 5_000;
-/** How long a disk may take to keep the last change of the info. */
+/** How long saving the last change of the info may take. */
 const KEEPING_MS = 2_000;
-/** How long the last lines of the log may take to be read. */
+/** How long flushing the log may take. */
 const FLUSH_MS = 1_000;
 
 /** Runs an agent until it has left, and ends the process then; throws when it cannot start. */
@@ -42,15 +42,15 @@ export async function runAgent(
 ): Promise<void> {
   const output = new LogOutput();
   const logger = createLogger(settings.logFormat, settings.logLevel, output);
-  // Heard from now on: a signal that comes while it starts would end it without a word.
+  // Listen first: otherwise a signal during startup would end the process silently.
   const signals: EndSignals = new EndSignals(() => exit(EXIT_OK, signals));
   const hangups = new Hangups(logger);
-  // Before anybody sees the peer.
+  // Validate the admin options before other members see the peer.
   if (settings.admin !== "none") resolveAdminOptions(await adminOptionsOf(settings));
   const starting = startPeer({ settings, logger });
   const started = await Promise.race([starting, signals.first]);
   if (typeof started === "string") {
-    // Nobody has been told of it, so there is nobody to tell.
+    // No member knows the peer yet, so there is no need to leave.
     logger.info({ reason: started }, `ended by ${started} before it had started`);
   } else await runOrLeave({ peer: started, settings, logger }, { config, signals, hangups });
   await output.flush(FLUSH_MS);
@@ -63,21 +63,21 @@ async function startPeer({ settings, logger }: Omit<Started, "peer">): Promise<P
   return await Peer.start(kept === undefined ? options : { ...options, info: kept.info });
 }
 
-/** A peer that listens, and what its agent is made from. */
+/** A listening peer, with its agent's settings and logger. */
 interface Started {
   readonly peer: Peer;
   readonly settings: FullSettings;
   readonly logger: PinoLogger;
 }
 
-/** What is heard of while an agent runs. */
+/** The sources of reloads and signals while an agent runs. */
 interface Heard {
   readonly config: ConfigSource | undefined;
   readonly signals: EndSignals;
   readonly hangups: Hangups;
 }
 
-/** Whatever keeps it from running: the peer is known to others, and leaving spares them a suspicion. */
+/** Leaves on any failure: other members know the peer, and would otherwise suspect it. */
 async function runOrLeave(started: Started, heard: Heard): Promise<void> {
   try {
     await run(started, heard);
@@ -91,7 +91,7 @@ async function run(
   { peer, settings, logger }: Started,
   { config, signals, hangups }: Heard,
 ): Promise<void> {
-  // What a program or a check comes to is up to others, and may be the same again and again.
+  // Programs and checks are external, and may fail in the same way repeatedly.
   const repeating = collapsed(logger, monotonicMs);
   for (const [name, program] of Object.entries(settings.handlers)) {
     const handler = programHandler(name, program, settings.handleTimeout);
@@ -118,13 +118,13 @@ async function run(
   repeating.tellRepeats?.();
 }
 
-/** Ends the process, whatever is left of it; a signal meanwhile is not held up. */
+/** Ends the process, whatever is still running. A signal during the exit takes effect immediately. */
 function exit(code: ExitCode, signals: EndSignals): never {
   signals.release();
   process.exit(code);
 }
 
-/** Listens to SIGHUP; one that comes before there is a handler waits for it. */
+/** Listens for SIGHUP. A signal that arrives before there is a handler is delivered later. */
 class Hangups {
   #handler: (() => void) | undefined;
   #isWaiting = false;
@@ -140,7 +140,7 @@ class Hangups {
     if (this.#isWaiting) this.#onHangup();
   }
 
-  /** Never throws: whatever it finds, the agent goes on. */
+  /** Never throws: a failed reload must not end the agent. */
   #onHangup(): void {
     if (this.#handler === undefined) {
       this.#isWaiting = true;
@@ -155,16 +155,16 @@ class Hangups {
   }
 }
 
-/** What there is to end. */
+/** The parts that shutdown has to stop. */
 interface Running {
   readonly peer: Peer;
   readonly admin: Admin | undefined;
   readonly check: AgentCheck;
-  /** Resolves once the last change of the info is kept. */
+  /** Resolves once the last change of the info is saved. */
   readonly keeping: Promise<void> | undefined;
   /** Each resolves once an `--on` program has run for the last message. */
   readonly listening: readonly Promise<void>[];
-  /** Ends those programs. */
+  /** Ends the `--on` programs. */
   readonly outOfTime: AbortController;
   readonly settings: FullSettings;
   readonly logger: PinoLogger;
@@ -181,12 +181,12 @@ function leaveTimeoutMsOf(settings: FullSettings): number {
   return resolveOptions(peerOptionsOf(settings)).timing.leaveTimeoutMs;
 }
 
-/** Tells the others, unless it has been done, and stops; after its time it ends whatever is left. */
+/** Leaves, unless the peer already has, and stops everything. Exits the process on timeout. */
 async function end(reason: string, running: Running): Promise<void> {
   const { peer, admin, check, keeping, listening, outOfTime, settings, logger, signals } = running;
   const { address } = peer;
   const leaveMs = leaveTimeoutMsOf(settings);
-  // Running requests are finished before the others are told.
+  // Running requests finish before the peer announces its leave.
   const drainMs = Object.keys(settings.handlers).length > 0 ? leaveMs : 0;
   const boundMs = drainMs + leaveMs + STOP_GRACE_MS;
   const listenersTimer = setTimeout(() => outOfTime.abort(), leaveMs);
@@ -202,7 +202,7 @@ async function end(reason: string, running: Running): Promise<void> {
   logger.info({ address, reason }, "ended");
 }
 
-/** The admin service, unless there is to be none. */
+/** Starts the admin service, unless it is disabled. */
 async function adminOf({ peer, settings, logger }: Started): Promise<Admin | undefined> {
   if (settings.admin === "none") return undefined;
   try {

@@ -1,5 +1,4 @@
-// The settings of an agent, each with its flag, its variable and its key in the config file; and what
-// a peer is started with by them.
+// The settings of an agent, each with its flag, variable and config file key, and their conversion to peer options.
 
 import { hostname } from "node:os";
 import {
@@ -137,7 +136,7 @@ export type AgentSettings = SettingValues<typeof SETTINGS>;
 /** All keys, in the order of the help. */
 export const SETTING_KEYS = Object.keys(SETTINGS) as SettingKey[];
 
-/** What is set where nothing is given; what is missing here has the default of `PeerOptions`. */
+/** The agent's defaults. Other settings have the defaults of `PeerOptions`. */
 export const DEFAULT_SETTINGS = {
   listen: DEFAULT_LISTEN,
   name: hostname(),
@@ -161,7 +160,7 @@ export type FullSettings = AgentSettings & {
   readonly [K in keyof typeof DEFAULT_SETTINGS]: NonNullable<AgentSettings[K]>;
 };
 
-/** The topic that a key of `listeners` names; undefined for one that names none. */
+/** The topic in a key of `listeners`; undefined if the key names no topic. */
 export function topicOf(key: string): string | undefined {
   return /^topic:(.+)$/s.exec(key)?.[1];
 }
@@ -171,13 +170,13 @@ export function settingOf(key: SettingKey): Setting<unknown> {
   return SETTINGS[key] as Setting<unknown>;
 }
 
-/** What the peer is started with. */
+/** The peer options for these settings. */
 export function peerOptionsOf(settings: FullSettings): PeerOptions {
   const ownsKeys = settings.ownsKeys ?? (standsForService(settings) ? "always" : "auto");
   return { ...optionsOfSettings(settings), ownsKeys };
 }
 
-/** Whether the settings show that the agent does more than look. */
+/** Whether the settings show that the agent represents a service, and is not only an observer. */
 function standsForService(settings: FullSettings): boolean {
   const { checkCommand, checkHttp, checkGrpc, ownerId, metadata, ready, handlers, listeners } =
     settings;
@@ -186,7 +185,7 @@ function standsForService(settings: FullSettings): boolean {
   return hasProgram || ready === "manual" || sign !== undefined;
 }
 
-/** The setting behind an option of the peer, as the messages of `PeerOptions` begin with its name. */
+/** The setting for each peer option, to translate error messages that begin with the option's name. */
 export const SETTING_OF_OPTION: Readonly<Record<string, SettingKey>> = {
   address: "listen",
   advertiseAddress: "advertise",

@@ -1,4 +1,4 @@
-// `gossip agent`: runs one peer until it is told to stop.
+// `gossip agent`: runs one peer until it is stopped.
 
 import { Command } from "commander";
 import { metadataHints } from "gossip/internal/peer.js";
@@ -75,7 +75,7 @@ async function agent(flags: AgentFlags, texts: FlagTexts): Promise<void> {
     console.log(flags.json === true ? settingsJson(shown) : settingsTable(shown));
     return;
   }
-  // Loaded here, so that the commands that only ask an agent start without all of a peer.
+  // Loaded lazily, so that client commands start without loading the peer.
   const { runAgent } = await import("./agent-run.js");
   await runAgent(given, config === undefined ? undefined : { path: config, gather });
 }

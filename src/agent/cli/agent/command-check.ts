@@ -1,21 +1,21 @@
-// A check by a shell command: it passes when the command ends with 0.
+// A check that runs a shell command, and passes on exit code 0.
 
 import { spawn } from "node:child_process";
 import type { Readable } from "node:stream";
 import { type ProgramEnd, programEnd } from "./program-run.js";
 import type { Check, CheckResult } from "./service-health.js";
 
-/** Enough of its words for a reason; what comes before is let go. */
+/** Only the end of the output is kept, for the failure reason. */
 const MAX_OUTPUT_CHARACTERS = 1_024;
 
-/** Runs `command` in a shell; it and all that it started end with the check. */
+/** Runs `command` in a shell. The command and its children end with the check. */
 export function commandCheck(command: string): Check {
   return async (signal) => {
     const child = spawn("/bin/sh", ["-c", command], {
       stdio: ["ignore", "pipe", "pipe"],
       detached: true,
     });
-    // Where no file descriptor is left there are none, though the type says that there are.
+    // Despite their type, the pipes are undefined when file descriptors run out.
     const pipes: readonly (Readable | undefined)[] = [child.stdout, child.stderr];
     let output = "";
     for (const pipe of pipes) {
@@ -35,7 +35,7 @@ function resultOf(end: ProgramEnd, output: string): CheckResult {
   return { type: "failing", reason: failureText(end, output) };
 }
 
-/** How a program failed, with its last line where it wrote any. */
+/** Describes how a program failed, with its last line of output if any. */
 export function failureText(
   { code, signalName }: ProgramEnd & { readonly type: "ended" },
   output: string,

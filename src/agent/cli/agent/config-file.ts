@@ -1,5 +1,4 @@
-// The config file of an agent: YAML, of which JSON is a part. Every fault is told with its line and
-// key.
+// The config file of an agent: YAML, which includes JSON. Each error is reported with its line and key.
 
 import { DEPRECATED_SETTINGS, GossipError, shownValue, thrownText } from "gossip/internal/peer.js";
 import * as v from "valibot";
@@ -25,21 +24,21 @@ const MAX_ALIASES = 100;
 /** What a config file holds. */
 export interface ConfigFile {
   readonly settings: AgentSettings;
-  /** The line of each key that it has. */
+  /** The line of each key in the file. */
   readonly lines: ReadonlyMap<SettingKey, number>;
 }
 
 type Path = readonly (string | number)[];
 
-/** With nothing that every object has: `constructor` is no setting. */
+/** Has no prototype, so that `constructor` is not a setting. */
 const ENTRIES: Record<string, v.GenericSchema> = Object.assign(
   Object.create(null),
   Object.fromEntries(SETTING_KEYS.map((key) => [key, v.optional(schemaOf(key))] as const)),
 );
-/** The entries are those of the settings, key by key. */
+/** The cast is safe: the entries are the settings' own schemas. */
 const SCHEMA = v.strictObject(ENTRIES) as unknown as v.GenericSchema<unknown, AgentSettings>;
 
-/** Reads and checks the file; rejects with an error of usage that names it, the line and the key. */
+/** Reads and validates the file. Rejects with a usage error that names the file, the line and the key. */
 export async function readConfigFile(path: string): Promise<ConfigFile> {
   const reading = await fileText(path);
   if (reading.type === "fault") {
@@ -50,7 +49,7 @@ export async function readConfigFile(path: string): Promise<ConfigFile> {
     return parseConfig(path, reading.text);
   } catch (error) {
     if (error instanceof GossipError) throw error;
-    // Whatever the library of YAML does not make sense of.
+    // Any other error from the YAML library.
     const message = `${path} cannot be understood (${thrownText(error)}): mend the YAML`;
     throw usage(message, error);
   }
@@ -137,7 +136,7 @@ function checkUniqueKeys(
   });
 }
 
-/** Counted before it is parsed, because a reload blocks the peer meanwhile. */
+/** Counts tokens before parsing, because parsing blocks the peer during a reload. */
 function hasAtMostTokens(text: string, most: number): boolean {
   let tokens = 0;
   for (const _ of new Lexer().lex(text)) {
@@ -147,7 +146,7 @@ function hasAtMostTokens(text: string, most: number): boolean {
   return true;
 }
 
-/** The document as plain values; an alias may lead nowhere, and many may stand for very much. */
+/** The document as plain values. An alias may be unresolved, and aliases may expand enormously. */
 function plainOf(
   document: Document.Parsed,
   path: string,
@@ -159,7 +158,7 @@ function plainOf(
     Alias(_, alias) {
       aliases += 1;
       line ??= lineAt(alias.range?.[0] ?? 0);
-      // Each is looked for in the whole document.
+      // Resolving an alias searches the whole document.
       if (aliases > MAX_ALIASES)
         throw usage(`${path}:${line}: more than ${MAX_ALIASES} aliases: write them out`);
       if (alias.resolve(document) !== undefined) return undefined;
@@ -185,7 +184,7 @@ function faultText(issue: v.BaseIssue<unknown>, path: Path): string {
   return `${path.join(".")} ${issue.message} (it is ${shownValue(String(path[0]), issue.received)})`;
 }
 
-/** Where the key of that path begins; where it has none, its value. */
+/** The offset of the key at `path`, or of its value if it has no key. */
 function offsetOf(document: Document.Parsed, path: Path): number {
   if (path.length === 0) return 0;
   const parent = path.length === 1 ? document.contents : document.getIn(path.slice(0, -1), true);

@@ -1,10 +1,10 @@
-// SIGINT and SIGTERM: the first asks an agent to end, and the second has it end at once.
+// SIGINT and SIGTERM: the first signal asks an agent to shut down, and the second ends it at once.
 
 const SIGNALS = ["SIGINT", "SIGTERM"] as const;
 
-/** Listens to both from now on: without it, a signal ends the process without a word. */
+/** Listens for both signals, which would otherwise end the process silently. */
 export class EndSignals {
-  /** The name of the first one. */
+  /** Resolves with the name of the first signal. */
   readonly first: Promise<NodeJS.Signals>;
   readonly #onSignal: (signal: NodeJS.Signals) => void;
 
@@ -21,7 +21,7 @@ export class EndSignals {
     for (const name of SIGNALS) process.on(name, this.#onSignal);
   }
 
-  /** From now on a signal ends the process as the system has it, whatever that waits for. */
+  /** Restores the default handling, so that a signal ends the process whatever it is waiting for. */
   release(): void {
     for (const name of SIGNALS) process.off(name, this.#onSignal);
   }

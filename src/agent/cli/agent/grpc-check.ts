@@ -1,4 +1,4 @@
-// A check by gRPC's own health service (grpc.health.v1), without TLS: it passes while the service says SERVING.
+// A check that calls grpc.health.v1 without TLS, and passes while the service reports SERVING.
 
 import type { Duplex } from "node:stream";
 import { createClient } from "@connectrpc/connect";
@@ -39,7 +39,7 @@ export async function checkByGrpc(target: string, signal: AbortSignal): Promise<
   }
 }
 
-/** The check has its own time, and ends this by its signal. */
+/** Needs no timeout: the check has its own, which aborts `signal`. */
 function connect(host: string, port: string, signal: AbortSignal): Promise<Duplex> {
   return new Promise((resolve, reject) => {
     directConnection({ timeoutMs: MAX_TIMER_MS, signal })({ host, port }, (error, socket) => {

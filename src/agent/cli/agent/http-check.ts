@@ -1,14 +1,14 @@
-// A check by HTTP: it passes when the URL answers with a status of 200 to 299.
+// A check that requests a URL, and passes on a status of 200 to 299.
 
 import { createRequire } from "node:module";
 import { MAX_TIMER_MS, thrownCause, thrownCode, thrownText } from "gossip/internal/peer.js";
 import { directConnection } from "../direct-connection.js";
 import type { Check, CheckResult } from "./service-health.js";
 
-/** The check has its own time, and ends this by its signal. */
+/** No connect timeout: the check has its own, which aborts the signal. */
 const CONNECT_TIMEOUT_MS = MAX_TIMER_MS;
 
-/** Asks that URL. A redirect is not followed: what it leads to may be another service. */
+/** Requests the URL. Redirects are not followed, because they may lead to another service. */
 export function httpCheck(url: string): Check {
   const isSecure = url.startsWith("https:");
   // Loaded here: most agents have no such check.
@@ -33,7 +33,7 @@ export function httpCheck(url: string): Check {
         resolve(isFine ? { type: "passing" } : { type: "failing", reason: `HTTP ${statusCode}` });
         response.on("error", () => {}).destroy();
       });
-      // Who wants to speak another protocol has not said that all is well.
+      // A protocol upgrade does not count as success.
       request.on("upgrade", ({ statusCode }, socket) => {
         socket.destroy();
         resolve({ type: "failing", reason: `HTTP ${statusCode}` });
@@ -42,7 +42,7 @@ export function httpCheck(url: string): Check {
     });
 }
 
-/** The code of the failure where it has one: it says the same in fewer words. */
+/** Prefers the error's code, which is shorter than its message. */
 function failureText(error: unknown): string {
   const cause = thrownCause(error) ?? error;
   return thrownCode(cause) ?? thrownText(cause);

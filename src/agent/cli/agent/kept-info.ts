@@ -1,5 +1,5 @@
-// What `gossip info set` changed lasts over a restart: it is kept in the data directory, with what the settings said
-// then. So a setting that was changed since counts, as it does when a running agent reads its settings again.
+// Saves the changes of `gossip info set` in the data directory, with the settings of that time. A
+// setting that has changed since then wins after a restart, as it does in a reload.
 
 import { unlink } from "node:fs/promises";
 import { join } from "node:path";
@@ -22,7 +22,7 @@ import { HEALTH_KEY, REASON_KEY } from "./service-health.js";
 import type { GivenSettings } from "./settings-precedence.js";
 
 const FILE_MODE = 0o600;
-/** Metadata of the greatest size, with its bytes as base64. */
+/** Enough for the largest metadata, with its bytes as base64. */
 const MAX_BYTES = 2_097_152;
 
 const BYTES = v.pipe(
@@ -34,18 +34,17 @@ const KEPT = v.object({
   info: v.object({ name: v.string(), metadata: record(v.union([v.string(), BYTES])) }),
 });
 
-/** Where the info is kept. */
 function fileIn(dataDir: string): string {
   return join(dataDir, "info.json");
 }
 
-/** What an agent starts with where something is kept. */
+/** The saved info that an agent starts with, and its file. */
 export interface KeptInfo {
   readonly info: PeerInfo;
   readonly file: string;
 }
 
-/** What is kept for an agent of these settings, if anything. What cannot be used is told, and does not count. */
+/** Reads the saved info for these settings, if any. An unusable file is reported and ignored. */
 export async function readKeptInfo(
   settings: FullSettings,
   tell: (fault: string) => void,
@@ -58,7 +57,7 @@ export async function readKeptInfo(
     if (found.type === "unfit") throw new TypeError(found.fault);
     const kept = v.parse(KEPT, JSON.parse(found.bytes.toString("utf8")));
     const info = infoAfter(kept.info, kept.settings, settings);
-    // A limit may be lower than it was.
+    // A limit may have been lowered since the info was saved.
     resolveOptions({ ...peerOptionsOf(settings), info });
     return { info, file };
   } catch (error) {
@@ -69,7 +68,7 @@ export async function readKeptInfo(
   }
 }
 
-/** The settings as the agent would start with them, with what is kept, and where that is from. */
+/** The settings that the agent would start with, including the saved info and its origin. */
 export async function withKeptInfo(given: GivenSettings): Promise<GivenSettings> {
   const { settings, origins } = given;
   const kept = await readKeptInfo(settings, (fault) => console.error(`gossip: ${fault}`));
@@ -88,16 +87,16 @@ export async function withKeptInfo(given: GivenSettings): Promise<GivenSettings>
   };
 }
 
-/** What is followed. */
+/** The dependencies of `keepInfo`. */
 export interface KeptInfoContext {
   readonly peer: Pick<Peer, "address" | "info" | "watch">;
   readonly dataDir: string;
-  /** Has the settings that are in force. */
+  /** Provides the settings in force. */
   readonly reload: { readonly settings: InfoSettings };
   readonly logger: Logger;
 }
 
-/** Keeps the info of the peer until that has stopped. Never rejects. */
+/** Saves each change of the peer's info until the peer stops. Never rejects. */
 export async function keepInfo(context: KeptInfoContext): Promise<void> {
   const { peer, dataDir, logger } = context;
   const file = fileIn(dataDir);
@@ -118,10 +117,10 @@ export async function keepInfo(context: KeptInfoContext): Promise<void> {
   }
 }
 
-/** Empty where the info is that of the settings. */
+/** The file's content; empty if the info matches the settings. */
 function keptText({ peer, reload }: KeptInfoContext): string {
   const { name, metadata } = reload.settings;
-  // The check of the service says that anew.
+  // Not saved: the service check sets these keys again.
   const { [HEALTH_KEY]: _health, [REASON_KEY]: _reason, ...rest } = peer.info.metadata ?? {};
   if (peer.info.name === name && isDeepStrictEqual(rest, metadata)) return "";
   const values = Object.entries(rest).map(([key, value]) => {

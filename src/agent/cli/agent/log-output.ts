@@ -1,13 +1,13 @@
-// Where an agent's log goes: standard output, which never holds the agent up. What its reader does not
-// take in time is dropped and counted, and so is what cannot be written; both are told of later.
+// Writes an agent's log to standard output without blocking. Lines that the reader does not take in
+// time, or that cannot be written, are dropped, counted and reported later.
 
 import { fstatSync, writeFile } from "node:fs";
 
-/** What waits for a reader at most, in bytes. */
+/** The maximum number of bytes queued for the reader. */
 const MAX_WAITING_BYTES = 1_048_576;
 const STANDARD_OUTPUT = 1;
 
-/** Takes a line; calls back once it is written, or with why it cannot be. */
+/** Writes a line, and calls back when it is written or has failed. */
 export type WriteLine = (line: string, onEnd: (error?: Error | null) => void) => void;
 
 /** Lines that were not written. */
@@ -16,9 +16,9 @@ export interface LostLines {
   readonly reason: string;
 }
 
-/** Writes lines, while there is room for them. */
+/** Writes lines, and drops them while the queue is full. */
 export class LogOutput {
-  /** Called when lines can be written again after some were not. */
+  /** Called when writing works again after lines were dropped. */
   onLost: (lost: LostLines) => void = () => {};
   readonly #write: WriteLine;
   #waitingBytes = 0;
@@ -45,7 +45,7 @@ export class LogOutput {
     });
   }
 
-  /** Resolves once all is written, or the time is over. */
+  /** Resolves once all lines are written, or on timeout. */
   async flush(timeoutMs: number): Promise<void> {
     if (this.#waitingBytes === 0) return;
     await new Promise<void>((resolve) => {
@@ -70,17 +70,17 @@ export class LogOutput {
   }
 }
 
-/** Whoever reads it, or the disk that it is written to, may be slow: lines wait for them aside. */
+/** Writes asynchronously, because the reader or the disk may be slow. */
 function standardOutput(): WriteLine {
   if (isFile()) return fileWriter(STANDARD_OUTPUT);
   const { stdout } = process;
   if (stdout.isTTY) unblock(stdout);
-  // Each write is told of its own failure.
+  // Each write's callback receives its own error.
   stdout.removeAllListeners("error").on("error", () => {});
   return (line, onEnd) => void stdout.write(line, onEnd);
 }
 
-/** Writes one time after the other, so that lines stay in their order: all that wait at once. */
+/** Runs one write at a time, so that lines stay in order. Each write takes all waiting lines. */
 export function fileWriter(descriptor: number): WriteLine {
   let waiting: { readonly line: string; readonly onEnd: Parameters<WriteLine>[1] }[] = [];
   let isWriting = false;
@@ -106,8 +106,8 @@ function isFile(): boolean {
 }
 
 /**
- * Node has a terminal block whoever writes to it, as while somebody there has pressed Ctrl-S. libuv has
- * opened it anew for this process, unless it could not, so that nobody else is touched by it.
+ * Node's terminal writes block, for example after Ctrl-S. Unblocks the terminal only if libuv has
+ * reopened it for this process, so that other processes are not affected.
  */
 function unblock(terminal: NodeJS.WriteStream): void {
   const handle: unknown = Reflect.get(terminal, "_handle");

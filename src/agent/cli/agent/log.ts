@@ -7,7 +7,7 @@ import { hasColors } from "../output/output.js";
 import type { LogFormat, LogLevel } from "./log-choices.js";
 import type { LogOutput } from "./log-output.js";
 
-/** A logger that writes there; of lines that were lost it tells by itself. */
+/** A logger that writes to `output`, and logs a warning when lines were lost. */
 export function createLogger(format: LogFormat, level: LogLevel, output: LogOutput): PinoLogger {
   const options = { level, base: null, timestamp: stdTimeFunctions.isoTime };
   const asText = format === "json" ? (line: string) => line : pretty();
@@ -25,7 +25,7 @@ function pretty(): (line: string) => string {
     messageFormat: "{address} {msg}",
     hideObject: true,
   });
-  // What came from outside makes no line of its own, and does not steer the terminal.
+  // External text must not inject log lines or terminal control codes.
   return (line) => {
     const fields = JSON.parse(line) as Readonly<Record<string, unknown>>;
     return asText({ ...fields, msg: printable(String(fields["msg"] ?? "")) });

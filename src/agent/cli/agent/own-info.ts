@@ -1,12 +1,12 @@
-// An agent's own info, where both its settings and `gossip info set` have a say in it.
+// Merges an agent's info from its settings and from `gossip info set`.
 
 import type { PeerInfo } from "gossip/internal/peer.js";
 import type { FullSettings } from "./agent-settings.js";
 
-/** What the settings say of it. */
+/** The settings that define the info. */
 export type InfoSettings = Pick<FullSettings, "name" | "metadata">;
 
-/** The info as it is to be once the settings are others: what they do not change stays as it was set. */
+/** The info after a change of settings. Values whose settings did not change are kept. */
 export function infoAfter(
   { name, metadata = {} }: PeerInfo,
   before: InfoSettings,

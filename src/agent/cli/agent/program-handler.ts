@@ -1,5 +1,5 @@
-// `gossip agent --handle` and `--on`: a program answers the requests of one name, or runs for each message of a
-// topic. It gets the value on its standard input; what it writes to its standard output is the answer.
+// `gossip agent --handle` and `--on`: a program answers the requests of one name, or runs for each message of
+// a topic. It reads the value from standard input, and its standard output is the answer.
 
 import { spawn } from "node:child_process";
 import {
@@ -15,14 +15,14 @@ import { programEnd } from "./program-run.js";
 
 /** Programs of one handler that run at once; further requests wait for their turn. */
 export const PROGRAM_CONCURRENCY = 4;
-/** As much as one answer can carry. */
+/** The size limit of one answer. */
 const MAX_ANSWER_BYTES = 1_048_576;
-/** Enough of its errors for a reason. */
+/** Only the end of standard error is kept, for the failure reason. */
 const MAX_ERROR_CHARACTERS = 1_024;
-/** What it has of the agent's own environment, in which there may be secrets. */
+/** The only variables that a program inherits: the agent's environment may hold secrets. */
 const PASSED_VARIABLES = ["PATH", "HOME", "USER", "LANG", "TZ", "TMPDIR"];
 
-/** Runs that program for each request of that name: its words are parted by spaces, and no shell sees them. */
+/** Runs the program for each request. The command is split at whitespace, without a shell. */
 export function programHandler(
   name: string,
   command: string,
@@ -39,7 +39,7 @@ export function programHandler(
   };
 }
 
-/** What there is beside a program that runs for the messages of a topic. */
+/** The options of a program that runs for the messages of a topic. */
 export interface ListenerParts {
   readonly topic: string;
   readonly command: string;
@@ -49,7 +49,7 @@ export interface ListenerParts {
   readonly signal?: AbortSignal;
 }
 
-/** Runs that program for each message, one after the other; one that fails is told of in the log. */
+/** Runs the program for each message, one at a time, and logs failures. */
 export async function runForEach(
   messages: Subscription<Uint8Array>,
   { topic, command, timeoutMs, logger, signal }: ListenerParts,
@@ -90,17 +90,16 @@ export async function runForEach(
   logger.warn({ topic, dropped }, `${dropped} ${kind}`, kind);
 }
 
-/** What a program is run with. */
 interface ProgramTask {
-  /** For its standard input. */
+  /** Written to standard input. */
   readonly input: Uint8Array;
   readonly variables: Readonly<Record<string, string>>;
   readonly timeoutMs: number;
-  /** Ends it. */
+  /** Kills the program. */
   readonly signal?: AbortSignal | undefined;
 }
 
-/** Runs a program to its end, and gives what it wrote; rejects where it fails. */
+/** Runs a program and returns its output; rejects if it fails. */
 async function runProgram(command: string, task: ProgramTask): Promise<Buffer> {
   const { input, variables, timeoutMs, signal } = task;
   const [program = "", ...words] = command.split(/\s+/).filter((word) => word !== "");
@@ -122,7 +121,7 @@ async function runProgram(command: string, task: ProgramTask): Promise<Buffer> {
   child.stderr?.setEncoding("utf8").on("data", (text: string) => {
     errors = (errors + text).slice(-MAX_ERROR_CHARACTERS);
   });
-  // It need not read what it is given.
+  // The program need not read its input.
   child.stdin?.on("error", () => {}).end(input);
   const ends = [timeOut, tooMuch.signal, ...(signal === undefined ? [] : [signal])];
   const end = await programEnd(child, AbortSignal.any(ends));

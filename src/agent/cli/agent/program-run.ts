@@ -1,8 +1,8 @@
-// A program that an agent runs: a group of its own, so that all that it starts ends with it.
+// Supervises a program in its own process group, so that its children end with it.
 
 import type { ChildProcess } from "node:child_process";
 
-/** How long after its end the program's last words may take to arrive. */
+/** How long output may still arrive after the program exits. */
 const OUTPUT_GRACE_MS = 100;
 
 /** How a program ended, or why it never ran. */
@@ -15,8 +15,8 @@ export type ProgramEnd =
   | { readonly type: "not-run"; readonly error: Error };
 
 /**
- * Waits for the end of a program that was started `detached`, and for its last words. When `signal` is
- * aborted it is ended, with all that it started.
+ * Waits for a program that was started `detached` to exit, and for its remaining output. Kills its
+ * process group when `signal` aborts.
  */
 export function programEnd(child: ChildProcess, signal: AbortSignal): Promise<ProgramEnd> {
   return new Promise((resolve) => {
@@ -25,12 +25,12 @@ export function programEnd(child: ChildProcess, signal: AbortSignal): Promise<Pr
       try {
         process.kill(-child.pid, "SIGKILL");
       } catch {
-        // All of it has ended.
+        // The whole group has already exited.
       }
     };
     const end = (how: ProgramEnd): void => {
       signal.removeEventListener("abort", killGroup);
-      // Where no file descriptor is left there are none, though the type says that there are.
+      // Despite their type, the pipes are undefined when file descriptors run out.
       for (const pipe of child.stdio ?? []) pipe?.destroy();
       resolve(how);
     };
@@ -39,7 +39,7 @@ export function programEnd(child: ChildProcess, signal: AbortSignal): Promise<Pr
     child.once("exit", (code, signalName) => {
       killGroup();
       const finish = (): void => end({ type: "ended", code, signalName });
-      // What left the group may hold the pipes open for ever.
+      // A process that left the group may hold the pipes open forever.
       const timer = setTimeout(finish, OUTPUT_GRACE_MS);
       child.once("close", () => {
         clearTimeout(timer);

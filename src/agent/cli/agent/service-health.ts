@@ -1,5 +1,5 @@
-// The health of the service that an agent stands for: checked now and then, and told to the cluster
-// as metadata, so that a dead service behind a living agent is seen.
+// Periodically checks the service that an agent represents, and publishes its health as metadata,
+// so that the cluster sees a dead service behind a live agent.
 
 import { once } from "node:events";
 import { setTimeout as sleep } from "node:timers/promises";
@@ -8,12 +8,12 @@ import { formatDuration, shortened } from "../output/output.js";
 
 /** The metadata key that says `passing` or `failing`. */
 export const HEALTH_KEY = "health";
-/** The metadata key that says why, while it fails. */
+/** The metadata key that holds the reason while the check fails. */
 export const REASON_KEY = "health-reason";
-/** It travels to every peer, so it is kept short. */
+/** The reason is sent to every peer, so it is kept short. */
 const MAX_REASON_CHARACTERS = 200;
 const UNTOLD = "the health of the service cannot be published";
-/** How long a check may take to end once its time is over. */
+/** How long a check may take to end after its timeout. */
 const END_GRACE_MS = 1_000;
 
 /** What a check needs of the peer. */
@@ -24,19 +24,19 @@ export type CheckResult =
   | { readonly type: "passing" }
   | { readonly type: "failing"; readonly reason: string };
 
-/** Looks once; ends early, with whatever result, when the signal says so. */
+/** Runs one check. Ends early, with any result, when the signal aborts. */
 export type Check = (signal: AbortSignal) => Promise<CheckResult>;
 
 /** How a service is checked. */
 export interface ServiceHealthOptions {
   readonly check: Check;
-  /** Between the end of a check and the next one. */
+  /** The time from the end of one check to the start of the next. */
   readonly intervalMs: number;
   readonly timeoutMs: number;
   readonly logger: KindLogger;
 }
 
-/** Checks a service until it is stopped; the first check is at once. */
+/** Checks a service until it is stopped. The first check runs immediately. */
 export class ServiceHealth {
   readonly #peer: CheckedPeer;
   readonly #options: ServiceHealthOptions;
@@ -49,7 +49,7 @@ export class ServiceHealth {
     this.#ended = this.#run();
   }
 
-  /** Ends a check that is under way, and waits until it has ended. What was told stays. */
+  /** Aborts a running check, and waits for it to end. The published health stays. */
   async stop(): Promise<void> {
     this.#stopper.abort();
     await this.#ended;
@@ -65,7 +65,7 @@ export class ServiceHealth {
     }
   }
 
-  /** One check, within its time. */
+  /** Runs one check with a timeout. */
   async #checkOnce(): Promise<CheckResult> {
     const { check, timeoutMs } = this.#options;
     const ender = new AbortController();
@@ -87,8 +87,8 @@ export class ServiceHealth {
   }
 
   /**
-   * Tells the cluster, unless it knows. The reason is that for which it began to fail: each change
-   * travels to every peer, and words that differ each time would do so for ever.
+   * Publishes the result if its type changed. The reason stays that of the first failure: each
+   * change is sent to every peer, and a varying reason would cause endless updates.
    */
   #tell(result: CheckResult): void {
     const { address, info } = this.#peer;
@@ -114,20 +114,20 @@ export class ServiceHealth {
   }
 }
 
-/** Some checks do not end when they are told to: nobody waits for them for ever. */
+/** Bounds the wait for a check that ignores its signal. */
 async function overdue(signal: AbortSignal): Promise<CheckResult> {
   if (!signal.aborted) await once(signal, "abort");
   await sleep(END_GRACE_MS, undefined, { ref: false });
   return { type: "failing", reason: "the check does not end" };
 }
 
-/** A check that cannot even be made, as where no file descriptor is left, is no check that passes. */
+/** A check that cannot run, as when file descriptors run out, counts as failing. */
 function failureOf(error: unknown): CheckResult {
   const reason = thrownText(error);
   return { type: "failing", reason: `the check cannot be made: ${reason}` };
 }
 
-/** Takes what was told of the health off the peer's metadata. */
+/** Removes the published health from the peer. */
 export function withdrawHealth(peer: CheckedPeer): void {
   const { [HEALTH_KEY]: _health, [REASON_KEY]: _reason, ...rest } = peer.info.metadata ?? {};
   peer.updateInfo({ ...peer.info, metadata: rest });

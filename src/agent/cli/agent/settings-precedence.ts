@@ -1,5 +1,5 @@
-// Where an agent's settings come from: flags before variables before the config file before
-// defaults, and which of them each came from.
+// Merges an agent's settings and records the origin of each. Flags override variables, which
+// override the config file, which overrides the defaults.
 
 import { type Command, Option } from "commander";
 import {
@@ -27,7 +27,7 @@ import {
 import type { ConfigFile } from "./config-file.js";
 import { HEALTH_KEY, REASON_KEY } from "./service-health.js";
 
-/** Settings, and where each that was given came from, for people. */
+/** The settings, and a readable origin for each one that was given. */
 export interface GivenSettings {
   readonly settings: FullSettings;
   readonly origins: ReadonlyMap<SettingKey, string>;
@@ -54,7 +54,7 @@ function flagOf(key: SettingKey): Option {
   ];
   const note = notes.filter((part) => part !== "").join("; ");
   const option = new Option(flag, `${description} (${note})`);
-  // Kept as text here, and parsed like a variable's: commander would have each parsed apart.
+  // Collected as text, and parsed later like a variable: commander would parse each value separately.
   if (flag.includes("<")) option.argParser((text, texts: string[] = []) => collect(text, texts));
   if (choices !== undefined) option.argChoices = [...choices];
   // Declared, because the error for an unknown flag would repeat its value.
@@ -79,7 +79,7 @@ export function flagTextsOf(command: Command): FlagTexts {
   return texts;
 }
 
-/** The variables that seem to be meant for a setting and are none, each with what it may have to be. */
+/** A hint for each unknown variable that resembles a setting. */
 export function mistypedVariables(variables: Variables): string[] {
   const known = [...SETTING_KEYS.map(variableOf), "GOSSIP_CONFIG", "GOSSIP_TIMEOUT"];
   const names = known.map((name) => name.slice(PREFIX.length));
@@ -93,7 +93,7 @@ export function mistypedVariables(variables: Variables): string[] {
   });
 }
 
-/** All settings, checked; rejects with an error of usage that says where the fault is. */
+/** All settings, validated. Rejects with a usage error that says where the fault is. */
 export async function gatherSettings(
   flags: FlagTexts,
   variables: Variables,
@@ -126,7 +126,7 @@ export async function gatherSettings(
   return { settings, origins };
 }
 
-/** What only shows when all settings are known. */
+/** Checks the constraints that involve several settings. */
 function checkTogether(settings: FullSettings, origins: ReadonlyMap<SettingKey, string>): void {
   const { metadata } = settings;
   const checks = ["checkCommand", "checkHttp", "checkGrpc"] as const;
@@ -154,7 +154,7 @@ function checkTogether(settings: FullSettings, origins: ReadonlyMap<SettingKey, 
   }
 }
 
-/** The error of an option of the peer, in the words of the agent. */
+/** Rewrites a peer option's error with the name and origin of the agent's setting. */
 function located(error: GossipError, origins: ReadonlyMap<SettingKey, string>): GossipError {
   const [option = ""] = /^info\.(name|metadata)|^\w+/.exec(error.message) ?? [];
   const key = SETTING_OF_OPTION[option];

@@ -28,7 +28,7 @@ export function settingsTable({ settings, origins }: GivenSettings): string {
   return plainTable(["SETTING", "VALUE", "FROM"], rows);
 }
 
-/** The same for programs; durations are in milliseconds. */
+/** JSON for programs; durations are in milliseconds. */
 export function settingsJson({ settings, origins }: GivenSettings): string {
   const effective = effectiveSettings(settings);
   const entries = SETTING_KEYS.flatMap((key) => {
@@ -39,7 +39,7 @@ export function settingsJson({ settings, origins }: GivenSettings): string {
   return JSON.stringify(Object.fromEntries(entries), undefined, 2);
 }
 
-/** With the defaults that the peer has for what is not given, and without secrets. */
+/** Fills in the peer's defaults, and hides secrets. */
 function effectiveSettings(settings: FullSettings): AgentSettings {
   const { timing, cluster, probeTimeoutMs, failureDetection } = resolveOptions(
     peerOptionsOf(settings),

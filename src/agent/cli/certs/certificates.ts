@@ -1,5 +1,5 @@
-// Makes the certificates of a development CA: the authority itself, and those of peers and clients
-// that it signs. Nothing here touches a file.
+// Makes the certificates of a development CA: the authority's own, and those that it signs for
+// peers and clients. Does no file I/O.
 
 import "reflect-metadata";
 import { webcrypto } from "node:crypto";
@@ -22,7 +22,7 @@ import {
 import { PEER_ID_PREFIX } from "gossip/internal/peer.js";
 
 const ALGORITHM = { name: "ECDSA", namedCurve: "P-256", hash: "SHA-256" };
-/** Of a serial number: as many as RFC 5280 lets all readers take, and no two are the same. */
+/** Within the serial number size that RFC 5280 requires readers to accept, and enough to be unique. */
 const SERIAL_BYTES = 16;
 
 /** A certificate and its private key, as PEM. */
@@ -31,23 +31,23 @@ export interface CertificateAndKey {
   readonly key: string;
 }
 
-/** From when to when a certificate counts. */
+/** A certificate's validity period. */
 export interface Validity {
   readonly notBefore: Date;
   readonly notAfter: Date;
 }
 
-/** What a certificate is to say. */
+/** The contents of a certificate. */
 export interface CertificateSubject extends Validity {
   /** Its common name, for people. */
   readonly name: string;
   /** DNS names and IP addresses of its holder. */
   readonly hosts: readonly string[];
-  /** The advertised addresses by which alone its holder may speak; none: by all with its hosts. */
+  /** The only advertised addresses that its holder may use. If empty, any address on its hosts. */
   readonly peerIds: readonly string[];
 }
 
-/** Makes an authority, which signs itself. */
+/** Makes a self-signed authority. */
 export async function makeAuthority(name: string, validity: Validity): Promise<CertificateAndKey> {
   const keys = await newKeys();
   const certificate = await X509CertificateGenerator.createSelfSigned({
@@ -89,7 +89,7 @@ export async function issueCertificate(
   return { cert: certPem(certificate), key: await keyPem(keys.privateKey) };
 }
 
-/** Makes a certificate that nobody vouches for; for tests. */
+/** Makes a self-signed certificate, for tests. */
 export async function makeSelfSigned(subject: CertificateSubject): Promise<CertificateAndKey> {
   const keys = await newKeys();
   const certificate = await X509CertificateGenerator.createSelfSigned({
@@ -115,9 +115,9 @@ async function leafExtensions(
   return [
     new BasicConstraintsExtension(false, undefined, true),
     new KeyUsagesExtension(KeyUsageFlags.digitalSignature, true),
-    // A peer is both: it is dialled, and dials.
+    // A peer is both a server and a client.
     new ExtendedKeyUsageExtension([ExtendedKeyUsage.serverAuth, ExtendedKeyUsage.clientAuth]),
-    // Without a name there must be no such extension: some versions of Node cannot read an empty one.
+    // Omitted without names: some versions of Node cannot read an empty extension.
     ...(names.length > 0 ? [new SubjectAlternativeNameExtension(names)] : []),
     await SubjectKeyIdentifierExtension.create(publicKey),
   ];
@@ -127,7 +127,7 @@ async function newKeys(): Promise<webcrypto.CryptoKeyPair> {
   return await webcrypto.subtle.generateKey(ALGORITHM, true, ["sign", "verify"]);
 }
 
-/** With a newline at its end, so that files of them can be put together. */
+/** Ends with a newline, so that certificate files can be concatenated. */
 function certPem(certificate: X509Certificate): string {
   return `${certificate.toString("pem")}\n`;
 }
@@ -146,7 +146,7 @@ async function importedKey(pem: string): Promise<webcrypto.CryptoKey> {
 
 function newSerial(): string {
   const bytes = webcrypto.getRandomValues(new Uint8Array(SERIAL_BYTES));
-  // The first bit would make it negative.
+  // Clears the top bit, which would make the number negative.
   bytes[0] = ((bytes[0] ?? 0) & 0x7f) | 0x40;
   return Buffer.from(bytes).toString("hex");
 }

@@ -22,7 +22,7 @@ export interface CertsFlags {
   readonly json?: true;
 }
 
-/** A command that writes certificates, with the flags that all of them have. */
+/** Creates a command that writes certificates, with the flags that such commands share. */
 export function certsWriter(name: string, days: number): Command {
   return new Command(name)
     .option("--days <n>", "how many days it is valid", parseCount, days)
@@ -30,7 +30,7 @@ export function certsWriter(name: string, days: number): Command {
     .option("--json", "print JSON");
 }
 
-/** What a file is named after. */
+/** Validates the base name of a certificate's files. */
 export function parseFileName(text: string): string {
   if (/^[A-Za-z0-9_][\w.-]{0,63}$/.test(text) && text !== AUTHORITY) return text;
   throw new InvalidArgumentError(
@@ -38,7 +38,7 @@ export function parseFileName(text: string): string {
   );
 }
 
-/** From now on, for so many days. */
+/** A validity period of `days` from now. */
 export function validityOf(days: number): Validity {
   const now = Date.now();
   return {
@@ -53,7 +53,7 @@ export interface CertsFiles {
   readonly key: string;
 }
 
-/** One folder. */
+/** Reads and writes the certificates in one folder. */
 export class CertsFolder {
   readonly #path: string;
 
@@ -78,13 +78,13 @@ export class CertsFolder {
     };
   }
 
-  /** Fails where one of the files is there: a key that is overwritten cannot be had back. */
+  /** Fails if either file exists, because an overwritten key cannot be recovered. */
   checkFree({ cert, key }: CertsFiles, advice: string): void {
     const taken = [cert, key].find((path) => existsSync(path));
     if (taken !== undefined) throw new CommandFailed(`${taken} is there already: ${advice}`);
   }
 
-  /** The key first, readable by its owner alone. */
+  /** Writes the key first, readable only by its owner. */
   async write(files: CertsFiles, made: CertificateAndKey): Promise<void> {
     try {
       mkdirSync(this.#path, { recursive: true, mode: 0o700 });

@@ -1,4 +1,4 @@
-// `gossip certs renew`: makes a certificate anew, for the same names, with a key of its own.
+// `gossip certs renew`: reissues a certificate for the same names, with a new key.
 
 import { X509Certificate } from "node:crypto";
 import type { Command } from "commander";

@@ -1,4 +1,4 @@
-// `gossip certs show`: what a certificate says.
+// `gossip certs show`: prints the contents of a certificate.
 
 import { X509Certificate } from "node:crypto";
 import { Command } from "commander";
@@ -28,7 +28,7 @@ async function show(file: string, isJson: boolean): Promise<void> {
   printCertificate(await readText(file, "name a certificate, as PEM"), { cert: file }, isJson);
 }
 
-/** Prints a certificate, and where it is. */
+/** Prints a certificate's contents and file paths. */
 export function printCertificate(pem: string, files: Partial<CertsFiles>, isJson: boolean): void {
   const facts = { ...files, ...factsOf(pem, files.cert ?? "it") };
   if (isJson) {
@@ -79,7 +79,7 @@ function factsOf(pem: string, file: string) {
   };
 }
 
-/** The common name, where there is one. */
+/** The common name, or else the whole subject. */
 function nameIn(subject: string | undefined): string {
   return /^CN=(.*)$/m.exec(subject ?? "")?.[1] ?? subject ?? "";
 }

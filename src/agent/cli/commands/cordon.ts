@@ -1,5 +1,4 @@
-// `gossip cordon`, `gossip uncordon` and `gossip ready`: an agent's peer takes no new work, takes it again, or takes it
-// from now on.
+// `gossip cordon`, `gossip uncordon` and `gossip ready`: stop, resume or start giving work to an agent's peer.
 
 import type { Command } from "commander";
 import { durationOf } from "../../admin/messages.js";
@@ -7,7 +6,7 @@ import { AGENT_GRACE_MS, ask, type ClientFlags, clientCommand } from "../admin-c
 import { teach } from "../help.js";
 import { printAnswer } from "../output/answer-output.js";
 
-/** The others may still be starting. */
+/** Other members may still be starting. */
 const READY_TIMEOUT_MS = 10_000;
 
 /** The command, to be added to the program. */

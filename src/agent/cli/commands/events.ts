@@ -1,4 +1,4 @@
-// `gossip events`: what happens in the cluster, a line each.
+// `gossip events`: prints the cluster's events, one per line.
 
 import { timestampMs } from "@bufbuild/protobuf/wkt";
 import { type Command, InvalidArgumentError } from "commander";
@@ -11,7 +11,7 @@ import { StreamPrinter } from "../output/answer-output.js";
 import { eventLine } from "../output/member-table.js";
 import { formatTime } from "../output/output.js";
 
-/** As many as an agent may hold. */
+/** Asks for all the events that the agent holds. */
 const ALL_EVENTS = 2 ** 32 - 1;
 
 interface EventsFlags extends ClientFlags {
@@ -48,7 +48,7 @@ first line says how many are missing.`,
   });
 }
 
-/** A duration, or a cursor as agents give it: its boot, and a number. */
+/** Accepts a duration, or an agent's cursor: an epoch and a position. */
 function parseSince(text: string): string {
   if (durationMsOf(text) !== undefined || /^\S+\.\d+$/.test(text)) return text;
   throw new InvalidArgumentError("Write how long ago, like 10m, or the cursor of an event.");
@@ -71,7 +71,7 @@ async function showEvents(flags: EventsFlags): Promise<void> {
   for await (const answer of answers) {
     const { event } = answer;
     if (event === undefined) continue;
-    // The agent has said by now what time it is there.
+    // The agent's clock offset is known after its first response.
     fromMs ??= agoMs === undefined ? 0 : agentNowMs(flags) - agoMs;
     const atMs = event.at === undefined ? agentNowMs(flags) : timestampMs(event.at);
     if (atMs < fromMs) continue;

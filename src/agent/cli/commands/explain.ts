@@ -40,7 +40,7 @@ async function explain(member: string, flags: ClientFlags): Promise<void> {
   });
 }
 
-/** What is known, line by line. */
+/** The explanation, as lines. */
 function explanation(answer: ExplainResponse, nowMs: number): string[] {
   const { member, steps, watchers } = answer;
   const lines = member === undefined ? [] : memberLines(member, nowMs);

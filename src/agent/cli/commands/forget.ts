@@ -1,4 +1,4 @@
-// `gossip forget`: takes a member that is dead off every list before its time.
+// `gossip forget`: removes a dead member from every list before its retention ends.
 
 import type { Command } from "commander";
 import { printable } from "gossip/internal/peer.js";

@@ -1,4 +1,4 @@
-// `gossip info get|set|unset`: what an agent's peer says of itself.
+// `gossip info get|set|unset`: the name and metadata of an agent's peer.
 
 import { Command, InvalidArgumentError } from "commander";
 import { metadataHints, pairOf, printable } from "gossip/internal/peer.js";
@@ -17,7 +17,7 @@ interface SetFlags extends ClientFlags {
 
 type Pairs = Readonly<Record<string, string>>;
 
-/** The command with its own commands, to be added to the program. */
+/** The command with its subcommands, to be added to the program. */
 export function infoCommand(): Command {
   const command = new Command("info")
     .description("read and change a peer's name and metadata")
@@ -88,7 +88,7 @@ async function getInfo(key: string | undefined, flags: ClientFlags): Promise<voi
       `${printable(answer.address)} has no metadata ${JSON.stringify(key)}: gossip info get shows what it has`,
     );
   }
-  // The value as it is, where no terminal could be steered by it.
+  // Print the raw value only if the output is not a terminal, which it could control.
   const isRaw = value.kind.case === "text" && !process.stdout.isTTY;
   const text = isRaw ? value.kind.value : valueText(value);
   console.log(flags.format === "json" ? JSON.stringify(text) : text);

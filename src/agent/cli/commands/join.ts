@@ -1,4 +1,4 @@
-// `gossip join`: gives an agent more addresses by which it finds the cluster.
+// `gossip join`: gives an agent more seed addresses.
 
 import type { Command } from "commander";
 import { printable } from "gossip/internal/peer.js";
@@ -9,7 +9,7 @@ import { teach } from "../help.js";
 import { printAnswer } from "../output/answer-output.js";
 import { plainTable } from "../output/table.js";
 
-/** A seed that is silent takes this long to be found so. */
+/** Long enough for a silent seed to time out. */
 const JOIN_TIMEOUT_MS = 15_000;
 
 /** The command, to be added to the program. */

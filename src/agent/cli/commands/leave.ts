@@ -1,11 +1,11 @@
-// `gossip leave`: an agent tells the others that it goes, and ends.
+// `gossip leave`: makes an agent leave the cluster and exit.
 
 import type { Command } from "commander";
 import { ask, type ClientFlags, clientCommand } from "../admin-client.js";
 import { teach } from "../help.js";
 import { printAnswer } from "../output/answer-output.js";
 
-/** As long as an agent tries to tell the others, and something over. */
+/** The agent's leave timeout, plus a margin. */
 const LEAVE_TIMEOUT_MS = 15_000;
 
 /** The command, to be added to the program. */

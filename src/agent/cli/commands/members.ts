@@ -84,10 +84,10 @@ async function listMembers(flags: MembersFlags): Promise<void> {
   }
 }
 
-/** An agent that lists nobody else may be cut off, or may not have found its cluster: the list does not say so. */
+/** Warns if a lone agent is cut off or has not found its cluster, which the list does not show. */
 async function tellWhyAlone(flags: MembersFlags): Promise<void> {
   const asked = ask(flags, (client, options) => client.getHealth({}, options));
-  // The list itself was answered.
+  // The list has already arrived, so this call may fail.
   const health = await asked.catch(() => undefined);
   if (health?.joined !== false) return;
   console.error(`gossip: this agent is part of no cluster: ${printable(health.reason)}`);
@@ -96,7 +96,7 @@ async function tellWhyAlone(flags: MembersFlags): Promise<void> {
   }
 }
 
-/** What people most often overlook where nothing is picked. */
+/** A hint about the most common mistakes, for when no member matches. */
 function noMatchHint({ filter = "", where = "" }: MembersFlags): string {
   if (filter.includes("=")) return "\n--filter looks for text; --where compares keys.";
   if (where === "") return "";
@@ -130,13 +130,13 @@ async function watchMembers(flags: MembersFlags): Promise<void> {
 
 /** What was printed so far. */
 interface Watched {
-  /** The part of a list that is not whole yet. */
+  /** The members of an incomplete snapshot. */
   snapshot: readonly Member[];
-  /** What was last said of each member, by its address: the agent tells of changes too that no line shows. */
+  /** The last line for each address: the agent also reports changes that a line does not show. */
   readonly shown: Map<string, string>;
 }
 
-/** Prints what the answer tells; returns the part of a list that is not whole yet. */
+/** Prints one response, and returns the members of an incomplete snapshot. */
 function showAnswer(
   { kind }: WatchMembersResponse,
   { snapshot, shown }: Watched,
@@ -170,7 +170,7 @@ function showAnswer(
   }
 }
 
-/** The members on this terminal: who needs a look stands out. */
+/** The member table, fitted to the terminal and coloured by status. */
 function shownTable(members: readonly Member[], flags: MembersFlags): string {
   const { header } = flags;
   const lines = fitted(memberTable(members, agentNowMs(flags), { header })).split("\n");

@@ -1,4 +1,4 @@
-// `gossip owner`: whose key it is.
+// `gossip owner`: prints the owners of a key.
 
 import type { Command } from "commander";
 import { printable } from "gossip/internal/peer.js";

@@ -20,7 +20,7 @@ interface RequestFlags extends ClientFlags, ValueFlags, HeaderFlags {
   readonly near?: string;
 }
 
-/** How long an answer may take, unless told otherwise. */
+/** The default timeout of a request. */
 export const ANSWER_TIMEOUT_MS = 10_000;
 
 /** The command, to be added to the program. */
@@ -90,7 +90,7 @@ async function request(
   throw new CommandFailed(`${reason}: ${printable(message)}`);
 }
 
-/** As it is, where no terminal could be steered by it. */
+/** Prints the raw value, unless the output is a terminal, which it could control. */
 function printValue(value: Value): void {
   const { isTTY } = process.stdout;
   if (value.kind.case === "data" && !isTTY) process.stdout.write(value.kind.value);
@@ -100,7 +100,7 @@ function printValue(value: Value): void {
   }
 }
 
-/** A value in words: a text without its quotes, and all else as JSON. */
+/** A value as text: strings and bytes without quotes, and everything else as JSON. */
 export function valueText(value: Value): string {
   const sent = sentValue(value);
   if (isUint8Array(sent)) return Buffer.from(sent).toString();

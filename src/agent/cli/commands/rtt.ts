@@ -12,7 +12,7 @@ import { plainTable } from "../output/table.js";
 
 const HEAD = ["TO", "ROUND TRIP", "SILENT FOR", "DIALLED BY", "NEIGHBOUR"];
 
-/** The agent says by then which member has not told its links. */
+/** Long enough for the agent to report that a member did not send its links. */
 const RTT_TIMEOUT_MS = 7_000;
 
 /** The command, to be added to the program. */

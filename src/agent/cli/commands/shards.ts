@@ -1,4 +1,4 @@
-// `gossip shards`: who holds which shard and singleton, and their latest moves.
+// `gossip shards`: the holders of shards and singletons, and their latest moves.
 
 import { timestampMs } from "@bufbuild/protobuf/wkt";
 import type { Command } from "commander";

@@ -25,7 +25,7 @@ interface StateFlags extends ClientFlags, ValueFlags {
 const PREFIX = ["--prefix <text>", "only the keys that begin with this text"] as const;
 const SEEN = ["--seen-by-all", "wait until every live member has the write"] as const;
 
-/** The command with its own commands, to be added to the program. */
+/** The command with its subcommands, to be added to the program. */
 export function mapCommand(): Command {
   const get = subcommand("get", "print the value of a key", "gossip map get flags checkout")
     .argument("<key>", "the key")

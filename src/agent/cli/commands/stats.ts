@@ -1,4 +1,4 @@
-// `gossip stats`: figures of what an agent's peer did and holds.
+// `gossip stats`: the counters and gauges of an agent's peer.
 
 import type { Command } from "commander";
 import { printable } from "gossip/internal/peer.js";

@@ -1,4 +1,4 @@
-// `gossip subscribe`: what is published on a topic, a line each.
+// `gossip subscribe`: prints a topic's messages, one per line.
 
 import type { Command } from "commander";
 import { printable } from "gossip/internal/peer.js";

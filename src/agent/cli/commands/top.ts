@@ -1,4 +1,4 @@
-// `gossip top`: the members, the agent and what happens, drawn again each second.
+// `gossip top`: a live view of the members, the agent and the events.
 
 import { setTimeout as sleep } from "node:timers/promises";
 import type { Command } from "commander";
@@ -23,9 +23,9 @@ interface TopFlags extends ClientFlags {
 }
 
 const DEFAULT_INTERVAL_MS = 1_000;
-/** As many as could be shown on a tall terminal. */
+/** Enough to fill a tall terminal. */
 const KEPT_EVENTS = 50;
-/** Where there is no terminal. */
+/** The size to use without a terminal. */
 const PLAIN_SIZE = { columns: 160, rows: 60 };
 
 /** The command, to be added to the program. */
@@ -57,7 +57,7 @@ async function top(flags: TopFlags): Promise<void> {
   await drawLive(flags);
 }
 
-/** A line of JSON for each look. */
+/** Prints a line of JSON for each refresh. */
 async function printLines(flags: TopFlags): Promise<void> {
   endOnSignal();
   for (;;) {
@@ -74,7 +74,7 @@ async function printLines(flags: TopFlags): Promise<void> {
 
 async function drawLive(flags: TopFlags): Promise<void> {
   const events: Event[] = [];
-  // An agent that is not there is told before the terminal is taken.
+  // Report a missing agent before taking over the terminal.
   let view = await look(flags, events);
   const { openScreen } = await import("../output/live-screen.js");
   const screen = openScreen();
@@ -101,7 +101,7 @@ async function look(flags: TopFlags, events: readonly Event[]): Promise<TopView>
   return { health, list, events, links: stats.figures["links"] ?? 0 };
 }
 
-/** The newest view; the one before, and why, where the agent does not answer. */
+/** The newest view, or the previous one and the error if the agent does not answer. */
 async function lookAgain(
   flags: TopFlags,
   events: readonly Event[],
@@ -130,7 +130,7 @@ async function keepEvents(flags: TopFlags, events: Event[], quit: AbortSignal): 
         events.splice(0, events.length - KEPT_EVENTS);
       }
     } catch {
-      // The next look says what is wrong.
+      // The next refresh reports the problem.
     }
     await sleep(flags.interval, undefined, { signal: quit }).catch(() => {});
   }

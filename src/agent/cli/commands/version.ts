@@ -1,4 +1,4 @@
-// `gossip version`: what runs here.
+// `gossip version`: prints the versions of gossip and Node.js, and the platform.
 
 import { Command } from "commander";
 import { packageVersion } from "../../admin/package-version.js";

@@ -1,5 +1,4 @@
-// One agent of the demo: a process of its own, whose admin service says which members it lists, and what
-// became of those that are dead.
+// One agent of the demo: a child process, whose admin service reports its live and dead members.
 
 import { type ChildProcessByStdio, spawn } from "node:child_process";
 import { createInterface } from "node:readline";
@@ -11,7 +10,7 @@ import { follow } from "../admin-client.js";
 import { valueText } from "../output/member-table.js";
 import { startAnswering } from "./demo-messages.js";
 
-/** From where the build puts this code; see scripts/bundle.ts. */
+/** Relative to this file's place in the build; see scripts/build/code.ts. */
 const MAIN = fileURLToPath(new URL("../cli/main.js", import.meta.url));
 const STATUSES: ReadonlyMap<MemberStatus, DemoMember["status"]> = new Map([
   [MemberStatus.LIVE, "live"],
@@ -20,37 +19,37 @@ const STATUSES: ReadonlyMap<MemberStatus, DemoMember["status"]> = new Map([
   [MemberStatus.LEFT, "left"],
 ]);
 const PING_PERIOD = "200ms";
-/** Half a second where nothing else runs; a machine that is busy has time too. */
+/** Startup takes half a second on an idle machine; this allows for a busy one. */
 const START_TIMEOUT_MS = 60_000;
 
-/** The line of the agent's log that the demo reads: it has started. */
+/** The log line that shows that the agent has started. */
 interface LogLine {
   readonly address: string;
   readonly admin?: string;
 }
 
-/** What an agent says of a member. */
+/** A member as one agent sees it. */
 export interface DemoMember {
   readonly status: "live" | "failed" | "left";
   readonly name: string;
   readonly metadata: Readonly<Record<string, string>>;
 }
 
-/** With what an agent is started. */
+/** The settings of a demo agent. */
 export interface DemoAgentSetup {
   readonly name: string;
   readonly listen: string;
   readonly admin: string;
   readonly seeds: readonly string[];
   readonly metadata: Readonly<Record<string, string>>;
-  /** Called when it has said something new, and when it has ended. */
+  /** Called when the agent reports a change, and when it exits. */
   readonly onChange: () => void;
 }
 
-/** A process of the demo, as it is seen from outside. */
+/** Controls and observes one agent process. */
 export class DemoAgent {
   readonly name: string;
-  /** Resolves once it listens and has its dashboard; rejects when it could not. */
+  /** Resolves once the agent and its dashboard listen; rejects if it cannot start. */
   readonly started: Promise<void>;
   readonly #child: ChildProcessByStdio<null, Readable, Readable>;
   readonly #ended: Promise<void>;
@@ -78,12 +77,12 @@ export class DemoAgent {
     this.started = new Promise((resolve, reject) => this.#follow(resolve, reject));
   }
 
-  /** What others dial. */
+  /** The peer's advertised address. */
   get address(): string {
     return this.#address;
   }
 
-  /** Where its admin service and its dashboard are, `host:port`. */
+  /** The `host:port` of its admin service and dashboard. */
   get admin(): string {
     return this.#admin;
   }
@@ -96,7 +95,7 @@ export class DemoAgent {
     return this.#child.exitCode === null && this.#child.signalCode === null;
   }
 
-  /** What it knows, itself included, by address. */
+  /** The members that it lists, itself included, by address. */
   get members(): ReadonlyMap<string, DemoMember> {
     return this.#members;
   }
@@ -110,12 +109,12 @@ export class DemoAgent {
     return this.#answering;
   }
 
-  /** Ends it without warning. */
+  /** Kills the process without a leave. */
   kill(): void {
     this.#child.kill("SIGKILL");
   }
 
-  /** Tells it to leave, and waits until it has. */
+  /** Asks the agent to leave, and waits until it exits. */
   async leave(): Promise<void> {
     this.#child.kill("SIGTERM");
     await this.#ended;
@@ -126,7 +125,7 @@ export class DemoAgent {
     return this.#ended;
   }
 
-  /** Reads its log to the end; it has started when its admin service has. */
+  /** Reads the agent's log. The agent has started once its admin service has. */
   #follow(resolve: () => void, reject: (error: GossipError) => void): void {
     const fail = (what: string): void => {
       this.kill();
@@ -138,7 +137,7 @@ export class DemoAgent {
     this.#child.once("error", (error) => {
       this.#lastWords ||= error.message;
     });
-    // Its streams are closed by then, so that its last words are known.
+    // At `close` the streams have ended, so the last error line is known.
     this.#child.once("close", (code) => {
       clearTimeout(timer);
       fail(`ended with ${code} as it started`);
@@ -155,7 +154,7 @@ export class DemoAgent {
     });
   }
 
-  /** Follows its list, until it ends. */
+  /** Watches the agent's member list until the agent exits. */
   async #watch(): Promise<void> {
     const flags = { admin: this.#admin, timeout: START_TIMEOUT_MS };
     try {
@@ -165,7 +164,7 @@ export class DemoAgent {
         this.#onChange();
       }
     } catch {
-      // It has ended, as the story wants it.
+      // The story has ended this agent.
     }
   }
 
@@ -193,7 +192,7 @@ function flagsOf({ name, listen, admin, seeds, metadata }: DemoAgentSetup): read
   ];
 }
 
-/** Without the settings that are meant for agents of the user's own. */
+/** The environment without the GOSSIP_ variables, which are meant for the user's own agents. */
 function ownEnvironment(): NodeJS.ProcessEnv {
   const entries = Object.entries(process.env);
   return Object.fromEntries(entries.filter(([name]) => !name.startsWith("GOSSIP_")));

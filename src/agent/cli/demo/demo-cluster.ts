@@ -21,9 +21,9 @@ const ROLES: Readonly<Record<Name, string>> = {
   erin: "queue",
 };
 
-/** The processes that play; by name, the latest of each. */
+/** The demo's processes, and the latest one of each name. */
 export class DemoCast {
-  /** Those that ended too: a process is let go only once it has. */
+  /** Includes replaced processes, so that `end` waits for every exit. */
   readonly #all = new Set<DemoAgent>();
   readonly #latest = new Map<Name, DemoAgent>();
   readonly #listeners = new Set<() => void>();
@@ -36,12 +36,12 @@ export class DemoCast {
     return agent;
   }
 
-  /** All that were started, in the order of their names. */
+  /** The latest process of each name, in the order of `NAMES`. */
   get agents(): readonly DemoAgent[] {
     return NAMES.flatMap((name) => this.#latest.get(name) ?? []);
   }
 
-  /** Starts an agent, at its earlier address where it had one; resolves once it listens. */
+  /** Starts an agent, at its earlier address if it had one; resolves once it listens. */
   async start(name: Name, release: number): Promise<DemoAgent> {
     if (this.#isOver) throw new CommandFailed("the demo has ended: run it again");
     const before = this.#latest.get(name);
@@ -62,31 +62,31 @@ export class DemoCast {
     return agent;
   }
 
-  /** Calls back at each change until the function that it returns is called. */
+  /** Calls `listener` on each change. Returns a function that unsubscribes. */
   onChange(listener: () => void): () => void {
     this.#listeners.add(listener);
     return () => this.#listeners.delete(listener);
   }
 
-  /** Tells all to leave, and waits until they have. */
+  /** Asks all agents to leave, and waits until they exit. */
   async leave(): Promise<void> {
     await Promise.all(this.agents.map((agent) => agent.leave()));
   }
 
-  /** Ends all at once; none starts from now on. */
+  /** Kills all agents, and prevents new ones from starting. */
   kill(): void {
     this.#isOver = true;
     for (const agent of this.#all) agent.kill();
   }
 
-  /** Ends all, and waits until no process is left. */
+  /** Kills all agents, and waits until they exit. */
   async end(): Promise<void> {
     this.kill();
     await Promise.all(Array.from(this.#all, (agent) => agent.ended()));
   }
 }
 
-/** Where everybody looks for a dashboard, or a free port where somebody else is there. */
+/** The default admin address, or a free port if that address is taken. */
 async function dashboardAddress(): Promise<string> {
   const [host, port] = DEFAULT_ADMIN_ADDRESS.split(":");
   const server = createServer();

@@ -1,11 +1,11 @@
-// How the demo tells its story: lines and a table for people, or a line of JSON for each step.
+// The demo's output: text and a table for people, or a line of JSON for each step.
 
 import { DEFAULT_ADMIN_ADDRESS } from "../../admin/options.js";
 import { formatDuration } from "../output/output.js";
 import { plainTable } from "../output/table.js";
 import type { DemoAgent } from "./demo-agent.js";
 
-/** What the demo tells. */
+/** An event that the demo reports. */
 export type DemoEvent =
   | { readonly type: "dashboard"; readonly agent: DemoAgent }
   | { readonly type: "scene"; readonly text: string }
@@ -27,10 +27,10 @@ export type DemoEvent =
     }
   | { readonly type: "end"; readonly text: string };
 
-/** Tells one thing on standard output. */
+/** Prints one event to standard output. */
 export type Tell = (event: DemoEvent) => void;
 
-/** For people. */
+/** Prints an event as text. */
 export function tellPeople(event: DemoEvent): void {
   switch (event.type) {
     case "dashboard":
@@ -48,7 +48,7 @@ export function tellPeople(event: DemoEvent): void {
   }
 }
 
-/** For programs; what is about to happen is left out. */
+/** Prints an event as JSON. Scenes are left out. */
 export function tellPrograms(event: DemoEvent): void {
   switch (event.type) {
     case "dashboard": {

@@ -1,5 +1,5 @@
 // The story of the demo: an agent joins, one changes its info, one publishes, one asks all, one sets a flag,
-// one crashes and comes back, one leaves. Each step is true only once every agent that runs says so itself.
+// one crashes and comes back, one leaves. A step is complete only when every running agent confirms it.
 
 import { setTimeout as sleep } from "node:timers/promises";
 import { GossipError } from "gossip/internal/peer.js";
@@ -19,22 +19,22 @@ import {
 } from "./demo-messages.js";
 import type { DemoEvent, Tell } from "./demo-output.js";
 
-/** A step takes a second at most where nothing else runs. The first that is late ends the demo. */
+/** A step takes at most a second on an idle machine. The first timeout ends the demo. */
 const STEP_TIMEOUT_MS = 20_000;
 
 type Step = Extract<DemoEvent, { type: "step" }>["step"];
 
-/** What the story is played with. */
+/** The agents, output and pace of the story. */
 export interface Stage {
   readonly cast: DemoCast;
   readonly tell: Tell;
-  /** The time between two steps, for people who look on. */
+  /** The pause between two steps, for viewers. */
   readonly pauseMs: number;
-  /** Aborted when nobody wants to see more of it. */
+  /** Aborts when the user ends the demo. */
   readonly quit: AbortSignal;
 }
 
-/** Plays it once; in later rounds, the agents that stayed go on. */
+/** Plays one round. Later rounds reuse the agents that are still running. */
 export async function playRound(stage: Stage, round: number): Promise<void> {
   const { cast, tell } = stage;
   const scene = (text: string): void => tell({ type: "scene", text });
@@ -92,7 +92,7 @@ export async function playRound(stage: Stage, round: number): Promise<void> {
   });
 }
 
-/** Waits for so long as people need to see a step. */
+/** Waits long enough for viewers to see a step. */
 export async function pause({ pauseMs, quit }: Stage): Promise<void> {
   await sleep(pauseMs, undefined, { signal: quit });
 }
@@ -135,7 +135,7 @@ function flagsFor({ admin }: DemoAgent) {
   return { admin, timeout: STEP_TIMEOUT_MS };
 }
 
-/** The first request to an admin service takes longer, and that is not the time of an update. */
+/** Warms up the admin service, so that its slow first request is not timed as part of the update. */
 async function greet(agent: DemoAgent): Promise<void> {
   await ask(flagsFor(agent), (client, options) => client.getInfo({}, options));
 }
@@ -150,7 +150,7 @@ function isLive({ status }: DemoMember): boolean {
   return status === "live";
 }
 
-/** Whether all other agents that run say that of the one. */
+/** Whether `isTrue` holds for the named member at every other running agent. */
 function othersSay(cast: DemoCast, name: Name, isTrue: (member: DemoMember) => boolean): boolean {
   const subject = cast.get(name);
   const others = cast.agents.filter((agent) => agent !== subject && agent.isRunning);
@@ -160,7 +160,7 @@ function othersSay(cast: DemoCast, name: Name, isTrue: (member: DemoMember) => b
   });
 }
 
-/** Acts, waits until what that returns is true, and tells how long all of it took. */
+/** Runs `act`, waits until the condition that it returns holds, and reports the elapsed time. */
 async function reach(
   { cast, tell, quit }: Stage,
   step: { readonly step: Step; readonly round: number; readonly text: string },
@@ -172,7 +172,7 @@ async function reach(
   tell({ type: "step", ...step, afterMs: performance.now() - startMs, agents: cast.agents });
 }
 
-/** Resolves at the change that makes it true; rejects when that does not come in time. */
+/** Resolves once the condition holds; rejects on timeout. */
 function cameTrue(
   cast: DemoCast,
   isTrue: () => boolean,
@@ -203,7 +203,7 @@ function late(text: string): GossipError {
   return new GossipError("CALL_TIMEOUT", message);
 }
 
-/** The others could not join without it, and its dashboard is gone. */
+/** The demo needs its first agent, which is the seed and serves the dashboard. */
 function hostGone(): CommandFailed {
   return new CommandFailed(`${NAMES[0]} has ended in the middle of the demo: run it again`);
 }

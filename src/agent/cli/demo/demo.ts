@@ -1,5 +1,5 @@
-// `gossip demo`: a cluster of five agents as processes of their own, with the dashboard of the first.
-// It tells what the agents say, and fails when that is not what should have happened.
+// `gossip demo`: a cluster of five agent processes, with the dashboard of the first. It prints what
+// the agents report, and fails if that is not the expected outcome.
 
 import { Command } from "commander";
 import { CommandFailed } from "../command-failed.js";
@@ -10,7 +10,7 @@ import { pause, playRound, type Stage } from "./demo-story.js";
 
 /** Long enough to see on the dashboard what a step did. */
 const PAUSE_MS = 4_000;
-/** Closing the terminal ends it too: the agents would take that for a wish to reload. */
+/** Includes SIGHUP from a closed terminal, which the agents would treat as a reload. */
 const END_SIGNALS = ["SIGINT", "SIGTERM", "SIGHUP"] as const;
 
 interface DemoFlags {
@@ -54,7 +54,7 @@ async function demo({ once, json }: DemoFlags): Promise<void> {
   try {
     await (isRepeated ? playOn(stage) : playOnce(stage));
   } catch (error) {
-    // Whatever was under way breaks off then; that is expected.
+    // Quitting interrupts the current step; that is expected.
     if (!quitter.signal.aborted) throw error;
   } finally {
     await cast.end();
@@ -82,7 +82,7 @@ async function playOn(stage: Stage): Promise<never> {
   }
 }
 
-/** The first agent starts, and its dashboard is told of before all else. */
+/** Starts the first agent, and prints its dashboard address before anything else. */
 async function open({ cast, tell }: Stage): Promise<void> {
   const agent = await cast.start(NAMES[0], 1);
   tell({ type: "dashboard", agent });

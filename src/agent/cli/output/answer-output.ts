@@ -1,5 +1,4 @@
-// How a command prints what an agent answered: as text for people, or as JSON, a line for each row, or CSV for
-// programs.
+// Prints an agent's answer as text for people, or as JSON, JSON lines or CSV for programs.
 
 import type { DescMessage, JsonObject, JsonValue, MessageShape } from "@bufbuild/protobuf";
 import { type Command, Option } from "commander";
@@ -13,7 +12,7 @@ const FORMATS = ["table", "json", "jsonl", "csv"] as const;
 /** The flags that say how to print. */
 export interface OutputFlags {
   readonly format: (typeof FORMATS)[number];
-  /** Whether tables have a head, and a summary below. */
+  /** Whether tables have a header and a summary. */
   readonly header: boolean;
 }
 
@@ -29,7 +28,7 @@ export function withOutputFlags(command: Command): Command {
     .option("--no-header", "omit a table's header and summary");
 }
 
-/** Prints an answer of an agent; `show` does it for people. */
+/** Prints an agent's answer in the chosen format; `show` prints the text for people. */
 export function printAnswer<Name extends AnsweredCommand>(
   name: Name,
   answer: Answer<Name>,
@@ -56,7 +55,7 @@ export function printAnswer<Name extends AnsweredCommand>(
   }
 }
 
-/** Prints the answers of a stream as they come: `json` is a line for each, as `jsonl`. */
+/** Prints a stream's answers as they arrive. The `json` format is treated as `jsonl`. */
 export class StreamPrinter<Name extends AnsweredCommand> {
   readonly #name: Name;
   #flags: OutputFlags;
@@ -68,12 +67,12 @@ export class StreamPrinter<Name extends AnsweredCommand> {
 
   print(answer: Answer<Name>, show: () => void): void {
     printAnswer(this.#name, answer, this.#flags, show);
-    // The head of a table stands above its first row alone.
+    // Print the header only before the first row.
     this.#flags = { ...this.#flags, header: false };
   }
 }
 
-/** Programs get what others wrote as it is; a terminal is not to be steered by it. */
+/** Escapes control characters for a terminal. Programs get the text unchanged. */
 function harmless(text: string): string {
   return process.stdout.isTTY ? text.split("\n").map(printable).join("\n") : text;
 }
@@ -110,7 +109,7 @@ function columnsOf({ schema, rows }: AnswerShape): string[] {
     : ["name", "value"];
 }
 
-/** `info.name` is the name of the message within. */
+/** The column names of a message. Nested fields are dotted, as in `info.name`. */
 function fieldsOf(schema: DescMessage): string[] {
   return schema.fields.flatMap((field) => {
     const isWithin = field.fieldKind === "message" && !isPlainValue(field.message);

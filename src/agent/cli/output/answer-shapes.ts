@@ -39,7 +39,7 @@ export interface AnswerShape {
   readonly rows?: string;
 }
 
-/** By the command, as it is typed after `gossip`. */
+/** Keyed by the command, as it is typed after `gossip`. */
 export const ANSWER_SHAPES = {
   members: { schema: ListMembersResponseSchema, rows: "members" },
   "members --watch": { schema: WatchMembersResponseSchema },

@@ -1,23 +1,23 @@
-// A part of the terminal that is drawn again and again, and the key that ends it. The terminal is
-// restored whatever ends the process.
+// A terminal area that is redrawn in place, and the keys that quit it. The terminal is restored
+// however the process ends.
 
 import { createLogUpdate } from "log-update";
 import type { Size } from "./top-frame.js";
 
-/** The keys that end it: q, and Ctrl-C, which comes as a key while keys are read one by one. */
+/** q and Ctrl-C, which arrives as a key in raw mode. */
 const QUIT_KEYS: ReadonlySet<string> = new Set(["q", "Q", "\u0003"]);
 
 /** A live part of the terminal. */
 export interface LiveScreen {
   readonly size: Size;
   draw(text: string): void;
-  /** Aborted when the user has had enough. */
+  /** Aborts when the user quits. */
   readonly quit: AbortSignal;
-  /** Leaves what was drawn last, and the terminal as it was. */
+  /** Keeps the last frame on screen, and restores the terminal. */
   close(): void;
 }
 
-/** Takes the terminal; there has to be one. */
+/** Takes over the terminal. Standard output must be one. */
 export function openScreen(): LiveScreen {
   const { stdin, stdout } = process;
   const quitter = new AbortController();

@@ -1,4 +1,4 @@
-// Members, their status, metadata and events as words for people.
+// Formats members, statuses, metadata and events for people.
 
 import { timestampMs } from "@bufbuild/protobuf/wkt";
 import { printable } from "gossip/internal/peer.js";
@@ -54,12 +54,11 @@ export function statusText(status: MemberStatus): string {
   return STATUS_WORDS[status] ?? "unknown";
 }
 
-/** What happened, in a word. */
 function eventText(type: EventType): string {
   return EVENT_WORDS[type] ?? "unknown";
 }
 
-/** The members as a table, as they were at that time. */
+/** The members as a table, with ages relative to `nowMs`. */
 export function memberTable(
   members: readonly Member[],
   nowMs: number,
@@ -93,13 +92,13 @@ function nameText(name: string): string {
   return shortened(name, NAME_WIDTH - NAME_END) + characters.slice(-NAME_END).join("");
 }
 
-/** Why a member that lives takes no work. */
+/** The reasons why a live member takes no work. */
 function unavailable({ status, phase, health }: Member): string[] {
   if (status !== MemberStatus.LIVE && status !== MemberStatus.SUSPECTED) return [];
   return [phase, health].filter((word) => !["", "ready", "serving"].includes(word));
 }
 
-/** `3 live, 1 failed`; what there is none of is left out. */
+/** `3 live, 1 failed`. Zero counts are left out, except that of live members. */
 export function countsText(counts: MemberCounts | undefined): string {
   if (counts === undefined) return "";
   const { live, suspected, failed, left } = counts;
@@ -115,7 +114,7 @@ export function metadataText(info: Info | undefined): string {
   return entries.map(([key, value]) => `${printable(key)}=${valueText(value)}`).join(" ");
 }
 
-/** A value of a metadata key: text as it is, bytes by their number. */
+/** A metadata value: printable text, or the length of bytes. */
 export function valueText({ kind }: MetadataValue): string {
   switch (kind.case) {
     case "text":
@@ -130,7 +129,7 @@ export function valueText({ kind }: MetadataValue): string {
   }
 }
 
-/** What happened to a member, as the end of a line that begins with the time. */
+/** An event as the part of a line that follows the time. */
 export function eventLine({ type, member, reason, dropped, state }: Event): string {
   if (type === EventType.DROPPED) {
     return `dropped    ${dropped} events, since they came faster than they were read`;

@@ -1,5 +1,5 @@
-// What commands print for people: times and lines. Text of other peers goes through `printable`, so that it
-// cannot steer the terminal.
+// Formats times and lines for people. Text from other peers goes through `printable`, so that it
+// cannot control the terminal.
 
 import type { Duration } from "@bufbuild/protobuf/wkt";
 
@@ -10,7 +10,7 @@ const UNITS: readonly (readonly [unit: string, ms: number])[] = [
   ["s", 1_000],
 ];
 
-/** At most so many characters, the last of which then says that there was more. */
+/** Truncates to `length` characters, the last of which is then an ellipsis. */
 export function shortened(text: string, length: number): string {
   const characters = Array.from(text);
   if (characters.length <= length) return text;
@@ -39,7 +39,7 @@ export function formatTime(epochMs: number): string {
   return `${time.join(":")}.${String(date.getMilliseconds()).padStart(3, "0")}`;
 }
 
-/** The lines as far as they fit the terminal, where there is one: a table that wraps cannot be read. */
+/** Truncates each line to the terminal's width, if there is a terminal: a wrapped table is unreadable. */
 export function fitted(text: string): string {
   const { columns, isTTY } = process.stdout;
   if (!isTTY || !(columns > 0)) return text;
@@ -54,7 +54,7 @@ export function hasColors(): boolean {
   return process.stdout.isTTY && process.stdout.hasColors();
 }
 
-/** Two digits, or all of those before the point. */
+/** Two significant digits, or the whole integer part if it is longer. */
 function significant(value: number): string {
   if (value >= 10) return String(Math.round(value));
   return String(Number(value.toPrecision(2)));

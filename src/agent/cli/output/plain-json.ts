@@ -1,4 +1,4 @@
-// Answers of the admin service as people would write them in JSON: `live` and `"2"`, where protocol buffers have
+// Converts admin responses to plain JSON: `live` and `"2"`, where protocol buffers have
 // `MEMBER_STATUS_LIVE` and `{ "text": "2" }`.
 
 import {
@@ -27,7 +27,7 @@ export function plainJson<S extends DescMessage>(schema: S, message: MessageShap
   return json as JsonObject;
 }
 
-/** Whether such a message is written as one value, such as a time, and not as an object of its fields. */
+/** Whether the message is written as a single value, such as a time, rather than as an object. */
 export function isPlainValue({ typeName }: DescMessage): boolean {
   return typeName.startsWith("google.protobuf.") || isTextOrBytes(typeName);
 }
@@ -71,7 +71,7 @@ function plainEnum({ sharedPrefix = "" }: DescEnum, json: JsonValue): JsonValue 
   return json.slice(sharedPrefix.length).toLowerCase().replaceAll("_", "-");
 }
 
-/** Protocol buffers write numbers of 64 bits as text, since they may be too large for some readers. */
+/** Protobuf JSON writes 64-bit integers as strings; safe integers become numbers again. */
 function plainScalar(type: ScalarType | undefined, json: JsonValue): JsonValue {
   const isNumber = type !== undefined && WHOLE_NUMBERS.has(type) && typeof json === "string";
   return isNumber && Number.isSafeInteger(Number(json)) ? Number(json) : json;

@@ -2,7 +2,7 @@
 
 import { Presets, SingleBar } from "cli-progress";
 
-/** How far long work is. */
+/** Shows the progress of a long task. */
 export interface Progress {
   update(done: number, total: number): void;
   /** Prints to standard output without spoiling the bar. */
@@ -10,7 +10,7 @@ export interface Progress {
   stop(): void;
 }
 
-/** Begins to show progress under that label. */
+/** Starts a progress bar with this label. */
 export function startProgress(label: string): Progress {
   if (!process.stderr.isTTY) {
     return { update: () => {}, print: (text) => console.log(text), stop: () => {} };

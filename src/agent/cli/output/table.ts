@@ -20,7 +20,7 @@ const BORDERS = [
   "middle",
 ] as const;
 
-/** Rows under a head, if it is to have one, without lines; every cell has to be printable. */
+/** A table without borders, with an optional header. Every cell must already be printable. */
 export function plainTable(
   head: readonly string[],
   rows: readonly (readonly string[])[],

@@ -12,11 +12,11 @@ import {
 import { countsText, eventLine, memberTable } from "./member-table.js";
 import { formatDuration, formatTime, shortened, spanMs } from "./output.js";
 
-/** What an agent told at one moment. */
+/** One snapshot of an agent's state. */
 export interface TopView {
   readonly health: GetHealthResponse;
   readonly list: ListMembersResponse;
-  /** The latest, oldest first. */
+  /** The latest events, oldest first. */
   readonly events: readonly Event[];
   readonly links: number;
 }
@@ -27,7 +27,7 @@ export interface Size {
   readonly rows: number;
 }
 
-/** Who needs a look comes first. */
+/** Members that need attention come first. */
 const STATUS_ORDER: Readonly<Record<MemberStatus, number>> = {
   [MemberStatus.SUSPECTED]: 0,
   [MemberStatus.FAILED]: 1,
@@ -35,11 +35,11 @@ const STATUS_ORDER: Readonly<Record<MemberStatus, number>> = {
   [MemberStatus.LEFT]: 3,
   [MemberStatus.UNSPECIFIED]: 4,
 };
-/** Rows that are neither a member nor an event: the summary, heads, empty lines, a foot. */
+/** Rows that are neither a member nor an event: the summary, headers, blank lines and the footer. */
 const FIXED_ROWS = 8;
 const LEAST_MEMBER_ROWS = 3;
 
-/** The view as lines; `problem` is why there is no newer one. */
+/** Renders the view. `problem` is the error that prevented a refresh. */
 export function topFrame(
   view: TopView,
   { columns, rows }: Size,

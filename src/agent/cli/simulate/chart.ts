@@ -1,5 +1,5 @@
-// Charts as SVG, drawn by Apache ECharts without a browser. It is large, so the package does not
-// carry it: it is loaded when a chart is wanted, and who has not got it is told how to.
+// Draws SVG charts with Apache ECharts, without a browser. ECharts is large, so the package does
+// not include it: it is loaded on demand, and an error says how to install it if it is missing.
 
 import type { Axis, Chart } from "gossip/internal/experiments.js";
 import { GossipError } from "gossip/internal/peer.js";
@@ -39,7 +39,7 @@ export async function drawSvg(charts: readonly Chart[]): Promise<string> {
         data: series.map(({ name }) => name),
         top: index * CHART_HEIGHT + 36,
         width: "90%",
-        // How wide a text is drawn is a guess without a browser: a wide font needs more room.
+        // Without a browser, text widths are estimates, and a wide font needs more room.
         itemGap: 26,
       })),
       grid: charts.map((_, index) => ({

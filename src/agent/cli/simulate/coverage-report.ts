@@ -1,14 +1,14 @@
-// What random runs reached of the core and the wire, for people and for programs.
+// Reports which lines of the core and the wire format the random runs reached, as text or JSON.
 
 import { plainTable } from "../output/table.js";
 import type { FileCoverage } from "./line-coverage.js";
 
-/** Of one file, or of all. */
+/** The figures of one file, or of all files. */
 interface CoverageFigures {
   /** Lines with code that can be reached. */
   readonly lines: number;
   readonly reached: number;
-  /** The share that was reached, with two digits behind the point. */
+  /** The reached share, with two decimals. */
   readonly percent: number;
 }
 
@@ -47,6 +47,6 @@ function rangeText([first, last]: readonly [number, number]): string {
 }
 
 function figuresOf(lines: number, reached: number): CoverageFigures {
-  // Never rounded up to all.
+  // Rounds down, so that partial coverage never shows as 100.
   return { lines, reached, percent: Math.floor((10_000 * reached) / lines) / 100 };
 }

@@ -1,5 +1,4 @@
-// Which lines of the sources were reached, from what V8 counts in the built files: their source maps
-// tell of which line each piece of code is.
+// Computes line coverage of the sources from V8's counts for the built files, through their source maps.
 
 import { readFileSync } from "node:fs";
 import { SourceMap, type SourceMapPayload, type SourceMapping } from "node:module";
@@ -10,61 +9,60 @@ import { COVERED_FOLDERS, LIBRARY, type ScriptCoverage } from "./run-coverage.js
 /** A line that can be reached, and was not. */
 interface UnreachedLine {
   readonly line: number;
-  /** Without the spaces around it. */
+  /** The trimmed source line. */
   readonly text: string;
   /**
-   * The innermost function with a name that it is in; empty outside of all, and in a class of which there
-   * was no instance, whose methods V8 does not tell apart.
+   * The innermost named function that contains the line. Empty at the top level, and in a class
+   * that was never instantiated, whose methods V8 does not distinguish.
    */
   readonly functionName: string;
 }
 
-/** What was reached of one file. */
+/** The coverage of one file. */
 export interface FileCoverage {
-  /** As in `src/core/legacy/legacy-core.ts`, of the library. */
+  /** The path in the library, such as `src/core/legacy/legacy-core.ts`. */
   readonly file: string;
   /** How many lines hold code that can be reached. */
   readonly lines: number;
   readonly unreached: readonly UnreachedLine[];
-  /** The same as first and last lines, with no reached one in between. */
+  /** The unreached lines as ranges, with no reached line inside. */
   readonly unreachedRanges: readonly (readonly [first: number, last: number])[];
-  /** Lines that were reached, but for some of what is on them. */
+  /** Lines of which only a part was reached. */
   readonly partlyReached: readonly number[];
 }
 
-/** What is reached of one line. */
 interface LineState {
   isReached: boolean;
   isPartly: boolean;
-  /** Where its first code is in the built file. */
+  /** The offset of the line's first code in the built file. */
   readonly offset: number;
 }
 
 const ROOT = new URL("../", LIBRARY);
 const WORD = /[\w$#"'`]+/g;
-/** What is there for the compiler, and does nothing that could be reached: in the built file. */
+/** Built lines that only declare structure, and so cannot be reached. */
 const STRUCTURE = /^\s*(?:import\b|export \{|var [\w$]+ = class\b|(?:static )?#?[\w$]+;$)/;
-/** The same, in the source: a check of types alone that all variants are dealt with. */
+/** A source line that is only an exhaustiveness check for the compiler. */
 const NEVER = /\bsatisfies never;$/;
 
-/** Adds up what several processes have run. */
+/** Merges the coverage of several processes. */
 export class LineCoverage {
   readonly #scripts = new Map<string, CoveredScript>();
 
   constructor() {
-    // A file that nobody loads is not reached either.
+    // A file that no process loads counts as unreached.
     for (const [file, map] of Object.entries(readMaps())) {
       const url = new URL(file, LIBRARY).href;
       this.#scripts.set(url, new CoveredScript(url, map));
     }
   }
 
-  /** One process has run this. */
+  /** Adds the coverage of one process. */
   add(scripts: readonly ScriptCoverage[]): void {
     for (const script of scripts) this.#scripts.get(script.url)?.add(script);
   }
 
-  /** By name; without those that hold nothing but types. */
+  /** The coverage by file name, without files that hold only types. */
   files(): FileCoverage[] {
     return [...this.#scripts.values()]
       .flatMap((script) => script.coverage())
@@ -78,9 +76,9 @@ class CoveredScript {
   readonly #url: string;
   readonly #map: SourceMapPayload;
   readonly #built: string;
-  /** For each character whether it was reached, by any process. */
+  /** For each character, whether any process reached it. */
   readonly #reached: Uint8Array;
-  /** The functions with a name, by where they are. */
+  /** The named functions, keyed by their range. */
   readonly #functions = new Map<string, { name: string; start: number; end: number }>();
 
   constructor(url: string, map: SourceMapPayload) {
@@ -92,14 +90,14 @@ class CoveredScript {
 
   add({ functions }: ScriptCoverage): void {
     const here = new Uint8Array(this.#reached.length);
-    // What is within something comes after it.
+    // Nested ranges come after the range that contains them.
     for (const { functionName: name, ranges } of functions) {
       for (const { startOffset, endOffset, count } of ranges) {
-        // What was entered more than 2^31 times has a count below 0.
+        // The count overflows to a negative number after 2^31 entries.
         here.fill(count === 0 ? 0 : 1, startOffset, endOffset);
       }
       const [range] = ranges;
-      // What V8 calls by a name in brackets, as the fields of a class, spans all of it.
+      // V8's synthetic functions, such as a class's field initializer, span the whole class.
       if (name === "" || name.startsWith("<") || range === undefined) continue;
       const { startOffset: start, endOffset: end } = range;
       this.#functions.set(`${start} ${end}`, { name, start, end });
@@ -107,7 +105,7 @@ class CoveredScript {
     for (const [index, isReached] of here.entries()) if (isReached) this.#reached[index] = 1;
   }
 
-  /** Of each source in it that is looked at. */
+  /** The coverage of each of this file's sources that is in a covered folder. */
   coverage(): FileCoverage[] {
     const map = this.#map;
     return [...this.#lineStates(new SourceMap(map))].flatMap(([source, states]) => {
@@ -137,7 +135,7 @@ class CoveredScript {
     return { file, lines: lines.length, unreached, unreachedRanges, partlyReached };
   }
 
-  /** By source, and by the number of the line there. */
+  /** Keyed by source file and line number. */
   #lineStates(map: SourceMap): Map<string, Map<number, LineState>> {
     const sources = new Map<string, Map<number, LineState>>();
     let lineStart = 0;
@@ -189,7 +187,7 @@ function rangesOf(lines: readonly { readonly line: number; readonly isReached: b
   return ranges;
 }
 
-/** The line of the source that begins a piece of code exactly there; undefined where none does. */
+/** The source position that maps to exactly this place; undefined if there is none. */
 function originOf(map: SourceMap, builtLine: number, column: number): SourceMapping | undefined {
   const entry = map.findEntry(builtLine, column);
   if (!("originalLine" in entry)) return undefined;

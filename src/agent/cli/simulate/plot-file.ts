@@ -7,7 +7,7 @@ import { replaceRegularFile, thrownText } from "gossip/internal/peer.js";
 import { usage } from "../usage.js";
 import { checkPlots } from "./chart.js";
 
-/** As the user's own mask allows. */
+/** The user's umask narrows this. */
 const PLOT_MODE = 0o666;
 
 /** Throws when the plot could not be drawn or written, so that long work is not done for nothing. */
@@ -17,7 +17,7 @@ export async function checkPlot(path: string): Promise<void> {
   await checkPlots();
 }
 
-/** Writes the plot, in the place of one that is there. */
+/** Writes the plot, replacing any existing file. */
 export async function writePlot(path: string, svg: string): Promise<void> {
   await tryOrTell(path, () => replaceRegularFile(path, svg, PLOT_MODE));
 }

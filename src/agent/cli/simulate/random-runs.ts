@@ -1,5 +1,5 @@
-// Random runs: one with its result, or many with a summary; those that fail are shrunk and named by
-// the command that repeats them.
+// Random runs: one with its result, or many with a summary. A failed run is shrunk, and printed
+// with the command that replays it.
 
 import { createHash } from "node:crypto";
 import { availableParallelism } from "node:os";
@@ -30,14 +30,14 @@ import { DEFAULT_SEED, type FaultChoice, type SimulateFlags } from "./simulate-f
 interface Failure {
   readonly seed: number;
   readonly violations: RandomRunResult["violations"];
-  /** What was thrown, or how its process ended, where it did not come to its end. */
+  /** The thrown error or the worker's exit, if the run did not finish. */
   readonly error: string | undefined;
   readonly replay: string;
   /** What happened in the smallest run that fails like it, line by line. */
   readonly story: readonly string[];
 }
 
-/** What came of many runs: the same, whatever the number of workers. */
+/** The summary of many runs. It does not depend on the number of workers. */
 interface RunsSummary {
   readonly runs: number;
   readonly firstSeed: number;
@@ -45,27 +45,25 @@ interface RunsSummary {
   readonly fired: Readonly<Record<PlannedKind, number>>;
   /** Always empty. It stays because programs read the JSON. */
   readonly known: Readonly<Record<string, number>>;
-  /** How often a member was removed that ran and was reached by some, but not by most. */
+  /** How often a running member was removed that some members reached, but not most. */
   readonly doubtfulRemovals: number;
-  /** Of the traces of all runs, in the order of their seeds. */
+  /** A hash of the traces of all runs, in seed order. */
   readonly traceHash: string;
-  /** What of the core and the wire was run, where that was asked for. */
+  /** The coverage of the core and the wire format, if requested. */
   readonly coverage: CoverageReport | undefined;
 }
 
-/** Which run. */
 interface RunsOptions {
   readonly seed: number;
   readonly peers: number | undefined;
   readonly json: boolean;
 }
 
-/** Which runs, and what is done with what comes of them. */
 interface ManyRunsOptions extends RunsOptions {
   readonly runs: number;
   readonly workers: number;
   readonly coverage: boolean;
-  /** The file of a plot. */
+  /** The path of the plot to write. */
   readonly plot: string | undefined;
 }
 
@@ -79,7 +77,7 @@ export async function simulateRandom(flags: SimulateFlags): Promise<void> {
   await simulateMany({ ...options, runs, workers, coverage, plot });
 }
 
-/** Makes one run, and prints what came of it. */
+/** Makes one run, and prints its result. */
 async function simulateOne(
   options: RunsOptions,
   faults: FaultChoice,
@@ -100,7 +98,7 @@ async function simulateOne(
   if (isFailed) throw new CommandFailed(`the run of seed ${seed} failed`);
 }
 
-/** Makes many runs, from a seed on. */
+/** Makes runs for consecutive seeds. */
 async function simulateMany(options: ManyRunsOptions): Promise<void> {
   const { runs, json, plot } = options;
   const summary = await makeRuns(options);
@@ -110,7 +108,7 @@ async function simulateMany(options: ManyRunsOptions): Promise<void> {
   if (failures.length > 0) throw new CommandFailed(`${failures.length} of ${runs} runs failed`);
 }
 
-/** Tells of each failure as soon as it is its turn. */
+/** Prints each failure as soon as all earlier seeds have finished. */
 async function makeRuns(options: ManyRunsOptions): Promise<RunsSummary> {
   const { seed: firstSeed, runs, peers, workers, json } = options;
   const lines = options.coverage ? new LineCoverage() : undefined;

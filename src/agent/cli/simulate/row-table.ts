@@ -4,10 +4,10 @@ import Table from "cli-table3";
 import { formatRow, type Row } from "gossip/internal/experiments.js";
 
 const HEAD = ["measured", "anchor", "ours", "ratio", "goal", "met", "note"];
-/** Null: as wide as its widest cell. */
+/** Null means as wide as the column's widest cell. */
 const WIDTHS = [44, 14, null, null, null, null, 52];
 
-/** The rows side by side with what they are compared with. */
+/** A table of the results beside their anchors. */
 export function rowTable(rows: readonly Row[]): string {
   const table = new Table({
     head: HEAD,

@@ -1,23 +1,23 @@
-// Which code of the core and the wire a process has run, by V8's own count. To be begun before that
-// code is loaded: what ran before is not counted.
+// Collects V8's coverage of the core and the wire format in one process. Start it before that code
+// is loaded: earlier execution is not counted.
 
 import { type Profiler, Session } from "node:inspector";
 
-/** What one script has run: its functions, and the ranges within them, with how often each was entered. */
+/** One script's functions and the ranges within them, with their execution counts. */
 export type ScriptCoverage = Profiler.ScriptCoverage;
 
-/** A coverage that is being taken. */
+/** A running coverage collection. */
 export interface Coverage {
-  /** What ran since it was begun. */
+  /** Stops collecting, and returns the coverage since the start. */
   take(): readonly ScriptCoverage[];
 }
 
-/** Where the library is built to. */
+/** The folder of the built library. */
 export const LIBRARY = new URL("./", import.meta.resolve("gossip"));
-/** The folders of its sources that are looked at. */
+/** The source folders that coverage includes. */
 export const COVERED_FOLDERS = ["core", "wire"] as const;
 
-/** Begins to count. */
+/** Starts collecting coverage. */
 export function takeCoverage(): Coverage {
   const session = new Session();
   session.connect();
@@ -26,7 +26,7 @@ export function takeCoverage(): Coverage {
   return {
     take: () => {
       let scripts: readonly ScriptCoverage[] = [];
-      // Within one process the answer comes before `post` returns.
+      // An in-process session calls back before `post` returns.
       session.post("Profiler.takePreciseCoverage", (error, { result }) => {
         if (error !== null) throw error;
         scripts = result.filter(({ url }) => url.startsWith(LIBRARY.href));

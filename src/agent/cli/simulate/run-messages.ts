@@ -1,38 +1,38 @@
-// What the pool of random runs and its workers say to each other.
+// The messages between the pool of random runs and its workers.
 
 import type { RandomRunResult } from "gossip/internal/simulator.js";
 import type { ScriptCoverage } from "./run-coverage.js";
 
-/** To a worker. */
+/** A message to a worker. */
 export type RunOrder =
   | { readonly type: "run"; readonly seed: number; readonly peers: number | undefined }
-  /** There are no more: the worker gives its coverage, where it was to take one, and ends. */
+  /** No more runs: the worker sends its coverage, if it collects any, and exits. */
   | { readonly type: "end" };
 
-/** From a worker. */
+/** A message from a worker. */
 export type RunReport =
-  /** It has loaded all that it needs. */
+  /** The worker has loaded its modules. */
   | { readonly type: "ready" }
   | { readonly type: "ran"; readonly outcome: RunOutcome }
   | { readonly type: "coverage"; readonly scripts: readonly ScriptCoverage[] };
 
-/** What came of one run. */
+/** The outcome of one run. */
 export interface RunOutcome {
   readonly seed: number;
   readonly fired: RandomRunResult["fired"];
   readonly violations: RandomRunResult["violations"];
   readonly doubtfulRemovals: number;
-  /** Undefined where the run did not come to its end. */
+  /** Undefined if the run did not finish. */
   readonly traceHash: string | undefined;
-  /** What was thrown, or how its worker ended, where the run did not come to its end. */
+  /** The thrown error or the worker's exit, if the run did not finish. */
   readonly error: string | undefined;
-  /** The command that repeats it, once it was shrunk; undefined where nothing failed. */
+  /** The command that replays the shrunk run; undefined if nothing failed. */
   readonly replay: string | undefined;
   /** What happened in the smallest run that fails like it, line by line. */
   readonly story: readonly string[];
 }
 
-/** What tells that a run did not come to its end; the command repeats it as it was drawn. */
+/** The outcome of a run that did not finish. Its command replays the run unshrunk. */
 export function brokenRun(seed: number, peers: number | undefined, error: string): RunOutcome {
   const given = peers === undefined ? "" : ` --peers ${peers}`;
   const replay = `gossip simulate --seed ${seed}${given}`;

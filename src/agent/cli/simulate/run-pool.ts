@@ -1,5 +1,5 @@
-// Makes random runs in several processes, one for each core, and gives what came of them in the order
-// of their seeds: the same whatever the number of workers.
+// Makes random runs in worker processes, one per core, and yields their outcomes in seed order, so
+// that the result does not depend on the number of workers.
 
 import { type ChildProcess, fork } from "node:child_process";
 import { fileURLToPath } from "node:url";
@@ -7,14 +7,14 @@ import { CommandFailed } from "../command-failed.js";
 import type { ScriptCoverage } from "./run-coverage.js";
 import { brokenRun, type RunOrder, type RunOutcome, type RunReport } from "./run-messages.js";
 
-/** From where the build puts this code; see scripts/bundle.ts. */
+/** Relative to this file's place in the build; see scripts/build/code.ts. */
 const WORKER_FILE = fileURLToPath(new URL("../cli/simulate/run-worker.js", import.meta.url));
-/** Seeds that a worker has at once, so that it never waits for the next one. */
+/** Seeds queued at a worker, so that it never waits for the next one. */
 const SEEDS_AHEAD = 2;
 /**
- * All cores are in use, so that V8's helper threads only take from each other; and most of a short
- * batch is spent on compiling, which grows with what is inlined. Together a fifth less CPU time.
- * In a large young generation most of a run dies before it is copied: another eighth less.
+ * All cores are busy, so V8's helper threads only compete with the workers, and a short batch is mostly
+ * compilation, which grows with inlining. Limiting both saves a fifth of the CPU time. A large young
+ * generation lets most of a run's objects die before they are copied, which saves another eighth.
  */
 const V8_FLAGS = [
   "--single-threaded-gc",
@@ -22,20 +22,20 @@ const V8_FLAGS = [
   "--min-semi-space-size=64",
   "--max-semi-space-size=64",
 ];
-/** How Node ends where it does not know a flag. */
+/** Node's exit code for an unknown flag. */
 const BAD_OPTION = 9;
 
-/** Which runs, and by how many. */
+/** The runs to make, and the number of workers. */
 export interface PoolOptions {
   readonly firstSeed: number;
   readonly runs: number;
   readonly peers: number | undefined;
   readonly workers: number;
-  /** Told what each worker has run of the core and the wire; undefined where that is not asked for. */
+  /** Receives each worker's coverage. If undefined, no coverage is collected. */
   readonly onCoverage?: ((scripts: readonly ScriptCoverage[]) => void) | undefined;
 }
 
-/** Makes the runs, and gives what came of each in the order of the seeds. */
+/** Makes the runs, and yields their outcomes in seed order. */
 export async function* runInWorkers(options: PoolOptions): AsyncGenerator<RunOutcome> {
   const pool = new RunPool(options);
   try {
@@ -58,7 +58,7 @@ class RunPool {
   readonly #options: PoolOptions;
   readonly #workers = new Set<RunWorker>();
   readonly #outcomes = new Map<number, RunOutcome>();
-  /** Seeds that a worker had not begun when it ended. */
+  /** Seeds to reassign, because their worker exited before it started them. */
   readonly #again: number[] = [];
   #nextSeed: number;
   #waiter: Waiter | undefined;
@@ -72,7 +72,7 @@ class RunPool {
     for (let count = 0; count < workers; count += 1) this.#startWorker(V8_FLAGS);
   }
 
-  /** Waits for what comes of that run. */
+  /** Waits for the outcome of this seed's run. */
   outcomeOf(seed: number): Promise<RunOutcome> {
     return new Promise((resolve, reject) => {
       this.#waiter = { seed, resolve, reject };
@@ -80,7 +80,7 @@ class RunPool {
     });
   }
 
-  /** Waits until all workers have ended, after they gave their coverage. */
+  /** Waits until all workers have sent their coverage and exited. */
   end(): Promise<void> {
     return new Promise((resolve, reject) => {
       this.#onEmpty = () => (this.#failure === undefined ? resolve() : reject(this.#failure));
@@ -89,7 +89,7 @@ class RunPool {
     });
   }
 
-  /** Ends whatever still runs. */
+  /** Kills the remaining workers. */
   stop(): void {
     for (const worker of this.#workers) worker.stop();
     this.#workers.clear();
@@ -158,19 +158,19 @@ class RunPool {
 
 interface WorkerListener {
   onOutcome(outcome: RunOutcome): void;
-  /** The process is no more; `how` it ended, as in "ended with SIGKILL". */
+  /** The process has exited. `how` reads like "ended with SIGKILL". */
   onEnd(how: string): void;
 }
 
-/** One process. */
+/** One worker process. */
 class RunWorker {
-  /** The seeds that it was given and has not answered, that which it runs first. */
+  /** The seeds without an outcome yet, the running one first. */
   readonly seeds: number[] = [];
-  /** Whether it has loaded all that it needs. */
+  /** Whether the worker has loaded its modules. */
   isReady = false;
   /** Whether Node refused to start with the flags that it was given. */
   isOfBadOption = false;
-  /** Whether it has still to tell what it has run. */
+  /** Whether the worker has yet to send its coverage. */
   owesCoverage: boolean;
   readonly #child: ChildProcess;
   readonly #listener: WorkerListener;
@@ -180,7 +180,7 @@ class RunWorker {
     this.owesCoverage = onCoverage !== undefined;
     this.#child = fork(WORKER_FILE, onCoverage === undefined ? [] : ["--coverage"], {
       execArgv: [...process.execArgv, ...flags],
-      // Whatever it says is no part of the result.
+      // A worker's output is not part of the result.
       stdio: ["ignore", process.stderr, process.stderr, "ipc"],
     });
     this.#child.on("message", (report: RunReport) => {
@@ -204,7 +204,7 @@ class RunWorker {
   }
 
   tell(order: RunOrder): void {
-    // One that ends just now tells of it itself.
+    // A failed send needs no handling: the worker's `close` event reports its exit.
     if (this.#child.connected) this.#child.send(order, () => {});
   }
 

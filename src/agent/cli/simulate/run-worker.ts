@@ -1,5 +1,5 @@
-// A process that makes random runs for `gossip simulate --runs`, one after another. It imports what
-// it measures only once coverage has begun, so that nothing of it is missed.
+// A worker process that makes random runs for `gossip simulate --runs`, one at a time. It imports
+// the measured code only after coverage has started, so that none of it is missed.
 
 import { setImmediate as nextTurn } from "node:timers/promises";
 import { takeCoverage } from "./run-coverage.js";
@@ -14,11 +14,11 @@ const loading = Promise.all([
 async function obey(order: RunOrder): Promise<void> {
   if (order.type === "end") return await end();
   await tell({ type: "ran", outcome: await run(order.seed, order.peers) });
-  // What a run's peers left to be done after it keeps its whole simulation in memory until then.
+  // Pending callbacks of a run's peers keep its whole simulation in memory until the next turn.
   await nextTurn();
 }
 
-/** Makes one run. Whatever is thrown is a failure of the run, and not the end of all others. */
+/** Makes one run. A thrown error fails this run only. */
 async function run(seed: number, peers: number | undefined): Promise<RunOutcome> {
   const [{ tryRandom, replayCommand, shrink, storyOf }, { thrownStack }] = await loading;
   try {
@@ -45,7 +45,7 @@ async function end(): Promise<void> {
   process.disconnect();
 }
 
-/** Resolves once it is on its way. */
+/** Resolves once the report is sent. */
 function tell(report: RunReport): Promise<void> {
   return new Promise((resolve) => {
     if (process.send === undefined) throw new Error("a worker is started by a pool alone");
@@ -57,5 +57,5 @@ let turn = loading.then(() => tell({ type: "ready" }));
 process.on("message", (order: RunOrder) => {
   turn = turn.then(() => obey(order));
 });
-// Whoever wanted the runs is gone, or has all of them.
+// The parent has exited, or has all its results.
 process.on("disconnect", () => process.exit());

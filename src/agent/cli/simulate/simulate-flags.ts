@@ -3,7 +3,7 @@
 import { parseDuration } from "../arguments.js";
 import { usage } from "../usage.js";
 
-/** As commander gives them. */
+/** The flags as commander parses them. */
 export interface SimulateFlags {
   readonly seed?: number;
   readonly peers?: number;
@@ -21,17 +21,17 @@ export interface SimulateFlags {
   readonly plot?: string;
 }
 
-/** Which faults of a run's plan happen; undefined for all of them. */
+/** The faults of a run's plan to inject; `numbers` is undefined for all of them. */
 export interface FaultChoice {
   readonly numbers: readonly number[] | undefined;
 }
 
-/** What a run is drawn from where no seed is given. */
+/** The default of `--seed`. */
 export const DEFAULT_SEED = 1;
 
 const MAX_SEED = 2 ** 32 - 1;
 const MAX_RUNS = 1_000_000;
-/** Each takes some 200 MB. */
+/** Each worker takes about 200 MB. */
 const MAX_WORKERS = 256;
 /** The checkers compare lists after every step, so the runs are of small clusters. */
 const MAX_PEERS = 1_000;

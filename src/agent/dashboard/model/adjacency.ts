@@ -1,9 +1,9 @@
-// Who is linked with whom, as a graph without directions: for the layout, and for what spreads in it.
+// The links between members as an undirected graph, for the layout and the spread animation.
 
 /** The neighbours of each member, by address. */
 export type Adjacency = ReadonlyMap<string, ReadonlySet<string>>;
 
-/** Makes it of pairs of addresses. */
+/** Builds the graph from pairs of addresses. */
 export function adjacencyOf(pairs: Iterable<readonly [string, string]>): Adjacency {
   const neighbours = new Map<string, Set<string>>();
   const add = (from: string, to: string): void => {
@@ -18,7 +18,7 @@ export function adjacencyOf(pairs: Iterable<readonly [string, string]>): Adjacen
   return neighbours;
 }
 
-/** A step from one member to the next on a shortest way from where it began. */
+/** One step on a shortest path from the start. */
 export interface Hop {
   readonly from: string;
   readonly to: string;
@@ -26,7 +26,7 @@ export interface Hop {
   readonly depth: number;
 }
 
-/** The steps by which everything that can be reached from `start` is reached, nearest first. */
+/** The breadth-first steps to every member that is reachable from `start`, nearest first. */
 export function hopsFrom(start: string, adjacency: Adjacency): Hop[] {
   const hops: Hop[] = [];
   const seen = new Set([start]);

@@ -1,4 +1,4 @@
-// The only thing that the page talks to: the admin service of the agent that serves it.
+// The client of the agent that serves the page. The page calls nothing else.
 
 import {
   type Client,
@@ -12,18 +12,18 @@ import { AdminService } from "../../gen/gossip/admin/v1/admin_pb.js";
 import { onAgentDate } from "./clock.js";
 import { CALL_TIMEOUT_MS } from "./limits.js";
 
-/** What the page can ask of the agent. */
+/** A client of the admin service. */
 export type AdminClient = Client<typeof AdminService>;
 
-/** What actions need of some agents. It is forgotten when the page is closed. */
+/** The token that some agents require for actions. It is forgotten when the page is closed. */
 let token = "";
 
-/** Has what is asked from now on carry that token. */
+/** Sends this token with all later calls. */
 export function rememberToken(given: string): void {
   token = given.trim();
 }
 
-/** True when the agent takes no action without its token, or without the right one. */
+/** Whether the agent rejected a call because its token was missing or wrong. */
 export function isTokenMissing(error: unknown): boolean {
   return ConnectError.from(error).code === Code.Unauthenticated;
 }
@@ -49,10 +49,10 @@ export const admin: AdminClient = createClient(
   }),
 );
 
-/** The options of a question that a person waits for. */
+/** The options of a call that a user waits for. */
 export const asked = { timeoutMs: CALL_TIMEOUT_MS };
 
-/** What to tell a person of a call that failed. */
+/** The message to show for a failed call. */
 export function reasonOf(error: unknown): string {
   return ConnectError.from(error).rawMessage;
 }

@@ -1,4 +1,4 @@
-// Which charts there are, and of which figures each is made: those of `Peer.stats`, and of the process.
+// Defines the charts, and the figures of `Peer.stats` and the process that each one uses.
 
 import { type LineValue, means, rates, type Sample, values } from "./figures.js";
 import { bytes, count, milliseconds } from "./format.js";
@@ -14,10 +14,10 @@ export interface Series {
 export interface ChartModel {
   readonly title: string;
   readonly about: string;
-  /** A figure without which there is nothing to draw. */
+  /** The figure that the chart requires. */
   readonly needs: string;
   readonly series: readonly Series[];
-  /** A value as people read it. */
+  /** Formats a value for display. */
   format(value: number): string;
 }
 
@@ -104,7 +104,7 @@ const CHARTS: readonly ChartModel[] = [
   },
 ];
 
-/** Those for which the agent gives figures. */
+/** The charts whose figures the agent provides. */
 export function chartsFor(samples: readonly Sample[]): readonly ChartModel[] {
   return CHARTS.filter(({ needs }) => samples.some(({ figures }) => needs in figures));
 }

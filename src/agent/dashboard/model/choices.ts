@@ -1,4 +1,4 @@
-// What a person is offered to choose among: the values of a field, and the metadata keys that there are.
+// The choices that the filters offer: the values of a field, and the metadata keys in use.
 
 import {
   type ChoiceField,
@@ -16,12 +16,12 @@ import type { MemberView } from "./member-view.js";
 export interface Choice {
   readonly value: string;
   readonly name: string;
-  /** How many members are shown for it. */
+  /** How many members choosing it would show. */
   readonly count: number;
   readonly isChosen: boolean;
 }
 
-/** The values of a field: those that stand there as buttons, and those of a menu beside them. */
+/** The values of a field: `shown` as buttons, and `more` in a menu. */
 export interface Choices {
   readonly shown: readonly Choice[];
   readonly more: readonly Choice[];
@@ -41,7 +41,7 @@ export function choicesOf(
     count: counts.get(value) ?? 0,
     isChosen: chosen.includes(value),
   }));
-  // What was chosen stands there, or it could not be given up.
+  // A chosen value is always shown, so that it can be deselected.
   const isShown = ({ isChosen }: Choice, index: number) => isChosen || index < VALUES_SHOWN;
   return {
     shown: all.filter(isShown),
@@ -55,12 +55,12 @@ function byCount(values: ReadonlySet<string>, counts: ReadonlyMap<string, number
   );
 }
 
-/** The fields that members are filtered by beside their status: whichever keys have a column, or a filter. */
+/** The filter fields other than status: the phase, and each key with a column or a filter. */
 export function offeredFields({ columns, filters }: ListQuery): ChoiceField[] {
   return ["phase", ...new Set([...(columns ?? []), ...filters.keys()].filter(isKeyField))];
 }
 
-/** The metadata keys that most members have, and those in use that no member has at present, by name. */
+/** The most common metadata keys, plus the `used` ones even if no member has them, sorted by name. */
 export function keysOf(members: Iterable<MemberView>, used: readonly KeyField[]): string[] {
   const counts = new Map<string, number>();
   for (const { metadata } of members) {

@@ -1,5 +1,4 @@
-// Whether the agent answers, and how it is: asked again and again, so that a lost connection shows, and
-// mends by itself.
+// Polls the agent's health, so that the page shows a lost connection and recovers on its own.
 
 import { signal } from "@preact/signals";
 import type { GetHealthResponse } from "../../gen/gossip/admin/v1/admin_pb.js";
@@ -7,19 +6,19 @@ import { admin, reasonOf } from "./admin-client.js";
 import { HEALTH_PERIOD_MS, HEALTH_TIMEOUT_MS, LOST_HEALTH_PERIOD_MS } from "./limits.js";
 import { pause, wakeAll } from "./pause.js";
 
-/** How the page stands with the agent. */
+/** The state of the page's connection to the agent. */
 export type Connection =
   | { readonly type: "connecting" }
   | { readonly type: "connected" }
   | { readonly type: "lost"; readonly sinceMs: number; readonly reason: string };
 
-/** How the page stands with the agent at present. */
+/** The current connection state. */
 export const connection = signal<Connection>({ type: "connecting" });
 
-/** What the agent said of itself last. */
+/** The agent's latest health response. */
 export const health = signal<GetHealthResponse | undefined>(undefined);
 
-/** Asks until `stop` ends it. */
+/** Polls until `stop` aborts. */
 export async function keepAskingForHealth(stop: AbortSignal): Promise<void> {
   while (!stop.aborted) {
     await askForHealth(stop);
@@ -28,7 +27,7 @@ export async function keepAskingForHealth(stop: AbortSignal): Promise<void> {
   }
 }
 
-/** Asks once, such as after an action that changes it. */
+/** Requests the health once, for example after an action that changes it. */
 export async function askForHealth(stop?: AbortSignal): Promise<void> {
   try {
     const options = {

@@ -1,4 +1,4 @@
-// What the agent knows of one member, and why: asked for again and again while its page is open.
+// Polls the agent's explanation of one member while that member's page is open.
 
 import type { ExplainResponse } from "../../gen/gossip/admin/v1/admin_pb.js";
 import { admin, asked, reasonOf } from "./admin-client.js";
@@ -6,7 +6,7 @@ import { EXPLAIN_PERIOD_MS } from "./limits.js";
 import { epochMs, type MemberView, memberView } from "./member-view.js";
 import { pause } from "./pause.js";
 
-/** One step in what the agent knows of a member. */
+/** One step in a member's history. */
 export interface StepView {
   readonly atMs: number | undefined;
   readonly type: string;
@@ -26,7 +26,7 @@ export type Explained =
       readonly steps: readonly StepView[];
     };
 
-/** Asks for it until `signal` ends it. A failure does not replace what was known before. */
+/** Polls until `signal` aborts. A failure does not replace an earlier answer. */
 export async function keepExplaining(
   address: string,
   show: (explained: Explained) => void,

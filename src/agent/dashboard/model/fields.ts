@@ -1,13 +1,13 @@
-// What is known of each member, field by field: by these the list has columns, is sorted, filtered and
-// grouped. Each metadata key is a field too.
+// The fields of a member, which the list uses for columns, sorting, filters and groups. Each
+// metadata key is a field too.
 
 import type { MemberView } from "./member-view.js";
 import { PHASE_NAMES, PHASES, STATUS_NAMES, STATUSES } from "./status.js";
 
-/** The field of a metadata key; the prefix keeps keys apart from all else. */
+/** The field of a metadata key. The prefix separates keys from the built-in fields. */
 export type KeyField = `meta.${string}`;
 
-/** What a column can show beside the name of a member. */
+/** A field that can be a column beside the member's name. */
 export type ColumnField =
   | "status"
   | "phase"
@@ -17,10 +17,10 @@ export type ColumnField =
   | "changed"
   | KeyField;
 
-/** What has few enough values to choose among them. */
+/** A field with few enough values to offer them as filters. */
 export type ChoiceField = "status" | "phase" | KeyField;
 
-/** What is the same for all clusters, in the order of the columns. */
+/** The built-in columns, in display order. */
 export const COMMON_COLUMNS = [
   "status",
   "phase",
@@ -30,7 +30,7 @@ export const COMMON_COLUMNS = [
   "changed",
 ] as const satisfies readonly ColumnField[];
 
-/** The columns where nobody chose any; narrow windows leave some of them out. */
+/** The default columns; narrow windows omit some of them. */
 export const USUAL_COLUMNS: readonly ColumnField[] = [
   "status",
   "metadata",
@@ -50,7 +50,7 @@ const COMMON_NAMES: Readonly<Record<(typeof COMMON_COLUMNS)[number], string>> = 
   changed: "Changed",
 };
 
-/** Of statuses and phases. */
+/** The display names of statuses and phases. */
 const WORDS: ReadonlyMap<string, string> = new Map(
   Object.entries({ ...STATUS_NAMES, ...PHASE_NAMES }),
 );
@@ -65,27 +65,27 @@ export function keyOf(field: KeyField): string {
   return field.slice(PREFIX.length);
 }
 
-/** Whether it is the field of a metadata key. */
+/** Whether the text names the field of a metadata key. */
 export function isKeyField(text: string): text is KeyField {
   return text.startsWith(PREFIX) && text.length > PREFIX.length;
 }
 
-/** Whether there can be such a column. */
+/** Whether the text names a column. */
 export function isColumnField(text: string): text is ColumnField {
   return isKeyField(text) || COMMON_COLUMNS.some((column) => column === text);
 }
 
-/** Whether one can choose among the values of it. */
+/** Whether the text names a field that can be filtered by value. */
 export function isChoiceField(text: string): text is ChoiceField {
   return text === "status" || text === "phase" || isKeyField(text);
 }
 
-/** What people read above a column. */
+/** The heading of a column. */
 export function fieldName(field: ColumnField): string {
   return isKeyField(field) ? keyOf(field) : COMMON_NAMES[field];
 }
 
-/** What a member has there; empty where it has nothing. */
+/** A member's value of a field; empty if it has none. */
 export function valueIn(member: MemberView, field: ChoiceField): string {
   if (field === "status") return member.status;
   if (field === "phase") return member.phase ?? "";
@@ -93,13 +93,13 @@ export function valueIn(member: MemberView, field: ChoiceField): string {
   return member.metadata.find((entry) => entry.key === key)?.value ?? "";
 }
 
-/** The values that there always are, whether a member has them or not. */
+/** The values that are always offered, even if no member has them. */
 export function fixedValues(field: ChoiceField): readonly string[] {
   if (field === "status") return STATUSES;
   return field === "phase" ? PHASES : [];
 }
 
-/** What people read of a value. */
+/** The display name of a value. */
 export function valueName(field: ChoiceField, value: string): string {
   if (value === "") return "none";
   return isKeyField(field) ? value : (WORDS.get(value) ?? value);

@@ -1,26 +1,26 @@
-// The agent's figures over time, and what the charts draw of them: rates of counters, and values.
+// The agent's figures over time, and the values and counter rates that the charts draw.
 
 import { signal } from "@preact/signals";
 import { FIGURES_BREAK_MS, FIGURES_FINE_MS, FIGURES_KEPT_MS, FIGURES_STEP_MS } from "./limits.js";
 
-/** The figures that were read at one time; most are read less often than others. */
+/** The figures read at one time. A sample may lack some figures. */
 export interface Sample {
   readonly atMs: number;
   readonly figures: Readonly<Record<string, number>>;
 }
 
-/** What a line has at one time: null where it breaks, undefined where it goes on over what is not known. */
+/** A point of a line: null breaks the line, and undefined lets it continue across a missing value. */
 export type LineValue = number | null | undefined;
 
 /** The latest samples, oldest first. */
 export const samples = signal<readonly Sample[]>([]);
 
-/** Takes one answer in. */
+/** Adds the samples of one response. */
 export function takeFigures(told: readonly Sample[]): void {
   samples.value = withTold(samples.peek(), told);
 }
 
-/** What was known before the time that the agent tells of, and then what it tells. */
+/** Merges samples: the known ones that precede `told`, then `told`. Drops those that are too old. */
 export function withTold(known: readonly Sample[], told: readonly Sample[]): readonly Sample[] {
   const [first, last] = [told[0], told.at(-1)];
   if (first === undefined || last === undefined) return known;
@@ -28,10 +28,10 @@ export function withTold(known: readonly Sample[], told: readonly Sample[]): rea
   return [...before, ...told].filter(({ atMs }) => atMs >= last.atMs - FIGURES_KEPT_MS);
 }
 
-/** Stands in a time in which the agent read nothing: it was not there, or its machine slept. */
+/** Marks a gap in which the agent took no samples: it was down, or its machine slept. */
 const NOTHING: Sample["figures"] = {};
 
-/** The samples of the latest `spanMs`, with a break wherever the agent stood still. */
+/** The samples of the latest `spanMs`, with a break at each gap. */
 export function spanOf(all: readonly Sample[], spanMs: number): readonly Sample[] {
   const endMs = all.at(-1)?.atMs ?? 0;
   const wanted = all.filter(({ atMs }) => atMs >= endMs - spanMs);
@@ -45,8 +45,8 @@ export function spanOf(all: readonly Sample[], spanMs: number): readonly Sample[
 }
 
 /**
- * One sample of each step, with as many figures as one has there. Where the latest minutes were drawn more
- * finely than those before, a line would seem to grow restless then.
+ * Keeps one sample per step, the one with the most figures. Otherwise the latest minutes would be
+ * drawn more finely than earlier ones, and the line would seem to become noisy.
  */
 function inSteps(all: readonly Sample[]): readonly Sample[] {
   const steps = new Map<number, Sample>();
@@ -67,7 +67,7 @@ export function values(of: readonly Sample[], name: string): LineValue[] {
   return of.map(({ figures }) => (figures === NOTHING ? null : figures[name]));
 }
 
-/** How fast a counter rises, a second. */
+/** A counter's rate per second. */
 export function rates(of: readonly Sample[], name: string): LineValue[] {
   return between(of, name, (before, after) => {
     const seconds = (after.atMs - before.atMs) / 1_000;
@@ -75,7 +75,7 @@ export function rates(of: readonly Sample[], name: string): LineValue[] {
   });
 }
 
-/** By how much one counter rose for each that another did: such as milliseconds for each answer. */
+/** The increase of `sum` per increase of `count`, such as milliseconds per answer. */
 export function means(of: readonly Sample[], sum: string, count: string): LineValue[] {
   return between(of, count, (before, after) => {
     const events = rise(before, after, count);
@@ -84,8 +84,8 @@ export function means(of: readonly Sample[], sum: string, count: string): LineVa
 }
 
 /**
- * What a counter tells between each two samples that have it. One that fell is that of an agent that
- * began anew: nothing before it compares.
+ * Applies `measure` to consecutive samples that have the counter. A counter that fell means that
+ * the agent restarted, so the line breaks there.
  */
 function between(
   of: readonly Sample[],

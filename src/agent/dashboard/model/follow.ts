@@ -1,5 +1,5 @@
-// Keeps a stream of answers going: opened again when it breaks, from the cursor that was seen last,
-// with growing pauses while the agent does not answer.
+// Keeps a stream open: reopens it from the last cursor when it breaks, with exponential backoff
+// while the agent does not answer.
 
 import { RETRY_MAX_MS, RETRY_MIN_MS } from "./limits.js";
 
@@ -8,9 +8,9 @@ export interface Resumable {
   readonly cursor: string;
 }
 
-/** What to follow, and whom to tell. */
+/** A stream to follow, with its callbacks. */
 export interface Following<T extends Resumable> {
-  /** Where to go on; empty at first. It moves with each answer. */
+  /** The position to resume from: empty at first, and updated by each answer. */
   cursor: string;
   /** Opens the stream; an empty cursor means from the start. */
   open(cursor: string, signal: AbortSignal): AsyncIterable<T>;
@@ -21,7 +21,7 @@ export interface Following<T extends Resumable> {
   pause(forMs: number, signal: AbortSignal): Promise<void>;
 }
 
-/** Follows until `signal` ends it. It can be followed on from there. */
+/** Follows the stream until `signal` aborts. A later call resumes from the cursor. */
 export async function follow<T extends Resumable>(
   following: Following<T>,
   signal: AbortSignal,

@@ -1,11 +1,11 @@
-// Numbers and times as people read them.
+// Formats numbers and times for display.
 
 const SECOND_MS = 1_000;
 const MINUTE_MS = 60 * SECOND_MS;
 const HOUR_MS = 60 * MINUTE_MS;
 const DAY_MS = 24 * HOUR_MS;
 
-/** What stands where nothing is known. */
+/** The placeholder for an unknown value. */
 export const UNKNOWN = "–";
 
 const TIME = new Intl.DateTimeFormat("en-GB", {
@@ -52,12 +52,12 @@ export function bytes(count: number): string {
   return `${Math.round(count)} B`;
 }
 
-/** A count with its thousands parted. */
+/** A count with thousands separators. */
 export function count(of: number): string {
   return COUNT.format(of);
 }
 
-/** A count and the word for what is counted. */
+/** A count with its singular or plural noun. */
 export function counted(of: number, one: string, many = `${one}s`): string {
   return `${count(of)} ${of === 1 ? one : many}`;
 }

@@ -1,8 +1,8 @@
-// Where the graph looks, and how near, so that all members are seen.
+// Chooses the graph's centre and zoom so that all members are visible.
 
 import type { Place } from "./radial-layout.js";
 
-/** What is in the middle of the picture, and how many pixels a unit of the layout takes. */
+/** The centre of the view, and its scale in pixels per layout unit. */
 export interface Frame {
   readonly x: number;
   readonly y: number;
@@ -11,12 +11,12 @@ export interface Frame {
 
 /** Room for the members' own size and for their names. */
 const MARGIN_PX = 56;
-/** How near it comes by itself: a member that is alone would fill the picture. */
+/** Limits the automatic zoom: a lone member would otherwise fill the view. */
 const MAX_SCALE = 2;
-/** However small the picture is. */
+/** Applies however small the view is. */
 const MIN_SCALE = 0.05;
 
-/** The frame of all these places; undefined where there is none. */
+/** The frame that contains all the places; undefined if there are none. */
 export function frameOf(
   places: Iterable<Place>,
   widthPx: number,

@@ -13,7 +13,7 @@ export interface GraphModel {
   readonly places: ReadonlyMap<string, Place>;
 }
 
-/** Makes it of the members and of what they tell of each other. */
+/** Builds the graph from the members and their reach reports. */
 export function graphModel(members: MembershipTable, center: string, reach: ReachMap): GraphModel {
   const isThere = (address: string): boolean => {
     const status = members.get(address)?.status;
@@ -25,7 +25,7 @@ export function graphModel(members: MembershipTable, center: string, reach: Reac
   return { links, adjacency, places: layOut(center, addresses, adjacency) };
 }
 
-/** Whether something gets through, in one direction at least. */
+/** Whether the link works in at least one direction. */
 function isUsed({ there, back }: Pair): boolean {
   return there === "ok" || back === "ok";
 }

@@ -1,5 +1,4 @@
-// What happened in the cluster, as the agent's stream of events tells it: the timeline, and the sparks
-// that spread through the graph.
+// The cluster's events from the agent's stream, for the timeline and the graph's animation.
 
 import { signal } from "@preact/signals";
 import { EventType, type WatchEventsResponse } from "../../gen/gossip/admin/v1/admin_pb.js";
@@ -47,7 +46,7 @@ export const HAPPENING_TYPES: readonly HappeningType[] = [
   "warned",
 ];
 
-/** What people read. */
+/** The display name of each kind. */
 export const HAPPENING_NAMES: Readonly<Record<HappeningType, string>> = {
   joined: "Joined",
   updated: "Updated",
@@ -76,12 +75,12 @@ const TYPES: ReadonlyMap<EventType, HappeningType> = new Map([
 /** The latest events, newest first. */
 export const happenings = signal<readonly Happening[]>([]);
 
-/** Those that happen now, one after another: what the graph lets spread. */
+/** The latest live event, which the graph animates. */
 export const latestHappening = signal<Happening | undefined>(undefined);
 
 let nextId = 1;
 
-/** What is shown of an answer; undefined for an event that only a newer page knows. */
+/** Converts a response for display; undefined for an event type that this page does not know. */
 function happeningFrom(answer: WatchEventsResponse, nowMs: number): Happening | undefined {
   const { event } = answer;
   const type = event === undefined ? undefined : TYPES.get(event.type);
@@ -104,15 +103,15 @@ function happeningFrom(answer: WatchEventsResponse, nowMs: number): Happening | 
   };
 }
 
-/** Those that came since the list was last shown, newest first. */
+/** The events received since the list was last updated, newest first. */
 let gathered: Happening[] = [];
 
-/** Takes one answer in. The list shows it soon, together with what comes until then. */
+/** Adds one response. Updates of the list are batched. */
 export function takeEvent(answer: WatchEventsResponse): void {
   const now = agentNowMs();
   const happening = happeningFrom(answer, now);
   if (happening === undefined) return;
-  // The agent tells the past too, at the start and after a while in a hidden tab.
+  // Do not animate past events, which the agent sends at the start and after the tab was hidden.
   if (now - happening.atMs < SPREADING_MS) latestHappening.value = happening;
   if (gathered.unshift(happening) === 1) setTimeout(showGathered, FLUSH_PERIOD_MS);
 }

@@ -1,21 +1,21 @@
-// How an agent stands: among others, or alone, and why; and what its seeds answered.
+// Describes whether an agent has joined a cluster, why not, and what its seeds answered.
 
 import type { GetHealthResponse, SeedAttempt } from "../../gen/gossip/admin/v1/admin_pb.js";
 import { counted } from "./format.js";
 import { epochMs } from "./member-view.js";
 
-/** How an agent stands with its cluster. */
+/** An agent's relation to its cluster. */
 export type JoinState =
-  /** It is part of a cluster of several. */
+  /** The cluster has other members. */
   | { readonly type: "among-others" }
-  /** It was given no seeds, and nobody has come yet. */
+  /** The agent has no seeds, and no member has joined yet. */
   | { readonly type: "first" }
-  /** It was given no seeds, and all others are dead. */
+  /** The agent has no seeds, and all other members are dead. */
   | { readonly type: "last" }
-  /** It is to be part of a cluster, and is not. */
+  /** The agent should be part of a cluster, but is not. */
   | { readonly type: "not-joined"; readonly reason: string };
 
-/** Reads it from what the agent says of itself. */
+/** Derives the join state from the agent's health. */
 export function joinStateOf({ joined, reason, counts }: GetHealthResponse): JoinState {
   if (!joined) return { type: "not-joined", reason };
   const { live = 0, suspected = 0, failed = 0, left = 0 } = counts ?? {};
@@ -23,7 +23,7 @@ export function joinStateOf({ joined, reason, counts }: GetHealthResponse): Join
   return { type: failed + left === 0 ? "first" : "last" };
 }
 
-/** The join state in few words, for the card of the agent. */
+/** A short description of the join state, for the agent's card. */
 export function joinStateWords(joinState: JoinState): string {
   switch (joinState.type) {
     case "among-others":
@@ -41,15 +41,15 @@ export function joinStateWords(joinState: JoinState): string {
 }
 
 /**
- * The agent's own health in words; undefined where only the rest of what it says is to be heard. Each point of
- * Lifeguard's score is an answer of late that did not come, or came late.
+ * Describes the agent's own health; undefined if its join state or warnings should speak instead.
+ * Each point of the Lifeguard score is a recent answer that was missing or late.
  */
 export function healthWords({ joined, score, warnings }: GetHealthResponse): string | undefined {
   if (score > 0) return `Strained: ${counted(score, "point")} of 8`;
   return joined && warnings.length === 0 ? "In good health" : undefined;
 }
 
-/** What the system calls a connection that did not come about, in plain words. */
+/** Plain words for the system's connection errors. */
 const PLAIN_WORDS: readonly (readonly [RegExp, string])[] = [
   [/connect ECONNREFUSED\b/, "nothing listens there"],
   [/connect (EHOSTUNREACH|ENETUNREACH)\b/, "no way leads there"],
@@ -57,11 +57,11 @@ const PLAIN_WORDS: readonly (readonly [RegExp, string])[] = [
   [/getaddrinfo ENOTFOUND\b/, "there is no such name"],
 ];
 
-/** What came of the latest attempt at a seed. */
+/** Describes the latest attempt to reach a seed. */
 export function seedWords({ seed, endedAt, answered, reason: said }: SeedAttempt): string {
   if (endedAt === undefined) return "is being tried";
   if (answered) return "answered";
-  // The reason begins with the address that was dialled: a name may stand for several.
+  // The reason begins with the dialled address, because a name may resolve to several.
   const reason = said.startsWith(`${seed}: `) ? said.slice(seed.length + 2) : said;
   const words = PLAIN_WORDS.reduce((text, [code, plain]) => text.replace(code, plain), reason);
   return words === "" ? "did not answer" : `did not answer: ${words}`;

@@ -1,5 +1,4 @@
-// The rows of the table of members: the members themselves, and where they are grouped a row before each
-// group that tells what it holds.
+// The rows of the member table: the members and, if they are grouped, a summary row before each group.
 
 import { type KeyField, valueIn } from "./fields.js";
 import { compareTexts } from "./member-list.js";
@@ -9,7 +8,7 @@ import type { MemberView } from "./member-view.js";
 /** The row before a group. */
 export interface GroupRow {
   readonly type: "group";
-  /** What its members have in common; empty for those that have no value. */
+  /** The value that the group's members share; empty for members without one. */
   readonly value: string;
   readonly counts: StatusCounts;
 }
@@ -17,7 +16,7 @@ export interface GroupRow {
 /** A row of the table. */
 export type ListRow = GroupRow | { readonly type: "member"; readonly member: MemberView };
 
-/** The rows for these members, whose order stays as it is within a group. */
+/** The rows for these members, which keep their order within a group. */
 export function rowsOf(members: readonly MemberView[], group: KeyField | undefined): ListRow[] {
   if (group === undefined) return members.map(memberRow);
   return [...grouped(members, group)]

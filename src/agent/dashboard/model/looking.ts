@@ -1,5 +1,4 @@
-// Asks for what costs others something only while somebody looks at it: links, reach, round trips, and
-// figures.
+// Polls the data that is costly for the cluster only while a view shows it: links, reach, round trips and figures.
 
 import { signal as makeSignal } from "@preact/signals";
 import { admin, asked } from "./admin-client.js";
@@ -23,7 +22,7 @@ import { reachMap, type Told, toldFrom, toldFromLinks } from "./reach.js";
 
 const SHOWN_EVERY_MS = 200;
 
-/** Asks who reaches whom, round after round. */
+/** Polls the members' reach reports in rounds. */
 export async function lookAtReach(signal: AbortSignal): Promise<void> {
   while (!signal.aborted) {
     await quietly(() => askForReach(signal));
@@ -33,9 +32,8 @@ export async function lookAtReach(signal: AbortSignal): Promise<void> {
 }
 
 /**
- * One round: answers come one by one, and are shown together a few times a second. The stream is let go
- * when a member answers for the second time: a page that held it for ever would take a third of the
- * connections that a browser allows to one host.
+ * Runs one round. Reports arrive one by one, and are shown in batches a few times a second. The stream is closed when a
+ * member reports twice: keeping it open would take a third of the connections that a browser allows per host.
  */
 async function askForReach(signal: AbortSignal): Promise<void> {
   const fresh = new Map<string, Told>();
@@ -55,13 +53,13 @@ async function askForReach(signal: AbortSignal): Promise<void> {
   }
 }
 
-/** Forgets what members told that are no longer on the list. */
+/** Drops the entries of members that are no longer listed. */
 function withoutUnknown<Kept>(map: ReadonlyMap<string, Kept>): ReadonlyMap<string, Kept> {
   const known = table.peek();
   return known === undefined ? map : new Map([...map].filter(([address]) => known.has(address)));
 }
 
-/** Asks for this agent's own links, again and again: they are there before all others have answered. */
+/** Polls this agent's own links, which are available before the other members have reported. */
 export async function lookAtLinks(signal: AbortSignal): Promise<void> {
   while (!signal.aborted) {
     await quietly(async () => {
@@ -74,16 +72,16 @@ export async function lookAtLinks(signal: AbortSignal): Promise<void> {
   }
 }
 
-/** The members that are shown together with the round trip to them. */
+/** The members whose round trip is on screen. */
 export const seenMembers = makeSignal<readonly string[]>([]);
 
-/** What was found out of members that the agent has no link to. */
+/** The measured round trips to members that the agent has no link to. */
 export const askedRoundTrips = makeSignal<AskedRoundTrips>(new Map());
 
-/** When each was asked for: again only after a while, whatever came of it. */
+/** When each member was last measured. Even a failed attempt is repeated only after a while. */
 const askedAtMs = new Map<string, number>();
 
-/** Asks for the round trips that are lacking, a few at a time. */
+/** Measures the missing round trips, a few at a time. */
 export async function lookAtRoundTrips(signal: AbortSignal): Promise<void> {
   const askers = Array.from({ length: ROUND_TRIPS_AT_ONCE }, () => askForRoundTrips(signal));
   await Promise.all(askers);
@@ -103,7 +101,7 @@ async function askForRoundTrips(signal: AbortSignal): Promise<void> {
       if (ms === undefined) return;
       askedRoundTrips.value = withoutUnknown(new Map([...askedRoundTrips.peek(), [address, ms]]));
     });
-    // Nobody waited for the answer.
+    // A cancelled measurement does not count as an attempt.
     if (signal.aborted) askedAtMs.delete(address);
   }
 }
@@ -114,7 +112,7 @@ function isDue(address: string): boolean {
   return member !== undefined && isOld && lacksRoundTrip(member);
 }
 
-/** Asks for the figures that the agent has kept, and then, again and again, for those that came since. */
+/** Loads the agent's history of figures, and then polls for new samples. */
 export async function lookAtFigures(signal: AbortSignal): Promise<void> {
   let cursor = "";
   let wholeAtMs = 0;
@@ -132,11 +130,11 @@ export async function lookAtFigures(signal: AbortSignal): Promise<void> {
   }
 }
 
-/** A failure needs no word here: the connection shows whether the agent answers. */
+/** Ignores failures: the connection state already shows whether the agent answers. */
 async function quietly(ask: () => Promise<void>): Promise<void> {
   try {
     await ask();
   } catch {
-    // Asked again after the pause.
+    // The caller retries after its pause.
   }
 }

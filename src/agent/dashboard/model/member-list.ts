@@ -10,22 +10,22 @@ import {
 import type { MemberView } from "./member-view.js";
 import { isPresent, STATUSES } from "./status.js";
 
-/** By what the table can be sorted. */
+/** A field that the table can be sorted by. */
 export type SortField = "name" | ColumnField;
 
-/** The values that were chosen, by field: a member has to have one of each. */
+/** The chosen values by field. A member has to match one value of each field. */
 export type Filters = ReadonlyMap<ChoiceField, readonly string[]>;
 
-/** What a person asked to see. */
+/** The user's settings for the member list. */
 export interface ListQuery {
   readonly search: string;
-  /** Holds no field without a value. */
+  /** Every field in it has at least one value. */
   readonly filters: Filters;
   readonly sortField: SortField;
   readonly isDescending: boolean;
-  /** Members with the same value stand together. */
+  /** The field to group members by. */
   readonly group: KeyField | undefined;
-  /** Undefined for the usual ones, as far as there is room for them. */
+  /** Undefined for the default columns, as far as they fit. */
   readonly columns: readonly ColumnField[] | undefined;
 }
 
@@ -39,16 +39,16 @@ export const WHOLE_LIST: ListQuery = {
   columns: undefined,
 };
 
-/** Round trips that the page asked for itself, by address, in milliseconds. */
+/** Round trips that the page requested, by address, in milliseconds. */
 export type AskedRoundTrips = ReadonlyMap<string, number>;
 
-/** The round trip to a member, whoever found it out. */
+/** The round trip to a member, from the agent's probes or the page's own request. */
 export function roundTripTo(member: MemberView, asked: AskedRoundTrips): number | undefined {
   if (member.isSelf || !isPresent(member.status)) return undefined;
   return member.roundTripMs ?? asked.get(member.address);
 }
 
-/** Whether the agent knows no round trip to a member that could tell one. */
+/** Whether the agent has no round trip for a member that could be measured. */
 export function lacksRoundTrip({ isSelf, isOriginal, status, roundTripMs }: MemberView): boolean {
   return !isSelf && !isOriginal && isPresent(status) && roundTripMs === undefined;
 }
@@ -67,8 +67,8 @@ export function selectMembers(
 }
 
 /**
- * How many members there are of each value of these fields: of those that are shown, or would be if
- * nothing was chosen of that field. So a count is what choosing the value shows.
+ * Counts the members for each value of these fields. A field's own filter is ignored, so that a
+ * count is the number of members that choosing the value shows.
  */
 export function countValues(
   members: Iterable<MemberView>,
@@ -90,7 +90,7 @@ export function countValues(
   return counts;
 }
 
-/** The filters with a value chosen, or no longer chosen. */
+/** The filters with one value toggled. */
 export function toggled(filters: Filters, field: ChoiceField, value: string): Filters {
   const before = filters.get(field) ?? [];
   const after = before.includes(value)
@@ -110,7 +110,7 @@ function searching(search: string): (member: MemberView) => boolean {
   return ({ searchText }) => words.every((word) => searchText.includes(word));
 }
 
-/** The fields of which a member has no chosen value. */
+/** The fields whose filter the member fails. */
 function missedFields(member: MemberView, filters: Filters): ChoiceField[] {
   const missed: ChoiceField[] = [];
   for (const [field, values] of filters) {
@@ -158,7 +158,7 @@ function metadataText(member: MemberView): string {
   return member.metadata.map(({ key, value }) => `${key}=${value}`).join(" ");
 }
 
-/** Sorts texts as people do, and puts what is empty last. */
+/** Compares texts in natural order, with empty ones last. */
 export function compareTexts(a: string, b: string): number {
   if (a === "" || b === "") return Number(a === "") - Number(b === "");
   return collator.compare(a, b);

@@ -1,5 +1,4 @@
-// All members, as the agent's stream of changes tells them. Changes are gathered for a moment, so that
-// a thousand that come at once are shown once.
+// The member list from the agent's stream. Changes are batched, so that a thousand simultaneous ones cause one render.
 
 import { computed, signal } from "@preact/signals";
 import type { WatchMembersResponse } from "../../gen/gossip/admin/v1/admin_pb.js";
@@ -11,7 +10,7 @@ import { STATUSES, type Status } from "./status.js";
 /** Members by their address. */
 export type MembershipTable = ReadonlyMap<string, MemberView>;
 
-/** What the page shows: undefined until the first whole list is there. */
+/** The members that the page shows; undefined until the first snapshot is complete. */
 export const table = signal<MembershipTable | undefined>(undefined);
 
 /** The member that is the agent itself. */
@@ -40,12 +39,12 @@ export function total(counts: StatusCounts): number {
   return STATUSES.reduce((sum, status) => sum + counts[status], 0);
 }
 
-/** The list while it is put together. A snapshot shows only once it is whole. */
+/** Assembles the member list. A snapshot takes effect only once it is complete. */
 export class MemberSnapshotBuilder {
   #members = new Map<string, MemberView>();
   #snapshot: Map<string, MemberView> | undefined;
 
-  /** Takes one answer in. */
+  /** Applies one response. */
   apply(answer: WatchMembersResponse): void {
     switch (answer.kind.case) {
       case "snapshot": {
@@ -64,30 +63,30 @@ export class MemberSnapshotBuilder {
         return;
       }
       case undefined:
-        // From a newer agent: nothing that this page could show.
+        // A response kind from a newer agent, which this page cannot show.
         return;
       default:
         answer.kind satisfies never;
     }
   }
 
-  /** Whether a first part came of which the rest is still to come. */
+  /** Whether a snapshot has started and is not complete yet. */
   get isPartial(): boolean {
     return this.#snapshot !== undefined;
   }
 
-  /** A copy, for those who compare what they are given by identity. */
+  /** Returns a copy, because consumers detect changes by identity. */
   members(): MembershipTable {
     return new Map(this.#members);
   }
 }
 
-/** Takes answers in and shows them, at most once in {@link FLUSH_PERIOD_MS}. */
+/** Applies responses, and updates the table at most once per {@link FLUSH_PERIOD_MS}. */
 export class MemberSnapshotFeed {
   readonly #builder = new MemberSnapshotBuilder();
   #timer: ReturnType<typeof setTimeout> | undefined;
 
-  /** Takes one answer in, to be shown soon. */
+  /** Applies one response, and schedules an update. */
   take(answer: WatchMembersResponse): void {
     this.#builder.apply(answer);
     if (this.#builder.isPartial || this.#timer !== undefined) return;

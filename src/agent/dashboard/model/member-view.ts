@@ -1,4 +1,4 @@
-// A member as the page shows it: plain values, times in milliseconds, made from what the agent sends.
+// A member for display: plain values, with times in milliseconds.
 
 import { type Duration, type Timestamp, timestampMs } from "@bufbuild/protobuf/wkt";
 import {
@@ -24,7 +24,7 @@ export interface MemberView {
   readonly title: string;
   readonly metadata: readonly MetadataEntry[];
   readonly status: Status;
-  /** Undefined for one that is dead. */
+  /** Undefined for a dead member. */
   readonly phase: Phase | undefined;
   /** "serving", "degraded" or "not-serving". */
   readonly health: string;
@@ -37,13 +37,13 @@ export interface MemberView {
   readonly version: number;
   readonly knownSinceMs: number | undefined;
   readonly changedAtMs: number | undefined;
-  /** Undefined for one that is dead, too: how it once answered says nothing of it now. */
+  /** Also undefined for a dead member, whose last round trip no longer means anything. */
   readonly roundTripMs: number | undefined;
-  /** All that a search looks through, in lower case. */
+  /** The searchable text, in lower case. */
   readonly searchText: string;
 }
 
-/** Makes what is shown of what was sent. */
+/** Converts a member message for display. */
 export function memberView(member: Member): MemberView {
   const name = member.info?.name ?? "";
   const metadata = metadataEntries(member.info);
@@ -71,7 +71,7 @@ export function memberView(member: Member): MemberView {
   };
 }
 
-/** The metadata of an info, by key. */
+/** An info's metadata, sorted by key. */
 function metadataEntries(info: Info | undefined): MetadataEntry[] {
   return Object.entries(info?.metadata ?? {})
     .map(([key, value]) => metadataEntry(key, value))
@@ -92,12 +92,12 @@ function metadataEntry(key: string, value: MetadataValue): MetadataEntry {
   }
 }
 
-/** Milliseconds since 1970, or undefined where nothing was sent. */
+/** Milliseconds since 1970, or undefined if the field is unset. */
 export function epochMs(at: Timestamp | undefined): number | undefined {
   return at === undefined ? undefined : timestampMs(at);
 }
 
-/** Milliseconds, with fractions, or undefined where nothing was sent. */
+/** Milliseconds with fractions, or undefined if the field is unset. */
 export function lengthMs(length: Duration | undefined): number | undefined {
   return length === undefined ? undefined : Number(length.seconds) * 1_000 + length.nanos / 1e6;
 }

@@ -1,6 +1,6 @@
-// Finds the part of each name that tells it from the others, such as the suffix of a pod's name.
+// Finds the part that distinguishes each name from the others, such as the suffix of a pod's name.
 
-/** A name in three parts. Whoever shortens it keeps `key`. */
+/** A name in three parts. Shortening always keeps `key`. */
 export interface NameParts {
   readonly head: string;
   readonly key: string;
@@ -36,7 +36,7 @@ function partsAt(name: string, at: number): NameParts {
   return { head: name.slice(0, start), key: name.slice(start, end), rest: name.slice(end) };
 }
 
-/** The name in about that many characters: its key, and as much of its beginning as fits. */
+/** Shortens a name to about `length` characters: its key, and as much of its beginning as fits. */
 export function shortName({ head, key, rest }: NameParts, length: number): string {
   const whole = head + key + rest;
   if (whole.length <= length) return whole;

@@ -1,5 +1,5 @@
-// The columns that a person chose here, kept for the next visit. Those of a view that somebody else sent
-// are not: they come and go with its address.
+// The user's chosen columns, saved for the next visit. The columns of a shared link are not saved:
+// they exist only in its URL.
 
 import type { ColumnField } from "./fields.js";
 import { type ListQuery, WHOLE_LIST } from "./member-list.js";
@@ -13,7 +13,7 @@ export function ownList(): ListQuery {
   return { ...WHOLE_LIST, columns: readQuery(storedText(KEY) ?? "").columns };
 }
 
-/** Keeps the choice; undefined for the usual columns. */
+/** Saves the choice; undefined means the default columns. */
 export function rememberColumns(columns: readonly ColumnField[] | undefined): void {
   storeText(KEY, writeQuery({ ...WHOLE_LIST, columns }));
 }

@@ -1,8 +1,8 @@
-// Waiting that can be cut short: by whoever ends the work, and by the agent's return.
+// A pause that ends early on abort, or when the agent is back.
 
 const waiting = new Set<() => void>();
 
-/** Resolves after `forMs`, or earlier when `signal` ends or {@link wakeAll} is called. */
+/** Resolves after `forMs`, or earlier when `signal` aborts or {@link wakeAll} is called. */
 export function pause(forMs: number, signal: AbortSignal): Promise<void> {
   return new Promise((resolve) => {
     const done = (): void => {
@@ -18,7 +18,7 @@ export function pause(forMs: number, signal: AbortSignal): Promise<void> {
   });
 }
 
-/** Ends all waiting at once. */
+/** Ends all pauses now. */
 export function wakeAll(): void {
   for (const done of [...waiting]) done();
 }

@@ -1,5 +1,4 @@
-// What a person asked to see of the members, as the part of the page's address after "?": so a view can be
-// kept as a bookmark, or sent to somebody else.
+// Encodes the settings of the member list as the URL's query, so that a view can be bookmarked or shared.
 
 import {
   type ChoiceField,
@@ -13,8 +12,8 @@ import {
 import { type Filters, type ListQuery, type SortField, WHOLE_LIST } from "./member-list.js";
 
 /**
- * Writes it. The order is always named, so that no text is empty: whoever opens the page without one sees
- * their own columns, and with one those of the sender.
+ * Encodes a query. The sort order is always included, so that the text is never empty: a URL
+ * without a query shows the user's own columns, and one with a query shows the sender's.
  */
 export function writeQuery(query: ListQuery): string {
   const { search, filters, sortField, isDescending, group, columns } = query;
@@ -22,14 +21,14 @@ export function writeQuery(query: ListQuery): string {
   if (search !== "") text.set("search", search);
   for (const [field, values] of filters) for (const value of values) text.append(field, value);
   if (group !== undefined) text.set("group", keyOf(group));
-  // One without a name stands for no columns at all.
+  // An empty column name means no columns at all.
   for (const column of columns?.length === 0 ? [""] : (columns ?? [])) {
     text.append("column", column);
   }
   return text.toString();
 }
 
-/** Reads it. What this version does not know is left out. */
+/** Decodes a query, ignoring anything that this version does not know. */
 export function readQuery(written: string): ListQuery {
   const text = new URLSearchParams(written);
   const group = text.get("group") ?? "";

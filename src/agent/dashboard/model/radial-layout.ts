@@ -1,5 +1,5 @@
-// Where the members stand in the graph. Few stand on one circle; of many, the agent is in the middle, its
-// neighbours around it, theirs around those. It is computed at once, so that a thousand members need no simulation of forces.
+// Lays out the graph. A small cluster is one circle; a large one has the agent in the middle and a ring for
+// each hop. The layout is computed directly, so that a thousand members need no force simulation.
 
 import { type Adjacency, hopsFrom } from "./adjacency.js";
 
@@ -9,17 +9,17 @@ export interface Place {
   readonly y: number;
 }
 
-/** The room that each member takes on its circle, and the least room between two circles. */
+/** The space that each member takes on its circle, and the minimum gap between two circles. */
 const ROOM = 26;
 const GAP = 70;
-/** A circle with more members than this is made of several that lie close together. */
+/** A ring with more members is split into several circles close together. */
 const ON_ONE_CIRCLE = 60;
 
-/** So many members stand on one circle in the order of their addresses, and keep their places. */
+/** Up to this many members share one circle in address order, and keep their places. */
 const SMALL = 24;
 const SMALL_RADIUS = 150;
 
-/** The places of all `addresses`: in a small cluster a circle, in a large one a circle a hop. */
+/** The places of all `addresses`: one circle in a small cluster, and a ring per hop in a large one. */
 export function layOut(
   center: string,
   addresses: readonly string[],
@@ -30,7 +30,7 @@ export function layOut(
     : circleLayout(addresses);
 }
 
-/** All on one circle, whatever their links are: no link there runs behind a member that it is not of. */
+/** Puts all members on one circle, so that no link passes behind an unrelated member. */
 function circleLayout(addresses: readonly string[]): Map<string, Place> {
   const places = [...addresses].sort().map((address, index) => {
     const angle = (2 * Math.PI * index) / addresses.length - Math.PI / 2;
@@ -42,7 +42,7 @@ function circleLayout(addresses: readonly string[]): Map<string, Place> {
   return new Map(places);
 }
 
-/** The places of all `addresses`. Those that no link leads to stand on the outermost circle. */
+/** The places of all `addresses`. Unreachable members go on the outermost ring. */
 export function radialLayout(
   center: string,
   addresses: readonly string[],
@@ -66,7 +66,7 @@ export function radialLayout(
   return places;
 }
 
-/** The members by how many links lead to them; at the end those that none leads to. */
+/** Groups members by hop count from the centre, with the unreachable ones last. */
 function layersOf(center: string, addresses: readonly string[], adjacency: Adjacency): string[][] {
   const known = new Set(addresses);
   const layers: string[][] = [];
@@ -82,7 +82,7 @@ function layersOf(center: string, addresses: readonly string[], adjacency: Adjac
   );
 }
 
-/** In the order of the directions in which the members are that lead to them, so that links are short. */
+/** Orders members by the direction of their parents, so that links stay short. */
 function orderByParents(
   layer: readonly string[],
   adjacency: Adjacency,

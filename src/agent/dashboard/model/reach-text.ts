@@ -1,10 +1,10 @@
-// How one member stands with another, in words.
+// Describes in words whether one member reaches another.
 
 import { milliseconds } from "./format.js";
 import type { MemberView } from "./member-view.js";
 import { type ReachMap, type ReachState, reachState } from "./reach.js";
 
-/** What follows the name of the member that was asked. */
+/** The phrase that follows the name of the reporting member. */
 export const REACH_WORDS: Readonly<Record<ReachState, string>> = {
   ok: "reaches it",
   "one-way": "does not reach it, though it is reached",
@@ -13,14 +13,14 @@ export const REACH_WORDS: Readonly<Record<ReachState, string>> = {
   silent: "did not answer when asked",
 };
 
-/** The latest round trip from one to the other; empty where it is not reached. */
+/** The latest round trip from `from` to `to`; empty if `to` is not reached. */
 export function reachTime(map: ReachMap, from: string, to: string): string {
   const roundTripMs = map.get(from)?.reached.get(to)?.roundTripMs;
   const isReached = reachState(map, from, to) === "ok" && roundTripMs !== undefined;
   return isReached ? milliseconds(roundTripMs) : "";
 }
 
-/** What a cell of the matrix tells to whoever points at it. */
+/** The tooltip of a matrix cell. */
 export function reachText(map: ReachMap, from: MemberView, to: MemberView): string {
   if (from.address === to.address) return `${from.title} itself`;
   const words = REACH_WORDS[reachState(map, from.address, to.address)];

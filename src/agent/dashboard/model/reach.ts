@@ -1,43 +1,42 @@
-// Who reaches whom: what the members tell of their latest probes, put together, so that a link that
-// works one way only is found.
+// Combines the members' reports of their latest probes, to find links that are cut or work one way only.
 
 import { signal } from "@preact/signals";
 import type { Link, Reach } from "../../gen/gossip/admin/v1/admin_pb.js";
 import { lengthMs } from "./member-view.js";
 
-/** What one member tells of another: reached, and how fast, or not. */
+/** One member's probe result for another. */
 interface Reached {
   readonly isOk: boolean;
   readonly roundTripMs: number | undefined;
 }
 
-/** What one member tells. */
+/** One member's report. */
 export interface Told {
-  /** False when it was asked and did not answer. */
+  /** False if the member did not answer. */
   readonly hasAnswered: boolean;
   readonly reached: ReadonlyMap<string, Reached>;
 }
 
-/** What all members tell, by their addresses. */
+/** The reports of all members, by address. */
 export type ReachMap = ReadonlyMap<string, Told>;
 
-/** What the page knows at present. */
+/** The latest reports. */
 export const reachMap = signal<ReachMap>(new Map());
 
-/** How one member stands with another. */
+/** Whether one member reaches another. */
 export type ReachState =
-  /** It reaches it. */
+  /** The member reaches the other. */
   | "ok"
-  /** It does not, though the other reaches it. */
+  /** The member does not reach the other, but the other reaches it. */
   | "one-way"
-  /** It does not, and nothing better is known of the way back. */
+  /** The member does not reach the other, and the way back is not known to work. */
   | "cut"
-  /** It did not probe it lately. */
+  /** The member has not probed the other lately. */
   | "none"
-  /** It did not answer, so nothing is known. */
+  /** The member sent no report, so nothing is known. */
   | "silent";
 
-/** Two members, of whom at least one probes the other. */
+/** Two members, at least one of which probes the other. */
 export interface Pair {
   readonly from: string;
   readonly to: string;
@@ -45,7 +44,7 @@ export interface Pair {
   readonly back: ReachState;
 }
 
-/** How `from` stands with `to`. */
+/** The reach state from `from` to `to`. */
 export function reachState(map: ReachMap, from: string, to: string): ReachState {
   const told = map.get(from);
   if (told === undefined) return "none";
@@ -70,14 +69,14 @@ export function pairs(map: ReachMap): Pair[] {
   return found;
 }
 
-/** Something that is wrong. */
+/** A connectivity problem. */
 export type Trouble =
   /** `from` does not reach `to`, which reaches it. */
   | { readonly type: "one-way"; readonly from: string; readonly to: string }
-  /** All of these do not reach `to`, and it does not reach them, as far as is known. */
+  /** No member of `from` reaches `to`, and `to` is not known to reach them. */
   | { readonly type: "cut"; readonly from: readonly string[]; readonly to: string };
 
-/** What is wrong: links that work one way only first, then those that are not reached, by most first. */
+/** The problems: one-way links first, then unreached members, those that most members miss first. */
 export function troubles(found: readonly Pair[]): Trouble[] {
   const oneWay: Trouble[] = [];
   const cut = new Map<string, string[]>();
@@ -93,7 +92,7 @@ export function troubles(found: readonly Pair[]): Trouble[] {
   return [...oneWay, ...cuts.map(([to, from]) => ({ type: "cut", from, to }) as const)];
 }
 
-/** What a member told just now. */
+/** Converts a member's report. */
 export function toldFrom(reach: Reach): Told {
   const reached = reach.reached.map(
     ({ address, ok, roundTrip }) =>
@@ -102,7 +101,7 @@ export function toldFrom(reach: Reach): Told {
   return { hasAnswered: reach.answered, reached: new Map(reached) };
 }
 
-/** What this agent's own links tell. Silence over a link is judged by the member's own reach, not here. */
+/** A report from this agent's own links. Each counts as reached: only a reach report judges silence. */
 export function toldFromLinks(links: readonly Link[]): Told {
   const reached = links.map(
     (link) => [link.address, { isOk: true, roundTripMs: lengthMs(link.roundTrip) }] as const,

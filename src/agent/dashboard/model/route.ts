@@ -1,4 +1,4 @@
-// Which view is shown: it is in the address of the page, so that it can be gone back to and passed on.
+// The current view. It is stored in the URL, so that the back button and shared links work.
 
 import { signal } from "@preact/signals";
 import { ADDRESS_PERIOD_MS } from "./limits.js";
@@ -16,7 +16,7 @@ export interface StateChoice {
 
 /** The views that the navigation leads to, and the page of one member. */
 export type Route =
-  /** Without a query it is one's own list. */
+  /** Without a query, the user's own list is shown. */
   | { readonly type: "members"; readonly query?: ListQuery }
   | { readonly type: "graph" }
   | { readonly type: "reach" }
@@ -27,10 +27,10 @@ export type Route =
   | { readonly type: "owners" }
   | { readonly type: "member"; readonly address: string };
 
-/** What is shown at present. */
+/** The current route. */
 export const route = signal<Route>({ type: "members" });
 
-/** The next time that the address of the page is written, if it is to be, and the latest. */
+/** The timer of the pending URL update, and the time of the last one. */
 let writing: ReturnType<typeof setTimeout> | undefined;
 let writtenAtMs = Number.NEGATIVE_INFINITY;
 
@@ -96,7 +96,7 @@ export function hrefTo(to: Route): string {
   }
 }
 
-/** Follows the address of the page from now on. */
+/** Starts following changes of the URL hash. */
 export function followHash(): void {
   const read = (): void => {
     clearTimeout(writing);
@@ -113,7 +113,7 @@ export function goTo(to: Route): void {
   location.hash = hrefTo(to);
 }
 
-/** Shows these members, in place of what is shown: the way back does not lead through each letter typed. */
+/** Shows this query. It replaces the history entry, so that Back does not replay each typed letter. */
 export function showMembers(query: ListQuery): void {
   route.value = { type: "members", query };
   clearTimeout(writing);

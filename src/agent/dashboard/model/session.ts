@@ -1,5 +1,5 @@
-// What runs as long as the page is open: the question for health, and the two streams. A page that is
-// hidden lets its streams go, and resumes where it was.
+// Runs the health polling and the two streams while the page is open. A hidden page closes its
+// streams, and later resumes them from their cursors.
 
 import type {
   WatchEventsResponse,
@@ -34,11 +34,11 @@ const events: Following<WatchEventsResponse> = {
   pause,
 };
 
-/** The streams, open or let go. */
+/** Opens and closes the member and event streams. */
 class Streams {
   #stop: AbortController | undefined;
 
-  /** Opens them, unless they are open. */
+  /** Opens the streams, unless they are open. */
   start(): void {
     if (this.#stop !== undefined) return;
     this.#stop = new AbortController();
@@ -46,14 +46,13 @@ class Streams {
     void follow(events, this.#stop.signal);
   }
 
-  /** Lets them go. */
   stop(): void {
     this.#stop?.abort();
     this.#stop = undefined;
   }
 }
 
-/** Starts all of it, for as long as the page is open. */
+/** Starts the clock, the streams and the health polling, for as long as the page is open. */
 export function startSession(): void {
   const streams = new Streams();
   const stop = new AbortController().signal;

@@ -1,5 +1,5 @@
-// How a change spreads through the graph, as far as the known links tell: hop by hop, as a rumor does.
-// Only its arrival at the agent is measured; the way is drawn slowly enough to be seen.
+// Animates a change along the known links, hop by hop, as a rumor travels. Only its arrival at the
+// agent is measured; the path is drawn slowly enough to be seen.
 
 import { type Adjacency, hopsFrom } from "./adjacency.js";
 
@@ -16,7 +16,7 @@ export interface Spark {
   readonly share: number;
 }
 
-/** A member that a spark has reached: from 1, at its arrival, to 0. */
+/** A member that a spark has reached. `share` fades from 1 to 0. */
 export interface Glow {
   readonly address: string;
   readonly share: number;
@@ -42,7 +42,7 @@ export class Spread {
     this.#endsMs = beganMs + (this.#hops.at(-1)?.atMs ?? 0) + GLOW_MS;
   }
 
-  /** Whether there is nothing left to be seen of it. */
+  /** Whether the animation has ended. */
   isOver(nowMs: number): boolean {
     return nowMs >= this.#endsMs;
   }

@@ -1,15 +1,14 @@
-// The four conditions of a member, and whether it takes work, in the order in which they are shown, with
-// their names for people.
+// The statuses and phases of a member, in display order, with their display names.
 
 import { MemberStatus } from "../../gen/gossip/admin/v1/admin_pb.js";
 
-/** Whether a member is there, as far as the agent knows. */
+/** A member's status, as far as the agent knows. */
 export type Status = "live" | "suspected" | "failed" | "left";
 
-/** All of them, best first. */
+/** All statuses, best first. */
 export const STATUSES: readonly Status[] = ["live", "suspected", "failed", "left"];
 
-/** What people read. */
+/** The display name of each status. */
 export const STATUS_NAMES: Readonly<Record<Status, string>> = {
   live: "Live",
   suspected: "Suspected",
@@ -17,7 +16,7 @@ export const STATUS_NAMES: Readonly<Record<Status, string>> = {
   left: "Left",
 };
 
-/** An unknown value comes from a newer agent, and is shown as a member that lives. */
+/** An unknown value comes from a newer agent, and is shown as live. */
 export function statusFrom(status: MemberStatus): Status {
   switch (status) {
     case MemberStatus.SUSPECTED:
@@ -40,20 +39,20 @@ export function isPresent(status: Status): boolean {
   return status === "live" || status === "suspected";
 }
 
-/** Whether a member takes work, by its own word. */
+/** Whether a member takes work, as it declares itself. */
 export type Phase = "joining" | "ready" | "cordoned";
 
-/** All of them, in the order in which a member goes through them. */
+/** All phases, in the order in which a member goes through them. */
 export const PHASES: readonly Phase[] = ["joining", "ready", "cordoned"];
 
-/** What people read. */
+/** The display name of each phase. */
 export const PHASE_NAMES: Readonly<Record<Phase, string>> = {
   joining: "Joining",
   ready: "Ready",
   cordoned: "Cordoned",
 };
 
-/** A member that says nothing else takes work. */
+/** Parses a phase. A missing or unknown one means ready. */
 export function phaseFrom(phase: string): Phase {
   return PHASES.find((known) => known === phase) ?? "ready";
 }
@@ -64,7 +63,7 @@ const HEALTH_NAMES: ReadonlyMap<string, string> = new Map([
   ["not-serving", "Not serving"],
 ]);
 
-/** What people read. An unknown value comes from a newer agent, and stays as it is. */
+/** The display name of a health. An unknown value comes from a newer agent, and is shown unchanged. */
 export function healthName(health: string): string {
   return HEALTH_NAMES.get(health) ?? health;
 }

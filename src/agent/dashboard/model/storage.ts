@@ -1,6 +1,6 @@
-// What a person chose here, kept by the browser for the next visit. A page without storage goes on without.
+// Saves the user's choices in the browser for the next visit. The page also works without storage.
 
-/** What was kept under that key, if anything. */
+/** The text saved under this key, if any. */
 export function storedText(key: string): string | undefined {
   try {
     return localStorage.getItem(key) ?? undefined;
@@ -9,7 +9,7 @@ export function storedText(key: string): string | undefined {
   }
 }
 
-/** Keeps it, where the browser does; else it holds for this visit. */
+/** Saves the text if the browser allows it; otherwise the choice lasts for this visit. */
 export function storeText(key: string, text: string): void {
   try {
     localStorage.setItem(key, text);

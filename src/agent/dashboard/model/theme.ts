@@ -1,17 +1,16 @@
-// Light or dark: as the system says, unless a person chose one here.
+// The light or dark theme, which follows the system unless the user chose one.
 
 import { signal } from "@preact/signals";
 import { storedText, storeText } from "./storage.js";
 
-/** What a person can choose. */
+/** The themes that a user can choose. */
 export type Theme = "system" | "light" | "dark";
 
 const KEY = "gossip-theme";
 
-/** What was chosen. */
 const theme = signal<Theme>(stored());
 
-/** Whether dark colours show at present: what is drawn on a canvas has to know. */
+/** Whether the dark theme is active, which canvas drawing needs to know. */
 export const isDark = signal(false);
 
 function stored(): Theme {
@@ -19,7 +18,7 @@ function stored(): Theme {
   return value === "light" || value === "dark" ? value : "system";
 }
 
-/** Follows the choice, and the system, from now on. */
+/** Starts applying the user's choice and the system's preference. */
 export function followTheme(): void {
   const system = window.matchMedia("(prefers-color-scheme: dark)");
   const apply = (): void => {
@@ -31,7 +30,7 @@ export function followTheme(): void {
   theme.subscribe(apply);
 }
 
-/** Chooses, and keeps the choice for the next visit. */
+/** Sets the theme, and saves it for the next visit. */
 export function chooseTheme(chosen: Theme): void {
   theme.value = chosen;
   storeText(KEY, chosen);

@@ -1,4 +1,4 @@
-// The dialogs behind which the actions are: join, cordon, forget and leave. The others have files of their own.
+// The dialogs for join, cordon, uncordon, forget and leave. The others have their own files.
 
 import { admin, asked } from "../model/admin-client.js";
 import { askForHealth } from "../model/connection.js";
@@ -42,10 +42,10 @@ function JoinDialog() {
     const addresses = String(form.get("addresses") ?? "")
       .split(/[\s,]+/)
       .filter((address) => address !== "");
-    // Seeds are waited for as long as the agent gives them.
+    // No timeout here: the agent limits the wait for each seed.
     const { outcomes } = await admin.join({ addresses });
     for (const { address, answered } of outcomes) if (answered) tell(`${address} answered`);
-    // The dialog stays, with what is wrong in it: an address may only need another digit.
+    // The dialog stays open with the error, because an address may only have a typo.
     const faults = outcomes.filter(({ answered }) => !answered).map(({ reason }) => reason);
     if (faults.length > 0) throw new Error(faults.join("\n"));
   };

@@ -3,7 +3,7 @@
 import { computed, signal } from "@preact/signals";
 import { connection, health } from "../model/connection.js";
 
-/** What a person is about to do. */
+/** An action that the user has started. */
 export type Action =
   | { readonly type: "set-info" }
   | { readonly type: "join" }
@@ -17,10 +17,10 @@ export type Action =
 /** The dialog that is open, if any. */
 export const action = signal<Action | undefined>(undefined);
 
-/** Whether the agent takes no actions; until it has said so, none are offered. */
+/** Whether the agent refuses actions. True until its health is known. */
 export const isReadOnly = computed(() => health.value?.readOnly ?? true);
 
-/** Whether an action can be begun now. */
+/** Whether an action can start now. */
 export const canAct = computed(() => !isReadOnly.value && connection.value.type === "connected");
 
 /** Opens a dialog. */
@@ -28,7 +28,7 @@ export function begin(next: Action): void {
   action.value = next;
 }
 
-/** Closes it. */
+/** Closes the dialog. */
 export function endAction(): void {
   action.value = undefined;
 }

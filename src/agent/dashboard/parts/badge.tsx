@@ -1,4 +1,4 @@
-// How a member or an event is marked: by a word, a shape and a colour, so that no one of them has to do.
+// Badges for members and events. Each has a word, a shape and a colour, so that none has to suffice alone.
 
 import type { Happening } from "../model/happening.js";
 import { STATUS_NAMES, type Status } from "../model/status.js";

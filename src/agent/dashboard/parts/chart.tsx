@@ -73,7 +73,7 @@ function Plot({ chart, data }: PlotProps) {
   useEffect(() => {
     const element = place.current;
     if (element === null) return undefined;
-    // The colours are part of what a plot is made of: with another theme it is made anew.
+    // A plot's colours are fixed at creation, so a theme change recreates it.
     const stop = effect(() => {
       plot.current?.destroy();
       plot.current = new uPlot(plotOptions(chart, element.clientWidth), latest.current, element);

@@ -1,11 +1,11 @@
-// Tells when the agent does not answer, since when, and that it is being tried again.
+// Shows that the agent does not answer, for how long, and that the page is retrying.
 
 import { nowMs } from "../model/clock.js";
 import { connection } from "../model/connection.js";
 import { duration } from "../model/format.js";
 import { Icon } from "./icon.js";
 
-/** The banner; empty while all is well, so that a screen reader notices when it is not. */
+/** The banner. Its live region always exists, so that screen readers announce a change. */
 export function ConnectionBanner() {
   const state = connection.value;
   return (

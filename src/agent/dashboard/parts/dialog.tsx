@@ -1,5 +1,4 @@
-// A question before something is done: the browser's own modal dialog, which keeps the focus inside,
-// closes with Escape and gives the focus back.
+// A confirmation dialog. The browser's native modal traps the focus, closes on Escape and restores the focus.
 
 import type { ComponentChildren } from "preact";
 import { useEffect, useId, useRef, useState } from "preact/hooks";
@@ -7,16 +6,16 @@ import { isTokenMissing, reasonOf, rememberToken } from "../model/admin-client.j
 
 interface DialogProps {
   readonly title: string;
-  /** What the button says that does it. */
+  /** The label of the confirm button. */
   readonly confirm: string;
   readonly isDangerous?: boolean;
   readonly children: ComponentChildren;
-  /** Does it; what it throws is shown, and the dialog stays. */
+  /** Performs the action. If it throws, the dialog shows the error and stays open. */
   onConfirm(form: FormData): Promise<void>;
   onClose(): void;
 }
 
-/** A dialog, open as long as it is there. */
+/** A dialog that is open while it is mounted. */
 export function Dialog(props: DialogProps) {
   const { title, children, onClose } = props;
   const dialog = useRef<HTMLDialogElement>(null);
@@ -51,7 +50,7 @@ export function Dialog(props: DialogProps) {
   );
 }
 
-/** Shown once the agent has said that it takes no action without. */
+/** Shown once the agent has rejected an action for lack of a token. */
 function TokenField() {
   return (
     <label class="field">

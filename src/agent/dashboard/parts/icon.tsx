@@ -1,4 +1,4 @@
-// The few pictures of the page, drawn with lines. They never stand alone: a word says the same.
+// The page's line icons. Each always comes with a text label.
 
 const PATHS = {
   members: "M4 6h16M4 12h16M4 18h10",
@@ -28,10 +28,10 @@ const PATHS = {
   pulse: "M3 12h4l3-7 4 14 3-7h4",
 } as const;
 
-/** The name of a picture. */
+/** The name of an icon. */
 export type IconName = keyof typeof PATHS;
 
-/** A picture in the size and colour of the text around it. */
+/** An icon in the size and colour of the surrounding text. */
 export function Icon({ name }: { readonly name: IconName }) {
   return (
     <svg class="icon" viewBox="0 0 24 24" aria-hidden="true" focusable="false">
@@ -40,7 +40,7 @@ export function Icon({ name }: { readonly name: IconName }) {
   );
 }
 
-/** The sign of the project. */
+/** The project's logo. */
 export function Logo() {
   return (
     <svg class="logo" viewBox="0 0 32 32" aria-hidden="true" focusable="false">

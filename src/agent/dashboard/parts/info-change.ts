@@ -1,23 +1,23 @@
-// What to ask of the agent so that its info becomes what stands in the dialog: only what differs, so
-// that what others changed meanwhile stays.
+// Computes the `SetInfo` request for the dialog's contents. It holds only the differences, so that
+// concurrent changes by others are kept.
 
 import type { MetadataEntry } from "../model/member-view.js";
 
-/** A key and its value, as they stand in the dialog. */
+/** A key and its value in the dialog. */
 export interface InfoRow {
   readonly id: number;
   readonly key: string;
   readonly value: string;
 }
 
-/** The difference, in the form in which the agent takes it. */
+/** The difference, as a `SetInfo` request. */
 export interface InfoChange {
   readonly name?: string;
   readonly metadata: Record<string, { kind: { case: "text"; value: string } }>;
   readonly removedKeys: string[];
 }
 
-/** Compares what there was with what stands in the dialog. */
+/** Compares the original info with the dialog's contents. */
 export function infoChange(
   nameBefore: string,
   before: readonly MetadataEntry[],

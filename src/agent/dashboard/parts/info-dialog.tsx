@@ -1,4 +1,4 @@
-// The dialog in which a person changes the agent's own name and metadata.
+// The dialog that edits the agent's own name and metadata.
 
 import { useState } from "preact/hooks";
 import { admin, asked } from "../model/admin-client.js";
@@ -15,7 +15,7 @@ function row(key: string, value: string): InfoRow {
   return { id: nextRow++, key, value };
 }
 
-/** The dialog. It begins with what the agent tells of itself at present. */
+/** The dialog, which starts with the agent's current info. */
 export function InfoDialog() {
   const [before] = useState(self.peek());
   const [name, setName] = useState(before?.name ?? "");

@@ -1,4 +1,4 @@
-// Tells why the agent is alone, what each of its seeds answered, and what else only people can mend.
+// Shows why the agent is alone, what its seeds answered, and any warnings that need an operator.
 
 import type { GetHealthResponse, SeedAttempt } from "../../gen/gossip/admin/v1/admin_pb.js";
 import { nowMs } from "../model/clock.js";
@@ -6,7 +6,7 @@ import { health } from "../model/connection.js";
 import { type JoinState, joinStateOf, nextTryWords, seedWords } from "../model/join-state.js";
 import { Icon } from "./icon.js";
 
-/** The banner; empty while all is well, so that a screen reader notices when it is not. */
+/** The banner. Its live region always exists, so that screen readers announce a change. */
 export function JoinStateBanner() {
   const its = health.value;
   return (

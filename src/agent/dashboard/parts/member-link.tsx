@@ -1,4 +1,4 @@
-// The name of a member, wherever it stands: it leads to the member's page.
+// A member's name as a link to its page.
 
 import { table } from "../model/member-snapshot.js";
 import { hrefTo } from "../model/route.js";

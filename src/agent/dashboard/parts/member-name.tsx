@@ -1,11 +1,11 @@
-// A member's name where room is short: it gives up its middle or its end, and keeps the part that differs.
+// A member's name in a narrow space: its middle or end is cut, and the distinguishing part stays.
 
 import { nameParts } from "../model/member-snapshot.js";
 
 /** Shorter names fit everywhere. */
 const LONG_NAME = 16;
 
-/** The name; pointing at it shows all of it. */
+/** The name, with the full text as its tooltip. */
 export function MemberName({ title }: { readonly title: string }) {
   const parts = title.length > LONG_NAME ? nameParts.value.get(title) : undefined;
   if (parts === undefined) return <>{title}</>;

@@ -1,4 +1,4 @@
-// A member's metadata in one line: as many keys as there is room for.
+// A member's first few metadata entries, on one line.
 
 import type { MetadataEntry } from "../model/member-view.js";
 

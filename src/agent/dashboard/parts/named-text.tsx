@@ -1,9 +1,9 @@
-// What the agent tells of others by their addresses, with the members' names in their place.
+// Shows the agent's text with member names in place of addresses.
 
 import { table } from "../model/member-snapshot.js";
 import { withNames } from "../model/with-names.js";
 
-/** The text; its addresses are told by pointing at it. */
+/** The text, with the original as its tooltip. */
 export function NamedText({ text }: { readonly text: string }) {
   const members = table.value;
   const named = withNames(text, (address) => members?.get(address)?.title);

@@ -1,10 +1,10 @@
-// Whether the page shows as on a phone: what the style sheets know as `max-width: 800px`.
+// Whether the page uses its phone layout, which is `max-width: 800px` in the style sheets.
 
 import { signal } from "@preact/signals";
 
 const query = window.matchMedia("(max-width: 800px)");
 
-/** True where there is little room; it changes with the window. */
+/** True in a narrow window; updated on resize. */
 export const isNarrow = signal(query.matches);
 
 query.addEventListener("change", () => {

@@ -1,4 +1,4 @@
-// Short words on what an action did, read out by screen readers, gone after a while.
+// Short notices about the result of an action. Screen readers announce them, and they expire.
 
 import { signal } from "@preact/signals";
 
@@ -13,7 +13,7 @@ interface Notice {
 const notices = signal<readonly Notice[]>([]);
 let nextId = 1;
 
-/** Tells a person something. */
+/** Shows a notice. */
 export function tell(text: string, isFailure = false): void {
   const notice = { id: nextId++, text, isFailure };
   notices.value = [...notices.value, notice];
@@ -22,7 +22,7 @@ export function tell(text: string, isFailure = false): void {
   }, SHOWN_FOR_MS);
 }
 
-/** Where they show. */
+/** The area that shows the notices. */
 export function Notices() {
   return (
     <div class="notices" role="status" aria-live="polite">

@@ -1,4 +1,4 @@
-// The colours of the style sheet, for what is drawn on a canvas.
+// The style sheet's colours, for drawing on a canvas.
 
 import { computed } from "@preact/signals";
 import { isDark } from "../model/theme.js";
@@ -10,7 +10,7 @@ export interface Palette {
   readonly muted: string;
   readonly line: string;
   readonly lineStrong: string;
-  /** As #rrggbb: how strong a link is comes behind it. */
+  /** As #rrggbb, because the link's alpha is appended to it. */
   readonly link: string;
   readonly accent: string;
   readonly live: string;
@@ -21,9 +21,9 @@ export interface Palette {
   readonly series: readonly string[];
 }
 
-/** The colours at present; they change with the theme. */
+/** The current colours, which change with the theme. */
 export const palette = computed<Palette>(() => {
-  // Read for the sake of being told of a change.
+  // Read only to subscribe to theme changes.
   isDark.value;
   const style = getComputedStyle(document.documentElement);
   const color = (name: string): string => style.getPropertyValue(`--${name}`).trim();

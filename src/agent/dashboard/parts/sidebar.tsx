@@ -1,4 +1,4 @@
-// The side of the page, or on a phone its top and foot: where one can go, and which agent this is.
+// The sidebar, or on a phone the top and bottom bars: the navigation and the agent's identity.
 
 import { connection, health } from "../model/connection.js";
 import { healthWords, joinStateOf, joinStateWords } from "../model/join-state.js";
@@ -26,7 +26,7 @@ const PLACES: readonly Place[] = [
   { to: { type: "state" }, name: "State", icon: "columns" },
 ];
 
-/** The side of the page. */
+/** The sidebar. */
 export function Sidebar() {
   return (
     <div class="side">
@@ -83,7 +83,7 @@ function ThemeButton() {
   );
 }
 
-/** Which agent this is, and how it is. */
+/** The agent's identity and health. */
 function AgentCard() {
   const own = self.value;
   const its = health.value;

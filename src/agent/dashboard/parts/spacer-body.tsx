@@ -1,6 +1,6 @@
-// A part of a table without content that holds the place of rows that are not seen.
+// An empty table body that takes the place of the rows that are not rendered.
 
-/** The place; none where nothing is left out. One cell, so that hidden columns stay hidden. */
+/** The spacer; nothing if `px` is 0. It has one cell, so that hidden columns stay hidden. */
 export function SpacerBody({ px }: { readonly px: number }) {
   return px === 0 ? null : (
     <tbody class="spacer" aria-hidden="true">

@@ -1,4 +1,4 @@
-// How far back a view of the past goes, to be chosen.
+// The buttons that choose how far back a view goes.
 
 import type { Signal } from "@preact/signals";
 

@@ -1,5 +1,4 @@
-// Runs something as long as a component is there and the page is seen: what is asked for only while
-// somebody looks.
+// Runs a polling task only while its component is mounted and the page is visible.
 
 import { useEffect } from "preact/hooks";
 

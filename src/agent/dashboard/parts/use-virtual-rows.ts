@@ -1,5 +1,4 @@
-// Only the rows that are seen are in the page, however many there are; two empty rows hold the place
-// of those above and below.
+// Renders only the visible rows of a table. Two spacers take the place of the rows above and below.
 
 import {
   elementScroll,
@@ -20,7 +19,7 @@ export interface VirtualRows {
   readonly belowPx: number;
 }
 
-/** Follows how far `scroller` is scrolled. */
+/** Tracks the scroll position of `scroller`, and returns the rows to render. */
 export function useVirtualRows(
   scroller: RefObject<HTMLElement | null>,
   count: number,

@@ -1,4 +1,4 @@
-// The frame of each view: its heading, which takes the focus when the view is gone to, and its tools.
+// The frame of each view: its heading, which takes the focus on navigation, and its tools.
 
 import type { ComponentChildren } from "preact";
 import { useEffect, useRef } from "preact/hooks";
@@ -8,7 +8,7 @@ interface ViewProps {
   /** What the view shows, in one sentence. */
   readonly about?: ComponentChildren;
   readonly tools?: ComponentChildren;
-  /** True for a view that fills the window instead of growing with what it holds. */
+  /** True for a view that fills the window instead of growing with its content. */
   readonly fills?: boolean;
   readonly children: ComponentChildren;
 }
@@ -20,7 +20,7 @@ export function View({ title, about, tools, fills = false, children }: ViewProps
   const heading = useRef<HTMLHeadingElement>(null);
   useEffect(() => {
     document.title = `${title} · gossip`;
-    // Not as the page opens: the focus belongs to the top then.
+    // Not on page load, when the focus belongs at the top.
     if (hasShown) heading.current?.focus({ preventScroll: true });
     hasShown = true;
   }, [title]);
@@ -40,7 +40,7 @@ export function View({ title, about, tools, fills = false, children }: ViewProps
   );
 }
 
-/** What stands where there is nothing to show. */
+/** The placeholder for empty content. */
 export function Empty({ children }: { readonly children: ComponentChildren }) {
   return <p class="empty">{children}</p>;
 }

@@ -1,5 +1,4 @@
-// The agent's figures over the last hour: the past as the agent has kept it, and on from there while this
-// view is looked at.
+// The agent's figures over the last hour: its stored history, and live updates while the view is visible.
 
 import { useComputed, useSignal } from "@preact/signals";
 import { chartsFor } from "../model/charts.js";

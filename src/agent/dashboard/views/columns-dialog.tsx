@@ -1,4 +1,4 @@
-// Which columns the table of members has: what is the same for all clusters, and any metadata key.
+// Chooses the columns of the member table: the built-in ones, and any metadata key.
 
 import { useState } from "preact/hooks";
 import {
@@ -40,7 +40,7 @@ function ColumnsDialog({
   onChange,
   onClose,
 }: ColumnsProps & { onClose(): void }) {
-  // As the dialog was opened: members come and go meanwhile, and boxes would jump.
+  // Fixed when the dialog opens: otherwise the checkboxes would move as members come and go.
   const [offered] = useState(keys);
   const choose = async (form: FormData): Promise<void> => {
     const chosen = form.getAll("column").map(String).filter(isColumnField);

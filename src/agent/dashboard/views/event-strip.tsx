@@ -1,5 +1,5 @@
-// The events of the last minutes on a strip: one lane a kind, time from left to right. The table below
-// tells the same, so screen readers pass over it.
+// Recent events on a strip: one lane per kind, with time from left to right. The table below has
+// the same data, so screen readers skip the strip.
 
 import { useSignal } from "@preact/signals";
 import { nowMs } from "../model/clock.js";
@@ -14,7 +14,7 @@ import { SpanChoice, type SpanMin, spanMsOf } from "../parts/span-choice.js";
 
 const LANE_PX = 20;
 const TICKS = 5;
-/** More marks than this would only lie on one another. */
+/** More marks would only overlap. */
 const MARKS_SHOWN = 300;
 
 /** The strip. */

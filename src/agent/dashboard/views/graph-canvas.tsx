@@ -1,4 +1,4 @@
-// The canvas of the graph in the page: it follows the members, the theme and the size of its place.
+// The graph's canvas, which follows the members, the theme and the size of its container.
 
 import { effect, type ReadonlySignal, type Signal } from "@preact/signals";
 import { useEffect, useRef, useState } from "preact/hooks";
@@ -66,7 +66,7 @@ function ZoomButton({ icon, name, onClick }: ZoomButtonProps) {
   );
 }
 
-/** Loads the library and keeps the scene up to date; gives back what ends it. */
+/** Loads the library and keeps the scene up to date. Returns a function that closes the scene. */
 function open(
   element: HTMLElement,
   model: ReadonlySignal<GraphModel>,
@@ -93,10 +93,10 @@ function open(
   };
 }
 
-/** What was loaded stays: another graph has it at once. */
+/** Cached, so that the next graph opens immediately. */
 let loaded: typeof SceneModule | undefined;
 
-/** Waits until the agent gives it; undefined when nobody waits for it any more. */
+/** Retries until the module loads; undefined if `closing` aborts first. */
 async function loadScene(closing: AbortSignal): Promise<typeof SceneModule | undefined> {
   while (!closing.aborted) {
     loaded ??= await tryToLoad(closing);
@@ -107,8 +107,8 @@ async function loadScene(closing: AbortSignal): Promise<typeof SceneModule | und
 }
 
 /**
- * Some browsers never ask again for a module that they once could not load: it is asked for only when
- * the agent has just answered.
+ * Some browsers never retry a module that once failed to load, so it is requested only when the
+ * agent has just answered.
  */
 async function tryToLoad(closing: AbortSignal): Promise<typeof SceneModule | undefined> {
   await askForHealth(closing);
@@ -153,7 +153,7 @@ function show(scene: SceneModule.GraphScene, { links, places }: GraphModel): voi
   scene.show(nodes, places, shown);
 }
 
-/** Lets an event spread from the member that it is about, or from those around one that is dead. */
+/** Animates an event from its member. A dead member has no links, so it only glows. */
 function spread(
   scene: SceneModule.GraphScene,
   { adjacency }: GraphModel,

@@ -1,4 +1,4 @@
-// How members, and what spreads between them, are drawn on the canvas of the graph.
+// Draws the members and the spread animation on the graph's canvas.
 
 import { LABEL_PX, placeLabels } from "../model/label-layout.js";
 import type { Spread } from "../model/spread.js";
@@ -11,7 +11,7 @@ export interface GraphNode {
   /** Its possible labels, the best first. */
   readonly labels: readonly string[];
   readonly status: Status;
-  /** Whether it is there, but takes no work. */
+  /** Whether the member is live, but takes no work. */
   readonly isUnavailable: boolean;
   readonly isSelf: boolean;
   x?: number;
@@ -20,7 +20,7 @@ export interface GraphNode {
   goalY?: number;
 }
 
-/** On what, how large and in which colours to draw. */
+/** The context, scale and colours to draw with. */
 export interface Brush {
   readonly context: CanvasRenderingContext2D;
   readonly scale: number;
@@ -30,7 +30,7 @@ export interface Brush {
 const FULL_TURN = 2 * Math.PI;
 const RADIUS = 7;
 const SELF_RADIUS = 11;
-/** On the screen, however far away the members are. */
+/** The minimum radius on screen of a member that needs attention, at any zoom. */
 const LEAST_PX = 4;
 const SPARK_RADIUS = 3.4;
 const GLOW_RADIUS = 16;
@@ -55,7 +55,7 @@ export interface LinkLook {
   readonly widthPx: number;
 }
 
-/** So many links are drawn in full strength; more of them grow faint, or they would hide the members. */
+/** Up to this many links are drawn at full strength; more are faded, or they would hide the members. */
 const STRONG_LINKS = 150;
 const LEAST_STRENGTH = 0.1;
 const LINK_PX = 1.5;
@@ -67,7 +67,7 @@ export interface LinkLooks {
   readonly usual: LinkLook;
 }
 
-/** How so many links look. */
+/** The look of the links in a graph with `among` links. */
 export function linkLooks(among: number, { failed, link }: Palette): LinkLooks {
   const strength = Math.min(1, Math.max(LEAST_STRENGTH, Math.sqrt(STRONG_LINKS / among)));
   const alpha = Math.round(strength * 255).toString(16);
@@ -79,8 +79,7 @@ export function linkLooks(among: number, { failed, link }: Palette): LinkLooks {
 }
 
 /**
- * The outline of a member: the shape that its status has in the legend and in the tables too. All are of
- * about the same area.
+ * Traces a member's shape, which matches its status in the legend and the tables. All shapes have about the same area.
  */
 function outline(
   context: CanvasRenderingContext2D,
@@ -126,7 +125,7 @@ function isWell({ status, isUnavailable }: GraphNode): boolean {
   return status === "live" && !isUnavailable;
 }
 
-/** Draws a member: filled, but for an empty ring where it has left. */
+/** Draws a member as a filled shape, or as an empty ring if it has left. */
 export function drawNode(
   node: GraphNode,
   context: CanvasRenderingContext2D,
@@ -134,7 +133,7 @@ export function drawNode(
   palette: Palette,
 ): void {
   const { x = 0, y = 0, status } = node;
-  // However many there are, those that do not just live are to be found.
+  // Members that need attention stay visible in a cluster of any size.
   const radius = Math.max(radiusOf(node), isWell(node) ? 0 : LEAST_PX / scale);
   const hasLeft = status === "left";
   outline(context, node, radius);
@@ -190,7 +189,7 @@ export function drawLabels(nodes: Iterable<GraphNode>, { context, scale, palette
   context.font = `500 ${TITLE_PX}px system-ui, sans-serif`;
   context.textAlign = "center";
   context.textBaseline = "middle";
-  // A border in the colour of the ground keeps a label legible where links pass under it.
+  // An outline in the background colour keeps a label legible where links pass under it.
   context.lineJoin = "round";
   context.lineWidth = TITLE_PX / 3;
   context.strokeStyle = palette.surface;
@@ -208,7 +207,7 @@ export function drawLabels(nodes: Iterable<GraphNode>, { context, scale, palette
   context.restore();
 }
 
-/** Draws where the pointer hits a member: somewhat larger than it is seen. */
+/** Paints a member's hit area, which is a little larger than its shape. */
 export function hitNode(node: GraphNode, color: string, context: CanvasRenderingContext2D): void {
   disc(context, node.x ?? 0, node.y ?? 0, radiusOf(node) + 4);
   context.fillStyle = color;

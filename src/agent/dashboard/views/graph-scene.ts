@@ -1,5 +1,4 @@
-// The graph on its canvas: the members at their places, moving softly when these change, their links,
-// and the sparks of what spreads.
+// The graph on its canvas: the members, which glide to new places, their links, and the spread animations.
 
 import ForceGraph from "force-graph";
 import { type Frame, frameOf } from "../model/frame.js";
@@ -24,14 +23,14 @@ export interface SceneLink {
   readonly isOneWay: boolean;
 }
 
-/** A link as the library wants it: it puts the nodes in the place of their ids. */
+/** A link in the library's format. The library replaces the ids with the nodes. */
 interface GraphLink {
   source: string | GraphNode;
   target: string | GraphNode;
   readonly isOneWay: boolean;
 }
 
-/** What the scene tells of what a person does. */
+/** The scene's callbacks for user input. */
 export interface SceneEvents {
   onHover(address: string | undefined): void;
   onOpen(address: string): void;
@@ -42,7 +41,7 @@ const FIT_MS = 500;
 const EASE = 0.14;
 const NEAR_PX = 0.3;
 
-/** The scene, alive until it is closed. */
+/** The scene, which runs until it is closed. */
 export class GraphScene {
   readonly #graph: ForceGraph<GraphNode, GraphLink>;
   readonly #nodes = new Map<string, GraphNode>();
@@ -52,7 +51,7 @@ export class GraphScene {
   #palette: Palette;
   #looks: LinkLooks;
   #isMoving = false;
-  /** Where it looks by itself, until a person moves it. */
+  /** The automatic frame, which applies until the user pans or zooms. */
   #frame: Frame | undefined;
   #isFollowing = true;
 
@@ -101,22 +100,21 @@ export class GraphScene {
     this.#graph.graphData({ nodes: [...this.#nodes.values()], links: this.#links });
     this.#isMoving = true;
     this.#redraw();
-    // What is told of links moves members to other circles: all of them stay in sight.
+    // New link reports move members to other rings; keep all of them in view.
     this.#follow(this.#frame === undefined ? 0 : FIT_MS);
   }
 
-  /** Lets a change spread. */
+  /** Starts the animation of a change. */
   spread(spread: Spread): void {
     this.#spreads.push(spread);
     this.#redraw();
   }
 
-  /** How many changes are on their way. */
+  /** How many animations are running. */
   get spreading(): number {
     return this.#spreads.length;
   }
 
-  /** Changes colours. */
   recolor(palette: Palette): void {
     this.#palette = palette;
     this.#looks = linkLooks(this.#links.length, palette);
@@ -131,20 +129,20 @@ export class GraphScene {
     this.#follow(0);
   }
 
-  /** Makes everything larger or smaller. */
+  /** Zooms by a factor, and turns off automatic framing. */
   zoomBy(factor: number): void {
     this.#isFollowing = false;
     this.#graph.zoom(this.#graph.zoom() * factor, ZOOM_MS);
   }
 
-  /** Shows all of it, from now on. */
+  /** Fits all members into view, and turns automatic framing back on. */
   fit(): void {
     this.#isFollowing = true;
     this.#frame = undefined;
     this.#follow(FIT_MS);
   }
 
-  /** Lets go of all that it holds. */
+  /** Releases the graph's resources. */
   close(): void {
     this.#graph._destructor();
   }
@@ -158,7 +156,7 @@ export class GraphScene {
     Object.assign(held, fresh, { x: held.x, y: held.y, goalX: x, goalY: y });
   }
 
-  /** The same links stay the same objects, so that the library need not look at them again. */
+  /** Unchanged links keep their objects, so that the library need not process them again. */
   #setLinks(links: readonly SceneLink[]): void {
     const key = links.map(({ from, to, isOneWay }) => `${from} ${to} ${isOneWay}`).join("\n");
     if (key === this.#linksKey) return;
@@ -190,12 +188,12 @@ export class GraphScene {
     this.#redraw();
   }
 
-  /** The library draws only when something of its own changed; while something moves, that is always. */
+  /** The library redraws only when its own data changes; force continuous redrawing during animations. */
   #redraw(): void {
     this.#graph.autoPauseRedraw(!this.#isMoving && this.#spreads.length === 0);
   }
 
-  /** Looks at all members, at the places that they move to, unless a person looks elsewhere. */
+  /** Frames the target places of all members, unless the user has moved the view. */
   #follow(durationMs: number): void {
     if (!this.#isFollowing) return;
     const goals = Array.from(this.#nodes.values(), ({ goalX = 0, goalY = 0 }) => ({

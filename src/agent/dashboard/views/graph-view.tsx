@@ -1,4 +1,4 @@
-// The living graph of links. Its library is loaded when it is first looked at.
+// The live graph of links. Its library is loaded when the view is first opened.
 
 import { useComputed, useSignal } from "@preact/signals";
 import { counted, milliseconds } from "../model/format.js";

@@ -1,4 +1,4 @@
-// What the table tells of a member in each column.
+// The content of each column of the member table.
 
 import { nowMs } from "../model/clock.js";
 import { type ColumnField, valueIn, valueName } from "../model/fields.js";

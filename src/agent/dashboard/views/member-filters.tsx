@@ -135,7 +135,7 @@ interface MoreValuesProps {
   onToggle(value: string): void;
 }
 
-/** A menu of the rarer values. By their number, since a value can be any text, an empty one too. */
+/** A menu of the rarer values. Options are keyed by index, because a value can be any text, even empty. */
 function MoreValues({ name, more, onToggle }: MoreValuesProps) {
   return (
     <select

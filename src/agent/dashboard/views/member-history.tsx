@@ -1,11 +1,11 @@
-// What the agent learnt of a member, step by step, newest first.
+// A member's history as the agent saw it, newest first.
 
 import type { StepView } from "../model/explained.js";
 import { timeOfDay, UNKNOWN } from "../model/format.js";
 import { NamedText } from "../parts/named-text.js";
 import { Empty } from "../parts/view.js";
 
-/** The kind of a step: it chooses the colour of its mark. */
+/** The colour class of each kind of step. */
 const TONES: ReadonlyMap<string, string> = new Map([
   ["cleared", "is-live"],
   ["refuted", "is-refuted"],

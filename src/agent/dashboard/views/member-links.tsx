@@ -1,4 +1,4 @@
-// The links of one member, which that member itself is asked for.
+// The links of one member, as reported by that member.
 
 import { useEffect, useState } from "preact/hooks";
 import type { Link } from "../../gen/gossip/admin/v1/admin_pb.js";
@@ -13,7 +13,7 @@ type Answer =
   | { readonly type: "failed"; readonly reason: string }
   | { readonly type: "links"; readonly links: readonly Link[] };
 
-/** The links of the member at `address`, as it told them when the page was opened. */
+/** The links of the member at `address`, requested when the page opens and on "Ask again". */
 export function MemberLinks({ address }: { readonly address: string }) {
   const [answer, setAnswer] = useState<Answer>({ type: "waiting" });
   const [asks, setAsks] = useState(0);

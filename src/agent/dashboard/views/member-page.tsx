@@ -1,4 +1,4 @@
-// One member: its record, what happened to it, who watches it, and its links.
+// The page of one member: its record, history, watchers and links.
 
 import { useCallback, useState } from "preact/hooks";
 import { nowMs } from "../model/clock.js";

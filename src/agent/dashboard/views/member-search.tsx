@@ -1,4 +1,4 @@
-// The search above the table of members, and what its rows and columns are.
+// The search box above the member table, and the controls for its groups and columns.
 
 import { useMemo } from "preact/hooks";
 import { keysOf } from "../model/choices.js";
@@ -17,7 +17,7 @@ interface SearchProps {
   onChange(part: Partial<ListQuery>): void;
 }
 
-/** The search, the groups, the columns, and how many members there are to be seen. */
+/** The search box, the group menu, the columns button and the number of members shown. */
 export function MemberSearch({ all, shown, query, onChange }: SearchProps) {
   const { search, group, columns } = query;
   const keys = useMemo(() => {

@@ -1,5 +1,4 @@
-// The table of members. Only the rows that are seen are in the page; screen readers are told how many
-// there are.
+// The member table. Only the visible rows are rendered; screen readers get the total row count.
 
 import type { ComponentChildren } from "preact";
 import { memo } from "preact/compat";
@@ -30,7 +29,7 @@ const ROW_PX = 56;
 const FRESH_MS = 4_000;
 
 interface TableProps {
-  /** Those that are shown, in their order. */
+  /** The members to show, in order. */
   readonly members: readonly MemberView[];
   readonly query: ListQuery;
   readonly empty: ComponentChildren;
@@ -114,7 +113,7 @@ function SortHeader({ field, query, onChange }: SortHeaderProps) {
   );
 }
 
-/** All metadata keys look the same: a key can be any text, and no class. */
+/** All metadata keys share one class, because a key can be any text. */
 function columnClass(field: SortField): string {
   return `column-${isKeyField(field) ? "key" : field}`;
 }
@@ -126,7 +125,7 @@ interface GroupRowProps {
   readonly index: number;
 }
 
-/** The head of a group. Its words go on over cells of their own, so that hidden columns stay hidden. */
+/** A group's header. Its text overflows into empty cells, so that hidden columns stay hidden. */
 function GroupRow({ group: { value, counts }, name, columns, index }: GroupRowProps) {
   return (
     <tr aria-rowindex={index + 2} class="group" data-group={value}>
@@ -156,7 +155,7 @@ interface RowProps {
   readonly index: number;
 }
 
-/** One member. Drawn again only when it changed, or by its own cells. */
+/** One member's row. It rerenders only when the member changes; its cells update on their own. */
 const MemberRow = memo(function MemberRow({ member, columns, index }: RowProps) {
   const isFresh = agentNowMs() - (member.changedAtMs ?? 0) < FRESH_MS;
   return (

@@ -1,5 +1,4 @@
-// All members: how many there are of each kind, a search, and the table. What is asked to be seen is in the
-// address of the page.
+// The members view: the counts by status, a search and the table. Its query is stored in the URL.
 
 import { useMemo } from "preact/hooks";
 import { askedRoundTrips } from "../model/looking.js";

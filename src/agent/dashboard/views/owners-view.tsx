@@ -1,4 +1,4 @@
-// Who owns a key, how keys spread over the members, and which members are not ready or not healthy.
+// The owners of a key, how keys spread over the members, and the members that are not ready or not healthy.
 
 import type { CallOptions } from "@connectrpc/connect";
 import { useCallback, useState } from "preact/hooks";

@@ -1,5 +1,5 @@
-// The matrix of a large cluster: one square a pair on a canvas, with the names beside it as long as there
-// is room for them. What is wrong is also told in words, above it.
+// The matrix of a large cluster: one square per pair on a canvas, with names if there is room. The
+// problems are also listed in words above it.
 
 import { useSignal } from "@preact/signals";
 import { useEffect, useRef } from "preact/hooks";
@@ -13,18 +13,18 @@ import { MemberName } from "../parts/member-name.js";
 import { palette } from "../parts/palette.js";
 import { drawMatrix } from "./reach-drawing.js";
 
-/** As wide as a line of its names is high. */
+/** A cell is as wide as a line of names is high. */
 const CELL_PX = 14;
-/** The matrix without names is as large as the page, and drawn this large. */
+/** The drawing size of a matrix without names, which is scaled to the page. */
 const SIDE_PX = 1_000;
-/** Where a finger points, the first touch is to tell, and not to lead away. */
+/** On a touch screen, a tap shows the tooltip instead of navigating. */
 const CAN_HOVER = "(hover: hover)";
 
-/** A cell that is pointed at. */
+/** The cell under the pointer. */
 interface Pointed {
   readonly from: MemberView;
   readonly to: MemberView;
-  /** Where its tip is, from the upper left of the figure. */
+  /** The tooltip's position, from the upper left of the figure. */
   readonly x: number;
   readonly y: number;
 }
@@ -67,7 +67,7 @@ export function ReachCanvas({ members }: ReachCanvasProps) {
   );
 }
 
-/** Screen readers are told what is wrong by name, above the matrix. */
+/** Hidden from screen readers, which get the problems by name above the matrix. */
 function Names({ members }: ReachCanvasProps) {
   const names = members.map(({ address, title }) => (
     <span key={address}>
@@ -87,7 +87,7 @@ function Names({ members }: ReachCanvasProps) {
 }
 
 interface MatrixProps extends ReachCanvasProps {
-  /** How large it is; undefined for as large as the page allows. */
+  /** The displayed size; undefined to fill the page. */
   readonly sidePx: number | undefined;
   onPoint(event: MouseEvent): void;
   onLeave(): void;
@@ -96,7 +96,7 @@ interface MatrixProps extends ReachCanvasProps {
 function Matrix({ members, sidePx, onPoint, onLeave }: MatrixProps) {
   const canvas = useRef<HTMLCanvasElement>(null);
   const [map, colors] = [reachMap.value, palette.value];
-  // Twice as fine as it is shown, for screens with small pixels.
+  // Drawn at twice the displayed size, for high-density screens.
   const drawnPx = sidePx === undefined ? SIDE_PX : 2 * sidePx;
   useEffect(() => {
     const context = canvas.current?.getContext("2d") ?? undefined;

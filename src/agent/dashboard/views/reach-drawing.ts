@@ -4,9 +4,9 @@ import type { MemberView } from "../model/member-view.js";
 import { type ReachMap, type ReachState, reachState } from "../model/reach.js";
 import type { Palette } from "../parts/palette.js";
 
-/** Cells of at least this size keep a line between them. */
+/** Cells of at least this size have a gap between them. */
 const PARTED_PX = 16;
-/** Smaller cells would vanish between those that are empty; what is wrong is to be found at once. */
+/** Smaller cells would vanish among the empty ones. Failures are larger still, so that they stand out. */
 const LEAST_PX = 2.5;
 const LEAST_WRONG_PX = 6;
 
@@ -18,7 +18,7 @@ export interface Matrix {
   readonly sidePx: number;
 }
 
-/** Draws only what was told: most pairs of a large cluster never probe each other. */
+/** Draws only the reported pairs: most pairs of a large cluster never probe each other. */
 export function drawMatrix(context: CanvasRenderingContext2D, matrix: Matrix): void {
   const { members, map, colors, sidePx } = matrix;
   const columns = new Map(members.map(({ address }, index) => [address, index]));

@@ -1,4 +1,4 @@
-// The matrix of a small cluster, as a table: a row for who is asked, a column for whom it reaches.
+// The matrix of a small cluster, as a table: a row for each reporting member, and a column for each target.
 
 import type { MemberView } from "../model/member-view.js";
 import { type ReachState, reachMap, reachState } from "../model/reach.js";

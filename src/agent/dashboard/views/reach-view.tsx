@@ -1,4 +1,4 @@
-// Who reaches whom: what is wrong first, then the whole matrix.
+// The reach view: the problems first, then the whole matrix.
 
 import { useComputed } from "@preact/signals";
 import { counted } from "../model/format.js";
@@ -114,7 +114,7 @@ function TroubleText({ trouble }: { readonly trouble: Trouble }) {
   }
 }
 
-/** The first few by name, and how many more there are. */
+/** The first few members by name, and how many more there are. */
 function MemberList({ addresses }: { readonly addresses: readonly string[] }) {
   const more = addresses.length - NAMES_SHOWN;
   return (
@@ -130,7 +130,7 @@ function MemberList({ addresses }: { readonly addresses: readonly string[] }) {
   );
 }
 
-/** What is drawn on a canvas is stronger in colour than a table's cells, which hold text. */
+/** The canvas uses stronger colours than the table, whose cells hold text. */
 function ReachLegend({ isDrawn }: { readonly isDrawn: boolean }) {
   return (
     <ul class={isDrawn ? "reach-legend is-drawn" : "reach-legend"}>

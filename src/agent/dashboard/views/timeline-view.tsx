@@ -1,4 +1,4 @@
-// What happened: a strip on which each event is a mark, and the list of them, newest first.
+// The timeline: a strip with a mark for each event, and the event list, newest first.
 
 import { useComputed, useSignal } from "@preact/signals";
 import { useRef } from "preact/hooks";
@@ -19,7 +19,7 @@ import { useVirtualRows } from "../parts/use-virtual-rows.js";
 import { Empty, View } from "../parts/view.js";
 import { EventStrip } from "./event-strip.js";
 
-/** As the style sheet has them: where there is little room, the reason stands below the rest. */
+/** Must match the style sheet. In a narrow window the reason goes below the event. */
 const ROW_PX = 44;
 const NARROW_ROW_PX = 84;
 
