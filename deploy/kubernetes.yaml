@@ -69,7 +69,6 @@ metadata:
   labels:
     app.kubernetes.io/name: gossip
 spec:
-  # Two or more: one alone waits for another behind the service, and is never ready.
   replicas: 3
   selector:
     matchLabels:
@@ -115,6 +114,7 @@ spec:
             - name: admin
               containerPort: 7980
           # Ready once it is part of the cluster, by gRPC's health check on the port of the peer.
+          # With shared keys or certificates, the kubelet cannot reach that port: use 7980.
           readinessProbe:
             grpc:
               port: 7946

@@ -78,11 +78,11 @@ afterAll(() => rmSync(folder, { recursive: true }));
 
 describe("one random run", () => {
   test("says what happened, and with which command it happens again", async () => {
-    const first = await simulate("--seed", "7");
+    const first = await simulate("--seed", "1");
     expect(first).toMatchObject({ code: 0, stderr: "" });
     expect(first.stdout).toContain("all invariants held");
     const replay = /replay: gossip simulate (.*)/.exec(first.stdout)?.[1] ?? "";
-    expect(replay).toContain("--seed 7 ");
+    expect(replay).toContain("--seed 1 ");
     const again = await simulate(...replay.split(" "));
     expect(again).toEqual(first);
   });
@@ -94,16 +94,16 @@ describe("one random run", () => {
   });
 
   test("has only the faults that are named, and the peers that are asked for", async () => {
-    const { stdout } = await simulate("--seed", "7", "--peers", "3", "--faults", "4,1", "--json");
-    expect(printedJson("simulate", stdout)).toMatchObject({ seed: 7, peers: 3, faults: [1, 4] });
-    const none = await simulate("--seed", "7", "--faults", "none", "--json");
+    const { stdout } = await simulate("--seed", "1", "--peers", "3", "--faults", "4,1", "--json");
+    expect(printedJson("simulate", stdout)).toMatchObject({ seed: 1, peers: 3, faults: [1, 4] });
+    const none = await simulate("--seed", "1", "--faults", "none", "--json");
     expect(printedJson("simulate", none.stdout)).toMatchObject({
       faults: [],
       fired: [],
       violations: [],
     });
-    const all = await simulate("--seed", "7", "--faults", "all");
-    expect(all).toEqual(await simulate("--seed", "7"));
+    const all = await simulate("--seed", "1", "--faults", "all");
+    expect(all).toEqual(await simulate("--seed", "1"));
   });
 });
 
@@ -247,7 +247,9 @@ describe("the coverage of random runs", () => {
     expect(stdout).toMatch(
       /^lines of the core and the wire format that were reached: \d+ of \d+, [\d.]+ %$/m,
     );
-    expect(stdout).toMatch(/^src\/wire\/server-reflection.ts +\d+\/\d+ +[\d.]+ % +\d+-\d+/m);
+    expect(stdout).toMatch(
+      /^src\/wire\/services\/server-reflection.ts +\d+\/\d+ +[\d.]+ % +\d+-\d+/m,
+    );
   });
 });
 
@@ -358,7 +360,7 @@ describe("bad input", () => {
     ["--workers 2", "--workers needs --runs"],
     ["--seed 2 --coverage", "--coverage needs --runs"],
     ["--faults 1,,4", "--faults must be numbers"],
-    ["--seed 7 --faults 99", "there is no fault 99: the plan of seed 7 has 0 to"],
+    ["--seed 1 --faults 99", "there is no fault 99: the plan of seed 1 has 0 to"],
     ["--runs 5 --faults 1", "--faults names the faults of one run"],
     ["--plot run.svg", "--plot needs --experiment or --runs"],
     ["--experiment nothing", 'there is no experiment "nothing": there are lifeguard-interval,'],

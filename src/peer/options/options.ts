@@ -132,8 +132,8 @@ export interface PeerOptions extends DeprecatedOptions {
    */
   readonly deadRetentionMs?: number | undefined;
   /**
-   * The longest time that `leave` spends notifying the other members. Default 5,000. From 0 to
-   * 600,000.
+   * The longest time that `leave` spends notifying the other members. Before that, it waits up to as long for
+   * running requests. Default 5,000. From 0 to 600,000.
    */
   readonly leaveTimeoutMs?: number | undefined;
   /**

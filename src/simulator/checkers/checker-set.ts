@@ -48,8 +48,8 @@ const AGREE_STEP_MS = 100;
 const MOST_VIOLATIONS = 100;
 
 /**
- * Checks all invariants except those of messages, questions and owners. It collects violations, and
- * does not stop the run.
+ * Checks all invariants except those of messages, questions, owners, shards and shared state. It collects
+ * violations, and does not stop the run.
  */
 export class CheckerSet implements StepObserver {
   /** The first hundred violations, in order. */
