@@ -130,7 +130,8 @@ test("nor where most of the others had vanished before, whose links are still th
 });
 
 test("what was asked or retained for a minute is over after a night of sleep", async () => {
-  const sim = new Simulator({ seed: 1, peers: 3, start: "converged" });
+  const options = { pingPeriodMs: PING_PERIOD_MS };
+  const sim = new Simulator({ seed: 1, peers: 3, start: "converged", options });
   const [sleeper, asker] = [sim.peer(0), sim.peer(1)];
   const ran: number[] = [];
   let free = (): void => {};

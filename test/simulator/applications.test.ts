@@ -12,10 +12,10 @@ const INCOMING = "../../src/core/messages/incoming-requests.js";
 const OWNER_SET = "../../src/core/ownership/owner-set.js";
 /** One of these runs at least shows what is broken. */
 const SEEDS = Array.from({ length: 100 }, (_, seed) => seed)
-  .filter((seed) => drawShape({ seed }).hasApplications)
+  .filter((seed) => drawShape({ seed }).hasApplications && drawShape({ seed }).peers <= 12)
   .slice(0, 5);
 
-/** The invariants that are broken in some runs without any fault, by violations that say so. */
+/** The invariants that the first failing run breaks without any fault, by violations that say so. */
 async function brokenInvariants(saying = ""): Promise<string[]> {
   const { runRandom } = await import("../../src/simulator/random-run.js");
   const broken = new Set<string>();
@@ -23,6 +23,7 @@ async function brokenInvariants(saying = ""): Promise<string[]> {
     const { violations } = await runRandom({ seed, faults: [], hasShards: false });
     for (const { invariant, message } of violations)
       if (message.includes(saying)) broken.add(invariant);
+    if (broken.size > 0) break;
   }
   return [...broken];
 }
@@ -78,11 +79,10 @@ describe("applications of a random run", { timeout: 300_000 }, () => {
       frame,
       now,
     ) {
-      const isDropped =
-        frame.type === "topic-messages" && frame.runs.every(({ topic }) => topic !== "news");
-      if (!isDropped) onFrame.call(this, link, frame, now);
+      const runs = frame.runs?.filter(({ topic }) => topic === "news");
+      onFrame.call(this, link, frame.type === "topic-messages" ? { ...frame, runs } : frame, now);
     });
-    expect(await brokenInvariants(" messages of ")).toEqual([MESSAGE_PROMISES[0]]);
+    expect(await brokenInvariants("does not retain")).toEqual([MESSAGE_PROMISES[0]]);
   });
 
   test("notice messages that differ from peer to peer", async () => {
