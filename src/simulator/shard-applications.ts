@@ -70,6 +70,7 @@ export class ShardApplications implements StepObserver {
     const lists = (address: string): boolean => peer.members().has(address);
     const member: Application = { address: peer.address, lists, shards, isCandidate };
     this.#applications.set(sim, member);
+    account.onStart(member);
     if (!isCandidate) return;
     shards.handle("add", {}, async (state, task, { shard }) => {
       await this.#work();

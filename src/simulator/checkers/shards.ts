@@ -1,5 +1,6 @@
 // The promise of shards and singletons: each is open at one member at a time, and a planned move keeps its state.
-// It holds unless a running member was declared failed, or a member opened the shard without knowing its holder.
+// It holds unless a running member was declared failed, or a member opened the shard without knowing its holder or
+// a member that was running before it.
 
 /** A process that may hold shards. */
 export interface ShardMember {
@@ -9,6 +10,8 @@ export interface ShardMember {
 
 interface ShardHistory {
   readonly holders: Set<ShardMember>;
+  /** The members that began before its latest opener, and that the opener did not list. */
+  overlooked?: readonly ShardMember[];
   /** The member that closed it last, while it may still have the state. */
   giver?: ShardMember | undefined;
   /** The number of requests that the current state has seen. */
@@ -20,6 +23,8 @@ interface ShardHistory {
 export class ShardAccount {
   readonly #violate: (message: string, address: string) => void;
   readonly #shards = new Map<string, ShardHistory>();
+  /** In the order in which they began. */
+  #running: ShardMember[] = [];
   readonly #served = new Set<number>();
   /** State that did not arrive, by the member that closed the shard and has to report it. */
   readonly #losses = new Map<ShardMember, string>();
@@ -30,17 +35,28 @@ export class ShardAccount {
     this.#violate = violate;
   }
 
+  onStart(member: ShardMember): void {
+    this.#running.push(member);
+  }
+
   onRunningMemberFailed(): void {
     this.#isExcused = true;
   }
 
   /** `count` is the state that was handed over. */
   onOpen(name: string, member: ShardMember, count: number | undefined): void {
-    const shard = this.#shards.get(name) ?? { holders: new Set(), count: 0, isExcused: false };
+    const shard: ShardHistory = this.#shards.get(name) ?? {
+      holders: new Set(),
+      count: 0,
+      isExcused: false,
+    };
     this.#shards.set(name, shard);
     const others = [...shard.holders, ...(shard.giver === undefined ? [] : [shard.giver])];
     shard.isExcused ||= this.#isExcused || others.some((other) => !member.lists(other.address));
     const [holder] = shard.holders;
+    shard.isExcused ||= holder !== undefined && shard.overlooked?.includes(member) === true;
+    const earlier = this.#running.slice(0, Math.max(0, this.#running.indexOf(member)));
+    shard.overlooked = earlier.filter((other) => !member.lists(other.address));
     const { address } = member;
     if (!shard.isExcused && holder !== undefined) {
       this.#violate(`${name} opened at ${address} while it was open at ${holder.address}`, address);
@@ -92,6 +108,7 @@ export class ShardAccount {
 
   onEnd(member: ShardMember): void {
     this.#losses.delete(member);
+    this.#running = this.#running.filter((other) => other !== member);
     for (const shard of this.#shards.values()) {
       shard.holders.delete(member);
       if (shard.giver === member) shard.giver = undefined;
