@@ -39,10 +39,10 @@ export { startAdmin } from "./src/agent/admin/index.ts";
 export { RejectionCounter } from "./src/core/base/rejection.ts";
 export { checkInfo } from "./src/peer/options/info-validation.ts";
 export { readTls } from "./src/peer/security/tls-files.ts";
-export { MessageReader } from "./src/transport/grpc-message.ts";
-export { PortProbe } from "./src/transport/port-probe.ts";
-export { NameResolver } from "./src/transport/name-resolver.ts";
-export { inflated } from "./src/wire/native-deflate.ts";
+export { MessageReader } from "./src/transport/grpc/grpc-message.ts";
+export { PortProbe } from "./src/transport/connections/port-probe.ts";
+export { NameResolver } from "./src/transport/dns/name-resolver.ts";
+export { inflated } from "./src/wire/native/native-deflate.ts";
 `;
 
 let realm: Realm<Library & Inside>;

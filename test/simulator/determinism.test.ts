@@ -105,7 +105,7 @@ describe("golden hashes", { timeout: 120_000 }, () => {
         "cd608222bfd6debd after 8965 steps, suspicion: a quiet cluster of 50 that begins joined",
         "ac96ba9bb1d5a7b6 after 1242 steps, suspicion: a join of 30 through one seed",
         "7b533da6bd58e64a after 9408 steps, suspicion: a partition under loss, between zones, with encryption",
-        "fffc95f0a4dc9caa after 15522 steps, suspicion: troubled processes among originals",
+        "381e8a5643587de6 after 14352 steps, suspicion: troubled processes among originals",
         "02d704c6bb8a185d after 11501 steps, immediate: a quiet cluster of 50 that begins joined",
         "07c4e82b1818f145 after 9465 steps, immediate: a join of 30 through one seed",
         "30c215d2f1c023c4 after 7043 steps, immediate: a partition under loss, between zones, with encryption",
@@ -125,12 +125,12 @@ describe("golden hashes", { timeout: 120_000 }, () => {
     }
     expect(hashes).toMatchInlineSnapshot(`
       [
-        "a915fbe4e84e8453 after 7259 steps, suspicion: seed 1",
-        "f98cfee2b50f714b after 3963 steps, suspicion: seed 2",
+        "500d844d18bbc8fd after 7642 steps, suspicion: seed 1",
+        "f1fa09e580fbc542 after 3933 steps, suspicion: seed 2",
         "b57857fd3a458549 after 9744 steps, suspicion: seed 3",
         "ff7cb0e230938147 after 101112 steps, suspicion: seed 17",
-        "6ee2901d0df727a6 after 9545 steps, suspicion: seed 119",
-        "f964d0866ab85646 after 10029 steps, suspicion: seed 4000000000",
+        "4f0b2af703c13629 after 9525 steps, suspicion: seed 119",
+        "bee879e2457981f8 after 9946 steps, suspicion: seed 4000000000",
         "013af74ed3ca6f54 after 8063 steps, immediate: seed 1",
         "acb53aff2593dd89 after 3976 steps, immediate: seed 2",
         "9f054f34a10faf63 after 13851 steps, immediate: seed 3",

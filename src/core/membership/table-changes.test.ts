@@ -19,6 +19,8 @@ test("a failed member that had answered is looked for, also without room for its
   member.tells(forged(ALICE));
   lone.advance(60_000);
   member.tells(forged(ALICE, { status: "failed" }));
+  // The report takes effect once the member has not refuted it in time.
+  lone.advance(9_000);
   member.sends({ type: "goodbye", reason: "it ends" });
   expect(lone.record(ALICE)).toBeUndefined();
   lone.opened.length = 0;

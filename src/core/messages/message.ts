@@ -150,6 +150,14 @@ export const NO_PAYLOAD: Payload = { encoding: "none", data: new Uint8Array(0) }
 export const SEEN_QUESTION = "gossip/seen";
 /** The request that every peer answers with a report on itself, for `gossip doctor`. */
 export const DIAGNOSIS_QUESTION = "gossip/diagnosis";
+/** The request by which a peer compares its maps with another's. */
+export const MAP_REQUEST = "gossip/map";
+/** Every peer handles these, and their askers expect members to leave. So a leave does not wait for them. */
+export const BUILT_IN_REQUESTS: readonly string[] = [
+  SEEN_QUESTION,
+  DIAGNOSIS_QUESTION,
+  MAP_REQUEST,
+];
 
 /** A request of the protocol itself, without a value. */
 export function emptyRequest(question: QuestionId, name: string, route: readonly Hop[]): Request {

@@ -6,12 +6,11 @@ import { type HandlerBounds, IncomingRequests, type ServedRequest } from "./inco
 import { LEAVE_NOTICE, LeaveNotices } from "./leave-notices.js";
 import type { Membership } from "./member-lookup.js";
 import {
-  DIAGNOSIS_QUESTION,
+  BUILT_IN_REQUESTS,
   type Outcome,
   type QuestionId,
   type Request,
   type RequestMessage,
-  SEEN_QUESTION,
 } from "./message.js";
 import { OutgoingRequests } from "./outgoing-requests.js";
 import type { Question, Reply } from "./question-target.js";
@@ -104,7 +103,7 @@ export class RequestsCore {
 
   /** Begins to answer requests of that name with `serve` effects; false if it already has a handler. */
   addHandler(name: string, bounds: HandlerBounds): boolean {
-    this.#isServing ||= name !== SEEN_QUESTION && name !== DIAGNOSIS_QUESTION;
+    this.#isServing ||= !BUILT_IN_REQUESTS.includes(name);
     return this.#incoming.addHandler(name, bounds);
   }
 

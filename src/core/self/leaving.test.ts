@@ -130,6 +130,8 @@ test("one that was declared failed, and is linked to us, is told and waited for"
   const peer = lone.meets("10.0.0.2:7946");
   peer.tells(forged(peer.address));
   peer.tells(forged(peer.address, { status: "failed" }));
+  // The report takes effect once the member has not refuted it in time.
+  lone.advance(9_000);
   expect(lone.core.lists(peer.address)).toBe(false);
   peer.received.length = 0;
   lone.act((core, now) => core.leave(now));

@@ -2,6 +2,7 @@
 // member with a request, because replication itself only talks to neighbours.
 
 import { GossipError } from "../../core/base/errors.js";
+import { MAP_REQUEST } from "../../core/messages/message.js";
 import { REQUEST_TIMEOUT_MS } from "../../core/messages/message-timing.js";
 import type { MapId } from "../../core/state/map-frames.js";
 import type { MapTable } from "../../core/state/map-table.js";
@@ -14,7 +15,6 @@ import type { Requests } from "../messages/requests.js";
 import { type WaitOptions, Waits } from "../waits.js";
 
 /** Asks for a map's newest heads, or waits until the member has reached the given ones. */
-const MAP_REQUEST = "gossip/map";
 const HANDLER_BOUNDS = { concurrency: 4_096, maxWaiting: 4_096 };
 /** Transfers are whole, so a member that has reached the newest heads of another has the older ones too. */
 const MAX_ANSWERED_HEADS = 128;
