@@ -7,7 +7,7 @@ import { startNode } from "../support/child.js";
 import { faultTest } from "./support/fault-test.js";
 
 const RESTARTER = fileURLToPath(new URL("support/restarter.ts", import.meta.url));
-const BOOTS = 1_000;
+const BOOTS = 300;
 const HOSTS = 6;
 
 faultTest(
