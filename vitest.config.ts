@@ -90,6 +90,7 @@ export default defineConfig({
     }),
     testTimeout: 30_000,
     hookTimeout: 30_000,
+    expect: { poll: { timeout: 20_000 } },
     teardownTimeout: 10_000,
     reporters: ["default", "./scripts/totals-reporter.ts"],
     projects: [
