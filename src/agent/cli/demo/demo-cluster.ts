@@ -1,6 +1,5 @@
 // The agents of the demo, all of which end with it.
 
-import { createServer } from "node:net";
 import { DEFAULT_ADMIN_ADDRESS } from "../../admin/options.js";
 import { CommandFailed } from "../command-failed.js";
 import { DemoAgent } from "./demo-agent.js";
@@ -43,13 +42,20 @@ export class DemoCast {
 
   /** Starts an agent, at its earlier address if it had one; resolves once it listens. */
   async start(name: Name, release: number): Promise<DemoAgent> {
+    const listen = this.#latest.get(name)?.address ?? ANY_FREE_PORT;
+    const onAnyPort = (): Promise<DemoAgent> => this.#start(name, release, listen, ANY_FREE_PORT);
+    if (name !== NAMES[0]) return await onAnyPort();
+    // Asking first whether the default port is free would race with another demo.
+    return await this.#start(name, release, listen, DEFAULT_ADMIN_ADDRESS).catch(onAnyPort);
+  }
+
+  async #start(name: Name, release: number, listen: string, admin: string): Promise<DemoAgent> {
     if (this.#isOver) throw new CommandFailed("the demo has ended: run it again");
-    const before = this.#latest.get(name);
     const isFirst = name === NAMES[0];
     const agent = new DemoAgent({
       name,
-      listen: before?.address ?? ANY_FREE_PORT,
-      admin: isFirst ? await dashboardAddress() : ANY_FREE_PORT,
+      listen,
+      admin,
       seeds: isFirst ? [] : [this.get(NAMES[0]).address],
       metadata: { role: ROLES[name], release: String(release) },
       onChange: () => {
@@ -84,16 +90,4 @@ export class DemoCast {
     this.kill();
     await Promise.all(Array.from(this.#all, (agent) => agent.ended()));
   }
-}
-
-/** The default admin address, or a free port if that address is taken. */
-async function dashboardAddress(): Promise<string> {
-  const [host, port] = DEFAULT_ADMIN_ADDRESS.split(":");
-  const server = createServer();
-  return new Promise((resolve) => {
-    server.once("error", () => resolve(ANY_FREE_PORT));
-    server.listen({ host, port: Number(port), exclusive: true }, () => {
-      server.close(() => resolve(DEFAULT_ADMIN_ADDRESS));
-    });
-  });
 }
