@@ -114,13 +114,15 @@ export class MapLink {
       fetch.entries.push(entry);
       fetch.byteLength += sizeOf(entry);
     }
-    if (fetch.byteLength > this.#context.store.maxBytes) return void this.refuse(id, now);
-    if (hasMore !== true) {
+    if (fetch.byteLength > this.#context.store.maxBytes) this.refuse(id, now);
+    else if (hasMore === true) {
+      fetch.deadlineMs = now + FETCH_TIMEOUT_MS;
+      this.#context.send({ type: "map-next", id, heads: [], entries: [] });
+    } else {
       this.fetch = undefined;
       return fetch;
     }
-    fetch.deadlineMs = now + FETCH_TIMEOUT_MS;
-    return void this.#context.send({ type: "map-next", id, heads: [], entries: [] });
+    return undefined;
   }
 
   /** Gives up a transfer that does not fit, and tries again later. */

@@ -35,7 +35,11 @@ export function namedSource(name: string, source: SeedSource): SeedSource {
   return Object.defineProperty(source, "name", { value: name });
 }
 
-/** Polls a source once, and never rejects. Aborting `polling` ends the wait, even if the source ignores its signal. */
+/**
+ * Polls a source once, and never rejects. Aborting `polling` ends the wait, even if the source ignores its signal.
+ *
+ * @internal
+ */
 export async function askSource(
   source: SeedSource,
   port: number,
