@@ -9,7 +9,7 @@ export type Lookup = (name: string) => Promise<readonly string[]>;
 
 type OnEnd = (addresses: readonly string[], code: string | undefined) => void;
 
-/** Where a resolver has its names from, with a lookup of the application's. */
+/** The sources of a resolver that asks the lookup of the application. @internal */
 export function sourcesOf(lookup: Lookup): NameSources {
   return {
     files: { addressesOf: () => [], candidatesOf: (name) => [name] },
