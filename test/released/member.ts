@@ -18,6 +18,9 @@ export interface View {
   readonly faults: string[];
 }
 
+/** Each message crosses every link. At a higher rate, nine processes on two cores starve the one that starts. */
+const TICK_MS = 300;
+
 const [url = "", json = ""] = process.argv.slice(2);
 const { Peer }: typeof Gossip = await import(url);
 const peer = await Peer.start(JSON.parse(json));
@@ -30,9 +33,9 @@ let tick = 0;
 
 const traffic = setInterval(() => {
   tick += 1;
-  if (tick % 4 === 0) peer.updateInfo({ name, metadata: { tick: String(tick) } });
+  if (tick % 2 === 0) peer.updateInfo({ name, metadata: { tick: String(tick) } });
   topic?.publish(Buffer.from(`${name} ${tick}`));
-}, 100);
+}, TICK_MS);
 if (topic !== undefined) peer.handle("name", {}, () => Buffer.from(name));
 
 serve({
