@@ -42,11 +42,17 @@ export class NameFiles {
   readonly #hosts: WatchedFile<ReadonlyMap<string, readonly string[]>>;
   readonly #resolvConf: WatchedFile<ResolvConf>;
   readonly #aliases: WatchedFile<ReadonlyMap<string, string>>;
-  readonly #system: { readonly env: NodeJS.ProcessEnv; hostname(): string };
+  readonly #system: {
+    readonly env: Readonly<Record<string, string | undefined>>;
+    hostname(): string;
+  };
 
   constructor(
     paths: NameFilePaths = SYSTEM_NAME_FILES,
-    system: { env: NodeJS.ProcessEnv; hostname(): string } = { env: process.env, hostname },
+    system: { env: Readonly<Record<string, string | undefined>>; hostname(): string } = {
+      env: process.env,
+      hostname,
+    },
   ) {
     this.#system = system;
     this.#aliases = new WatchedFile(system.env["HOSTALIASES"] ?? "", readAliases);

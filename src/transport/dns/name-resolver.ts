@@ -196,7 +196,7 @@ const DECLINED: ReadonlySet<string | undefined> = new Set(["ESERVFAIL", "EREFUSE
 /** With these codes DNS has answered that the name has no address. */
 const ABSENT: ReadonlySet<string | undefined> = new Set(["ENOTFOUND", "ENODATA", "EBADNAME"]);
 
-/** Real DNS queries, sent to the given name servers or else to the system's current ones. */
+/** Real DNS queries, sent to the given name servers or else to the system's current ones. @internal */
 export class DnsQueries implements NameQueries {
   readonly #first = new Resolver(QUERY);
   readonly #resolvers = [this.#first];
