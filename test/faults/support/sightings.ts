@@ -65,7 +65,7 @@ export class Sightings {
     chapter?.notes.push(`  ${text}: ${seconds(performance.now() - chapter.atMs)} s`);
   }
 
-  /** Who was taken off whose list since the start, in which a busy machine may starve an agent. */
+  /** The removals after the first chapter. A busy machine may starve an agent while the cluster starts. */
   removals(): Removal[] {
     return this.#chapters
       .slice(1)
