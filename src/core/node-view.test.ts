@@ -1,10 +1,10 @@
-// What a node tells of members that it does not list.
+// What a node reports about members that it does not list.
 
 import { expect, test } from "vitest";
 import { forged } from "../../test/support/lone-node.js";
 import { ALICE, loneParts } from "../../test/support/lone-parts.js";
 
-test("a member out of reach has no live record, and a dead version below all real ones", () => {
+test("an unreachable member has no live record, and its dead version is below every real one", () => {
   const { table, view } = loneParts();
   table.merge(forged(ALICE));
   expect(view.recordOf(ALICE)).toEqual(forged(ALICE));

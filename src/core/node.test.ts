@@ -6,14 +6,14 @@ import { ALICE, BOB } from "../../test/support/lone-parts.js";
 import { addressOf } from "../../test/support/native-records.js";
 import { olderHello } from "../../test/support/older-hello.js";
 
-test("a peer does not forget itself, even once it has left", () => {
+test("a peer does not forget itself, even after it has left", () => {
   const lone = new LoneNode();
   lone.act((core, now) => core.leave(now));
   lone.act((core, now) => core.forget(core.address, now));
   expect(lone.core.own.status).toBe("left");
 });
 
-test("a member whose link hangs is told of our leaving over a new one", () => {
+test("a leaving peer notifies a member over a new link if the existing link hangs", () => {
   const lone = new LoneNode({ limits: { maxLinks: 1 } });
   const alice = lone.meets(ALICE);
   alice.tells(forged(ALICE));
@@ -48,7 +48,7 @@ test("an indirect probe that was sent before a sleep does not count after it", (
   }
 });
 
-test("links from one IP address have one voice on the time, whatever addresses they claim", () => {
+test("links from one IP address get one vote on the time, whatever addresses they claim", () => {
   const { core, now } = new LoneNode();
   for (const [index, remoteIp] of [
     "10.1.0.1",
@@ -74,7 +74,7 @@ test("links from one IP address have one voice on the time, whatever addresses t
   expect(core.commonMs(now)).toBe(GENERATION);
 });
 
-test("requests for symbols count against the rate of their link", () => {
+test("symbol requests count against the request rate of their link", () => {
   const lone = new LoneNode({ limits: { maxRequestsPerSecond: 5 } });
   const alice = lone.meets(ALICE);
   for (let seq = 1; seq < 100; seq += 1)

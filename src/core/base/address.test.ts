@@ -38,7 +38,7 @@ const GOOD: readonly (readonly [string, HostAndPort["hostType"], string, number]
 ];
 
 const BAD: readonly (readonly [string, string])[] = [
-  ["nothing", ""],
+  ["an empty string", ""],
   ["no port", "127.0.0.1"],
   ["a name alone", "localhost"],
   ["an empty port", "127.0.0.1:"],
@@ -53,12 +53,12 @@ const BAD: readonly (readonly [string, string])[] = [
   ["a part of an IPv4 address out of range", "256.0.0.1:7946"],
   ["three parts of an IPv4 address", "10.0.1:7946"],
   ["five parts of an IPv4 address", "10.0.0.0.1:7946"],
-  ["an IPv4 address with zeros before, octal to some", "010.0.0.1:7946"],
+  ["an IPv4 address with a leading zero, which some parsers read as octal", "010.0.0.1:7946"],
   ["a name of digits", "12345:7946"],
-  ["a space before", " 127.0.0.1:7946"],
-  ["a space after", "127.0.0.1:7946 "],
-  ["a line end after", "127.0.0.1:7946\n"],
-  ["a space within", "my host:7946"],
+  ["a leading space", " 127.0.0.1:7946"],
+  ["a trailing space", "127.0.0.1:7946 "],
+  ["a trailing newline", "127.0.0.1:7946\n"],
+  ["an inner space", "my host:7946"],
   ["a NUL", "host\0:7946"],
   ["a scheme", "http://host:7946"],
   ["a path", "host:7946/path"],
@@ -82,7 +82,7 @@ const BAD: readonly (readonly [string, string])[] = [
   ["two gaps", "[1::2::3]:7946"],
   ["seven groups", "[1:2:3:4:5:6:7]:7946"],
   ["nine groups", "[1:2:3:4:5:6:7:8:9]:7946"],
-  ["a gap where nothing is left out", "[1:2:3:4:5:6:7::8]:7946"],
+  ["a gap that omits no group", "[1:2:3:4:5:6:7::8]:7946"],
   ["a group of five digits", "[::12345]:7946"],
   ["a group that is not hexadecimal", "[::g]:7946"],
   ["an IPv4 part that is not last", "[::10.0.0.1:1]:7946"],
@@ -92,7 +92,7 @@ const BAD: readonly (readonly [string, string])[] = [
   ["two zones", "[fe80::1%eth0%eth1]:7946"],
 ];
 
-describe("can be dialled", () => {
+describe("a valid address is parsed for dialling and listening", () => {
   test.each(GOOD)("%s", (address, hostType, host, port) => {
     expect(parseAddress(address)).toEqual({ host, port, hostType });
     expect(parseListenAddress(address)).toEqual({ host, port, hostType });
@@ -100,13 +100,13 @@ describe("can be dialled", () => {
   });
 });
 
-describe("cannot be dialled, nor listened on", () => {
+describe("an invalid address is rejected for dialling and listening", () => {
   test.each(BAD)("%s", (_, address) => {
     expect(parseAddress(address)).toBeUndefined();
     expect(parseListenAddress(address)).toBeUndefined();
   });
 
-  test("a megabyte", () => {
+  test("a megabyte of text", () => {
     for (const part of ["a", "1", ".", ":", "[", "::", "1:", "%", "a."]) {
       const long = part.repeat(2 ** 20 / part.length);
       for (const address of [long, `${long}:7946`, `[${long}]:7946`]) {
@@ -116,12 +116,15 @@ describe("cannot be dialled, nor listened on", () => {
   });
 });
 
-test.each(["127.0.0.1:0", "localhost:0", "[::1]:0"])("%s can be listened on only", (address) => {
-  expect(parseListenAddress(address)?.port).toBe(0);
-  expect(parseAddress(address)).toBeUndefined();
-});
+test.each(["127.0.0.1:0", "localhost:0", "[::1]:0"])(
+  "%s is valid only for listening",
+  (address) => {
+    expect(parseListenAddress(address)?.port).toBe(0);
+    expect(parseAddress(address)).toBeUndefined();
+  },
+);
 
-test("every IP address is one to Node and to us", () => {
+test("every IP address is parsed, with the same family as in Node", () => {
   const hosts = fc.oneof(fc.ipV4(), fc.ipV6());
   fc.assert(
     fc.property(hosts, fc.integer({ min: 1, max: 65_535 }), (host, port) => {
@@ -131,7 +134,7 @@ test("every IP address is one to Node and to us", () => {
   );
 });
 
-test("what looks like an IP address is one to us exactly when it is one to Node", () => {
+test("a near-miss IP address is accepted exactly when Node accepts it", () => {
   const parts = fc.constantFrom("0", "1", "10", "010", "00", "255", "256", "1000", "");
   const ipv4 = fc.array(parts, { minLength: 3, maxLength: 5 }).map((all) => all.join("."));
   const groups = fc.constantFrom("0", "1", "0001", "ffff", "12345", "", ":", "10.0.0.1", "10.0.1");
@@ -145,7 +148,7 @@ test("what looks like an IP address is one to us exactly when it is one to Node"
   );
 });
 
-test("nothing that others may send makes it throw, and what it takes it can write again", () => {
+test("parsing never throws, and a parsed address survives a round trip", () => {
   const almost = fc
     .array(fc.constantFrom("[", "]", ":", "::", "%", ".", "-", "a", "f", "1", "65536", "\n", "é"))
     .map((parts) => parts.join(""));
@@ -168,7 +171,7 @@ test.each([
   ["fd77::beef", "write the IPv6 address in brackets, and a port: [fd77::beef]:7946"],
   ["name", "write it like a:1"],
   ["", "write it like a:1"],
-])("who wrote %s is told: %s", (address, hint) => {
+])("the hint for %s is: %s", (address, hint) => {
   expect(addressHint(address, "a:1")).toBe(hint);
 });
 

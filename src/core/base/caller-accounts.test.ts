@@ -2,7 +2,7 @@ import { expect, test } from "vitest";
 import { CallerAccounts, callerAt } from "./caller-accounts.js";
 import { DEFAULT_LIMITS } from "./limits.js";
 
-test("who is held back is told, and counted by what it wanted", () => {
+test("a throttled caller is reported, and counted by resource", () => {
   const told: string[] = [];
   const limits = {
     ...DEFAULT_LIMITS,

@@ -11,7 +11,7 @@ function taken(rate: SharedRate, caller: string, now: number): number {
   return count;
 }
 
-test("a caller alone takes half at once, and from then on a quarter a second", () => {
+test("a single caller gets half of the budget at once, then a quarter per second", () => {
   const rate = new SharedRate(1_000, NOW);
   expect(taken(rate, "greedy", NOW)).toBeGreaterThanOrEqual(500);
   const later = taken(rate, "greedy", NOW + 1_000) + taken(rate, "greedy", NOW + 2_000);
@@ -19,13 +19,13 @@ test("a caller alone takes half at once, and from then on a quarter a second", (
   expect(rate.used(NOW + 2_000)).toBeGreaterThan(0);
 });
 
-test("another caller has its share while one wants all of it", () => {
+test("a greedy caller does not take the share of another", () => {
   const rate = new SharedRate(1_000, NOW);
   for (let ms = 0; ms < 5_000; ms += 10) taken(rate, "greedy", NOW + ms);
   expect(taken(rate, "modest", NOW + 5_000)).toBeGreaterThanOrEqual(250);
 });
 
-test("what is used beyond what there was is owed", () => {
+test("use beyond the budget is carried as debt", () => {
   const rate = new SharedRate(1_000, NOW);
   expect(rate.take("greedy", 2_000, NOW)).toBe(true);
   expect(rate.isOpenTo("greedy", NOW + 900)).toBe(false);
@@ -34,7 +34,7 @@ test("what is used beyond what there was is owed", () => {
   expect(rate.isOpenTo("greedy", NOW + 1_100)).toBe(false);
 });
 
-test("so many callers are remembered, and the first is forgotten for one more", () => {
+test("the oldest caller is forgotten when the caller limit is exceeded", () => {
   const rate = new SharedRate(MAX_CALLERS * 8, NOW);
   rate.take("first", MAX_CALLERS * 6, NOW);
   expect(rate.isOpenTo("first", NOW)).toBe(false);

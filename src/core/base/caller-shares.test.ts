@@ -13,14 +13,14 @@ function sharesOf(limit: number) {
   return { shares, holder, released, heldBack };
 }
 
-test("one caller may hold all of it while nobody else wants any", () => {
+test("one caller may hold the whole resource while no other caller needs it", () => {
   const { shares, holder, released } = sharesOf(10);
   shares.hold(holder("a"), "one", 10);
   expect(released).toEqual([]);
   expect(shares.total).toBe(10);
 });
 
-test("beyond the limit the caller with the most lets go of its largest, whoever came last", () => {
+test("over the limit, the largest holder of the largest caller is evicted", () => {
   const { shares, holder, released, heldBack } = sharesOf(10);
   shares.hold(holder("small"), "greedy", 3);
   shares.hold(holder("large"), "greedy", 4);
@@ -31,7 +31,7 @@ test("beyond the limit the caller with the most lets go of its largest, whoever 
   expect(shares.total).toBe(7);
 });
 
-test("what one gives back is there for others, and nothing stays of who holds nothing", () => {
+test("a released amount is available to other callers", () => {
   const { shares, holder, released } = sharesOf(10);
   const a = holder("a");
   shares.hold(a, "one", 8);
@@ -42,7 +42,7 @@ test("what one gives back is there for others, and nothing stays of who holds no
   expect(shares.total).toBe(8);
 });
 
-test("a newcomer takes the place of one that is spare, of the caller with the most", () => {
+test("a newcomer evicts a spare holder of the largest caller", () => {
   const { shares, holder, released } = sharesOf(4);
   expect(shares.makeRoomFor("new")).toBe("free");
   shares.hold(holder("spare of one", true), "one", 1);
@@ -53,7 +53,7 @@ test("a newcomer takes the place of one that is spare, of the caller with the mo
   expect(released).toEqual(["first"]);
 });
 
-test("where all are busy, one of a caller with more goes, and else the newcomer has to wait", () => {
+test("if all holders are busy, a newcomer evicts one of a larger caller, or else waits", () => {
   const { shares, holder, released, heldBack } = sharesOf(3);
   for (const name of ["first", "second", "third"]) shares.hold(holder(name), "many", 1);
   expect(shares.makeRoomFor("many")).toBe("none");

@@ -28,7 +28,7 @@ function textOf(list: readonly PeerRecord[]): string {
     .join();
 }
 
-test("equal lists have equal fingerprints, in whatever order, and others have others", () => {
+test("two lists have the same fingerprint exactly when they hold the same records, in any order", () => {
   const lists = fc.array(records, { maxLength: 3 });
   fc.assert(
     fc.property(lists, lists, (a, b) => {
@@ -40,7 +40,7 @@ test("equal lists have equal fingerprints, in whatever order, and others have ot
   );
 });
 
-test("what was added and taken out again leaves no trace", () => {
+test("adding and then subtracting records leaves the fingerprint unchanged", () => {
   fc.assert(
     fc.property(fc.array(records), fc.array(records), (stay, go) => {
       const sum = new RecordSum();
@@ -52,7 +52,7 @@ test("what was added and taken out again leaves no trace", () => {
   );
 });
 
-test("the sum of two lists is that of both together", () => {
+test("adding the sums of two lists gives the sum of their concatenation", () => {
   fc.assert(
     fc.property(fc.array(records), fc.array(records), (a, b) => {
       const [sum, other] = [new RecordSum(), new RecordSum()];
@@ -64,13 +64,13 @@ test("the sum of two lists is that of both together", () => {
   );
 });
 
-describe("a difference shows", () => {
+describe("the fingerprint detects a difference", () => {
   const record: PeerRecord = { address: "10.0.0.2:7946", version: 1, deleted: false, name: "a" };
 
   test.each([
     ["in the address", { address: "10.0.0.2:7947" }],
     ["in the version", { version: 2 }],
-    ["in being deleted", { deleted: true }],
+    ["in the deleted flag", { deleted: true }],
     ["in the name", { name: "b" }],
     ["between version and name", { version: 11, name: "" }],
   ])("%s", (_, change) => {
@@ -79,13 +79,13 @@ describe("a difference shows", () => {
     expect(sameFingerprint(a, b)).toBe(false);
   });
 
-  test("in our own record", () => {
+  test("in the peer's own record", () => {
     const sum = new RecordSum();
     const renamed = { ...OWN, name: "renamed" };
     expect(sameFingerprint(sum.fingerprintWith(OWN), sum.fingerprintWith(renamed))).toBe(false);
   });
 
-  test("also where two equal errors would cancel each other under XOR", () => {
+  test("even where two equal errors would cancel under XOR", () => {
     const other = { ...record, name: "b" };
     const none = fingerprintOf([]);
     expect(sameFingerprint(fingerprintOf([record, record]), none)).toBe(false);

@@ -4,7 +4,7 @@ import fc from "fast-check";
 import { expect, test } from "vitest";
 import { addedUp, Histogram } from "./histogram.js";
 
-test("a duration is counted at the first bound that is no less", () => {
+test("a duration is counted at the first bound that it does not exceed", () => {
   const histogram = new Histogram([1, 10]);
   for (const durationMs of [0, 1, 1.1, 10, 10.1, 1_000]) histogram.add(durationMs);
   expect(histogram.figures).toEqual({
@@ -15,7 +15,7 @@ test("a duration is counted at the first bound that is no less", () => {
   });
 });
 
-test("figures are those of their time, whatever is counted later", () => {
+test("the figures are a snapshot that later durations do not change", () => {
   const histogram = new Histogram();
   const before = histogram.figures;
   histogram.add(3);
@@ -23,7 +23,7 @@ test("figures are those of their time, whatever is counted later", () => {
   expect(before.counts.every((count) => count === 0)).toBe(true);
 });
 
-test("two together are as one that has seen all", () => {
+test("the sum of two histograms equals one histogram of all their durations", () => {
   const durations = fc.array(fc.integer({ min: 0, max: 20_000 }));
   fc.assert(
     fc.property(durations, durations, (some, others) => {

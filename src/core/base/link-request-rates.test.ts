@@ -11,19 +11,19 @@ function taken(rates: RequestRates, linkId: number, records: number, now: number
   return count;
 }
 
-test("each link may ask so often in a second, with a burst of as many", () => {
+test("each link has its own rate, with a burst of one second's requests", () => {
   const rates = new RequestRates(50);
   expect(taken(rates, 1, 0, NOW)).toBe(50);
   expect(taken(rates, 2, 0, NOW)).toBe(50);
   expect(taken(rates, 1, 0, NOW + 100)).toBe(5);
 });
 
-test("a pass over more records counts for more", () => {
+test("a request costs more when it scans more records", () => {
   expect(taken(new RequestRates(50), 1, 100, NOW)).toBe(50);
   expect(taken(new RequestRates(50), 1, 1_000, NOW)).toBe(5);
 });
 
-test("a link of that number that comes later begins anew", () => {
+test("a new link that reuses an id starts with a full budget", () => {
   const rates = new RequestRates(50);
   taken(rates, 1, 0, NOW);
   rates.delete(1);

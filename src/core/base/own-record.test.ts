@@ -12,7 +12,7 @@ const ADDRESS = "10.0.0.1:7946";
 const MAX_INT32 = 2 ** 31 - 1;
 const START_MS = 5_000;
 const LEGACY = "10.0.0.2:7946";
-/** A legacy peer counts from 0, and never gets there. */
+/** A legacy peer counts from 0 and never reaches this version. */
 const LOWEST = LEGACY_VERSION_END;
 const { maxVersion } = DEFAULT_LIMITS;
 
@@ -27,18 +27,22 @@ function claim(version: number, name: string, deleted = false): PeerRecord {
 
 describe("the start version", () => {
   test.each([
-    ["the seconds since 2024", "2026-01-01T00:00:00.000Z", 731 * 86_400],
-    ["a second has to be full", "2026-01-01T00:00:00.999Z", 731 * 86_400],
-    ["a second later", "2026-01-01T00:00:01.000Z", 731 * 86_400 + 1],
-    ["never an original's: by a clock that is behind", "2024-01-02T00:00:00.000Z", LOWEST],
-    ["or begins anew at each start", "1970-01-01T00:00:00.000Z", LOWEST],
-    ["a clock at the end of int32", "2092-01-19T03:14:07.000Z", MAX_INT32],
-    ["a clock far ahead stays in range", "9999-12-31T23:59:59.999Z", MAX_INT32],
+    ["is the number of seconds since 2024", "2026-01-01T00:00:00.000Z", 731 * 86_400],
+    ["counts only whole seconds", "2026-01-01T00:00:00.999Z", 731 * 86_400],
+    ["rises by one each second", "2026-01-01T00:00:01.000Z", 731 * 86_400 + 1],
+    ["stays above legacy versions if the clock is behind", "2024-01-02T00:00:00.000Z", LOWEST],
+    [
+      "stays above legacy versions if the clock resets at each boot",
+      "1970-01-01T00:00:00.000Z",
+      LOWEST,
+    ],
+    ["reaches the int32 maximum in 2092", "2092-01-19T03:14:07.000Z", MAX_INT32],
+    ["stays in range if the clock is far ahead", "9999-12-31T23:59:59.999Z", MAX_INT32],
   ])("%s", (_, time, version) => {
     expect(startVersion(Date.parse(time))).toBe(version);
   });
 
-  test("a restart is newer than the boot before it, whatever its updates, at one update a second", () => {
+  test("is above the previous boot's version, at up to one update per second", () => {
     const boot = ownRecord(startVersion(Date.parse("2026-01-01T00:00:00Z")));
     for (let second = 0; second < 60; second += 1) boot.updateInfo({ name: `name ${second}` });
     const restart = startVersion(Date.parse("2026-01-01T00:01:01Z"));
@@ -47,7 +51,7 @@ describe("the start version", () => {
 });
 
 describe("writing", () => {
-  test("each update is a newer record", () => {
+  test("each update raises the version", () => {
     const own = ownRecord(100);
     own.updateInfo({ name: "new" });
     expect(own.record).toEqual({ address: ADDRESS, version: 101, deleted: false, name: "new" });
@@ -55,19 +59,19 @@ describe("writing", () => {
     expect(own.record).toEqual({ address: ADDRESS, version: 102, deleted: false, name: "newer" });
   });
 
-  test("leaving is a newer record that says so", () => {
+  test("leaving raises the version and marks the record deleted", () => {
     const own = ownRecord(100);
     own.leave();
     expect(own.record).toEqual({ address: ADDRESS, version: 101, deleted: true, name: "me" });
   });
 
-  test("at the end of int32 it stays in range", () => {
+  test("the version does not exceed the int32 maximum", () => {
     const own = ownRecord(MAX_INT32);
     own.updateInfo({ name: "new" });
     expect(own.record).toEqual(claim(MAX_INT32, "new"));
   });
 
-  test("a record that was given away does not change", () => {
+  test("an update does not mutate a record that was returned earlier", () => {
     const own = ownRecord(100);
     const before = own.record;
     own.updateInfo({ name: "new" });
@@ -77,28 +81,23 @@ describe("writing", () => {
 
 describe("refuting", () => {
   test.each([
-    ["what it says itself stands", claim(100, "me"), false, 100],
-    ["an older record needs no answer", claim(99, "forged"), false, 100],
-    ["an older deletion needs no answer", claim(99, "me", true), false, 100],
-    ["another name at its version is outdone", claim(100, "forged"), true, 101],
-    ["a deletion at its version is outdone", claim(100, "me", true), true, 101],
-    ["a higher version is outdone", claim(500, "me"), true, 501],
-    ["a higher deletion is outdone", claim(500, "me", true), true, 501],
-    [
-      "the highest version that is believed is outdone",
-      claim(maxVersion, "x"),
-      true,
-      maxVersion + 1,
-    ],
-    ["a version beyond it is not followed", claim(maxVersion + 1, "x"), false, 100],
-    ["the end of int32 is not followed", claim(MAX_INT32, "x", true), false, 100],
+    ["the peer's own record needs no refutation", claim(100, "me"), false, 100],
+    ["an older record needs no refutation", claim(99, "forged"), false, 100],
+    ["an older deletion needs no refutation", claim(99, "me", true), false, 100],
+    ["another name at the same version is refuted", claim(100, "forged"), true, 101],
+    ["a deletion at the same version is refuted", claim(100, "me", true), true, 101],
+    ["a higher version is refuted", claim(500, "me"), true, 501],
+    ["a deletion at a higher version is refuted", claim(500, "me", true), true, 501],
+    ["the highest accepted version is refuted", claim(maxVersion, "x"), true, maxVersion + 1],
+    ["a version above the limit is ignored", claim(maxVersion + 1, "x"), false, 100],
+    ["the int32 maximum is ignored", claim(MAX_INT32, "x", true), false, 100],
   ] as const)("%s", (_, said, rises, version) => {
     const own = ownRecord(100);
     expect(own.refute(said)).toBe(rises);
     expect(own.record).toEqual(claim(version, "me"));
   });
 
-  test("one that leaves outdoes a record that says it lives", () => {
+  test("a leaving peer refutes a record that shows it as live", () => {
     const own = ownRecord(100);
     own.leave();
     expect(own.refute(claim(200, "me"))).toBe(true);
@@ -106,14 +105,14 @@ describe("refuting", () => {
   });
 });
 
-describe("not being listed by an original", () => {
-  test("raises the version by 2: it deleted us at ours and one more", () => {
+describe("a legacy peer that does not list us", () => {
+  test("raises our version by 2, because it deleted us at our version plus 1", () => {
     const own = ownRecord(100);
     expect(own.onUnlisted(LEGACY, 100, START_MS)).toBe(true);
     expect(own.record).toEqual(claim(102, "me"));
   });
 
-  test("raises it by twice as much each time, so that it soon is above any earlier boot", () => {
+  test("doubles the increase each time, so that our version soon passes any earlier boot's", () => {
     const own = ownRecord(100);
     const deletedAt = 100 + 86_400;
     let answers = 0;
@@ -127,14 +126,14 @@ describe("not being listed by an original", () => {
     expect(own.record.version).toBe(version + 2);
   });
 
-  test("raises nothing when it was sent an older record than ours is by now", () => {
+  test("does not raise our version if it was sent an outdated record", () => {
     const own = ownRecord(100);
     own.updateInfo({ name: "new" });
     expect(own.onUnlisted(LEGACY, 100, START_MS)).toBe(true);
     expect(own.record).toEqual(claim(101, "new"));
   });
 
-  test("raises it no further ahead of the clock than the lead", () => {
+  test("raises our version at most maxVersionLead ahead of the clock", () => {
     const own = ownRecord(100, { maxVersionLead: 16 });
     const unlist = (now: number) => own.onUnlisted(LEGACY, own.record.version, now);
     expect([unlist(START_MS), unlist(START_MS), unlist(START_MS)]).toEqual([true, true, true]);
@@ -145,14 +144,14 @@ describe("not being listed by an original", () => {
     expect(own.record.version).toBe(130);
   });
 
-  test("raises it to no version out of range", () => {
+  test("never raises our version out of range", () => {
     const own = ownRecord(MAX_INT32 - 1);
     expect(own.onUnlisted(LEGACY, MAX_INT32 - 1, START_MS)).toBe(false);
     expect(own.record.version).toBe(MAX_INT32 - 1);
   });
 });
 
-test("the version never falls, and the name is only what its owner wrote", () => {
+test("the version never falls, and only the owner changes the name", () => {
   const steps = fc.oneof(
     fc.record({ type: fc.constant("update" as const), name: fc.string({ maxLength: 3 }) }),
     fc.record({

@@ -29,7 +29,7 @@ test("each element is picked about equally often", () => {
   }
 });
 
-test("it holds what a set would, in every history, and picks only what it holds", () => {
+test("a RandomSet matches a Set after any operations, and picks only its own elements", () => {
   const steps = fc.record({
     type: fc.constantFrom("add", "delete"),
     item: fc.constantFrom("a", "b", "c", "d", "e"),
@@ -56,7 +56,7 @@ test("it holds what a set would, in every history, and picks only what it holds"
   );
 });
 
-test("everything that it holds can be picked, in every history", () => {
+test("every element can be picked after any operations", () => {
   const items = fc.constantFrom("a", "b", "c", "d");
   fc.assert(
     fc.property(fc.array(items), fc.array(items), (added, deleted) => {

@@ -5,7 +5,7 @@ import { describe, expect, test } from "vitest";
 import { seededRandom } from "../../../test/support/seeded-random.js";
 import { backoffMs, randomIndex } from "./random.js";
 
-/** The largest number that a generator gives. */
+/** The largest number that a random generator returns. */
 const ALMOST_ONE = 1 - 2 ** -53;
 
 describe("a random index", () => {
@@ -16,7 +16,7 @@ describe("a random index", () => {
     [4, 0.25, 1],
     [4, 0.5, 2],
     [4, ALMOST_ONE, 3],
-  ])("below %d, when chance says %d, is %d", (end, chance, index) => {
+  ])("below %d, for the random value %d, is %d", (end, chance, index) => {
     expect(randomIndex(end, () => chance)).toBe(index);
   });
 });
@@ -39,7 +39,7 @@ describe("a back-off", () => {
     expect(backoffMs(attempt, range, () => ALMOST_ONE)).toBeCloseTo(mostMs, 6);
   });
 
-  test("is spread: no two of many peers wait equally long", () => {
+  test("has jitter: no two of 100 peers get the same delay", () => {
     const random = seededRandom(3);
     const waits = Array.from({ length: 100 }, () => backoffMs(10, range, random));
     expect(new Set(waits).size).toBe(waits.length);

@@ -24,13 +24,13 @@ describe("a limit of 10 a second", () => {
     expect(takeAll(limit, 900)).toBe(1);
   });
 
-  test("allows no more than one burst however long it rested", () => {
+  test("allows only one burst, however long it was idle", () => {
     const limit = new RateLimit(10, 500);
     takeAll(limit, 500);
     expect(takeAll(limit, 3_600_000)).toBe(10);
   });
 
-  test("says when the next one is allowed", () => {
+  test("reports when the next token is available", () => {
     const limit = new RateLimit(10, 500);
     expect(limit.nextAtMs(500)).toBe(500);
     takeAll(limit, 500);
@@ -40,7 +40,7 @@ describe("a limit of 10 a second", () => {
   });
 });
 
-/** Histories of waits, on clocks that begin anywhere. */
+/** Sequences of waits, on clocks with any start time. */
 const histories = fc.record({
   perSecond: fc.oneof(fc.constantFrom(1, 3, 7, 10, 100), fc.integer({ min: 1, max: 500 })),
   startMs: fc.oneof(fc.constant(0), fc.nat(1e9), fc.double({ min: 0, max: 1e9, noNaN: true })),
@@ -50,7 +50,7 @@ const histories = fc.record({
   ),
 });
 
-test("in no stretch of time is more allowed than a burst and the rate", () => {
+test("no interval allows more than one burst plus the rate", () => {
   fc.assert(
     fc.property(histories, ({ perSecond, startMs, waitsMs }) => {
       const limit = new RateLimit(perSecond, startMs);
@@ -64,7 +64,7 @@ test("in no stretch of time is more allowed than a burst and the rate", () => {
         let count = 0;
         for (const later of taken.slice(index)) {
           count += later.count;
-          // A little more, for what adding up fractions loses.
+          // A small tolerance for floating-point rounding.
           const allowed = perSecond + ((later.atMs - atMs) * perSecond) / 1_000 + 1e-4;
           expect(count).toBeLessThanOrEqual(allowed);
         }
@@ -73,7 +73,7 @@ test("in no stretch of time is more allowed than a burst and the rate", () => {
   );
 });
 
-test("a wake-up at the time that it was told finds a token, in every history", () => {
+test("a token is always available at the time that nextAtMs returns", () => {
   fc.assert(
     fc.property(histories, ({ perSecond, startMs, waitsMs }) => {
       const limit = new RateLimit(perSecond, startMs);
@@ -92,7 +92,7 @@ test("a wake-up at the time that it was told finds a token, in every history", (
   );
 });
 
-test("what is told late brings no token a second time", () => {
+test("an out-of-order timestamp does not grant a token twice", () => {
   const limit = new RateLimit(10, 0);
   takeAll(limit, 0);
   let taken = 0;

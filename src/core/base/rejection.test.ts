@@ -3,7 +3,7 @@
 import { expect, test } from "vitest";
 import { REJECTION_REASONS, RejectionCounter } from "./rejection.js";
 
-test("nothing was rejected at first", () => {
+test("a new counter has no rejections", () => {
   expect(new RejectionCounter().take()).toEqual([]);
 });
 
@@ -21,7 +21,7 @@ test("each reason is counted, with its first example", () => {
   ]);
 });
 
-test("what was taken is counted anew", () => {
+test("taking the rejections resets the counter", () => {
   const rejections = new RejectionCounter();
   rejections.add("alias", "10.0.0.1:7946");
   rejections.take();
@@ -30,7 +30,7 @@ test("what was taken is counted anew", () => {
   expect(rejections.take()).toEqual([{ reason: "alias", count: 1, example: "10.0.0.2:7946" }]);
 });
 
-test("a long example is cut short", () => {
+test("a long example is truncated", () => {
   const rejections = new RejectionCounter();
   rejections.add("address-too-long", "a".repeat(2 ** 20));
   expect(rejections.take()).toEqual([
@@ -38,7 +38,7 @@ test("a long example is cut short", () => {
   ]);
 });
 
-test("a million rejections are as many entries as there are reasons", () => {
+test("a million rejections make one entry per reason", () => {
   const rejections = new RejectionCounter();
   for (let index = 0; index < 1_000_000; index += 1) {
     const reason = REJECTION_REASONS[index % REJECTION_REASONS.length];

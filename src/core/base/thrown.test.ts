@@ -7,12 +7,12 @@ function foreign(expression: string): unknown {
   return runInNewContext(expression);
 }
 
-describe("an error of another realm", () => {
-  test("is none by its class", () => {
+describe("an error from another realm", () => {
+  test("is not an instance of our Error class", () => {
     expect(foreign("new Error('gone')") instanceof Error).toBe(false);
   });
 
-  test("has its words, its code and its cause all the same", () => {
+  test("still yields its message, stack, code and cause", () => {
     const error = foreign("Object.assign(new Error('gone', { cause: 7 }), { code: 'ENOENT' })");
     expect(thrownText(error)).toBe("gone");
     expect(thrownStack(error)).toMatch(/^Error: gone\n +at /);
@@ -21,19 +21,23 @@ describe("an error of another realm", () => {
     expect(thrownTogether(error)).toBeUndefined();
   });
 
-  test("has those that it stands for", () => {
+  test("yields the errors that it aggregates", () => {
     const error = foreign("new AggregateError([new Error('first'), new Error('second')])");
     expect(thrownTogether(error)?.map(thrownText)).toEqual(["first", "second"]);
   });
 });
 
 test.each([
-  ["a text", "it broke", "it broke"],
-  ["nothing", undefined, "undefined"],
+  ["a string", "it broke", "it broke"],
+  ["undefined", undefined, "undefined"],
   ["null", null, "null"],
   ["a symbol", Symbol("s"), "Symbol(s)"],
-  ["an object whose message is no text", { message: 7, toString: (): string => "seven" }, "seven"],
-])("what is no error, such as %s, has words too, and nothing else", (_, thrown, words) => {
+  [
+    "an object whose message is not a string",
+    { message: 7, toString: (): string => "seven" },
+    "seven",
+  ],
+])("a thrown value that is not an error yields only a text: %s", (_, thrown, words) => {
   expect(thrownText(thrown)).toBe(words);
   expect(thrownStack(thrown)).toBe(words);
   expect(thrownCode(thrown)).toBeUndefined();
@@ -41,10 +45,10 @@ test.each([
   expect(thrownTogether(thrown)).toBeUndefined();
 });
 
-test("an object that cannot be made a text has words of its kind", () => {
+test("an object that cannot be converted to a string is described by its type", () => {
   expect(thrownText(Object.create(null))).toBe("[object Object]");
 });
 
-test("a function is no error, whatever properties it has", () => {
+test("a function is not an error, whatever properties it has", () => {
   expect(thrownCode(Object.assign(() => {}, { code: "ENOENT" }))).toBeUndefined();
 });

@@ -4,7 +4,7 @@ import { expect, test } from "vitest";
 import { forged, GENERATION } from "../../../test/support/lone-node.js";
 import { ALICE, BOB, framesOn, linkedMember, loneParts } from "../../../test/support/lone-parts.js";
 
-test("probes that go down with their link count as late in a quality check", () => {
+test("probes that are lost with their link count as late in a quality check", () => {
   const parts = loneParts();
   const asker = linkedMember(parts, ALICE);
   linkedMember(parts, BOB);
@@ -28,7 +28,7 @@ test("the history says that a suspect was cleared by its answer", () => {
   expect(parts.history.of(ALICE).at(-1)).toMatchObject({ type: "cleared", reason: "it answered" });
 });
 
-test("who asks about a member that just left is told so, though its tombstone is dropped", () => {
+test("an indirect probe for a member that just left reports the leave, even after its tombstone is dropped", () => {
   const parts = loneParts();
   const asker = linkedMember(parts, ALICE);
   const left = forged(BOB, { status: "left" });

@@ -34,19 +34,19 @@ function due(made: ExchangePartner, afterMs: number): string | undefined {
   return made.dueNeighbour(PERIOD_MS, START_MS + afterMs);
 }
 
-test("nobody is due before a round has passed", () => {
+test("no neighbour is due before a round has passed", () => {
   expect(due(contacts(), ROUND_MS - PERIOD_MS)).toBeUndefined();
   expect(due(contacts(), ROUND_MS)).toBe(FIRST);
 });
 
-test("who began an exchange with us is due a round after it", () => {
+test("a neighbour that began an exchange is due one round later", () => {
   const made = contacts();
   for (const address of OTHERS) made.onBegun(address, START_MS + PERIOD_MS);
   expect(due(made, ROUND_MS)).toBeUndefined();
   expect(due(made, ROUND_MS + PERIOD_MS)).toBe(FIRST);
 });
 
-test("who never answers us is due, however often it begins an exchange", () => {
+test("a neighbour that never answers becomes due, however often it begins an exchange", () => {
   const made = contacts();
   for (let afterMs = 0; afterMs <= 2 * ROUND_MS; afterMs += PERIOD_MS) {
     for (const address of OTHERS) made.onBegun(address, START_MS + afterMs);
@@ -55,14 +55,14 @@ test("who never answers us is due, however often it begins an exchange", () => {
   expect(due(made, 2 * ROUND_MS + 1)).toBe(FIRST);
 });
 
-test("while nobody answers us, somebody is due each period", () => {
+test("while no member answers, a neighbour is due each period", () => {
   const made = contacts();
   const afterMs = 1.5 * PERIOD_MS;
   expect(made.dueNeighbour(PERIOD_MS, START_MS + afterMs)).toBeUndefined();
   expect(made.dueNeighbour(PERIOD_MS, START_MS + afterMs + 1)).toBe(FIRST);
 });
 
-test("chance decides which of the untouched far members is first", () => {
+test("the first untouched far member is chosen at random", () => {
   const { table, exchangePartner } = loneParts();
   for (let index = 2; index < 60; index += 1) table.merge(nativeRecord(addressOf(index)));
   const chosen = [0, 0.25, 0.5].map((chance) => exchangePartner.untouchedFar(() => chance));

@@ -70,15 +70,20 @@ test("a quality check is ten probes, 350 ms apart", () => {
   expect(doneNow().slice(0, PROBES)).toEqual(expected.map((at) => `probe ${BOB} at ${at}`));
 });
 
-describe("on our own account", () => {
+describe("a peer's own quality check", () => {
   test.each([
     [
-      "has the others asked when half of the probes were late",
+      "asks the other watchers if half of the probes were late",
       LATE,
       [`ask a about ${BOB}, ${PROBES} probes`],
       2 * PROBES * STEP_MS,
     ],
-    ["has no consequence when fewer were", LATE - 1, [], Number.POSITIVE_INFINITY],
+    [
+      "has no effect if fewer than half of the probes were late",
+      LATE - 1,
+      [],
+      Number.POSITIVE_INFINITY,
+    ],
   ])("%s", (_, late, expected, nextInMs) => {
     qualityChecks.beginOwn(BOB, START_MS);
     const endedAt = hold(late);
@@ -86,7 +91,7 @@ describe("on our own account", () => {
     expect(qualityChecks.nextAtMs()).toBe(endedAt + nextInMs);
   });
 
-  test("is not repeated before the member was left in peace for a while", () => {
+  test("is not repeated until the rest period ends", () => {
     qualityChecks.beginOwn(BOB, START_MS);
     const endedAt = hold(0);
     doneNow();
@@ -98,7 +103,7 @@ describe("on our own account", () => {
     expect(doneNow()).toEqual([`probe ${BOB} at ${endedAt + REST_MS}`]);
   });
 
-  test("ends when the member is dead, and begins anew once it is back", () => {
+  test("ends when the member dies, and restarts when it rejoins", () => {
     qualityChecks.beginOwn(BOB, START_MS);
     qualityChecks.onTimeout(START_MS);
     qualityChecks.onResult(BOB, false, START_MS);
@@ -110,7 +115,7 @@ describe("on our own account", () => {
     expect(doneNow()).not.toContain(`ask a about ${BOB}, ${PROBES} probes`);
   });
 
-  test("begins at once when a member is back that was found late before it went", () => {
+  test("begins at once when a member that was found late rejoins", () => {
     qualityChecks.beginOwn(BOB, START_MS);
     const endedAt = hold(LATE);
     qualityChecks.onDead(BOB, endedAt);
@@ -119,7 +124,7 @@ describe("on our own account", () => {
     expect(qualityChecks.nextAtMs()).toBe(endedAt + 1);
   });
 
-  test("does not begin for one that is back whose line nobody doubted, nor after a minute", () => {
+  test("does not begin for a member that was never checked, or that rejoins after a minute", () => {
     qualityChecks.onDead(BOB, START_MS);
     qualityChecks.onListed(BOB, START_MS);
     expect(qualityChecks.nextAtMs()).toBe(Number.POSITIVE_INFINITY);
@@ -131,11 +136,11 @@ describe("on our own account", () => {
   });
 });
 
-describe("for others", () => {
+describe("a quality check for other watchers", () => {
   test.each([
     ["silent", LATE],
     ["reachable", LATE - 1],
-  ])("the outcome is %s with %i late, and told to each that asked", (result, late) => {
+  ])("reports %s to every asker if %i probes were late", (result, late) => {
     qualityChecks.serve(BOB, { linkId: 1, seq: 7 }, START_MS);
     qualityChecks.serve(BOB, { linkId: 2, seq: 9 }, START_MS);
     hold(late);
@@ -143,7 +148,7 @@ describe("for others", () => {
     expect(told).toEqual([`answer 1:7 ${result} ${late}`, `answer 2:9 ${result} ${late}`]);
   });
 
-  test("a quality check is held even while we leave the member in peace ourselves", () => {
+  test("runs even during the rest period of our own check", () => {
     qualityChecks.beginOwn(BOB, START_MS);
     const endedAt = hold(0);
     doneNow();
@@ -152,7 +157,7 @@ describe("for others", () => {
     expect(doneNow()).toContain(`answer 1:7 silent ${PROBES}`);
   });
 
-  test("not more may ask than have to", () => {
+  test("serves at most 32 askers", () => {
     for (let seq = 0; seq < 1_000; seq += 1) qualityChecks.serve(BOB, { linkId: 1, seq }, START_MS);
     hold(0);
     expect(doneNow().filter((what) => what.startsWith("answer")).length).toBe(32);
@@ -160,7 +165,7 @@ describe("for others", () => {
 });
 
 describe("results", () => {
-  test("of probes that were not sent, or of no quality check, do not count", () => {
+  test("are ignored without a sent probe or a running quality check", () => {
     qualityChecks.onResult(BOB, false, START_MS);
     qualityChecks.serve(BOB, { linkId: 1, seq: 7 }, START_MS);
     for (let extra = 0; extra < 20; extra += 1) qualityChecks.onResult(BOB, false, START_MS);
@@ -168,7 +173,7 @@ describe("results", () => {
     expect(doneNow()).toContain("answer 1:7 reachable 0");
   });
 
-  test("that never come are not waited for, and say nothing", () => {
+  test("that never arrive time out, and do not count as late", () => {
     qualityChecks.serve(BOB, { linkId: 1, seq: 7 }, START_MS);
     for (let probe = 0; probe < PROBES; probe += 1) {
       qualityChecks.onTimeout(START_MS + probe * STEP_MS);
@@ -185,20 +190,20 @@ describe("results", () => {
   });
 });
 
-test("time in which this process stood still is added", () => {
+test("a stall of this process postpones the next probe", () => {
   qualityChecks.beginOwn(BOB, START_MS);
   qualityChecks.onTimeout(START_MS);
   qualityChecks.delayBy(60_000);
   expect(qualityChecks.nextAtMs()).toBe(START_MS + STEP_MS + 60_000);
 });
 
-describe("all watchers together", () => {
+describe("a joint quality check", () => {
   beforeEach(() => {
     watchers = new Map(["a", "b", "c", "d"].map((watcher, index) => [watcher, 100 + index]));
     qualityChecks.beginJoint(BOB, START_MS);
   });
 
-  test("declare it failed when half of them find the member late, and not before", () => {
+  test("declares the member failed once half of the watchers find it late, and not before", () => {
     const asked = [...watchers.keys()].map((one) => `ask ${one} about ${BOB}, ${PROBES} probes`);
     expect(doneNow()).toEqual(asked);
     expect(qualityChecks.onIndirectResult("a", 100, LATE, START_MS)).toBe(true);
@@ -209,7 +214,7 @@ describe("all watchers together", () => {
     expect(qualityChecks.onIndirectResult("d", 103, PROBES, START_MS)).toBe(false);
   });
 
-  test("each counts once, and only with the number that it was asked by", () => {
+  test("counts each watcher once, and only with the right sequence number", () => {
     doneNow();
     expect(qualityChecks.onIndirectResult("a", 101, PROBES, START_MS)).toBe(false);
     expect(qualityChecks.onIndirectResult("stranger", 100, PROBES, START_MS)).toBe(false);
@@ -218,7 +223,7 @@ describe("all watchers together", () => {
     expect(doneNow()).toEqual([]);
   });
 
-  test("do not declare who is not listed any more", () => {
+  test("does not declare a member that is no longer listed", () => {
     doneNow();
     isListed = false;
     qualityChecks.onIndirectResult("a", 100, PROBES, START_MS);
@@ -226,7 +231,7 @@ describe("all watchers together", () => {
     expect(doneNow()).toEqual([]);
   });
 
-  test("have twice the time of a quality check, and what comes later is nobody's", () => {
+  test("lasts twice as long as a single check, and ignores later results", () => {
     const endAt = START_MS + 2 * PROBES * STEP_MS;
     expect(qualityChecks.nextAtMs()).toBe(endAt);
     qualityChecks.onTimeout(endAt - 1);
@@ -236,7 +241,7 @@ describe("all watchers together", () => {
     expect(doneNow()).not.toContain(`declareFailed ${BOB}`);
   });
 
-  test("keep us from another quality check of our own meanwhile", () => {
+  test("blocks a new check of our own while it runs", () => {
     doneNow();
     qualityChecks.beginOwn(BOB, START_MS);
     qualityChecks.onTimeout(START_MS);
@@ -248,7 +253,7 @@ describe("all watchers together", () => {
   });
 });
 
-test("a member counts as found late until its rest is over", () => {
+test("a member counts as found late until its rest period ends", () => {
   qualityChecks.beginOwn(BOB, START_MS);
   const endMs = hold(LATE);
   qualityChecks.onTimeout(endMs + 1);

@@ -1,16 +1,16 @@
-// A peer's health: worse with each fault, better with each answer in time, within its two ends.
+// A peer's local health score rises with each fault and falls with each timely answer, within its bounds.
 
 import { expect, test } from "vitest";
 import { LocalHealth } from "./local-health.js";
 
-test("is good at first, and its timers are trusted as they are", () => {
+test("the score starts at 0, where timeouts are not scaled", () => {
   const health = new LocalHealth();
   expect([health.score, health.factor]).toEqual([0, 1]);
   health.onTimely();
   expect([health.score, health.factor]).toEqual([0, 1]);
 });
 
-test("gets worse by a step with each fault, and better by a step with each answer", () => {
+test("the score rises by one with each fault, and falls by one with each timely answer", () => {
   const health = new LocalHealth();
   health.onOwnFault();
   health.onOwnFault();
@@ -19,7 +19,7 @@ test("gets worse by a step with each fault, and better by a step with each answe
   expect([health.score, health.factor]).toEqual([1, 2]);
 });
 
-test("is not worse than the worst, so that as many answers cure it", () => {
+test("the score is capped at 8, so that eight timely answers restore it", () => {
   const health = new LocalHealth();
   for (let fault = 0; fault < 100; fault += 1) health.onOwnFault();
   expect([health.score, health.factor]).toEqual([8, 9]);

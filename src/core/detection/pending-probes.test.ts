@@ -29,7 +29,7 @@ test("an answer ends the probe with its number, once, and only on the link it wa
   expect(probes.size).toBe(0);
 });
 
-test("a link is probed until the answer comes or is missed, whoever it leads to", () => {
+test("a link counts as probed until the probe is answered or missed, whichever member is probed", () => {
   const { probes, toBob, toCarol } = setup();
   const { seq, isExchange } = probes.begin(BOB, toBob, false, 500, NOW);
   expect(isExchange).toBe(false);
@@ -42,7 +42,7 @@ test("a link is probed until the answer comes or is missed, whoever it leads to"
   expect(probes.isProbingOn(toBob.id)).toBe(false);
 });
 
-test("lists are compared on a link until the answer comes or is missed, which a mere probe is not", () => {
+test("a link counts as comparing lists until the exchange is answered or missed, but not for a plain probe", () => {
   const { probes, toBob, toCarol } = setup();
   probes.begin(BOB, toBob, false, 500, NOW);
   expect(probes.isComparingOn(toBob.id)).toBe(false);
@@ -55,7 +55,7 @@ test("lists are compared on a link until the answer comes or is missed, which a 
   expect(probes.isComparingOn(toBob.id)).toBe(false);
 });
 
-test("no number is given twice", () => {
+test("no sequence number is issued twice", () => {
   const { probes, toBob } = setup();
   const numbers = [
     probes.begin(BOB, toBob, true, 500, NOW).seq,
@@ -68,7 +68,7 @@ test("no number is given twice", () => {
   expect(numbers).not.toContain(0);
 });
 
-describe("a probe whose time is over", () => {
+describe("a probe that times out", () => {
   test("is missed at its deadline, once", () => {
     const { probes, toBob } = setup();
     const probe = probes.begin(BOB, toBob, true, 500, NOW);
@@ -88,7 +88,7 @@ describe("a probe whose time is over", () => {
     expect(probes.end(probe.seq, toBob.id)).toMatchObject({ isMissed: true });
   });
 
-  test("is forgotten in the end", () => {
+  test("is eventually forgotten", () => {
     const { probes, toBob } = setup();
     const { seq } = probes.begin(BOB, toBob, true, 500, NOW);
     probes.takeMissed(NOW + FORGOTTEN_MS - 1);
@@ -98,7 +98,7 @@ describe("a probe whose time is over", () => {
     expect(probes.end(seq, toBob.id)).toBeUndefined();
   });
 
-  test("is missed also when nobody looked until it was to be forgotten", () => {
+  test("is reported as missed even if it is first checked when it is due to be forgotten", () => {
     const { probes, toBob } = setup();
     const probe = probes.begin(BOB, toBob, true, 500, NOW);
     expect(probes.takeMissed(NOW + FORGOTTEN_MS)).toEqual([probe]);
@@ -106,7 +106,7 @@ describe("a probe whose time is over", () => {
   });
 });
 
-test("the first of several deadlines is the next", () => {
+test("the next timeout is the earliest deadline", () => {
   const { probes, toBob, toCarol } = setup();
   probes.begin(BOB, toBob, true, 900, NOW);
   const first = probes.begin(CAROL, toCarol, true, 500, NOW);
@@ -116,7 +116,7 @@ test("the first of several deadlines is the next", () => {
   expect([probes.isProbing(BOB), probes.isProbing(CAROL)]).toEqual([true, false]);
 });
 
-test("a link that is closed takes its probes with it, the missed ones too", () => {
+test("closing a link ends all its probes, including missed ones", () => {
   const { probes, toBob, toCarol } = setup();
   const missed = probes.begin(BOB, toBob, true, 100, NOW);
   probes.takeMissed(1_200);
@@ -127,7 +127,7 @@ test("a link that is closed takes its probes with it, the missed ones too", () =
   expect(probes.end(other.seq, toCarol.id)).toBe(other);
 });
 
-test("a probe with much time is not forgotten before it is missed", () => {
+test("a probe with a long timeout is not forgotten before it is missed", () => {
   const { probes, toBob } = setup();
   const probe = probes.begin(BOB, toBob, true, 2 * FORGOTTEN_MS, NOW);
   expect(probes.takeMissed(NOW + FORGOTTEN_MS)).toEqual([]);
@@ -135,7 +135,7 @@ test("a probe with much time is not forgotten before it is missed", () => {
 });
 
 describe("the outcome of an exchange", () => {
-  test("is what the answer says, where it came in time", () => {
+  test("is taken from the answer if that came in time", () => {
     const { probes, toBob } = setup();
     const exchange = probes.begin(BOB, toBob, true, 500, NOW);
     const probe = probes.begin(BOB, toBob, false, 500, NOW);
@@ -146,7 +146,7 @@ describe("the outcome of an exchange", () => {
     expect(probes.exchangeOutcomes).toEqual({ ...newExchangeOutcomes(), different: 1 });
   });
 
-  test("is that it was not answered, once, though the answer comes late or the link goes", () => {
+  test("counts once as unanswered, even if the answer comes late or the link closes", () => {
     const { probes, toBob } = setup();
     const late = probes.begin(BOB, toBob, true, 500, NOW);
     probes.begin(BOB, toBob, true, 500, NOW);
@@ -161,7 +161,7 @@ describe("the outcome of an exchange", () => {
 });
 
 describe("a pause of the process", () => {
-  test("is added to the time of those that wait", () => {
+  test("extends the deadlines of pending probes", () => {
     const { probes, toBob } = setup();
     const probe = probes.begin(BOB, toBob, true, 500, NOW);
     probes.delayBy(3_000);
@@ -169,7 +169,7 @@ describe("a pause of the process", () => {
     expect(probes.takeMissed(4_500)).toEqual([probe]);
   });
 
-  test("longer than a probe is remembered does not lose its answer", () => {
+  test("does not lose an answer, even if it outlasts the probe's retention", () => {
     const { probes, toBob } = setup();
     const probe = probes.begin(BOB, toBob, true, 500, NOW);
     probes.delayBy(60_000);

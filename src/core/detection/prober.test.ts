@@ -1,4 +1,4 @@
-// What a missed probe says of the link that it was sent on.
+// How a missed probe affects the link that it was sent on.
 
 import { expect, test, vi } from "vitest";
 import {
@@ -19,7 +19,7 @@ test("a missed probe counts against a link only if nothing else came on it", () 
   expect([silent.missed, busy.missed]).toEqual([1, 0]);
 });
 
-test("the member by which a peer joins has five periods to answer", () => {
+test("the member through which a peer joins has five periods to answer", () => {
   const parts = loneParts();
   const link = readyLink(parts, ALICE);
   parts.newcomers.onLinked(link, ALICE, 0);
@@ -30,7 +30,7 @@ test("the member by which a peer joins has five periods to answer", () => {
   expect(link.missed).toBe(1);
 });
 
-test("a probe is missed also where its link was refused meanwhile", () => {
+test("a probe is missed even if its link was refused meanwhile", () => {
   const parts = loneParts();
   const link = parts.links.addInbound(-1, 0);
   const onMissed = vi.spyOn(parts.prober, "onMissed");

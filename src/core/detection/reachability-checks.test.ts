@@ -36,7 +36,7 @@ function asker(seq: number): Asker {
   return { linkId: 1, seq };
 }
 
-test("a look is a probe, and its answer ends it", () => {
+test("a check sends a probe, and ends with its answer", () => {
   checks.begin(BOB, undefined, NOW);
   expect(doneNow()).toEqual([`probe ${BOB}`]);
   expect([checks.has(BOB), checks.has(CAROL), checks.size]).toEqual([true, false, 1]);
@@ -50,7 +50,7 @@ test("a look is a probe, and its answer ends it", () => {
   expect(checks.size).toBe(0);
 });
 
-test("who refuses one link after the other is probed anew twice, and no more", () => {
+test("a member that refuses every link is probed again at most twice", () => {
   checks.begin(BOB, undefined, NOW);
   for (let count = 0; count < 20; count += 1) checks.onLost(BOB, NOW + count);
   expect(doneNow()).toEqual([`probe ${BOB}`, `probe ${BOB}`, `probe ${BOB}`]);
@@ -58,13 +58,13 @@ test("who refuses one link after the other is probed anew twice, and no more", (
   expect(doneNow()).toEqual([`silent ${BOB}`]);
 });
 
-test("a probe that is missed ends it too", () => {
+test("a missed probe ends the check as silent", () => {
   checks.begin(BOB, undefined, NOW);
   checks.onMissed(BOB, NOW);
   expect(doneNow()).toEqual([`probe ${BOB}`, `silent ${BOB}`]);
 });
 
-test("one look serves all who ask meanwhile, each once", () => {
+test("one check serves all concurrent askers, each once", () => {
   checks.begin(BOB, asker(1), NOW);
   checks.begin(BOB, undefined, NOW);
   checks.begin(BOB, asker(2), NOW);
@@ -76,14 +76,14 @@ test("one look serves all who ask meanwhile, each once", () => {
   expect(told[1]).toEqual([asker(3)]);
 });
 
-test.each([MAX_ASKERS, MAX_ASKERS + 1])("so many may ask, and not more, of %i", (count) => {
+test.each([MAX_ASKERS, MAX_ASKERS + 1])("the number of askers is capped when %i ask", (count) => {
   for (let seq = 0; seq < count; seq += 1) checks.begin(BOB, asker(seq), NOW);
   checks.onMissed(BOB, NOW);
   expect(told[0]?.length).toBe(MAX_ASKERS);
 });
 
 describe("a link that breaks", () => {
-  test("makes a look of its own: a closed port is one that refuses twice, 50 ms apart", () => {
+  test("starts a check, in which a port counts as closed after two refusals 50 ms apart", () => {
     checks.onLinkBroken(BOB, NOW);
     expect(doneNow()).toEqual([`probePort ${BOB}`]);
     checks.onPortProbe(BOB, "refused", NOW + 1);
@@ -92,7 +92,7 @@ describe("a link that breaks", () => {
     expect(doneNow()).toEqual([]);
     checks.onTimeout(NOW + 1 + SECOND_PORT_PROBE_MS);
     expect(doneNow()).toEqual([`probePort ${BOB}`]);
-    // Not again before the outcome.
+    // The port is not probed again before the result arrives.
     checks.onTimeout(NOW + 1_000);
     expect(doneNow()).toEqual([]);
     checks.onPortProbe(BOB, "refused", NOW + 1_000);
@@ -101,7 +101,7 @@ describe("a link that breaks", () => {
     expect(doneNow()).toEqual([]);
   });
 
-  test("is looked at once, however many do", () => {
+  test("starts one port probe, however many links break", () => {
     checks.begin(BOB, asker(1), NOW);
     checks.onLinkBroken(BOB, NOW);
     checks.onLinkBroken(BOB, NOW);
@@ -111,7 +111,7 @@ describe("a link that breaks", () => {
     expect(told).toEqual([[asker(1)]]);
   });
 
-  test("in front of an open port is opened anew, twice", () => {
+  test("is reopened at most twice while the port is open", () => {
     for (const _time of [1, 2]) {
       checks.onLinkBroken(BOB, NOW);
       checks.onPortProbe(BOB, "accepted", NOW);
@@ -121,7 +121,7 @@ describe("a link that breaks", () => {
     expect(doneNow()).toEqual([`silent ${BOB}`]);
   });
 
-  test("between two refusals the port may open again: that is no closed port", () => {
+  test("does not count as a closed port if the port reopens after the first refusal", () => {
     checks.onLinkBroken(BOB, NOW);
     checks.onPortProbe(BOB, "refused", NOW);
     checks.onTimeout(NOW + SECOND_PORT_PROBE_MS);
@@ -132,23 +132,23 @@ describe("a link that breaks", () => {
   });
 });
 
-describe("a probe that went down with its link", () => {
-  test("is sent again on another one", () => {
+describe("a probe that is lost with its link", () => {
+  test("is sent again on another link", () => {
     checks.begin(BOB, undefined, NOW);
     checks.onLost(CAROL, NOW);
     checks.onLost(BOB, NOW);
     expect(doneNow()).toEqual([`probe ${BOB}`, `probe ${BOB}`]);
   });
 
-  test("is not while its port is probed", () => {
+  test("is not sent again while the member's port is being probed", () => {
     checks.onLinkBroken(BOB, NOW);
     checks.onLost(BOB, NOW);
     expect(doneNow()).toEqual([`probePort ${BOB}`]);
   });
 });
 
-describe("a look that nothing comes of", () => {
-  test("ends after a while, as silent", () => {
+describe("a check without a result", () => {
+  test("times out as silent", () => {
     checks.begin(BOB, asker(1), NOW);
     checks.begin(CAROL, undefined, NOW + 1);
     expect(checks.nextAtMs()).toBe(NOW + MAX_CHECK_MS);
@@ -160,7 +160,7 @@ describe("a look that nothing comes of", () => {
     expect(checks.nextAtMs()).toBe(NOW + 1 + MAX_CHECK_MS);
   });
 
-  test("is given the time in which this process stood still", () => {
+  test("is extended by a stall of this process", () => {
     checks.begin(BOB, undefined, NOW);
     checks.onLinkBroken(CAROL, NOW);
     checks.onPortProbe(CAROL, "refused", NOW);

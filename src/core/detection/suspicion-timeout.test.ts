@@ -15,11 +15,11 @@ test.each([
   [3, 2],
   [7, 4],
   [8, 4],
-])("of %i other watchers %i are needed", (watchers, needed) => {
+])("with %i other watchers, the confirmations needed are %i", (watchers, needed) => {
   expect(confirmationsNeeded(watchers)).toBe(needed);
 });
 
-test("without a confirmation it lasts longest, and with as many as needed or more shortest", () => {
+test("the timeout is longest with no confirmation, and shortest with at least the needed number", () => {
   expect([minSuspicionMs, maxSuspicionMs]).toEqual([1_000, 8_000]);
   for (const needed of [1, 2, 4, 100]) {
     expect(suspicionMs(0, needed, TIMING)).toBe(maxSuspicionMs);
@@ -29,7 +29,7 @@ test("without a confirmation it lasts longest, and with as many as needed or mor
   }
 });
 
-test("each confirmation shortens it, the first ones most", () => {
+test("each confirmation shortens the timeout, the first ones most", () => {
   const times = [0, 1, 2, 3, 4].map((confirmations) => suspicionMs(confirmations, 4, TIMING));
   const steps = times.slice(1).map((time, index) => (times[index] ?? 0) - time);
   expect(steps.every((step) => step > 0)).toBe(true);

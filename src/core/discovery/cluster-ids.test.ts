@@ -9,18 +9,18 @@ const ids = fc
   .map((drawn) => drawn.sort((a, b) => a - b));
 
 test.each([
-  ["none and none", [], [], false],
-  ["none and one", [], [5], false],
-  ["the same", [5], [5], true],
-  ["two others", [5], [6], false],
-  ["a former one of theirs", [5], [3, 5], true],
-  ["a former one of ours", [3, 5], [5], true],
-  ["a former one of both", [3, 9], [4, 9], true],
-])("%s: known or not", (_, ours, theirs, isKnown) => {
+  ["neither side has an id", [], [], false],
+  ["only they have an id", [], [5], false],
+  ["the ids are equal", [5], [5], true],
+  ["the ids differ", [5], [6], false],
+  ["ours is a former id of theirs", [5], [3, 5], true],
+  ["theirs is a former id of ours", [3, 5], [5], true],
+  ["both share a former id", [3, 9], [4, 9], true],
+])("a cluster is recognised only by a shared id: %s", (_, ours, theirs, isKnown) => {
   expect(new ClusterIds(ours).knowsOneOf(theirs)).toBe(isKnown);
 });
 
-test("halves that merged apart still know each other", () => {
+test("two halves that merged with different clusters still recognise each other", () => {
   const [a, b] = [new ClusterIds([7]), new ClusterIds([7])];
   a.merge([3]);
   b.merge([5]);
@@ -29,7 +29,7 @@ test("halves that merged apart still know each other", () => {
   expect(a.knowsOneOf(b.all)).toBe(true);
 });
 
-test("two that tell each other what they know agree on the smallest, in any order", () => {
+test("two peers that exchange their ids agree on the smallest, in any order", () => {
   fc.assert(
     fc.property(ids, ids, (left, right) => {
       const [a, b] = [new ClusterIds(left), new ClusterIds(right)];
@@ -43,9 +43,9 @@ test("two that tell each other what they know agree on the smallest, in any orde
   );
 });
 
-test("the former ones are as many as there may be, and the present one is among them never", () => {
+test("the former ids are capped, and never include the current id", () => {
   const cluster = new ClusterIds([]);
-  // The first one stays, however many others there are.
+  // The first id is kept, however many follow.
   for (let id = 2_000; id > 2_000 - 2 * MAX_FORMER_IDS; id -= 1) cluster.merge([id]);
   expect(cluster.all).toHaveLength(MAX_FORMER_IDS + 1);
   expect(cluster.all[0]).toBe(2_001 - 2 * MAX_FORMER_IDS);
@@ -54,7 +54,7 @@ test("the former ones are as many as there may be, and the present one is among 
   expect(cluster.all).not.toContain(1_999);
 });
 
-test("two that know more than there may be agree on all but one once each has told the other", () => {
+test("two peers with too many ids agree on all but one after an exchange", () => {
   const idsFrom = (first: number) => Array.from({ length: 200 }, (_, step) => first + 2 * step);
   const [a, b] = [new ClusterIds(idsFrom(1)), new ClusterIds(idsFrom(2))];
   expect(a.merge(b.all)).toBe(true);

@@ -28,7 +28,7 @@ function takeAll(queue: DialQueue, now: number): string[] {
 }
 
 describe("an address", () => {
-  test("waits, is dialled, and is then no longer there", () => {
+  test("waits, is dialled, and then leaves the queue", () => {
     const queue = dialQueue();
     expect(queue.has("a")).toBe(false);
     queue.suggest("a", NOW);
@@ -40,7 +40,7 @@ describe("an address", () => {
     expect(queue.take(NOW)).toBeUndefined();
   });
 
-  test("where somebody may have been started since its dial began is dialled again after it", () => {
+  test("is dialled again if its back-off is cancelled during a dial", () => {
     const queue = dialQueue();
     queue.suggest("a", NOW);
     expect(queue.take(NOW)).toBe("a");
@@ -53,7 +53,7 @@ describe("an address", () => {
     expect(queue.take(NOW)).toBeUndefined();
   });
 
-  test("that rests is dialled at once where its rest is ended, and rests longer the next time", () => {
+  test("is dialled at once if its back-off is cancelled, and backs off longer the next time", () => {
     const queue = dialQueue();
     queue.rest("a", BACKOFF, NOW);
     queue.suggest("a", NOW);
@@ -76,7 +76,7 @@ describe("an address", () => {
     expect(queue.waiting).toBe(0);
   });
 
-  test("is not put in while it rests, and is afterwards", () => {
+  test("is queued only after its back-off ends", () => {
     const queue = dialQueue({}, () => 0.5);
     queue.rest("a", BACKOFF, NOW);
     queue.suggest("a", NOW + 749);
@@ -85,7 +85,7 @@ describe("an address", () => {
     expect(queue.has("a")).toBe(true);
   });
 
-  test("rests twice as long each time, up to the longest back-off", () => {
+  test("doubles its back-off each time, up to the maximum", () => {
     const queue = dialQueue({}, () => 0.5);
     let now = NOW;
     for (const restMs of [750, 1_500, 3_000, 6_000, 12_000, 24_000, 45_000, 45_000]) {
@@ -99,7 +99,7 @@ describe("an address", () => {
     }
   });
 
-  test("rests as briefly as at first, once all questions about it were settled", () => {
+  test("returns to the shortest back-off once it is forgotten", () => {
     const queue = dialQueue({}, () => 0.5);
     for (let time = 0; time < 5; time += 1) queue.rest("a", BACKOFF, NOW);
     queue.forget("a");
@@ -111,7 +111,7 @@ describe("an address", () => {
     expect(queue.has("a")).toBe(true);
   });
 
-  test("no longer waits once all questions about it were settled", () => {
+  test("leaves the queue once it is forgotten", () => {
     const queue = dialQueue();
     queue.suggest("a", NOW);
     queue.forget("a");
@@ -119,7 +119,7 @@ describe("an address", () => {
     expect(queue.take(NOW)).toBeUndefined();
   });
 
-  test("of many that failed together, no two come back together", () => {
+  test("backs off with jitter, so that addresses that failed together are retried apart", () => {
     const queue = dialQueue({ maxDials: 100, maxDialsPerSecond: 1_000 });
     const all = addresses(100);
     for (const address of all) queue.rest(address, BACKOFF, NOW);
@@ -138,7 +138,7 @@ describe("an address", () => {
 });
 
 describe("a full queue", () => {
-  test("gives one of its addresses for a newcomer, and says which", () => {
+  test("evicts an address for a new one, and returns the evicted address", () => {
     const queue = dialQueue({ maxCandidates: 3 });
     const held = ["a", "b", "c"];
     for (const address of held) expect(queue.suggest(address, NOW)).toBeUndefined();
@@ -149,14 +149,14 @@ describe("a full queue", () => {
     expect(queue.waiting).toBe(3);
   });
 
-  test("gives none for one that is there already", () => {
+  test("evicts nothing for an address that is already queued", () => {
     const queue = dialQueue({ maxCandidates: 3 });
     for (const address of ["a", "b", "c"]) queue.suggest(address, NOW);
     expect(queue.suggest("b", NOW)).toBeUndefined();
     expect(queue.waiting).toBe(3);
   });
 
-  test("gives each of its addresses about equally often", () => {
+  test("evicts each address about equally often", () => {
     const random = seededRandom(2);
     const counts = new Map<string, number>();
     for (let time = 0; time < 3_000; time += 1) {
@@ -169,7 +169,7 @@ describe("a full queue", () => {
     for (const count of counts.values()) expect(count).toBeGreaterThan(850);
   });
 
-  test("lets a real address through a flood of invented ones that never ends", () => {
+  test("lets a real address through an endless flood of invented ones", () => {
     const queue = dialQueue({ maxCandidates: 16, maxDialsPerSecond: 4 });
     let invented = 0;
     let dialled = 0;
@@ -200,7 +200,7 @@ describe("dials", () => {
     expect(firsts).toEqual(new Set(["a", "b", "c"]));
   });
 
-  test("are so many under way at once, and the next begins when one ends", () => {
+  test("are limited in concurrency, and the next begins when one ends", () => {
     const queue = dialQueue({ maxDials: 3 });
     for (const address of addresses(10)) queue.suggest(address, NOW);
     const taken = takeAll(queue, NOW);
@@ -212,7 +212,7 @@ describe("dials", () => {
     expect(takeAll(queue, NOW).length).toBe(1);
   });
 
-  test("begin so many in a second, and the queue says when the next can", () => {
+  test("are limited per second, and the queue reports when the next can begin", () => {
     const queue = dialQueue({ maxDials: 1_000, maxDialsPerSecond: 10 });
     for (const address of addresses(100)) queue.suggest(address, NOW);
     expect(takeAll(queue, NOW).length).toBe(10);
@@ -222,12 +222,12 @@ describe("dials", () => {
     expect(takeAll(queue, NOW + 1_100).length).toBe(10);
   });
 
-  test("are nothing to be woken for when none waits", () => {
+  test("need no wake-up while the queue is empty", () => {
     expect(dialQueue().nextAtMs(NOW)).toBeUndefined();
   });
 });
 
-test("of the resting as many are remembered as two full queues, the oldest forgotten first", () => {
+test("back-offs are kept for twice the queue's capacity, and the oldest is forgotten first", () => {
   const queue = dialQueue({ maxCandidates: 10 });
   for (const address of addresses(21)) queue.rest(address, BACKOFF, NOW);
   for (const address of addresses(21)) queue.suggest(address, NOW);
@@ -235,7 +235,7 @@ test("of the resting as many are remembered as two full queues, the oldest forgo
   expect(takeAll(queue, NOW)).toEqual([oldest]);
 });
 
-test("its limits hold in every history, and whom it was given it keeps, evicts or gives once", () => {
+test("the limits hold after any operations, and each address is kept, evicted or taken once", () => {
   const limits = { maxCandidates: 4, maxDials: 2, maxDialsPerSecond: 5 };
   const address = fc.constantFrom(...addresses(8));
   const steps = fc.oneof(

@@ -25,12 +25,15 @@ test.each([
   ["fewer than half", 49, 50, RUMOR_FLUSH_MS, undefined],
   ["half of a hundred", 50, 49, 250, 750],
   ["a thousand", 999, 0, 500, 1_500],
-])("the pause and the postponement where %s start", (_, young, old, pauseMs, untilMs) => {
-  const { massJoin } = told(young, old);
-  expect([massJoin.pauseMs(0), massJoin.postponedUntilMs(0)]).toEqual([pauseMs, untilMs]);
-});
+])(
+  "the pause and the postponement depend on how many members start: %s",
+  (_, young, old, pauseMs, untilMs) => {
+    const { massJoin } = told(young, old);
+    expect([massJoin.pauseMs(0), massJoin.postponedUntilMs(0)]).toEqual([pauseMs, untilMs]);
+  },
+);
 
-test("a peer postpones nothing once its link to the seed is lost, or it is old", () => {
+test("a postponement ends when the link to the seed is lost or the peer is no longer new", () => {
   const { massJoin, links, link } = told(99);
   links.delete(link.id);
   expect(massJoin.postponedUntilMs(0)).toBeUndefined();
@@ -46,7 +49,7 @@ test("a peer leaves about half of the dials to others, for a while", () => {
   expect(awaited(NEWCOMER_MS + 1)).toBe(0);
 });
 
-test("rumors go to others than neighbours as far as the budget allows", () => {
+test("rumors also go to non-neighbours, within a byte budget", () => {
   const { massJoin } = told(99);
   const record = forged(ALICE, { name: "x".repeat(1_000) });
   const half = Array(Math.ceil(MASS_JOIN_BYTES_PER_SECOND / mostBytesOf(record) / 2)).fill(record);
@@ -54,7 +57,7 @@ test("rumors go to others than neighbours as far as the budget allows", () => {
   expect(receivers).toEqual([[ALICE], [ALICE], [], [ALICE]]);
 });
 
-test("a stall prolongs the postponement, and the word of another than the seed does not", () => {
+test("a stall extends the postponement, but a report from a member other than the seed does not", () => {
   const { massJoin } = told(99);
   massJoin.onNewMember(forged(BOB), BOB, 100);
   expect(massJoin.postponedUntilMs(100)).toBe(750);
@@ -62,7 +65,7 @@ test("a stall prolongs the postponement, and the word of another than the seed d
   expect(massJoin.postponedUntilMs(9_100)).toBe(9_750);
 });
 
-test("a member a second never adds up to a mass join of a hundred", () => {
+test("one join per second never counts as a mass join in a cluster of a hundred", () => {
   const { massJoin } = told(0, 99);
   for (let now = 0; now < 200_000; now += 1_000) {
     massJoin.onNewMember(forged(BOB, { generation: GENERATION + now }), ALICE, now);

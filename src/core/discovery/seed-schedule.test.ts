@@ -15,7 +15,7 @@ function seedList(random: Random = () => 0.5, limits: Partial<Limits> = {}): See
   return new SeedSchedule({ ...DEFAULT_LIMITS, ...limits }, DEFAULT_TIMING, random);
 }
 
-/** Begins the attempt at "a", which is due, and ends it by a failure. */
+/** Begins the due attempt at "a", and fails it. */
 function fail(seeds: SeedSchedule, now: number): void {
   expect(seeds.takeDue(now)).toEqual(["a"]);
   expect(seeds.onFailed("a", "refused", now)).toEqual({
@@ -60,7 +60,7 @@ describe("a seed", () => {
     expect(seeds.takeDue(NOW)).toEqual([]);
   });
 
-  test("beyond the limit is refused, one that is there is not", () => {
+  test("over the limit is refused, unless it is already listed", () => {
     const seeds = seedList(undefined, { maxSeeds: 2 });
     expect([seeds.add("a", NOW), seeds.add("b", NOW), seeds.add("c", NOW)]).toEqual([
       true,
@@ -71,7 +71,7 @@ describe("a seed", () => {
     expect([seeds.size, seeds.has("b"), seeds.has("c")]).toEqual([2, true, false]);
   });
 
-  test("that is not known changes nothing", () => {
+  test("that is unknown is ignored", () => {
     const seeds = seedList();
     expect(seeds.onAnswered("a", true, NOW)).toBeUndefined();
     expect(seeds.onFailed("a", "refused", NOW)).toBeUndefined();
@@ -79,7 +79,7 @@ describe("a seed", () => {
   });
 });
 
-test("of several seeds those that are due are taken, and the earliest says when", () => {
+test("only the due seeds are taken, and the earliest seed sets the next wake-up", () => {
   const seeds = seedList();
   seeds.add("a", NOW);
   fail(seeds, NOW);
@@ -94,7 +94,7 @@ describe("after a failure", () => {
   test.each([
     ["soonest", 0, [125, 250, 500, 1_000, 2_000, 2_500, 2_500]],
     ["latest", ALMOST_ONE, [250, 500, 1_000, 2_000, 4_000, 5_000, 5_000]],
-  ])("the waits double up to 5 s, at the %s", (_, chance, waitsMs) => {
+  ])("the delay doubles up to 5 s, at the %s", (_, chance, waitsMs) => {
     const seeds = seedList(() => chance);
     seeds.add("a", NOW);
     let now = NOW;
@@ -105,7 +105,7 @@ describe("after a failure", () => {
     }
   });
 
-  test("it is dialled for ever, never more than 5 s later", () => {
+  test("a seed is retried for ever, at most 5 s apart", () => {
     const seeds = seedList(seededRandom(4));
     seeds.add("a", NOW);
     let now = NOW;
@@ -118,7 +118,7 @@ describe("after a failure", () => {
     }
   });
 
-  test("the waits are spread, so that many peers do not come back together", () => {
+  test("the delays have jitter, so that many peers do not retry together", () => {
     const dueAtMs = Array.from({ length: 50 }, (_, seed) => {
       const seeds = seedList(seededRandom(seed));
       seeds.add("a", NOW);
@@ -128,7 +128,7 @@ describe("after a failure", () => {
     expect(new Set(dueAtMs).size).toBe(50);
   });
 
-  test("an answer makes the waits short again", () => {
+  test("an answer resets the back-off", () => {
     const seeds = seedList(() => 0);
     seeds.add("a", NOW);
     let now = NOW;
@@ -148,7 +148,7 @@ describe("after an answer", () => {
   test.each([
     ["soonest", 0, 0.75],
     ["latest", ALMOST_ONE, 1.25],
-  ])("it is dialled again after about a seed period, at the %s", (_, chance, periods) => {
+  ])("a seed is dialled again after about one seed period, at the %s", (_, chance, periods) => {
     const seeds = seedList(() => chance);
     seeds.add("a", NOW);
     seeds.takeDue(NOW);
@@ -156,7 +156,7 @@ describe("after an answer", () => {
     expect(seeds.nextAtMs()).toBeCloseTo(NOW + seedPeriodMs * periods, 3);
   });
 
-  test("to a ping only, it is dialled again as soon as after a failure", () => {
+  test("a seed that answered only a ping is dialled again as soon as after a failure", () => {
     const seeds = seedList(() => ALMOST_ONE);
     seeds.add("a", NOW);
     seeds.takeDue(NOW);
@@ -184,7 +184,7 @@ describe("a seed with several addresses", () => {
     expect(seeds.takeDial()).toBeUndefined();
   });
 
-  test("is dialled at so many at once, and at the next when a dial has ended", () => {
+  test("limits concurrent dials, and starts the next when one ends", () => {
     const seeds = resolved({ maxDials: 2 });
     expect(seeds.takeDial()?.address).toBe("10.0.0.1:1");
     expect(seeds.takeDial()?.address).toBe("10.0.0.2:1");
@@ -200,7 +200,7 @@ describe("a seed with several addresses", () => {
     expect(seeds.nextAtMs()).toBeUndefined();
   });
 
-  test("has not failed when the last of them has, and another answered", () => {
+  test("has not failed if the last address fails after another answered", () => {
     const seeds = resolved();
     seeds.onAnswered("a", true, NOW);
     seeds.onFailed("a", "refused", NOW);
@@ -220,19 +220,19 @@ describe("a seed with several addresses", () => {
     expect(seeds.nextAtMs()).toBe(NOW + 187.5);
   });
 
-  test("is due again only when the last of them has ended, and then starts anew", () => {
+  test("is due again only after the last dial has ended, and then starts afresh", () => {
     const seeds = resolved();
     for (let dial = 0; dial < 3; dial += 1) {
       expect(seeds.takeDue(NOW + 60_000)).toEqual([]);
       seeds.onAnswered("a", true, NOW);
     }
     expect(seeds.takeDue(NOW + 60_000)).toEqual(["a"]);
-    // The answers of the attempt before do not count.
+    // The answers of the previous attempt do not count.
     expect(seeds.onFailed("a", "refused", NOW + 60_000)?.type).toBe("seed-failed");
   });
 });
 
-describe("when a member went", () => {
+describe("when a member is lost", () => {
   test("each seed is due within the longest back-off", () => {
     const seeds = seedList(seededRandom(5));
     for (const seed of ["a", "b"]) {
@@ -245,7 +245,7 @@ describe("when a member went", () => {
     expect(seeds.takeDue(NOW + SEED_BACKOFF.maxMs).sort()).toEqual(["a", "b"]);
   });
 
-  test("none is put off", () => {
+  test("no seed is postponed", () => {
     const seeds = seedList(() => ALMOST_ONE);
     seeds.add("a", NOW);
     seeds.hurry(NOW);

@@ -14,7 +14,7 @@ const KEPT: Snapshot = {
 };
 
 describe("beginningOf", () => {
-  test("is the clock alone where nothing was kept", () => {
+  test("uses only the clock if there is no snapshot", () => {
     const beginning = {
       generation: 1_000_000,
       wallMs: 1_000_000,
@@ -24,23 +24,23 @@ describe("beginningOf", () => {
     expect(beginningOf(undefined, CLOCK_MS)).toEqual(beginning);
   });
 
-  test("is the clock where that is ahead of what was kept, with the members", () => {
+  test("uses the clock if it is ahead of the snapshot, and restores the members", () => {
     const formerMembers = KEPT.members;
     const beginning = { generation: 1_000_000, wallMs: 1_000_000, version: VERSION, formerMembers };
     expect(beginningOf(KEPT, CLOCK_MS)).toEqual(beginning);
   });
 
-  test("is the time at which it was kept where the clock is behind that", () => {
+  test("uses the snapshot's save time if the clock is behind it", () => {
     const kept = { ...KEPT, savedAt: 1_000_001 };
     expect(beginningOf(kept, CLOCK_MS).generation).toBe(1_000_001);
   });
 
-  test("is always above the generation that was kept", () => {
+  test("is always above the saved generation", () => {
     const kept = { ...KEPT, generation: 1_000_000, savedAt: 999_999 };
     expect(beginningOf(kept, CLOCK_MS).generation).toBe(1_000_001);
   });
 
-  test("takes no generation for the time of day, however often one is claimed that is ahead", () => {
+  test("never takes the time of day from a generation, however often one is ahead", () => {
     let kept: Snapshot = { ...KEPT, savedAt: 1_000_000 };
     for (let boot = 1; boot <= 5; boot += 1) {
       const generation = kept.savedAt + MAX_GENERATION_LEAD_MS - 1;
@@ -51,12 +51,12 @@ describe("beginningOf", () => {
     }
   });
 
-  test("does not outdo a kept generation that nobody believes", () => {
+  test("ignores a saved generation that is too far ahead to be accepted", () => {
     const kept = { ...KEPT, generation: 1_000_000 + MAX_GENERATION_LEAD_MS };
     expect(beginningOf(kept, CLOCK_MS).generation).toBe(1_000_000);
   });
 
-  test("is above the version that was kept, up to what others believe", () => {
+  test("is above the saved version, up to the highest version that others accept", () => {
     expect(beginningOf({ ...KEPT, version: VERSION }, CLOCK_MS).version).toBe(VERSION + 1);
     const most = 2 ** 30 - 1;
     expect(beginningOf({ ...KEPT, version: most - 1 }, CLOCK_MS).version).toBe(most);
@@ -72,16 +72,16 @@ describe("keptMembers", () => {
   }));
   const all = [a, b, c].filter((member) => member !== undefined);
 
-  test("are as many as there is room for, those first that are there for longest", () => {
+  test("keeps the members with the longest remaining time, up to the limit", () => {
     expect(keptMembers(all, 3)).toEqual([c, b, a]);
     expect(keptMembers(all, 2)).toEqual([c, b]);
   });
 
-  test("are not those whose time is over", () => {
+  test("drops expired members", () => {
     expect(keptMembers([...all, { address: "d:1", remainingMs: 0 }], 4)).toEqual([c, b, a]);
   });
 
-  test("have each address once, with its longest time", () => {
+  test("keeps each address once, with its longest time", () => {
     const [first] = keptMembers([{ address: "a:1", remainingMs: 9 }, ...all], 3);
     expect(first).toEqual({ address: "a:1", remainingMs: 9 });
     expect(keptMembers([...all, ...all], 9)).toHaveLength(3);

@@ -6,7 +6,7 @@ import { ALICE, framesOn, loneParts, readyLink } from "../../../test/support/lon
 import { olderHello } from "../../../test/support/older-hello.js";
 import { WARNING_SETTLES_MS } from "../base/native-timing.js";
 
-test("a peer that dials itself as a seed answers, so that its dialling end finds out", () => {
+test("a peer that dials itself as a seed answers, so that the dialling end detects the loop", () => {
   const parts = loneParts();
   const link = parts.links.addInbound(-1, 0);
   parts.handshake.onHello(link, { ...parts.control.hello(link), isMerging: true }, 0);
@@ -31,7 +31,7 @@ test("a peer of no cluster or of another is refused, with a warning that says ho
   }
 });
 
-test("a peer that was given no originals names none in its hello", () => {
+test("a peer configured with no legacy peers names none in its hello", () => {
   const parts = loneParts();
   expect(parts.control.hello(readyLink(parts, ALICE)).originals).toEqual([]);
 });

@@ -1,4 +1,4 @@
-// When a second link is opened, and what follows from the end of one.
+// When a second link is opened, and what happens when a link ends.
 
 import { expect, test } from "vitest";
 import { GENERATION } from "../../../test/support/lone-node.js";
@@ -10,7 +10,7 @@ import {
   readyLink,
 } from "../../../test/support/lone-parts.js";
 
-test("a second link is opened only beside one that missed an answer", () => {
+test("a second link is opened only after the first missed an answer", () => {
   const parts = loneParts();
   const link = linkedMember(parts, ALICE);
   expect(parts.control.openBeside(ALICE, 0)).toBeUndefined();
@@ -18,7 +18,7 @@ test("a second link is opened only beside one that missed an answer", () => {
   expect(parts.control.openBeside(ALICE, 0)).toBeDefined();
 });
 
-test("closing a link on which nothing was asked repeats no probe", () => {
+test("closing a link without pending probes repeats no probe", () => {
   const parts = loneParts();
   linkedMember(parts, BOB);
   parts.detector.onIndirectProbe(

@@ -39,8 +39,8 @@ function answersTo(peer: ForgedPeer | undefined) {
   return frames.flatMap((frame) => (frame.type === "links" ? [frame] : []));
 }
 
-describe("a peer that is asked", () => {
-  test("tells its links, at most once in a while on each link", () => {
+describe("a peer that receives an inquiry", () => {
+  test("reports its links, at most once per period on each link", () => {
     const { lone, peers } = linkedTo(2);
     const [one, other] = peers;
     one?.sends({ type: "links-request", seq: 7 });
@@ -60,7 +60,7 @@ describe("a peer that is asked", () => {
     expect(answersTo(one).map(({ seq }) => seq)).toEqual([7, 11]);
   });
 
-  test("tells of its neighbours first where it has too many links", () => {
+  test("reports its neighbours first if it has too many links", () => {
     const { lone, peers } = linkedTo(MAX_LINKS_TOLD + 50);
     peers[0]?.sends({ type: "links-request", seq: 7 });
     const told = answersTo(peers[0])[0]?.links ?? [];
@@ -71,8 +71,8 @@ describe("a peer that is asked", () => {
   });
 });
 
-describe("a peer that asks", () => {
-  test("is told what the other says, and one question does for all who ask meanwhile", () => {
+describe("a peer that sends inquiries", () => {
+  test("shares one inquiry and its answer among concurrent callers", () => {
     const { lone, peers } = linkedTo(2);
     const [one, other] = peers;
     ask(lone, 1, one?.address ?? "");
@@ -91,7 +91,7 @@ describe("a peer that asks", () => {
     ]);
   });
 
-  test("does not ask so often that it would not be answered", () => {
+  test("stays within the rate at which the other peer answers", () => {
     const { lone, peers } = linkedTo(1);
     const [one] = peers;
     ask(lone, 1, one?.address ?? "");
@@ -103,7 +103,7 @@ describe("a peer that asks", () => {
     expect(questionsTo(one)).toHaveLength(2);
   });
 
-  test("gives up after the time that each who asks gave it", () => {
+  test("times out each caller at that caller's own deadline", () => {
     const { lone, peers } = linkedTo(1);
     const address = peers[0]?.address ?? "";
     ask(lone, 1, address, 1_000);
@@ -116,7 +116,7 @@ describe("a peer that asks", () => {
     expect(lone.inquiries.map(({ id }) => id)).toEqual([1, 2]);
   });
 
-  test("asks only so many at once, and the next ones as answers come", () => {
+  test("limits concurrent inquiries, and sends the next as answers arrive", () => {
     const { lone, peers } = linkedTo(MAX_LINK_INQUIRIES + 3);
     for (const [index, { address }] of peers.entries()) ask(lone, index, address);
     const asked = () => peers.filter((peer) => questionsTo(peer).length > 0);
@@ -130,7 +130,7 @@ describe("a peer that asks", () => {
     expect(lone.inquiries.filter(({ type }) => type === "links-told")).toHaveLength(2);
   });
 
-  test("opens links for it at a bounded rate", () => {
+  test("opens links for inquiries at a bounded rate", () => {
     const { lone } = linkedTo(1);
     const strangers = Array.from({ length: 200 }, (_, index) => addressOf(100 + index));
     lone.knows(...strangers);
@@ -149,7 +149,7 @@ describe("a peer that asks", () => {
     expect(opened).toBeLessThan(INQUIRY_LINKS_PER_SECOND + 12);
   });
 
-  test("is told at once when the link is gone", () => {
+  test("fails an inquiry at once when its link closes", () => {
     const { lone, peers } = linkedTo(3);
     const [one] = peers;
     ask(lone, 1, one?.address ?? "");

@@ -28,7 +28,7 @@ function context(links: LinkTable, neighbours: readonly string[] = [], isForSeed
 }
 
 describe("a link", () => {
-  test("that we opened to no neighbour is closed once it was unused for long", () => {
+  test("that we opened to a non-neighbour is closed after the idle timeout", () => {
     const { links, link } = tableWith(BOB, true);
     expect(careFor(link, context(links), IDLE_LINK_MS)).toEqual(KEEP);
     expect(careFor(link, context(links), IDLE_LINK_MS + 1)).toEqual({
@@ -38,12 +38,12 @@ describe("a link", () => {
     expect(careFor(link, context(links, [BOB]), IDLE_LINK_MS + 1)).toEqual(KEEP);
   });
 
-  test("that the other opened is theirs to close", () => {
+  test("that the other side opened is left for that side to close", () => {
     const { links, link } = tableWith(BOB, false);
     expect(careFor(link, context(links), IDLE_LINK_MS + 1)).toEqual(KEEP);
   });
 
-  test("on which nothing comes for long is closed by either side", () => {
+  test("that stays silent for too long is closed by either side", () => {
     for (const isOutbound of [true, false]) {
       const { links, link } = tableWith(BOB, isOutbound);
       const at = context(links, [BOB]);
@@ -52,14 +52,14 @@ describe("a link", () => {
     }
   });
 
-  test("without a hello is refused after its time", () => {
+  test("without a hello is refused after the timeout", () => {
     const links = new LinkTable(OWN, 16);
     const link = links.addInbound(-1, 0);
     expect(careFor(link, context(links), IDLE_LINK_MS)).toEqual(KEEP);
     expect(careFor(link, context(links), IDLE_LINK_MS + 1).type).toBe("refuse");
   });
 
-  test("that is the second of a pair is closed, unless a seed is still to answer on it", () => {
+  test("that is a duplicate is closed, unless a seed has yet to answer on it", () => {
     const { links, link } = tableWith(ABEL, true);
     links.setReady(links.addInbound(-1, 0), ABEL, 1);
     const at = context(links, [ABEL]);
@@ -69,7 +69,7 @@ describe("a link", () => {
     expect(careFor(link, context(links, [ABEL], true), LINK_PATIENCE_MS + 1)).toEqual(KEEP);
   });
 
-  test("that another replaced is closed once it is silent, though the other opened it", () => {
+  test("that was replaced is closed once it is silent, even if the other side opened it", () => {
     const { links, link } = tableWith(BOB, false);
     links.setReady(links.addInbound(-2, 1), BOB, 1);
     const at = context(links, [BOB]);

@@ -10,7 +10,7 @@ const [OWN, BOB, CAROL] = [addressOf(1), addressOf(2), addressOf(3)];
 const ABEL = addressOf(0);
 
 describe("a link", () => {
-  test("that we open leads to whom we dialled, and is ready when they said hello", () => {
+  test("that we open has the dialled address, and is ready after the hello", () => {
     const links = new LinkTable(OWN, 16);
     const link = links.addOutbound(BOB, 5);
     expect(link).toMatchObject({ isOutbound: true, address: BOB, isReady: false, openedAtMs: 5 });
@@ -22,7 +22,7 @@ describe("a link", () => {
     expect(links.addOutbound(BOB, 6).id).not.toBe(link.id);
   });
 
-  test("that another opens leads to nobody before its hello", () => {
+  test("that another peer opens has no address before its hello", () => {
     const links = new LinkTable(OWN, 16);
     const link = links.addInbound(-1, 5);
     expect(link).toMatchObject({ id: -1, isOutbound: false, address: undefined });
@@ -32,7 +32,7 @@ describe("a link", () => {
     expect(links.readyTo(BOB)).toBe(link);
   });
 
-  test("leads to whoever says hello, and not to the alias that was dialled", () => {
+  test("takes the address in the hello, not the alias that was dialled", () => {
     const links = new LinkTable(OWN, 16);
     const link = links.addOutbound("seed.example:7946", 5);
     links.setReady(link, BOB, 1);
@@ -42,7 +42,7 @@ describe("a link", () => {
     expect(links.to(BOB)).toBeUndefined();
   });
 
-  test("that is deleted is gone, once", () => {
+  test("can be deleted only once", () => {
     const links = new LinkTable(OWN, 16);
     const [one, two] = [links.addOutbound(BOB, 5), links.addOutbound(BOB, 6)];
     expect([...links.values()]).toEqual([one, two]);
@@ -53,8 +53,8 @@ describe("a link", () => {
   });
 });
 
-describe("of several links to one member", () => {
-  test("those to a process of before are told apart", () => {
+describe("among several links to one member", () => {
+  test("the links to an earlier process can be listed", () => {
     const links = new LinkTable(OWN, 16);
     const [former, opening] = [links.addInbound(-1, 5), links.addOutbound(BOB, 6)];
     const other = links.addInbound(-2, 7);
@@ -66,7 +66,7 @@ describe("of several links to one member", () => {
     expect(links.readyBefore(BOB, 2)).toEqual([former]);
   });
 
-  test("a ready one is used, and then the one that the smaller id opened", () => {
+  test("a ready link is preferred, then the one that the smaller address opened", () => {
     const links = new LinkTable(OWN, 16);
     const opened = links.addOutbound(BOB, 5);
     const accepted = links.addInbound(-1, 6);
@@ -80,7 +80,7 @@ describe("of several links to one member", () => {
     expect([links.isSuperfluous(opened), links.isSuperfluous(accepted)]).toEqual([false, true]);
   });
 
-  test("that of the other side is used when its id is the smaller one", () => {
+  test("the other side's link is used if its address is smaller", () => {
     const links = new LinkTable(OWN, 16);
     const accepted = links.addInbound(-1, 5);
     const opened = links.addOutbound(ABEL, 6);
@@ -90,13 +90,13 @@ describe("of several links to one member", () => {
     expect(links.isSuperfluous(opened)).toBe(true);
   });
 
-  test("of two that one side opened the newer is used: the older may be dead", () => {
+  test("the newest link that one side opened is used, because older ones may be dead", () => {
     const links = new LinkTable(OWN, 16);
     for (const openedAtMs of [5, 9, 7]) links.setReady(links.addOutbound(BOB, openedAtMs), BOB, 1);
     expect(links.to(BOB)?.openedAtMs).toBe(9);
   });
 
-  test("those to others do not count", () => {
+  test("links to other members do not count", () => {
     const links = new LinkTable(OWN, 16);
     const [toBob, toCarol] = [links.addOutbound(BOB, 5), links.addOutbound(CAROL, 5)];
     links.setReady(toBob, BOB, 1);
@@ -105,7 +105,7 @@ describe("of several links to one member", () => {
   });
 });
 
-test("a link on which two probes in a row were not answered hangs: another is used", () => {
+test("a link that missed two probes in a row counts as hanging, and another is used", () => {
   const links = new LinkTable(OWN, 16);
   const [opened, accepted] = [links.addOutbound(BOB, 5), links.addInbound(-1, 6)];
   links.setReady(opened, BOB, 1);
@@ -120,7 +120,7 @@ test("a link on which two probes in a row were not answered hangs: another is us
   expect([links.isSuperfluous(opened), links.isSuperfluous(accepted)]).toEqual([false, false]);
 });
 
-test("a link on which a probe was not answered is used only where the other has missed one too", () => {
+test("a link that missed a probe is used only if the other link missed one too", () => {
   const links = new LinkTable(OWN, 16);
   const [opened, accepted] = [links.addOutbound(BOB, 5), links.addInbound(-1, 6)];
   links.setReady(opened, BOB, 1);
@@ -132,7 +132,7 @@ test("a link on which a probe was not answered is used only where the other has 
   expect(links.readyTo(BOB)).toBe(opened);
 });
 
-test("a link is being opened until it is ready", () => {
+test("a link counts as opening until it is ready", () => {
   const links = new LinkTable(OWN, 16);
   links.addInbound(-1, 6);
   expect(links.isOpening(BOB)).toBe(false);
@@ -142,7 +142,7 @@ test("a link is being opened until it is ready", () => {
   expect(links.isOpening(BOB)).toBe(false);
 });
 
-test("it is full with as many links as there may be, and names each member once", () => {
+test("the table is full at the link limit, and lists each ready member once", () => {
   const links = new LinkTable(OWN, 3);
   const [one, two] = [links.addOutbound(BOB, 5), links.addInbound(-1, 6)];
   links.setReady(one, BOB, 1);
@@ -156,8 +156,8 @@ test("it is full with as many links as there may be, and names each member once"
   expect(links.isFull).toBe(false);
 });
 
-test("both ends use the same of their links, in whatever order each is there", () => {
-  // Each link: which of the two opened it. Opened one after another, and ready in any order.
+test("both ends use the same link, in whatever order their links become ready", () => {
+  // For each link, which side opened it. Links open in sequence and become ready in any order.
   const openers = fc.array(fc.boolean(), { minLength: 1, maxLength: 5 });
   const scenario = openers.chain((list) => {
     const order = fc.shuffledSubarray([...list.keys()], { minLength: list.length });

@@ -13,7 +13,7 @@ import { LinkTable } from "./link-table.js";
 import { NeighbourLinks } from "./neighbour-links.js";
 
 const MEMBERS = 4;
-/** Late enough for the peer to be no newcomer. */
+/** Late enough that the peer is no longer a newcomer. */
 const START_MS = NEWCOMER_MS + LINK_PATIENCE_MS;
 
 let table: MembershipTable;
@@ -52,8 +52,8 @@ function theOpened(): string {
   return address;
 }
 
-describe("one link a second", () => {
-  test("is opened, however many are missing", () => {
+describe("the limit of one link per second", () => {
+  test("holds however many links are missing", () => {
     theOpened();
     overlay.maintain(START_MS + 999);
     expect(opened).toEqual([]);
@@ -61,7 +61,7 @@ describe("one link a second", () => {
     theOpened();
   });
 
-  test("does not count one to a member that then is suspected, or goes", () => {
+  test("does not count a link to a member that is then suspected or fails", () => {
     table.setSuspected(theOpened(), true);
     overlay.maintain(START_MS + 1);
     table.merge(nativeRecord(theOpened(), { status: "failed", expiresAt: 10_000 }));
@@ -69,7 +69,7 @@ describe("one link a second", () => {
     theOpened();
   });
 
-  test("counts one that was linked, whatever becomes of that member", () => {
+  test("counts an established link, whatever happens to its member", () => {
     const address = theOpened();
     overlay.onLinked(address);
     table.setSuspected(address, true);
@@ -78,7 +78,7 @@ describe("one link a second", () => {
   });
 });
 
-test("a neighbour's rest is over at the moment at which its link is due", () => {
+test("a neighbour's back-off ends exactly when its link is due", () => {
   const parts = loneParts();
   const { neighbourLinks } = parts;
   parts.table.merge(forged(ALICE));
@@ -88,7 +88,7 @@ test("a neighbour's rest is over at the moment at which its link is due", () => 
   expect(neighbourLinks.isResting(ALICE, neighbourLinks.dueAtMs)).toBe(false);
 });
 
-test("a neighbour is left to dial us only while it is a newcomer", () => {
+test("a peer waits for a neighbour to dial only while that neighbour is a newcomer", () => {
   const dialled = [NEWCOMER_MS - 1, NEWCOMER_MS].map((ageMs) => {
     const parts = loneParts();
     parts.table.merge(forged(ALICE, { generation: GENERATION + START_MS - ageMs }));

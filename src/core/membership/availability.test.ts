@@ -22,19 +22,19 @@ test.each<[Availability, Record<string, string>]>([
     { phase: "ready", health: "not-serving", reason: "full" },
     { "gossip.health": "not-serving full" },
   ],
-])("%j travels as %j", (availability, entries) => {
+])("%j is encoded as %j", (availability, entries) => {
   const { reason = "" } = availability;
   expect(availabilityEntries(availability, { phase: reason, health: reason })).toEqual(entries);
   expect(read(entries)).toStrictEqual(availability);
 });
 
-test("reports are read as they were written", () => {
+test("reports survive a round trip", () => {
   const reports = { "a:1": "failed", "[::1]:2": "ok" } as const;
   expect(read(reportEntries(Object.entries(reports))).reports).toEqual(reports);
   expect(reportEntries([])).toEqual({});
 });
 
-test("reports are bounded in number and bytes, those of others too", () => {
+test("reports are bounded in number and bytes, including those from other members", () => {
   const many = (host: string) =>
     Array.from({ length: 99 }, (_, port) => [`${host}:${port}`, "failed"] as const);
   const textOf = (host: string) =>

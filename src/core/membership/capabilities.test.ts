@@ -45,7 +45,7 @@ test("a member without requests owns keys only while a member of 070bc21 is live
   expect(capabilities.mayOwn(addressOf(1))).toBe(false);
 });
 
-test("topics and questions pass over members without the capability", () => {
+test("topics and questions skip members without the capability", () => {
   const { table, capabilities } = among(40);
   const others = [...capabilities.live().keys()];
   const far = others.find((address) => !table.neighbours().has(address));

@@ -61,7 +61,7 @@ type Told = { readonly status: RecordStatus; readonly incarnation?: number };
 const LIVE: Told = { status: "live" };
 const FAILED: Told = { status: "failed" };
 
-test("who failed before our eyes, and had left, is told of as having left", () => {
+test("a member that was reported as failed but had left is then reported as left", () => {
   const told = storyOf((_announcer, change) => {
     change(LIVE, FAILED);
     change(FAILED, { status: "left" });
@@ -76,7 +76,7 @@ describe("a suspicion", () => {
   const clear = (announcer: MemberEvents) =>
     announcer.onCleared(nativeRecord(ADDRESS, LIVE), "it answered");
 
-  test("is told of once, until it is over", () => {
+  test("is reported once until it is cleared", () => {
     const told = storyOf((announcer) => {
       suspect(announcer);
       suspect(announcer);
@@ -87,7 +87,7 @@ describe("a suspicion", () => {
     expect(told).toEqual(["member-suspected", "suspicion-cleared", "member-suspected"]);
   });
 
-  test("that the member refutes is over, and one that it does not is not", () => {
+  test("is cleared only when the member refutes it", () => {
     const told = storyOf((announcer, change) => {
       suspect(announcer);
       change(LIVE, LIVE);
@@ -97,7 +97,7 @@ describe("a suspicion", () => {
     expect(told).toEqual(["member-suspected", "suspicion-cleared"]);
   });
 
-  test("ends with the member", () => {
+  test("ends when the member fails", () => {
     const told = storyOf((announcer, change) => {
       suspect(announcer);
       change(LIVE, FAILED);
@@ -113,7 +113,7 @@ describe("a suspicion", () => {
   });
 });
 
-test("nothing is told of the leaving of a failed member that was dropped meanwhile", () => {
+test("no leave is reported for a failed member whose tombstone has expired", () => {
   const { table, effects } = loneParts();
   const failed = forged(ALICE, { status: "failed" });
   table.merge(forged(ALICE));

@@ -42,7 +42,7 @@ function isListed({ record, isUnreachable }: TableEntry): boolean {
   return record.status === "live" && !isUnreachable;
 }
 
-/** The neighbours of a member by a search among all. */
+/** The neighbours of a member, found by a full search. */
 function searchedAmongAll(table: MembershipTable, address: string): Set<string> {
   const listed = [...table.entries()].filter(isListed);
   const eligible = listed.filter((entry) => !entry.isSuspected && entry.address !== address);
@@ -97,8 +97,8 @@ function recordsUpTo(members: number): MemberRecord[] {
 }
 
 // Sizes around the end of the full mesh, and well beyond it.
-describe.each([2, 9, 11, 12, 40])("of %i members", (members) => {
-  test.each(["alone", "on a shared list"])("%s, all agrees after each step", (kind) => {
+describe.each([2, 9, 11, 12, 40])("a table of %i members", (members) => {
+  test.each(["alone", "on a shared list"])("stays consistent after each step (%s)", (kind) => {
     const base = kind === "alone" ? undefined : new NativeBase(recordsUpTo(members));
     const random = seededRandom(members);
     for (let run = 0; run < 4; run += 1) {
@@ -115,7 +115,7 @@ describe.each([2, 9, 11, 12, 40])("of %i members", (members) => {
     }
   });
 
-  test("with and without a shared list the same comes out", () => {
+  test("gives the same results with and without a shared list", () => {
     const records = recordsUpTo(members);
     const shared = newTable({ base: new NativeBase(records) });
     const alone = newTable();
@@ -134,7 +134,7 @@ describe.each([2, 9, 11, 12, 40])("of %i members", (members) => {
   });
 });
 
-test("a table on a shared list leaves that list, and the others on it, as they were", () => {
+test("a table on a shared list changes neither that list nor the other tables on it", () => {
   const base = new NativeBase(recordsUpTo(20));
   const [one, two] = [newTable({ base }), newTable({ base })];
   const untouched = two.records();
@@ -148,8 +148,8 @@ test("a table on a shared list leaves that list, and the others on it, as they w
   );
 });
 
-test("two members at one place of a ring are told apart by their addresses, on a shared list too", () => {
-  // Two addresses of one place on the first ring, and one just beside them.
+test("addresses break the tie between two members at one ring position, on a shared list too", () => {
+  // Two addresses with the same position on the first ring.
   const seen = new Map<number, number>();
   let twins: readonly [number, number] | undefined;
   for (let index = 1; twins === undefined; index += 1) {
@@ -171,7 +171,7 @@ test("two members at one place of a ring are told apart by their addresses, on a
   }
 });
 
-test("peers whose lists agree agree on who watches whom, whatever came to them in which order", () => {
+test("peers with equal lists compute the same watchers, in whatever order records arrived", () => {
   const random = seededRandom(5);
   const records = recordsUpTo(60).map((record) =>
     random() < 0.3 ? changed(record, random) : record,
@@ -197,8 +197,8 @@ test("peers whose lists agree agree on who watches whom, whatever came to them i
   expect(two.neighbours().has(first.address)).toBe(isNeighbour);
 });
 
-describe("what changes is told", () => {
-  test("with what was held and what is, listed or not", () => {
+describe("a change is reported", () => {
+  test("with the record and the listed flag, before and after", () => {
     const changes: TableChange[] = [];
     const table = newTable({ changes });
     changes.length = 0;
@@ -217,7 +217,7 @@ describe("what changes is told", () => {
     ]);
   });
 
-  test("when a member is out of reach, which no fingerprint shows, and when its record changes", () => {
+  test("when a member becomes unreachable, which the fingerprint ignores, and when its record changes", () => {
     const changes: TableChange[] = [];
     const table = newTable({ changes });
     const address = addressOf(1);
@@ -242,7 +242,7 @@ describe("limits", () => {
   const dead = (index: number, expiresAt: number) =>
     nativeRecord(addressOf(index), { status: "failed", expiresAt });
 
-  test("no more live members are listed than there may be, and those that are held change on", () => {
+  test("a full table rejects new live members, but still updates existing ones", () => {
     const table = newTable({ limits });
     for (let index = 1; index < 10; index += 1) table.merge(nativeRecord(addressOf(index)));
     expect([table.liveCount, table.isFull]).toEqual([5, true]);
@@ -256,7 +256,7 @@ describe("limits", () => {
     expectConsistent(table);
   });
 
-  test("one that comes back finds no room where others took its place", () => {
+  test("a returning member is rejected while the table is full", () => {
     const table = newTable({ limits });
     for (let index = 1; index < 5; index += 1) table.merge(nativeRecord(addressOf(index)));
     table.merge(dead(1, 100));
@@ -267,7 +267,7 @@ describe("limits", () => {
     expect(table.merge(nativeRecord(addressOf(1), { incarnation: 1 }))).toBeDefined();
   });
 
-  test("of too many that are dead those are forgotten that expire first, whatever their order", () => {
+  test("excess tombstones are evicted earliest expiry first, in whatever order they arrived", () => {
     const records = [dead(1, 130), dead(2, 110), dead(3, 120), dead(4, 110), dead(5, 130)];
     for (const order of [records, records.toReversed()]) {
       const table = newTable({ limits });
@@ -280,7 +280,7 @@ describe("limits", () => {
     }
   });
 
-  test("what was forgotten as too many is not learnt again, unless there is room", () => {
+  test("an evicted tombstone is not learnt again until there is room", () => {
     const table = newTable({ limits });
     for (const index of [1, 2, 3, 4, 5]) table.merge(dead(index, 100 + 10 * index));
     table.forgetExcess();
@@ -288,7 +288,7 @@ describe("limits", () => {
     expect(table.merge(dead(1, 110))).toBeUndefined();
     expect(table.merge(dead(6, 160))).toBeDefined();
     table.forgetExcess();
-    // The death of a live member is an update, and then it is one too many.
+    // The death of a live member is accepted as an update, and its tombstone exceeds the limit.
     table.merge(nativeRecord(addressOf(7)));
     expect(table.merge(dead(7, 90))).toBeDefined();
     table.forgetExcess();
@@ -298,7 +298,7 @@ describe("limits", () => {
     expectConsistent(table);
   });
 
-  test("which of many stay does not depend on what was there before", () => {
+  test("the choice of tombstones to keep does not depend on earlier evictions", () => {
     const table = newTable({ limits });
     for (const index of [4, 5, 6, 7]) table.merge(dead(index, 100));
     table.forgetExcess();
@@ -310,7 +310,7 @@ describe("limits", () => {
     expect(table.failed().sort()).toEqual([addressOf(2), addressOf(3), addressOf(4)]);
   });
 
-  test("what has expired is forgotten, and what has not is kept", () => {
+  test("expired tombstones are forgotten, and the others are kept", () => {
     const table = newTable();
     for (const record of [dead(1, 99), dead(2, 100), dead(3, 101)]) table.merge(record);
     table.merge(nativeRecord(addressOf(4)));
@@ -320,7 +320,7 @@ describe("limits", () => {
     expectConsistent(table);
   });
 
-  test("its owner is never forgotten, not even after it left", () => {
+  test("the table's owner is never forgotten, even after it left", () => {
     const table = newTable({ limits: { maxDeadMembers: 0 } });
     table.merge({ ...OWN, status: "left", expiresAt: 10 });
     table.forgetExpired(100);
@@ -329,7 +329,7 @@ describe("limits", () => {
   });
 });
 
-test("an address is new unless a live record of it is held", () => {
+test("an address is new unless the table holds a live record for it", () => {
   const parts = loneParts();
   parts.table.merge(forged(addressOf(2)));
   parts.table.merge(forged(addressOf(3), { status: "failed" }));

@@ -39,7 +39,7 @@ const INFOS: readonly Info[] = [
   [1, "", { k: "1" }],
   [1, "", { l: "0" }],
   [1, "", { k: "1", l: "0" }],
-  // The name counts before the metadata, by code units: capitals first, and no locale.
+  // The name is compared before the metadata, by code units: capitals first, and no locale.
   [1, "B", {}],
   [1, "a", {}],
   [1, "a", { k: "1" }],
@@ -77,7 +77,7 @@ function* pairs<Item>(items: readonly Item[]): Generator<readonly [lower: Item, 
 }
 
 describe("each case against every other", () => {
-  test("what became of a member", () => {
+  test("lives are ordered by incarnation, then status, then expiry", () => {
     for (const [index, life] of LIVES.entries()) {
       const record = recordOf(0, life, [0, "", {}]);
       const signs = LIVES.map((other) =>
@@ -87,7 +87,7 @@ describe("each case against every other", () => {
     }
   });
 
-  test("within one incarnation the newer life and the newer info are taken, each by itself", () => {
+  test("within one incarnation, the newer life and the newer info win independently", () => {
     for (const [life, newerLife] of pairs(LIVES)) {
       if (life[0] !== newerLife[0]) continue;
       for (const [info, newerInfo] of pairs(INFOS)) {
@@ -104,7 +104,7 @@ describe("each case against every other", () => {
     }
   });
 
-  test("a later incarnation replaces all of an earlier one", () => {
+  test("a later incarnation replaces an earlier one entirely", () => {
     for (const [life, newerLife] of pairs(LIVES)) {
       if (life[0] === newerLife[0]) continue;
       for (const [info, newerInfo] of pairs(INFOS)) {
@@ -115,7 +115,7 @@ describe("each case against every other", () => {
     }
   });
 
-  test("a later boot replaces all of an earlier one, its declaration and its higher counters too", () => {
+  test("a later boot replaces an earlier one entirely, including its declaration and higher counters", () => {
     for (const [earlier, later] of pairs(GENERATIONS)) {
       if (earlier === later) continue;
       for (const [life, higherLife] of pairs(LIVES)) {
@@ -130,7 +130,7 @@ describe("each case against every other", () => {
   });
 });
 
-test("records are the same when neither has anything newer, and only then", () => {
+test("two records are the same exactly when all their fields are equal", () => {
   fc.assert(
     fc.property(recordsOfOne, recordsOfOne, (a, b) => {
       const copy = { ...a, metadata: new Map([...a.metadata].reverse()) };
@@ -182,7 +182,7 @@ describe("merging", () => {
     );
   });
 
-  test("is idempotent, and tells by identity that nothing is new", () => {
+  test("is idempotent, and returns the same object if nothing is new", () => {
     fc.assert(
       fc.property(recordsOfOne, recordsOfOne, (a, b) => {
         expect(mergeRecords(a, { ...a })).toBe(a);
@@ -194,7 +194,7 @@ describe("merging", () => {
     );
   });
 
-  test("never takes anything back", () => {
+  test("never moves a record backwards", () => {
     fc.assert(
       fc.property(recordsOfOne, recordsOfOne, (a, b) => {
         const merged = mergeRecords(a, b);
@@ -207,7 +207,7 @@ describe("merging", () => {
     );
   });
 
-  test("leaves nothing but the name of a member that is dead", () => {
+  test("keeps no metadata for a dead member", () => {
     fc.assert(
       fc.property(recordsOfOne, recordsOfOne, (a, b) => {
         const merged = mergeRecords(a, b);
@@ -217,7 +217,7 @@ describe("merging", () => {
     );
   });
 
-  test("gives the same whatever the order of arrival", () => {
+  test("gives the same result in any order of arrival", () => {
     const shuffled = fc
       .array(recordsOfOne, { minLength: 1, maxLength: 8 })
       .chain((list) =>

@@ -26,7 +26,7 @@ function full(): { lone: LoneNode; liar: ReturnType<LoneNode["meets"]> } {
   return { lone, liar };
 }
 
-test("beyond it, a member with no more than its share is listed, and one with more is not", () => {
+test("once the first-come half is used up, a new member is listed only if it fits its share", () => {
   const { lone, liar } = full();
   liar.tells(forged(addressOf(13), { metadata: metadataOf(SHARE_BYTES + 1) }));
   expect(lone.core.lists(addressOf(13))).toBe(false);
@@ -36,7 +36,7 @@ test("beyond it, a member with no more than its share is listed, and one with mo
   expect(lone.core.lists(addressOf(15))).toBe(true);
 });
 
-test("it is told once, as an event and in the health", () => {
+test("a full budget is reported once, as an event and as a health warning", () => {
   const { lone, liar } = full();
   for (const index of [13, 14]) {
     liar.tells(forged(addressOf(index), { metadata: metadataOf(2 * SHARE_BYTES) }));
@@ -46,7 +46,7 @@ test("it is told once, as an event and in the health", () => {
   expect(lone.core.warnings(lone.now)).toEqual([expect.stringContaining("maxMetadataOfAllBytes")]);
 });
 
-test("a member that takes no more than before can still change, and come back", () => {
+test("a member can still change and rejoin if its metadata does not grow", () => {
   const { lone, liar } = full();
   const metadata = metadataOf(6 * SHARE_BYTES);
   liar.tells(forged(addressOf(11), { metadata, version: 2, name: "changed", incarnation: 1 }));
@@ -55,7 +55,7 @@ test("a member that takes no more than before can still change, and come back", 
   expect(lone.record(addressOf(11))?.version).toBe(2);
 });
 
-test("room that a member gives up is there for others", () => {
+test("space that a member frees is available to others", () => {
   const { lone, liar } = full();
   liar.tells(forged(addressOf(11), { version: 2 }));
   liar.tells(forged(addressOf(13), { metadata: metadataOf(6 * SHARE_BYTES) }));

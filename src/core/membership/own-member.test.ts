@@ -51,7 +51,7 @@ function infoOf({ name, metadata }: MemberRecord): PeerInfo {
 }
 
 describe("a write", () => {
-  test("holds just what was written, in a version one higher", () => {
+  test("stores exactly the given info, and raises the version by one", () => {
     fc.assert(
       fc.property(fc.array(infos, { minLength: 2, maxLength: 5 }), (list) => {
         const [first, writes] = written(list);
@@ -78,7 +78,7 @@ describe("a write", () => {
     ]);
   });
 
-  test("beyond the last version begins a new boot, and is sent whole", () => {
+  test("past the maximum version starts a new generation, and is sent whole", () => {
     const own = {
       ...nativeRecord(ADDRESS, { version: MAX_COUNTER, metadata: { k: "1" } }),
       incarnation: 3,
@@ -92,8 +92,8 @@ describe("a write", () => {
   });
 });
 
-describe("what was sent", () => {
-  test("makes the owner's record of the one that it builds on", () => {
+describe("a sent record", () => {
+  test("rebuilds the owner's record from its base version", () => {
     fc.assert(
       fc.property(fc.array(infos, { minLength: 2, maxLength: 5 }), (list) => {
         const [first, writes] = written(list);
@@ -107,14 +107,14 @@ describe("what was sent", () => {
     );
   });
 
-  test("after version 0 is whole, since 0 says just that", () => {
+  test("is whole after version 0, because a sinceVersion of 0 means a whole record", () => {
     const own = firstRecord(ADDRESS, { name: "a", metadata: { k: "1", l: "1" } }, 1_000, 0);
     const { record, sent } = writeInfo(own, { name: "b", metadata: { k: "1", l: "2" } });
     expect(sent.sinceVersion).toBe(0);
     for (const held of [undefined, own]) expect(completedRecord(sent, held)).toMatchObject(record);
   });
 
-  test("makes nothing of an older one, of one of another boot, and of none", () => {
+  test("cannot be completed from an older record, another boot's record or no record", () => {
     const [first, writes] = written([{ name: "a" }, { name: "b" }, { name: "c" }]);
     const [second, third] = writes;
     if (second === undefined || third === undefined) throw new Error("two were written");
@@ -127,7 +127,7 @@ describe("what was sent", () => {
     expect(completedRecord(third.sent, second.record)).toEqual(third.record);
   });
 
-  test("never takes back what is held of a later version, but tells of a later incarnation", () => {
+  test("never reverts a later version, but still carries a later incarnation", () => {
     const [, writes] = written([{ name: "a" }, { name: "b", metadata: { k: "1" } }, { name: "c" }]);
     const [second, third] = writes;
     if (second === undefined || third === undefined) throw new Error("two were written");
@@ -136,7 +136,7 @@ describe("what was sent", () => {
     expect(completedRecord(sent, later)).toEqual({ ...later, incarnation: 2 });
   });
 
-  test("is no record yet where a tombstone is held that it beats, and is beaten by any other", () => {
+  test("cannot be completed from a tombstone that it beats, and does not revive any other", () => {
     const [, writes] = written([{ name: "a" }, { name: "b", metadata: { k: "1" } }, { name: "c" }]);
     const [second, third] = writes;
     if (second === undefined || third === undefined) throw new Error("two were written");
@@ -146,7 +146,7 @@ describe("what was sent", () => {
     expect(mergeRecords(dead, beaten)).toEqual({ ...dead, name: "c", version: third.sent.version });
   });
 
-  test("while others hold its owner as dead is whole, since they kept nothing to build on", () => {
+  test("is whole while its owner is held as dead, because a tombstone is no base for a delta", () => {
     const own = nativeRecord(ADDRESS, { version: 3, metadata: { k: "1", l: "1" } });
     const subject = { ...own, status: "failed" as const, expiresAt: 100 };
     const { record, sent } = writeInfo(subject, { name: "b", metadata: { k: "1" } });
@@ -154,7 +154,7 @@ describe("what was sent", () => {
     expect([...record.metadata.keys()]).toEqual(["k"]);
   });
 
-  test("whole needs nothing, and is what it says", () => {
+  test("that is whole needs no base", () => {
     const record = nativeRecord(ADDRESS, { version: 3, metadata: { k: "1" } });
     const whole = wholeRecord(record);
     expect(wholeRecord(record)).toBe(whole);
@@ -165,15 +165,15 @@ describe("what was sent", () => {
   });
 });
 
-describe("rising above what is said of us", () => {
+describe("refuting a claim about ourselves", () => {
   const own = nativeRecord(ADDRESS, { generation: 1_000, incarnation: 2, version: 5, name: "me" });
 
   test.each<[string, Partial<MemberRecord>]>([
-    ["our own words", {}],
+    ["our own record", {}],
     ["an older version", { version: 4, name: "old" }],
     ["an older declaration", { incarnation: 1, status: "failed", expiresAt: 100 }],
-    ["whatever was said of an earlier boot", { generation: 999, incarnation: 9, version: 9 }],
-  ])("%s needs no answer", (_, claim) => {
+    ["any claim about an earlier boot", { generation: 999, incarnation: 9, version: 9 }],
+  ])("%s needs no refutation", (_, claim) => {
     expect(risenAbove(own, { ...own, ...claim })).toBeUndefined();
   });
 
@@ -181,14 +181,22 @@ describe("rising above what is said of us", () => {
     ["a declaration", { status: "failed", expiresAt: 100 }, { incarnation: 3 }],
     ["a later incarnation", { incarnation: 7 }, { incarnation: 8 }],
     ["a later version", { version: 9, name: "other" }, { version: 10 }],
-    ["other words in the same version", { name: "other" }, { version: 6 }],
-    ["both", { status: "left", expiresAt: 9, version: 6 }, { incarnation: 3, version: 7 }],
+    ["another name at the same version", { name: "other" }, { version: 6 }],
+    [
+      "a declaration with a later version",
+      { status: "left", expiresAt: 9, version: 6 },
+      { incarnation: 3, version: 7 },
+    ],
     ["a later boot", { generation: 2_000, incarnation: 9 }, { generation: 2_001, incarnation: 0 }],
-    // The last ones that are believed are answered with a new boot.
-    ["the last version", { version: MAX_COUNTER }, { generation: 1_001, incarnation: 0 }],
-    ["the last incarnation", { incarnation: MAX_COUNTER }, { generation: 1_001, incarnation: 0 }],
-    ["the one before", { version: MAX_COUNTER - 1 }, { version: MAX_COUNTER }],
-  ])("%s is risen above", (_, claim, expected) => {
+    // A claim at the maximum counter is refuted with a new generation.
+    ["the maximum version", { version: MAX_COUNTER }, { generation: 1_001, incarnation: 0 }],
+    [
+      "the maximum incarnation",
+      { incarnation: MAX_COUNTER },
+      { generation: 1_001, incarnation: 0 },
+    ],
+    ["the version just below the maximum", { version: MAX_COUNTER - 1 }, { version: MAX_COUNTER }],
+  ])("%s is refuted", (_, claim, expected) => {
     const said = { ...own, ...claim };
     const risen = risenAbove(own, said);
     expect(risen).toEqual({ ...own, ...expected });
@@ -196,7 +204,7 @@ describe("rising above what is said of us", () => {
     expect(mergeRecords(said, risen ?? own)).toEqual(risen);
   });
 
-  test("whatever is said, all come to hold what we answer", () => {
+  test("our refutation wins the merge against any claim", () => {
     const claims = fc.record({
       generation: fc.constantFrom(999, 1_000, 1_001),
       incarnation: fc.constantFrom(1, 2, 3, MAX_COUNTER),

@@ -6,7 +6,7 @@ import { PeerStatistics } from "./peer-statistics.js";
 const A = "10.0.0.1:7946";
 const B = "10.0.0.2:7946";
 
-test("who was there from the beginning is known since then", () => {
+test("an initial member is known since the start time", () => {
   expect(new PeerStatistics(7).of(A)).toEqual({
     knownSinceMs: 7,
     changedAtMs: 7,
@@ -15,7 +15,7 @@ test("who was there from the beginning is known since then", () => {
   });
 });
 
-test("a newcomer is known since it came, and what is learnt later is a change", () => {
+test("a newcomer is known since it joined, and later updates count as changes", () => {
   const known = new PeerStatistics(0);
   known.onChange(A, false, true, 10);
   known.onChange(A, true, true, 15);
@@ -24,7 +24,7 @@ test("a newcomer is known since it came, and what is learnt later is a change", 
   expect(known.of(B)).toMatchObject({ knownSinceMs: 0, changedAtMs: 20 });
 });
 
-test("who was a member before, and not in between, is known anew", () => {
+test("a member that rejoins starts with fresh statistics", () => {
   const known = new PeerStatistics(0);
   known.onChange(A, false, true, 10);
   known.onAnswered(A, 3, true);
@@ -33,7 +33,7 @@ test("who was a member before, and not in between, is known anew", () => {
   expect(known.of(A)).toMatchObject({ knownSinceMs: 30, roundTripMs: undefined });
 });
 
-test("the latest answer counts; what was not measured leaves the round trip as it was", () => {
+test("the latest answer counts, and an unmeasured one keeps the previous round-trip time", () => {
   const known = new PeerStatistics(0);
   known.onAnswered(A, 3, true);
   known.onAnswered(A, undefined, true);
@@ -46,7 +46,7 @@ test("the latest answer counts; what was not measured leaves the round trip as i
   expect(known.roundTrips.figures).toMatchObject({ count: 3, sumMs: 907 });
 });
 
-test("who is no member any more is forgotten, and the others are not", () => {
+test("pruning forgets former members and keeps the others", () => {
   const known = new PeerStatistics(0);
   known.onAnswered(A, 3, true);
   known.onAnswered(B, 4, true);

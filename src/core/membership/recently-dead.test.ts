@@ -13,20 +13,20 @@ function deadAt(nowMs: number, limit = 10): RecentlyDead {
   return boots;
 }
 
-describe("a record of a member that went", () => {
+describe("a record, compared with a boot that ended", () => {
   test.each([
     ["the same boot", DEAD, true],
-    ["what it was before it refuted something", { ...DEAD, incarnation: 1 }, true],
-    ["what it said since, to refute that", { ...DEAD, incarnation: 3 }, false],
+    ["an earlier incarnation", { ...DEAD, incarnation: 1 }, true],
+    ["a later incarnation", { ...DEAD, incarnation: 3 }, false],
     ["an earlier boot", { ...DEAD, generation: 99, incarnation: 9 }, true],
     ["a later boot", { ...DEAD, generation: 101, incarnation: 0 }, false],
     ["another member", { ...DEAD, address: "10.0.0.2:7946" }, false],
-  ])("is from before that or not: %s", (_, record, isBefore) => {
+  ])("is classed as before or after the end: %s", (_, record, isBefore) => {
     expect(deadAt(0).isBeforeEnd(record)).toBe(isBefore);
   });
 });
 
-test("a boot is forgotten once its time is over", () => {
+test("a boot is forgotten when its retention time ends", () => {
   const boots = deadAt(0);
   boots.forgetDue(LASTING_MS - 1);
   expect(boots.isBeforeEnd(DEAD)).toBe(true);
@@ -34,14 +34,14 @@ test("a boot is forgotten once its time is over", () => {
   expect(boots.isBeforeEnd(DEAD)).toBe(false);
 });
 
-test("a boot that went again counts from then on", () => {
+test("the retention time restarts when a boot ends again", () => {
   const boots = deadAt(0);
   boots.add(DEAD, LASTING_MS / 2);
   boots.forgetDue(LASTING_MS);
   expect(boots.isBeforeEnd(DEAD)).toBe(true);
 });
 
-test("there are no more than may be, and the first ones go", () => {
+test("over the limit, the oldest boots are evicted", () => {
   const boots = deadAt(0, 2);
   for (const address of ["10.0.0.2:7946", "10.0.0.3:7946"]) boots.add({ ...DEAD, address }, 1);
   expect(boots.isBeforeEnd(DEAD)).toBe(false);

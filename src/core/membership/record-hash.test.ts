@@ -15,7 +15,7 @@ function lanesOf(record: MemberRecord): string {
   return hashOf(record).lanes.join();
 }
 
-test("equal records have equal hashes, and others have others, but for when they are forgotten", () => {
+test("two records have the same hash exactly when they are equal, ignoring expiry", () => {
   fc.assert(
     fc.property(recordsOfOne, recordsOfOne, (a, b) => {
       const copy = { ...a, expiresAt: 7, metadata: new Map([...a.metadata].reverse()) };
@@ -27,7 +27,7 @@ test("equal records have equal hashes, and others have others, but for when they
   );
 });
 
-describe("a difference shows", () => {
+describe("the hash detects a difference", () => {
   const record = nativeRecord(ADDRESS, { version: 1, name: "a", metadata: { k: "01" } });
 
   test.each<[string, MemberRecord]>([
@@ -61,7 +61,7 @@ test("the order of the keys does not matter", () => {
   expect(lanesOf({ ...record, metadata })).toBe(lanesOf(record));
 });
 
-test("the hash is that of earlier versions: as if the info was one text of JSON", () => {
+test("the hash matches earlier releases, which hashed the info as one JSON text", () => {
   const record = nativeRecord(ADDRESS, {
     name: 'a"',
     metadata: { l: Uint8Array.of(1, 255), k: "ä" },
@@ -70,13 +70,13 @@ test("the hash is that of earlier versions: as if the info was one text of JSON"
   expect(lanesOf(record)).toBe(hashLanes(text).join());
 });
 
-test("metadata counts for its bytes, and each key for what it takes once it is read", () => {
+test("metadata is charged for its bytes plus a fixed cost per key", () => {
   const record = nativeRecord(ADDRESS, { metadata: { one: "1", two: Uint8Array.of(1, 2) } });
   expect(hashOf(record).payloadBytes).toBe(2 * KEY_COST_BYTES + 9);
   expect(hashOf(nativeRecord(ADDRESS)).payloadBytes).toBe(0);
 });
 
-test("hashes of records that hardly differ collide no more often than chance has it", () => {
+test("hashes of similar records collide no more often than by chance", () => {
   const lanes = [new Set<number>(), new Set<number>(), new Set<number>(), new Set<number>()];
   const [names, checks] = [new Set<string>(), new Set<number>()];
   const [addresses, versions] = [400, 250];
@@ -89,7 +89,7 @@ test("hashes of records that hardly differ collide no more often than chance has
     names.add(`${hashed.item.high}:${hashed.item.low}`);
     checks.add(hashed.item.check);
   }
-  // Of n even 32-bit hashes n^2 / 2^33 pairs collide: here one or two; 15 is far beyond chance.
+  // Among n uniform 32-bit hashes, n^2 / 2^33 pairs collide: here one or two. 15 is far beyond chance.
   for (const values of [...lanes, checks]) expect(records - values.size).toBeLessThan(15);
   expect(names.size).toBe(records);
 });

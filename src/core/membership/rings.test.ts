@@ -37,7 +37,7 @@ function nearest(around: RingMember, members: readonly RingMember[]): Set<string
   return found;
 }
 
-/** Few places, and the ends of the range, so that members share some. */
+/** Few positions, including the ends of the range, so that members collide. */
 const places = fc.constantFrom(0, 1, 2, 2 ** 31, 2 ** 32 - 2, 2 ** 32 - 1);
 const members = fc.uniqueArray(
   fc
@@ -47,7 +47,7 @@ const members = fc.uniqueArray(
 );
 
 describe("a search", () => {
-  test("finds the nearest on both sides of each ring, in whatever order they are offered", () => {
+  test("finds the nearest member on both sides of each ring, in any order of offers", () => {
     fc.assert(
       fc.property(members, ([around, ...others]) => {
         if (around === undefined) throw new Error("there is one");
@@ -59,7 +59,7 @@ describe("a search", () => {
     );
   });
 
-  test("tells of each that is offered whether it is nearer", () => {
+  test("reports whether each offered member is nearer", () => {
     const around = memberAt("a", [10, 10, 10, 10]);
     const search = new NeighbourSearch(around);
     expect(search.offer(around)).toBe(false);
@@ -70,7 +70,7 @@ describe("a search", () => {
     expect(search.addresses).toEqual(new Set(["b", "c", "e"]));
   });
 
-  test("on one ring only leaves the others alone", () => {
+  test("applies an offer for one ring to that ring only", () => {
     const search = new NeighbourSearch(memberAt("a", [10, 10, 10, 10]));
     search.offerOn(2, memberAt("b", [11, 11, 11, 11]));
     search.offer(memberAt("c", [12, 12, 12, 12]));
@@ -80,7 +80,7 @@ describe("a search", () => {
   });
 });
 
-test("each ring has another order, and an address stands where it stands everywhere", () => {
+test("each ring has a different order, and an address always has the same positions", () => {
   expect(ringPositions(addressOf(1))).toEqual(ringPositions(addressOf(1)));
   const orders = Array.from({ length: RING_COUNT }, (_, ring) => {
     const position = (index: number) => ringPositions(addressOf(index))[ring] ?? 0;
@@ -91,9 +91,9 @@ test("each ring has another order, and an address stands where it stands everywh
   expect(new Set(orders).size).toBe(RING_COUNT);
 });
 
-test("a thousand members have some eight neighbours each, and reach each other in a few steps", () => {
+test("a thousand members have about eight neighbours each, and reach each other in a few hops", () => {
   const all = Array.from({ length: 1_000 }, (_, index) => memberOf(index));
-  // Sorted once for each ring: the neighbours are the two next to one.
+  // Sort once per ring: a member's neighbours are the two adjacent members.
   const neighbours = new Map(all.map(({ address }) => [address, new Set<string>()]));
   for (let ring = 0; ring < RING_COUNT; ring += 1) {
     const order = all.toSorted((a, b) => (a.positions[ring] ?? 0) - (b.positions[ring] ?? 0));

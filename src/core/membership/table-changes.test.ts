@@ -13,7 +13,7 @@ test("a link is probed when its member restarts, and not when it only changes", 
   expect(framesOn(parts, link)).toMatchObject([{ type: "probe" }]);
 });
 
-test("a failed member that had answered is looked for, also without room for its tombstone", () => {
+test("a failed member that had answered is redialled, even without room for its tombstone", () => {
   const lone = new LoneNode({ limits: { maxDeadMembers: 0 } });
   const member = lone.meets(ALICE);
   member.tells(forged(ALICE));

@@ -25,7 +25,7 @@ function forgotten(tombstones: Tombstones): string[] {
   return addresses;
 }
 
-test("tombstones are forgotten as they expire, and by address where they expire at once", () => {
+test("tombstones are evicted in order of expiry, then of address", () => {
   const tombstones = new Tombstones();
   for (const [address, expiresAt] of [
     ["c", 5],
@@ -42,7 +42,7 @@ test("tombstones are forgotten as they expire, and by address where they expire 
   expect(tombstones.size).toBe(0);
 });
 
-test("a tombstone takes the place of the one that was held of its address", () => {
+test("a tombstone replaces the previous one for its address", () => {
   const tombstones = new Tombstones();
   for (const expiresAt of [5, 9, 2]) tombstones.set(dead("a", expiresAt));
   tombstones.set(dead("b", 4));

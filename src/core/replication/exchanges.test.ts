@@ -49,7 +49,7 @@ function expectEqual({ one, two }: ExchangePair): void {
   expect(sorted(two)).toEqual(sorted(one));
 }
 
-describe("whatever the lists differ in, one exchange makes them equal", () => {
+describe("one exchange makes two lists equal", () => {
   test.each([
     [1, 20],
     [10, 20],
@@ -57,14 +57,14 @@ describe("whatever the lists differ in, one exchange makes them equal", () => {
     [100, 5],
     [300, 3],
     [900, 2],
-  ])("%i records of a thousand", (count, runs) => {
+  ])("when %i of a thousand records differ", (count, runs) => {
     for (let run = 0; run < runs; run += 1) {
       const pair = newPair();
       const random = seededRandom(1_000 * run + count);
       fill(pair.one, MEMBERS);
       fill(pair.two, MEMBERS);
       differ(pair, count, random);
-      // Members that only one of both has heard of.
+      // Members that only one side knows.
       const newcomers = Math.min(20, count);
       for (let index = 0; index < newcomers; index += 1) {
         const side = random() < 0.5 ? pair.one : pair.two;
@@ -77,7 +77,7 @@ describe("whatever the lists differ in, one exchange makes them equal", () => {
     }
   });
 
-  test("also where each side knows better in another respect", () => {
+  test("when each side has a newer part of the same record", () => {
     const pair = newPair();
     fill(pair.one, 20);
     fill(pair.two, 20);
@@ -90,7 +90,7 @@ describe("whatever the lists differ in, one exchange makes them equal", () => {
     expect(pair.two.table.get(held.address)?.record).toMatchObject(both);
   });
 
-  test("when one knows nobody but itself, in whichever direction", () => {
+  test("when either side knows only itself", () => {
     for (const joins of ["one", "two"] as const) {
       const pair = newPair();
       fill(joins === "one" ? pair.two : pair.one, MEMBERS);
@@ -101,7 +101,7 @@ describe("whatever the lists differ in, one exchange makes them equal", () => {
     }
   });
 
-  test("also when something changes on either side meanwhile: with the next one", () => {
+  test("or the next one does, if records change during the exchange", () => {
     const pair = newPair();
     fill(pair.one, 50);
     fill(pair.two, 50);
@@ -121,8 +121,8 @@ describe("whatever the lists differ in, one exchange makes them equal", () => {
   });
 });
 
-describe("as few messages as it takes", () => {
-  test("equal lists end with the answer, and so does a probe that only asks for one", () => {
+describe("an exchange uses the fewest messages", () => {
+  test("it ends with the answer if the lists are equal or the probe has no fingerprint", () => {
     const pair = newPair();
     fill(pair.one, MEMBERS);
     fill(pair.two, MEMBERS);
@@ -133,7 +133,7 @@ describe("as few messages as it takes", () => {
     expect(pair.two.counters.differencesFound).toBe(0);
   });
 
-  test("what only the beginner has goes at once, and what the other has is asked for", () => {
+  test("the initiator sends its extra records at once, and requests those that it lacks", () => {
     const pair = newPair();
     fill(pair.one, MEMBERS);
     fill(pair.two, MEMBERS);
@@ -144,7 +144,7 @@ describe("as few messages as it takes", () => {
     expect(frames).toEqual(["probe", "different", "records-request", "records"]);
   });
 
-  test("a larger difference takes more symbols, and one larger still the whole list", () => {
+  test("a larger difference needs more symbols, and a very large one needs the whole list", () => {
     const pair = newPair();
     fill(pair.one, MEMBERS);
     fill(pair.two, MEMBERS);
@@ -162,14 +162,14 @@ describe("as few messages as it takes", () => {
   });
 });
 
-describe("what the other side lacked as it answered", () => {
+describe("a record that the responder lacked when it answered", () => {
   function answered(isChanged: boolean): readonly string[] {
     const { one, two } = newPair();
     for (const side of [one, two]) fill(side, 20);
     const update = nativeRecord(addressOf(5), { version: 2 });
     one.table.merge(update);
     two.receive({ type: "probe", seq: 7, fingerprint: one.table.fingerprint }, NOW);
-    // A rumor overtakes the exchange: the other side has it by now.
+    // A rumor overtakes the exchange, so the responder now has the record.
     if (isChanged) two.table.merge(update);
     for (const frame of two.sent.splice(0)) one.receive(frame, NOW);
     for (const frame of one.sent.splice(0)) two.receive(frame, NOW);
@@ -179,14 +179,14 @@ describe("what the other side lacked as it answered", () => {
     );
   }
 
-  test("is given to it, unless it holds nothing more of what it held then", () => {
+  test("is sent, unless the responder's own copy has changed since", () => {
     expect(answered(false)).toEqual([addressOf(5)]);
     expect(answered(true)).toEqual([]);
   });
 });
 
 describe("a busy peer", () => {
-  test("names a few live others in place of one list too many, until it has time again", () => {
+  test("suggests a few live members instead of sending its list, until its budget recovers", () => {
     const pair = newPair();
     fill(pair.two, 20_000);
     for (let index = 2; index < 10_000; index += 1) {
@@ -215,7 +215,7 @@ describe("a busy peer", () => {
     expect(ask(NOW + 1_000).comparison.type).toBe("whole-list");
   });
 
-  test("sends only so many bytes of lists in a second, also to who asks for all records at once", () => {
+  test("limits the list bytes that it sends per second, even for requests for all records", () => {
     const { two } = newPair();
     const metadata = { text: "x".repeat(60_000) };
     for (let index = 2; index < 102; index += 1) {
@@ -232,7 +232,7 @@ describe("a busy peer", () => {
   });
 });
 
-describe("one exchange at a time is held on a link", () => {
+describe("a link carries one exchange at a time", () => {
   function begun(): ExchangePair {
     const pair = newPair();
     fill(pair.one, 20);
@@ -244,7 +244,7 @@ describe("one exchange at a time is held on a link", () => {
     return pair;
   }
 
-  test("until it is settled, took too long, or the link is gone", () => {
+  test("the exchange lasts until it completes, times out or loses its link", () => {
     const { one } = begun();
     expect(one.exchanges.isBusy(one.link, NOW + SETTLED_MS - 1)).toBe(true);
     expect(one.exchanges.isBusy(one.link, NOW + SETTLED_MS)).toBe(false);
@@ -253,7 +253,7 @@ describe("one exchange at a time is held on a link", () => {
     expect(other.exchanges.isBusy(other.link, NOW)).toBe(false);
   });
 
-  test("and records of another do not end it, but are taken in", () => {
+  test("records of another exchange are merged, but do not end the current one", () => {
     const { one } = begun();
     const record = nativeRecord(addressOf(30));
     one.receive({ type: "records", seq: 0, records: [record], last: true }, NOW);
@@ -269,7 +269,7 @@ describe("one exchange at a time is held on a link", () => {
   });
 });
 
-test("forged symbols, however many, are answered with a request for the whole list at worst", () => {
+test("any number of forged symbols causes at worst a request for the whole list", () => {
   const { one } = newPair();
   fill(one, 50);
   const forged = Array.from({ length: 100_000 }, (_, index) => ({

@@ -17,7 +17,7 @@ test("an empty list is one empty frame", () => {
   expect([...frameBatches(MEMBER_KIND, [], 8)]).toEqual([{ begin: 0, end: 0 }]);
 });
 
-test("any list is cut so that each frame has room for more than one record only where they fit", () => {
+test("batches cover the list, and only a single record may exceed the frame size", () => {
   const sizes = fc.array(fc.integer({ min: 0, max: 40_000 }), { maxLength: 40 });
   fc.assert(
     fc.property(sizes, fc.integer({ min: 1, max: 9 }), (bytes, most) => {
@@ -39,7 +39,7 @@ test("any list is cut so that each frame has room for more than one record only 
   );
 });
 
-test("text in metadata is reckoned at no less than its bytes in UTF-8", () => {
+test("the size estimate of metadata text is at least its UTF-8 length", () => {
   expect(
     mostBytesOf(nativeRecord("a:1", { metadata: { text: "€".repeat(1_000) } })),
   ).toBeGreaterThan(3_000);

@@ -1,4 +1,4 @@
-// Replication with a kind that is no member record: sets of bits, merged by union.
+// Replication of entries other than member records: sets of bits, merged by union.
 
 import fc from "fast-check";
 import { expect, test } from "vitest";

@@ -32,7 +32,7 @@ function take(
   return taken;
 }
 
-test("each goes to all neighbours but the one that it came from, and then to none any more", () => {
+test("a rumor is sent once to every neighbour except its sender", () => {
   const queue = new RumorQueue<SentRecord>(MEMBER_KIND, 10);
   queue.add(rumor(1), undefined, false, NOW);
   queue.add(rumor(2), ALICE, false, NOW);
@@ -43,7 +43,7 @@ test("each goes to all neighbours but the one that it came from, and then to non
   expect(take(queue, [ALICE, BOB])).toEqual({});
 });
 
-test("one that a neighbour told us of meanwhile does not go back there", () => {
+test("a queued rumor is not sent to a neighbour that has meanwhile sent it to us", () => {
   const queue = new RumorQueue<SentRecord>(MEMBER_KIND, 10);
   queue.add(rumor(1), ALICE, false, NOW);
   queue.noteKnown(addressOf(1), BOB);
@@ -51,7 +51,7 @@ test("one that a neighbour told us of meanwhile does not go back there", () => {
   expect(Object.keys(take(queue, [ALICE, BOB, CAROL]))).toEqual([CAROL]);
 });
 
-test("an update of the same member takes the place of what waits, and goes to those again who knew that", () => {
+test("an update replaces the member's queued rumor, and also goes to neighbours that knew the old one", () => {
   const queue = new RumorQueue<SentRecord>(MEMBER_KIND, 10);
   queue.add(rumor(1, 1), ALICE, false, NOW);
   expect(queue.waiting(addressOf(1))?.version).toBe(1);
@@ -61,10 +61,10 @@ test("an update of the same member takes the place of what waits, and goes to th
   expect(take(queue, [ALICE, BOB])).toEqual({ [ALICE]: [`${addressOf(1)} 2`] });
 });
 
-test("when too many wait, the oldest is left to the exchanges", () => {
+test("a full queue drops its oldest rumor and leaves it to the exchanges", () => {
   const queue = new RumorQueue<SentRecord>(MEMBER_KIND, 3);
   for (const index of [1, 2, 3]) queue.add(rumor(index), undefined, false, NOW);
-  // An update makes a rumor the youngest.
+  // An update makes a rumor the newest.
   queue.add(rumor(1, 2), undefined, false, NOW);
   queue.add(rumor(4), undefined, false, NOW);
   expect(queue.size).toBe(3);
@@ -72,7 +72,7 @@ test("when too many wait, the oldest is left to the exchanges", () => {
   expect(take(queue, [ALICE])).toEqual({ [ALICE]: left });
 });
 
-test("failure reports go apart from the rest", () => {
+test("failure reports are sent in a separate batch", () => {
   const queue = new RumorQueue<SentRecord>(MEMBER_KIND, 10);
   queue.add(rumor(1), ALICE, true, NOW);
   queue.add(rumor(2), ALICE, false, NOW);
@@ -85,15 +85,15 @@ test("failure reports go apart from the rest", () => {
   ]);
 });
 
-describe("the time to send", () => {
-  test("is at once when nothing was sent just before", () => {
+describe("a flush", () => {
+  test("is due at once if nothing was sent recently", () => {
     const queue = new RumorQueue<SentRecord>(MEMBER_KIND, 10);
     expect(queue.flushAtMs).toBeUndefined();
     queue.add(rumor(1), undefined, false, NOW);
     expect(queue.flushAtMs).toBe(NOW);
   });
 
-  test("is two milliseconds after the last one, and does not move with what comes in", () => {
+  test("is due 2 ms after the previous one, and new rumors do not postpone it", () => {
     const queue = new RumorQueue<SentRecord>(MEMBER_KIND, 10);
     queue.add(rumor(1), undefined, false, NOW);
     take(queue, [ALICE], NOW);
@@ -106,7 +106,7 @@ describe("the time to send", () => {
     expect(queue.flushAtMs).toBe(NOW + 3 * FLUSH_MS);
   });
 
-  test("is over also when there is nobody to send to", () => {
+  test("empties the queue even if there are no neighbours", () => {
     const queue = new RumorQueue<SentRecord>(MEMBER_KIND, 10);
     queue.add(rumor(1), undefined, false, NOW);
     expect(take(queue, [])).toEqual({});

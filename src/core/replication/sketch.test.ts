@@ -65,7 +65,7 @@ const sets = fc.uniqueArray(items, {
 });
 
 describe("enough symbols", () => {
-  test("give what only one of two sets holds, however much both hold", () => {
+  test("decode the difference of two sets, however large their intersection", () => {
     fc.assert(
       fc.property(fc.nat(), fc.nat(60), fc.nat(60), fc.nat(3_000), (seed, some, more, shared) => {
         const all = randomItems(60, seededRandom(seed));
@@ -81,13 +81,13 @@ describe("enough symbols", () => {
     );
   });
 
-  test("of equal sets give that nothing differs, and one symbol is enough of them", () => {
+  test("decode equal sets as no difference, for which one symbol suffices", () => {
     const both = randomItems(1_000, seededRandom(1));
     expect(decode(both, both.toReversed(), 1)).toEqual({ ours: [], theirs: [] });
     expect(decode([], [], 64)).toEqual({ ours: [], theirs: [] });
   });
 
-  test("may be more on one side: as many as both have are compared", () => {
+  test("may differ in number: only the common prefix is compared", () => {
     const [one, two] = randomItems(2, seededRandom(2));
     if (one === undefined || two === undefined) throw new Error("there are two");
     const difference = differenceOf(sketchOf([one], 8).symbols, sketchOf([two], 64).symbols);
@@ -95,17 +95,17 @@ describe("enough symbols", () => {
   });
 });
 
-test("too few symbols give nothing, rather than a part", () => {
+test("too few symbols decode nothing, not a partial difference", () => {
   const random = seededRandom(3);
   for (let round = 0; round < 100; round += 1) {
     const ours = randomItems(100, random);
     const difference = decode(ours, [], 64);
-    // Each symbol gives at most one.
+    // Each symbol yields at most one element.
     expect(difference).toBeUndefined();
   }
 });
 
-test("a symbol is one of any longer sketch too", () => {
+test("a sketch is a prefix of any longer sketch of the same set", () => {
   const set = randomItems(200, seededRandom(4));
   const long = sketchOf(set, 512).symbols;
   for (const length of [1, 2, 63, 64, 500]) {
@@ -113,7 +113,7 @@ test("a symbol is one of any longer sketch too", () => {
   }
 });
 
-test("what was added and taken out again leaves no trace, and sketches add up", () => {
+test("subtracting an element undoes adding it, and sketches can be added", () => {
   fc.assert(
     fc.property(sets, sets, (stay, go) => {
       const sketch = sketchOf(go, 64);
@@ -125,7 +125,7 @@ test("what was added and taken out again leaves no trace, and sketches add up", 
 });
 
 // Measured over hundreds to thousands of differences of each size, 99 of 100 take at most 1, 10, 32,
-// 70, 171 and 471 symbols. A changed record is two elements: as it was, and as it is.
+// 70, 171 and 471 symbols. A changed record is two elements: the old one and the new one.
 test.each([
   [1, 1, 1],
   [2, 3, 20],
@@ -133,19 +133,16 @@ test.each([
   [30, 46, 80],
   [100, 144, 190],
   [300, 422, 490],
-])(
-  "a difference of %i takes some %i symbols, and hardly ever more than %i",
-  (size, typical, most) => {
-    const random = seededRandom(size);
-    const needed = Array.from({ length: 200 }, () => symbolsNeeded(size, random)).sort(
-      (a, b) => a - b,
-    );
-    const median = needed[100] ?? 0;
-    expect(median).toBeGreaterThanOrEqual(0.9 * typical);
-    expect(median).toBeLessThanOrEqual(1.1 * typical);
-    expect(needed[197]).toBeLessThanOrEqual(most);
-  },
-);
+])("a difference of %i needs about %i symbols, and rarely more than %i", (size, typical, most) => {
+  const random = seededRandom(size);
+  const needed = Array.from({ length: 200 }, () => symbolsNeeded(size, random)).sort(
+    (a, b) => a - b,
+  );
+  const median = needed[100] ?? 0;
+  expect(median).toBeGreaterThanOrEqual(0.9 * typical);
+  expect(median).toBeLessThanOrEqual(1.1 * typical);
+  expect(needed[197]).toBeLessThanOrEqual(most);
+});
 
 describe("a forged sketch", () => {
   const forged: fc.Arbitrary<CodedSymbol> = fc.oneof(
@@ -154,7 +151,7 @@ describe("a forged sketch", () => {
     fc.tuple(items, fc.constantFrom(1, -1)).map(([item, count]) => ({ ...item, count })),
   );
 
-  test("neither loops nor throws, and gives no more elements than it has symbols", () => {
+  test("neither loops nor throws, and yields no more elements than it has symbols", () => {
     fc.assert(
       fc.property(sets, fc.array(forged, { maxLength: 128 }), (ours, symbols) => {
         const difference = differenceOf(sketchOf(ours, symbols.length).symbols, symbols);
@@ -166,13 +163,13 @@ describe("a forged sketch", () => {
     );
   });
 
-  test("that gives one element again and again comes to an end", () => {
+  test("that repeats one element does not make the decoder loop", () => {
     const item = itemOf(5, 7);
     const symbols = Array.from({ length: 64 }, () => ({ ...item, count: 1 }));
     expect(differenceOf(symbols, new Sketch(64).symbols)).toBeUndefined();
   });
 
-  test("whose one element is not where it belongs is not believed", () => {
+  test("with an element in the wrong symbol is rejected", () => {
     const item = itemOf(5, 7);
     const symbols = sketchOf([item], 64).symbols.map((symbol) => ({ ...symbol }));
     const empty = symbols.find(({ count }) => count === 0);
@@ -181,7 +178,7 @@ describe("a forged sketch", () => {
     expect(differenceOf(symbols, new Sketch(64).symbols)).toBeUndefined();
   });
 
-  test("whose check is wrong gives nothing", () => {
+  test("with a wrong checksum is rejected", () => {
     const symbols = sketchOf([itemOf(5, 7)], 64).symbols.map((symbol) => ({
       ...symbol,
       check: symbol.check ^ 1,

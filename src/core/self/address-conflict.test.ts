@@ -46,14 +46,14 @@ function runUntil(endMs: number): number[] {
   return atMs;
 }
 
-test("who is outdone rises at once, and looks who is at its address", () => {
+test("a superseded peer refutes at once, and dials its own address", () => {
   own.onOutdone(claim(5), 0);
   expect(happened).toEqual(["dial", "rise 5"]);
   own.onAnswer(SELF, true, 1);
   expect(own.hasYielded).toBe(false);
 });
 
-test("where another answers, both are told with their times, and this one keeps still", () => {
+test("a peer yields if another process answers at its address, and reports both start times", () => {
   own.onOutdone(claim(5), 0);
   own.onAnswer(OTHER, true, 1);
   expect(own.hasYielded).toBe(true);
@@ -64,21 +64,21 @@ test("where another answers, both are told with their times, and this one keeps 
   expect(happened.filter((what) => what.startsWith("rise"))).toEqual(["rise 5"]);
 });
 
-test("who is dialled by another of its name tells of it, and keeps its address", () => {
+test("a peer dialled by another process with its address reports the conflict and keeps the address", () => {
   own.onAnswer(OTHER, false, 0);
   expect(happened).toHaveLength(1);
   expect(happened[0]).toContain("conflict");
   expect(own.hasYielded).toBe(false);
 });
 
-describe("who keeps still", () => {
+describe("a peer that has yielded", () => {
   beforeEach(() => {
     own.onOutdone(claim(5), 0);
     own.onAnswer(OTHER, true, 0);
     happened = [];
   });
 
-  test("looks again after 30 s, and then ever more rarely, up to 5 min", () => {
+  test("checks again after 30 s, and backs off to 5 min", () => {
     const looks: number[] = [];
     for (let now = 0; looks.length < 7; ) {
       const [at = 0] = runUntil(own.nextAtMs());
@@ -93,7 +93,7 @@ describe("who keeps still", () => {
   test.each([
     ["nobody answers", () => own.onNoAnswer(30_001)],
     ["it answers itself", () => own.onAnswer(SELF, true, 30_001)],
-  ])("goes on once %s", (_, end) => {
+  ])("resumes once %s", (_, end) => {
     runUntil(30_000);
     end();
     expect(happened).toEqual(["dial", "resume"]);
@@ -102,7 +102,7 @@ describe("who keeps still", () => {
   });
 });
 
-test("two that both reach themselves outdo each other twice a second at most, and are told", () => {
+test("two processes that both reach themselves refute at most twice a second, and report the conflict", () => {
   const risesMs: number[] = [];
   let now = 0;
   for (let generation = 2; risesMs.length < 8; generation += 2) {
@@ -118,7 +118,7 @@ test("two that both reach themselves outdo each other twice a second at most, an
   expect(happened.some((what) => what.startsWith("conflict"))).toBe(true);
 });
 
-test("another of its name may say that it was started whenever it likes", () => {
+test("the conflict report handles any start time that the other process claims", () => {
   own.onAnswer({ isOurs: false, generation: Number.MAX_SAFE_INTEGER }, false, 0);
   expect(happened[0]).toContain("it was started at +275760-09-13T00:00:00.000Z by its clock");
 });

@@ -60,26 +60,26 @@ function tellsFrom(address: string, leadMs: number, isOutbound = true, now = 0, 
   care.onTold(link, START + leadMs + now, now);
 }
 
-test("three that we dialled are believed", () => {
+test("a peer adopts the time of three members that it dialled", () => {
   for (const index of [2, 3, 4]) tells(index, 3 * DAY_MS, true, 0);
   expect(wallClock.wallMs(0)).toBe(START + 3 * DAY_MS);
 });
 
-test("who dials us has no voice, however many it says that it is", () => {
+test("inbound links get no vote, however many addresses they claim", () => {
   for (let index = 2; index < 40; index += 1) tells(index, 3 * DAY_MS, false, 0);
   isAlone = true;
   tells(50, 3 * DAY_MS, false, 0);
   expect(wallClock.wallMs(0)).toBe(START);
 });
 
-test("who dials us is heard where this machine says the same", () => {
+test("an inbound link counts if the system clock agrees with it", () => {
   wallClock = new WallClock(START + 3 * DAY_MS, START, DAY_MS, 0);
   care = newComparison();
   tells(2, 0, false, 0);
   expect(wallClock.wallMs(0)).toBe(START);
 });
 
-test("where those that dialled us go by another time, others are dialled, and people told", () => {
+test("if inbound links report another time, the peer dials more members and warns", () => {
   tells(2, 0, false, 0);
   care.onPeriod(0);
   expect([dialled, doubtsMs]).toEqual([0, [undefined]]);
@@ -92,14 +92,14 @@ test("where those that dialled us go by another time, others are dialled, and pe
   expect(dialled).toBe(3 + 2);
 });
 
-test("one address has one voice, however many links lead to it", () => {
+test("one address has one vote, however many links lead to it", () => {
   for (let count = 0; count < 30; count += 1) tells(2, 3 * DAY_MS, true, 0);
   tells(3, 0, true, 0);
   tells(4, 0, true, 0);
   expect(wallClock.wallMs(0)).toBe(START);
 });
 
-test("one host has one voice, however many members it says are there", () => {
+test("one host has one vote, however many members it claims", () => {
   for (let port = 1; port <= 30; port += 1) tellsFrom(`10.0.0.66:${port}`, 3 * DAY_MS);
   expect(wallClock.wallMs(0)).toBe(START);
   tells(2, 0, true, 0);
@@ -108,7 +108,7 @@ test("one host has one voice, however many members it says are there", () => {
   expect(wallClock.wallMs(0)).toBe(START);
 });
 
-test("names that lead to one IP address have one voice", () => {
+test("names that resolve to one IP address have one vote", () => {
   for (let index = 1; index <= 30; index += 1) {
     const link = links.addOutbound(`m${index}.example:7946`, 0);
     links.setRemoteIp(link.id, "::ffff:10.0.0.66");
@@ -118,7 +118,7 @@ test("names that lead to one IP address have one voice", () => {
   expect(wallClock.wallMs(0)).toBe(START);
 });
 
-test("most of several hosts are believed, against those of our own, which has our clock", () => {
+test("other hosts outvote the members on our own host, which share our clock", () => {
   for (let port = 1; port <= 9; port += 1) tellsFrom(`10.0.0.1:${port}`, 0);
   for (const index of [2, 3]) {
     for (const port of [1, 2]) tellsFrom(`10.0.0.${index}:${port}`, 3 * DAY_MS);
@@ -126,12 +126,12 @@ test("most of several hosts are believed, against those of our own, which has ou
   expect(wallClock.wallMs(0)).toBe(START + 3 * DAY_MS);
 });
 
-test("where all are on one host, each address has its voice", () => {
+test("if all members are on one host, each address has a vote", () => {
   for (const port of [1, 2, 3]) tellsFrom(`127.0.0.1:${port}`, 3 * DAY_MS);
   expect(wallClock.wallMs(0)).toBe(START + 3 * DAY_MS);
 });
 
-test("who tells nothing is not heard", () => {
+test("a member that reports no time is ignored", () => {
   isAlone = true;
   const link = links.addOutbound("10.0.0.2:7946", 0);
   links.setReady(link, "10.0.0.2:7946", 1);
@@ -139,18 +139,18 @@ test("who tells nothing is not heard", () => {
   expect(wallClock.wallMs(0)).toBe(START);
 });
 
-test("after a sleep, what links told before counts only once they carry something again", () => {
+test("after a sleep, a link's earlier time counts only once the link carries traffic again", () => {
   for (const index of [2, 3, 4]) tells(index, 0, true, 0);
   care.onStep(2 * DAY_MS, 10_000);
   care.onPeriod(12_000);
   expect(wallClock.wallMs(0)).toBe(START + 2 * DAY_MS);
-  // The clock was set, and nobody slept: the links are alive.
+  // The links are alive, so the clock was set and the process did not sleep.
   for (const link of links.values()) link.heardAtMs = 12_500;
   care.onPeriod(13_000);
   expect(wallClock.wallMs(0)).toBe(START);
 });
 
-test("links on which no time was told have no voice", () => {
+test("links that reported no time have no vote", () => {
   for (const index of [5, 6, 7, 8]) links.addOutbound(addressOf(index), 0);
   for (const index of [2, 3, 4]) tells(index, 3 * DAY_MS, true, 0);
   expect(wallClock.wallMs(0)).toBe(START + 3 * DAY_MS);

@@ -1,4 +1,4 @@
-// A leave ends when all told peers have heard of it, including one that stays, or at its timeout.
+// A leave ends at its timeout, or when all notified peers have acknowledged it, including one that stays.
 
 import { describe, expect, test } from "vitest";
 import { forged, LoneNode } from "../../../test/support/lone-node.js";
@@ -25,8 +25,8 @@ function departure(listed: readonly string[] = []) {
   return { leaving, ends, toldLate };
 }
 
-describe("a departure", () => {
-  test("ends once each has answered what was asked after it was told", () => {
+describe("a leave", () => {
+  test("ends once every member has answered a probe sent after the notice", () => {
     const { leaving, ends } = departure();
     leaving.begin([ONE, TWO], 7, 5_000);
     leaving.onAnswered(ONE, 8);
@@ -38,7 +38,7 @@ describe("a departure", () => {
     expect(ends).toEqual([{ told: 2, untold: 0 }]);
   });
 
-  test("does not take the answer to an earlier question for a sign that it was heard", () => {
+  test("does not take the answer to an earlier probe as an acknowledgement", () => {
     const { leaving, ends } = departure();
     leaving.begin([ONE], 7, 5_000);
     leaving.onAnswered(ONE, 7);
@@ -48,7 +48,7 @@ describe("a departure", () => {
     expect(ends).toEqual([{ told: 0, untold: 1 }]);
   });
 
-  test("does not wait for one that goes too, and does not count it as told", () => {
+  test("neither waits for a member that also leaves nor counts it as notified", () => {
     const { leaving, ends } = departure();
     leaving.begin([ONE, TWO], 7, 5_000);
     leaving.onDead(ONE);
@@ -60,7 +60,7 @@ describe("a departure", () => {
     expect(ends).toHaveLength(1);
   });
 
-  test("tells one whose link has ended once more, and does not wait where that link ends too", () => {
+  test("notifies a member again if its link ends, and gives up if the second link ends too", () => {
     const { leaving, ends, toldLate } = departure();
     leaving.begin([ONE, TWO], 7, 5_000);
     leaving.onLost(ONE);
@@ -73,7 +73,7 @@ describe("a departure", () => {
     expect(ends).toEqual([{ told: 1, untold: 1 }]);
   });
 
-  test("ends at once where there is nobody to be told, and only once", () => {
+  test("ends at once if there is no member to notify, and only once", () => {
     const { leaving, ends } = departure();
     leaving.endIfTold();
     expect(ends).toEqual([]);
@@ -84,8 +84,8 @@ describe("a departure", () => {
   });
 });
 
-describe("where all leave who were told", () => {
-  test("others of the list are, until one that stays has heard", () => {
+describe("if all notified members leave too", () => {
+  test("other listed members are notified until one that stays acknowledges", () => {
     const { leaving, ends, toldLate } = departure([ONE, TWO, THREE]);
     leaving.begin([ONE], 7, 5_000);
     leaving.onAnswered(ONE, 8);
@@ -98,7 +98,7 @@ describe("where all leave who were told", () => {
     expect(ends).toEqual([{ told: 2, untold: 1 }]);
   });
 
-  test("it ends once none is left to tell, and after so many in any case", () => {
+  test("the leave ends when no member is left to notify, or at the limit", () => {
     const many = Array.from({ length: MAX_TOLD_LATE + 5 }, (_, index) => `10.0.1.${index}:7946`);
     const { leaving, ends, toldLate } = departure(many);
     leaving.begin([], 7, 5_000);
@@ -111,7 +111,7 @@ describe("where all leave who were told", () => {
   });
 });
 
-test("those who left just now are told of too, the latest of them", () => {
+test("a leave also announces the members that left most recently", () => {
   const live = nativeRecord(addressOf(900));
   const failed = deadRecord(nativeRecord(addressOf(901)), "failed", 100);
   const left = Array.from({ length: MOST_LEFT_LATELY + 2 }, (_, index) =>
@@ -120,12 +120,12 @@ test("those who left just now are told of too, the latest of them", () => {
   const records = [live, failed, ...left];
   const changedAtMs = (address: string) => left.findIndex((record) => record.address === address);
   expect(leftLately(records, changedAtMs, 1_000)).toEqual(left.slice(2));
-  // The first of them was told of five seconds ago.
+  // The earliest of these left five seconds ago.
   expect(leftLately(records, changedAtMs, 5_000 + MOST_LEFT_LATELY)).toEqual(left.slice(-1));
   expect(leftLately(records, changedAtMs, 60_000)).toEqual([]);
 });
 
-test("one that was declared failed, and is linked to us, is told and waited for", () => {
+test("a leaving peer also notifies and waits for a linked member that was declared failed", () => {
   const lone = new LoneNode();
   const peer = lone.meets("10.0.0.2:7946");
   peer.tells(forged(peer.address));

@@ -76,7 +76,7 @@ class Subject {
   }
 }
 
-test("what nobody agreed on is contradicted at once", () => {
+test("an unconfirmed failure report is refuted at once", () => {
   const subject = new Subject();
   subject.hears("reported", FIRST, SECOND);
   expect(subject.isOut).toBe(false);
@@ -84,7 +84,7 @@ test("what nobody agreed on is contradicted at once", () => {
 });
 
 test.each(["passed", "exchanged"] as const)(
-  "a declaration that two watchers hold (%s) after missed acks makes the next cost 10 s, then 20 s",
+  "a declaration that two watchers hold (%s) after missed acks delays the next rejoins by 10 s, then 20 s",
   (claimKind) => {
     const subject = new Subject();
     subject.misses(1, ...WATCHERS);
@@ -102,7 +102,7 @@ test.each(["passed", "exchanged"] as const)(
 test.each([
   ["the peer missed no ack, as after a stall", []],
   ["the silent members failed too, as in a split", WATCHERS.slice(1)],
-] as const)("declarations cost no time: %s", (_, silent) => {
+] as const)("declarations cause no back-off: %s", (_, silent) => {
   const subject = new Subject();
   for (let count = 0; count < 5; count += 1) {
     subject.isAnswered(2, FIRST);
@@ -118,7 +118,7 @@ test.each([
 test.each([
   ["one watcher", [FIRST, FIRST]],
   ["one watcher and a stranger", [FIRST, STRANGER]],
-] as const)("what %s says costs no time, however often", (_, from) => {
+] as const)("declarations by %s cause no back-off, however often they come", (_, from) => {
   const subject = new Subject();
   for (let count = 0; count < 5; count += 1) {
     subject.isAnswered(2, ...WATCHERS);
@@ -129,7 +129,7 @@ test.each([
   }
 });
 
-test("who saw itself that most members are silent needs no second watcher", () => {
+test("a peer that saw most members go silent needs no second watcher", () => {
   const subject = new Subject();
   subject.misses(2, ...WATCHERS);
   subject.hears("reported", FIRST);
@@ -144,7 +144,7 @@ test.each([
   ["two of four are silent", 2, 3, 1],
   ["one of four is silent, however often it is asked", 1, 32, 1],
 ] as const)(
-  "trouble of one's own is that most members are silent: %s",
+  "a peer blames itself only if most members are silent: %s",
   (_, silent, times, periods) => {
     const subject = new Subject();
     subject.misses(times, ...WATCHERS.slice(0, silent));
@@ -154,7 +154,7 @@ test.each([
   },
 );
 
-test("a member is silent that leaves most of its probes unanswered", () => {
+test("a member counts as silent if it misses most of its probes", () => {
   for (const [missed, periods] of [
     [4, 11],
     [3, 1],
@@ -168,7 +168,7 @@ test("a member is silent that leaves most of its probes unanswered", () => {
   }
 });
 
-test("only the latest 32 probes say whether a peer is in trouble", () => {
+test("only the latest 32 probes decide whether a peer blames itself", () => {
   for (const [answered, periods] of [
     [5, 1],
     [3, 11],
@@ -183,8 +183,8 @@ test("only the latest 32 probes say whether a peer is in trouble", () => {
 });
 
 test.each([
-  ["whose answers come and go is back after three sound seconds", 3, 4],
-  ["who missed all and then none is back at once", 1, 1],
+  ["a peer with intermittent answers rejoins after three healthy seconds", 3, 4],
+  ["a peer that recovers from a single outage rejoins at once", 1, 1],
 ])("%s", (_, turns, periods) => {
   const subject = new Subject();
   for (let turn = 0; turn < turns; turn += 1) {
@@ -195,7 +195,7 @@ test.each([
   expect(subject.periodsOut()).toBe(periods);
 });
 
-test("only answers of those who were asked bring it back", () => {
+test("only answers from the probed watchers let a peer rejoin", () => {
   const subject = new Subject();
   subject.hears("passed", FIRST, SECOND);
   subject.isAnswered(10, FIRST);
@@ -206,7 +206,7 @@ test("only answers of those who were asked bring it back", () => {
   expect(subject.isOut).toBe(false);
 });
 
-test("members that never answered keep nobody out, however many are listed", () => {
+test("members that never answered do not delay a rejoin, however many are listed", () => {
   const subject = new Subject();
   for (let index = 0; index < 60; index += 1) subject.table.merge(nativeRecord(addressOf(index)));
   subject.hears("passed", FIRST, SECOND);
@@ -215,9 +215,9 @@ test("members that never answered keep nobody out, however many are listed", () 
 });
 
 test.each([
-  ["a few", 2, [FIRST]],
-  ["many of some that are not listed", 10, [STRANGER, "10.0.9.8:7946", "10.0.9.7:7946"]],
-] as const)("%s unanswered probes are no failure of our own", (_, count, of) => {
+  ["a few probes", 2, [FIRST]],
+  ["many probes of unlisted members", 10, [STRANGER, "10.0.9.8:7946", "10.0.9.7:7946"]],
+] as const)("a peer does not blame itself when %s go unanswered", (_, count, of) => {
   const subject = new Subject();
   subject.misses(count, ...of);
   subject.hears("reported", FIRST);

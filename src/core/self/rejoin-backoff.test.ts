@@ -15,13 +15,13 @@ function failAndReturn(rejoinBackoff: RejoinBackoff, now: number): number {
   }
 }
 
-test("nothing is on before a failure", () => {
+test("the back-off is inactive before a failure", () => {
   const rejoinBackoff = new RejoinBackoff();
   expect(rejoinBackoff.isOn).toBe(false);
   expect(rejoinBackoff.onRound(true, START_MS)).toBe(false);
 });
 
-test("who found its own line bad is back after three sound seconds, the first time", () => {
+test("a peer that found its own connection bad first rejoins after three healthy seconds", () => {
   const rejoinBackoff = new RejoinBackoff();
   rejoinBackoff.begin(true, START_MS);
   rejoinBackoff.confirm(START_MS);
@@ -30,7 +30,7 @@ test("who found its own line bad is back after three sound seconds, the first ti
   expect(rejoinBackoff.onRound(true, START_MS + 3_000)).toBe(true);
 });
 
-test("the first failure is forgiven with the first sound round, and not before", () => {
+test("after the first failure, a peer rejoins with the first healthy round, and not before", () => {
   const rejoinBackoff = new RejoinBackoff();
   rejoinBackoff.begin(false, START_MS);
   expect(rejoinBackoff.isOn).toBe(true);
@@ -41,7 +41,7 @@ test("the first failure is forgiven with the first sound round, and not before",
   expect(rejoinBackoff.onRound(true, START_MS + 2)).toBe(false);
 });
 
-test("each further failure doubles the time, up to five minutes", () => {
+test("each further failure doubles the back-off, up to five minutes", () => {
   const rejoinBackoff = new RejoinBackoff();
   const times = Array.from({ length: 9 }, (_, index) =>
     failAndReturn(rejoinBackoff, START_MS + index),
@@ -50,10 +50,10 @@ test("each further failure doubles the time, up to five minutes", () => {
   expect(seconds).toEqual([0, 10, 20, 40, 80, 160, 300, 300, 300]);
 });
 
-describe("a failure longer ago than ten minutes", () => {
+describe("a failure", () => {
   test.each([
-    ["does not count", MEMORY_MS, 0],
-    ["counts until then", MEMORY_MS - 1, 10_000],
+    ["no longer counts after ten minutes", MEMORY_MS, 0],
+    ["still counts just before ten minutes", MEMORY_MS - 1, 10_000],
   ])("%s", (_, laterMs, expectedMs) => {
     const rejoinBackoff = new RejoinBackoff();
     failAndReturn(rejoinBackoff, START_MS);
@@ -61,7 +61,7 @@ describe("a failure longer ago than ten minutes", () => {
   });
 });
 
-describe("a round that is not sound", () => {
+describe("an unhealthy round", () => {
   /** The seconds until a peer rejoins after a second failure, with one round a second, cycling through `isSound`. */
   function secondsOut(isSound: readonly boolean[]): number {
     const rejoinBackoff = new RejoinBackoff();
@@ -79,12 +79,12 @@ describe("a round that is not sound", () => {
     return Number.POSITIVE_INFINITY;
   }
 
-  test("takes away two that were, and does not begin the time anew", () => {
+  test("cancels two healthy rounds, but does not restart the back-off", () => {
     expect(secondsOut([true])).toBe(10);
     expect(secondsOut([true, true, true, true, true, false])).toBe(16);
   });
 
-  test("keeps out whoever has as many of them as others", () => {
+  test("keeps a peer out if half of its rounds are unhealthy", () => {
     expect(secondsOut([true, false])).toBe(Number.POSITIVE_INFINITY);
     const deaf = Array.from({ length: 18 }, (_, second) => second < 9);
     expect(secondsOut(deaf)).toBe(Number.POSITIVE_INFINITY);
@@ -102,7 +102,7 @@ test("a declaration heard during the rejoin back-off is the same failure", () =>
   expect(failAndReturn(rejoinBackoff, START_MS + 20_000)).toBe(20_000);
 });
 
-test("a failure that only one watcher holds is forgiven with the first sound round, each time", () => {
+test("a failure that only one watcher holds always ends with the first healthy round", () => {
   const rejoinBackoff = new RejoinBackoff();
   failAndReturn(rejoinBackoff, START_MS);
   for (let index = 1; index < 10; index += 1) {
@@ -113,7 +113,7 @@ test("a failure that only one watcher holds is forgiven with the first sound rou
   expect(failAndReturn(rejoinBackoff, START_MS + 20_000)).toBe(10_000);
 });
 
-test("one that is confirmed only after the return counts the next time", () => {
+test("a failure that is confirmed only after the rejoin counts towards the next back-off", () => {
   const rejoinBackoff = new RejoinBackoff();
   rejoinBackoff.begin(false, START_MS);
   expect(rejoinBackoff.onRound(true, START_MS)).toBe(true);

@@ -12,21 +12,31 @@ function wallClock(): WallClock {
   return new WallClock(START, START, DAY_MS, 0);
 }
 
-describe("the clocks of others", () => {
+describe("other members' clocks", () => {
   test.each([
-    ["one, by who has nobody else", [3 * DAY_MS], true, 3 * DAY_MS],
-    ["one, not by who has others", [3 * DAY_MS], false, 0],
-    ["two, not by who has others", [3 * DAY_MS, 3 * DAY_MS], false, 0],
-    ["all of three", [3 * DAY_MS, 3 * DAY_MS, 4 * DAY_MS], false, 3 * DAY_MS],
-    ["two of three, not: with ours they are half", [0, 3 * DAY_MS, 4 * DAY_MS], false, 0],
-    ["three of four", [0, 3 * DAY_MS, 3 * DAY_MS, 4 * DAY_MS], false, 3 * DAY_MS],
-    ["half of four, not", [0, 1, 3 * DAY_MS, 4 * DAY_MS], false, 0],
-    ["nobody, where there is none", [], true, 0],
-    ["no one who is ahead by hours alone", [11 * HOUR_MS], true, 0],
-    ["half who are behind, not", [0, -3 * DAY_MS, -3 * DAY_MS], false, 0],
-    ["all who are behind", [-3 * DAY_MS, -3 * DAY_MS, -3 * DAY_MS], false, -3 * DAY_MS],
-    ["one who is behind, by who has nobody else", [-3 * DAY_MS], true, -3 * DAY_MS],
-  ])("are believed of %s", (_, leadsMs, isAlone, expectedMs) => {
+    ["one ahead is adopted by a peer that is alone", [3 * DAY_MS], true, 3 * DAY_MS],
+    ["one ahead is ignored by a peer that is not alone", [3 * DAY_MS], false, 0],
+    ["two ahead are ignored by a peer that is not alone", [3 * DAY_MS, 3 * DAY_MS], false, 0],
+    ["three of three are adopted", [3 * DAY_MS, 3 * DAY_MS, 4 * DAY_MS], false, 3 * DAY_MS],
+    [
+      "two of three are ignored, being only half when ours is counted",
+      [0, 3 * DAY_MS, 4 * DAY_MS],
+      false,
+      0,
+    ],
+    ["three of four are adopted", [0, 3 * DAY_MS, 3 * DAY_MS, 4 * DAY_MS], false, 3 * DAY_MS],
+    ["two of four are ignored", [0, 1, 3 * DAY_MS, 4 * DAY_MS], false, 0],
+    ["no clocks change nothing", [], true, 0],
+    ["one that is only hours ahead is ignored", [11 * HOUR_MS], true, 0],
+    ["two of three that are behind are ignored", [0, -3 * DAY_MS, -3 * DAY_MS], false, 0],
+    [
+      "three of three that are behind are adopted",
+      [-3 * DAY_MS, -3 * DAY_MS, -3 * DAY_MS],
+      false,
+      -3 * DAY_MS,
+    ],
+    ["one behind is adopted by a peer that is alone", [-3 * DAY_MS], true, -3 * DAY_MS],
+  ])("decide by majority: %s", (_, leadsMs, isAlone, expectedMs) => {
     const days = wallClock();
     days.compare(
       leadsMs.map((leadMs) => START + leadMs),
@@ -37,21 +47,18 @@ describe("the clocks of others", () => {
   });
 
   test.each([
-    ["one, with this machine", 3, [0], 0],
-    ["one, against it", 0, [3], 0],
-    ["one of two, with this machine", 3, [0, 3], 0],
-    ["two, against it", 0, [3, 3], 0],
-    ["nobody, where there is none", 3, [], 3],
-  ])(
-    "however few, are believed where this machine says so too: %s",
-    (_, day, toldDays, expected) => {
-      const days = new WallClock(START + day * DAY_MS, START, DAY_MS, 0);
-      days.confirm(toldDays.map((told) => START + told * DAY_MS));
-      expect(days.wallMs(0)).toBe(START + expected * DAY_MS);
-    },
-  );
+    ["one clock agrees", 3, [0], 0],
+    ["one clock disagrees", 0, [3], 0],
+    ["one of two clocks agrees", 3, [0, 3], 0],
+    ["two clocks disagree", 0, [3, 3], 0],
+    ["there are no clocks", 3, [], 3],
+  ])("need no majority if they agree with the system clock: %s", (_, day, toldDays, expected) => {
+    const days = new WallClock(START + day * DAY_MS, START, DAY_MS, 0);
+    days.confirm(toldDays.map((told) => START + told * DAY_MS));
+    expect(days.wallMs(0)).toBe(START + expected * DAY_MS);
+  });
 
-  test("one that still goes by what we went by undoes a step of this machine's clock", () => {
+  test("undo a step of the system clock if one still shows our previous time", () => {
     const days = wallClock();
     days.step(2 * DAY_MS, false);
     expect(days.wallMs(0)).toBe(START + 2 * DAY_MS);
@@ -60,7 +67,7 @@ describe("the clocks of others", () => {
     expect(days.wallMs(0)).toBe(START);
   });
 
-  test("once believed, make those records credible that were from the far future", () => {
+  test("once adopted, make records acceptable that were too far in the future", () => {
     const days = wallClock();
     const record = nativeRecord("10.0.0.9:7946", { generation: START + 3 * DAY_MS });
     expect(days.faultOf(record, 0)).toBe("generation-out-of-range");
@@ -69,7 +76,7 @@ describe("the clocks of others", () => {
   });
 });
 
-test("a generation is believed up to a day ahead", () => {
+test("a generation is accepted up to a day ahead", () => {
   const days = wallClock();
   const faultOf = (leadMs: number) =>
     days.faultOf(nativeRecord("10.0.0.9:7946", { generation: START + leadMs }), 0);
@@ -77,7 +84,7 @@ test("a generation is believed up to a day ahead", () => {
   expect(faultOf(DAY_MS + 1)).toBe("generation-out-of-range");
 });
 
-test("what is said of ourselves is held against the time of most others, where that is hours from ours", () => {
+test("a claim about ourselves is checked against the majority's time if that is hours from ours", () => {
   const days = wallClock();
   const faultOf = (leadMs: number) =>
     days.ownFaultOf(nativeRecord("10.0.0.1:7946", { generation: START + leadMs }), 0);
@@ -94,13 +101,13 @@ test("what is said of ourselves is held against the time of most others, where t
   expect(faultOf(DAY_MS + 6 * HOUR_MS + 1)).toBe("generation-out-of-range");
 });
 
-describe("a step of this machine's clock", () => {
+describe("a step of the system clock", () => {
   test.each([
     ["far ahead is followed", [25 * HOUR_MS], false, 25 * HOUR_MS],
-    ["by hours is not", [11 * HOUR_MS], false, 0],
-    ["by hours is followed once they add up", [8 * HOUR_MS, 8 * HOUR_MS], false, 16 * HOUR_MS],
-    ["back is not", [-25 * HOUR_MS], false, 0],
-    ["back is followed by who is alone", [-25 * HOUR_MS], true, -25 * HOUR_MS],
+    ["by hours is ignored", [11 * HOUR_MS], false, 0],
+    ["by hours is followed once the steps add up", [8 * HOUR_MS, 8 * HOUR_MS], false, 16 * HOUR_MS],
+    ["backwards is ignored", [-25 * HOUR_MS], false, 0],
+    ["backwards is followed by a peer that is alone", [-25 * HOUR_MS], true, -25 * HOUR_MS],
     ["ahead and back again changes nothing", [25 * HOUR_MS, -25 * HOUR_MS], false, 0],
     [
       "ahead, and further back, is not followed back",
@@ -115,12 +122,12 @@ describe("a step of this machine's clock", () => {
   });
 
   test.each([
-    ["by a little is not followed to where that clock is", [-2 * HOUR_MS, HOUR_MS], 0],
-    ["far ahead is followed by as much", [16 * HOUR_MS], 16 * HOUR_MS],
-    ["by hours is followed by as much once they add up", [8 * HOUR_MS, 8 * HOUR_MS], 16 * HOUR_MS],
-    ["that sets it right is none of ours", [-22 * HOUR_MS], 0],
-    ["far ahead counts anew once it was right", [-22 * HOUR_MS, 16 * HOUR_MS], 16 * HOUR_MS],
-  ])("where others have shown that it is wrong, %s", (_, stepsMs, expectedMs) => {
+    ["a small step does not bring its time back", [-2 * HOUR_MS, HOUR_MS], 0],
+    ["a large step ahead is followed by the same amount", [16 * HOUR_MS], 16 * HOUR_MS],
+    ["steps of hours are followed once they add up", [8 * HOUR_MS, 8 * HOUR_MS], 16 * HOUR_MS],
+    ["a step that corrects it is ignored", [-22 * HOUR_MS], 0],
+    ["a large step after its correction is followed", [-22 * HOUR_MS, 16 * HOUR_MS], 16 * HOUR_MS],
+  ])("after other members showed the clock to be wrong: %s", (_, stepsMs, expectedMs) => {
     const corrected = new WallClock(START + 22 * HOUR_MS, START + 22 * HOUR_MS, DAY_MS, 0);
     corrected.compare([START], true);
     const kept = new WallClock(START, START + 22 * HOUR_MS, DAY_MS, 0);
@@ -130,7 +137,7 @@ describe("a step of this machine's clock", () => {
     }
   });
 
-  test("is undone where most others say so, and this machine's clock is told of as wrong", () => {
+  test("is undone if most members disagree, and the system clock is reported as wrong", () => {
     const days = wallClock();
     expect(days.step(72 * HOUR_MS, false)).toBe(true);
     expect(days.systemFault).toBeUndefined();
@@ -150,7 +157,7 @@ test("the common time follows near clocks, and ignores far ones", () => {
   expect(clock.commonMs(0)).toBe(START + HOUR_MS);
 });
 
-test("a member that never proved to be there is forgotten within the hour", () => {
+test("a member that never answered is forgotten within an hour", () => {
   const clock = wallClock();
   expect(clock.untilMinuteMs(clock.expiry(0, true), 0)).toBeLessThan(HOUR_MS);
   expect(clock.untilMinuteMs(clock.expiry(0), 0)).toBeGreaterThanOrEqual(DAY_MS);

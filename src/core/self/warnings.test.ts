@@ -13,7 +13,7 @@ function newWarnings(): { warnings: Warnings; told: string[] } {
   return { warnings, told };
 }
 
-test("each is told once of each subject, and again after it was cleared", () => {
+test("a warning is reported once per subject, and again after it was cleared", () => {
   const { warnings, told } = newWarnings();
   warnings.raise("other-cluster", "a", "of a", 0);
   warnings.raise("other-cluster", "a", "of a", 1);
@@ -25,7 +25,7 @@ test("each is told once of each subject, and again after it was cleared", () => 
   expect(told).toHaveLength(3);
 });
 
-test("one that is not seen again passes, and one that stays does not", () => {
+test("a warning expires unless it recurs or is raised as permanent", () => {
   const { warnings } = newWarnings();
   warnings.raise("other-cluster", "a", "of a", 0);
   warnings.raise("clock-wrong", "", "the clock", 0, "stays");
@@ -33,7 +33,7 @@ test("one that is not seen again passes, and one that stays does not", () => {
   expect(warnings.messages(WARNING_LASTS_MS)).toEqual(["the clock"]);
 });
 
-test("one that may settle is told once it has not for ten seconds, and anew once it had passed", () => {
+test("a warning that may settle is reported after ten seconds, and again if it expires and recurs", () => {
   const { warnings, told } = newWarnings();
   const see = (now: number) => warnings.raise("other-cluster", "a", "of a", now, "may-settle");
   see(0);
@@ -50,7 +50,7 @@ test("one that may settle is told once it has not for ten seconds, and anew once
   expect(told).toHaveLength(2);
 });
 
-test("the oldest are forgotten when there are too many", () => {
+test("the oldest warnings are dropped over the limit", () => {
   const { warnings } = newWarnings();
   for (let index = 0; index <= MAX_WARNINGS; index += 1) {
     warnings.raise("other-cluster", `${index}`, `of ${index}`, 0);

@@ -12,7 +12,7 @@ function recordOf(address: string, bytes: number): MemberRecord {
   return { ...nativeRecord(address), metadata: new Map([["key", { value, version: 1 }]]) };
 }
 
-test("a quarter of a mebibyte a second of one member, whatever others change", () => {
+test("each member may change 256 KiB of metadata per second, independently of the others", () => {
   const rates = new ChangeRates();
   const long = recordOf("10.0.0.2:7946", 60_000);
   const allowed = (now: number): number => {
@@ -25,13 +25,13 @@ test("a quarter of a mebibyte a second of one member, whatever others change", (
   expect(allowed(NOW + 1_000)).toBe(4);
 });
 
-test("short ones change as often as their member likes", () => {
+test("short metadata may change at any rate", () => {
   const rates = new ChangeRates();
   const short = recordOf("10.0.0.2:7946", 1_000);
   for (let count = 0; count < 10_000; count += 1) expect(rates.allows(short, NOW)).toBe(true);
 });
 
-test("of too many members the one that changed longest ago begins anew", () => {
+test("over the member limit, the budget of the least recently changed member is reset", () => {
   const rates = new ChangeRates();
   const first = recordOf("10.0.0.2:7946", 260_000);
   for (const isAllowed of [true, true, false]) expect(rates.allows(first, NOW)).toBe(isAllowed);

@@ -22,15 +22,15 @@ function takenBack(times: number, afterMs: number): DisputedInfo {
 }
 
 test.each([
-  ["taken back three times within two seconds each", 3, 1_999, true],
-  ["taken back twice", 2, 10, false],
-  ["that the member itself may have changed later", 3, 2_000, false],
+  ["reverted three times, each within two seconds, is disputed", 3, 1_999, true],
+  ["reverted only twice is not disputed", 2, 10, false],
+  ["reverted only after two seconds is not disputed", 3, 2_000, false],
 ])("a name %s", (_, times, afterMs, isDisputed) => {
   const end = NOW + 3_000 * times;
   expect(takenBack(times, afterMs).has(MEMBER, end)).toBe(isDisputed);
 });
 
-test("a name that is never what it was before is in no dispute", () => {
+test("a name that never reverts is not disputed", () => {
   const disputed = new DisputedInfo();
   let before = TRUE;
   for (let turn = 0; turn < 10; turn += 1) {
@@ -41,13 +41,13 @@ test("a name that is never what it was before is in no dispute", () => {
   expect(disputed.has(MEMBER, NOW + 10)).toBe(false);
 });
 
-test("a dispute is over after a while", () => {
+test("a dispute expires", () => {
   const disputed = takenBack(3, 10);
   expect(disputed.has(MEMBER, NOW + 10 + DISPUTE_MS - 1)).toBe(true);
   expect(disputed.has(MEMBER, NOW + 10 + DISPUTE_MS)).toBe(false);
 });
 
-test("only so many members are remembered", () => {
+test("the number of remembered disputes is capped", () => {
   const disputed = takenBack(3, 10);
   for (let index = 0; index < 300; index += 1) {
     const other = { ...TRUE, address: `10.1.0.${index}:7946` };
@@ -62,14 +62,17 @@ test("only so many members are remembered", () => {
 test.each([
   [255, true],
   [256, false],
-])("a change, and those of %i others: it is remembered: %s", (others, isRemembered) => {
-  const disputed = takenBack(2, 10);
-  const atMs = NOW + 6_000;
-  disputed.onChanged(TRUE, FALSE, atMs);
-  for (let index = 0; index < others; index += 1) {
-    const address = `10.1.0.${index}:7946`;
-    disputed.onChanged({ ...TRUE, address }, { ...FALSE, address }, atMs);
-  }
-  disputed.onChanged(FALSE, TRUE, atMs);
-  expect(disputed.has(MEMBER, atMs)).toBe(isRemembered);
-});
+])(
+  "after changes of %i other members, a change is still remembered: %s",
+  (others, isRemembered) => {
+    const disputed = takenBack(2, 10);
+    const atMs = NOW + 6_000;
+    disputed.onChanged(TRUE, FALSE, atMs);
+    for (let index = 0; index < others; index += 1) {
+      const address = `10.1.0.${index}:7946`;
+      disputed.onChanged({ ...TRUE, address }, { ...FALSE, address }, atMs);
+    }
+    disputed.onChanged(FALSE, TRUE, atMs);
+    expect(disputed.has(MEMBER, atMs)).toBe(isRemembered);
+  },
+);

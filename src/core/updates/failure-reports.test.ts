@@ -9,7 +9,7 @@ const GRACE_MS = 1_000;
 const LIMIT = 3;
 const FAILED = nativeRecord(addressOf(1), { status: "failed", incarnation: 3, expiresAt: 10 });
 
-test("one waits for its grace, and is taken once", () => {
+test("a report waits for its grace period, and is taken once", () => {
   const failureReports = new FailureReports(GRACE_MS, LIMIT);
   expect(failureReports.nextAtMs()).toBe(Number.POSITIVE_INFINITY);
   expect(
@@ -25,7 +25,7 @@ test("one waits for its grace, and is taken once", () => {
   expect([failureReports.size, failureReports.takeDue(NOW + GRACE_MS)]).toEqual([0, []]);
 });
 
-test("the same again, or with another expiry, does not begin the grace anew", () => {
+test("a repeated report does not restart the grace period, even with another expiry", () => {
   const failureReports = new FailureReports(GRACE_MS, LIMIT);
   failureReports.hold(
     { record: FAILED, from: undefined, isDoubted: true, reason: "it is silent" },
@@ -47,7 +47,7 @@ test("the same again, or with another expiry, does not begin the grace anew", ()
   expect(failureReports.nextAtMs()).toBe(NOW + GRACE_MS);
 });
 
-test("one of a later life takes the place of one of an earlier", () => {
+test("a report about a later incarnation or generation replaces an earlier one", () => {
   const failureReports = new FailureReports(GRACE_MS, LIMIT);
   failureReports.hold(
     { record: FAILED, from: undefined, isDoubted: true, reason: "it is silent" },
@@ -72,7 +72,7 @@ test("one of a later life takes the place of one of an earlier", () => {
   expect(failureReports.nextAtMs()).toBe(NOW + 500 + GRACE_MS);
 });
 
-test("time in which this process stood still does not count", () => {
+test("a stall of this process does not count towards the grace period", () => {
   const failureReports = new FailureReports(GRACE_MS, LIMIT);
   failureReports.hold(
     { record: FAILED, from: undefined, isDoubted: true, reason: "it is silent" },
@@ -83,7 +83,7 @@ test("time in which this process stood still does not count", () => {
   expect(failureReports.takeDue(NOW + 30_000 + GRACE_MS)).toHaveLength(1);
 });
 
-test("of one reporter so many wait at once and no more; its turn comes again with the end of one", () => {
+test("pending reports are capped per reporter, and a slot is freed when one is taken", () => {
   const failureReports = new FailureReports(GRACE_MS, LIMIT);
   const failed = (index: number) => ({ ...FAILED, address: addressOf(index) });
   const hold = (index: number, from: string | undefined, now: number) =>

@@ -8,7 +8,7 @@ import { DEFAULT_LIMITS } from "../base/limits.js";
 import { FEW_NEWCOMERS, type Introduction, placeOf } from "./newcomers.js";
 
 const CLUSTER = 100;
-/** After that an invented member is neither listed nor dialled any more. */
+/** After this time an invented member is neither listed nor dialled. */
 const MINUTE_MS = 60_000;
 
 function introduction(what: Partial<Introduction>): Introduction {
@@ -34,28 +34,56 @@ const ANY_INTRODUCTION = fc.record({
   silent: fc.nat(20_000),
 });
 
-describe("a member that is new to us", () => {
+describe("a new member is listed or made a candidate", () => {
   test.each([
-    ["told of by one who told of none", {}, "listed"],
+    ["as its reporter's first report", {}, "listed"],
     ["within the share of its reporter", { told: CLUSTER / 2 - 1 }, "listed"],
-    ["beyond it", { told: CLUSTER / 2 }, "candidate"],
-    ["that says so itself", { told: CLUSTER, isFirstHand: true }, "listed"],
+    ["beyond the share of its reporter", { told: CLUSTER / 2 }, "candidate"],
+    ["when it introduces itself", { told: CLUSTER, isFirstHand: true }, "listed"],
     ["while we join", { told: CLUSTER, isJoining: true }, "listed"],
-    ["given up before, also while we join", { isGivenUp: true, isJoining: true }, "candidate"],
-    ["given up before, that says so itself", { isGivenUp: true, isFirstHand: true }, "listed"],
-    ["one of the few, in a small cluster", { listed: 3, told: FEW_NEWCOMERS - 1 }, "listed"],
-    ["one more, in a small cluster", { listed: 3, told: FEW_NEWCOMERS }, "candidate"],
-    ["with fewer newcomers than four to each other member", { newcomers: 79, told: 10 }, "listed"],
-    ["with four to each", { newcomers: 80, told: 10 }, "candidate"],
-    ["with four to each, by one who told of few", { newcomers: 80, told: 1 }, "listed"],
-    ["after many that were silent", { silent: CLUSTER / 4, told: FEW_NEWCOMERS }, "candidate"],
-    ["after many, by one who told of few", { silent: CLUSTER / 4, told: 1 }, "listed"],
-    ["after some that were silent", { silent: CLUSTER / 8, told: FEW_NEWCOMERS }, "listed"],
+    [
+      "when it was given up before, even while we join",
+      { isGivenUp: true, isJoining: true },
+      "candidate",
+    ],
+    [
+      "when it was given up before, but introduces itself",
+      { isGivenUp: true, isFirstHand: true },
+      "listed",
+    ],
+    [
+      "within the minimum share, in a small cluster",
+      { listed: 3, told: FEW_NEWCOMERS - 1 },
+      "listed",
+    ],
+    [
+      "beyond the minimum share, in a small cluster",
+      { listed: 3, told: FEW_NEWCOMERS },
+      "candidate",
+    ],
+    [
+      "with fewer than four newcomers per established member",
+      { newcomers: 79, told: 10 },
+      "listed",
+    ],
+    ["with four newcomers per established member", { newcomers: 80, told: 10 }, "candidate"],
+    [
+      "with four newcomers per established member, if its reporter reported few",
+      { newcomers: 80, told: 1 },
+      "listed",
+    ],
+    ["after many silent newcomers", { silent: CLUSTER / 4, told: FEW_NEWCOMERS }, "candidate"],
+    [
+      "after many silent newcomers, if its reporter reported few",
+      { silent: CLUSTER / 4, told: 1 },
+      "listed",
+    ],
+    ["after a few silent newcomers", { silent: CLUSTER / 8, told: FEW_NEWCOMERS }, "listed"],
   ] as const)("%s", (_, what, place) => {
     expect(placeOf(introduction(what))).toBe(place);
   });
 
-  test("is listed the sooner the less its reporter told, and the fewer were silent", () => {
+  test("and stays listed with fewer earlier reports or fewer silent newcomers", () => {
     fc.assert(
       fc.property(ANY_INTRODUCTION, fc.nat(100), fc.nat(100), (known, told, silent) => {
         const more = { ...known, told: known.told + told, silent: known.silent + silent };
@@ -64,7 +92,7 @@ describe("a member that is new to us", () => {
     );
   });
 
-  test("never makes more than half of a list by the word of one reporter, but for a few", () => {
+  test("so that one reporter fills at most half of the list, beyond its minimum share", () => {
     fc.assert(
       fc.property(fc.nat(2_000), fc.nat(2_000), (honest, tries) => {
         let told = 0;
@@ -93,25 +121,25 @@ function attacked(invented: number) {
 }
 
 describe("a reporter that invents members", () => {
-  test("has few of them listed, and a part of the candidates", () => {
+  test("gets only a few of them listed, and only a share of the candidate slots", () => {
     const { lone, honest } = attacked(1_000);
     expect(lone.core.liveCount).toBe(2 + honest.length + FEW_NEWCOMERS);
     expect(lone.core.sizes.candidates).toBeLessThanOrEqual(DEFAULT_LIMITS.maxCandidates / 8);
     expect(lone.rejected("candidates-full")).toBeGreaterThan(800);
   });
 
-  test("takes no neighbour from us", () => {
+  test("displaces none of our neighbours", () => {
     const { lone, honest } = attacked(1_000);
     expect([...lone.core.neighbours.keys()]).toEqual(expect.arrayContaining(honest));
   });
 
-  test("has none of them listed any more after a minute", () => {
+  test("has none of them listed after a minute", () => {
     const { lone, honest } = attacked(1_000);
     lone.advance(MINUTE_MS);
     expect(lone.core.liveCount).toBeLessThanOrEqual(2 + honest.length);
   });
 
-  test("cannot have them back by others who heard of them and not of their end", () => {
+  test("cannot get them listed again through members that missed their removal", () => {
     const lone = new LoneNode({ limits: { maxDeadMembers: 0 } });
     const liar = lone.meets("10.0.2.1:7946");
     const other = lone.meets("10.0.2.2:7946");
@@ -126,7 +154,7 @@ describe("a reporter that invents members", () => {
   });
 });
 
-test("while we join, another than the one by whom we do fills half of the list at most", () => {
+test("during a join, a reporter other than the first member reached fills at most half of the list", () => {
   const lone = new LoneNode({ limits: { maxMembers: 100 } });
   const first = lone.joins("10.0.2.1:7946");
   first.tells(forged(first.address));
@@ -142,7 +170,7 @@ test("while we join, another than the one by whom we do fills half of the list a
   expect(lone.core.lists("10.2.0.1:7946")).toBe(true);
 });
 
-describe("a member that left, of which there is no tombstone any more", () => {
+describe("a member that left and whose tombstone is gone", () => {
   function withoutTombstone() {
     const lone = new LoneNode({ limits: { maxDeadMembers: 0 } });
     const reporter = lone.meets("10.0.2.1:7946");
@@ -156,7 +184,7 @@ describe("a member that left, of which there is no tombstone any more", () => {
     return { lone, reporter, dead };
   }
 
-  test("is not listed again by what is still on its way", () => {
+  test("is not listed again by a rumor that is still in flight", () => {
     const { lone, reporter, dead } = withoutTombstone();
     reporter.tells(dead);
     expect(lone.core.lists(dead.address)).toBe(false);
@@ -165,20 +193,20 @@ describe("a member that left, of which there is no tombstone any more", () => {
     expect(lone.core.lists(dead.address)).toBe(true);
   });
 
-  test("is told to whoever asks about it as one that left", () => {
+  test("is reported as left in answer to an indirect probe", () => {
     const { reporter, dead } = withoutTombstone();
     const { address, generation } = dead;
     reporter.sends({ type: "indirect-probe", seq: 1, address, generation, qualityCheck: 0 });
     expect(reporter.heardOf(address)?.status).toBe("left");
   });
 
-  test("is told as one that left to whoever still says that it lives", () => {
+  test("is reported as left to a member that still claims it is live", () => {
     const { reporter, dead } = withoutTombstone();
     reporter.tells(forged(dead.address));
     expect(reporter.heardOf(dead.address)?.status).toBe("left");
   });
 
-  test("is listed again at once when it was started again", () => {
+  test("is listed again at once after a restart", () => {
     const { lone, reporter, dead } = withoutTombstone();
     reporter.tells({ ...dead, generation: dead.generation + 1 });
     expect(reporter.heardOf(dead.address)?.status).not.toBe("left");
@@ -186,7 +214,7 @@ describe("a member that left, of which there is no tombstone any more", () => {
   });
 });
 
-test("the first member reached teaches us until the lists agree, and not for ever", () => {
+test("a joining peer learns from the first member reached until their lists agree or a timeout passes", () => {
   const parts = loneParts();
   const { newcomers } = parts;
   newcomers.onLinked(readyLink(parts, ALICE), ALICE, 0);
@@ -200,7 +228,7 @@ test.each([
   [30, true],
   [50, false],
 ])(
-  "after a join with %i others, of 100 at most, a reporter is believed: %s",
+  "after a reporter supplied %i of at most 100 members during the join, its next is admitted: %s",
   (count, isBelieved) => {
     const parts = loneParts({ maxMembers: 100 });
     const { newcomers, table } = parts;

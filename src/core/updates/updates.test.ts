@@ -22,7 +22,7 @@ test("a peer confirms its own record only to one that asks about it", () => {
   expect(framesOn(parts, link)).toMatchObject([{ records: [{ address: parts.address }] }]);
 });
 
-test("a member that is said to have left has left as soon as its link ends", () => {
+test("a reported leave takes effect as soon as the member's link ends", () => {
   const parts = loneParts();
   const link = linkedMember(parts, BOB);
   parts.updates.onRumors(linkedMember(parts, ALICE), rumorOf(forged(BOB, { status: "left" })), 0);
@@ -31,7 +31,7 @@ test("a member that is said to have left has left as soon as its link ends", () 
   expect(parts.table.get(BOB)?.record.status).toBe("left");
 });
 
-test("in the largest full mesh a name told by another waits, and its member is asked once", () => {
+test("in the largest full mesh, a name from a third party is held back, and its member is asked once", () => {
   const parts = loneParts();
   const alice = linkedMember(parts, ALICE);
   const bob = linkedMember(parts, BOB);
@@ -44,7 +44,7 @@ test("in the largest full mesh a name told by another waits, and its member is a
   ]);
 });
 
-test("a member for which there is no room is refused and counted", () => {
+test("a member over the limit is refused and counted", () => {
   const lone = new LoneNode({ limits: { maxMembers: 2 } });
   lone.knows(ALICE, BOB, addressOf(4));
   expect(lone.core.lists(addressOf(4))).toBe(false);
