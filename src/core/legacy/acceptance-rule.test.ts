@@ -1,5 +1,5 @@
-// What a relayed record about a live member is worth, case by case: an update, a reason to ask the member
-// itself, or nothing.
+// How a relayed record about a live member is treated, case by case: as an update, as a reason to ask the member
+// itself, or not at all.
 
 import { expect, test } from "vitest";
 import { DEFAULT_LIMITS } from "../base/limits.js";
@@ -13,7 +13,7 @@ const NO_CEILING = -1;
 
 interface Case {
   readonly what: string;
-  /** What we hold: version, name, and how we came by it. */
+  /** The record that we hold: its version, name and source. */
   readonly held: readonly [version: number, name: string, source: Claim["source"]];
   readonly ceiling?: number;
   readonly relayed: readonly [version: number, name: string];
@@ -22,26 +22,26 @@ interface Case {
 
 const CASES: readonly Case[] = [
   {
-    what: "a lower version is out of date",
+    what: "a lower version is ignored",
     held: [10, "m", "first-hand"],
     relayed: [9, "z"],
     acceptance: "ignore",
   },
   {
-    what: "a lower version is out of date also below a ceiling",
+    what: "a lower version is ignored below a ceiling too",
     held: [10, "m", "first-hand"],
     ceiling: 50,
     relayed: [9, "z"],
     acceptance: "ignore",
   },
   {
-    what: "the same is nothing new",
+    what: "an identical record is ignored",
     held: [10, "m", "first-hand"],
     relayed: [10, "m"],
     acceptance: "ignore",
   },
   {
-    what: "the same is nothing new, below a ceiling neither",
+    what: "an identical record is ignored below a ceiling too",
     held: [10, "m", "first-hand"],
     ceiling: 10,
     relayed: [10, "m"],
@@ -60,70 +60,70 @@ const CASES: readonly Case[] = [
     acceptance: "accept",
   },
   {
-    what: "another name at the version that the member itself gave is to be asked about",
+    what: "another name at a first-hand version is checked with the member",
     held: [10, "m", "first-hand"],
     relayed: [10, "z"],
     acceptance: "check",
   },
   {
-    what: "of two relayed names at one version the one that wins is taken",
+    what: "the higher of two relayed names at one version is accepted",
     held: [10, "m", "relayed"],
     relayed: [10, "z"],
     acceptance: "accept",
   },
   {
-    what: "of two relayed names at one version the one that loses is to be asked about",
+    what: "the lower of two relayed names at one version is checked with the member",
     held: [10, "m", "relayed"],
     relayed: [10, "a"],
     acceptance: "check",
   },
   {
-    what: "after a fall, what is below the ceiling may be of the boot before",
+    what: "after a version drop, a record below the ceiling may be from the previous boot",
     held: [3, "m", "first-hand"],
     ceiling: 10,
     relayed: [9, "z"],
     acceptance: "check",
   },
   {
-    what: "after a fall, what is at the ceiling may be of the boot before",
+    what: "after a version drop, a record at the ceiling may be from the previous boot",
     held: [3, "m", "first-hand"],
     ceiling: 10,
     relayed: [10, "z"],
     acceptance: "check",
   },
   {
-    what: "after a fall, what is above the ceiling is an update",
+    what: "after a version drop, a record above the ceiling is an update",
     held: [3, "m", "first-hand"],
     ceiling: 10,
     relayed: [11, "z"],
     acceptance: "accept",
   },
   {
-    what: "the longest jump that is believed",
+    what: "a jump of maxVersionJump is accepted",
     held: [10, "m", "first-hand"],
     relayed: [10 + maxVersionJump, "z"],
     acceptance: "accept",
   },
   {
-    what: "an absurd jump is to be asked about",
+    what: "a larger jump is checked with the member",
     held: [10, "m", "first-hand"],
     relayed: [11 + maxVersionJump, "z"],
     acceptance: "check",
   },
   {
-    what: "the highest version that is believed",
+    what: "maxVersion is accepted",
     held: [maxVersion - 1, "m", "first-hand"],
     relayed: [maxVersion, "z"],
     acceptance: "accept",
   },
   {
-    what: "a version out of range is to be asked about, however near",
+    what: "a version out of range is checked with the member, however small the jump",
     held: [maxVersion, "m", "first-hand"],
     relayed: [maxVersion + 1, "z"],
     acceptance: "check",
   },
   {
-    what: "the end of int32 is to be asked about",
+    what: "the int32 maximum is checked with the member",
     held: [10, "m", "relayed"],
     relayed: [MAX_INT32, "z"],
     acceptance: "check",

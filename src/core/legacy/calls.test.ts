@@ -1,4 +1,4 @@
-// The calls under way: each ends once, and a member has one exchange of the rotation at a time.
+// Pending calls: each ends once, and a member has one exchange of the rotation at a time.
 
 import { expect, test } from "vitest";
 import { DEFAULT_LIMITS } from "../base/limits.js";
@@ -7,7 +7,7 @@ import { Calls } from "./calls.js";
 import type { CallPurpose } from "./legacy-io.js";
 import { LegacyState } from "./legacy-state.js";
 
-/** Calls, and what gives the id of one that is begun. */
+/** Calls, with helpers that return the id of a new call. */
 function newCalls() {
   const options = { address: "own:1", info: { name: "" }, version: 0, random: Math.random };
   const state = new LegacyState({ ...options, limits: DEFAULT_LIMITS, timing: DEFAULT_TIMING }, 0);
@@ -23,7 +23,7 @@ function newCalls() {
   return { calls, begin, lastId };
 }
 
-test("a call is under way from its beginning to its end", () => {
+test("a call is pending until it ends", () => {
   const { calls, begin } = newCalls();
   const callId = begin("a", { type: "dial" });
   expect(calls.size).toBe(1);
@@ -32,7 +32,7 @@ test("a call is under way from its beginning to its end", () => {
   expect(calls.size).toBe(0);
 });
 
-test("a call ends only once, and one that never began does not end", () => {
+test("a call ends only once, and an unknown call cannot end", () => {
   const { calls, begin } = newCalls();
   const callId = begin("a", { type: "dial" });
   calls.end(callId);
@@ -41,7 +41,7 @@ test("a call ends only once, and one that never began does not end", () => {
   expect(calls.size).toBe(0);
 });
 
-test("calls are told apart, also of one address", () => {
+test("calls have distinct ids, even to the same address", () => {
   const { calls, begin, lastId } = newCalls();
   const first = begin("a", { type: "seed", seed: "name:1" });
   const second = begin("a", { type: "seed", seed: "name:1" });
@@ -53,7 +53,7 @@ test("calls are told apart, also of one address", () => {
   expect(calls.end(ping)).toEqual({ ...failed, callId: ping, isPing: true, begunAtMs: 5 });
 });
 
-test("only calls of the rotation count as its own", () => {
+test("only the rotation's calls count towards the rotation", () => {
   const { calls, begin } = newCalls();
   const rotation = begin("a", { type: "rotation" });
   const dial = begin("b", { type: "dial" });

@@ -1,5 +1,5 @@
-// Cores against each other: whatever happened, once things calm down all that run agree on who runs
-// and by what name, and nobody lists what never was.
+// Several cores together: after any history, all running peers come to agree on the members and their names,
+// and no peer lists an invented member.
 
 import fc from "fast-check";
 import { describe, expect, test } from "vitest";
@@ -45,7 +45,7 @@ const honest: readonly fc.WeightedArbitrary<Action>[] = [
       records: fc.array(inventedRecord, { maxLength: 5 }),
     }),
   },
-  // From at once to longer than any call may take.
+  // From no delay to more than any call's timeout.
   {
     weight: 1,
     arbitrary: fc.record({ type: fc.constant("delay"), mostMs: fc.nat({ max: 3_000 }) }),
@@ -56,7 +56,7 @@ const honest: readonly fc.WeightedArbitrary<Action>[] = [
 function act(world: CoreWorld, action: Action): void {
   switch (action.type) {
     case "start":
-      // Everyone knows the first peer, so that what was split comes together again.
+      // Every peer has the first one as its seed, so that splits heal.
       if (!world.isRunning(action.address)) world.start(action.address, action.name, [FIRST]);
       break;
     case "update":
@@ -82,12 +82,12 @@ function act(world: CoreWorld, action: Action): void {
   }
 }
 
-/** Lives through a history, lets things calm down, and looks whether all agree, and go on to. */
+/** Runs a history, lets the cluster settle, and checks that all peers agree and keep agreeing. */
 function expectAgreement(options: CoreWorldOptions, history: readonly Action[]): void {
   const world = new CoreWorld(options);
   for (const action of history) act(world, action);
   world.delayMs = [1, 20];
-  // Longer than a call or a farewell lasts, so that what began in the turmoil has ended.
+  // Longer than a call or a leave lasts, so that everything begun during the history has ended.
   world.run(10_000);
   if (!world.isRunning(FIRST)) world.start(FIRST, "first again", [FIRST]);
   world.run(10_000);
@@ -100,14 +100,14 @@ function expectAgreement(options: CoreWorldOptions, history: readonly Action[]):
 }
 
 describe("a cluster", () => {
-  test("that starts with one seed comes together", () => {
+  test("that starts with one seed converges", () => {
     const world = new CoreWorld({ seed: 1 });
     for (const each of ADDRESSES) world.start(each, `peer at ${each}`, [FIRST]);
     expect(world.agrees()).toBe(false);
     expect(world.runUntilAgreed(30_000), world.describe()).toBe(true);
   });
 
-  test("tells everyone of a crash, a restart and a leave", () => {
+  test("converges after a crash, a restart and a leave", () => {
     const world = new CoreWorld({ seed: 2 });
     const [, second = "", third = ""] = ADDRESSES;
     for (const each of ADDRESSES) world.start(each, "first boot", [FIRST]);
@@ -123,7 +123,7 @@ describe("a cluster", () => {
     expect(world.runUntilAgreed(5_000), world.describe()).toBe(true);
   });
 
-  test("that was in two groups is one when a seed joins them", () => {
+  test("of two groups merges when a peer has seeds in both", () => {
     const world = new CoreWorld({ seed: 3 });
     const [a = "", b = "", c = "", d = ""] = ADDRESSES;
     world.start(a, "left", []);
@@ -139,7 +139,7 @@ describe("a cluster", () => {
 });
 
 describe("after any history", () => {
-  test("of joins, updates, crashes, restarts and leaves, all agree, and list only what was", () => {
+  test("of joins, updates, crashes, restarts and leaves, all peers agree and list no invented member", () => {
     const histories = fc.array(fc.oneof(...honest), { maxLength: 40, size: "max" });
     fc.assert(
       fc.property(fc.integer(), histories, (seed, history) => {
@@ -149,7 +149,7 @@ describe("after any history", () => {
     );
   });
 
-  test("in which somebody forges records of the members, all agree", () => {
+  test("with forged records of members, all peers agree", () => {
     const forgedRecord = fc.record({
       address,
       version: fc.oneof(

@@ -1,4 +1,4 @@
-// What legacy peers are told of peers of our kind that are dead: only what they list, and never anything of
+// Which deletions a legacy peer is sent: only those of dead native members that it lists, and never one of
 // another legacy peer.
 
 import { describe, expect, test } from "vitest";
@@ -12,12 +12,12 @@ import { LegacyTable } from "./legacy-table.js";
 const LEGACY = "10.0.0.2:7946";
 const OTHER_LEGACY = "10.0.0.3:7946";
 const OURS = "10.0.0.4:7946";
-/** Peers of our kind count from the seconds since 2024, legacy peers from 0. */
+/** Native peers count versions from the seconds since 2024, and legacy peers from 0. */
 const V = 60_000_000;
 const { pingPeriodMs } = DEFAULT_TIMING;
 
 describe("beside the native protocol", () => {
-  /** The native members that are dead, by their last version; -1 where only we cannot reach them. */
+  /** The last version of each dead native member, or -1 if it is only unreachable from here. */
   function correctionsWith(dead: Readonly<Record<string, number>>): DeadCorrections {
     const members = new LegacyTable({ own: "", limits: DEFAULT_LIMITS, onEvent: () => {} });
     const natives = {
@@ -30,13 +30,13 @@ describe("beside the native protocol", () => {
     return new DeadCorrections({ members, natives, limits: DEFAULT_LIMITS });
   }
 
-  test("one that left or failed is deleted one above what the original lists", () => {
+  test("a dead member is deleted at one version above the legacy peer's record", () => {
     const corrections = correctionsWith({ [OURS]: V + 7 });
     const listed = [record(OURS, V, "ours"), record(LEGACY, 3, "itself"), record("a:1", V)];
     expect(corrections.of(listed, LEGACY)).toEqual([record(OURS, V + 1, "ours", true)]);
   });
 
-  test("what is newer than the life that ended is corrected once a dial was in vain", () => {
+  test("a record newer than the dead member's last version is corrected after a failed dial", () => {
     const corrections = correctionsWith({ [OURS]: V });
     const listed = [record(OURS, V + 2)];
     expect(corrections.of(listed, LEGACY)).toEqual([]);
@@ -45,34 +45,34 @@ describe("beside the native protocol", () => {
     expect(corrections.of(listed, LEGACY)).toEqual([record(OURS, V + 3, "", true)]);
   });
 
-  test("so is what is said of one that only we cannot reach", () => {
+  test("the record of an unreachable member is corrected after a failed dial", () => {
     const corrections = correctionsWith({ [OURS]: -1 });
     expect(corrections.of([record(OURS, V)], LEGACY)).toEqual([]);
     corrections.onAbsent(OURS, V);
     expect(corrections.of([record(OURS, V)], LEGACY)).toHaveLength(1);
   });
 
-  test("nothing is said of originals, of who may be one, or of the one that is told", () => {
+  test("no deletion is sent for a legacy peer, a possible legacy peer or the receiver itself", () => {
     const corrections = correctionsWith({ [OURS]: V, [LEGACY]: V });
     const listed = [record(OURS, 3, "an original by now"), record(LEGACY, V), record("a:1", 5)];
     expect(corrections.of(listed, LEGACY)).toEqual([]);
     expect(corrections.onAbsent("a:1", 5)).toBe(false);
   });
 
-  test("nothing is above the last version that the wire holds", () => {
+  test("no deletion exceeds the highest version on the wire", () => {
     const corrections = correctionsWith({ [OURS]: MAX_VERSION_ON_WIRE });
     expect(corrections.of([record(OURS, MAX_VERSION_ON_WIRE)], LEGACY)).toEqual([]);
   });
 });
 
-describe("by the legacy rule", () => {
-  /** Deleted records of others that the legacy peer was sent. */
+describe("with the legacy protocol alone", () => {
+  /** The deleted records that were sent to the legacy peer. */
   function deletionsSentTo(peer: LoneCore, address: string): PeerRecord[] {
     const calls = peer.exchanges.filter((call) => call.address === address);
     return calls.flatMap(({ records }) => records).filter(({ deleted }) => deleted);
   }
 
-  test("an original that lists one of ours that failed is told so once a second dial was in vain", () => {
+  test("a legacy peer that lists a failed native member is corrected after a second failed dial", () => {
     const peer = new LoneCore();
     const ghost = record(OURS, V, "ghost");
     peer.meet(record(LEGACY, 1));
@@ -89,7 +89,7 @@ describe("by the legacy rule", () => {
     expect(peer.dialsOf(OURS)).toBeGreaterThanOrEqual(2);
   });
 
-  test("so is one that has heard of it later than we have", () => {
+  test("a legacy peer with a newer record of a failed member is corrected too", () => {
     const peer = new LoneCore();
     peer.meet(record(LEGACY, 1));
     peer.meet(record(OURS, V));
@@ -103,7 +103,7 @@ describe("by the legacy rule", () => {
     expect(deletionsSentTo(peer, LEGACY)).toContainEqual(record(OURS, V + 3, "", true));
   });
 
-  test("it is never told that another original failed", () => {
+  test("a legacy peer is never told that another legacy peer failed", () => {
     const peer = new LoneCore();
     const ghost = record(OTHER_LEGACY, 4, "ghost");
     peer.meet(record(LEGACY, 1));
@@ -115,7 +115,7 @@ describe("by the legacy rule", () => {
     expect(deletionsSentTo(peer, LEGACY)).toEqual([]);
   });
 
-  test("an original where one of ours was is told of nobody, and the others that ours has ended", () => {
+  test("when a legacy peer takes a native member's address, only the others are sent the deletion", () => {
     const peer = new LoneCore();
     const before = record(OURS, V, "ours");
     const after = record(OURS, 1, "an original");

@@ -3,7 +3,7 @@
 import { expect, test } from "vitest";
 import { LoneCore, record } from "../../../test/support/lone-core.js";
 
-test("another spelling of a member's address, with an unwritten record, is no second member", () => {
+test("another spelling of a member's address, with an unwritten record, is not a second member", () => {
   const peer = new LoneCore();
   peer.meet(record("127.0.0.1:9000", 1, "alice"));
   peer.meet(record("localhost:9000", 0, ""));

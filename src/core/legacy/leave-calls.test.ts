@@ -1,5 +1,5 @@
-// Telling every member that this peer goes: each once, so many at a time, and an honest count of who
-// was not told.
+// A leave notifies each member once, with limited concurrency, and counts the members that it could not
+// notify.
 
 import fc from "fast-check";
 import { expect, test } from "vitest";
@@ -7,7 +7,7 @@ import { LeaveCalls } from "./leave-calls.js";
 
 const DEADLINE_MS = 5_000;
 
-/** A leave to these members, whom it has called, and how it ended. */
+/** A leave that notifies these members, with the calls that it made and its result. */
 function farewellTo(members: readonly string[], maxUnderWay: number) {
   const called: string[] = [];
   const ends: (readonly [told: number, untold: number])[] = [];
@@ -20,14 +20,14 @@ function farewellTo(members: readonly string[], maxUnderWay: number) {
   return { leave, called, ends };
 }
 
-test("with nobody to tell it ends at once", () => {
+test("a leave with no members ends at once", () => {
   const { leave, called, ends } = farewellTo([], 16);
   expect(leave.hasEnded).toBe(true);
   expect(called).toEqual([]);
   expect(ends).toEqual([[0, 0]]);
 });
 
-test("so many are told at a time, and the next when one of them has answered or failed", () => {
+test("a leave limits concurrent calls, and starts the next when one is answered or fails", () => {
   const { leave, called, ends } = farewellTo(["a", "b", "c", "d"], 2);
   expect(called).toHaveLength(2);
   leave.onCallEnded(true, 1);
@@ -40,7 +40,7 @@ test("so many are told at a time, and the next when one of them has answered or 
   expect(ends).toEqual([[3, 1]]);
 });
 
-test("it ends when its time is over, whoever was told by then, and only once", () => {
+test("a leave ends once at its timeout, however many members it has notified", () => {
   const { leave, called, ends } = farewellTo(["a", "b", "c", "d"], 2);
   expect(leave.deadlineMs).toBe(DEADLINE_MS);
   leave.onCallEnded(true, 1);
@@ -52,7 +52,7 @@ test("it ends when its time is over, whoever was told by then, and only once", (
   expect(ends).toEqual([[1, 3]]);
 });
 
-test("everyone is told once, or counted as not told, in every history", () => {
+test("every member is called once, and counted as notified or not, for any outcomes", () => {
   const members = fc.uniqueArray(
     fc.nat(1_000).map((index) => `member ${index}`),
     { maxLength: 20 },

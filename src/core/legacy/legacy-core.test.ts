@@ -1,5 +1,5 @@
-// The rules by which a peer lives with others, legacy peers among them: one core with made-up time and
-// seeded chance, against a script of what the others say and do.
+// The rules of the legacy protocol: one core with virtual time and a seeded random generator, against scripted
+// peers.
 
 import { describe, expect, test } from "vitest";
 import { LoneCore, record } from "../../../test/support/lone-core.js";
@@ -11,7 +11,7 @@ import { AVAILABLE } from "../membership/availability.js";
 const ALICE = "10.0.0.2:7946";
 const BOB = "10.0.0.3:7946";
 const CAROL = "10.0.0.4:7946";
-/** Peers of this project count from the seconds since 2024, legacy peers from 0. */
+/** Native peers count versions from the seconds since 2024, and legacy peers from 0. */
 const V = 60_000_000;
 const MAX_INT32 = 2 ** 31 - 1;
 const { maxVersion, maxVersionJump } = DEFAULT_LIMITS;
@@ -26,22 +26,22 @@ function manyAddresses(count: number): string[] {
   return Array.from({ length: count }, (_, index) => `10.9.0.1:${index + 1}`);
 }
 
-/** Knows somebody for a while, and nothing else happens for long. */
+/** A peer that has known one member for a while, and whose next exchange is far off. */
 function knowing(member: PeerRecord): LoneCore {
   const peer = new LoneCore({ timing: { pingPeriodMs: LONG_PERIOD_MS } });
   peer.meet(member);
-  // An address that has just been dialled rests.
+  // An address that has just been dialled is in its back-off.
   peer.advance(1_000);
   return peer;
 }
 
-describe("it sends only members that have answered it", () => {
-  test("at first only itself", () => {
+describe("a peer sends only members that have answered it", () => {
+  test("at first it sends only its own record", () => {
     const peer = new LoneCore();
     expect(peer.ask()).toEqual([peer.self]);
   });
 
-  test("not an address that it has only heard of", () => {
+  test("it does not send an address that was only relayed", () => {
     const peer = new LoneCore();
     peer.meet(record(ALICE, V));
     const answer = peer.ask(record(BOB, V));
@@ -50,7 +50,7 @@ describe("it sends only members that have answered it", () => {
     expect(addressesOf(peer.exchangeWith(ALICE).records)).toEqual([peer.address]);
   });
 
-  test("an address from the moment that it answered", () => {
+  test("it sends an address as soon as that has answered", () => {
     const peer = new LoneCore();
     peer.meet(record(ALICE, V, "alice"));
     peer.meet(record(BOB, V, "bob"));
@@ -58,7 +58,7 @@ describe("it sends only members that have answered it", () => {
     expect(peer.ask()).toEqual(expected);
   });
 
-  test("not a member that has failed", () => {
+  test("it does not send a failed member", () => {
     const peer = new LoneCore();
     peer.meet(record(ALICE, V));
     peer.meet(record(BOB, V));
@@ -71,20 +71,20 @@ describe("it sends only members that have answered it", () => {
   });
 });
 
-describe("it sends no address a record of itself that the address did not write", () => {
-  test("no exchange that it begins brings the other its own record", () => {
+describe("a peer sends no member a record of itself that the member did not write", () => {
+  test("an exchange that it begins never contains the receiver's record", () => {
     const peer = new LoneCore();
     for (const address of [ALICE, BOB, CAROL]) {
       peer.meet(record(address, V));
       peer.behave(address, () => [record(address, V), peer.self]);
     }
     peer.core.addSeed(ALICE, peer.now);
-    // A reason to dial a member: a name that it did not write.
+    // A forged name is a reason to dial the member.
     peer.ask(record(BOB, V, "forged"));
     peer.advance(20 * pingPeriodMs);
     expect(peer.exchanges.length).toBeGreaterThan(20);
     const toCarol = peer.exchanges.filter(({ address }) => address === CAROL);
-    // Until it has answered it is told of nobody: it may be another under that address.
+    // Until the address has answered, it is sent no other member: it may be an alias of one.
     expect(addressesOf(toCarol[0]?.records ?? [])).toEqual([peer.address]);
     expect(addressesOf(toCarol[1]?.records ?? [])).toEqual([peer.address, ALICE, BOB]);
     for (const { address, records } of peer.exchanges) {
@@ -92,7 +92,7 @@ describe("it sends no address a record of itself that the address did not write"
     }
   });
 
-  test("its answer withholds what an original that started anew would take for its own", () => {
+  test("its answer withholds a record that a restarted legacy peer would adopt as its own", () => {
     const peer = new LoneCore();
     peer.meet(record(ALICE, 3, "before its restart"));
     peer.meet(record(BOB, 5, "another original"));
@@ -100,22 +100,22 @@ describe("it sends no address a record of itself that the address did not write"
     expect(addressesOf(answer)).toEqual(addressesOf([peer.self, record(BOB, 5)]));
   });
 
-  test("its answer withholds nothing that an original holds already", () => {
+  test("its answer withholds nothing that a legacy peer already holds", () => {
     const peer = new LoneCore();
     peer.meet(record(ALICE, 3, "original"));
     expect(addressesOf(peer.ask(record(ALICE, 3, "original")))).toContain(ALICE);
     expect(addressesOf(peer.ask(record(ALICE, 4, "renamed")))).toContain(ALICE);
   });
 
-  test("its answer tells a peer of its own kind what is said of it, since that one can refute", () => {
+  test("its answer includes a native peer's record, because that peer can refute it", () => {
     const peer = new LoneCore();
     peer.meet(record(ALICE, V + 10, "before its restart"));
     expect(addressesOf(peer.ask(record(ALICE, V)))).toContain(ALICE);
   });
 });
 
-describe("it sends no deleted record", () => {
-  test("of anybody, whatever it was told", () => {
+describe("a peer sends no deleted record", () => {
+  test("of any other member, whatever it received", () => {
     const peer = new LoneCore();
     for (const address of [ALICE, BOB, CAROL]) peer.meet(record(address, V));
     peer.behave(ALICE, "refuses");
@@ -134,7 +134,7 @@ describe("it sends no deleted record", () => {
     expect(addressesOf(peer.ask())).toEqual(addressesOf([peer.self, record(BOB, V)]));
   });
 
-  test("but its own when it leaves", () => {
+  test("except its own when it leaves", () => {
     const peer = new LoneCore({ version: V, name: "me" });
     peer.meet(record(ALICE, V));
     peer.core.leave(peer.now);
@@ -144,8 +144,8 @@ describe("it sends no deleted record", () => {
   });
 });
 
-describe("its own version", () => {
-  test("is at first the one that it was started with", () => {
+describe("a peer's own version", () => {
+  test("starts at the configured version", () => {
     const peer = new LoneCore({ version: V, name: "me" });
     expect(peer.ask()).toEqual([record(peer.address, V, "me")]);
   });
@@ -157,7 +157,7 @@ describe("its own version", () => {
     expect(peer.core.self).toMatchObject({ info: { name: "new" }, version: V + 1 });
   });
 
-  test("rises above what a caller says of it", () => {
+  test("rises above a caller's claim about the peer", () => {
     const peer = new LoneCore({ version: V, name: "me" });
     expect(peer.ask(record(peer.address, V + 7, "forged"))).toEqual([
       record(peer.address, V + 8, "me"),
@@ -165,14 +165,14 @@ describe("its own version", () => {
     expect(peer.core.counters.refutations).toBe(1);
   });
 
-  test("rises above a deletion that an answer brings", () => {
+  test("rises above a deletion in an answer", () => {
     const peer = new LoneCore({ version: V, name: "me" });
     peer.ask(record(ALICE, V));
     peer.answer(ALICE, [record(ALICE, V), record(peer.address, V + 1, "me", true)]);
     expect(peer.self).toEqual(record(peer.address, V + 2, "me"));
   });
 
-  test("stays when others say what it says itself, or what is older", () => {
+  test("does not change for an identical or older claim", () => {
     const peer = new LoneCore({ version: V, name: "me" });
     peer.ask(record(peer.address, V, "me"), record(peer.address, V - 1, "older", true));
     expect(peer.self.version).toBe(V);
@@ -188,34 +188,34 @@ describe("its own version", () => {
     expect(peer.self).toEqual(record(peer.address, V + 1, "still free to write"));
   });
 
-  test("rises by 2 when an answer does not list it: an original has deleted it", () => {
+  test("rises by 2 when an answer omits the peer, because a legacy peer has deleted it", () => {
     const peer = new LoneCore({ version: V });
     peer.ask(record(ALICE, 0));
     peer.answer(ALICE, [record(ALICE, 0), record(BOB, 0)]);
     expect(peer.self.version).toBe(V + 2);
   });
 
-  test("stays when the answer lists it", () => {
+  test("does not change when the answer lists the peer", () => {
     const peer = new LoneCore({ version: V });
     peer.meet(record(ALICE, 0));
     expect(peer.self.version).toBe(V);
   });
 
-  test("stays when part of the answer was dropped, since it may have been listed there", () => {
+  test("does not change when the answer was truncated, because the dropped part may have listed the peer", () => {
     const peer = new LoneCore({ version: V });
     peer.ask(record(ALICE, 0));
     peer.answer(ALICE, [record(ALICE, 0)], false);
     expect(peer.self.version).toBe(V);
   });
 
-  test("stays when the answer does not even list the one that gave it", () => {
+  test("does not change when the answer omits even its own sender", () => {
     const peer = new LoneCore({ version: V });
     peer.ask(record(ALICE, 0));
     peer.answer(ALICE, [record(BOB, 0)]);
     expect(peer.self.version).toBe(V);
   });
 
-  test("is soon above the one at which an original holds an earlier boot deleted", () => {
+  test("soon passes the version at which a legacy peer deleted an earlier boot", () => {
     const peer = new LoneCore({ version: V });
     const deletedAt = V + 86_400;
     const isListed = () => peer.self.version > deletedAt;
@@ -227,7 +227,7 @@ describe("its own version", () => {
     expect(peer.self.version).toBe(version);
   });
 
-  test("rises no further than the lead where it is never listed", () => {
+  test("rises at most maxVersionLead ahead if the peer is never listed", () => {
     const peer = new LoneCore({ version: V, limits: { maxVersionLead: 1_000 } });
     peer.behave(ALICE, () => [record(ALICE, 0)]);
     peer.ask(record(ALICE, 0));
@@ -262,14 +262,14 @@ describe("immediate failure detection", () => {
     });
   });
 
-  test("an exchange that times out is judged by a ping: one that answers it has not failed", () => {
+  test("a member whose exchange times out stays live if it answers a ping", () => {
     const peer = new LoneCore();
     peer.meet(record(ALICE, 0, "an original that pings someone silent"));
     peer.behave(ALICE, "only pongs");
     peer.advance(60 * pingPeriodMs);
     expect(peer.statusOf(ALICE)).toBe("live");
     expect(peer.core.counters.pingsAnswered).toBeGreaterThanOrEqual(59);
-    // The ping was contact, so that others have their turn too.
+    // The ping counted as contact, so other members get their turn too.
     peer.meet(record(BOB, V));
     peer.behave(BOB, () => [record(BOB, V), peer.self]);
     const before = peer.dialsOf(BOB);
@@ -277,7 +277,7 @@ describe("immediate failure detection", () => {
     expect(peer.dialsOf(BOB)).toBe(before + 5);
   });
 
-  test("one that answers neither has failed", () => {
+  test("a member that answers neither the exchange nor the ping has failed", () => {
     const peer = new LoneCore();
     peer.meet(record(ALICE, V));
     peer.advance(pingPeriodMs);
@@ -292,7 +292,7 @@ describe("immediate failure detection", () => {
     });
   });
 
-  test("a failure tells nothing of the other members", () => {
+  test("a failure does not affect the other members", () => {
     const peer = new LoneCore();
     peer.meet(record(ALICE, V));
     peer.meet(record(BOB, V));
@@ -303,8 +303,8 @@ describe("immediate failure detection", () => {
   });
 });
 
-describe("an address that others relay", () => {
-  test("is dialled, and listed once it answered, as it describes itself", () => {
+describe("a relayed address", () => {
+  test("is dialled, and listed with its own record once it answers", () => {
     const peer = new LoneCore();
     peer.ask(record(ALICE, V, "what others say"));
     expect(peer.listed()).toEqual([]);
@@ -325,7 +325,7 @@ describe("an address that others relay", () => {
     ]);
   });
 
-  test("is found in the answers of members as well", () => {
+  test("is also taken from the answers of members", () => {
     const peer = new LoneCore();
     peer.meet(record(ALICE, V), record(BOB, V, "bob"));
     expect(peer.member(BOB)).toBeUndefined();
@@ -345,7 +345,7 @@ describe("an address that others relay", () => {
     expect(peer.core.sizes).toMatchObject({ live: 1, dead: 0, candidates: 0, calls: 0 });
   });
 
-  test("that answers a ping only is listed as others describe it: it may be busy", () => {
+  test("that answers only a ping may be busy, and is listed with the newest relayed record", () => {
     const peer = new LoneCore();
     peer.ask(record(ALICE, 3, "older"));
     peer.ask(record(ALICE, 4, "newer"));
@@ -355,7 +355,7 @@ describe("an address that others relay", () => {
     expect(peer.listed()).toEqual([record(ALICE, 4, "newer")]);
   });
 
-  test("that refuses is not pinged as well: nobody is there", () => {
+  test("that refuses the connection is not pinged", () => {
     const peer = new LoneCore();
     peer.ask(record(ALICE, V));
     peer.refuse(ALICE);
@@ -363,14 +363,14 @@ describe("an address that others relay", () => {
     expect(peer.core.counters.pingsStarted).toBe(0);
   });
 
-  test("as deleted is not even dialled", () => {
+  test("that is marked as deleted is not dialled", () => {
     const peer = new LoneCore();
     peer.ask(record(ALICE, V, "", true));
     peer.advance(60_000);
     expect(peer.exchanges).toEqual([]);
   });
 
-  test("is dialled ever more rarely when it does not answer, and never more than once at a time", () => {
+  test("that does not answer is dialled with back-off, one call at a time", () => {
     const peer = new LoneCore();
     peer.ask(record(ALICE, V));
     peer.ask(record(ALICE, V));
@@ -380,13 +380,13 @@ describe("an address that others relay", () => {
       peer.ask(record(ALICE, V));
       peer.advance(1_000);
     }
-    // The longest back-off is a minute, and half of it when chance wants it so.
+    // The longest back-off is a minute, and jitter can halve it.
     expect(peer.dialsOf(ALICE)).toBeLessThanOrEqual(125);
     expect(peer.dialsOf(ALICE)).toBeGreaterThanOrEqual(60);
   });
 });
 
-describe("what a member says of itself when it is dialled is true", () => {
+describe("the record that a dialled member gives of itself is authoritative", () => {
   test("whatever version was held before", () => {
     const peer = new LoneCore();
     peer.meet(record(ALICE, 7, "before its restart"));
@@ -396,7 +396,7 @@ describe("what a member says of itself when it is dialled is true", () => {
     expect(peer.events.at(-1)).toMatchObject({ type: "member-updated" });
   });
 
-  test("but nothing that comes by a call of another is first-hand", () => {
+  test("but a record in an incoming call is never first-hand", () => {
     const peer = new LoneCore();
     peer.meet(record(ALICE, 7, "alice"));
     peer.ask(record(ALICE, 0, "older"), record(ALICE, 7, "forged"));
@@ -412,7 +412,7 @@ describe("what a member says of itself when it is dialled is true", () => {
   }
 
   test.each([1, 6, 7])(
-    "after a fall from 7 to 0, a relayed version %d is only a reason to dial it",
+    "after a drop from version 7 to 0, a relayed version %d only causes a dial",
     (version) => {
       const peer = fallen();
       const before = peer.dialsOf(ALICE);
@@ -424,7 +424,7 @@ describe("what a member says of itself when it is dialled is true", () => {
     },
   );
 
-  test("after a fall from 7 to 0, a relayed version 8 is an update", () => {
+  test("after a drop from version 7 to 0, a relayed version 8 is an update", () => {
     const peer = fallen();
     const before = peer.dialsOf(ALICE);
     peer.ask(record(ALICE, 8, "relayed"));
@@ -432,7 +432,7 @@ describe("what a member says of itself when it is dialled is true", () => {
     expect(peer.dialsOf(ALICE)).toBe(before);
   });
 
-  test("the ceiling outlives a failure in between", () => {
+  test("the ceiling survives a failure of the member", () => {
     const peer = new LoneCore();
     peer.meet(record(ALICE, 7, "before"));
     peer.advance(pingPeriodMs);
@@ -445,7 +445,7 @@ describe("what a member says of itself when it is dialled is true", () => {
     expect(peer.member(ALICE)).toEqual(record(ALICE, 0, "after"));
   });
 
-  test("the ceiling is gone once the member itself is above it", () => {
+  test("the ceiling is removed once the member's own version exceeds it", () => {
     const peer = fallen();
     peer.ask(record(ALICE, 3, "relayed"));
     peer.answer(ALICE, [record(ALICE, 9, "its own update"), peer.self]);
@@ -453,7 +453,7 @@ describe("what a member says of itself when it is dialled is true", () => {
     expect(peer.member(ALICE)).toEqual(record(ALICE, 10, "relayed"));
   });
 
-  test("what is relayed below the ceiling for ever is a reason to dial it at a bounded rate", () => {
+  test("endless relayed records below the ceiling cause dials at a bounded rate", () => {
     const peer = fallen();
     peer.behave(ALICE, () => [record(ALICE, 0, "after"), peer.self]);
     const others = (): number =>
@@ -469,8 +469,8 @@ describe("what a member says of itself when it is dialled is true", () => {
   });
 });
 
-describe("an absurd version", () => {
-  test("of a member is not believed, and a reason to dial it", () => {
+describe("an implausible version", () => {
+  test("of a member is rejected, and causes a dial", () => {
     const peer = knowing(record(ALICE, V, "alice"));
     peer.ask(record(ALICE, V + maxVersionJump + 1, "forged"));
     expect(peer.member(ALICE)).toEqual(record(ALICE, V, "alice"));
@@ -479,14 +479,14 @@ describe("an absurd version", () => {
     expect(peer.member(ALICE)).toEqual(record(ALICE, V, "alice"));
   });
 
-  test("of a member is true when the member itself says so", () => {
+  test("of a member is accepted from the member itself", () => {
     const peer = knowing(record(ALICE, 5, "an original"));
     peer.ask(record(ALICE, V, "now one of ours"));
     peer.answer(ALICE, [record(ALICE, V, "now one of ours"), peer.self]);
     expect(peer.member(ALICE)).toEqual(record(ALICE, V, "now one of ours"));
   });
 
-  test("within the jump is believed, and the member can outdo it", () => {
+  test("within maxVersionJump is accepted, and the member can refute it", () => {
     const peer = knowing(record(ALICE, V, "alice"));
     peer.ask(record(ALICE, V + maxVersionJump, "forged"));
     expect(peer.member(ALICE)).toEqual(record(ALICE, V + maxVersionJump, "forged"));
@@ -494,7 +494,7 @@ describe("an absurd version", () => {
     expect(peer.member(ALICE)).toEqual(record(ALICE, V + maxVersionJump + 1, "alice"));
   });
 
-  test.each([maxVersion + 1, MAX_INT32])("of %d locks no member", (forged) => {
+  test.each([maxVersion + 1, MAX_INT32])("of %d does not block a member's updates", (forged) => {
     const peer = knowing(record(ALICE, V, "alice"));
     peer.ask(record(ALICE, forged, "forged"), record(ALICE, forged, "", true));
     expect(peer.member(ALICE)).toEqual(record(ALICE, V, "alice"));
@@ -504,7 +504,7 @@ describe("an absurd version", () => {
     expect(peer.member(ALICE)).toEqual(record(ALICE, V + 1, "renamed"));
   });
 
-  test.each([maxVersion + 1, MAX_INT32])("of %d locks no address that is new to us", (forged) => {
+  test.each([maxVersion + 1, MAX_INT32])("of %d does not block a new address", (forged) => {
     const peer = new LoneCore();
     peer.ask(record(ALICE, forged, "forged"));
     expect(peer.rejected("version-out-of-range")).toBe(1);
@@ -515,7 +515,7 @@ describe("an absurd version", () => {
   });
 
   test.each([maxVersion + 1, MAX_INT32])(
-    "of %d locks no new address that only answers a ping",
+    "of %d does not block a new address that answers only a ping",
     (forged) => {
       const peer = new LoneCore();
       peer.behave(ALICE, "only pongs");
@@ -529,7 +529,7 @@ describe("an absurd version", () => {
     },
   );
 
-  test("of a dead member does not bring it back", () => {
+  test("of a dead member does not revive it", () => {
     const peer = new LoneCore();
     peer.meet(record(ALICE, V, "alice"));
     peer.behave(ALICE, "refuses");
@@ -541,7 +541,7 @@ describe("an absurd version", () => {
 });
 
 describe("a relayed deletion", () => {
-  test("is believed only after a dial: a member that answers stays", () => {
+  test("is checked by a dial, and a member that answers stays live", () => {
     const peer = knowing(record(ALICE, V, "alice"));
     peer.ask(record(ALICE, V + 1, "alice", true));
     expect(peer.statusOf(ALICE)).toBe("live");
@@ -550,7 +550,7 @@ describe("a relayed deletion", () => {
     expect(peer.events.map((event) => event.type)).toEqual(["member-joined"]);
   });
 
-  test("is believed when the member does not answer: it has left", () => {
+  test("marks the member as left if it does not answer", () => {
     const peer = knowing(record(ALICE, V, "alice"));
     peer.ask(record(ALICE, V + 1, "alice", true));
     peer.refuse(ALICE);
@@ -559,14 +559,14 @@ describe("a relayed deletion", () => {
     expect(peer.events.at(-1)).toMatchObject({ type: "member-left", member: { address: ALICE } });
   });
 
-  test("is believed when the member says so itself", () => {
+  test("marks the member as left if it confirms the deletion", () => {
     const peer = knowing(record(ALICE, V, "alice"));
     peer.ask(record(ALICE, V + 1, "alice", true));
     peer.answer(ALICE, [record(ALICE, V + 1, "alice", true), peer.self]);
     expect(peer.statusOf(ALICE)).toBe("left");
   });
 
-  test("that the member has outlived is not brought up when it fails later", () => {
+  test("that the member refuted does not turn a later failure into a leave", () => {
     const peer = knowing(record(ALICE, V, "alice"));
     peer.ask(record(ALICE, V + 1, "alice", true));
     peer.answer(ALICE, [record(ALICE, V + 2, "alice"), peer.self]);
@@ -575,13 +575,13 @@ describe("a relayed deletion", () => {
     expect(peer.statusOf(ALICE)).toBe("failed");
   });
 
-  test("that is no newer than what is held is nothing", () => {
+  test("that is not newer than the held record is ignored", () => {
     const peer = knowing(record(ALICE, V, "alice"));
     peer.ask(record(ALICE, V, "alice", true), record(ALICE, V - 1, "alice", true));
     expect(peer.callsTo(ALICE)).toEqual([]);
   });
 
-  test("that is repeated for ever is a reason to dial at a bounded rate", () => {
+  test("that is repeated for ever causes dials at a bounded rate", () => {
     const peer = knowing(record(ALICE, V, "alice"));
     peer.behave(ALICE, () => [record(ALICE, V, "alice"), peer.self]);
     for (let time = 0; time < 36_000; time += 1) {
@@ -604,7 +604,7 @@ describe("a dead member", () => {
     return peer;
   }
 
-  test("is not brought back by what others say", () => {
+  test("is not revived by relayed records", () => {
     const peer = withDead();
     for (let second = 0; second < 60; second += 1) {
       peer.ask(record(ALICE, V + second, "alice"));
@@ -614,7 +614,7 @@ describe("a dead member", () => {
     expect(peer.listed()).toEqual([]);
   });
 
-  test("comes back on its own word, at whatever version", () => {
+  test("is revived by its own answer, at any version", () => {
     for (const version of [0, V - 1, V, V + 1, MAX_INT32]) {
       const peer = withDead();
       peer.behave(ALICE, () => [record(ALICE, version, "alice is back"), peer.self]);
@@ -628,7 +628,7 @@ describe("a dead member", () => {
     }
   });
 
-  test("comes back though nobody else knows of it, within seconds", () => {
+  test("is revived within seconds, even if no other peer knows of it", () => {
     const peer = withDead();
     peer.advance(600_000);
     peer.behave(ALICE, () => [record(ALICE, V + 600, "alice"), peer.self]);
@@ -636,8 +636,8 @@ describe("a dead member", () => {
     expect(peer.statusOf(ALICE)).toBe("live");
   });
 
-  test("comes back at once when others say that it lives, once it has rested", () => {
-    // It is not asked by itself, so that only what others say can make the peer dial it.
+  test("is dialled and revived at once when it is relayed as live after its back-off", () => {
+    // Periodic reconnects are off, so only a relayed record can cause a dial.
     const peer = new LoneCore({ timing: { reconnectPeriodMs: LONG_PERIOD_MS } });
     peer.meet(record(ALICE, V, "alice"));
     peer.behave(ALICE, "refuses");
@@ -648,14 +648,14 @@ describe("a dead member", () => {
     expect(peer.listed()).toEqual([record(ALICE, V + 60, "alice")]);
   });
 
-  test("that answers only a ping comes back as it was", () => {
+  test("that answers only a ping is revived with its previous record", () => {
     const peer = withDead("is silent");
     peer.behave(ALICE, "only pongs");
     peer.advance(10_000);
     expect(peer.listed()).toEqual([record(ALICE, V, "alice")]);
   });
 
-  test("said to live is a reason to dial it, at a bounded rate", () => {
+  test("that is relayed as live is dialled at a bounded rate", () => {
     const peer = withDead();
     const before = peer.dialsOf(ALICE);
     for (let time = 0; time < 6_000; time += 1) {
@@ -668,7 +668,7 @@ describe("a dead member", () => {
     expect(dials).toBeGreaterThanOrEqual(110);
   });
 
-  test("is dialled with no word of it too, one of all every 2 s at most", () => {
+  test("is also dialled unprompted, at most one dead member every 2 s", () => {
     const peer = new LoneCore();
     for (const address of manyAddresses(50)) {
       peer.meet(record(address, V));
@@ -684,7 +684,7 @@ describe("a dead member", () => {
     expect(new Set(dialled.map((call) => call.address)).size).toBeGreaterThan(40);
   });
 
-  test("is forgotten after the retention, and not dialled any more", () => {
+  test("is forgotten after the retention, and no longer dialled", () => {
     const peer = withDead();
     peer.advance(deadRetentionMs - 10_000);
     expect(peer.statusOf(ALICE)).toBe("failed");
@@ -697,7 +697,7 @@ describe("a dead member", () => {
 });
 
 describe("an alias is never a member", () => {
-  test("an address behind which another answers is not listed, and that other is", () => {
+  test("the member that answers at an alias is listed, and the alias is not", () => {
     const peer = new LoneCore();
     const alias = "alias.example:7946";
     peer.behave(ALICE, () => [record(ALICE, V, "alice"), peer.self]);
@@ -708,7 +708,7 @@ describe("an alias is never a member", () => {
     expect(peer.statusOf(alias)).toBeUndefined();
   });
 
-  test("of two ways to write one address that one is a member of which a record was written", () => {
+  test("of two spellings of one address, the one with a written record is the member", () => {
     const [written, unwritten] = ["127.0.0.1:7946", "localhost:7946"];
     const answer = () => [record(written, 3, "original"), record(unwritten, 0)];
     for (const inOrder of [
@@ -726,7 +726,7 @@ describe("an alias is never a member", () => {
     }
   });
 
-  test("an alias that is relayed for ever is dialled ever more rarely", () => {
+  test("an alias that is relayed for ever is dialled with back-off", () => {
     const peer = new LoneCore();
     const alias = "alias.example:7946";
     peer.behave(alias, () => [record(peer.address, V, "me")]);
@@ -756,7 +756,7 @@ describe("an alias is never a member", () => {
     expect(peer.self.version).toBe(V);
   });
 
-  test("a member that no longer lists itself stays: an original may have been told to be deleted", () => {
+  test("a member that omits itself stays listed, because a legacy peer may have accepted its own deletion", () => {
     const peer = new LoneCore();
     peer.meet(record(ALICE, 3, "an original"));
     peer.behave(ALICE, () => [record(BOB, 0), peer.self]);
@@ -766,8 +766,8 @@ describe("an alias is never a member", () => {
   });
 });
 
-describe("what it holds is bounded", () => {
-  test("members: what does not fit is counted, and fits when another is dead", () => {
+describe("a peer's state is bounded", () => {
+  test("members: one over the limit is rejected, and admitted after another dies", () => {
     const peer = new LoneCore({ limits: { maxMembers: 3 } });
     for (const address of [ALICE, BOB, CAROL]) {
       peer.behave(address, () => [record(address, V), peer.self]);
@@ -783,7 +783,7 @@ describe("what it holds is bounded", () => {
     expect(addressesOf(peer.listed())).toEqual([BOB, CAROL]);
   });
 
-  test("members: also when all were dialled before there were too many", () => {
+  test("members: the limit holds even if all were dialled before it was reached", () => {
     const peer = new LoneCore({ limits: { maxMembers: 3 } });
     const all = manyAddresses(10);
     peer.ask(...all.map((address) => record(address, V)));
@@ -792,7 +792,7 @@ describe("what it holds is bounded", () => {
     expect(peer.rejected("members-full")).toBe(8);
   });
 
-  test("candidates: a flood of invented addresses takes no more than its place", () => {
+  test("candidates: a flood of invented addresses stays within maxCandidates", () => {
     const peer = new LoneCore({ limits: { maxCandidates: 100, maxDials: 4 } });
     for (let exchange = 0; exchange < 100; exchange += 1) {
       const ports = Array.from({ length: 1_000 }, (_, index) => index + 1);
@@ -804,7 +804,7 @@ describe("what it holds is bounded", () => {
     expect(peer.listed()).toEqual([]);
   });
 
-  test("dead members: the one that went first is forgotten first", () => {
+  test("dead members: the oldest is forgotten first", () => {
     const peer = new LoneCore({ limits: { maxDeadMembers: 2 } });
     for (const address of [ALICE, BOB, CAROL]) {
       peer.meet(record(address, V));
@@ -817,14 +817,14 @@ describe("what it holds is bounded", () => {
     expect(peer.statusOf(CAROL)).toBe("failed");
   });
 
-  test("seeds", () => {
+  test("seeds: one over the limit is refused", () => {
     const peer = new LoneCore({ limits: { maxSeeds: 1 } });
     expect(peer.core.addSeed(ALICE, peer.now)).toBe(true);
     expect(peer.core.addSeed(BOB, peer.now)).toBe(false);
     expect(peer.core.sizes.seeds).toBe(1);
   });
 
-  test("exchanges under way: so many members that do not answer hold up nobody else", () => {
+  test("pending exchanges: silent members hold at most maxExchanges calls", () => {
     const peer = new LoneCore({ limits: { maxExchanges: 3 } });
     for (const address of manyAddresses(10)) peer.meet(record(address, V));
     peer.advance(60 * pingPeriodMs);
@@ -833,8 +833,8 @@ describe("what it holds is bounded", () => {
   });
 });
 
-describe("the rate of its dials is bounded", () => {
-  test("a flood of invented addresses makes it dial no more than the limits allow", () => {
+describe("a peer's dial rate is bounded", () => {
+  test("a flood of invented addresses causes no more dials than the limits allow", () => {
     const limits = { maxDials: 8, maxDialsPerSecond: 20 };
     const peer = new LoneCore({ limits });
     const invented = manyAddresses(5_000);
@@ -857,7 +857,7 @@ describe("the rate of its dials is bounded", () => {
     }
   });
 
-  test("so many dials are under way at once, and one that ends lets the next begin", () => {
+  test("concurrent dials are limited, and the next begins when one ends", () => {
     const peer = new LoneCore({ limits: { maxDials: 3 } });
     peer.ask(...manyAddresses(10).map((address) => record(address, V)));
     expect(peer.core.sizes.calls).toBe(3);
@@ -869,7 +869,7 @@ describe("the rate of its dials is bounded", () => {
 });
 
 describe("the rotation", () => {
-  test("begins one exchange a period, with the member untouched for longest", () => {
+  test("begins one exchange per period, with the least recently contacted member", () => {
     const peer = new LoneCore();
     const all = manyAddresses(5);
     for (const address of all) {
@@ -896,7 +896,7 @@ describe("the rotation", () => {
       peer.advance(1);
     }
     const before = peer.exchanges.length;
-    // Alice's turn is first, though she calls all the time.
+    // Alice's turn is still first, although she calls all the time.
     for (let time = 0; time < 100; time += 1) peer.ask(record(ALICE, V));
     peer.advance(pingPeriodMs);
     expect(peer.exchanges[before]?.address).toBe(ALICE);
@@ -914,7 +914,7 @@ describe("the rotation", () => {
     expect(Math.max(...firstMs)).toBeGreaterThan(0.75 * pingPeriodMs);
   });
 
-  test("goes on with one exchange after the process stood still, not with all that it missed", () => {
+  test("resumes with one exchange after a stall, and does not catch up on missed ones", () => {
     const peer = new LoneCore();
     peer.meet(record(ALICE, V));
     peer.behave(ALICE, () => [record(ALICE, V), peer.self]);
@@ -967,7 +967,7 @@ describe("seeds", () => {
     expect(peer.dialsOf(alias)).toBeLessThanOrEqual(28);
   });
 
-  test("are dialled soon again while nobody is found by them, though something answers", () => {
+  test("that answer but lead to no member are soon dialled again", () => {
     const peer = new LoneCore();
     const alias = "127.0.0.1:7946";
     peer.behave(alias, () => [record(ALICE, V)]);
@@ -978,7 +978,7 @@ describe("seeds", () => {
     expect(peer.dialsOf(alias)).toBeGreaterThan(10);
   });
 
-  test("that answer with nothing are no peers", () => {
+  test("that answer with an empty list count as failed", () => {
     const peer = new LoneCore();
     peer.behave(ALICE, () => []);
     peer.core.addSeed(ALICE, peer.now);
@@ -986,7 +986,7 @@ describe("seeds", () => {
     expect(peer.others.at(-1)).toMatchObject({ type: "seed-failed", seed: ALICE });
   });
 
-  test("by name are looked up anew at each try, and every address is dialled", () => {
+  test("given by name are resolved at each attempt, and every address is dialled", () => {
     const peer = new LoneCore();
     for (const address of [ALICE, BOB]) {
       peer.behave(address, () => [record(address, V), peer.self]);
@@ -1000,7 +1000,7 @@ describe("seeds", () => {
     expect(peer.others.filter((effect) => effect.type === "lookup-seed").length).toBe(2);
   });
 
-  test("by a name that is not found are tried again", () => {
+  test("whose name does not resolve are tried again", () => {
     const peer = new LoneCore();
     peer.core.addSeed("gossip.example:7946", peer.now);
     peer.settle();
@@ -1014,7 +1014,7 @@ describe("seeds", () => {
     expect(peer.others.at(-1)).toEqual({ type: "lookup-seed", seed: "gossip.example:7946" });
   });
 
-  test("by a name with very many addresses are dialled at so many", () => {
+  test("whose name has many addresses are dialled at no more than maxAddressesPerSeed", () => {
     const peer = new LoneCore({ limits: { maxAddressesPerSeed: 5, maxDials: 2 } });
     peer.core.addSeed("gossip.example:7946", peer.now);
     peer.settle();
@@ -1024,7 +1024,7 @@ describe("seeds", () => {
     expect(peer.exchanges.length).toBe(5);
   });
 
-  test("that are this peer itself are answered without a dial", () => {
+  test("that are this peer itself count as answered without a dial", () => {
     const peer = new LoneCore();
     peer.core.addSeed(peer.address, peer.now);
     peer.settle();
@@ -1040,7 +1040,7 @@ describe("seeds", () => {
     expect(peer.exchanges).toEqual([]);
   });
 
-  test("are dialled soon after a member went: they may know more", () => {
+  test("are dialled soon after a member is lost, because they may know more", () => {
     const peer = new LoneCore();
     peer.behave(BOB, () => [record(BOB, V), peer.self]);
     peer.core.addSeed(BOB, peer.now);
@@ -1063,7 +1063,7 @@ describe("leaving", () => {
     return peer;
   }
 
-  test("tells every live member once, so many at a time, and then ends", () => {
+  test("notifies every live member once, with limited concurrency, and then ends", () => {
     const peer = withMembers(10, 3);
     const before = peer.exchanges.length;
     peer.core.leave(peer.now);
@@ -1084,14 +1084,14 @@ describe("leaving", () => {
     expect(peer.core.nextTimeoutMs(peer.now)).toBeUndefined();
   });
 
-  test("with nobody to tell it ends at once", () => {
+  test("ends at once if there is no member to notify", () => {
     const peer = new LoneCore();
     peer.core.leave(peer.now);
     peer.settle();
     expect(peer.others).toEqual([{ type: "leave-ended", told: 0, untold: 0 }]);
   });
 
-  test("does not tell those that are dead or only heard of", () => {
+  test("does not notify dead members or addresses that were only relayed", () => {
     const peer = withMembers(1, 16);
     peer.meet(record(ALICE, V));
     peer.behave(ALICE, "refuses");
@@ -1104,7 +1104,7 @@ describe("leaving", () => {
     expect(peer.exchanges.slice(before).map((call) => call.address)).toEqual(manyAddresses(1));
   });
 
-  test("counts those that it could not tell, and does not ping them", () => {
+  test("counts the members that it could not notify, and does not ping them", () => {
     const peer = withMembers(3, 16);
     peer.core.leave(peer.now);
     peer.settle();
@@ -1116,7 +1116,7 @@ describe("leaving", () => {
     expect(peer.core.counters.pingsStarted).toBe(0);
   });
 
-  test("ends when its time is over, whatever the others do", () => {
+  test("ends at its timeout, whatever the members do", () => {
     const peer = withMembers(5, 2);
     peer.core.leave(peer.now);
     peer.settle();
@@ -1132,7 +1132,7 @@ describe("leaving", () => {
     expect(peer.others.length).toBe(1);
   });
 
-  test("twice is once", () => {
+  test("is idempotent", () => {
     const peer = withMembers(2, 16);
     peer.core.leave(peer.now);
     peer.core.leave(peer.now);
@@ -1141,7 +1141,7 @@ describe("leaving", () => {
     expect(peer.self.version).toBe(V + 1);
   });
 
-  test("begins nothing else any more, and answers all the same", () => {
+  test("stops all other calls, while incoming calls are still answered", () => {
     const peer = withMembers(2, 16);
     peer.core.addSeed(CAROL, peer.now);
     peer.core.leave(peer.now);
@@ -1156,7 +1156,7 @@ describe("leaving", () => {
   });
 });
 
-describe("the driver's side of it", () => {
+describe("the interface to the driver", () => {
   test("a wake-up that comes too early does nothing", () => {
     const peer = new LoneCore();
     peer.meet(record(ALICE, V));
@@ -1176,7 +1176,7 @@ describe("the driver's side of it", () => {
     expect(peer.exchanges.length).toBe(before);
   });
 
-  test("the end of a call that is not under way changes nothing", () => {
+  test("the end of a call that is not pending changes nothing", () => {
     const peer = new LoneCore();
     peer.meet(record(ALICE, V));
     const { callId } = peer.exchanges[0] ?? { callId: 0 };
@@ -1193,14 +1193,14 @@ describe("the driver's side of it", () => {
     expect(peer.listed()).toEqual([record(ALICE, V)]);
   });
 
-  test("effects are given once", () => {
+  test("each effect is returned once", () => {
     const peer = new LoneCore();
     peer.core.updateInfo({ name: "new" });
     expect(peer.core.takeEffects().length).toBe(1);
     expect(peer.core.takeEffects()).toEqual([]);
   });
 
-  test("what it counts adds up", () => {
+  test("the counters match the calls", () => {
     const peer = new LoneCore();
     peer.meet(record(ALICE, V), record(BOB, V));
     peer.refuse(BOB);

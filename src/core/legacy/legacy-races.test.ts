@@ -1,5 +1,5 @@
-// What two calls at once, an alias, a ping alone and a burst of writes must not lead to: cases that
-// each needed a rule of its own in the core.
+// Races and edge cases that each need their own rule in the core: concurrent calls, an alias, a member that
+// answers only pings, and a burst of writes.
 
 import { expect, test } from "vitest";
 import { LoneCore, record } from "../../../test/support/lone-core.js";
@@ -7,7 +7,7 @@ import { LoneCore, record } from "../../../test/support/lone-core.js";
 const ALICE = "10.0.0.2:7946";
 const V = 60_000_000;
 
-test("a relayed deletion that the member has outlived by a ping is not brought up when it fails later", () => {
+test("a relayed deletion that a pong disproved does not turn a later failure into a leave", () => {
   const peer = new LoneCore({ timing: { pingPeriodMs: 3_600_000 } });
   peer.meet(record(ALICE, 0, "a busy original"));
   peer.advance(1_000);
@@ -20,7 +20,7 @@ test("a relayed deletion that the member has outlived by a ping is not brought u
   expect(peer.statusOf(ALICE)).toBe("failed");
 });
 
-test("a member that answers as live a call from before it said that it leaves has left when it fails", () => {
+test("a live answer to a call begun before the leave notice does not cancel the leave", () => {
   const peer = new LoneCore();
   peer.meet(record(ALICE, V, "alice"));
   peer.advance(1_000);
@@ -41,7 +41,7 @@ test("a member that answers as live a call from before it said that it leaves ha
   expect(peer.statusOf(ALICE)).toBe("left");
 });
 
-test("so has one whose ping follows a failed call from before it said that it leaves", () => {
+test("a pong that follows a call failed before the leave notice does not cancel the leave", () => {
   const peer = new LoneCore();
   peer.meet(record(ALICE, V, "alice"));
   peer.advance(1_000);
@@ -55,7 +55,7 @@ test("so has one whose ping follows a failed call from before it said that it le
   expect(peer.statusOf(ALICE)).toBe("left");
 });
 
-test("one that answers a call from after it was said to leave has outlived that", () => {
+test("an answer to a call begun after the leave notice cancels the leave", () => {
   const peer = new LoneCore();
   peer.meet(record(ALICE, V, "alice"));
   peer.ask(record(ALICE, V + 1, "alice", true));
@@ -66,7 +66,7 @@ test("one that answers a call from after it was said to leave has outlived that"
   expect(peer.statusOf(ALICE)).toBe("failed");
 });
 
-test("a call that began before the member last answered says nothing when it fails", () => {
+test("a failed call is ignored if it began before the member last answered", () => {
   const peer = new LoneCore();
   peer.ask(record(ALICE, V, "alice"));
   peer.core.addSeed(ALICE, peer.now);
@@ -96,7 +96,7 @@ test("a call that began before the member last answered says nothing when it fai
   expect(peer.statusOf(ALICE)).toBe("live");
 });
 
-test("a seed that is an alias of an original is not sent that original's own record", () => {
+test("a seed that is an alias of a legacy peer is not sent that peer's own record", () => {
   const peer = new LoneCore();
   peer.meet(record(ALICE, 7, "before its restart"));
   peer.core.addSeed("alias.of.alice:7946", peer.now);
@@ -107,7 +107,7 @@ test("a seed that is an alias of an original is not sent that original's own rec
   );
 });
 
-test("a leave heard of within half a second of the join is noticed before the next turn", () => {
+test("a leave relayed within half a second of the join is noticed before the next turn", () => {
   const peer = new LoneCore({ timing: { pingPeriodMs: 3_600_000 } });
   peer.meet(record(ALICE, V, "alice"));
   peer.behave(ALICE, "refuses");
@@ -116,7 +116,7 @@ test("a leave heard of within half a second of the join is noticed before the ne
   expect(peer.statusOf(ALICE)).toBe("left");
 });
 
-test("unlisted rises also after many updates in a short time", () => {
+test("an unlisted peer raises its version even after a burst of updates", () => {
   const peer = new LoneCore({ version: V });
   for (let i = 0; i < 100; i += 1) peer.core.updateInfo({ name: `${i}` });
   peer.ask(record(ALICE, 0));

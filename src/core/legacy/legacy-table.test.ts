@@ -1,5 +1,5 @@
-// The members a peer knows: what each change does to the list, what it tells, and that a table with
-// a shared base is no other than one that learnt the same members itself.
+// The legacy member table: how each change affects the list, which events it emits, and that a table with
+// a shared base behaves like one that learnt the same members itself.
 
 import fc from "fast-check";
 import { describe, expect, test } from "vitest";
@@ -50,7 +50,7 @@ function recordsOf(members: LegacyTable, withheld = ""): PeerRecord[] {
 }
 
 describe("a member", () => {
-  test("is listed, and told of once", () => {
+  test("is listed, and reported once", () => {
     const { members, events } = table();
     expect(members.join(ALICE, firstHand(record(ALICE, 3, "alice")))).toBe(true);
     const member = {
@@ -66,7 +66,7 @@ describe("a member", () => {
     expect(recordsOf(members, ALICE)).toEqual([]);
   });
 
-  test("that fails is told of with the reason, and remembered as failed", () => {
+  test("that fails is reported with the reason, and remembered as failed", () => {
     const { members, events } = table();
     members.join(ALICE, firstHand(record(ALICE, 3, "alice")));
     members.remove(ALICE, "connection refused", 50);
@@ -90,7 +90,7 @@ describe("a member", () => {
     expect(recordsOf(members)).toEqual([]);
   });
 
-  test("that was said to leave has left, unless it has been heard of otherwise since", () => {
+  test("that was said to leave is reported as left, unless that claim was cleared", () => {
     for (const heardSince of [false, true]) {
       const { members, events } = table();
       members.join(ALICE, firstHand(record(ALICE, 3)));
@@ -111,7 +111,7 @@ describe("a member", () => {
     expect(members.get(ALICE)?.deadAtMs).toBe(50);
   });
 
-  test("whose name changes is told of, one whose version alone changes is not", () => {
+  test("is reported as updated if its name changes, but not if only its version does", () => {
     const { members, events } = table();
     members.join(ALICE, firstHand(record(ALICE, 3, "alice")));
     members.acceptRelayed(entryOf(members, ALICE), record(ALICE, 4, "alice"));
@@ -124,7 +124,7 @@ describe("a member", () => {
     expect(recordsOf(members)).toEqual([record(ALICE, 5, "renamed")]);
   });
 
-  test("is never ourselves", () => {
+  test("never has our own address", () => {
     const { members, events } = table();
     expect(members.join(OWN, firstHand(record(OWN, 3)))).toBe(false);
     expect([members.liveCount, events.length]).toEqual([0, 0]);
@@ -133,11 +133,11 @@ describe("a member", () => {
 
 describe("the ceiling", () => {
   test.each([
-    ["without a fall there is none", [3, 5], -1],
-    ["a fall makes the version before it the ceiling", [7, 0], 7],
-    ["a second, lower fall leaves it where it is", [7, 2, 0], 7],
-    ["below it, it stays", [7, 0, 6, 7], 7],
-    ["above it, it is gone", [7, 0, 8], -1],
+    ["is absent while the version only rises", [3, 5], -1],
+    ["is the version before a drop", [7, 0], 7],
+    ["does not change with a second drop", [7, 2, 0], 7],
+    ["stays until the version exceeds it", [7, 0, 6, 7], 7],
+    ["is removed once the version exceeds it", [7, 0, 8], -1],
   ])("%s", (_, versions, ceiling) => {
     const { members } = table();
     const [first = 0, ...later] = versions;
@@ -149,14 +149,14 @@ describe("the ceiling", () => {
     expect(entryOf(members, ALICE).ceiling).toBe(ceiling);
   });
 
-  test("another name at the version that was held is a fall too", () => {
+  test("is also set by another name at the held version", () => {
     const { members } = table();
     members.join(ALICE, firstHand(record(ALICE, 7, "before")));
     members.adoptFirstHand(entryOf(members, ALICE), record(ALICE, 7, "after"), 7);
     expect(entryOf(members, ALICE).ceiling).toBe(7);
   });
 
-  test("a member that comes back lower than it went has one", () => {
+  test("is set when a dead member returns with a lower version", () => {
     const { members } = table();
     members.join(ALICE, firstHand(record(ALICE, 7)));
     members.remove(ALICE, "connection refused", 50);
@@ -166,7 +166,7 @@ describe("the ceiling", () => {
   });
 });
 
-describe("what a member said of itself", () => {
+describe("a member's first-hand record", () => {
   function heardMeanwhile(): LegacyTable {
     const { members } = table();
     members.join(ALICE, firstHand(record(ALICE, 3, "when we asked")));
@@ -174,14 +174,17 @@ describe("what a member said of itself", () => {
     return members;
   }
 
-  test.each([3, 4])("at version %d was overtaken by what left it later", (version) => {
-    const members = heardMeanwhile();
-    members.adoptFirstHand(entryOf(members, ALICE), record(ALICE, version, "answer"), 3);
-    expect(recordsOf(members)).toEqual([record(ALICE, 5, "meanwhile")]);
-    expect(entryOf(members, ALICE).ceiling).toBe(-1);
-  });
+  test.each([3, 4])(
+    "at version %d loses to a newer record that was relayed during the call",
+    (version) => {
+      const members = heardMeanwhile();
+      members.adoptFirstHand(entryOf(members, ALICE), record(ALICE, version, "answer"), 3);
+      expect(recordsOf(members)).toEqual([record(ALICE, 5, "meanwhile")]);
+      expect(entryOf(members, ALICE).ceiling).toBe(-1);
+    },
+  );
 
-  test("below what we held when we asked is a fall all the same", () => {
+  test("below the version held when the call began still counts as a drop", () => {
     const members = heardMeanwhile();
     members.adoptFirstHand(entryOf(members, ALICE), record(ALICE, 2, "answer"), 3);
     expect(recordsOf(members)).toEqual([record(ALICE, 2, "answer")]);
@@ -189,8 +192,8 @@ describe("what a member said of itself", () => {
   });
 });
 
-describe("its limits", () => {
-  test("one place of the members is our own", () => {
+describe("the table's limits", () => {
+  test("the peer itself counts towards maxMembers", () => {
     const { members } = table({ maxMembers: 3 });
     expect(members.join(ALICE, firstHand(record(ALICE, 1)))).toBe(true);
     expect(members.isFull).toBe(false);
@@ -201,7 +204,7 @@ describe("its limits", () => {
     expect(members.join(CAROL, firstHand(record(CAROL, 1)))).toBe(true);
   });
 
-  test("of the dead the one that went first is forgotten first", () => {
+  test("the oldest dead member is forgotten first", () => {
     const { members } = table({ maxDeadMembers: 2 });
     for (const [index, address] of [CAROL, ALICE, BOB].entries()) {
       members.join(address, firstHand(record(address, 1)));
@@ -210,7 +213,7 @@ describe("its limits", () => {
     expect(Array.from(members.snapshots("all"), (member) => member.address)).toEqual([ALICE, BOB]);
   });
 
-  test("without a place for the dead none is remembered", () => {
+  test("no dead member is remembered if maxDeadMembers is 0", () => {
     const { members } = table({ maxDeadMembers: 0 });
     members.join(ALICE, firstHand(record(ALICE, 1)));
     members.remove(ALICE, "connection refused", 50);
@@ -218,7 +221,7 @@ describe("its limits", () => {
     expect(members.get(ALICE)).toBeUndefined();
   });
 
-  test("those that went long ago are forgotten, and one that came back is not", () => {
+  test("old dead members are forgotten, but a member that rejoined is not", () => {
     const { members } = table();
     for (const [index, address] of [ALICE, BOB, CAROL].entries()) {
       members.join(address, firstHand(record(address, 1)));
@@ -289,7 +292,7 @@ describe("a base", () => {
     expect(members.fingerprint(own)).toEqual(sum.fingerprintWith(own));
   }
 
-  test("makes no difference to a table that would have learnt the same, in any history", () => {
+  test("gives the same results as a table that learnt the same members, after any operations", () => {
     fc.assert(
       fc.property(fc.array(steps, { maxLength: 30 }), (history) => {
         const based = table({ maxMembers: 4 }, new SharedPeers(shared));

@@ -1,4 +1,4 @@
-// What the core of the legacy protocol tells of its members.
+// What the legacy core reports about its members.
 
 import { expect, test } from "vitest";
 import { LoneCore, record } from "../../../test/support/lone-core.js";
@@ -15,7 +15,7 @@ test("a member is known since it first answered", () => {
   expect(peer.core.detail(BOB, 0)).toBeUndefined();
 });
 
-test("the time for which the next boot keeps a failed member runs down", () => {
+test("the saved retention time of a failed member counts down", () => {
   const peer = new LoneCore();
   peer.meet(record(ALICE, 1));
   peer.behave(ALICE, "refuses");

@@ -15,7 +15,7 @@ type Row = readonly [
 
 const MAX_INT32 = 2 ** 31 - 1;
 
-/** From the claim that loses against all others to the one that wins against all. */
+/** In ascending order of precedence. */
 const ASCENDING: readonly Row[] = [
   [0, "relayed", "live", ""],
   [0, "relayed", "live", "a"],
@@ -69,7 +69,7 @@ describe("each case against every other", () => {
     });
   }
 
-  test("the winner of a pair is what they merge to", () => {
+  test("a pair merges to its winner", () => {
     for (const [index, row] of ASCENDING.entries()) {
       for (const [otherIndex, other] of ASCENDING.entries()) {
         const winner = index >= otherIndex ? row : other;
@@ -80,7 +80,7 @@ describe("each case against every other", () => {
 });
 
 describe("the order", () => {
-  test("is total: zero only for claims that are the same", () => {
+  test("is total: only equal claims compare as zero", () => {
     fc.assert(
       fc.property(claims, claims, (a, b) => {
         const order = comparePrecedence(a, b);
@@ -140,7 +140,7 @@ describe("merging", () => {
     );
   });
 
-  test("gives the same whatever the order of arrival", () => {
+  test("gives the same result in any order of arrival", () => {
     const shuffled = fc
       .array(claims, { minLength: 1, maxLength: 8 })
       .chain((list) =>

@@ -1,5 +1,5 @@
-// The legacy rule for whose turn it is: the member untouched for longest, those never contacted
-// first. Examples, and every history against a model that is too simple to be wrong.
+// The legacy rule for the next partner: members that were never contacted, then the least recently contacted.
+// Examples, and random histories against a naive model.
 
 import fc from "fast-check";
 import { describe, expect, test } from "vitest";
@@ -8,12 +8,12 @@ import { SharedPeers } from "./shared-peers.js";
 
 const nobody = (): boolean => false;
 
-describe("whose turn it is", () => {
-  test("nobody's, as long as there is nobody", () => {
+describe("the next partner", () => {
+  test("is undefined without members", () => {
     expect(new Rotation().next(nobody)).toBeUndefined();
   });
 
-  test("the member that was contacted longest ago", () => {
+  test("is the least recently contacted member", () => {
     const rotation = new Rotation();
     for (const address of ["a", "b", "c"]) rotation.addUntouched(address);
     rotation.touch("b", 10);
@@ -24,21 +24,21 @@ describe("whose turn it is", () => {
     expect(rotation.next(nobody)).toBe("a");
   });
 
-  test("one that was never contacted comes before all that were", () => {
+  test("is a member that was never contacted, if there is one", () => {
     const rotation = new Rotation();
     rotation.touch("old", 10);
     rotation.addUntouched("new");
     expect(rotation.next(nobody)).toBe("new");
   });
 
-  test("of those never contacted, the one that came first", () => {
+  test("is the earliest added of the members that were never contacted", () => {
     const rotation = new Rotation();
     rotation.addUntouched("first");
     rotation.addUntouched("second");
     expect(rotation.next(nobody)).toBe("first");
   });
 
-  test("to be put in again changes nothing for one that was contacted", () => {
+  test("does not change when a contacted member is added again", () => {
     const rotation = new Rotation();
     rotation.touch("a", 10);
     rotation.touch("b", 20);
@@ -46,7 +46,7 @@ describe("whose turn it is", () => {
     expect(rotation.next(nobody)).toBe("a");
   });
 
-  test("the busy are passed over, and nobody is left when all are", () => {
+  test("is never a busy member, and is undefined if all are busy", () => {
     const rotation = new Rotation();
     rotation.addUntouched("new");
     rotation.touch("a", 10);
@@ -56,7 +56,7 @@ describe("whose turn it is", () => {
     expect(rotation.next(() => true)).toBeUndefined();
   });
 
-  test("everyone has a turn before anyone has a second", () => {
+  test("cycles through all members before any has a second turn", () => {
     const rotation = new Rotation();
     const members = Array.from({ length: 50 }, (_, index) => `member ${index}`);
     for (const member of members) rotation.addUntouched(member);
@@ -73,7 +73,7 @@ describe("whose turn it is", () => {
   });
 });
 
-test("the last contact is known, and forgotten with its member", () => {
+test("the time of the last contact is kept until the member is removed", () => {
   const rotation = new Rotation();
   rotation.addUntouched("a");
   expect(rotation.lastContactMs("a")).toBeUndefined();
@@ -97,18 +97,18 @@ describe("members of a shared base", () => {
     });
   }
 
-  test("have their turn from the one after ourselves on, and we have none", () => {
+  test("take turns starting after our own address, which is skipped", () => {
     expect(turns(new Rotation(base, "b"), 7)).toEqual(["c", "d", "a", "c", "d", "a", "c"]);
   });
 
-  test("come before those that were contacted, and after those that never were", () => {
+  test("come before contacted members, and after new ones", () => {
     const rotation = new Rotation(base, "a");
     rotation.touch("contacted", 0);
     rotation.addUntouched("new");
     expect(turns(rotation, 5)).toEqual(["new", "b", "c", "d", "contacted"]);
   });
 
-  test("have no turn once they are removed, and the next one when they are back", () => {
+  test("have no turn after removal, and the next turn when they are added again", () => {
     const rotation = new Rotation(base, "a");
     rotation.remove("c");
     expect(turns(rotation, 3)).toEqual(["b", "d", "b"]);
@@ -116,16 +116,16 @@ describe("members of a shared base", () => {
     expect(turns(rotation, 2)).toEqual(["c", "d"]);
   });
 
-  test("are passed over while they are busy", () => {
+  test("are skipped while they are busy", () => {
     const rotation = new Rotation(base, "a");
     expect(rotation.next((address) => address !== "d")).toBe("d");
     expect(rotation.next(nobody)).toBe("b");
   });
 });
 
-/** A list that is searched anew each time. */
+/** A model that searches its whole list each time. */
 class NaiveRotation {
-  /** In the order in which they were put in. */
+  /** In insertion order. */
   members: { address: string; contactMs: number | undefined; place: number }[] = [];
   #lastPlace = 0;
 
@@ -155,7 +155,7 @@ class NaiveRotation {
   }
 }
 
-test("it does as the model does, in every history", () => {
+test("the rotation matches the naive model after any operations", () => {
   const addresses = fc.constantFrom("a", "b", "c", "d", "e");
   const steps = fc.record({
     type: fc.constantFrom("add" as const, "touch" as const, "remove" as const),

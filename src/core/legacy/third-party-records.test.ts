@@ -1,4 +1,4 @@
-// How relayed records that are not believed are counted.
+// How rejected relayed records are counted.
 
 import { expect, test } from "vitest";
 import { LoneCore, record } from "../../../test/support/lone-core.js";

@@ -47,7 +47,7 @@ const THIRD = "10.0.0.3:7946";
 const { process } = requestOf(1);
 
 describe("a request to one member", () => {
-  test("is answered to nobody else who knows its number", () => {
+  test("does not reveal its answer to another member that uses the same id", () => {
     const lone = serving();
     lone.link(2, THIRD);
     answer(lone, served(lone.hear(requestOf(1)))[0] ?? 0);
@@ -56,7 +56,7 @@ describe("a request to one member", () => {
     expect(served(effects)).toHaveLength(1);
   });
 
-  test("is neither cancelled nor forgotten by the word of another", () => {
+  test("cannot be cancelled or released by another member", () => {
     const lone = serving();
     lone.link(2, THIRD);
     const [serveId = 0] = served(lone.hear(requestOf(1)));
@@ -67,8 +67,8 @@ describe("a request to one member", () => {
   });
 });
 
-describe("requests that are no longer waited for", () => {
-  test("take the place of others for a minute at most, whatever time they had", () => {
+describe("requests that the asker no longer waits for", () => {
+  test("are held for at most a minute, whatever their timeout", () => {
     const lone = serving();
     for (let id = 1; id <= 3; id += 1) {
       const [serveId = 0] = served(lone.hear(requestOf(id, { timeoutMs: 3_600_000 })));
@@ -80,7 +80,7 @@ describe("requests that are no longer waited for", () => {
     expect(lone.core.sizes.heldRequests).toBe(0);
   });
 
-  test("count for their asker, whatever process it says it is", () => {
+  test("count against their asker, whatever process it claims to be", () => {
     const lone = new LoneMessagesCore({ maxRequestsPerMember: 2 });
     lone.core.requests.addHandler("task", { concurrency: 16, maxWaiting: 16 });
     lone.link();
@@ -89,8 +89,8 @@ describe("requests that are no longer waited for", () => {
   });
 });
 
-describe("a request of another", () => {
-  test("runs once, however often it comes, and is answered each time", () => {
+describe("an incoming request", () => {
+  test("runs once however often it arrives, and its answer is repeated", () => {
     const lone = serving();
     const [serveId = 0] = served(lone.hear(requestOf(1)));
     expect(lone.hear(requestOf(1))).toEqual([]);
@@ -98,14 +98,14 @@ describe("a request of another", () => {
     expect(sent(lone.hear(requestOf(1)))).toEqual([[1, "answered"]]);
   });
 
-  test("does not run again when a copy comes after the asker's time is over", () => {
+  test("does not run again when a copy arrives after its deadline", () => {
     const lone = serving();
     answer(lone, served(lone.hear(requestOf(1, { timeoutMs: 3_000 })))[0] ?? 0);
     lone.wait(3_000 + LATE_COPY_MS / 2);
     expect(served(lone.hear(requestOf(1, { timeoutMs: 2_000 })))).toEqual([]);
   });
 
-  test("is answered over the link that there is by then", () => {
+  test("is answered over the link that exists when the answer is ready", () => {
     const lone = serving();
     const [serveId = 0] = served(lone.hear(requestOf(1)));
     lone.handle({ type: "link-over", linkId: 1 });
@@ -114,7 +114,7 @@ describe("a request of another", () => {
     expect(effects).toEqual([expect.objectContaining({ type: "send", linkId: 2 })]);
   });
 
-  test("is held until the asker tells that it has the answer, or for a minute", () => {
+  test("is held until the asker acknowledges the answer, or for a minute", () => {
     const lone = serving();
     const timeoutMs = 2 * ANSWER_KEPT_MS;
     for (const id of [1, 2]) answer(lone, served(lone.hear(requestOf(id, { timeoutMs })))[0] ?? 0);
@@ -127,7 +127,7 @@ describe("a request of another", () => {
     expect(lone.core.sizes.heldRequests).toBe(1);
   });
 
-  test("that was cancelled before it came to its turn does not run", () => {
+  test("that is cancelled while queued does not run", () => {
     const lone = serving({ concurrency: 1, maxWaiting: 1 });
     const [first = 0] = served(lone.hear(requestOf(1)));
     lone.hear(requestOf(2));
@@ -136,7 +136,7 @@ describe("a request of another", () => {
     expect(served(lone.hear(requestOf(2)))).toEqual([]);
   });
 
-  test("whose time was over before it came to its turn does not run", () => {
+  test("that times out while queued does not run", () => {
     const lone = serving({ concurrency: 1, maxWaiting: 2 });
     const [first = 0] = served(lone.hear(requestOf(1)));
     lone.hear(requestOf(2, { timeoutMs: 100 }));
@@ -145,7 +145,7 @@ describe("a request of another", () => {
     expect(served(answer(lone, first))).toEqual([first + 2]);
   });
 
-  test("is aborted when the asker cancels it or dies, or its time is over", () => {
+  test("is aborted when the asker cancels it or dies, or when it times out", () => {
     const aborted = (end: (lone: LoneMessagesCore) => readonly MessagesEffect[]) => {
       const lone = serving();
       const [serveId] = served(lone.hear(requestOf(1, { timeoutMs: 5_000 })));
@@ -157,7 +157,7 @@ describe("a request of another", () => {
     aborted((lone) => lone.wait(5_000));
   });
 
-  test("takes its place at the handler until that is done, though nobody waits", () => {
+  test("keeps its handler slot until the handler finishes, even after it is cancelled", () => {
     const lone = serving({ concurrency: 1, maxWaiting: 1 });
     const [first = 0] = served(lone.hear(requestOf(1)));
     lone.hear({ type: "cancel", process: requestOf(1).process, id: 1 });
@@ -167,7 +167,7 @@ describe("a request of another", () => {
     expect(served(effects)).toHaveLength(1);
   });
 
-  test("that an earlier boot of this peer may have had does not run", () => {
+  test("that an earlier boot of this peer may have received does not run", () => {
     const lone = serving();
     const hop = { address: OWN, below: 0, relaysOnly: false };
     const repeated = (id: number, generation: number) =>
@@ -176,7 +176,7 @@ describe("a request of another", () => {
     expect(served(repeated(2, GENERATION))).toHaveLength(1);
   });
 
-  test("that waits when its handler is taken away is told so", () => {
+  test("that is queued when its handler is removed is answered with no-handler", () => {
     const lone = serving({ concurrency: 1, maxWaiting: 1 });
     const [first = 0] = served(lone.hear(requestOf(1)));
     lone.hear(requestOf(2));
@@ -186,21 +186,21 @@ describe("a request of another", () => {
   });
 });
 
-describe("where one member asks so much that all places are taken", () => {
-  /** The other asks far more than is served, and a third once. */
+describe("when one member's requests take all slots", () => {
+  /** One member sends far more requests than are served, and a third member sends one. */
   function askedByBoth(lone: LoneMessagesCore): readonly MessagesEffect[] {
     lone.link(2, THIRD);
     for (let id = 1; id <= 4; id += 1) lone.hear(requestOf(id));
     return lone.hear(requestOf(100), 2);
   }
 
-  test("another waits in the place of its latest", () => {
+  test("another member's request displaces its latest queued request", () => {
     const lone = serving({ concurrency: 1, maxWaiting: 3 });
     expect(sent(askedByBoth(lone))).toEqual([[4, "refused"]]);
     expect(sent(lone.hear(requestOf(5)))).toEqual([[5, "refused"]]);
   });
 
-  test("another is answered in the place of an answer that it has not fetched", () => {
+  test("another member's request displaces one of its unacknowledged answers", () => {
     const lone = new LoneMessagesCore({ maxRequests: 3 });
     lone.core.requests.addHandler("task", { concurrency: 16, maxWaiting: 16 });
     lone.link();
@@ -211,7 +211,7 @@ describe("where one member asks so much that all places are taken", () => {
   });
 });
 
-test("the oldest answers are given up where all that are kept are too large, and their requests do not run again", () => {
+test("the oldest answers are dropped over the byte limit, and their requests do not run again", () => {
   const data = new Uint8Array(MAX_KEPT_ANSWER_BYTES / 4);
   const large: Outcome = { type: "answered", payload: { encoding: "bytes", data } };
   const lone = serving();
@@ -222,7 +222,7 @@ test("the oldest answers are given up where all that are kept are too large, and
   expect(sent(lone.hear(requestOf(2)))).toEqual([[2, "answered"]]);
 });
 
-test("a waiting request whose time ran out during a sleep does not run", () => {
+test("a queued request that timed out during a sleep does not run", () => {
   const lone = serving({ concurrency: 1, maxWaiting: 1 });
   const [running = 0] = served(lone.hear(requestOf(1)));
   lone.hear(requestOf(3));
@@ -244,7 +244,7 @@ test("a second copy of a refused request does not run", () => {
   expect(sent(lone.hear(requestOf(4)))).toEqual([[4, "refused"]]);
 });
 
-test("the requests of one handler are bounded in bytes, and other handlers go on", () => {
+test("the requests of one handler are bounded in bytes, without blocking other handlers", () => {
   const lone = serving({ concurrency: 1, maxWaiting: Number.POSITIVE_INFINITY });
   lone.core.requests.addHandler("other", { concurrency: 1, maxWaiting: 0 });
   const payload = { encoding: "bytes", data: new Uint8Array(65_536) } as const;

@@ -24,7 +24,7 @@ function replies(effects: readonly MessagesEffect[]): Record<string, string> {
   );
 }
 
-/** The requests that were sent, by the link. */
+/** The requests that were sent, by link. */
 function requests(effects: readonly MessagesEffect[]): Map<number, Request> {
   return new Map(
     effects.flatMap((effect) => {
@@ -42,7 +42,7 @@ function addressOf(number: number): string {
   return `10.0.1.${number}:7946`;
 }
 
-test("a question that is given up need not be remembered by who was asked, as the next one tells", () => {
+test("the next request tells the receiver that it may forget a cancelled one", () => {
   const lone = new LoneMessagesCore();
   lone.link();
   const { id } = lone.ask([OTHER]);
@@ -51,7 +51,7 @@ test("a question that is given up need not be remembered by who was asked, as th
   expect(requests(lone.ask([OTHER]).effects).get(1)?.ended).toEqual([id]);
 });
 
-test("what a peer has answered itself need not be remembered either", () => {
+test("a peer releases the requests that it answered itself", () => {
   const lone = new LoneMessagesCore();
   lone.core.requests.addHandler("task", { concurrency: 1, maxWaiting: 1 });
   for (let count = 0; count < 5; count += 1) {
@@ -64,7 +64,7 @@ test("what a peer has answered itself need not be remembered either", () => {
   expect(lone.core.sizes.heldRequests).toBe(1);
 });
 
-test("what our own handler does to a value changes nothing of what others are asked", () => {
+test("a local handler that mutates the payload does not change what other members receive", () => {
   const lone = new LoneMessagesCore();
   lone.core.requests.addHandler("task", { concurrency: 1, maxWaiting: 1 });
   const data = Uint8Array.of(1);
@@ -74,7 +74,7 @@ test("what our own handler does to a value changes nothing of what others are as
   expect(requests(lone.link()).get(1)?.payload.data).toEqual(Uint8Array.of(1));
 });
 
-test("a question whose time ran out while the process stood still is not sent again", () => {
+test("a request that timed out during a stall is not sent again", () => {
   const lone = new LoneMessagesCore();
   lone.link();
   lone.ask([OTHER]);
@@ -84,7 +84,7 @@ test("a question whose time ran out while the process stood still is not sent ag
   expect(replies(lone.wait(0))).toEqual({ [OTHER]: "timed-out" });
 });
 
-test("what was asked before the machine slept is not asked again: whoever answered has forgotten that", () => {
+test("a request from before a sleep is not sent again, because the receiver has forgotten its answer", () => {
   const lone = new LoneMessagesCore();
   lone.link();
   lone.ask([OTHER]);
@@ -96,14 +96,14 @@ test("what was asked before the machine slept is not asked again: whoever answer
 });
 
 describe("a question to one member", () => {
-  test("asks for a link where there is none, and is sent once it is there", () => {
+  test("requests a link if there is none, and is sent once the link is ready", () => {
     const lone = new LoneMessagesCore();
     expect(lone.ask([OTHER]).effects).toEqual([]);
     expect(lone.wait(0)).toEqual([{ type: "use-link", address: OTHER }]);
     expect(requests(lone.link())).toHaveLength(1);
   });
 
-  test("goes again over the next link, with the boot that may have it", () => {
+  test("is sent again over the next link, naming the generation that may have received it", () => {
     const lone = new LoneMessagesCore();
     lone.link();
     expect(requests(lone.ask([OTHER]).effects).get(1)?.route[0]?.generation).toBe(0);
@@ -112,7 +112,7 @@ describe("a question to one member", () => {
     expect(again?.route[0]?.generation).toBe(lone.generations.get(OTHER));
   });
 
-  test("has one reply, and only of those who were asked", () => {
+  test("gets one reply, and only from the member that was asked", () => {
     const lone = new LoneMessagesCore();
     lone.link();
     lone.link(3, addressOf(3));
@@ -129,7 +129,7 @@ describe("a question to one member", () => {
     expect(lone.core.sizes.ownRequests).toBe(0);
   });
 
-  test("fails by whether it was sent when its time is over, or the member is dead", () => {
+  test("reports whether it was sent when it times out or the member dies", () => {
     const failure = (
       isLinked: boolean,
       end: (lone: LoneMessagesCore) => readonly MessagesEffect[],
@@ -150,7 +150,7 @@ describe("a question to one member", () => {
     expect(failure(true, dead("failed"))).toBe("member-failed");
   });
 
-  test("fails at once where it cannot be answered", () => {
+  test("fails at once if it cannot be answered", () => {
     const lone = new LoneMessagesCore();
     lone.statuses.set(addressOf(3), "legacy");
     lone.statuses.set(addressOf(4), "failed");
@@ -166,7 +166,7 @@ describe("a question to one member", () => {
     });
   });
 
-  test("is one of so many, and one more is not sent", () => {
+  test("is not sent if maxRequests are already pending", () => {
     const lone = new LoneMessagesCore({ maxRequests: 2 });
     lone.link();
     for (let count = 0; count < 2; count += 1)
@@ -174,7 +174,7 @@ describe("a question to one member", () => {
     expect(replies(lone.ask([OTHER]).effects)).toEqual({ [OTHER]: "not-sent" });
   });
 
-  test("is cancelled where it was sent", () => {
+  test("is cancelled at the member that it was sent to", () => {
     const lone = new LoneMessagesCore();
     lone.link();
     const { id } = lone.ask([OTHER]);
@@ -184,7 +184,7 @@ describe("a question to one member", () => {
     expect(lone.hear(answers(id, { address: "", outcome: ANSWERED }))).toEqual([]);
   });
 
-  test("is cancelled where it was sent once its time is over, at our own handler too", () => {
+  test("is cancelled at every receiver when it times out, including the local handler", () => {
     const lone = new LoneMessagesCore();
     lone.core.requests.addHandler("task", { concurrency: 1, maxWaiting: 1 });
     lone.link();
@@ -200,7 +200,7 @@ describe("a question to one member", () => {
   });
 });
 
-test("the number of a question that others hand on is not known by that of the one before", () => {
+test("the id of a relayed question cannot be predicted from the previous id", () => {
   const lone = new LoneMessagesCore();
   const all = Array.from({ length: MAX_ASKED_BY_OWN_LINK + 1 }, (_, index) => addressOf(index));
   const ids = Array.from({ length: 100 }, () => lone.ask(all).id);
@@ -209,7 +209,7 @@ test("the number of a question that others hand on is not known by that of the o
 });
 
 describe("a question to many", () => {
-  /** Two that are linked to us; each of them is linked to half of all others, and they to the next half. */
+  /** Two members are linked to us. Each is linked to half of the others, and those to the other half. */
   function overlay() {
     const lone = new LoneMessagesCore();
     const all = Array.from({ length: 2 * MAX_ASKED_BY_OWN_LINK + 4 }, (_, index) =>
@@ -230,7 +230,7 @@ describe("a question to many", () => {
     return { lone, all, first, second, others, half };
   }
 
-  test("goes over those that are linked, as a tree, and opens no link", () => {
+  test("is relayed as a tree over existing links, and opens no link", () => {
     const { lone, all, first, others, half } = overlay();
     const sent = requests(lone.ask(all).effects);
     expect([...sent.keys()]).toEqual([2, 1]);
@@ -244,7 +244,7 @@ describe("a question to many", () => {
     expect(lone.wait(1_000)).toEqual([]);
   });
 
-  test("goes over links of their own to a few, and over others to one more", () => {
+  test("uses direct links for a few members, and relays for more", () => {
     const { lone, others } = overlay();
     const few = others.slice(0, MAX_ASKED_BY_OWN_LINK);
     expect(requests(lone.ask(few).effects)).toEqual(new Map());
@@ -252,7 +252,7 @@ describe("a question to many", () => {
     expect(requests(lone.ask(others.slice(0, few.length + 1)).effects)).not.toEqual(new Map());
   });
 
-  test("does not go over the asker itself", () => {
+  test("is not routed through the asker", () => {
     const { lone, others, first } = overlay();
     const far = Array.from({ length: MAX_ASKED_BY_OWN_LINK + 1 }, (_, index) =>
       addressOf(100 + index),
@@ -262,14 +262,14 @@ describe("a question to many", () => {
     expect(requests(lone.ask(far).effects)).toEqual(new Map());
   });
 
-  test("has those who are not asked only hand it on", () => {
+  test("marks members that are not asked as relays only", () => {
     const { lone, others, first } = overlay();
     const route = requests(lone.ask(others).effects).get(1)?.route;
     const relays = route?.filter(({ relaysOnly }) => relaysOnly).map(({ address }) => address);
     expect(relays).toEqual([first]);
   });
 
-  test("finds another way to those below a hop that is lost, and to nobody else", () => {
+  test("is rerouted only to the members below a lost hop", () => {
     const { lone, all, first, others, half } = overlay();
     const { id, effects } = lone.ask(all);
     expect(requests(effects)).toHaveLength(2);
@@ -284,7 +284,7 @@ describe("a question to many", () => {
     expect(lone.wait(0)).toEqual([{ type: "use-link", address: first }]);
   });
 
-  test("asks by links of their own those that no way leads to", () => {
+  test("uses direct links for members without a route", () => {
     const { lone, all, others } = overlay();
     const { id } = lone.ask(all);
     const [lost = ""] = others;
@@ -292,7 +292,7 @@ describe("a question to many", () => {
     expect(lone.wait(0)).toEqual([{ type: "use-link", address: lost }]);
   });
 
-  test("takes no answer of a member from one that was not to hand the question on to it", () => {
+  test("accepts a member's answer only from the relay on its route", () => {
     const { lone, all, others, half } = overlay();
     const { id } = lone.ask(all);
     const forged = answers(id, { address: others[half] ?? "", outcome: ANSWERED });
@@ -300,7 +300,7 @@ describe("a question to many", () => {
     expect(Object.keys(replies(lone.hear(forged, 2)))).toEqual([others[half]]);
   });
 
-  test("takes the answers of all from those that it went over", () => {
+  test("collects all answers through the relays", () => {
     const { lone, all, first, second, others, half } = overlay();
     const { id } = lone.ask(all);
     const of = (addresses: readonly string[]) =>
@@ -313,7 +313,7 @@ describe("a question to many", () => {
 });
 
 describe("a burst", () => {
-  test("to an older release waits beyond what its handlers queue", () => {
+  test("to an older release is held back once it exceeds that release's handler queue", () => {
     const lone = new LoneMessagesCore();
     lone.link(1, OTHER, 3);
     const asked = Array.from({ length: OLDER_RELEASE_WINDOW + 1 }, () => lone.ask([OTHER]));
@@ -358,7 +358,7 @@ describe("a request to a member without a link", () => {
     return { lone, id, trialId: trial?.id ?? 0 };
   }
 
-  test("goes through a third member once that way has answered", () => {
+  test("goes through a third member once a trial on that route is answered", () => {
     const { lone, id, trialId } = searching();
     const outcome: Outcome = { type: "no-handler", code: "", reason: "" };
     const sent = requests(lone.hear(answers(trialId, { address: OTHER, outcome }), 3)).get(3);

@@ -19,7 +19,7 @@ function newLinks() {
   return { links, usedBy };
 }
 
-test("a link that is needed is asked for until it is there, and then kept", () => {
+test("a wanted link is requested until it is ready, and then kept alive", () => {
   const { links, usedBy } = newLinks();
   links.want("a", 0);
   expect(usedBy(0)).toEqual(["a"]);
@@ -31,7 +31,7 @@ test("a link that is needed is asked for until it is there, and then kept", () =
   expect(usedBy(2 * LINK_RETRY_MS + LINK_REFRESH_MS)).toEqual(["a"]);
 });
 
-test("nobody is asked for once it is needed no longer", () => {
+test("a link is no longer requested after its last user releases it", () => {
   const { links, usedBy } = newLinks();
   links.want("a", 0);
   links.want("a", 0);
@@ -42,7 +42,7 @@ test("nobody is asked for once it is needed no longer", () => {
   expect(links.nextAtMs()).toBe(Number.POSITIVE_INFINITY);
 });
 
-test("so many links are opened at once, and the next as they come to be", () => {
+test("only a limited number of links open at once, and the next opens when one is ready", () => {
   const { links, usedBy } = newLinks();
   for (let index = 0; index <= MAX_LINKS_WANTED; index += 1) links.want(`${index}`, 0);
   expect(usedBy(0)).toHaveLength(MAX_LINKS_WANTED);
@@ -50,7 +50,7 @@ test("so many links are opened at once, and the next as they come to be", () => 
   expect(usedBy(1)).toEqual([`${MAX_LINKS_WANTED}`]);
 });
 
-test("of two links to one member the latest is used, and the other once that is over", () => {
+test("the newer of two links to a member is used, and the older one after it ends", () => {
   const { links } = newLinks();
   links.add(link(1, "a"), 0);
   links.add(link(2, "a"), 0);

@@ -19,7 +19,7 @@ function hop(address: string, below = 0, relaysOnly = false): Hop {
   return { address, below, relaysOnly, generation: 0 };
 }
 
-/** Hands on to a child with one below it, and to a second child. */
+/** Relays to a child that has one child of its own, and to a second child. */
 const ROUTE = [hop(OWN, 3, true), hop(CHILD, 1), hop(BELOW), hop(SECOND)];
 
 function answered(address: string, bytes = 1): Answer {
@@ -50,7 +50,7 @@ function told(effects: readonly MessagesEffect[]): string[][] {
   );
 }
 
-describe("a question that goes over this peer", () => {
+describe("a question that this peer relays", () => {
   let lone = new LoneMessagesCore();
 
   beforeEach(() => {
@@ -60,7 +60,7 @@ describe("a question that goes over this peer", () => {
     lone.link(5, SECOND);
   });
 
-  test("goes on to those right below, each with its part of the route and the name of the asker", () => {
+  test("is forwarded to each child with its part of the route and the asker's address", () => {
     const effects = lone.hear(requestOf(1, { route: ROUTE }));
     expect(sentOn(3, effects)).toMatchObject([
       { asker: OTHER, route: [hop(CHILD, 1), hop(BELOW)] },
@@ -68,7 +68,7 @@ describe("a question that goes over this peer", () => {
     expect(sentOn(5, effects)).toMatchObject([{ asker: OTHER, route: [hop(SECOND)] }]);
   });
 
-  test("is answered in one frame once all have answered, our own handler among them", () => {
+  test("is answered in one frame once all have answered, including the local handler", () => {
     lone.core.requests.addHandler("task", { concurrency: 1, maxWaiting: 0 });
     const effects = lone.hear(requestOf(1, { route: [hop(OWN, 3), ...ROUTE.slice(1)] }));
     const serve = effects.find(({ type }) => type === "serve");
@@ -85,7 +85,7 @@ describe("a question that goes over this peer", () => {
     expect(lone.core.sizes.relayedRequests).toBe(0);
   });
 
-  test("does not keep the asker waiting for those who are slow", () => {
+  test("does not hold back answers while slow members are pending", () => {
     lone.hear(requestOf(1, { route: ROUTE }));
     lone.hear(answersOf(answered("")), 5);
     expect(told(lone.wait(ANSWERS_FLUSH_MS - 1))).toEqual([]);
@@ -93,13 +93,13 @@ describe("a question that goes over this peer", () => {
     expect(lone.core.sizes.relayedRequests).toBe(1);
   });
 
-  test("has large answers go back in frames of their own", () => {
+  test("returns large answers in separate frames", () => {
     lone.hear(requestOf(1, { route: ROUTE }));
     lone.hear(answersOf(answered("", MAX_WAITING_ANSWER_BYTES)), 5);
     expect(told(lone.hear(answersOf(answered(BELOW)), 3))).toEqual([[`${SECOND} answered`]]);
   });
 
-  test("is lost where a link is missing, or breaks", () => {
+  test("is reported as lost for a child whose link is missing or breaks", () => {
     lone.handle({ type: "link-over", linkId: 5 });
     lone.hear(requestOf(1, { route: ROUTE }));
     expect(told(lone.wait(ANSWERS_FLUSH_MS))).toEqual([[`${SECOND} lost`]]);
@@ -107,19 +107,19 @@ describe("a question that goes over this peer", () => {
     expect(lone.core.sizes.relayedRequests).toBe(0);
   });
 
-  test("is lost where a link is full, which is not cut for what others ask", () => {
+  test("is reported as lost for a child whose link is full, and does not overload that link", () => {
     lone.handle({ type: "link-full", linkId: 5, isFull: true });
     expect(sentOn(5, lone.hear(requestOf(1, { route: ROUTE })))).toEqual([]);
     expect(told(lone.wait(ANSWERS_FLUSH_MS))).toEqual([[`${SECOND} lost`]]);
   });
 
-  test("is answered by nobody for those that it was not sent to", () => {
+  test("ignores a child's answers for members outside its subtree", () => {
     lone.hear(requestOf(1, { route: ROUTE }));
     lone.hear(answersOf(answered(CHILD), answered("10.9.9.9:1"), answered(SECOND)), 5);
     expect(told(lone.wait(ANSWERS_FLUSH_MS))).toEqual([[`${SECOND} answered`]]);
   });
 
-  test("is cancelled at those who have not answered", () => {
+  test("is cancelled at the children that have not answered", () => {
     lone.hear(requestOf(1, { route: ROUTE }));
     lone.hear(answersOf(answered("")), 5);
     const cancel = { type: "cancel", process: PROCESS, id: 1 } as const;
@@ -128,13 +128,13 @@ describe("a question that goes over this peer", () => {
     expect(lone.core.sizes.relayedRequests).toBe(0);
   });
 
-  test("is forgotten once its time is over", () => {
+  test("is forgotten when it times out", () => {
     lone.hear(requestOf(1, { route: ROUTE, timeoutMs: 500 }));
     lone.wait(500);
     expect(lone.core.sizes.relayedRequests).toBe(0);
   });
 
-  test("is lost where there are as many as may be", () => {
+  test("is reported as lost if maxRequests are already being relayed", () => {
     lone = new LoneMessagesCore({ maxRequests: 1 });
     for (const [linkId, address] of [OTHER, "", CHILD, "", SECOND].entries()) {
       if (address !== "") lone.link(linkId + 1, address);
@@ -145,7 +145,7 @@ describe("a question that goes over this peer", () => {
     ]);
   });
 
-  test("leaves others their places, however many come from one, and to however many they go", () => {
+  test("counts against its asker's share, weighted by its number of hops", () => {
     lone = new LoneMessagesCore({ maxRequestsPerMember: 4 });
     lone.link(1, OTHER);
     lone.link(2, BELOW);
@@ -161,7 +161,7 @@ describe("a question that goes over this peer", () => {
     expect(isHandedOn(8, 1, 250)).toBe(true);
   });
 
-  test("counts with all others by however many it is for, whoever asks", () => {
+  test("counts against the total limit by its number of hops, whoever asks", () => {
     lone = new LoneMessagesCore({ maxRequests: 6 });
     lone.link(3, CHILD);
     const isHandedOn = (linkId: number, hops: number): boolean => {
@@ -175,7 +175,7 @@ describe("a question that goes over this peer", () => {
     expect(isHandedOn(7, 250)).toBe(true);
   });
 
-  test("says to one who asks us alone what our handler says, at once", () => {
+  test("is answered at once by the local handler if the asker repeats it directly", () => {
     lone.core.requests.addHandler("task", { concurrency: 1, maxWaiting: 0 });
     const effects = lone.hear(requestOf(1, { route: [hop(OWN, 3), ...ROUTE.slice(1)] }));
     const serve = effects.find(({ type }) => type === "serve");
@@ -197,7 +197,7 @@ function relaying(lone = new LoneMessagesCore()): LoneMessagesCore {
   return lone;
 }
 
-test("a question that is answered in part is forgotten at its deadline", () => {
+test("a partly answered question is forgotten at its deadline", () => {
   const lone = relaying();
   lone.hear(answersOf(answered("")), 5);
   lone.wait(ANSWERS_FLUSH_MS);
@@ -205,7 +205,7 @@ test("a question that is answered in part is forgotten at its deadline", () => {
   expect(lone.core.sizes.relayedRequests).toBe(0);
 });
 
-test("answers that just fill a frame go back together", () => {
+test("answers that exactly fill a frame are returned together", () => {
   const lone = relaying();
   const rest = MAX_WAITING_ANSWER_BYTES - SECOND.length - BELOW.length - 1;
   lone.hear(answersOf(answered("", rest)), 5);

@@ -27,7 +27,7 @@ test("a question reaches each of 1,000 members once, over five links at most", (
   expect(Math.max(...trees.flatMap((tree) => depthsOf(tree)))).toBeLessThanOrEqual(5);
 });
 
-test("no way leads to those that are avoided, or over them", () => {
+test("no route leads to or through an avoided member", () => {
   const overlay = new Map([
     ["a", ["b", "c"]],
     ["b", ["d"]],
@@ -44,7 +44,7 @@ test("no way leads to those that are avoided, or over them", () => {
   ]);
 });
 
-test("a route that says of more below than there are is taken as far as it goes", () => {
+test("a route that claims more descendants than it has is read to its end", () => {
   const hop = (address: string, below: number) => ({
     address,
     below,

@@ -21,7 +21,7 @@ function readerUpTo(latestGeneration: () => number): SubscriberQueue {
   return new SubscriberQueue(start, { maxQueuedMessages: 10, maxQueuedBytes: 10_000 }, () => {});
 }
 
-test("whoever was heard as of a far later time, by a clock that was wrong, is heard again", () => {
+test("a publisher is accepted again after a wrong clock gave it a generation far in the future", () => {
   let latest = 1_000;
   const reader = readerUpTo(() => latest);
   reader.onUpdate({ ...LOG, generation: 500 }, message(1, 1), 1);
@@ -32,7 +32,7 @@ test("whoever was heard as of a far later time, by a clock that was wrong, is he
   expect(reader.take()?.type).toBe("message");
 });
 
-test("what was heard by a clock that was right later counts as of the future while our own is behind", () => {
+test("a generation that is in the future while our clock is set back does not block its publisher later", () => {
   let latest = 1_000;
   const reader = readerUpTo(() => latest);
   reader.onUpdate({ ...LOG, generation: 500 }, message(1, 1), 1);
@@ -66,15 +66,15 @@ function givenOf(publishedAtMs: readonly number[]): number[] {
   return given;
 }
 
-test("what was published before is none of its concern", () => {
+test("a subscriber skips messages published before it subscribed", () => {
   expect(givenOf([900, 950, 1_050])).toEqual([3]);
 });
 
-test("whoever was given one message of a publisher is given all that follow, however old they look", () => {
+test("after a publisher's first delivered message, all later ones are delivered, however old they look", () => {
   expect(givenOf([900, 1_050, 950, 1_060])).toEqual([2, 3, 4]);
 });
 
-test("a cursor is before whatever the reader was not told of yet", () => {
+test("a cursor does not advance past anything that the subscriber has not taken", () => {
   const start = {
     sinceMs: 0,
     isOfConcern: () => true,

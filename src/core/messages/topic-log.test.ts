@@ -21,7 +21,7 @@ function numbersIn(batches: Iterable<Batch>): (number | undefined)[] {
   return numbers;
 }
 
-test("a message that was long on its way is kept for neighbours as long as a fresh one", () => {
+test("a delayed message is kept for repairs as long as a fresh one", () => {
   const log = new TopicLog();
   log.retention = { messages: 0, bytes: 0, forMs: 0 };
   const arrivedAtMs = 2 * REPAIR_MS;

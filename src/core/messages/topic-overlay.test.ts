@@ -13,7 +13,7 @@ function linksUsed(lone: LoneMessagesCore): number[] {
   return [...new Set(used)];
 }
 
-it("sends messages to neighbours that know topics, and to nobody else", () => {
+it("a peer sends messages only to neighbours that support topics", () => {
   const lone = new LoneMessagesCore();
   lone.link(1, OTHER, 3);
   lone.link(2, "10.0.0.3:7946", 3);
@@ -23,7 +23,7 @@ it("sends messages to neighbours that know topics, and to nobody else", () => {
   expect(linksUsed(older)).toEqual([]);
 });
 
-it("uses the link of a member that takes us for its neighbour, for a while", () => {
+it("a peer temporarily uses the link of a member that considers it a neighbour", () => {
   const lone = new LoneMessagesCore();
   lone.statuses.set("10.0.0.3:7946", "live");
   lone.link(2, "10.0.0.3:7946");
@@ -35,7 +35,7 @@ it("uses the link of a member that takes us for its neighbour, for a while", () 
   expect(linksUsed(lone)).toEqual([]);
 });
 
-it("uses the latest link to a neighbour, and the one before it once that is over", () => {
+it("a peer uses the newest link to a neighbour, and the previous one after that ends", () => {
   const lone = new LoneMessagesCore();
   lone.link(1, OTHER, 3);
   lone.link(2, OTHER, 3);
@@ -45,7 +45,7 @@ it("uses the latest link to a neighbour, and the one before it once that is over
   expect(new Set(linksUsed(lone))).toEqual(new Set([1]));
 });
 
-it("begins with what there is on a link that comes later", () => {
+it("a peer sends the hash of its logs on a new link", () => {
   const lone = new LoneMessagesCore();
   expect(linksUsed(lone)).toEqual([]);
   lone.link();
@@ -53,7 +53,7 @@ it("begins with what there is on a link that comes later", () => {
   expect(lone.core.takeEffects()).toMatchObject([{ message: { type: "topics-hash" } }]);
 });
 
-it("takes few for neighbours that say so, and none that is no member", () => {
+it("a peer accepts only a few self-declared neighbours, and only if they are members", () => {
   const lone = new LoneMessagesCore();
   lone.link(1, "10.0.9.9:7946");
   lone.hear({ type: "topic-messages", runs: [runOf()] }, 1);
@@ -67,7 +67,7 @@ it("takes few for neighbours that say so, and none that is no member", () => {
   expect(new Set(linksUsed(lone)).size).toBe(16);
 });
 
-it("asks for a link to a neighbour only while it is one, and not before the first publish", () => {
+it("a peer requests a link only to a current neighbour, and only after its first publish", () => {
   const lone = new LoneMessagesCore();
   expect(lone.wait(100)).toEqual([]);
   lone.publish("t", VALUE, DEFAULT_RETENTION);
@@ -77,7 +77,7 @@ it("asks for a link to a neighbour only while it is one, and not before the firs
   expect(lone.wait(20_000)).toEqual([]);
 });
 
-it("does not begin anew with a neighbour when an unused link to it ends", () => {
+it("a peer does not resynchronise with a neighbour when an unused link to it ends", () => {
   const lone = new LoneMessagesCore();
   lone.link(1);
   lone.link(2);

@@ -1,4 +1,4 @@
-// Which links carry the messages of a log, and which only hear of them.
+// Which links carry the messages of a log, and which carry only announcements.
 
 import { expect, test } from "vitest";
 import { LoneMessagesCore, OTHER, runOf } from "../../../test/support/lone-messages-core.js";
@@ -32,7 +32,7 @@ function linksWith(type: TopicFrame["type"], effects: readonly MessagesEffect[])
   );
 }
 
-test("another neighbour is asked when the link that brought a busy log ends", () => {
+test("another neighbour is asked when the link that delivered a busy log ends", () => {
   const lone = linked();
   lone.hear({
     type: "topic-messages",
@@ -47,7 +47,7 @@ test("a publisher pushes even a large message to all its neighbours at once", ()
   expect(linksWith("topic-messages", lone.core.takeEffects())).toEqual([1, 2]);
 });
 
-test("the age of a log is taken from a head only where its first message is lost", () => {
+test("the age of a log is taken from a head only if its first message is lost", () => {
   const births = [1, 2].map((base) => {
     const lone = linked();
     lone.hear({
@@ -61,7 +61,7 @@ test("the age of a log is taken from a head only where its first message is lost
   expect(births).toEqual([undefined, linked().now - 400]);
 });
 
-test("a duplicate prunes its link, unless that link brings the log first", () => {
+test("a duplicate prunes its link, unless that link delivers the log first", () => {
   const lone = linked();
   const frame = { type: "topic-messages", runs: [runOf()] } as const;
   lone.hear(frame, 1);
@@ -96,7 +96,7 @@ function headAt(head: number): TopicFrame {
   return { type: "topic-heads", heads: [{ ...runOf(), head }], isUrgent: true, isAsking: false };
 }
 
-test("nobody else is asked while a neighbour delivers a burst, until that neighbour falls silent", () => {
+test("no other neighbour is asked while one delivers a burst, until it falls silent", () => {
   const lone = linked();
   const messages = Array.from({ length: 5 }, () => ({ clock: 1, ageMs: 0, ...LARGE }));
   lone.hear({ type: "topic-messages", runs: [runOf({ messages })] }, 1);
@@ -116,7 +116,7 @@ test.each([
   expect(linksWith("topic-request", lone.wait(BUSY_ANSWER_TIMEOUT_MS))).toHaveLength(1);
 });
 
-test("a log does not keep the frame alive in which a message came", () => {
+test("a log does not keep a message's frame in memory", () => {
   const lone = linked();
   const run = runOf();
   const batches = run.batches.map(({ entries, ageMs }) => {

@@ -27,7 +27,7 @@ function rejectionsIn(effects: readonly MessagesEffect[]): string[] {
   });
 }
 
-it("holds no more topics than it may when a member names a hundred thousand, and keeps those in use", () => {
+it("a peer stays within maxTopics when a member names 100,000 topics, and keeps those in use", () => {
   const lone = new LoneMessagesCore({ maxTopics: 1_024 });
   lone.link();
   lone.hear(messages(runOf({ topic: "prices" })));
@@ -42,7 +42,7 @@ it("holds no more topics than it may when a member names a hundred thousand, and
   expect([reader.take(), reader.take()]).toMatchObject([{ type: "message" }, { type: "message" }]);
 });
 
-it("hears a member though another took all places of publishers, and gives it one of those", () => {
+it("a new publisher gets a slot even if another member took all publisher slots", () => {
   const lone = new LoneMessagesCore({ maxPublishers: 100 });
   lone.statuses.set(THIRD, "live");
   lone.link();
@@ -55,7 +55,7 @@ it("hears a member though another took all places of publishers, and gives it on
   expect(lone.core.topics.table.size).toBe(100);
 });
 
-it("gives those no place who are not listed, where members publish", () => {
+it("an unlisted publisher cannot take the slot of a member", () => {
   const lone = new LoneMessagesCore({ maxPublishers: 2 });
   lone.link();
   for (const topic of ["a", "b"]) lone.hear(messages(runOf({ topic })));
@@ -64,7 +64,7 @@ it("gives those no place who are not listed, where members publish", () => {
   expect([...lone.core.topics.table.all()].map(({ id }) => id.origin)).toEqual([OTHER, OTHER]);
 });
 
-it("does not believe a member that a publisher is far ahead, unless it is that one", () => {
+it("a sequence number far ahead is accepted only from the publisher itself", () => {
   const lone = new LoneMessagesCore();
   lone.link();
   const origin = "10.0.0.3:7946";
@@ -76,7 +76,7 @@ it("does not believe a member that a publisher is far ahead, unless it is that o
   expect(rejectionsIn(lone.hear(messages(runOf({ origin: OTHER, first }))))).toEqual([]);
 });
 
-it("takes a publisher in at once that is new here and has published for long", () => {
+it("a newly seen publisher is accepted at once, however high its sequence number", () => {
   const lone = new LoneMessagesCore();
   lone.link();
   const reader = lone.subscribe("t", "retained");
@@ -97,7 +97,7 @@ function sentMessages(count: number, bytes: number): PlainMessage[] {
   return Array.from({ length: count }, () => message);
 }
 
-it("holds no more than maxRetainedBytes of messages that have no bytes, or come before those that they follow", () => {
+it("empty and out-of-order messages stay within maxRetainedBytes", () => {
   const lone = new LoneMessagesCore({ maxRetainedBytes: 1_048_576 });
   lone.link();
   const { table } = lone.core.topics;
@@ -116,7 +116,7 @@ it("holds no more than maxRetainedBytes of messages that have no bytes, or come 
   expect(bytes).toBeLessThanOrEqual(1_048_576);
 });
 
-it("asks another for what is missing when who was asked only says what is known", () => {
+it("a peer asks another neighbour for missing messages if the first sends only duplicates", () => {
   const lone = new LoneMessagesCore();
   lone.neighbours = new Set([OTHER, THIRD]);
   lone.link();
@@ -142,7 +142,7 @@ it("asks another for what is missing when who was asked only says what is known"
   expect([...asked]).toEqual([1, 2]);
 });
 
-it("tells a neighbour only so often how far it has all logs", () => {
+it("a peer limits how often it sends the heads of all its logs to a neighbour", () => {
   const lone = new LoneMessagesCore();
   lone.link();
   lone.hear(messages(runOf()));
@@ -154,7 +154,7 @@ it("tells a neighbour only so often how far it has all logs", () => {
   expect(told).toBeLessThan(50);
 });
 
-it("hears a member that takes it for a neighbour each time that it links, not only the first", () => {
+it("a self-declared neighbour is accepted each time it links, not only the first time", () => {
   const lone = new LoneMessagesCore();
   lone.statuses.set(THIRD, "live");
   const hearsOf = (topic: string): boolean => {
@@ -167,14 +167,14 @@ it("hears a member that takes it for a neighbour each time that it links, not on
   expect([hearsOf("a"), hearsOf("b")]).toEqual([true, true]);
 });
 
-it("does not believe that a publisher started in the far future", () => {
+it("a publisher generation in the far future is rejected", () => {
   const lone = new LoneMessagesCore();
   lone.link();
   const effects = lone.hear(messages(runOf({ generation: 2 ** 52 })));
   expect(rejectionsIn(effects)).toEqual(["generation-out-of-range"]);
 });
 
-it("hears a listed publisher though its clock is more than a day ahead of ours", () => {
+it("a listed publisher is accepted even if its clock is more than a day ahead of ours", () => {
   const lone = new LoneMessagesCore();
   lone.link();
   const generation = 2 ** 40;
@@ -183,7 +183,7 @@ it("hears a listed publisher though its clock is more than a day ahead of ours",
   expect(lone.core.topics.table.size).toBe(1);
 });
 
-it("goes on in a new life when another publishes in its name", () => {
+it("a publisher starts a new generation when another member publishes in its name", () => {
   const lone = new LoneMessagesCore();
   lone.link();
   const retention = DEFAULT_RETENTION;
@@ -195,7 +195,7 @@ it("goes on in a new life when another publishes in its name", () => {
   expect(after.sequence).toBe(1);
 });
 
-it("publishes after what another said in its name before it published anything", () => {
+it("a publisher starts above a generation that was forged before its first publish", () => {
   const lone = new LoneMessagesCore();
   lone.link();
   const later = 50_000;
@@ -205,7 +205,7 @@ it("publishes after what another said in its name before it published anything",
   expect(log.generation).toBeGreaterThan(later);
 });
 
-it("holds no more lives of its own than it needs, however many another makes up", () => {
+it("a publisher keeps few of its own generations, however many another member forges", () => {
   const lone = new LoneMessagesCore();
   lone.link();
   const value = { encoding: "bytes", payload: Uint8Array.of(7) } as const;
@@ -222,7 +222,7 @@ it("holds no more lives of its own than it needs, however many another makes up"
   expect(lone.core.topics.table.size).toBeLessThan(2);
 });
 
-it("keeps what a publisher wants kept, whatever another says of that", () => {
+it("only the publisher can change the retention of its log", () => {
   const lone = new LoneMessagesCore();
   lone.link();
   lone.link(2, THIRD);
@@ -240,7 +240,7 @@ it("keeps what a publisher wants kept, whatever another says of that", () => {
   expect(kept()).toBe(0);
 });
 
-it("has a publisher heard again soon after a member forged messages far ahead in its name", () => {
+it("a publisher is heard again soon after a member forged messages far ahead in its name", () => {
   const net = new TopicNet({ seed: 7, nodes: 8 });
   const readers = net.nodes.map((_, index) => net.subscribe(index));
   net.publish(0, "a1");
@@ -258,7 +258,7 @@ it("has a publisher heard again soon after a member forged messages far ahead in
   }
 });
 
-it("hears a publisher though another has made up later lives of it", () => {
+it("a publisher is heard even after another member forged later generations of it", () => {
   const net = new TopicNet({ seed: 3, nodes: 6 });
   const readers = [1, 2, 3].map((index) => net.subscribe(index));
   const { name, generation } = net.node(0);
@@ -274,7 +274,7 @@ it("hears a publisher though another has made up later lives of it", () => {
     expect(heardBy(reader).filter((text) => text === "m")).toHaveLength(5);
 });
 
-it("gives places that another took in our own name to members that publish", () => {
+it("slots that another member took in our name are given to real publishers", () => {
   const lone = new LoneMessagesCore({ maxPublishers: 100 });
   lone.statuses.set(THIRD, "live");
   lone.link();
@@ -288,7 +288,7 @@ it("gives places that another took in our own name to members that publish", () 
   expect(heard).toHaveLength(20);
 });
 
-it("holds logs within maxRetainedBytes when a member names a hundred thousand topics, and still delivers", () => {
+it("logs stay within maxRetainedBytes when a member names 100,000 topics, and delivery continues", () => {
   const lone = new LoneMessagesCore({ maxRetainedBytes: 1_048_576 });
   lone.link();
   const reader = lone.subscribe("prices", "now");

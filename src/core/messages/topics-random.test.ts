@@ -1,5 +1,5 @@
 // Whatever happens to links and peers, a subscriber that stays gets every message once and in order, or a gap
-// that tells exactly how many are missing.
+// that states exactly how many are missing.
 
 import { expect, it } from "vitest";
 import { seededRandom } from "../../../test/support/seeded-random.js";
@@ -36,7 +36,7 @@ function run(seed: number): string[] {
   const messages = 2 + pick(60);
   const retention = { messages, bytes: 1_000_000, forMs: 5_000 + pick(100_000) };
   const published = new Array<number>(NODES).fill(0);
-  // The last one crashes now and then, and neither publishes nor subscribes.
+  // The last node crashes now and then, and neither publishes nor subscribes.
   const lasting = NODES - 1;
   const readers = Array.from({ length: lasting }, (_, index) => net.subscribe(index));
   // A peer that has just joined cannot tell lost messages from those published before it joined.
@@ -75,7 +75,7 @@ function run(seed: number): string[] {
   return problems;
 }
 
-it("loses nothing without a gap that tells its count", () => {
+it("every lost message is reported in a gap with the exact count", () => {
   for (let seed = FIRST; seed < FIRST + RUNS; seed += 1) {
     const problems = run(seed);
     expect(problems.slice(0, 6), `seed ${seed}`).toEqual([]);

@@ -6,7 +6,7 @@ function texts(name: string, count: number, from = 1): string[] {
 }
 
 describe("Topics", () => {
-  it("brings each message to all subscribers once, in the order of its publisher", () => {
+  it("delivers each message once to every subscriber, in its publisher's order", () => {
     const net = new TopicNet({ seed: 1, nodes: 20 });
     const readers = net.nodes.map((_, index) => net.subscribe(index));
     for (const text of texts("a", 50)) {
@@ -17,7 +17,7 @@ describe("Topics", () => {
     for (const reader of readers) expect(heardBy(reader)).toEqual(texts("a", 50));
   });
 
-  it("gives a late subscriber what is retained, in order", () => {
+  it("gives a late subscriber the retained messages, in order", () => {
     const net = new TopicNet({ seed: 2, nodes: 5 });
     const retention = { messages: 5, bytes: 1_000, forMs: 60_000 };
     for (const text of texts("a", 20)) net.publish(0, text, "t", retention);
@@ -32,7 +32,7 @@ describe("Topics", () => {
     expect(heardBy(net.subscribe(4, "retained"))).toEqual(texts("a", 5, 16));
   });
 
-  it("brings a first burst of more than is retained to those who were there", () => {
+  it("delivers a first burst that exceeds the retention to existing subscribers", () => {
     const net = new TopicNet({ seed: 2, nodes: 5 });
     const readers = net.nodes.map((_, index) => net.subscribe(index));
     net.run(1_000);
@@ -43,7 +43,7 @@ describe("Topics", () => {
     for (const reader of readers) expect(heardBy(reader)).toEqual(texts(large, 40));
   });
 
-  it("brings what both sides of a split published to the other side", () => {
+  it("delivers the messages from both sides of a split after it heals", () => {
     const net = new TopicNet({ seed: 3, nodes: 10 });
     const readers = net.nodes.map((_, index) => net.subscribe(index));
     const retention = { messages: 256, bytes: 100_000, forMs: 3_600_000 };
@@ -63,7 +63,7 @@ describe("Topics", () => {
     }
   });
 
-  it("tells those who were away too long how many messages they missed", () => {
+  it("reports the number of missed messages to a subscriber that was away too long", () => {
     const net = new TopicNet({ seed: 4, nodes: 4, chords: 0 });
     const reader = net.subscribe(3);
     const retention = { messages: 10, bytes: 100_000, forMs: 60_000 };
@@ -77,7 +77,7 @@ describe("Topics", () => {
     expect(heardBy(reader)).toEqual(["a1", "n0!39", ...texts("a", 10, 41)]);
   });
 
-  it("has all survivors end with the same messages when the publisher crashes in a burst", () => {
+  it("leaves all survivors with the same messages when the publisher crashes in a burst", () => {
     const net = new TopicNet({ seed: 5, nodes: 30, loss: 0.25 });
     const readers = net.nodes.map((_, index) => net.subscribe(index));
     for (const text of texts("a", 200)) {
@@ -92,7 +92,7 @@ describe("Topics", () => {
     expect(heard[0]?.length).toBeGreaterThan(100);
   });
 
-  it("says no more than one number on a new link to one who has the same", () => {
+  it("sends only one frame each way on a new link between peers with equal logs", () => {
     const net = new TopicNet({ seed: 7, nodes: 3, chords: 0 });
     for (const text of texts("a", 20)) net.publish(0, text);
     net.run(1_000);
@@ -105,7 +105,7 @@ describe("Topics", () => {
     expect([one.frames, other.frames]).toEqual(before.map((frames) => frames + 1));
   });
 
-  it("gives a newcomer all that is retained of a publisher that has restarted, in order", () => {
+  it("gives a newcomer all retained messages of a restarted publisher, in order", () => {
     const net = new TopicNet({ seed: 2, nodes: 3 });
     const retention = { messages: 500, bytes: 1_000_000, forMs: 60_000 };
     const long = "x".repeat(1_000);
@@ -124,7 +124,7 @@ describe("Topics", () => {
     expect(heardBy(reader)).toEqual([...texts(`${long}a`, 100), "n0!0", ...texts("b", 10)]);
   });
 
-  it("tells subscribers of a publisher that restarted", () => {
+  it("reports a publisher's restart to subscribers", () => {
     const net = new TopicNet({ seed: 6, nodes: 4 });
     const reader = net.subscribe(3);
     net.publish(0, "a1");
@@ -138,7 +138,7 @@ describe("Topics", () => {
     expect(heardBy(reader)).toEqual(["a1", "n0!0", "b1"]);
   });
 
-  it("publishes as another life once the clock of its machine was corrected", () => {
+  it("publishes under a new generation after the clock was corrected", () => {
     const net = new TopicNet({ seed: 8, nodes: 3 });
     const reader = net.subscribe(2);
     net.publish(0, "a1");
@@ -150,7 +150,7 @@ describe("Topics", () => {
   });
 });
 
-it("gives the retained messages of several publishers in the order of their clocks", () => {
+it("the retained messages of several publishers are delivered in the order of their clocks", () => {
   const net = new TopicNet({ seed: 1, nodes: 2 });
   const values = ["a", "b", "c", "d"];
   for (const [index, value] of values.entries()) {

@@ -1,4 +1,4 @@
-// Rendezvous hashing: everyone names the same owner, shares are even, and no key moves without need.
+// Rendezvous hashing: all peers compute the same owner, shares are even, and no key moves unnecessarily.
 
 import fc from "fast-check";
 import { expect, test } from "vitest";
@@ -10,7 +10,7 @@ function candidates(count: number, weight = 1) {
 
 const KEYS = Array.from({ length: 20_000 }, (_, index) => keyHashOf(`key-${index}`));
 
-test("the order in which members are known changes nothing", () => {
+test("owners do not depend on the order of the members", () => {
   const members = candidates(20);
   const [one, other] = [new OwnerSet(members), new OwnerSet([...members].reverse())];
   expect(one.epoch).toBe(other.epoch);
@@ -32,7 +32,7 @@ test("shares are even", () => {
   expect(Math.max(...counts.values()) / (KEYS.length / 20)).toBeLessThan(1.12);
 });
 
-test("a member that goes moves its own keys alone, and so does one that comes", () => {
+test("a member that joins or leaves moves only its own keys", () => {
   const members = candidates(20);
   const [all, without] = [new OwnerSet(members), new OwnerSet(members.slice(1))];
   expect(all.epoch).not.toBe(without.epoch);
@@ -42,7 +42,7 @@ test("a member that goes moves its own keys alone, and so does one that comes", 
   }
 });
 
-test("twice the weight is twice the keys, and none with 0", () => {
+test("a member's share of keys is proportional to its weight", () => {
   const [a, b, c] = candidates(3).map(({ address }) => address) as [string, string, string];
   const set = new OwnerSet([
     { address: a, weight: 1 },
@@ -55,7 +55,7 @@ test("twice the weight is twice the keys, and none with 0", () => {
   expect(owned(b) / owned(a)).toBeLessThan(2.15);
 });
 
-test("whatever the keys and the weights, somebody owns each, and nobody where there is nobody", () => {
+test("every key has an owner for any positive weights, unless the set is empty", () => {
   expect(new OwnerSet([]).ownerOf(1)).toBeUndefined();
   const weights = fc.array(fc.double({ min: 0.001, max: 1_000, noNaN: true }), {
     minLength: 1,

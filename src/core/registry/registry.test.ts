@@ -9,7 +9,7 @@ describe.each([
   ["a full mesh", 5, "mesh"],
   ["a line", 6, "line"],
 ])("in %s", (_, size, shape) => {
-  it("sends nothing while it is empty, and nothing once all agree", () => {
+  it("the registry sends nothing while it is empty, or once all members agree", () => {
     const net = new RegistryNet(size, shape);
     net.run(5_000);
     expect(net.frames).toEqual([]);
@@ -21,7 +21,7 @@ describe.each([
     for (const peer of net.peers) expect(peer.nextAtMs()).toBe(Infinity);
   });
 
-  it("brings sets, overwrites and deletes to every member, each in one copy", () => {
+  it("sets, overwrites and deletes reach every member exactly once", () => {
     const net = new RegistryNet(size, shape);
     const seen = [];
     net.peers.at(-1).observe("t", (...change) => seen.push(change.slice(0, 3)));
@@ -38,7 +38,7 @@ describe.each([
     expect(net.peers.at(-1).entries("t").size).toBe(0);
   });
 
-  it("lets at least one of two rivals see the other when it is confirmed", () => {
+  it("at least one of two rival writers sees the other when its write is confirmed", () => {
     const net = new RegistryNet(size, shape);
     const counts = [];
     for (const peer of [net.peers[0], net.peers.at(-1)]) {
@@ -50,7 +50,7 @@ describe.each([
   });
 });
 
-it("applies a snapshot of many pages at once, while its owner keeps writing", () => {
+it("a snapshot of many pages is applied atomically, while its owner keeps writing", () => {
   const net = new RegistryNet(3, "line");
   const [owner, , reader] = net.peers;
   const sizes = new Set();
@@ -68,7 +68,7 @@ it("applies a snapshot of many pages at once, while its owner keeps writing", ()
   expect(net.stateOf(2)).toEqual(net.stateOf(0));
 });
 
-it("notices on a new link that the last change was lost", () => {
+it("a lost last change is detected on a new link", () => {
   const net = new RegistryNet(2, "mesh");
   net.peers[0].set("t", "k", ONE, net.now);
   net.run(100);
@@ -80,7 +80,7 @@ it("notices on a new link that the last change was lost", () => {
   expect(net.stateOf(1)).toEqual([]);
 });
 
-it("drops a failed member's entries, and fetches them again when the failure is refuted", () => {
+it("a failed member's entries are dropped, and fetched again when the failure is refuted", () => {
   const net = new RegistryNet(3, "line");
   net.peers[0].set("t", "k", ONE, net.now);
   net.run(500);
@@ -92,7 +92,7 @@ it("drops a failed member's entries, and fetches them again when the failure is 
   expect(net.stateOf(2)).toHaveLength(1);
 });
 
-it("drops the entries of a member's earlier boot", () => {
+it("the entries of a member's earlier boot are dropped", () => {
   const net = new RegistryNet(3, "mesh");
   net.peers[0].set("t", "old", ONE, net.now);
   net.run(500);
@@ -102,7 +102,7 @@ it("drops the entries of a member's earlier boot", () => {
   expect([...net.peers[2].entries("t").keys()]).toEqual(["new"]);
 });
 
-it("waits for a silent member until it is declared failed, and names it", () => {
+it("a confirmation names a silent member, and waits until it is declared failed", () => {
   const net = new RegistryNet(3, "mesh");
   let calls = 0;
   net.cut(0, 2);
@@ -116,7 +116,7 @@ it("waits for a silent member until it is declared failed, and names it", () => 
   expect(calls).toBe(1);
 });
 
-it("refuses an entry beyond its limits, and keeps the others", () => {
+it("an entry over the limits is refused, and the others are kept", () => {
   const {
     peers: [peer],
     now,
@@ -132,7 +132,7 @@ it("refuses an entry beyond its limits, and keeps the others", () => {
   peer.set("t", "k", value, now);
 });
 
-it("counts a member that announces a million entries as a rejection, and goes on with others", () => {
+it("a member that announces a million entries is rejected, without affecting other members", () => {
   const net = new RegistryNet(3, "mesh");
   const owner = net.addresses[0];
   const inject = (frame) => net.peers[1].onFrame(net.linkIdOf(0, 1), frame, net.now);
@@ -152,7 +152,7 @@ it("counts a member that announces a million entries as a rejection, and goes on
   expect(net.peers[1].entries("other").size).toBe(1);
 });
 
-it("replaces entries that another member forged in the owner's name", () => {
+it("entries that another member forged in the owner's name are replaced", () => {
   const net = new RegistryNet(3, "mesh");
   net.peers[0].set("t", "k", ONE, net.now);
   net.run(500);
@@ -168,7 +168,7 @@ it("replaces entries that another member forged in the owner's name", () => {
 });
 
 it.each([1, 2, 3, 4, 5, 6, 7, 8])(
-  "agrees after random writes, cuts and false failures, seed %i",
+  "all members agree after random writes, cuts and false failures, seed %i",
   (seed) => {
     const random = seededRandom(seed);
     const pick = (count) => Math.floor(random() * count);

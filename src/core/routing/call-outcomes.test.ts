@@ -8,7 +8,7 @@ test.each([
   ["++++++--", "ok", [0]],
   ["++++++---", "failed", [0, 8]],
   ["--------+++", "ok", [0, 10]],
-])("the calls %s come to %s", (calls, result, changedBy) => {
+])("the calls %s give the outcome %s", (calls, result, changedBy) => {
   const outcomes = new CallOutcomes();
   const changes = [...calls].flatMap((call, index) =>
     outcomes.add("a:1", call === "+" ? "ok" : "failed", index) ? index : [],
@@ -17,7 +17,7 @@ test.each([
   expect([...outcomes.results(100)]).toEqual([["a:1", result]]);
 });
 
-test("outcomes expire after the last call, and end with their member", () => {
+test("outcomes expire after the last call, and are removed with their member", () => {
   const outcomes = new CallOutcomes();
   for (const address of ["a:1", "b:1"]) outcomes.add(address, "failed", 5);
   outcomes.forget("b:1");

@@ -24,7 +24,7 @@ test.each([
   expect(reportedBy([...signs].entries()).has(SICK)).toBe(isDegraded);
 });
 
-test("a caller has one voice, a member none about itself, and each change is told once", () => {
+test("a caller has one vote, a member has none about itself, and each change is reported once", () => {
   const degraded = new DegradedMembers();
   const failed = { [SICK]: "failed" } as const;
   for (const caller of ["a:1", "a:1", SICK]) expect(degraded.set(caller, failed)).toEqual([]);
@@ -44,7 +44,7 @@ test("the order in which reports come does not matter", () => {
   );
 });
 
-test("ok is reported only against the failed of another", () => {
+test("a caller reports ok only to counter another caller's failure report", () => {
   expect(reportedBy([]).isWanted("a:1", SICK, "ok")).toBe(false);
   const degraded = reportedBy([..."-+"].entries());
   expect(degraded.isWanted("a:1", SICK, "ok")).toBe(true);
@@ -54,7 +54,7 @@ test("ok is reported only against the failed of another", () => {
 test.each([
   [950, true],
   [50, false],
-])("where %i of 1,000 callers fail, and speak first, few have to report", (failing, isDegraded) => {
+])("few callers need to report when %i of 1,000 fail and report first", (failing, isDegraded) => {
   const degraded = new DegradedMembers();
   const spoken = new Map<string, CallOutcome>();
   for (let index = 0; index < 1_000; index += 1) {
@@ -69,7 +69,7 @@ test.each([
     expect(degraded.isWanted(caller, SICK, outcome)).toBe(true);
 });
 
-test("degraded members are left out while they are half at most", () => {
+test("degraded members are excluded as long as they are at most half of all", () => {
   const [well, sick] = [{ health: "serving" }, { health: "degraded" }] as const;
   expect(withoutDegraded([well, sick])).toEqual([well]);
   expect(withoutDegraded([well, sick, sick])).toEqual([well, sick, sick]);

@@ -5,10 +5,10 @@ import { MapTable } from "./map-table.js";
 const ID = { name: "m", lifetimeMs: 0 };
 const HOUR_MS = 3_600_000;
 const VALUE = "v".repeat(100);
-/** `MAP_RUNS=2000` runs more. */
+/** Set `MAP_RUNS=2000` for more runs. */
 const RUNS = Number(process.env["MAP_RUNS"] ?? 200);
 
-test("all agree after splits, crashes and skewed clocks, and no deleted write returns", () => {
+test("all members agree after splits, crashes and skewed clocks, and no deleted write returns", () => {
   for (let seed = 1; seed <= RUNS; seed += 1)
     expect(randomMapRun(seed), `seed ${seed}`).toEqual([]);
 }, 600_000);
@@ -71,7 +71,7 @@ test("a write from the year 2100 is accepted and reported, and a later write sti
   expect(net.contents(0, ID)).toEqual({ k: "later" });
 });
 
-test("a tombstone of an expiring map outlives what it hides, and then the whole map is forgotten", () => {
+test("a tombstone of an expiring map outlives the value that it hides, and then the whole map is forgotten", () => {
   const id = { name: "m", lifetimeMs: 10_000 };
   const net = new MapNet(2);
   net.write(0, id, "k", "old");
