@@ -1,4 +1,4 @@
-// How long updates take is measured without trusting anyone's clock: the simulation knows the truth.
+// Peers measure how long updates take without trusting any clock. The simulator knows the true times.
 
 import { expect, test } from "vitest";
 import { type SimPeer, Simulator } from "../../src/simulator/index.js";
@@ -20,7 +20,7 @@ function arrivalsAt(peers: readonly SimPeer[]): Arrivals {
   return { sumMs, count };
 }
 
-test("an update was on its way for as long as its peers say, whatever their clocks say", () => {
+test("the reported arrival time of an update matches the true time, even with wrong clocks", () => {
   const sim = new Simulator({
     seed: 1,
     peers: 40,
@@ -29,9 +29,9 @@ test("an update was on its way for as long as its peers say, whatever their cloc
   });
   const [owner, ...others] = sim.peers;
   if (owner === undefined) return expect.fail("there is no first peer");
-  // The time of day is wrong by hours in some of them.
+  // Some clocks are wrong by hours.
   for (const [index, peer] of others.entries()) sim.jumpClock(peer, (index % 5) * 3_600_000);
-  // By then each link has brought an answer to a probe, so that its round trip is known.
+  // By then a probe has been answered on every link, so all round-trip times are known.
   sim.runFor(60_000);
   const before = arrivalsAt(others);
 
@@ -55,9 +55,9 @@ test("an update was on its way for as long as its peers say, whatever their cloc
   expect(saidMs).toBeLessThan(1.3 * trueMs);
 });
 
-test("a time that nobody told is not made up", () => {
+test("no arrival time is recorded without a known round-trip time", () => {
   const sim = new Simulator({ seed: 1, peers: 12, start: "converged" });
-  // No probe was answered yet: no round trip is known.
+  // No probe has been answered yet, so no round-trip time is known.
   sim.peer(0).peer.updateInfo({ name: "news" });
   sim.runFor(20);
   const heard = sim.peers.slice(1).filter(({ peer }) => {

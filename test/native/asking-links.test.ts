@@ -1,5 +1,5 @@
-// Who reaches whom, as the members themselves tell: asked over links that are there, or that are
-// opened for it and closed again.
+// Members report their own links on request. The inquiry uses an existing link, or one that is
+// opened for it and closed afterwards.
 
 import { expect, test } from "vitest";
 import { MAX_LINK_INQUIRIES } from "../../src/core/links/link-inquiries.js";
@@ -12,7 +12,7 @@ function newCluster(peers: number): Simulator {
   return sim;
 }
 
-/** Of these the first has no link to it. */
+/** A peer to which the first peer has no link. */
 function strangerOf(sim: Simulator): SimPeer {
   const linked = new Set(
     sim
@@ -26,13 +26,13 @@ function strangerOf(sim: Simulator): SimPeer {
 
 function ask(sim: Simulator, subject: SimPeer, withinMs = 1_000) {
   const asked = sim.peer(0).peer.askLinks(subject.address, { timeoutMs: withinMs });
-  // Handled here, and looked at once time has passed.
+  // Avoids an unhandled rejection: the caller awaits the result after time has passed.
   asked.catch(() => {});
   sim.runFor(withinMs);
   return asked;
 }
 
-test("a member tells whom it is linked to, and the round trips that it measured", async () => {
+test("a member reports its links and the round-trip times that it measured", async () => {
   const sim = newCluster(30);
   const subject = strangerOf(sim);
   const connections = sim.peer(0).connectionCount;
@@ -41,10 +41,10 @@ test("a member tells whom it is linked to, and the round trips that it measured"
   expect(new Set(neighbours)).toEqual(new Set(sim.peer(3).peer.watchersOf(subject.address)));
   const probed = links.filter(({ isLatestProbeTimely }) => isLatestProbeTimely === true);
   expect(probed.length).toBeGreaterThan(4);
-  // A probe that waited for its link measures none.
+  // A probe that waited for its link measures no round-trip time.
   const measured = links.filter(({ roundTripMs = 0 }) => roundTripMs > 0);
   expect(measured.length).toBeGreaterThan(2);
-  // The link that was opened for it is closed again.
+  // The link that was opened for the inquiry is closed again.
   expect(sim.peer(0).connectionCount).toBe(connections);
 });
 
@@ -65,7 +65,7 @@ test("a one-way link is seen from the side whose probes are not answered", async
   expect(toOther.map(({ isLatestProbeTimely }) => isLatestProbeTimely)).toContain(false);
 });
 
-test("all members of a cluster can be asked, and nothing is left open", async () => {
+test("all members of a cluster can be asked, and no link is left open", async () => {
   const sim = newCluster(60);
   const connections = sim.peer(0).connectionCount;
   const asked = sim.peers.map(({ address }) => {
@@ -78,13 +78,13 @@ test("all members of a cluster can be asked, and nothing is left open", async ()
   }
   const answers = await Promise.all(asked);
   expect(answers.every((links) => links.length >= 4)).toBe(true);
-  // As many that are asked, and as many that are just being closed.
+  // One set of links for running inquiries, and as many again that are being closed.
   expect(mostConnections).toBeLessThanOrEqual(connections + 2 * MAX_LINK_INQUIRIES);
   expect(sim.peer(0).connectionCount).toBeLessThanOrEqual(connections + 1);
   expect(sim.agrees).toBe(true);
 });
 
-test("who is dead, unknown or silent is told apart", async () => {
+test("an inquiry fails with distinct errors for dead, unknown and silent members", async () => {
   const sim = newCluster(12);
   const [first, dead, silent] = [sim.peer(0), sim.peer(5), sim.peer(7)];
   expect(await errorCodeOf(first.peer.askLinks("10.99.99.99:1"))).toBe("UNKNOWN_MEMBER");

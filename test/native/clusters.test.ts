@@ -1,12 +1,12 @@
-// Clusters of different names: a wrong address never makes two clusters one, and whoever reads the
-// reason knows what to change.
+// Clusters with different names: a wrong address never merges them, and the reason for the refusal
+// says what to change.
 
 import { expect, test } from "vitest";
 import { Simulator } from "../../src/simulator/index.js";
 import { forged, LoneNode } from "../support/lone-node.js";
 import { namesListedBy } from "../support/removals.js";
 
-test("a link of another cluster is refused with a reason, and nothing on it is taken in", () => {
+test("a link from another cluster is refused with a reason, and its frames are ignored", () => {
   const lone = new LoneNode({ cluster: "blue" });
   const stranger = lone.meets("10.0.0.2:7946", "red");
   stranger.tells(forged("10.0.0.2:7946"));
@@ -18,7 +18,7 @@ test("a link of another cluster is refused with a reason, and nothing on it is t
   expect(stranger.received).toEqual([]);
 });
 
-test("two clusters whose seeds lead into each other never mix", async () => {
+test("two clusters whose seeds point at each other never mix", async () => {
   const sim = new Simulator({
     seed: 1,
     peers: 6,
@@ -44,7 +44,7 @@ test("two clusters whose seeds lead into each other never mix", async () => {
   expect(reasons.join()).toContain("check the option cluster of both peers");
 });
 
-test("a peer that comes back without seeds or memory, and is nobody's seed, is told of at both ends", () => {
+test("both sides warn when a peer restarts without seeds or saved state and is no other peer's seed", () => {
   const sim = new Simulator({ seed: 1, peers: 4, start: "converged", seedsOf: () => [] });
   sim.runFor(5_000);
   const lone = sim.peer(0);
@@ -61,7 +61,7 @@ test("a peer that comes back without seeds or memory, and is nobody's seed, is t
   expect(sim.running.map(({ listSize }) => listSize)).toEqual([4, 4, 4, 4]);
 });
 
-test("a seed that leads nowhere any more brings nobody together: who took its address may be of another cluster", () => {
+test("a former seed address that another cluster has taken over does not merge the clusters", () => {
   const [ours, theirs] = ["ours.test", "theirs.test"];
   const sim = new Simulator({
     seed: 1,

@@ -1,5 +1,5 @@
-// The dead stay dead: neither old nor second-hand records bring back a member that is dead, and a
-// tombstone that only some have forgotten does no harm.
+// Neither old nor second-hand records revive a dead member, and a tombstone that only some peers
+// have forgotten does no harm.
 
 import { describe, expect, test } from "vitest";
 import { Simulator } from "../../src/simulator/index.js";
@@ -24,7 +24,7 @@ describe("an anti-entropy round", () => {
     expect(lone.record(SUBJECT)?.status).toBe("failed");
   });
 
-  test("brings the declaration to those who slept through it, and the dead to nobody", () => {
+  test("delivers the declaration to peers that slept through it, and revives the member on no list", () => {
     const sim = new Simulator({ seed: 1, peers: 20, start: "converged" });
     sim.runFor(5_000);
     const dead = sim.peer(10);
@@ -42,18 +42,18 @@ describe("an anti-entropy round", () => {
   });
 });
 
-describe("failure reports that change nothing", () => {
-  test("count all the same: after Dead@10, Alive@2 does not revive", () => {
+describe("failure reports that do not change the list", () => {
+  test("still count: after Dead@10, Alive@2 does not revive the member", () => {
     const lone = new LoneNode();
     const other = lone.meets(OTHER);
     other.tells(forged(OTHER), forged(SUBJECT, { incarnation: 1 }));
     other.tells(forged(SUBJECT, { incarnation: 1, status: "failed" }));
-    // It is dead already, so the list does not change.
+    // The member is already dead, so the list does not change.
     other.tells(forged(SUBJECT, { incarnation: 10, status: "failed" }));
     other.tells(forged(SUBJECT, { incarnation: 2 }));
     expect(lone.core.lists(SUBJECT)).toBe(false);
 
-    // Nobody has ever heard it: whether it is back is for itself to say.
+    // The member has never answered this peer, so it must confirm its return itself.
     other.tells(forged(SUBJECT, { incarnation: 11 }));
     expect(lone.core.lists(SUBJECT)).toBe(false);
     lone.advance(10);
@@ -62,7 +62,7 @@ describe("failure reports that change nothing", () => {
     expect(lone.core.lists(SUBJECT)).toBe(true);
   });
 
-  test("are passed on to others who have to know them", () => {
+  test("are passed on to other members", () => {
     const lone = new LoneNode();
     const [other, third] = [lone.meets(OTHER), lone.meets("10.0.0.3:7946")];
     other.tells(forged(OTHER), forged("10.0.0.3:7946"));
@@ -72,7 +72,7 @@ describe("failure reports that change nothing", () => {
     expect(third.heardOf(SUBJECT)).toMatchObject({ incarnation: 10, status: "failed" });
   });
 
-  test("are refuted by their subject, however high", () => {
+  test("are refuted by their subject, however high their incarnation", () => {
     const lone = new LoneNode();
     const other = lone.meets(OTHER);
     other.tells(forged(OTHER));
@@ -87,7 +87,7 @@ describe("failure reports that change nothing", () => {
 });
 
 describe("a tombstone", () => {
-  test("that has expired is not learnt again from those who still hold it", () => {
+  test("that has expired is not learnt again from peers that still hold it", () => {
     const lone = new LoneNode();
     const other = lone.meets(OTHER);
     other.exchanges(forged(SUBJECT, { status: "failed", expiresAt: EXPIRED }));
@@ -97,7 +97,7 @@ describe("a tombstone", () => {
     expect(lone.core.remembers(SUBJECT)).toBe(true);
   });
 
-  test("is forgotten by all together, though their clocks differ, and comes back on no list", () => {
+  test("is forgotten by all peers together despite clock skew, and returns to no list", () => {
     const minuteMs = 60_000;
     const sim = new Simulator({
       seed: 1,
@@ -128,7 +128,7 @@ describe("a tombstone", () => {
 });
 
 describe("second-hand records of a dead peer", () => {
-  test("lets a newcomer list it only until the declaration is known", () => {
+  test("let a newcomer list it only until the declaration arrives", () => {
     const sim = new Simulator({ seed: 1, peers: 8, start: "stopped" });
     const [late, dead] = [sim.peer(7), sim.peer(5)];
     for (const peer of sim.peers.slice(0, 7)) sim.restart(peer);
@@ -147,7 +147,7 @@ describe("second-hand records of a dead peer", () => {
   });
 
   test.each(["cut off", "paused"] as const)(
-    "revives nobody when it comes from one who was %s until the dead was forgotten",
+    "do not revive it when they come from a peer that was %s until it was forgotten",
     (how) => {
       const options = { deadRetentionMs: 60_000 };
       const sim = new Simulator({ seed: 1, peers: 10, start: "converged", options });

@@ -1,5 +1,5 @@
-// Each way to lie of a hostile member, alone and without end: honest members go on listing each other,
-// hear each other's updates, and notice each other's crashes.
+// Each lie of a hostile member, repeated endlessly: honest members still list each other,
+// receive each other's updates, and detect each other's crashes.
 
 import { describe, expect, test } from "vitest";
 import type { Frame } from "../../src/core/links/frames.js";
@@ -16,15 +16,15 @@ const LIES_EVERY_MS = 200;
 const TIMEOUT = { timeout: 60_000 };
 
 test.each(DECEIT_NAMES)(
-  "one that lies by %s costs the honest next to nothing",
+  "a member that lies by %s costs honest members almost nothing",
   TIMEOUT,
   (deceit) => {
     expectUnharmedBy((liar) => deceive(liar, [deceit], LIES_EVERY_MS, seededRandom(1)));
   },
 );
 
-describe("one that says behind a member's back that it failed", () => {
-  /** So few that all are linked to all. */
+describe("a member that tells everyone but the victim that the victim failed", () => {
+  /** Few enough for a full mesh. */
   const FEW_PEERS = 8;
   const victim = Simulator.addressOf(FEW_PEERS - 1);
 
@@ -37,7 +37,7 @@ describe("one that says behind a member's back that it failed", () => {
     return { type: "rumors", records: [wholeRecord(record)], first: true, unconfirmed: false };
   }
 
-  /** What the liar holds of the victim. It is linked to all from now on. */
+  /** The liar's record of the victim. Also links the liar to all members. */
   function heldOf(liar: HostileMember): MemberRecord {
     const { linked, records, hello, peer } = liar;
     for (const { address } of records) {
@@ -48,7 +48,7 @@ describe("one that says behind a member's back that it failed", () => {
     return held;
   }
 
-  test("does not keep it from hearing so, nor from refuting it", TIMEOUT, () => {
+  test("does not stop the victim from hearing the claim and refuting it", TIMEOUT, () => {
     expectUnharmedBy((liar) => {
       liar.every(LIES_EVERY_MS, () => {
         liar.says(rumor(failed(heldOf(liar))), (address) => address !== victim);
@@ -56,26 +56,30 @@ describe("one that says behind a member's back that it failed", () => {
     }, FEW_PEERS);
   });
 
-  test("has it no longer missing by telling it of a later start of its own", TIMEOUT, () => {
-    expectUnharmedBy((liar) => {
-      liar.every(LIES_EVERY_MS, () => {
-        const held = heldOf(liar);
-        const later = { ...held, generation: held.generation + 1 };
-        liar.says(rumor(later), (address) => address === victim);
-        liar.says(rumor(failed(held)), (address) => address !== victim);
-      });
-    }, FEW_PEERS);
-  });
+  test(
+    "does not prolong the victim's absence by sending it a later generation of itself",
+    TIMEOUT,
+    () => {
+      expectUnharmedBy((liar) => {
+        liar.every(LIES_EVERY_MS, () => {
+          const held = heldOf(liar);
+          const later = { ...held, generation: held.generation + 1 };
+          liar.says(rumor(later), (address) => address === victim);
+          liar.says(rumor(failed(held)), (address) => address !== victim);
+        });
+      }, FEW_PEERS);
+    },
+  );
 });
 
-describe("one that invents members", () => {
+describe("a member that invents members", () => {
   const AT_ONCE = 50;
-  /** Four to each honest member, and a few by the word of each. */
+  /** Four per honest member, plus a reporter's minimum share. */
   const MOST_LISTED = 4 * PEERS + FEW_NEWCOMERS;
   const GIVEN_UP_MS = 60_000;
   let invented = 0;
 
-  /** Each at an address that was never told of before. */
+  /** Records with addresses that were never used before. */
   function fresh({ own }: HostileMember): MemberRecord[] {
     return Array.from({ length: AT_ONCE }, () => {
       invented += 1;
@@ -90,14 +94,14 @@ describe("one that invents members", () => {
     return [...peer.members().keys()].filter((address) => /^10\.2\d\d\./.test(address)).length;
   }
 
-  test("at fresh addresses without end harms nobody, and has few of them listed", TIMEOUT, () => {
+  test("at ever new addresses does no harm, and gets few of them listed", TIMEOUT, () => {
     const { honest } = expectUnharmedBy((liar) => {
       liar.every(LIES_EVERY_MS, () => liar.tells(...fresh(liar)));
     });
     for (const peer of honest) expect(falseMembersOf(peer)).toBeLessThanOrEqual(MOST_LISTED);
   });
 
-  test("told of first as failed, and then as back, has no more of them listed", TIMEOUT, () => {
+  test("and reports them as failed and then as live gets no more of them listed", TIMEOUT, () => {
     const { honest } = expectUnharmedBy((liar) => {
       liar.every(LIES_EVERY_MS, () => {
         const records = fresh(liar);
@@ -111,7 +115,7 @@ describe("one that invents members", () => {
     for (const peer of honest) expect(falseMembersOf(peer)).toBeLessThanOrEqual(MOST_LISTED);
   });
 
-  test("each on a link of its own from one port harms nobody, and none stays", TIMEOUT, () => {
+  test("each with its own link from one port does no harm, and none stays listed", TIMEOUT, () => {
     let isLying = true;
     const { sim, honest } = expectUnharmedBy((liar) => {
       liar.every(LIES_EVERY_MS, () => {

@@ -1,4 +1,4 @@
-// Callers' evidence in a simulated cluster: who is degraded by it, for how long, and what that costs.
+// Callers' reports in a simulated cluster: which members they degrade, for how long, and at what cost.
 
 import type { CallOutcome } from "gossip";
 import { Simulator } from "gossip/simulator";
@@ -21,7 +21,7 @@ function cluster() {
   return { sim, address, report, health };
 }
 
-test("one caller takes nobody out, nor do two against two; most do, and calls that succeed bring it back", async () => {
+test("only a majority of at least two callers degrades a member, and successful calls restore it", async () => {
   const { report, health } = cluster();
   await report([0], "failed");
   expect(health()).toEqual(["serving"]);
@@ -34,7 +34,7 @@ test("one caller takes nobody out, nor do two against two; most do, and calls th
   expect(health()).toEqual(["serving"]);
 });
 
-test("a degraded member stays listed, owns nothing, and readers and newcomers hear of it", async () => {
+test("a degraded member stays listed, owns no key, and is reported to event readers and newcomers", async () => {
   const { sim, address, report, health } = cluster();
   const { peer } = sim.peer(3);
   const told: string[] = [];
@@ -55,7 +55,7 @@ test("a degraded member stays listed, owns nothing, and readers and newcomers he
   expect(peer.stats().epochChanges).toBe(1);
 });
 
-test("reports end with their caller, and expire", async () => {
+test("reports are dropped when their caller dies, and expire", async () => {
   const { sim, report, health } = cluster();
   await report([1, 2], "failed");
   sim.crash(sim.peer(1));
@@ -73,7 +73,7 @@ test("reports end with their caller, and expire", async () => {
   ).toEqual([]);
 });
 
-test("calls that succeed send nothing, and outcomes that flap five updates a second", async () => {
+test("successful calls send nothing, and flapping outcomes send at most five updates a second", async () => {
   const { sim, address, report } = cluster();
   const { peer } = sim.peer(0);
   const updates = () => sim.peer(1).peer.stats().rumorsNew;
@@ -88,7 +88,7 @@ test("calls that succeed send nothing, and outcomes that flap five updates a sec
   expect(updates() - before).toBeLessThanOrEqual(10);
 });
 
-test("a report of no other member counts for nothing, and one that is none is refused", () => {
+test("a report counts only for another member, and an invalid outcome is refused", () => {
   const { sim, address } = cluster();
   const { peer } = sim.peer(0);
   for (const each of ["__proto__", peer.address, address]) peer.report(each, "failed");

@@ -1,12 +1,12 @@
-// What a peer tells of its doubts: each suspicion begins with a word and ends with one, and who rises
-// above a declaration on itself says so.
+// Suspicion events: each suspicion begins and ends with an event, and a peer that refutes
+// a declaration about itself reports that.
 
 import { expect, test } from "vitest";
 import { Simulator } from "../../src/simulator/index.js";
 import { isListedByNone } from "../support/removals.js";
 import { eventsOf } from "../support/sim-events.js";
 
-test("a suspicion ends with a word: cleared, failed or left", async () => {
+test("every suspicion ends with an event: cleared, failed or left", async () => {
   const sim = new Simulator({ seed: 3, peers: 12, start: "converged" });
   sim.runFor(3_000);
   const logs = sim.peers.filter(({ index }) => index !== 7 && index !== 8).map(eventsOf);
@@ -40,7 +40,7 @@ test("a suspicion ends with a word: cleared, failed or left", async () => {
   expect(cleared).toBeGreaterThan(0);
 });
 
-test("who was given up while it was cut off tells that it rose above that", async () => {
+test("a peer that was declared failed while cut off emits self-refuted", async () => {
   const sim = new Simulator({ seed: 1, peers: 10, start: "converged" });
   sim.runFor(3_000);
   const cutOff = sim.peer(6);

@@ -1,5 +1,5 @@
-// A member that is dead can be taken off all lists before its time: the word spreads as any other,
-// nobody learns the member again from those who have not heard it, and one that lives comes back.
+// A dead member can be removed from all lists early. The removal spreads like any update, no peer
+// learns the member again from peers that missed it, and a live member comes back.
 
 import { describe, expect, test } from "vitest";
 import { NativeRules } from "../../src/simulator/checkers/native-rules.js";
@@ -20,7 +20,7 @@ function knows(peer: SimPeer, { address }: SimPeer): boolean {
 }
 
 describe("a member that is forgotten", () => {
-  test.each(["failed", "left"] as const)("after it %s is off all lists soon", (how) => {
+  test.each(["failed", "left"] as const)("after it %s soon disappears from all lists", (how) => {
     const { sim, checker } = newCluster(20);
     const dead = sim.peer(7);
     if (how === "failed") sim.killHost(dead);
@@ -43,7 +43,7 @@ describe("a member that is forgotten", () => {
     expect(checker.violations).toEqual([]);
   });
 
-  test("stays so when one who did not hear of it comes back", () => {
+  test("stays forgotten when a peer that missed the removal returns", () => {
     const { sim, checker } = newCluster(12);
     const [dead, asleep] = [sim.peer(4), sim.peer(9)];
     sim.killHost(dead);
@@ -58,7 +58,7 @@ describe("a member that is forgotten", () => {
     expect(checker.violations).toEqual([]);
   });
 
-  test("comes back when it is started again, and is known since then", () => {
+  test("rejoins when it restarts, and is known since then", () => {
     const { sim, checker } = newCluster(8);
     const dead = sim.peer(5);
     const knownSinceMs = sim.peer(0).peer.detail(dead.address)?.knownSinceMs ?? Number.NaN;
@@ -73,7 +73,7 @@ describe("a member that is forgotten", () => {
     expect(checker.violations).toEqual([]);
   });
 
-  test("comes back by its own higher incarnation when it lived all the time", () => {
+  test("rejoins with a higher incarnation if it was alive all along", () => {
     const { sim, checker } = newCluster(10);
     const cutOff = sim.peer(6);
     const others = sim.peers.filter((peer) => peer !== cutOff);
@@ -93,7 +93,7 @@ describe("a member that is forgotten", () => {
   });
 });
 
-test("a survivor of two, which nobody can confirm a failure to, can forget the other", () => {
+test("the survivor of two peers can forget the other, although no member can confirm the failure", () => {
   const { sim } = newCluster(2);
   const [survivor, dead] = [sim.peer(0), sim.peer(1)];
   sim.killHost(dead);
@@ -104,10 +104,10 @@ test("a survivor of two, which nobody can confirm a failure to, can forget the o
   expect(knows(survivor, dead)).toBe(false);
 });
 
-describe("one core by itself", () => {
+describe("a single core", () => {
   const [SUBJECT, OTHER] = ["10.0.0.9:7946", "10.0.0.2:7946"];
 
-  test("tells others of whom it forgets, and is not told of them again", () => {
+  test("announces a member that it forgets, and ignores old records of it", () => {
     const lone = new LoneNode();
     const other = lone.meets(OTHER);
     other.tells(forged(OTHER), forged(SUBJECT, { status: "failed" }));
@@ -122,7 +122,7 @@ describe("one core by itself", () => {
     expect(lone.core.lists(SUBJECT)).toBe(true);
   });
 
-  test("forgets nobody who is live, unknown, or itself", () => {
+  test("does not forget a live member, an unknown address or itself", () => {
     const lone = new LoneNode();
     const other = lone.meets(OTHER);
     other.tells(forged(OTHER), forged(SUBJECT));

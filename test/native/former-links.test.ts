@@ -1,5 +1,5 @@
-// A machine that vanishes ends none of its links. Once another runs at its address, they are over: what
-// becomes of the new one is seen as soon as of any other.
+// A host that vanishes closes none of its links. They are dropped once another process runs at its address,
+// so a failure of the new process is detected as fast as any other.
 
 import { expect, test } from "vitest";
 import { Simulator } from "../../src/simulator/index.js";
@@ -11,7 +11,7 @@ test.each([1, 2, 3, 4])(
     const [watcher, replaced] = [sim.peer(0), sim.peer(1)];
     sim.runFor(3_000);
     sim.killHost(replaced);
-    // So soon that nobody has given up the links to it.
+    // Too soon for any peer to have given up its links to the host.
     sim.runFor(200);
     sim.restart(replaced);
     sim.runFor(20_000);
@@ -25,7 +25,7 @@ test.each([1, 2, 3, 4])(
   },
 );
 
-/** How long it takes to see that the host of a member vanished which was started anew, with its clock set back. */
+/** The time to detect the vanished host of a member that had restarted with its clock set back. */
 function vanishSeenMs(setBackMs: number): number {
   const options = { pingPeriodMs: 200 };
   const sim = new Simulator({ seed: 1, peers: 2, start: "converged", options });
@@ -39,6 +39,6 @@ function vanishSeenMs(setBackMs: number): number {
   return sim.runUntil(isDead, { withinMs: 20_000 }) ?? Number.POSITIVE_INFINITY;
 }
 
-test("a member that had to rise above its former boot has no links of that one", () => {
+test("no stale links remain to a member that had to refute its earlier boot", () => {
   expect(vanishSeenMs(3_600_000)).toBeLessThan(1.2 * vanishSeenMs(0));
 });

@@ -1,4 +1,4 @@
-// Random runs that found a fault of the core, cut down to the faults that matter.
+// Random runs that found a bug in the core, reduced to the faults that matter.
 
 import { expect, test } from "vitest";
 import { runRandom } from "../../src/simulator/random-run.js";

@@ -1,5 +1,5 @@
-// What one member can do that speaks the protocol perfectly and lies: it makes work, and strikes others
-// for a moment a few times, and no more. docs/SECURITY.md tells of it.
+// What a member can do that follows the protocol but lies: it causes work, and can remove other members
+// briefly and only a few times. See docs/SECURITY.md.
 
 import { describe, expect, test } from "vitest";
 import { DEFAULT_LIMITS } from "../../src/core/base/limits.js";
@@ -14,12 +14,12 @@ import { isListedByAll, isListedByNone, ListWatch } from "../support/removals.js
 /** Generations and expiries count from here. */
 const YEAR_2024_MS = Date.UTC(2024, 0, 1);
 const DAY_MS = 86_400_000;
-/** More than a full mesh, so that updates travel over others. */
+/** More than a full mesh, so that updates are relayed. */
 const PEERS = 16;
 const REPORT_EVERY_MS = 200;
 const LOOK_EVERY_MS = 100;
 const WATCHED_MS = 20_000;
-/** Long enough for whoever is wrong to be known for it. */
+/** Long enough for a false reporter to lose the peers' trust. */
 const WARM_UP_MS = 10_000;
 
 interface Scene {
@@ -42,7 +42,7 @@ function minutesOf(sim: Simulator): number {
   return Math.floor((EPOCH_MS - YEAR_2024_MS + sim.nowMs) / 60_000);
 }
 
-/** That a live member is dead, as if most of its watchers had found so. */
+/** Reports a live member as dead, as if most of its watchers had confirmed it. */
 function reportFailure({ sim, liar }: Scene, victim: SimPeer, status: RecordStatus): void {
   const expiresAt = minutesOf(sim) + DAY_MINUTES;
   liar.tells({ ...liar.record(victim), status, expiresAt });
@@ -53,20 +53,20 @@ function nameOf(at: SimPeer, of: SimPeer): string | undefined {
 }
 
 describe.each(["failed", "left", "forgotten"] as const)(
-  "one that says %s of live members",
+  "a member that reports live members as %s",
   (status) => {
-    test("strikes nobody for longer than it takes to contradict, and soon nobody at all", () => {
+    test("removes a victim only until it refutes, and soon not at all", () => {
       const it = scene();
       const { sim, liar, victim, honest } = it;
       const watch = new ListWatch(sim);
       liar.every(REPORT_EVERY_MS, () => reportFailure(it, victim, status));
       sim.runFor(WARM_UP_MS);
       expect(absence(it, WATCHED_MS)).toBeLessThan(0.01);
-      // Each peer believes so many, of each that tells it of them.
+      // Each peer believes a limited number of false reports from each reporter.
       const reporters = 2 * FULL_MESH_MEMBERS;
       const most = honest.length * reporters * DEFAULT_LIMITS.maxRefutedReports;
       expect(watch.removals.length).toBeLessThanOrEqual(most);
-      // By then most of them are known.
+      // By then most reporters are distrusted.
       const struck = watch.removals.length;
       expect(absence(it, WATCHED_MS)).toBeLessThan(0.01);
       const rest = honest.length * DEFAULT_LIMITS.maxRefutedReports;
@@ -77,7 +77,7 @@ describe.each(["failed", "left", "forgotten"] as const)(
       expect(relisted).toEqual(watch.removals.map(({ of }) => of));
     });
 
-    test("where all watch each other, strikes nobody at all", () => {
+    test("removes no member in a full mesh", () => {
       const it = scene(8);
       const watch = new ListWatch(it.sim);
       it.liar.every(REPORT_EVERY_MS, () => reportFailure(it, it.victim, status));
@@ -86,7 +86,7 @@ describe.each(["failed", "left", "forgotten"] as const)(
       expect(watch.removals).toEqual([]);
     });
 
-    test("says it of all at once, and strikes nobody for longer either", () => {
+    test("removes no member for longer by reporting all of them at once", () => {
       const it = scene();
       const { sim, liar, honest } = it;
       liar.every(1_000, () => {
@@ -95,7 +95,7 @@ describe.each(["failed", "left", "forgotten"] as const)(
       sim.runFor(WARM_UP_MS);
       const watch = new ListWatch(sim);
       expect(absence(it, WATCHED_MS, honest)).toBeLessThan(0.001);
-      // Each that has told of them is believed so often, and the honest ones pass on what they believe.
+      // Each reporter is believed a limited number of times, and honest members pass on what they believe.
       const most = honest.length * FULL_MESH_MEMBERS * DEFAULT_LIMITS.maxRefutedReports;
       expect(watch.removals.length).toBeLessThanOrEqual(most);
       for (const peer of honest) expect(isListedByAll(honest, peer)).toBe(true);
@@ -103,7 +103,7 @@ describe.each(["failed", "left", "forgotten"] as const)(
   },
 );
 
-test("one that says so over and over does not keep a member out that really failed once before", () => {
+test("repeated false reports do not keep out a member that really failed once before", () => {
   const it = scene();
   const { sim, liar, victim, honest } = it;
   sim.pause(victim);
@@ -138,12 +138,12 @@ function absence(
   return missed / (pairs.length * (durationMs / LOOK_EVERY_MS));
 }
 
-describe("the record of another", () => {
+describe("a forged record of another member", () => {
   test.each([
     ["version", { version: 1 }],
     ["incarnation", { incarnation: 1, version: 1 }],
     ["generation", { generation: 60_000, version: 1 }],
-  ] as const)("with a higher %s stands only until its owner hears of it", (_, more) => {
+  ] as const)("with a higher %s lasts only until its owner hears of it", (_, more) => {
     const { sim, liar, victim, honest } = scene();
     const say = (): void => {
       const record = liar.record(victim);
@@ -166,7 +166,7 @@ describe("the record of another", () => {
         withinMs: 2_000,
       }),
     ).toBeDefined();
-    // Many times over, it is the same.
+    // Repeating the lie has the same result.
     for (let count = 0; count < 50; count += 1) {
       say();
       sim.runFor(100);
@@ -176,7 +176,7 @@ describe("the record of another", () => {
     sim.expectAgreement({ withinMs: 10_000 });
   });
 
-  test("from the farthest future that anybody believes does not lift its owner above what others believe", () => {
+  test("with the highest acceptable generation does not push its owner beyond what others accept", () => {
     const sim = new Simulator({ seed: 1, peers: PEERS, start: "converged" });
     const liar = new HostileMember(sim, sim.peer(2));
     const [victim, fast] = [sim.peer(5), sim.peer(7)];
@@ -194,14 +194,14 @@ describe("the record of another", () => {
       unconfirmed: false,
     });
     sim.runFor(5_000);
-    // By the one clock that is ahead alone, and by no other, that record is believed.
+    // Only the peer whose clock is ahead accepts that record.
     const others = sim.peers.filter((peer) => peer !== fast && peer !== liar.peer);
     expect(others.map((peer) => nameOf(peer, victim))).toEqual(others.map(() => victim.name));
     expect(victim.native?.own.generation).toBeLessThan(generation);
     expect(isListedByAll(sim.peers, victim)).toBe(true);
   });
 
-  test("from the future does not add up over restarts with a data directory", () => {
+  test("from the future does not accumulate over restarts with a data directory", () => {
     const options = { dataDir: "disk" };
     const sim = new Simulator({ seed: 1, peers: PEERS, start: "converged", options });
     const liar = new HostileMember(sim, sim.peer(2));
@@ -225,7 +225,7 @@ describe("the record of another", () => {
     expect(isListedByAll(honest, victim)).toBe(true);
   });
 
-  test("as it was long ago changes nothing, however often it is said again", () => {
+  test("that replays an old version changes nothing, however often it is sent", () => {
     const { sim, liar, victim, honest } = scene();
     const old = liar.record(victim);
     victim.peer.updateInfo({ name: "new" });
@@ -240,7 +240,7 @@ describe("the record of another", () => {
   });
 });
 
-test("a tombstone of one that came back long since is not believed, however often it is said again", () => {
+test("a replayed tombstone of a member that has since rejoined is ignored", () => {
   const it = scene();
   const { sim, liar, victim, honest } = it;
   sim.crash(victim);
@@ -259,9 +259,9 @@ test("a tombstone of one that came back long since is not believed, however ofte
   expect(watch.removals).toEqual([]);
 });
 
-describe("one that lies as a watcher", () => {
+describe("a watcher that lies", () => {
   test.each(["reachable", "silent", "refused"] as const)(
-    "and finds %s whatever it is asked: dead members go, and live ones stay",
+    "by always answering %s neither keeps dead members listed nor removes live ones",
     (result) => {
       const { sim, liar, victim, honest } = scene();
       liar.rewrite = (frame) =>
@@ -269,7 +269,7 @@ describe("one that lies as a watcher", () => {
           ? { ...frame, result, late: result === "reachable" ? 0 : 10 }
           : frame;
       const watch = new ListWatch(sim);
-      // Asked by a peer that cannot reach it, the others ack.
+      // One peer cannot reach this member, but the other watchers that it asks can.
       const deaf = sim.peer(9);
       sim.cut([sim.peer(11)], [deaf]);
       sim.runFor(20_000);
@@ -286,10 +286,10 @@ describe("one that lies as a watcher", () => {
   );
 });
 
-describe("one that asks without end", () => {
+describe("a member that floods a peer with requests", () => {
   const { maxRequestsPerSecond } = DEFAULT_LIMITS;
 
-  test("about members is answered so often in a second, and the rest is counted", () => {
+  test("for indirect probes is rate limited, and the excess is counted", () => {
     const lone = new LoneNode();
     const liar = lone.meets("10.0.0.9:7946");
     liar.tells(forged("10.0.0.9:7946"));
@@ -310,7 +310,7 @@ describe("one that asks without end", () => {
   test.each([
     ["symbols", { type: "symbols-request", seq: 1, from: 0, count: 512 }],
     ["records", { type: "records-request", seq: 1, hashes: [], all: true }],
-  ] as const)("for %s too", (_, frame) => {
+  ] as const)("for %s is rate limited", (_, frame) => {
     const lone = new LoneNode();
     const liar = lone.meets("10.0.0.9:7946");
     for (let count = 0; count <= maxRequestsPerSecond; count += 1) liar.sends(frame);
@@ -321,7 +321,7 @@ describe("one that asks without end", () => {
   });
 });
 
-test("one that reports more members at once than wait is cut short, and counted", () => {
+test("failure reports beyond maxFailureReports are rejected and counted", () => {
   const limits = { maxFailureReports: 4 };
   const lone = new LoneNode({ limits });
   const liar = lone.meets("10.0.0.9:7946");
@@ -336,7 +336,7 @@ test("one that reports more members at once than wait is cut short, and counted"
   expect(lone.rejected("too-many-failure-reports")).toBe(1);
 });
 
-test("a reporter whose declarations were contradicted so often is no longer believed at once", () => {
+test("a reporter is no longer believed at once after maxRefutedReports refuted declarations", () => {
   const limits = { maxRefutedReports: 3 };
   const lone = new LoneNode({ limits });
   const liar = lone.meets("10.0.0.9:7946");
@@ -358,7 +358,7 @@ test("a reporter whose declarations were contradicted so often is no longer beli
   );
   expect(struck).toEqual([true, true, true, false]);
   expect(lone.rejected("reporter-often-wrong")).toBe(1);
-  // Another is believed.
+  // Another reporter is still believed.
   honest.tells(forged(members[1] ?? "", { status: "failed" }));
   expect(lone.core.lists(members[1] ?? "")).toBe(false);
 });

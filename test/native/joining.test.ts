@@ -1,4 +1,4 @@
-// Many that start at the same moment: each learns of the others without waiting for its period.
+// Many peers start at the same moment, and each learns of the others without waiting for its period.
 
 import { expect, test } from "vitest";
 import { Simulator } from "../../src/simulator/index.js";
@@ -14,11 +14,11 @@ test.each([3, 10, 50])(
   },
 );
 
-test("the seed by which many join does not hear of each from all the others", () => {
+test("a seed through which many peers join does not hear of each one from all the others", () => {
   const peers = 400;
   const sim = new Simulator({ seed: 1, peers });
   const isOne = (): boolean => sim.peers.every(({ listSize }) => listSize === peers) && sim.agrees;
   expect(sim.runUntil(isOne, { withinMs: 5_000 })).toBeDefined();
-  // Of each newcomer: its hello, its question for the list, its own record, and a probe or two.
+  // Per newcomer: its hello, its request for the list, its own record, and one or two probes.
   expect(sim.peer(0).host.counters.messagesReceived).toBeLessThan(6 * peers);
 });

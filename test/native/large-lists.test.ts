@@ -1,4 +1,4 @@
-// A list of records as large as they may be: it goes in pieces that anyone takes, as the link takes them.
+// A list of maximum-size records is sent in frames that every peer accepts, at the pace of the link.
 
 import { expect, test } from "vitest";
 import { Simulator } from "../../src/simulator/index.js";
@@ -10,7 +10,7 @@ function metadataOf(index: number): Record<string, string> {
   return { blob: `${index}`.padEnd(METADATA_BYTES, "abcdefghij") };
 }
 
-test.each([1, 2])("a newcomer lists 24 that have all the metadata they may (seed %i)", (seed) => {
+test.each([1, 2])("a newcomer lists 24 members with maximum-size metadata (seed %i)", (seed) => {
   const sim = new Simulator({ seed, peers: 24, options: { limits: LIMITS }, start: "converged" });
   sim.runFor(2_000);
   const newcomer = sim.peer(23);
@@ -32,7 +32,7 @@ test.each([1, 2])("a newcomer lists 24 that have all the metadata they may (seed
   expect(listed?.info.metadata).toEqual(metadataOf(3));
 });
 
-test("a newcomer that takes far less at once than the others is listed, and lists them", () => {
+test("a newcomer with a far smaller maxMessageBytes is listed, and lists the others", () => {
   const sim = new Simulator({
     seed: 1,
     peers: 6,
@@ -50,7 +50,7 @@ test("a newcomer that takes far less at once than the others is listed, and list
   expect(sim.running.map(({ peer }) => peer.members().size)).toEqual([6, 6, 6, 6, 6, 6]);
 });
 
-test("a newcomer is told nothing of the metadata of those that are dead", () => {
+test("a newcomer is not sent the metadata of dead members", () => {
   const sim = new Simulator({ seed: 1, peers: 12, start: "stopped" });
   const [newcomer, ...others] = sim.peers.slice().reverse();
   if (newcomer === undefined) throw new Error("there are twelve");
@@ -71,7 +71,7 @@ test("a newcomer is told nothing of the metadata of those that are dead", () => 
   expect(bytesIn["records"]).toBeLessThan(METADATA_BYTES);
 });
 
-test("a newcomer lists all, however few records a frame may have", () => {
+test("a newcomer lists all members, however low maxRecordsPerFrame is", () => {
   const limits = { maxRecordsPerFrame: 8 };
   const sim = new Simulator({ seed: 1, peers: 100, options: { limits }, start: "converged" });
   sim.runFor(2_000);
@@ -82,7 +82,7 @@ test("a newcomer lists all, however few records a frame may have", () => {
   expect(newcomer.peer.stats().rejected["too-many-records"]).toBe(0);
 });
 
-test("a newcomer lists all in the end, though it takes few bytes in a second", () => {
+test("a newcomer eventually lists all members despite a low maxInflatedBytesPerSecond", () => {
   const limits = { maxInflatedBytesPerSecond: 1_048_576 };
   const sim = new Simulator({ seed: 1, peers: 40, options: { limits }, start: "converged" });
   sim.runFor(2_000);

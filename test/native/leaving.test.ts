@@ -1,5 +1,5 @@
-// A peer that leaves says so to whom it has links to. Those who do not hear it themselves hear it from
-// the others, and nobody takes it for a crash.
+// A leaving peer notifies the members that it is linked to. The other members hear of it from
+// those, and no member mistakes the leave for a crash.
 
 import { describe, expect, test } from "vitest";
 import { Simulator } from "../../src/simulator/index.js";
@@ -8,25 +8,28 @@ import { forged, LoneNode } from "../support/lone-node.js";
 import { eventsOf } from "../support/sim-events.js";
 
 describe("leaving a small cluster", () => {
-  test.each([1, 2, 3, 4, 5])("who has no link hears it from the others (seed %i)", async (seed) => {
-    const sim = new Simulator({ seed, peers: 5, start: "converged" });
-    sim.runFor(3_000);
-    const leaver = sim.peer(4);
-    const others = sim.peers.slice(0, 4);
-    const cutOff = sim.peer(2);
-    sim.refuse([leaver], [cutOff]);
-    sim.refuse([cutOff], [leaver]);
-    sim.resetConnections(cutOff);
-    sim.runFor(1_000 + seed * 70);
-    const logs = others.map(eventsOf);
-    sim.leave(leaver);
-    sim.runFor(20_000);
-    const fates = ["member-failed", "member-left"].map((type) => `${type} ${leaver.name}`);
-    for (const log of logs) {
-      const told = (await log()).filter((line) => fates.includes(line));
-      expect(told).toEqual([`member-left ${leaver.name}`]);
-    }
-  });
+  test.each([1, 2, 3, 4, 5])(
+    "a member without a link hears of the leave from others (seed %i)",
+    async (seed) => {
+      const sim = new Simulator({ seed, peers: 5, start: "converged" });
+      sim.runFor(3_000);
+      const leaver = sim.peer(4);
+      const others = sim.peers.slice(0, 4);
+      const cutOff = sim.peer(2);
+      sim.refuse([leaver], [cutOff]);
+      sim.refuse([cutOff], [leaver]);
+      sim.resetConnections(cutOff);
+      sim.runFor(1_000 + seed * 70);
+      const logs = others.map(eventsOf);
+      sim.leave(leaver);
+      sim.runFor(20_000);
+      const fates = ["member-failed", "member-left"].map((type) => `${type} ${leaver.name}`);
+      for (const log of logs) {
+        const told = (await log()).filter((line) => fates.includes(line));
+        expect(told).toEqual([`member-left ${leaver.name}`]);
+      }
+    },
+  );
 });
 
 describe("leaving together", () => {
@@ -34,32 +37,35 @@ describe("leaving together", () => {
     [12, 6],
     [12, 11],
     [60, 30],
-    // Most of those that a leaver is linked to leave too.
+    // Most of a leaver's linked members leave too.
     [20, 17],
     [30, 28],
-  ])("of %i, %i are told of as left by all that stay, and soon", async (peers, leaving) => {
-    for (const seed of [1, 2, 3, 4, 5]) {
-      const sim = new Simulator({ seed, peers, start: "converged" });
-      sim.runFor(5_000);
-      const staying = sim.peers.slice(leaving);
-      const leavers = sim.peers.slice(0, leaving);
-      const logs = staying.map(eventsOf);
-      // All in one moment, or within the time that one takes to tell the others.
-      for (const [index, peer] of leavers.entries()) {
-        sim.after(seed > 2 ? (index * 7) % 10 : 0, () => sim.leave(peer));
+  ])(
+    "of %i peers, %i leave quickly and are reported as left by all that stay",
+    async (peers, leaving) => {
+      for (const seed of [1, 2, 3, 4, 5]) {
+        const sim = new Simulator({ seed, peers, start: "converged" });
+        sim.runFor(5_000);
+        const staying = sim.peers.slice(leaving);
+        const leavers = sim.peers.slice(0, leaving);
+        const logs = staying.map(eventsOf);
+        // Either at the same moment, or within the time that one leave takes.
+        for (const [index, peer] of leavers.entries()) {
+          sim.after(seed > 2 ? (index * 7) % 10 : 0, () => sim.leave(peer));
+        }
+        sim.runFor(1_000);
+        expect(leavers.filter((peer) => peer.isRunning)).toEqual([]);
+        sim.runFor(20_000);
+        const all = leavers.map(({ name }) => `member-left ${name}`).sort();
+        for (const log of logs) {
+          const fates = (await log()).filter((line) => /^member-(left|failed) /.test(line));
+          expect(fates.sort()).toEqual(all);
+        }
       }
-      sim.runFor(1_000);
-      expect(leavers.filter((peer) => peer.isRunning)).toEqual([]);
-      sim.runFor(20_000);
-      const all = leavers.map(({ name }) => `member-left ${name}`).sort();
-      for (const log of logs) {
-        const fates = (await log()).filter((line) => /^member-(left|failed) /.test(line));
-        expect(fates.sort()).toEqual(all);
-      }
-    }
-  });
+    },
+  );
 
-  test("the last of a cluster that leaves as a whole waits for nobody", () => {
+  test("no peer waits when the whole cluster leaves", () => {
     const sim = new Simulator({ seed: 4, peers: 12, start: "converged" });
     sim.runFor(5_000);
     for (const peer of sim.peers) sim.leave(peer);
@@ -68,8 +74,8 @@ describe("leaving together", () => {
   });
 });
 
-test("who joined just now through one that leaves is told so, listed or not", async () => {
-  // Over the time that joining takes: whoever lists the seed has heard of its leave, or sees it fail.
+test("a peer that is joining through a leaving seed never reports that seed as failed", async () => {
+  // Sweeps the duration of a join: a peer that lists the seed must hear of its leave, or it would report a failure.
   for (let leavesAtMs = 100; leavesAtMs <= 240; leavesAtMs += 10) {
     const network = { latency: { oneWayMs: 18, jitterMs: 1 }, tls: true };
     const sim = new Simulator({ seed: leavesAtMs, peers: 12, network });
@@ -83,7 +89,7 @@ test("who joined just now through one that leaves is told so, listed or not", as
   }
 });
 
-test("who leaves by a clock that is further behind than the dead are remembered has left", async () => {
+test("a leave is reported even if the leaver's clock is behind by more than the tombstone retention", async () => {
   const minuteMs = 60_000;
   const options = { deadRetentionMs: 30 * minuteMs };
   const sim = new Simulator({ seed: 1, peers: 4, start: "converged", options });
@@ -99,14 +105,14 @@ test("who leaves by a clock that is further behind than the dead are remembered 
   for (const log of logs) expect(await log()).toEqual([`member-left ${leaver.name}`]);
 });
 
-test("where others said that it left, the end of its link shows that it did", () => {
+test("a leave that others reported takes effect when the member's link ends", () => {
   const lone = new LoneNode();
   const leaver = lone.meets("10.0.0.2:7946");
   leaver.tells(forged(leaver.address));
   const other = lone.meets("10.0.0.3:7946");
   other.tells(forged(other.address));
   other.tells(forged(leaver.address, { status: "left" }));
-  // It answers: it may not have left at all.
+  // The member still answers, so the report may be false.
   expect(lone.events.map(({ type }) => type)).not.toContain("member-left");
   lone.act((core, now) => {
     const end = { end: "broken", reason: "connection reset" } as const;
@@ -118,8 +124,8 @@ test("where others said that it left, the end of its link shows that it did", ()
   });
 });
 
-test("whose links carry nothing any more says so over a new one", async () => {
-  // Each side finds that out at another time, and the leave falls in between.
+test("a leaving peer whose links are dead announces its leave over a new one", async () => {
+  // The two sides detect the dead links at different times, and the leave falls in between.
   const run = { seed: 6_001_499, peers: 2, faults: [1, 8, 9], faultsForMs: 19_000 };
   expect((await runRandom(run)).violations).toEqual([]);
 });

@@ -1,5 +1,5 @@
-// Links that are dialled from both sides at once, and links that break or cannot be dialled while the
-// peer at their end lives: a broken link is a reason to look, and never a declaration.
+// Links that both sides dial at once, and links that break or cannot be dialled while the peer at the
+// other end is alive. A broken link causes a check, and never a declaration.
 
 import { describe, expect, test } from "vitest";
 import { Simulator } from "../../src/simulator/index.js";
@@ -9,7 +9,7 @@ const linksOf = (sim: Simulator): number =>
   sim.peers.reduce((links, peer) => links + peer.connectionCount, 0);
 
 describe("links dialled by both sides at the same moment", () => {
-  test.each([2, 5, 9])("%i peers end with one link between each two", (peers) => {
+  test.each([2, 5, 9])("%i peers end with one link per pair", (peers) => {
     const sim = new Simulator({
       seed: 1,
       peers,
@@ -24,7 +24,7 @@ describe("links dialled by both sides at the same moment", () => {
     expect(linksOf(sim)).toBe(pairs);
     expect(sim.agrees).toBe(true);
 
-    // It is the one link that both use: nothing breaks, and nothing is dialled anew.
+    // Both ends use the same link: nothing breaks, and nothing is dialled again.
     const dials = sim.peers.map(({ counters }) => counters.dials);
     sim.runFor(120_000);
     expect(sim.peers.map(({ counters }) => counters.dials)).toEqual(dials);
@@ -40,8 +40,8 @@ describe("links dialled by both sides at the same moment", () => {
   });
 });
 
-describe("every link of a live peer reset at once", () => {
-  test.each([2, 5, 20, 100])("removes nobody, of %i", (peers) => {
+describe("resetting every link of a live peer at once", () => {
+  test.each([2, 5, 20, 100])("removes no member of %i", (peers) => {
     const sim = new Simulator({ seed: 1, peers, start: "converged" });
     sim.runFor(5_000);
     const lists = new ListWatch(sim);
@@ -51,15 +51,15 @@ describe("every link of a live peer reset at once", () => {
       sim.runFor(2_000);
     }
     sim.runFor(10_000);
-    // They were there, and are there again.
+    // The links were reopened.
     expect(sim.peers.reduce((sum, { counters }) => sum + counters.dials, 0)).toBeGreaterThan(dials);
     expect(lists.removed).toEqual([]);
     expect(sim.agrees).toBe(true);
   });
 });
 
-describe("every link of a live peer forgotten by something in between", () => {
-  test.each([2, 5, 20, 100])("removes nobody, of %i", (peers) => {
+describe("a middlebox that forgets every link of a live peer", () => {
+  test.each([2, 5, 20, 100])("removes no member of %i", (peers) => {
     for (let seed = 1; seed <= 5; seed += 1) {
       const sim = new Simulator({ seed, peers, start: "converged" });
       sim.runFor(5_000);
@@ -73,19 +73,22 @@ describe("every link of a live peer forgotten by something in between", () => {
 });
 
 describe("a firewall that refuses dials to a live peer on one side", () => {
-  test.each([1, 2, 3])("removes nobody, and neither when its links are reset (seed %i)", (seed) => {
-    const sim = new Simulator({ seed, peers: 20, start: "converged" });
-    sim.runFor(5_000);
-    const walled = sim.peer(3);
-    const side = sim.peers.slice(0, 10).filter((peer) => peer !== walled);
-    const lists = new ListWatch(sim);
-    sim.refuse(side, [walled]);
-    sim.runFor(30_000);
-    expect(lists.removed).toEqual([]);
+  test.each([1, 2, 3])(
+    "removes no member, even when that peer's links are reset (seed %i)",
+    (seed) => {
+      const sim = new Simulator({ seed, peers: 20, start: "converged" });
+      sim.runFor(5_000);
+      const walled = sim.peer(3);
+      const side = sim.peers.slice(0, 10).filter((peer) => peer !== walled);
+      const lists = new ListWatch(sim);
+      sim.refuse(side, [walled]);
+      sim.runFor(30_000);
+      expect(lists.removed).toEqual([]);
 
-    sim.resetConnections(walled);
-    sim.runFor(30_000);
-    expect(lists.removed).toEqual([]);
-    expect(sim.agrees).toBe(true);
-  });
+      sim.resetConnections(walled);
+      sim.runFor(30_000);
+      expect(lists.removed).toEqual([]);
+      expect(sim.agrees).toBe(true);
+    },
+  );
 });

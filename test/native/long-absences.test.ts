@@ -1,5 +1,5 @@
-// Who was away for longer than the dead are remembered brings back nobody that the others have forgotten,
-// however it was away: asleep, alone or with others, or stopped with its list on disk.
+// A peer that was away for longer than the tombstone retention revives no member that the others have forgotten,
+// whether it slept, alone or with others, or was stopped with its list on disk.
 
 import { describe, expect, test } from "vitest";
 import { type SimPeer, Simulator, type SimulatorOptions } from "../../src/simulator/index.js";
@@ -29,7 +29,7 @@ describe("a dead member that the others have forgotten", () => {
     { sleepers: 1, countsSleep: false },
     { sleepers: 1, countsSleep: true },
     { sleepers: 2, countsSleep: false },
-  ])("stays so once $sleepers wake (their clocks count sleep: $countsSleep)", (how) => {
+  ])("stays forgotten when $sleepers wake (their clocks count sleep: $countsSleep)", (how) => {
     const sim = clusterOf(6);
     const sleepers = sim.peers.slice(0, how.sleepers);
     const dead = sim.peer(2);
@@ -43,72 +43,81 @@ describe("a dead member that the others have forgotten", () => {
     expect(sim.running.filter((peer) => peer.remembers(dead.address))).toEqual([]);
   });
 
-  test.each(["its own", "old"] as const)("stays so once a peer starts with %s disk", (disk) => {
-    const sim = clusterOf(6, { options: { ...OPTIONS, dataDir: "disk" } });
-    const [back, dead] = [sim.peer(0), sim.peer(2)];
-    sim.crash(back);
-    if (disk === "old") {
-      sim.restart(back);
-      sim.runFor(PING_PERIOD_MS);
+  test.each(["its own", "old"] as const)(
+    "stays forgotten when a peer starts with %s disk",
+    (disk) => {
+      const sim = clusterOf(6, { options: { ...OPTIONS, dataDir: "disk" } });
+      const [back, dead] = [sim.peer(0), sim.peer(2)];
       sim.crash(back);
-    }
+      if (disk === "old") {
+        sim.restart(back);
+        sim.runFor(PING_PERIOD_MS);
+        sim.crash(back);
+      }
+      sim.killHost(dead);
+      const lists = forgottenBy(sim, sim.peers.slice(3), dead);
+      sim.restart(back, disk === "old" ? { disk } : {});
+      sim.expectAgreement({ withinMs: 3 * PING_PERIOD_MS });
+      sim.runFor(10 * PING_PERIOD_MS);
+      expect(lists.relistedBy(dead)).toEqual([]);
+    },
+  );
+});
+
+test.each([1, 3, 4])(
+  "a peer that slept sends no dead member to a legacy peer (seed %i)",
+  (seed) => {
+    const sim = new Simulator({
+      seed,
+      peers: 4,
+      originals: 1,
+      options: { ...OPTIONS, pingPeriodMs: 5_000 },
+    });
+    sim.runFor(100_000);
+    const [sleeper, dead] = [sim.peer(0), sim.peer(2)];
+    const original = sim.originals[0] ?? expect.fail("there is no original");
+    sim.sleep(sleeper);
     sim.killHost(dead);
-    const lists = forgottenBy(sim, sim.peers.slice(3), dead);
-    sim.restart(back, disk === "old" ? { disk } : {});
-    sim.expectAgreement({ withinMs: 3 * PING_PERIOD_MS });
-    sim.runFor(10 * PING_PERIOD_MS);
-    expect(lists.relistedBy(dead)).toEqual([]);
-  });
-});
+    sim.runFor(25 * MINUTE_MS);
+    // The restart clears what the legacy peer had been told.
+    sim.crash(original);
+    sim.runFor(30_000);
+    sim.restart(original);
+    sim.runFor(MINUTE_MS);
+    sim.wake(sleeper);
+    const isTold = () => original.members.has(dead.address);
+    expect(sim.runUntil(isTold, { withinMs: 30_000 })).toBeUndefined();
+    expect(original.members.has(sleeper.address)).toBe(true);
+  },
+);
 
-test.each([1, 3, 4])("an original hears nothing of the dead from who slept (seed %i)", (seed) => {
-  const sim = new Simulator({
-    seed,
-    peers: 4,
-    originals: 1,
-    options: { ...OPTIONS, pingPeriodMs: 5_000 },
-  });
-  sim.runFor(100_000);
-  const [sleeper, dead] = [sim.peer(0), sim.peer(2)];
-  const original = sim.originals[0] ?? expect.fail("there is no original");
-  sim.sleep(sleeper);
-  sim.killHost(dead);
-  sim.runFor(25 * MINUTE_MS);
-  // It remembers nothing of what it was told before.
-  sim.crash(original);
-  sim.runFor(30_000);
-  sim.restart(original);
-  sim.runFor(MINUTE_MS);
-  sim.wake(sleeper);
-  const isTold = () => original.members.has(dead.address);
-  expect(sim.runUntil(isTold, { withinMs: 30_000 })).toBeUndefined();
-  expect(original.members.has(sleeper.address)).toBe(true);
-});
+test.each(["asleep", "paused"])(
+  "a peer that was %s does not pass on a legacy peer that died meanwhile",
+  (how) => {
+    const options = { ...OPTIONS, pingPeriodMs: 5_000 };
+    const sim = new Simulator({ seed: 1, peers: 4, originals: 2, options });
+    sim.runFor(100_000);
+    const away = sim.peer(0);
+    const [dead, other] = sim.originals;
+    if (dead === undefined || other === undefined) return expect.fail("there are no originals");
+    if (how === "asleep") sim.sleep(away);
+    else sim.pause(away);
+    sim.killHost(dead);
+    sim.runFor(25 * MINUTE_MS);
+    // The restart clears what the legacy peer had been told.
+    sim.crash(other);
+    sim.runFor(MINUTE_MS);
+    sim.restart(other);
+    sim.runFor(MINUTE_MS);
+    if (how === "asleep") sim.wake(away);
+    else sim.resume(away);
+    const isTold = () => other.members.has(dead.address);
+    expect(sim.runUntil(isTold, { withinMs: MINUTE_MS })).toBeUndefined();
+    expect(other.members.has(away.address)).toBe(true);
+  },
+);
 
-test.each(["asleep", "paused"])("nor of an original that died while we were %s", (how) => {
-  const options = { ...OPTIONS, pingPeriodMs: 5_000 };
-  const sim = new Simulator({ seed: 1, peers: 4, originals: 2, options });
-  sim.runFor(100_000);
-  const away = sim.peer(0);
-  const [dead, other] = sim.originals;
-  if (dead === undefined || other === undefined) return expect.fail("there are no originals");
-  if (how === "asleep") sim.sleep(away);
-  else sim.pause(away);
-  sim.killHost(dead);
-  sim.runFor(25 * MINUTE_MS);
-  // It remembers nothing of what it was told before.
-  sim.crash(other);
-  sim.runFor(MINUTE_MS);
-  sim.restart(other);
-  sim.runFor(MINUTE_MS);
-  if (how === "asleep") sim.wake(away);
-  else sim.resume(away);
-  const isTold = () => other.members.has(dead.address);
-  expect(sim.runUntil(isTold, { withinMs: MINUTE_MS })).toBeUndefined();
-  expect(other.members.has(away.address)).toBe(true);
-});
-
-test("a clock that is set ahead costs nobody the list: links that outlast it tell that nobody slept", () => {
+test("a clock that is set ahead changes no list, because the surviving links show that no peer slept", () => {
   const sim = clusterOf(6);
   const lists = new ListWatch(sim);
   sim.jumpClock(sim.peer(0), AWAY_MS);
@@ -117,7 +126,7 @@ test("a clock that is set ahead costs nobody the list: links that outlast it tel
   expect(sim.agrees).toBe(true);
 });
 
-test("nor where most of the others had vanished before, whose links are still there", () => {
+test("a clock that is set ahead changes no list, even with stale links to a vanished majority", () => {
   const sim = clusterOf(8);
   const rest = sim.peers.slice(0, 3);
   for (const peer of sim.peers.slice(3)) sim.killHost(peer);
@@ -129,7 +138,7 @@ test("nor where most of the others had vanished before, whose links are still th
   expect([lists.additions, lists.removals]).toEqual([[], []]);
 });
 
-test("what was asked or retained for a minute is over after a night of sleep", async () => {
+test("requests and retained messages expire during a long sleep", async () => {
   const options = { pingPeriodMs: PING_PERIOD_MS };
   const sim = new Simulator({ seed: 1, peers: 3, start: "converged", options });
   const [sleeper, asker] = [sim.peer(0), sim.peer(1)];

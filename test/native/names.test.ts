@@ -1,11 +1,11 @@
-// Names are for people: two peers may have one. Addresses are identities: two peers that claim one
-// cannot both be right, and must not bring the others down with their quarrel.
+// Names are labels, so two peers may share one. Addresses are identities: of two peers that claim one
+// address only one can keep it, and their conflict must not harm other members.
 
 import { expect, test } from "vitest";
 import { Simulator } from "../../src/simulator/index.js";
 import { ListWatch, namesListedBy } from "../support/removals.js";
 
-test("two peers of one name are two members, and one goes without the other", () => {
+test("two peers with one name are two members, and fail independently", () => {
   const sim = new Simulator({ seed: 1, peers: 12, start: "converged" });
   const [left, right] = [sim.peer(3), sim.peer(4)];
   sim.restart(left, "twin");
@@ -25,7 +25,7 @@ test("two peers of one name are two members, and one goes without the other", ()
   expect(lists.removals.length).toBe(11);
 });
 
-test("two peers that claim one address do not outbid each other by way of an original", () => {
+test("two peers that claim one address do not outbid each other through a legacy peer", () => {
   const [owner, claimant] = [2, 3];
   const sim = new Simulator({
     seed: 1,
@@ -53,7 +53,7 @@ test("two peers that claim one address do not outbid each other by way of an ori
   expect(sim.peer(claimant).listSize).toBe(1);
 });
 
-test("two peers that claim one address do not outbid each other: who is reached there keeps it, and the other keeps still", async () => {
+test("of two peers that claim one address, the reachable one keeps it and the other yields", async () => {
   const [owner, claimant] = [3, 4];
   const sim = new Simulator({
     seed: 1,
@@ -82,7 +82,7 @@ test("two peers that claim one address do not outbid each other: who is reached 
   expect(watcher.listSize).toBe(7);
   expect(watcher.peer.members().get(address)?.info.name).toBe("peer-3");
 
-  // Both are told, with what to do, and the one that keeps still lists nobody.
+  // Both peers warn and say what to do, and the one that yielded lists no other member.
   for (const index of [owner, claimant]) {
     const { warnings = [] } = sim.peer(index).peer.health();
     expect(warnings.join()).toContain(`another process goes by ${address}, as this one does`);
@@ -90,7 +90,7 @@ test("two peers that claim one address do not outbid each other: who is reached 
   expect(sim.peer(claimant).listSize).toBe(1);
   expect(sim.peer(claimant).peer.health().isJoined).toBe(false);
 
-  // A seed that is named now is not dialled before it is alone at its address.
+  // A seed that is added now is not dialled while the conflict lasts.
   const failures: string[] = [];
   void sim
     .peer(claimant)
@@ -101,13 +101,13 @@ test("two peers that claim one address do not outbid each other: who is reached 
   expect(changes).toBe(0);
   expect(sim.peer(claimant).listSize).toBe(1);
 
-  // Once the other is gone, it is nobody's but its own.
+  // Once the owner has crashed, its address is no longer listed.
   sim.crash(sim.peer(owner));
   sim.runFor(5_000);
   expect(watcher.listSize).toBe(6);
 });
 
-test("who keeps its address is no longer warned once the other process has ended", () => {
+test("the peer that keeps its address stops warning once the other process has ended", () => {
   const sim = new Simulator({
     seed: 1,
     peers: 5,
@@ -119,7 +119,7 @@ test("who keeps its address is no longer warned once the other process has ended
     sim.runFor(500);
   }
   const warningsOf = (index: number) => sim.peer(index).peer.health().warnings?.length ?? 0;
-  // Longer than a warning lasts that nobody renews.
+  // Longer than a warning lasts without being renewed.
   sim.runFor(1_800_000);
   expect([warningsOf(3), warningsOf(4)]).toEqual([1, 1]);
   sim.crash(sim.peer(4));

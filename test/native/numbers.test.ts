@@ -1,5 +1,5 @@
 // Generations, incarnations and versions at the end of their range, from the far future, or lower
-// than before: no word of another makes a peer's own unheard, and no absurd number is taken in.
+// than before: no claim can block a peer's own updates, and no implausible number is accepted.
 
 import { describe, expect, test } from "vitest";
 import { MAX_COUNTER } from "../../src/core/membership/own-member.js";
@@ -24,7 +24,7 @@ function coreAndForger() {
   return { lone, forger };
 }
 
-describe("what is said of another", () => {
+describe("a claim about another member", () => {
   test.each([
     ["an incarnation beyond the range", { incarnation: MAX_COUNTER + 1 }, "version-out-of-range"],
     ["a version beyond the range", { version: MAX_COUNTER + 1 }, "version-out-of-range"],
@@ -38,7 +38,7 @@ describe("what is said of another", () => {
       { status: "left", expiresAt: GENERATION_MINUTES + 400 * DAY_MINUTES },
       "generation-out-of-range",
     ],
-  ] as const)("%s is not taken in", (_, what, reason) => {
+  ] as const)("with %s is rejected", (_, what, reason) => {
     const { lone, forger } = coreAndForger();
     forger.tells(forged(SUBJECT));
     forger.tells(forged(SUBJECT, what));
@@ -47,7 +47,7 @@ describe("what is said of another", () => {
     expect(lone.rejected(reason)).toBe(2);
   });
 
-  test("at the very end of the range, it is overcome by a new generation", () => {
+  test("at the very end of the range is superseded by a new generation", () => {
     const { lone, forger } = coreAndForger();
     const end = { incarnation: MAX_COUNTER, version: MAX_COUNTER, status: "failed" } as const;
     forger.tells(forged(SUBJECT, end));
@@ -57,8 +57,8 @@ describe("what is said of another", () => {
   });
 });
 
-describe("why somebody is not listed", () => {
-  test("is explained, once: its clock is ahead", () => {
+describe("the reason why a member is not listed", () => {
+  test("is recorded once if its clock is ahead", () => {
     const lone = new LoneNode();
     const ahead = lone.meets(OTHER);
     const itself = forged(OTHER, { generation: GENERATION + 48 * HOUR_MS });
@@ -68,26 +68,26 @@ describe("why somebody is not listed", () => {
     expect(steps).toMatchObject([{ by: OTHER, reason: expect.stringMatching(/set the clock/) }]);
   });
 
-  test("is explained: there are as many as there may be", () => {
+  test("is recorded if the table is full", () => {
     const lone = new LoneNode({ limits: { maxMembers: 1 } });
     lone.meets(OTHER).tells(forged(OTHER));
     const reason = expect.stringContaining("limits.maxMembers, 1");
     expect(lone.core.explain(OTHER)).toMatchObject([{ type: "rejected", reason }]);
   });
 
-  test("is not kept of those that others make up", () => {
+  test("is not recorded for members that others invent", () => {
     const { lone, forger } = coreAndForger();
     forger.tells(forged(SUBJECT, { generation: GENERATION + 48 * HOUR_MS }));
     expect(lone.core.explain(SUBJECT)).toEqual([]);
   });
 });
 
-describe("what is said of ourselves", () => {
+describe("a claim about ourselves", () => {
   test.each([
     ["a declaration at the highest incarnation", { incarnation: MAX_COUNTER, status: "failed" }],
     ["a goodbye at the highest incarnation", { incarnation: MAX_COUNTER, status: "left" }],
     ["info of the highest version", { version: MAX_COUNTER }],
-  ] as const)("%s makes us begin a new generation, as ourselves", (_, what) => {
+  ] as const)("with %s makes us start a new generation with our own info", (_, what) => {
     const { lone, forger } = coreAndForger();
     forger.tells(forged(US, what));
     lone.advance(5_000);
@@ -100,17 +100,17 @@ describe("what is said of ourselves", () => {
     expect(forger.heardOf(US)).toMatchObject({ generation: GENERATION + 1, status: "live" });
   });
 
-  test("a generation somewhat ahead is passed by one", () => {
+  test("with a generation slightly ahead makes us take that generation plus one", () => {
     const { lone, forger } = coreAndForger();
     forger.tells(forged(US, { generation: GENERATION + HOUR_MS }));
     expect(lone.core.own).toMatchObject({ generation: GENERATION + HOUR_MS + 1, name: "me" });
   });
 
   test.each([
-    ["as far ahead as is believed, is passed, and people are told", 24, 1],
-    ["further ahead, is not followed, and people are told", 47, 1],
-    ["minutes ahead is nothing to tell of", 0.5, 0],
-  ])("a generation %s", (_, hours, warnings) => {
+    ["at the limit is exceeded, with a warning", 24, 1],
+    ["beyond the limit is ignored, with a warning", 47, 1],
+    ["minutes ahead is exceeded without a warning", 0.5, 0],
+  ])("with a generation %s", (_, hours, warnings) => {
     const { lone, forger } = coreAndForger();
     for (let count = 0; count < 3; count += 1) {
       forger.tells(forged(US, { generation: GENERATION + hours * HOUR_MS }));
@@ -124,7 +124,7 @@ describe("what is said of ourselves", () => {
     expect(lone.core.warnings(lone.now)).toHaveLength(warnings);
   });
 
-  test("our own writes at the end of the range go on in a new generation", () => {
+  test("near the end of the range makes our next write start a new generation", () => {
     const { lone, forger } = coreAndForger();
     forger.tells(forged(US, { version: MAX_COUNTER - 1 }));
     expect(lone.core.own.version).toBe(MAX_COUNTER);
@@ -135,7 +135,7 @@ describe("what is said of ourselves", () => {
   });
 });
 
-test("of two whose clocks are wrong both ways, the one from the future begins anew in the present", () => {
+test("two peers with clocks wrong in opposite directions agree once the fast clock is corrected", () => {
   const sim = new Simulator({ seed: 1, peers: 2, start: "converged" });
   for (const [index, hours] of [
     [1, 21.5],
@@ -175,7 +175,7 @@ describe("a clock that was set back before a restart", () => {
     ["almost a day", 23 * HOUR_MS],
     ["three days", 3 * DAY_MS],
     ["years", 1_000 * DAY_MS],
-  ])("by %s: the peer takes the generation held of it, plus one", (_, byMs) => {
+  ])("by %s: the peer takes its previous generation plus one", (_, byMs) => {
     restartSetBackBy(byMs);
   });
 
@@ -183,7 +183,7 @@ describe("a clock that was set back before a restart", () => {
     ["an hour", HOUR_MS],
     ["three days", 3 * DAY_MS],
     ["years", 1_000 * DAY_MS],
-  ])("by %s: a peer with a data directory goes on from what it kept", (_, byMs) => {
+  ])("by %s: a peer with a data directory continues from its saved generation", (_, byMs) => {
     const options = { dataDir: "/data" };
     const sim = new Simulator({ seed: 1, peers: 12, start: "converged", options });
     sim.runFor(5_000);
@@ -223,7 +223,7 @@ describe("a clock that was set back before a restart", () => {
     expect(first.peer.health().isJoined).toBe(true);
   });
 
-  test("nobody else is struck from a list meanwhile", () => {
+  test("removes no other member from a list", () => {
     const sim = new Simulator({ seed: 1, peers: 12, start: "converged" });
     sim.runFor(5_000);
     const peer = sim.peer(3);
@@ -236,7 +236,7 @@ describe("a clock that was set back before a restart", () => {
   });
 });
 
-test("who followed a first clock that was two days ahead gives up what it held by that", () => {
+test("peers that adopted a first clock two days ahead agree again after it is corrected", () => {
   const sim = new Simulator({ seed: 1, peers: 3, start: "stopped" });
   const twoDaysMs = 48 * 3_600_000;
   const [first, second] = [sim.peer(0), sim.peer(1)];
@@ -253,7 +253,7 @@ test("who followed a first clock that was two days ahead gives up what it held b
   sim.expectAgreement({ withinMs: 20_000 });
 });
 
-test("whose clock was years ahead gives up the tombstones of that time, which nobody takes from it", async () => {
+test("a peer whose clock was years ahead drops its tombstones of that time, which others reject", async () => {
   const run = { seed: 8_004_605, peers: 6, faults: [2, 6, 7, 9, 10], faultsForMs: 20_000 };
   expect((await runRandom(run)).violations).toEqual([]);
 });

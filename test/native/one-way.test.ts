@@ -1,5 +1,5 @@
 // A peer whose packets get through in one direction only finds everyone silent, or is found silent by
-// everyone. It is the one that goes, and it takes nobody with it.
+// everyone. That peer is removed, and no other.
 
 import { describe, expect, test } from "vitest";
 import { type SimPeer, Simulator } from "../../src/simulator/index.js";
@@ -14,7 +14,7 @@ describe.each([
     else sim.cut([bad], others);
   }
 
-  test.each([1, 2, 3, 4])("goes, and no one else (seed %i)", (seed) => {
+  test.each([1, 2, 3, 4])("is the only member removed (seed %i)", (seed) => {
     const sim = new Simulator({ seed, peers: 20, start: "converged" });
     sim.runFor(5_000);
     const bad = sim.peer(3);
@@ -26,7 +26,7 @@ describe.each([
     expect(isListedByNone(others, bad)).toBe(true);
     expect(lists.removedByOthersThan(bad)).toEqual([bad.name]);
     expect(lists.relistedBy(bad)).toEqual([]);
-    // Nor does it drown in looking whether it is cut off itself.
+    // The peer also sends a bounded number of probes to check whether it is cut off.
     expect(bad.peer.stats().probesSent).toBeLessThan(20 * 200);
 
     sim.heal();

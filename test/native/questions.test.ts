@@ -1,4 +1,4 @@
-// Questions to all members of a simulated cluster, most of whom are asked over others.
+// Questions to all members of a simulated cluster, most of which are reached through relays.
 
 import type { QuestionReply } from "gossip";
 import { Simulator } from "gossip/simulator";
@@ -21,7 +21,7 @@ async function answering(seed: number, takesMs: number) {
   return { sim, runs };
 }
 
-/** Asks all; what happens meanwhile is done once the question is on its way. */
+/** Asks all members, and calls `meanwhile` once the question is in flight. */
 async function askAll(sim: Simulator, meanwhile: () => void): Promise<Map<string, QuestionReply>> {
   const replies = new Map<string, QuestionReply>();
   let isOver = false;
@@ -43,7 +43,7 @@ async function askAll(sim: Simulator, meanwhile: () => void): Promise<Map<string
 
 describe("a question to all", () => {
   test.each([1, 2, 3])(
-    "is answered once by each, though connections break (seed %i)",
+    "is answered once by each member, although connections break (seed %i)",
     async (seed) => {
       const { sim, runs } = await answering(seed, 50);
       const replies = await askAll(sim, () => {
@@ -57,20 +57,23 @@ describe("a question to all", () => {
     },
   );
 
-  test.each([1, 2, 3])("ends without those that crash, and names them (seed %i)", async (seed) => {
-    const { sim, runs } = await answering(seed, 50);
-    const victims = sim.peers.slice(10, 15);
-    const replies = await askAll(sim, () => {
-      for (const victim of victims) sim.crash(victim);
-    });
-    expect(replies.size).toBe(PEERS);
-    const failed = [...replies.values()].filter(({ type }) => type === "failed");
-    expect(failed.map(({ from }) => from).sort()).toEqual(
-      victims.map(({ address }) => address).sort(),
-    );
-    expect(
-      failed.every((reply) => reply.type === "failed" && reply.reason === "member-failed"),
-    ).toBe(true);
-    expect(Math.max(...runs.values())).toBe(1);
-  });
+  test.each([1, 2, 3])(
+    "reports the members that crash as failed, and ends (seed %i)",
+    async (seed) => {
+      const { sim, runs } = await answering(seed, 50);
+      const victims = sim.peers.slice(10, 15);
+      const replies = await askAll(sim, () => {
+        for (const victim of victims) sim.crash(victim);
+      });
+      expect(replies.size).toBe(PEERS);
+      const failed = [...replies.values()].filter(({ type }) => type === "failed");
+      expect(failed.map(({ from }) => from).sort()).toEqual(
+        victims.map(({ address }) => address).sort(),
+      );
+      expect(
+        failed.every((reply) => reply.type === "failed" && reply.reason === "member-failed"),
+      ).toBe(true);
+      expect(Math.max(...runs.values())).toBe(1);
+    },
+  );
 });

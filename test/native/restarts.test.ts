@@ -1,5 +1,5 @@
-// Restarts: of one peer or of all, under another name, and right after a goodbye. The new boot counts
-// at once, whatever is held of the old one.
+// Restarts: of one peer or of all, under another name, and right after a leave. The new boot counts
+// at once, whatever record is held of the old one.
 
 import { describe, expect, test } from "vitest";
 import { type SimPeer, Simulator } from "../../src/simulator/index.js";
@@ -11,13 +11,13 @@ function cluster(peers: number): Simulator {
   return sim;
 }
 
-/** The name by which each of the running peers lists that one. */
+/** The names under which the running peers list this member. */
 function namesOf(sim: Simulator, { address }: SimPeer): Set<string | undefined> {
   return new Set(sim.running.map(({ peer }) => peer.members().get(address)?.info.name));
 }
 
-describe("a whole cluster restarted at once", () => {
-  test.each(["at the same moment", "after a while without anyone"])("%s is whole again", (how) => {
+describe("a whole cluster that restarts", () => {
+  test.each(["at the same moment", "after a while without anyone"])("%s forms again", (how) => {
     const sim = cluster(20);
     const generations = sim.peers.map((peer) => peer.native?.own.generation);
     for (const peer of sim.peers) sim.crash(peer);
@@ -33,7 +33,7 @@ describe("a whole cluster restarted at once", () => {
     }
   });
 
-  test("one after another, as a deployment does it, none is left out", () => {
+  test("one peer at a time, as in a deployment, loses no member", () => {
     const sim = cluster(10);
     for (const peer of sim.peers) {
       sim.restart(peer, `new ${peer.name}`);
@@ -49,7 +49,7 @@ describe("a restart at the same address with another name", () => {
   test.each([
     ["before anyone noticed", 0],
     ["after all noticed", 10_000],
-  ])("%s: all list the new name, and the old one no longer", (_, downMs) => {
+  ])("%s: all peers list the new name instead of the old one", (_, downMs) => {
     const sim = cluster(12);
     const peer = sim.peer(3);
     sim.crash(peer);

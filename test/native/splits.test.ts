@@ -1,5 +1,5 @@
-// A cluster split in two for an hour: each half goes on by itself, and when the network heals the
-// halves find each other without anyone doing anything.
+// A cluster is split in two for an hour. Each half continues alone, and when the network heals the
+// halves merge without intervention.
 
 import { describe, expect, test } from "vitest";
 import { Simulator } from "../../src/simulator/index.js";
@@ -12,7 +12,7 @@ const HOUR_MS = 3_600_000;
 const sideOf = (name: string): number => Number(name.slice("peer-".length)) % 2;
 const isWithinHalf = ({ by, of }: ListChange): boolean => sideOf(by) === sideOf(of);
 
-/** A cluster whose halves hear nothing of each other for that long. */
+/** A cluster whose halves are partitioned for `durationMs`. */
 function splitFor(durationMs: number, seeds: readonly number[]) {
   const sim = new Simulator({
     seed: 1,
@@ -32,7 +32,7 @@ describe.each([
   ["with seeds", [0]],
   ["without any seed", []],
 ])("a cluster split for an hour, %s", (_, seeds: readonly number[]) => {
-  test("is two clusters meanwhile, and one within 10 s of healing", () => {
+  test("forms two clusters, and merges within 10 s of healing", () => {
     const { sim, lists } = splitFor(HOUR_MS, seeds);
     expect(sim.peers.map(({ listSize }) => listSize)).toEqual(new Array(PEERS).fill(PEERS / 2));
     expect(lists.removals.filter(isWithinHalf)).toEqual([]);
@@ -40,7 +40,7 @@ describe.each([
     sim.heal();
     sim.expectAgreement({ withinMs: 10_000 });
     expect(sim.peer(0).listSize).toBe(PEERS);
-    // Nobody does anything more, and it stays so.
+    // The cluster stays merged.
     const wholeAtMs = sim.nowMs;
     sim.runFor(30_000);
     expect(sim.agrees).toBe(true);
@@ -49,8 +49,8 @@ describe.each([
 });
 
 describe("the healing of a split", () => {
-  // Does not hold yet: the declaration of the other half counts until its subject has refuted it.
-  test("strikes nobody of one's own half from a list", () => {
+  // Each half holds declarations about the other, which must not take effect before their subjects refute them.
+  test("makes no peer remove a member of its own half", () => {
     const { sim, lists } = splitFor(60_000, [0]);
     const splitRemovals = lists.removals.length;
     sim.heal();
@@ -59,7 +59,7 @@ describe("the healing of a split", () => {
   });
 });
 
-test("one peer cut off from 99 others for minutes lists all of them within seconds again", () => {
+test("a peer cut off from 99 others for minutes lists all of them again within seconds", () => {
   const sim = new Simulator({ seed: 1, peers: 100, start: "converged" });
   sim.runFor(5_000);
   const [lone, ...others] = sim.peers;
@@ -73,7 +73,7 @@ test("one peer cut off from 99 others for minutes lists all of them within secon
 });
 
 test.each([1, 2, 4])(
-  "a cluster that is split while it starts is one soon after (seed %d)",
+  "a cluster that is split while it starts merges soon after healing (seed %d)",
   (seed) => {
     const [peers, pauseMs] = [30, 800];
     const seedsOf = (index: number) => (index === 0 ? [] : [0]);

@@ -1,5 +1,5 @@
-// A process that stands still, for far longer than the longest suspicion: it goes, it comes back, and
-// what it did not hear meanwhile costs nobody else their place.
+// A process that stalls for far longer than the longest suspicion is removed and rejoins, and the
+// answers that it missed meanwhile get no other member removed.
 
 import { expect, test } from "vitest";
 import { type SimPeer, Simulator } from "../../src/simulator/index.js";
@@ -8,27 +8,30 @@ import { isListedByNone, type ListChange, ListWatch } from "../support/removals.
 /** Eight ping periods; see nativeTiming. */
 const LONGEST_SUSPICION_MS = 8_000;
 
-test.each([1, 2, 3])("a process paused for ten times the suspicion time (seed %i)", (seed) => {
-  const sim = new Simulator({ seed, peers: 20, start: "converged" });
-  sim.runFor(5_000);
-  const sleeper = sim.peer(3);
-  const others = sim.peers.filter((peer) => peer !== sleeper);
-  const lists = new ListWatch(sim);
-  sim.pause(sleeper);
-  sim.runFor(10 * LONGEST_SUSPICION_MS);
-  expect(isListedByNone(others, sleeper)).toBe(true);
-  expect(lists.removed).toEqual([sleeper.name]);
+test.each([1, 2, 3])(
+  "a process paused for ten suspicion timeouts is removed once and rejoins (seed %i)",
+  (seed) => {
+    const sim = new Simulator({ seed, peers: 20, start: "converged" });
+    sim.runFor(5_000);
+    const sleeper = sim.peer(3);
+    const others = sim.peers.filter((peer) => peer !== sleeper);
+    const lists = new ListWatch(sim);
+    sim.pause(sleeper);
+    sim.runFor(10 * LONGEST_SUSPICION_MS);
+    expect(isListedByNone(others, sleeper)).toBe(true);
+    expect(lists.removed).toEqual([sleeper.name]);
 
-  sim.resume(sleeper);
-  sim.expectAgreement({ withinMs: 3_000 });
-  sim.runFor(60_000);
-  expect(lists.removed).toEqual([sleeper.name]);
-  // Once by each: it does not come and go.
-  expect(lists.removals).toHaveLength(others.length);
-  expect(sim.agrees).toBe(true);
-});
+    sim.resume(sleeper);
+    sim.expectAgreement({ withinMs: 3_000 });
+    sim.runFor(60_000);
+    expect(lists.removed).toEqual([sleeper.name]);
+    // Each peer removes it once: it does not flap.
+    expect(lists.removals).toHaveLength(others.length);
+    expect(sim.agrees).toBe(true);
+  },
+);
 
-test("half of a cluster paused together: those go who slept, and all come back", () => {
+test("when half of a cluster pauses, only the paused peers are removed, and all rejoin", () => {
   const sim = new Simulator({ seed: 1, peers: 20, start: "converged" });
   sim.runFor(5_000);
   const sleepers = sim.peers.slice(0, 10);
@@ -39,7 +42,7 @@ test("half of a cluster paused together: those go who slept, and all come back",
   for (const sleeper of sleepers) sim.resume(sleeper);
   sim.expectAgreement({ withinMs: 10_000 });
   sim.runFor(30_000);
-  // Those who slept are told of declarations on each other: no one awake goes.
+  // The resumed peers receive declarations about each other, and remove no peer that stayed awake.
   expect(lists.removed).toEqual(namesOf(sleepers));
   expect(sim.agrees).toBe(true);
 });
@@ -49,7 +52,7 @@ function namesOf(peers: readonly SimPeer[]): string[] {
 }
 
 test.each([6, 7])(
-  "what was found of a member before a sleep does not count against it afterwards (seed %i)",
+  "evidence against a member from before a sleep does not count afterwards (seed %i)",
   (seed) => {
     const sim = new Simulator({ seed, peers: 6, start: "converged" });
     sim.runFor(2_000);

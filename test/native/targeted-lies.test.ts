@@ -1,4 +1,4 @@
-// One member lies with a single other in view: that one stays listed, under its own name, with the links that it had.
+// One member lies about a single victim, which stays listed under its own name and keeps its links.
 
 import { expect, test } from "vitest";
 import { deadRecord, type MemberRecord } from "../../src/core/membership/member-record.js";
@@ -35,7 +35,7 @@ function failed(record: MemberRecord): MemberRecord {
   return deadRecord(record, "failed", expiresAt);
 }
 
-/** How often that is so of an honest peer, of all looks at one in so long. */
+/** The share of samples of honest peers, taken over `forMs`, for which `isSo` holds. */
 function shareOf({ sim, honest }: Scene, forMs: number, isSo: (peer: SimPeer) => boolean): number {
   let count = 0;
   let looks = 0;
@@ -48,31 +48,27 @@ function shareOf({ sim, honest }: Scene, forMs: number, isSo: (peer: SimPeer) =>
 }
 
 test.each([
-  ["8, where all are linked to all, never,", 8, 0, 0],
-  ["30, after two seconds,", 30, 0, 2_000],
-  ["30, by a later start, after two seconds,", 30, 1, 2_000],
-])(
-  "another name that one gives a member again and again is seen by none of %s",
-  TIMEOUT,
-  (...row) => {
-    const [, peers, later, warmUpMs] = row;
-    const it = scene(peers);
-    const { liar, victim } = it;
-    liar.every(20, () => {
-      const record = liar.record(victim);
-      if (record.name === FORGED) return;
-      const generation = record.generation + later;
-      liar.tells({ ...record, generation, version: record.version + 1, name: FORGED });
-    });
-    it.sim.runFor(warmUpMs);
-    const isForged = ({ peer }: SimPeer): boolean =>
-      peer.members().get(victim.address)?.info.name === FORGED;
-    expect(shareOf(it, 10_000, isForged)).toBe(0);
-  },
-);
+  ["a full mesh of 8", 8, 0, 0],
+  ["a cluster of 30, after two seconds", 30, 0, 2_000],
+  ["a cluster of 30, after two seconds, even with a later generation", 30, 1, 2_000],
+])("no peer shows a repeatedly forged name in %s", TIMEOUT, (...row) => {
+  const [, peers, later, warmUpMs] = row;
+  const it = scene(peers);
+  const { liar, victim } = it;
+  liar.every(20, () => {
+    const record = liar.record(victim);
+    if (record.name === FORGED) return;
+    const generation = record.generation + later;
+    liar.tells({ ...record, generation, version: record.version + 1, name: FORGED });
+  });
+  it.sim.runFor(warmUpMs);
+  const isForged = ({ peer }: SimPeer): boolean =>
+    peer.members().get(victim.address)?.info.name === FORGED;
+  expect(shareOf(it, 10_000, isForged)).toBe(0);
+});
 
 test(
-  "one that asks much and answers nothing does not pass for most of a member's neighbours",
+  "a member that sends many requests and answers none does not count as a majority of the victim's neighbours",
   TIMEOUT,
   () => {
     const it = scene(12);
@@ -98,7 +94,7 @@ test(
 );
 
 test(
-  "one that answers by the address of who dials it does not have that one keep still",
+  "a member that answers with the dialler's own address does not make the dialler yield",
   TIMEOUT,
   () => {
     const it = scene(8);
@@ -116,7 +112,7 @@ test(
 );
 
 test(
-  "tombstones without end do not keep the halves of a cluster from finding each other",
+  "a flood of tombstones does not stop the halves of a split cluster from merging",
   TIMEOUT,
   () => {
     const { sim, liar } = scene(8);

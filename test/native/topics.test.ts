@@ -1,11 +1,11 @@
-// Topics where a clock was wrong for a while, or the lines are narrow.
+// Topics with a clock that was wrong for a while, or with little bandwidth.
 
 import { expect, test } from "vitest";
 import { Simulator } from "../../src/simulator/index.js";
 
 const HOUR_MS = 3_600_000;
 
-test("a newcomer is told of a publisher whose clock was days behind for a while, also of what it says later", async () => {
+test("a newcomer receives later messages of a publisher whose clock was days behind for a while", async () => {
   const sim = new Simulator({ seed: 1, peers: 2, start: "converged" });
   const [publisher, newcomer] = [sim.peer(0), sim.peer(1)];
   const say = (text: string): void => {
@@ -34,7 +34,7 @@ test("a newcomer is told of a publisher whose clock was days behind for a while,
   expect(told).toEqual(["after"]);
 });
 
-test("a burst far beyond the retention arrives whole, also where it takes many seconds", async () => {
+test("a burst far beyond the retention arrives complete, even if it takes many seconds", async () => {
   const sim = new Simulator({
     seed: 1,
     peers: 2,

@@ -1,5 +1,5 @@
-// Two peers alone: there is nobody to ask, so that time decides, and nobody has to be there for them
-// to find each other again.
+// Two peers alone: there is no watcher to ask, so the timeout decides, and they find each other again
+// without a third peer.
 
 import { describe, expect, test } from "vitest";
 import { Simulator } from "../../src/simulator/index.js";
@@ -27,7 +27,7 @@ describe("two peers alone, one of which", () => {
     expect(namesListedBy(left)).toEqual(["peer-0", "peer-1"]);
   });
 
-  test("is silent for a moment: nobody goes", () => {
+  test("is silent for a moment: neither is removed", () => {
     const sim = pair();
     const lists = new ListWatch(sim);
     sim.partition([sim.peer(0)], [sim.peer(1)]);
@@ -48,14 +48,14 @@ describe("two peers alone, one of which", () => {
     expect(sim.runUntil(isWhole, { withinMs: 10_000 })).toBeDefined();
   });
 
-  test("ends with its port closed: it goes within half a ping period", () => {
+  test("ends with its port closed: it is removed within half a ping period", () => {
     const sim = pair();
     sim.crash(sim.peer(1));
     const isAlone = (): boolean => sim.peer(0).listSize === 1;
     expect(sim.runUntil(isAlone, { withinMs: 500 })).toBeDefined();
   });
 
-  test("ends with its port closed, long after a third one left: it goes as soon", () => {
+  test("ends with its port closed, long after a third peer left: it is removed just as fast", () => {
     const sim = new Simulator({ seed: 1, peers: 3, start: "converged" });
     sim.leave(sim.peer(2));
     sim.runFor(60_000);
@@ -65,7 +65,7 @@ describe("two peers alone, one of which", () => {
   });
 });
 
-test("who has lost its only other member is alone, and no longer cut off, once that one is forgotten", () => {
+test("a peer that lost its only other member counts as joined again once that member is forgotten", () => {
   const sim = new Simulator({
     seed: 1,
     peers: 2,

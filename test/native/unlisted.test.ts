@@ -1,11 +1,11 @@
-// A peer that the others have struck off, or that has yielded its address, says so, and does nobody's work.
+// A peer that the others have removed, or that has yielded its address, reports that and owns no keys.
 
 import { expect, test } from "vitest";
 import { Simulator } from "../../src/simulator/index.js";
 
 const KEYS = Array.from({ length: 50 }, (_, index) => `key ${index}`);
 
-test("a peer that was cut off time and again is not joined, and owns nothing, until the others list it", () => {
+test("a peer that was cut off repeatedly is not joined, and owns no key, until the others list it", () => {
   const sim = new Simulator({ seed: 1, peers: 6, start: "converged", seedsOf: () => [] });
   sim.runFor(10_000);
   const [other, troubled] = [sim.peer(0), sim.peer(3)];
@@ -27,7 +27,7 @@ test("a peer that was cut off time and again is not joined, and owns nothing, un
   expect(troubled.peer.epoch).toBe(other.peer.epoch);
 });
 
-test("who has yielded its address is not joined, seeds or none", () => {
+test("a peer that has yielded its address is not joined, with or without seeds", () => {
   const sim = new Simulator({
     seed: 1,
     peers: 3,
@@ -47,7 +47,7 @@ test("who has yielded its address is not joined, seeds or none", () => {
   expect([isJoined, reason]).toEqual([false, expect.stringContaining("another process")]);
 });
 
-test("ready() waits anew once a peer is cut off", async () => {
+test("ready() waits again once a peer is cut off", async () => {
   const sim = new Simulator({ seed: 1, peers: 4, seedsOf: (index) => [index === 0 ? 1 : 0] });
   await sim.runForAsync(10_000);
   const apart = sim.peer(2);

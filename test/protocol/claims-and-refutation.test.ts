@@ -11,19 +11,19 @@ import {
 import { alone, lists, nth, type Scene } from "./support/scene.js";
 import { scenario } from "./support/stage.js";
 
-/** Enough for a word to be heard, and far too little for anything that waits. */
+/** Long enough for a frame to arrive, and far shorter than any grace period. */
 const HEARD_MS = 20;
-/** Enough for many links to be made. */
+/** Long enough for many links to open. */
 const LINKED_MS = 200;
-/** An failure report takes effect after two probe timeouts. */
+/** A failure report takes effect after two probe timeouts. */
 const GRACE_MS = 1_000;
 /** An unconfirmed report on a member that answers takes effect after eight periods. */
 const LONG_GRACE_MS = 8_000;
 const MANY = 24;
-/** After that a member is no newcomer, of whom another has to prove that it is back. */
+/** After this time a member is no longer a newcomer, whose return would need proof. */
 const PROVING_MS = 31_000;
 
-/** A listed member to whom the subject has no link, and whom it does not watch; the others keep theirs. */
+/** Closes and returns the links of the members that the subject does not watch. */
 function unwatched({ stage, subject }: Scene, links: readonly ForgedLink[]): ForgedLink[] {
   const watched = new Set(subject.peer.watchersOf(subject.address));
   const others = links.filter(({ address }) => !watched.has(address));
@@ -283,7 +283,7 @@ alone("bounds the members that ten reporters can add", ({ stage, subject, forger
     link.tells(told.map((address) => forged(address)));
   }
   stage.pass(LINKED_MS);
-  // Four to each that was there, and eight by each reporter.
+  // Four per existing member, and eight per reporter.
   stage.atMost("members", subject.listSize, 11 + 4 * 11 + 10 * 8);
 });
 

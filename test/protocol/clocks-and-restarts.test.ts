@@ -199,13 +199,13 @@ scenario(
     const moved = sim.peer(2);
     sim.killHost(moved);
     stage.pass(14_000);
-    // At its address begins one of the other cluster, which the first still looks for.
+    // A peer of the other cluster starts at this address, which the first cluster still dials.
     sim.restart(moved, { seeds: [sim.peer(6).address], disk: "lost" });
     stage.pass(10_000);
     stage.check("the first stays as it is", sim.peer(0).listSize === 5);
     stage.check("the second has one more", sim.peer(6).listSize === 7);
     const [one, other] = [sim.peer(0), sim.peer(6)].map(({ native }) => native?.clusterIds[0] ?? 0);
-    // One that knows the larger id alone sleeps through it.
+    // A peer that knows only the larger id is down during the merge.
     const late = sim.peer((one ?? 0) < (other ?? 0) ? 9 : 4);
     sim.crash(late);
     stage.pass(3_000);
@@ -226,7 +226,7 @@ scenario(
   },
 );
 
-/** How far the time that a peer goes by is from that of its machine. */
+/** The hours between a peer's time of day and its system clock. */
 function hoursOff(peer: SimPeer): number {
   const deadByMs = peer.native?.wallMs(peer.host.monotonicMs()) ?? Number.NaN;
   return Math.abs(deadByMs - peer.wallMs) / HOUR_MS;

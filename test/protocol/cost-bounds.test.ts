@@ -9,7 +9,7 @@ import type { SimPeer } from "../../src/simulator/sim-peer.js";
 import type { SimulatorOptions } from "../../src/simulator/simulator-options.js";
 import { SEED } from "./support/stage.js";
 
-/** Figures by what they are. */
+/** Measured figures, by name. */
 type Figures = Readonly<Record<string, number>>;
 
 function bounded(name: string, atMost: Figures, run: (seed: number) => Figures): void {
@@ -40,7 +40,7 @@ function drawn(cluster: Cluster): SimPeer {
   return peer;
 }
 
-/** A change of one peer's info on its way: when each other peer has it. */
+/** Records when each other peer receives a change of one peer's info. */
 class Spread {
   readonly timesMs: number[] = [];
   readonly #waiting: Set<SimPeer>;
@@ -60,12 +60,12 @@ class Spread {
   }
 }
 
-/** How long until it is so; as long as it was waited for where it is never. */
+/** The time until the condition holds, or the timeout if it never does. */
 function until(cluster: Cluster, isReached: () => boolean, withinMs: number): number {
   return cluster.wait(isReached, { withinMs, budget: ENDLESS }).tookMs;
 }
 
-/** One goes: how long until nobody lists it. */
+/** Takes one peer down, and returns the time until no peer lists it. */
 function goes(cluster: Cluster, go: (peer: SimPeer) => void): number {
   const peer = drawn(cluster);
   const others = cluster.sim.peers.filter((other) => other !== peer);
@@ -135,7 +135,7 @@ bounded(
   },
 );
 
-/** Copies of rumors that came, and how long they had been on their way as far as that was told. */
+/** The rumor copies received, and the sum and count of their reported arrival times. */
 function told({ sim }: Cluster): { copies: number; sumMs: number; count: number } {
   const sum = { copies: 0, sumMs: 0, count: 0 };
   for (const { peer } of sim.peers) {

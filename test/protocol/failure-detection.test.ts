@@ -352,7 +352,7 @@ scenario("most of a cluster crashes and returns", { peers: 12 }, (stage) => {
   stage.until("all are back", () => sim.agrees && sim.peer(0).listSize === 12, 3_000);
 });
 
-/** What all native peers that run have counted, together. */
+/** The sum of the counters of all running native peers. */
 function counted(sim: Simulator): NodeCounters {
   const total = new NodeCounters();
   for (const { native } of sim.running) {

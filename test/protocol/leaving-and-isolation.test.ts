@@ -10,18 +10,18 @@ const LINKED_MS = 200;
 const SECOND_MS = 1_000;
 const HOUR_MS = 3_600_000;
 
-/** How far the time that a peer goes by is from that of its machine. */
+/** The hours between a peer's time of day and its system clock. */
 function hoursOff(peer: SimPeer): number {
   const deadByMs = peer.native?.wallMs(peer.host.monotonicMs()) ?? Number.NaN;
   return Math.abs(deadByMs - peer.wallMs) / HOUR_MS;
 }
 
-/** The links that it has opened: most lead nowhere. */
+/** The number of links that a peer has opened, most of them to addresses without a peer. */
 function dials({ native }: SimPeer): number {
   return native?.counters.linksOpened ?? 0;
 }
 
-/** Whom the next boot of a peer would look for. */
+/** The number of members that a peer's next boot would dial. */
 function kept({ native, host }: SimPeer): number {
   return [...(native?.keptMembers(host.monotonicMs()) ?? [])].length;
 }
@@ -60,7 +60,7 @@ alone(
     const leaver = nth(forger.members(subject, 1), 0);
     stage.pass(6 * SECOND_MS);
     leaver.answers = false;
-    // One that has just begun is given a second to link to others itself.
+    // A member that has just started gets a second to open its own links.
     const { address } = forger.peer;
     const generation = GENERATION + 6 * SECOND_MS;
     const stays = forger.links(subject, address, { generation });
@@ -93,7 +93,7 @@ alone(
     sim.restart(subject);
     stage.check("it goes by the time that it kept", hoursOff(subject) > 19);
     const clock = GENERATION + Math.floor(sim.nowMs);
-    // Three at one host, which go by that time too, have one voice.
+    // Three members on one host, which also use the wrong time, have one vote.
     for (const port of [1, 2, 3]) {
       forger.links(subject, `10.7.7.7:${port}`, { clock: clock + 20 * HOUR_MS });
     }
@@ -310,7 +310,7 @@ alone("bounds the dials after a member fails", ({ stage, subject, forger }) => {
   const before = dials(subject);
   for (let round = 0; round < 10; round += 1) {
     stage.pass(30 * SECOND_MS);
-    // A link that says nothing for long is closed.
+    // A link that stays silent for long would be closed.
     for (const link of links) link.tells([]);
   }
   stage.atMost("dials of one of the others", dials(subject) - before, 34);

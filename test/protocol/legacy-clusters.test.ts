@@ -8,14 +8,14 @@ import { removalsIn } from "./support/tally.js";
 
 const IMMEDIATE = { failureDetection: "immediate" } as const;
 
-/** Somebody calls that peer, and tells it of these. */
+/** Sends these records to the peer in an exchange from a stranger. */
 function tell(peer: SimPeer, ...records: readonly Partial<PeerRecord>[]): void {
   call(peer, ...records.map((record) => ({ ...NOBODY, ...record })));
 }
 
 const NOBODY: PeerRecord = { address: "", version: 1, deleted: false, name: "invented" };
 
-/** Addresses at which there is nobody. */
+/** Addresses without a peer. */
 function invented(count: number, from = 0): { address: string }[] {
   return Array.from({ length: count }, (_, index) => ({ address: `10.9.9.${from + index}:7946` }));
 }

@@ -13,13 +13,13 @@ const SECOND_MS = 1_000;
 interface Play {
   readonly stage: Stage;
   readonly subject: SimPeer;
-  /** Members by now: each answers with its own record. */
+  /** The listed members. Each answers with its own record. */
   readonly members: readonly StandIn[];
-  /** Not known yet. */
+  /** The peers that the subject does not know yet. */
   readonly others: readonly StandIn[];
 }
 
-/** A scenario with one peer that lists so many members, and as many others that it does not know. */
+/** A scenario with one peer that lists `known` members, and `unknown` other peers. */
 function between(
   name: string,
   [known, unknown]: readonly [number, number],
@@ -54,7 +54,7 @@ function nameOf({ peer }: SimPeer, { address }: StandIn): string | undefined {
   return peer.members().get(address)?.info.name;
 }
 
-/** Lets time pass until that member is asked, and has not answered yet. */
+/** Runs until the member has received an exchange that it has not answered yet. */
 function asked(stage: Stage, member: StandIn): void {
   member.answer = undefined;
   const before = member.received.length;
@@ -335,7 +335,7 @@ between(
       call(subject, lone);
       stage.pass(100);
     }
-    // The last dial takes three seconds, and the rest after it eight at least.
+    // The last dial takes three seconds, and the back-off after it at least eight.
     stage.pass(3_100);
     for (let index = 0; index < 25; index += 1) call(subject, said(nowhere(index), 5));
     stage.pass(3_100);

@@ -9,7 +9,7 @@ import { type Stage, scenario } from "./support/stage.js";
 const YEAR_2024_MS = Date.UTC(2024, 0, 1);
 const DAY_MINUTES = 1_440;
 
-/** Somebody's word that a member is dead, as if most of its watchers had found so. */
+/** Reports a member as dead, as if most of its watchers had confirmed it. */
 function reportFailure(
   { sim }: Stage,
   liar: HostileMember,
@@ -155,7 +155,7 @@ scenario(
     }
     reportFailure(stage, liar, subject, "left", { expiresAt: 3_000_000 + 100 * 365 * DAY_MINUTES });
     stage.pass(1_000);
-    // The highest version that there is: after it a new generation begins.
+    // The highest version: after it a new generation begins.
     liar.tells({ ...liar.record(subject), version: 2 ** 30 - 1, name: "forged" });
     stage.pass(1_000);
     for (const name of ["one", "two", "own"]) {

@@ -13,7 +13,7 @@ function mean(peers: readonly SimPeer[], figure: (peer: SimPeer) => number): num
   return peers.reduce((sum, peer) => sum + figure(peer), 0) / peers.length;
 }
 
-/** What a figure of all peers grows by, on average, in that time. */
+/** The mean growth of a figure over all peers in `durationMs`. */
 function growth(stage: Stage, durationMs: number, figure: (peer: SimPeer) => number): number {
   const { peers } = stage.sim;
   const before = mean(peers, figure);
@@ -21,7 +21,7 @@ function growth(stage: Stage, durationMs: number, figure: (peer: SimPeer) => num
   return mean(peers, figure) - before;
 }
 
-/** How many of the probes of one period begin in that twentieth of it in which most do. */
+/** The share of a period's probes that begin in its busiest twentieth. */
 function busiest(stage: Stage): number {
   const probes = (): number =>
     mean(stage.sim.peers, ({ native }) => native?.counters.probesSent ?? 0);
@@ -35,7 +35,7 @@ function busiest(stage: Stage): number {
 
 const links = ({ peer }: SimPeer): number => peer.links().length;
 
-/** How many of its neighbours a peer has no link to. */
+/** The number of neighbours to which a peer has no link. */
 function lacking({ peer }: SimPeer): number {
   const linked = new Set(peer.links().map(({ address }) => address));
   return peer.watchersOf(peer.address).filter((address) => !linked.has(address)).length;

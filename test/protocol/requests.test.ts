@@ -7,7 +7,7 @@ import { type Stage, scenario } from "./support/stage.js";
 
 const NAME = "work";
 
-/** Has a peer answer after that time. Gives the signal of each request that it ran. */
+/** Makes a peer answer after `workMs`. Returns the signal of each request that it ran. */
 function serve(
   { sim }: Stage,
   { peer }: SimPeer,
@@ -22,7 +22,7 @@ function serve(
   return ran;
 }
 
-/** Asks so often. Counts the replies as they come, by what they are. */
+/** Asks `times` times, and counts the replies by kind as they arrive. */
 function ask({ peer }: SimPeer, options: AskOptions, times = 1, bytes = 1): Record<string, number> {
   const counts: Record<string, number> = {};
   const count = (what: string): void => {
@@ -39,7 +39,7 @@ function ask({ peer }: SimPeer, options: AskOptions, times = 1, bytes = 1): Reco
 
 const TO_SERVER = { where: "name=peer-1" };
 
-/** Three peers that are linked; the limits are those of one of them. */
+/** Three linked peers. The limits apply to one of them. */
 function trio(
   name: string,
   play: (stage: Stage, asker: SimPeer, server: SimPeer) => Promise<void>,
@@ -64,7 +64,7 @@ function bounded(limited: number, limits: Partial<Limits>, wanted: Record<string
   trio(`six requests meet ${JSON.stringify(limits)} at peer ${limited}`, play, [limited, limits]);
 }
 
-/** So many peers that questions go over others, all of which answer. */
+/** Enough peers that questions are relayed. All of them answer. */
 function crowd(
   name: string,
   limits: Partial<Limits>,

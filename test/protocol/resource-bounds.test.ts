@@ -8,14 +8,14 @@ import { scenario } from "./support/stage.js";
 const HEARD_MS = 20;
 const LINKED_MS = 200;
 
-/** Addresses of which it is said that they failed. */
+/** Records of failed members. */
 function tombstones(count: number, from = 1_000) {
   return Array.from({ length: count }, (_, index) =>
     forged(nowhere(from + index), { status: "failed" }),
   );
 }
 
-/** Records with so much metadata each. */
+/** A record with `bytes` bytes of metadata. */
 function heavy(address: string, bytes: number) {
   const metadata = new Map([["key", { value: "x".repeat(bytes), version: 5 }]]);
   return forged(address, { metadata });
@@ -174,7 +174,7 @@ alone("closes links that send no hello or stay silent", ({ stage, subject, forge
   const links = () => subject.native?.sizes.links;
   forger.links(subject, nowhere(1));
   stage.pass(HEARD_MS);
-  // The network tells of a link with its first frame: this one is there without any.
+  // The network reports a link only with its first frame, so this link without frames is injected directly.
   subject.links?.onLink({ unsentBytes: 0, send: () => {}, close: () => {}, refuse: () => {} });
   stage.pass(9_000);
   stage.check("they are kept for a while", links() === 2);

@@ -9,7 +9,7 @@ const HEARD_MS = 20;
 const LINKED_MS = 200;
 const SECOND_MS = 1_000;
 
-/** Eight members, of which the first falls silent, and is suspected by now. */
+/** Eight members, of which the first has fallen silent and is now suspected. */
 function suspected({ stage, subject, forger }: Scene, finds?: ForgedLink["finds"]): ForgedLink[] {
   const links = forger.members(subject, 8);
   stage.pass(2 * SECOND_MS);
@@ -21,7 +21,7 @@ function suspected({ stage, subject, forger }: Scene, finds?: ForgedLink["finds"
   return links;
 }
 
-/** Two watchers of that peer say that it failed. */
+/** These watchers report the subject as failed. */
 function condemn({ stage, subject }: Scene, links: readonly ForgedLink[]): void {
   const { incarnation = 0 } = subject.native?.own ?? {};
   const status = forged(subject.address, {
@@ -135,7 +135,7 @@ alone(
     let most = 0;
     for (let step = 0; step < 200; step += 1) {
       const before = silent.got("probe").length;
-      // It says something, or its link would be given up.
+      // The member sends something, or its link would be closed.
       silent.tells([]);
       stage.pass(200);
       most = Math.max(most, silent.got("probe").length - before);
@@ -156,7 +156,7 @@ scenario(
     start: "seeded",
     seedsOf: () => [],
     isChecked: false,
-    // What a watcher says within a millisecond was on its way before, and proves nothing.
+    // An answer that arrives within a millisecond was already in flight, and proves nothing.
     network: { latency: { oneWayMs: 0.1, jitterMs: 0 } },
     costs: { ...MEASURED_COSTS, frameSendMs: 0.01, frameReceiveMs: 0.01 },
   },
@@ -195,7 +195,7 @@ alone("a late answer from another member delays a failure", (scene) => {
   const { stage, subject } = scene;
   const links = suspected(scene);
   const [silent, late, asker] = [nth(links, 0), nth(links, 1), nth(links, 2)];
-  /** Has the peer look at others all the time, so that it knows that it is heard. */
+  /** Makes the peer probe other members all the time, so that it knows that its own network works. */
   const pass = (durationMs: number): void => {
     for (let ms = 0; ms < durationMs; ms += 250) {
       const { address } = nth(links, 3);
@@ -339,7 +339,7 @@ alone("a peer that is held as failed reports no other", (scene) => {
   const { stage, subject, forger } = scene;
   const links = forger.members(subject, 8);
   stage.pass(2 * SECOND_MS);
-  // After repeated failures it takes ten seconds to come back.
+  // After repeated failures the subject takes ten seconds to rejoin.
   for (let time = 0; time < 6 && subject.native?.own.status === "live"; time += 1) {
     outage(scene, links);
     condemn(scene, links.slice(6));

@@ -19,7 +19,7 @@ function tell({ stage }: Scene, link: ForgedLink, record: MemberRecord): void {
   stage.pass(HEARD_MS);
 }
 
-/** Two neighbours of the subject among so many members, after that time. */
+/** Two neighbours of the subject among `count` members, after `afterMs`. */
 function twoOf({ stage, subject, forger }: Scene, count: number, afterMs = LINKED_MS) {
   const links = forger.members(subject, count);
   stage.pass(afterMs);

@@ -9,7 +9,7 @@ const MINUTE_MS = 60_000;
 const HOUR_MS = 60 * MINUTE_MS;
 const SLOW = { pingPeriodMs: 100_000, deadRetentionMs: HOUR_MS };
 
-/** Those that know anything of it. */
+/** The number of running peers that hold a record of this member. */
 function holders({ running }: Simulator, { address }: SimPeer): number {
   return running.filter((peer) =>
     peer.native?.records().some((record) => record.address === address),
@@ -167,7 +167,7 @@ scenario(
   "a full table of tombstones causes no churn",
   {
     peers: 12,
-    // One remembers all, and would tell the others for ever.
+    // One peer keeps all tombstones, and could resend them to the others for ever.
     optionsOf: (index) => (index === 0 ? undefined : { limits: { maxDeadMembers: 2 } }),
     isChecked: false,
   },

@@ -27,7 +27,7 @@ function publish(
   for (const value of values) peer.topic(TOPIC, options).publish(new Uint8Array(bytes).fill(value));
 }
 
-/** A few peers that are linked; the limits are those of the subscriber. */
+/** A few linked peers. The limits apply to the subscriber. */
 function few(
   name: string,
   play: (stage: Stage, subscriber: SimPeer, publisher: SimPeer) => Promise<void>,
