@@ -2,7 +2,7 @@ import { getEventListeners } from "node:events";
 import { expect, it, vi } from "vitest";
 import { onAbort } from "./abort-listeners.js";
 
-it("uses one listener for many calls, and removes it after the last", () => {
+it("many calls share one listener, which is removed after the last", () => {
   const { signal } = new AbortController();
   const stops = Array.from({ length: 100 }, () => onAbort(signal, () => {}));
   expect(getEventListeners(signal, "abort")).toHaveLength(1);
@@ -10,7 +10,7 @@ it("uses one listener for many calls, and removes it after the last", () => {
   expect(getEventListeners(signal, "abort")).toHaveLength(0);
 });
 
-it("calls back each call that still listens, also with the same function", () => {
+it("an abort notifies each call that still listens, even with the same callback", () => {
   const controller = new AbortController();
   const callback = vi.fn();
   const [stop] = [1, 2, 3].map(() => onAbort(controller.signal, callback));

@@ -41,8 +41,8 @@ function expectFaults(count: number): void {
   expect(logger.lines.every(({ level }) => level === "error")).toBe(true);
 }
 
-describe("a fault in taking in what others sent", () => {
-  test("leaves a call without an answer, and gets no further", () => {
+describe("an exception while handling input from another peer", () => {
+  test("leaves a call unanswered, and does not propagate", () => {
     barrier.handler(fail)({ method: "/a/b", messages: [], dropped: 0 }, () => {});
     const { transport, lookup } = barrier.environment(
       environmentWith({
@@ -56,7 +56,7 @@ describe("a fault in taking in what others sent", () => {
     expectFaults(4);
   });
 
-  test("closes the link that it came over, which has ended then", () => {
+  test("closes the link that the input came on, and reports its end", () => {
     const link = newLink();
     let network: LinkListener | undefined;
     const { transport } = barrier.environment(
@@ -75,7 +75,7 @@ describe("a fault in taking in what others sent", () => {
     expectFaults(1);
   });
 
-  test("closes a link of another that could not even be taken", () => {
+  test("closes an inbound link that could not be accepted", () => {
     const link = newLink();
     const listener = barrier.onLink(fail)(link);
     expect(link.close).toHaveBeenCalledTimes(1);
@@ -85,7 +85,7 @@ describe("a fault in taking in what others sent", () => {
   });
 });
 
-test("what was due when a fault came is tried again, until it is called off", () => {
+test("a timer callback that throws is retried until it is cancelled", () => {
   const inner = environmentWith({});
   const cancelled: number[] = [];
   const run: (() => void)[] = [];

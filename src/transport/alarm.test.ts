@@ -26,7 +26,7 @@ test("an alarm goes off once, at its time", () => {
   expect(onTime).toHaveBeenCalledTimes(1);
 });
 
-test("a clock that is set is noticed at the next look, a minute after the one before", () => {
+test("a clock change is noticed at the next check, within a minute", () => {
   const onTime = vi.fn();
   setAlarm(Date.now() + HOUR_MS, onTime);
   vi.setSystemTime(Date.now() + HOUR_MS);
@@ -36,7 +36,7 @@ test("a clock that is set is noticed at the next look, a minute after the one be
   expect(onTime).toHaveBeenCalledTimes(1);
 });
 
-test("an alarm that is prevented does not go off", () => {
+test("a cancelled alarm does not go off", () => {
   const onTime = vi.fn();
   setAlarm(Date.now() + HOUR_MS, onTime)();
   vi.advanceTimersByTime(2 * HOUR_MS);

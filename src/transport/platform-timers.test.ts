@@ -15,15 +15,15 @@ function takeDoubles(): void {
   vi.useRealTimers();
 }
 
-describe("timers that were taken", () => {
-  test("are those of the platform while there are doubles", async () => {
+describe("the captured timers", () => {
+  test("stay real while the global ones are faked", async () => {
     vi.useFakeTimers();
     await new Promise((resolve) => setTimeout(resolve, 1));
     await nextTurn();
     await pause(1);
   });
 
-  test("are what is there when they are taken anew", () => {
+  test("become the current global ones when they are renewed", () => {
     expect(setTimeout).toBe(real);
     vi.useFakeTimers();
     renewTimers();
@@ -32,7 +32,7 @@ describe("timers that were taken", () => {
   });
 });
 
-test("a pause longer than any timer does not end at once, but by its signal", async () => {
+test("a pause longer than the longest timer does not end at once, but by its signal", async () => {
   const onEnded = vi.fn();
   const stopper = new AbortController();
   const ended = pause(Number.POSITIVE_INFINITY, stopper.signal).then(onEnded);
@@ -42,8 +42,8 @@ test("a pause longer than any timer does not end at once, but by its signal", as
   await ended;
 });
 
-describe("what is called surely", () => {
-  test("is called once, by those that were taken where these call", async () => {
+describe("a callback given to callSurely", () => {
+  test("is called once by the captured timers if they work", async () => {
     const onTime = vi.fn();
     vi.useFakeTimers({ toFake: ["setTimeout", "clearTimeout"] });
     callSurely(onTime);
@@ -54,14 +54,14 @@ describe("what is called surely", () => {
     expect(setTimeout).toBe(real);
   });
 
-  test("is called by those that are there now where the others do not, which are taken then", async () => {
+  test("is called by the global timers if the captured ones do not fire, and those are then captured", async () => {
     takeDoubles();
     expect(setTimeout).not.toBe(real);
     await new Promise<void>(callSurely);
     expect(setTimeout).toBe(real);
   });
 
-  test("is not called once that is prevented", async () => {
+  test("is not called after it is cancelled", async () => {
     const onTime = vi.fn();
     callSurely(onTime)();
     await pause(5);
@@ -69,7 +69,7 @@ describe("what is called surely", () => {
   });
 });
 
-test("the next turn comes, also where those that were taken do not call", async () => {
+test("nextTurn resolves even if the captured timers do not fire", async () => {
   takeDoubles();
   await nextTurn();
 });

@@ -1,4 +1,4 @@
-// Who a caller is, for its shares of what this peer spends: the holder of a certificate, wherever it calls from.
+// How a caller is identified for its share of this peer's resources: by its certificate, wherever it calls from.
 
 import { expect, test } from "vitest";
 import { DEFAULT_LIMITS } from "../../src/core/base/limits.js";
@@ -14,7 +14,7 @@ function transportWith(material: TlsMaterial | undefined): GrpcTransport {
   return closedAtEnd(new GrpcTransport(DEFAULT_LIMITS, { tls }));
 }
 
-/** Who opened a link each, as the one sees it that they are opened to: the first by the first material. */
+/** Opens one link with each of the callers' materials, and returns the callers as the host identifies them. */
 async function callersOf(
   host: TlsMaterial | undefined,
   callers: readonly (TlsMaterial | undefined)[],
@@ -38,6 +38,6 @@ test("all connections with one certificate are one caller, and a renewed one is 
   expect(d).toBe("127.0.0.1:2");
 });
 
-test("without certificates all connections from one address are", async () => {
+test("without certificates, all connections from one IP address are one caller", async () => {
   expect(await callersOf(undefined, [undefined, undefined])).toEqual(["127.0.0.1", "127.0.0.1"]);
 });

@@ -1,5 +1,5 @@
-// Calls to servers that do anything at any moment, from callers that close at any moment: each call
-// ends once, and in the end nothing is left of any of them.
+// Calls to servers that misbehave at random, from callers that close at random: each call
+// ends once, and none leaves anything behind.
 
 import type { ServerHttp2Stream } from "node:http2";
 import type { Socket } from "node:net";
@@ -19,7 +19,7 @@ const ROUNDS = 10;
 const CALLS_A_ROUND = 60;
 const SETTINGS = frame({ type: FRAME.settings, flags: 0, streamId: 0, payload: Buffer.alloc(0) });
 
-/** Chance that can be had again: its seed stands in the test's name. */
+/** A reproducible random generator. Its seed is in the test's name. */
 class Chance {
   readonly #random: () => number;
 
@@ -52,7 +52,7 @@ function tcpMischief(chance: Chance): (socket: Socket) => void {
   ];
   return (socket) => {
     socket.resume();
-    // Its own end of a connection that is over is not what the test is about.
+    // The server closes its own end, because the test is about the caller's.
     socket.on("end", () => socket.end());
     chance.pick(choices)(socket);
   };
@@ -63,7 +63,7 @@ function callMischief(chance: Chance): (stream: ServerHttp2Stream) => void {
   const choices: readonly ((stream: ServerHttp2Stream) => void)[] = [
     () => {},
     (stream) => stream.close(chance.below(14)),
-    // Not in the middle of what the session reads: Node 22 does not survive that.
+    // Not while the session is reading: that crashes Node 22.
     (stream) => setImmediate(() => stream.session?.destroy()),
     (stream) => sayGoodbye(stream, chance.below(3)),
     (stream) => {
@@ -76,15 +76,15 @@ function callMischief(chance: Chance): (stream: ServerHttp2Stream) => void {
 }
 
 /**
- * Says that the session of a call ends, and lets it end: Node reads no more from one that has said so
- * once no call is left on it, so that it would never hear of its caller's end either.
+ * Sends GOAWAY on a call's session, and closes the session. After GOAWAY, Node stops reading from a session
+ * once it has no call left, so it would never see the caller close either.
  */
 function sayGoodbye({ session }: ServerHttp2Stream, code: number): void {
   session?.goaway(code);
   setImmediate(() => session?.close());
 }
 
-/** What one of our own may do with a call. */
+/** What one of our own servers may do with a call. */
 function answerMischief(chance: Chance): CallHandler {
   return ({ messages }, respond) => {
     const answers = chance.pick([messages, [], [new Uint8Array(chance.below(200_000))]]);
@@ -97,7 +97,7 @@ function answerMischief(chance: Chance): CallHandler {
 }
 
 test.each([1, 2, 3])(
-  "calls that meet anything end once, and leave nothing (seed %i)",
+  "calls to misbehaving servers end once, and leave nothing behind (seed %i)",
   async (seed) => {
     const chance = new Chance(seed);
     const tcpServer = await TestTcpServer.start(tcpMischief(chance));

@@ -1,5 +1,5 @@
 // The calling side on gRPC against servers that misbehave: each call ends in time with an error that
-// says why, nothing stays behind, and the next call is as good as any.
+// says why, leaves nothing behind, and does not affect the next call.
 
 import type { ServerHttp2Stream } from "node:http2";
 import { connect } from "node:net";
@@ -35,7 +35,7 @@ function newTransport(limits: Partial<TransportLimits> = {}): GrpcTransport {
   return closedAtEnd(new GrpcTransport({ ...DEFAULT_LIMITS, ...limits }));
 }
 
-/** What the calls of one server are to meet, one after another. */
+/** Serves successive calls with these behaviours in turn, and repeats the last. */
 function oneAfterAnother(...serves: readonly ServeCall[]): ServeCall {
   let calls = 0;
   return (stream, path) => {
@@ -46,8 +46,8 @@ function oneAfterAnother(...serves: readonly ServeCall[]): ServeCall {
 
 const answerOk = answering(message("ok"));
 
-describe("a server that says nothing", () => {
-  test("is CALL_TIMEOUT, and every connection to it is closed", async () => {
+describe("a call to a silent server", () => {
+  test("is CALL_TIMEOUT, and every connection to the server is closed", async () => {
     const server = await TestTcpServer.start((socket) => socket.resume());
     const caller = newTransport();
     const { address } = server;
@@ -67,7 +67,7 @@ describe("a server that says nothing", () => {
     });
   });
 
-  test("after it has taken in the call is CALL_TIMEOUT too", async () => {
+  test("is CALL_TIMEOUT if the server accepted the call", async () => {
     const server = await TestHttp2Server.start((stream) => stream.resume());
     const caller = newTransport();
     const outcome = await callBy(caller, { address: server.address, timeoutMs: 300 });
@@ -75,7 +75,7 @@ describe("a server that says nothing", () => {
     await eventually(() => expect(server.sessions.size).toBe(0));
   });
 
-  test("and reads nothing either is CALL_TIMEOUT, whatever there is to send", async () => {
+  test("is CALL_TIMEOUT if the server does not read, however much there is to send", async () => {
     const server = await TestHttp2Server.start((stream) => stream.pause());
     const caller = newTransport();
     const outcome = await callBy(caller, {
@@ -87,7 +87,7 @@ describe("a server that says nothing", () => {
     await eventually(() => expect(server.sessions.size).toBe(0));
   });
 
-  test("after half of its answer is CALL_TIMEOUT", async () => {
+  test("is CALL_TIMEOUT if the server stops halfway through its answer", async () => {
     const server = await TestHttp2Server.start((stream) => {
       respondTo(stream);
       stream.write(framed(message("half of it")));
@@ -96,7 +96,7 @@ describe("a server that says nothing", () => {
     expect(errorOf(outcome).code).toBe("CALL_TIMEOUT");
   });
 
-  test("but answers without end is CALL_TIMEOUT", async () => {
+  test("is CALL_TIMEOUT if the server's answer never ends", async () => {
     const server = await TestHttp2Server.start((stream) => {
       respondTo(stream);
       const chunk = Buffer.concat(messagesOf(1_000).map((one) => framed(one)));
@@ -112,7 +112,7 @@ describe("a server that says nothing", () => {
     await eventually(() => expect(server.sessions.size).toBe(0));
   });
 
-  test("to one call does not end another on the same connection", async () => {
+  test("does not end another call on the same connection", async () => {
     const streams = new Map<string, ServerHttp2Stream>();
     const server = await TestHttp2Server.start((stream, path) => {
       streams.set(path, stream);
@@ -130,19 +130,19 @@ describe("a server that says nothing", () => {
     answerNow(stream, message("ok"));
     expect(textsOf(await slow)).toEqual(["ok"]);
     expect(server.connections).toBe(1);
-    // The connection is not used again, and goes with its last call.
+    // The connection is not used again, and closes with its last call.
     expect(caller.connectionCount).toBe(0);
     await eventually(() => expect(server.sessions.size).toBe(0));
   });
 });
 
-describe("a server that is no peer", () => {
+describe("a server that is not a peer", () => {
   test.each([
     ["nonsense", "nonsense".repeat(100)],
     ["HTTP/1.1", "HTTP/1.1 400 Bad Request\r\nConnection: close\r\n\r\n"],
     ["an empty greeting, then nonsense", `\0\0\0\x04\0\0\0\0\0${"nonsense".repeat(100)}`],
     ["one zero byte after another", Buffer.alloc(100_000)],
-  ])("and answers with %s is CALL_UNREACHABLE or CALL_FAILED at once", async (_, bytes) => {
+  ])("and answers with %s causes CALL_UNREACHABLE or CALL_FAILED at once", async (_, bytes) => {
     const server = await TestTcpServer.start((socket) => {
       socket.resume();
       socket.write(bytes);
@@ -218,7 +218,7 @@ describe("a server that is no peer", () => {
     expect(server.connections).toBe(1);
   });
 
-  test("and says at length why it refuses is quoted in short", async () => {
+  test("and gives a long reason for refusing has that reason truncated", async () => {
     const words = `no\nway\u0007 ${"because ".repeat(200)}`;
     const server = await TestHttp2Server.start((stream) => {
       respondTo(stream, { "grpc-status": "7", "grpc-message": encodeURI(words) });
@@ -252,7 +252,7 @@ describe("a connection that breaks", () => {
     expect(server.connections).toBe(2);
   });
 
-  test("while it is idle is not used again, and nobody notices", async () => {
+  test("while it is idle is replaced without a failed call", async () => {
     const server = await TestHttp2Server.start(answerOk);
     const caller = newTransport();
     const { address } = server;
@@ -264,7 +264,7 @@ describe("a connection that breaks", () => {
     }
   });
 
-  test("with its server is not used again once another has taken its place", async () => {
+  test("with its server is replaced once a new server listens at the address", async () => {
     const first = await TestHttp2Server.start(answerOk);
     const caller = newTransport();
     const { address } = first;
@@ -279,7 +279,7 @@ describe("a connection that breaks", () => {
     expect(textsOf(await callBy(caller, { address }))).toEqual(["new"]);
   });
 
-  test("each time a call is made on it fails the call after one more try", async () => {
+  test("on every call fails the call after one retry", async () => {
     const server = await TestHttp2Server.start(oneAfterAnother(answerOk, () => server.cut()));
     const caller = newTransport();
     const { address } = server;
@@ -289,7 +289,7 @@ describe("a connection that breaks", () => {
     expect(server.connections).toBe(2);
   });
 
-  test("after part of an answer came is not tried again", async () => {
+  test("after part of an answer arrived causes no retry", async () => {
     const server = await TestHttp2Server.start(
       oneAfterAnother(answerOk, (stream) => {
         respondTo(stream);
@@ -304,14 +304,14 @@ describe("a connection that breaks", () => {
   });
 });
 
-describe("a server that says goodbye", () => {
+describe("a server that sends GOAWAY", () => {
   const NOTHING = Buffer.alloc(0);
   const SETTINGS = frame({ type: FRAME.settings, flags: 0, streamId: 0, payload: NOTHING });
-  /** No call has been taken in, and none will be, without an error. */
+  /** A GOAWAY without an error: no call has been accepted, and none will be. */
   const GOAWAY = frame({ type: FRAME.goaway, flags: 0, streamId: 0, payload: Buffer.alloc(8) });
 
-  // Node before 20.18 takes it for an error of the stream.
-  test("before the first call is CALL_UNREACHABLE, or CALL_FAILED", async () => {
+  // Node before 20.18 treats it as an error of the stream.
+  test("before the first call causes CALL_UNREACHABLE or CALL_FAILED", async () => {
     const server = await TestTcpServer.start((socket) => {
       socket.resume();
       socket.write(Buffer.concat([SETTINGS, GOAWAY]));
@@ -322,7 +322,7 @@ describe("a server that says goodbye", () => {
     expect(server.connections).toBe(1);
   });
 
-  test("to a call it has not taken in is CALL_UNREACHABLE", async () => {
+  test("for a call that it has not accepted causes CALL_UNREACHABLE", async () => {
     const server = await TestTcpServer.start((socket) => {
       socket.write(SETTINGS);
       const reader = new FrameReader();
@@ -337,7 +337,7 @@ describe("a server that says goodbye", () => {
     expect(server.connections).toBe(1);
   });
 
-  test("still answers the call it has taken in; the next is made on a new connection", async () => {
+  test("still answers the call that it accepted, and the next call uses a new connection", async () => {
     const server = await TestHttp2Server.start((stream) => {
       stream.session?.goaway(0);
       answerNow(stream, message("ok"));
@@ -367,7 +367,7 @@ test("an address that refused is not dialled again before the next call", async 
   expect(server.connections).toBe(1);
 });
 
-describe("a connection that is sound", () => {
+describe("a healthy connection", () => {
   test("carries one call after another", async () => {
     const server = await TestHttp2Server.start(answerOk);
     const caller = newTransport();
@@ -393,7 +393,7 @@ describe("a connection that is sound", () => {
     expect(server.connections).toBe(1);
   });
 
-  test("stays in use after an answer that came before all was sent", async () => {
+  test("stays in use after an answer that arrived before the request was fully sent", async () => {
     const server = await TestHttp2Server.start((stream) => {
       respondTo(stream);
       stream.end(framed(message("enough")));
@@ -428,7 +428,7 @@ describe("a connection that is sound", () => {
   });
 });
 
-test("a proxy that the environment names is not asked", async () => {
+test("a proxy from the environment is not used", async () => {
   const proxy = await TestTcpServer.start((socket) => socket.destroy());
   for (const name of ["grpc_proxy", "http_proxy", "https_proxy", "HTTP_PROXY", "HTTPS_PROXY"]) {
     vi.stubEnv(name, `http://${proxy.address}`);

@@ -1,4 +1,4 @@
-// What a failed call says of why it failed: short, and with the address once.
+// The error message of a failed call is short, and names the address once.
 
 import { expect, test } from "vitest";
 import { callError, listenError } from "../../src/transport/grpc/grpc-errors.js";
@@ -52,7 +52,7 @@ test.each([
   });
 });
 
-test("a reason of many lines and a megabyte fits on a line of a log", () => {
+test("a multi-line reason of a megabyte is cut to one log line", () => {
   const details = `first\r\nsecond\u2028third\u001b[31m ${"😀".repeat(500_000)}`;
   const { message } = callError("a:1", { code: STATUS.INTERNAL, details });
   expect(message).toMatch(/^a:1: INTERNAL: first second third \[31m 😀+\uFFFD?…$/u);

@@ -1,5 +1,5 @@
-// A caller that sends a million messages: it gets its answer, and what it sent is not kept. The
-// server's process has too little memory for it to be otherwise.
+// A caller that sends a million messages gets its answer, and its messages are not kept. The
+// server's process has too little memory to keep them.
 
 import { once } from "node:events";
 import { fileURLToPath } from "node:url";

@@ -1,4 +1,4 @@
-// Our calls against a server of grpc-js: gRPC's semantics as another implementation has them.
+// Our calls against a grpc-js server, to check gRPC's semantics against another implementation.
 // grpc-server.test.ts has the other direction.
 
 import {
@@ -53,16 +53,22 @@ test.each([
   [status.UNAVAILABLE, "CALL_UNREACHABLE"],
   [status.UNIMPLEMENTED, "CALL_UNSUPPORTED"],
   [status.DEADLINE_EXCEEDED, "CALL_TIMEOUT"],
-])("the status %i is %s, with its details, also in trailers alone", async (code, expected) => {
-  for (const hasBody of [false, true]) {
-    const { call } = await serve((one) => {
-      if (hasBody) one.write(Buffer.from("half"));
-      one.emit("error", { code, details: "100 % über" });
-    });
-    const error = errorOf(await call());
-    expect([error.code, error.message]).toEqual([expected, expect.stringContaining("100 % über")]);
-  }
-});
+])(
+  "the status %i is %s, with its details, even in a trailers-only response",
+  async (code, expected) => {
+    for (const hasBody of [false, true]) {
+      const { call } = await serve((one) => {
+        if (hasBody) one.write(Buffer.from("half"));
+        one.emit("error", { code, details: "100 % über" });
+      });
+      const error = errorOf(await call());
+      expect([error.code, error.message]).toEqual([
+        expected,
+        expect.stringContaining("100 % über"),
+      ]);
+    }
+  },
+);
 
 test("an unknown method is CALL_UNSUPPORTED", async () => {
   const { call } = await serve(echo);
@@ -86,7 +92,7 @@ test("a message above the limit of either side fails that call alone", async () 
   }
 });
 
-test("metadata in headers and trailers does not disturb", async () => {
+test("metadata in headers and trailers is ignored", async () => {
   const metadata = Metadata.fromHttp2Headers({ trace: "1", "blob-bin": "AAEC" });
   const { call } = await serve((one) => {
     one.sendMetadata(metadata);
@@ -102,7 +108,7 @@ test("calls beyond the server's concurrent streams wait for their turn", async (
   expect(outcomes.flatMap(textsOf)).toEqual(Array(8).fill("ping"));
 });
 
-test("a call under way is answered after a GOAWAY", async () => {
+test("a pending call is answered after a GOAWAY", async () => {
   const { server, call } = await serve((one) => {
     server.tryShutdown(() => {});
     echo(one);

@@ -15,25 +15,25 @@ import { answerNow, respondTo, TestHttp2Server } from "./http2-server.js";
 import { hostLinks, LINK, TestLink } from "./linking.js";
 import { portProbeBy } from "./port-probe-conformance.js";
 
-/** Smaller than a window, so that some of them are sent. */
+/** Smaller than a flow-control window, so that some frames are sent. */
 const FRAME = new Uint8Array(10_000);
-/** More of them than all windows and buffers on the way may hold of what nobody reads. */
+/** More frames than all windows and buffers can hold if the receiver does not read. */
 const MANY = 2_000;
-/** No less than what HTTP/2 sends to one who reads nothing. */
+/** An upper bound on the bytes that HTTP/2 sends to a receiver that does not read. */
 const WINDOWS = 200_000;
 
-/** Patience with calls. */
+/** Short timeouts for calls. */
 const SHORT = { receiveTimeoutMs: 500, sendTimeoutMs: 500 };
 
 function newTransport(limits: Partial<TransportLimits> = {}): GrpcTransport {
   return closedAtEnd(new GrpcTransport({ ...DEFAULT_LIMITS, ...limits }));
 }
 
-/** Sends, again and again, until far more waits than any window has room for. */
+/** Sends frames until far more is queued than any window can hold. */
 async function flood({ link }: TestLink): Promise<void> {
   for (let count = 0; count < MANY; count += 1) link.send(FRAME);
   expect(link.unsentBytes).toBe(MANY * FRAME.byteLength);
-  // Some of it is on its way: the rest waits for the reader.
+  // Some frames are in flight, and the rest wait for the reader.
   await eventually(() => expect(link.unsentBytes).toBeLessThan(MANY * FRAME.byteLength));
 }
 
@@ -47,7 +47,7 @@ describe("a link to a name", () => {
     return closedAtEnd(new GrpcTransport(DEFAULT_LIMITS, {}, names.resolver));
   }
 
-  test("carries what was sent before the name was found, in its order, and then its close", async () => {
+  test("delivers frames sent before the name resolved, in order, and then the close", async () => {
     const host = await hostLinks(newTransport());
     const near = TestLink.open(transportWithNames(), {
       address: `peer.test:${portOf(host.address)}`,
@@ -63,7 +63,7 @@ describe("a link to a name", () => {
     await eventually(() => expect(far.ends).toEqual([{ type: "closed" }]));
   });
 
-  test("knows the IP address that it leads to", async () => {
+  test("knows its remote IP address", async () => {
     const host = await hostLinks(newTransport());
     const near = TestLink.open(transportWithNames(), {
       address: `peer.test:${portOf(host.address)}`,
@@ -76,7 +76,7 @@ describe("a link to a name", () => {
     expect([near.link.remoteIp, far.link.remoteIp]).toEqual(["127.0.0.1", "127.0.0.1"]);
   });
 
-  test("is made though its address takes longer than others take to refuse", async () => {
+  test("opens even if its working address is slower than the others are to refuse", async () => {
     const host = await hostLinks(newTransport());
     const slow = await startSlowHost(portOf(host.address));
     const near = TestLink.open(transportWithNames(), {
@@ -102,7 +102,7 @@ describe("a link to a name", () => {
     ]);
   });
 
-  test("that nobody answers in time calls the look-up off", async () => {
+  test("that times out cancels the look-up", async () => {
     const near = TestLink.open(transportWithNames(), { address: "peer.test:1", timeoutMs: 50 });
     await eventually(() => expect(near.ends).toMatchObject([{ type: "timed-out" }]));
     expect(names.lookups).toMatchObject([{ isCancelled: true }]);
@@ -120,8 +120,8 @@ describe("a link to a name", () => {
   });
 });
 
-describe("what a slow reader does not take", () => {
-  test("is counted by the one who opened the link, until it is taken", async () => {
+describe("the bytes that a slow reader has not read", () => {
+  test("are counted by the side that opened the link, until they are read", async () => {
     const streams: ServerHttp2Stream[] = [];
     const server = await TestHttp2Server.start((stream) => {
       respondTo(stream);
@@ -136,7 +136,7 @@ describe("what a slow reader does not take", () => {
     expect(near.drains).toBeGreaterThan(0);
   });
 
-  test("is counted by the one who took the link, until it is taken", async () => {
+  test("are counted by the side that accepted the link, until they are read", async () => {
     const host = await hostLinks(newTransport());
     const call = new Http2Caller(host.address).begin({ ":path": LINK });
     const far = await host.first();
@@ -149,7 +149,7 @@ describe("what a slow reader does not take", () => {
     });
   });
 
-  test("keeps neither side from closing", async () => {
+  test("keep neither side from closing", async () => {
     const server = await TestHttp2Server.start((stream) => respondTo(stream));
     const opener = newTransport();
     const near = TestLink.open(opener, { address: server.address });
@@ -169,8 +169,8 @@ describe("what a slow reader does not take", () => {
   });
 });
 
-describe("the time that a link takes", () => {
-  test("is not that of a call, nor that of an idle connection", async () => {
+describe("the lifetime of a link", () => {
+  test("is limited by neither the call timeout nor the idle timeout", async () => {
     useFakeTimers();
     const host = await hostLinks(newTransport(), (link) => link.send("welcome"), SHORT);
     const caller = newTransport();
@@ -185,7 +185,7 @@ describe("the time that a link takes", () => {
     expect([...near.ends, ...far.ends]).toEqual([]);
   });
 
-  test("has no end for a caller that says nothing, and no pings", async () => {
+  test("is unlimited for a silent caller, which gets no pings", async () => {
     useFakeTimers();
     const host = await hostLinks(newTransport());
     const caller = new Http2Caller(host.address);
@@ -228,7 +228,7 @@ describe("a link breaks", () => {
     expect(caller.connectionCount).toBe(0);
   });
 
-  test("with a frame above maxMessageBytes from the one who opened it", async () => {
+  test("on a frame above maxMessageBytes from the side that opened it", async () => {
     const host = await hostLinks(newTransport({ maxMessageBytes: 1_000 }));
     const near = TestLink.open(newTransport(), { address: host.address });
     near.link.send(new Uint8Array(1_000));
@@ -242,7 +242,7 @@ describe("a link breaks", () => {
     expect(far.frames.map(({ byteLength }) => byteLength)).toEqual([1_000]);
   });
 
-  test("with a frame above maxMessageBytes from the one who took it", async () => {
+  test("on a frame above maxMessageBytes from the side that accepted it", async () => {
     const host = await hostLinks(newTransport(), ({ link }) => {
       link.send(new Uint8Array(1_000));
       link.send(new Uint8Array(1_001));
@@ -256,7 +256,7 @@ describe("a link breaks", () => {
     await (await host.first()).ended();
   });
 
-  test("with whatever else the other side says of it", async () => {
+  test("on any other error status from the other side", async () => {
     const server = await TestHttp2Server.start((stream) => {
       respondTo(stream, { "grpc-status": "13", "grpc-message": "out of order" });
       stream.end();
@@ -268,7 +268,7 @@ describe("a link breaks", () => {
     });
   });
 
-  test("with the answer of a web server, which is no peer of another kind", async () => {
+  test("on the answer of a web server, which is not mistaken for a legacy peer", async () => {
     const server = await TestHttp2Server.start((stream) => {
       stream.respond({ ":status": 404, "content-type": "text/plain" });
       stream.end("no such page");
@@ -281,8 +281,8 @@ describe("a link breaks", () => {
   });
 });
 
-describe("a side that is left open", () => {
-  test("by the caller, after our close, costs it its connection", async () => {
+describe("a link that is left half open", () => {
+  test("by the caller after our close costs the caller its connection", async () => {
     const host = await hostLinks(newTransport(), ({ link }) => link.close(), SHORT);
     const caller = new Http2Caller(host.address);
     const call = caller.begin({ ":path": LINK }).read();
@@ -290,7 +290,7 @@ describe("a side that is left open", () => {
     await caller.waitForClose();
   });
 
-  test("by the caller, after our refusal, costs it its connection", async () => {
+  test("by the caller after our refusal costs the caller its connection", async () => {
     const host = await hostLinks(
       newTransport(),
       ({ link }) => link.refuse("not \ud800 you"),
@@ -302,7 +302,7 @@ describe("a side that is left open", () => {
     await caller.waitForClose();
   });
 
-  test("by the one who took it, after our close, does not keep us", async () => {
+  test("by the accepting side after our close does not keep our connection open", async () => {
     const server = await TestHttp2Server.start((stream) => {
       stream.resume();
       respondTo(stream);
@@ -326,11 +326,11 @@ test("each link has a TCP connection of its own", async () => {
   expect(server.connections).toBe(3);
 });
 
-test("portProbes take no place that another could have", async () => {
+test("port probes do not use up inbound connection slots", async () => {
   const host = await hostLinks(newTransport({ maxInboundConnections: 2 }));
   const caller = newTransport();
   for (let count = 0; count < 50; count += 1) {
-    // One alone may not port probe so often.
+    // A single transport may not probe a port this often.
     expect(await portProbeBy(newTransport(), host.address)).toBe("accepted");
   }
   await eventually(async () => {

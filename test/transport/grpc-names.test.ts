@@ -1,5 +1,5 @@
 // Peers that are advertised under a DNS name: all its addresses are tried, and the name is looked up
-// anew when none of them answered.
+// again when none of them answered.
 
 import { networkInterfaces } from "node:os";
 import { beforeEach, expect, test } from "vitest";
@@ -23,7 +23,7 @@ function newTransport(): GrpcTransport {
   return closedAtEnd(new GrpcTransport(DEFAULT_LIMITS, {}, names.resolver));
 }
 
-test("a name stands for its address, and is looked up once for many calls", async () => {
+test("a name is looked up once for many calls", async () => {
   const port = portOf(await listenWith(newTransport(), echo));
   const caller = newTransport();
   const request = { address: `peer.test:${port}`, messages: [message("hello")] };
@@ -42,7 +42,7 @@ async function listenSecond(): Promise<number> {
   return portOf(await listenWith(newTransport(), echo, { address }));
 }
 
-test("an address of a name that refuses is passed over for one that answers", async () => {
+test("an address of a name that refuses is skipped for one that answers", async () => {
   const port = await listenSecond();
   const call = callBy(newTransport(), {
     address: `peer.test:${port}`,
@@ -52,7 +52,7 @@ test("an address of a name that refuses is passed over for one that answers", as
   expect(textsOf(await call)).toEqual(["hello"]);
 });
 
-test("an address of a name that says nothing is passed over for one that answers", async () => {
+test("an address of a name that stays silent is skipped for one that answers", async () => {
   const port = await listenSecond();
   const silent = await TestTcpServer.start((socket) => socket.resume(), { port });
   const caller = newTransport();
@@ -66,7 +66,7 @@ test("an address of a name that says nothing is passed over for one that answers
   });
 });
 
-test("a name whose addresses all refuse is CALL_UNREACHABLE, and is looked up anew", async () => {
+test("a name whose addresses all refuse is CALL_UNREACHABLE, and is looked up again", async () => {
   const server = await TestHttp2Server.start(answering(message("ok")));
   const address = `peer.test:${portOf(server.address)}`;
   const caller = newTransport();
@@ -81,7 +81,7 @@ test("a name whose addresses all refuse is CALL_UNREACHABLE, and is looked up an
   expect(textsOf(await call)).toEqual(["ok"]);
 });
 
-test("a name that is not found is CALL_UNREACHABLE, and is looked up anew", async () => {
+test("a name that is not found is CALL_UNREACHABLE, and is looked up again", async () => {
   const server = await TestHttp2Server.start(answering(message("ok")));
   const address = `peer.test:${portOf(server.address)}`;
   const caller = newTransport();
@@ -96,7 +96,7 @@ test("a name that is not found is CALL_UNREACHABLE, and is looked up anew", asyn
   expect(textsOf(await call)).toEqual(["ok"]);
 });
 
-test("a look-up that does not end is CALL_TIMEOUT; when it ends later, nobody is dialled", async () => {
+test("a look-up that does not end is CALL_TIMEOUT, and its late result causes no dial", async () => {
   const server = await TestHttp2Server.start(answering(message("ok")));
   const address = `peer.test:${portOf(server.address)}`;
   const caller = newTransport();
@@ -132,14 +132,17 @@ test("an IP address is not looked up", async () => {
   expect(names.lookups).toEqual([]);
 });
 
-test.each(loopbackWithZone())("nor is one with a zone, such as %s", async (host) => {
-  const port = portOf(await listenWith(newTransport(), echo, { address: "[::1]:0" }));
-  const request = { address: `[${host}]:${port}`, messages: [message("hello")] };
-  expect(textsOf(await callBy(newTransport(), request))).toEqual(["hello"]);
-  expect(names.lookups).toEqual([]);
-});
+test.each(loopbackWithZone())(
+  "an IP address with a zone, such as %s, is not looked up",
+  async (host) => {
+    const port = portOf(await listenWith(newTransport(), echo, { address: "[::1]:0" }));
+    const request = { address: `[${host}]:${port}`, messages: [message("hello")] };
+    expect(textsOf(await callBy(newTransport(), request))).toEqual(["hello"]);
+    expect(names.lookups).toEqual([]);
+  },
+);
 
-/** The IPv6 address of loopback on the interface that has it, where there is one. */
+/** The IPv6 loopback address with the zone of its interface, if there is one. */
 function loopbackWithZone(): string[] {
   const interfaces = Object.entries(networkInterfaces());
   return interfaces

@@ -1,4 +1,4 @@
-// The bounded pool of connections: who is let go of for whom, and who waits.
+// The bounded pool of connections: which connection is evicted, and which calls wait.
 
 import type { ServerHttp2Stream } from "node:http2";
 import { expect, test } from "vitest";
@@ -51,7 +51,7 @@ async function expectAnswer(caller: GrpcTransport, address: string): Promise<voi
   expect(textsOf(await callBy(caller, { address }))).toEqual(["ok"]);
 }
 
-test("the connection unused for longest makes room, and only that one", async () => {
+test("only the least recently used connection is evicted", async () => {
   const servers = await startServers(4, startServer);
   const [a, b, c, d] = servers as [TestHttp2Server, ...TestHttp2Server[]] & TestHttp2Server[];
   if (!b || !c || !d) expect.fail();
@@ -82,7 +82,7 @@ test("a busy connection is not closed, however long ago it was last used", async
   expect(busy.server.connections).toBe(1);
 });
 
-test("with all connections busy a call waits for one, in the order of asking", async () => {
+test("calls wait in order while all connections are busy", async () => {
   const servers = await startServers(6, startPatientServer);
   const caller = newCaller(2);
   const ends: string[] = [];
@@ -101,7 +101,7 @@ test("with all connections busy a call waits for one, in the order of asking", a
   expect(ends).toEqual(servers.map(({ address }) => `answered ${address}`));
 });
 
-test("a thousand calls to forty addresses by five connections are all answered", async () => {
+test("a thousand calls to forty addresses over five connections are all answered", async () => {
   const servers = await startServers(40, startServer);
   const caller = newCaller(5);
   const outcomes: Promise<CallOutcome>[] = [];
@@ -123,7 +123,7 @@ test("a thousand calls to forty addresses by five connections are all answered",
   expect(most).toBe(5);
 });
 
-test("a call that has waited in vain is CALL_TIMEOUT, and is not made later", async () => {
+test("a call that gets no connection in time is CALL_TIMEOUT, and is not made later", async () => {
   const [busy, other] = await startServers(2, startPatientServer);
   if (!busy || !other) expect.fail();
   const caller = newCaller(1);
@@ -136,7 +136,7 @@ test("a call that has waited in vain is CALL_TIMEOUT, and is not made later", as
   await eventually(() => expect(busy.waiting).toHaveLength(1));
   busy.answerAll();
   expect(textsOf(await slow)).toEqual(["ok"]);
-  // A call that is made now comes after what would have been left of the other.
+  // This call would come after the timed-out one, if that were still queued.
   const next = callBy(caller, { address: busy.address });
   await eventually(() => expect(busy.waiting).toHaveLength(1));
   busy.answerAll();
@@ -144,7 +144,7 @@ test("a call that has waited in vain is CALL_TIMEOUT, and is not made later", as
   expect(other.server.connections).toBe(0);
 });
 
-test("one that waits does not hold up those behind it whose connection is there", async () => {
+test("a waiting call does not block later calls whose connection is open", async () => {
   const [first, second, third, fourth] = await startServers(4, startPatientServer);
   if (!first || !second || !third || !fourth) expect.fail();
   const caller = newCaller(2);
@@ -153,7 +153,7 @@ test("one that waits does not hold up those behind it whose connection is there"
   );
   await eventually(() => expect([first, second].map(waitingAt)).toEqual([1, 1]));
   first.answerAll();
-  // Now the third is called, the fourth has to wait on, and the third is called once more.
+  // The third server gets both of its calls, while the call to the fourth keeps waiting.
   await eventually(() => expect([second, third, fourth].map(waitingAt)).toEqual([1, 2, 0]));
   second.answerAll();
   await eventually(() => expect([third, fourth].map(waitingAt)).toEqual([2, 1]));
@@ -162,7 +162,7 @@ test("one that waits does not hold up those behind it whose connection is there"
   expect((await Promise.all(calls)).map(textsOf)).toEqual(new Array<string[]>(5).fill(["ok"]));
 });
 
-test("connections that are given up count until their last call has ended", async () => {
+test("an abandoned connection counts until its last call has ended", async () => {
   const [slow, other] = await startServers(2, startPatientServer);
   if (!slow || !other) expect.fail();
   const caller = newCaller(2);
@@ -170,7 +170,7 @@ test("connections that are given up count until their last call has ended", asyn
   expect(errorOf(await callBy(caller, { address: slow.address, timeoutMs: 200 })).code).toBe(
     "CALL_TIMEOUT",
   );
-  // The connection of `kept` is not used again: a new one is made, and then both are there.
+  // The connection of `kept` is not reused, so a second one is opened.
   const renewed = callBy(caller, { address: slow.address });
   await eventually(() => expect(slow.server.sessions.size).toBe(2));
   expect(caller.connectionCount).toBe(2);
@@ -183,7 +183,7 @@ test("connections that are given up count until their last call has ended", asyn
   await eventually(() => expect(slow.server.sessions.size).toBe(1));
 });
 
-test("closing ends those that wait, and opens no connection for them", async () => {
+test("closing ends the waiting calls, and opens no connection for them", async () => {
   const servers = await startServers(4, startPatientServer);
   const caller = newCaller(1);
   const calls = servers.map(({ address }) => callBy(caller, { address }));

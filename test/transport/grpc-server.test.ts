@@ -1,5 +1,5 @@
 // The listening side on gRPC against callers that misbehave: each is answered or cut off in bounded
-// time, and the others never notice.
+// time, and other callers are not affected.
 
 import { connect } from "node:net";
 import { gzipSync } from "node:zlib";
@@ -31,7 +31,7 @@ function newTransport(limits: Partial<TransportLimits> = {}): GrpcTransport {
   return closedAtEnd(new GrpcTransport({ ...DEFAULT_LIMITS, ...limits }));
 }
 
-/** A server with short patience. */
+/** A server with short timeouts. */
 async function startServer(
   handler: CallHandler,
   options: Partial<ListenOptions & TransportLimits> = {},
@@ -40,20 +40,20 @@ async function startServer(
   return listenWith(newTransport(options), handler, { ...patience, ...options });
 }
 
-/** The server answers another caller as ever. */
+/** Checks that the server still answers another caller. */
 async function expectServing(address: string): Promise<void> {
   const outcome = await callBy(newTransport(), { address, messages: [message("are you there?")] });
   expect(textsOf(outcome)).toEqual(["are you there?"]);
 }
 
-/** As a process that was stopped, or an application that calculates. */
+/** Blocks the thread, like a stopped process or a busy application. */
 function standStill(durationMs: number): void {
   const endMs = performance.now() + durationMs;
   while (performance.now() < endMs);
 }
 
 describe("a caller that does not finish", () => {
-  test("and says nothing is answered with OK all the same", async () => {
+  test("and sends nothing is still answered with OK", async () => {
     const calls: IncomingCall[] = [];
     const address = await startServer((call, respond) => {
       calls.push(call);
@@ -71,12 +71,12 @@ describe("a caller that does not finish", () => {
     expect(call.bytesReceived).toBe(framed(message("one")).length + framed(message("two")).length);
   });
 
-  test("while this process stands still is given the time anew, once", async () => {
-    // An original that is answered before it has sent all takes that for an error.
+  test("while this process stalls gets its timeout restarted once", async () => {
+    // A legacy peer treats an answer that arrives before it has sent everything as an error.
     const address = await startServer(echo, { receiveTimeoutMs: 300 });
     const caller = new Http2Caller(address);
     const call = caller.begin().read().send("one");
-    // By its answer the call before it has begun here too.
+    // Once this call is answered, the server has begun the earlier call too.
     expect(await caller.begin({ ":path": UNARY }).read().end().status()).toBe("0 OK");
     standStill(800);
     call.send("two").end();
@@ -84,7 +84,7 @@ describe("a caller that does not finish", () => {
     expect(call.bytesReceived).toBe(framed(message("one")).length + framed(message("two")).length);
   });
 
-  test("even after its answer loses its connection, with its stream", async () => {
+  test("even after its answer loses its stream and its connection", async () => {
     const address = await startServer(echo);
     const caller = new Http2Caller(address);
     const call = caller.begin().read();
@@ -94,7 +94,7 @@ describe("a caller that does not finish", () => {
     await expectServing(address);
   });
 
-  test("even after its answer, and goes on sending, loses its connection too", async () => {
+  test("even after its answer, and keeps sending, loses its connection too", async () => {
     const address = await startServer(echo);
     const caller = new Http2Caller(address);
     const call = caller.begin().read();
@@ -127,7 +127,7 @@ describe("a caller that does not finish", () => {
     await caller.waitForClose();
   });
 
-  test("because it is gone does no harm, nor does the answer to it", async () => {
+  test("because it disconnected does no harm, and neither does a late answer to it", async () => {
     const responds: (() => void)[] = [];
     const address = await startServer(
       (call, respond) => {
@@ -149,7 +149,7 @@ describe("a caller that does not finish", () => {
     await expectServing(address);
   });
 
-  test("but finishes like any other keeps its connection", async () => {
+  test("differs from one that finishes, which keeps its connection", async () => {
     const address = await startServer(echo);
     const caller = new Http2Caller(address);
     for (const text of ["first", "second", "third"]) {
@@ -163,7 +163,7 @@ describe("a caller that does not read", () => {
   /** 32 MiB: far more than fits on the way. */
   const ANSWER = new Array<Uint8Array>(512).fill(new Uint8Array(65_536));
 
-  /** Answers a call without messages with a lot. */
+  /** Answers a call without messages with the large answer, and echoes any other. */
   const muchOrEcho: CallHandler = (call, respond) => {
     respond(call.messages.length === 0 ? ANSWER : call.messages);
   };
@@ -180,7 +180,7 @@ describe("a caller that does not read", () => {
   });
 
   test("from its socket at all is cut off too", async () => {
-    // While it is connected, no other can be.
+    // While this caller is connected, no other can connect.
     const address = await startServer(muchOrEcho, { maxInboundConnections: 1 });
     const caller = await RawCaller.start(address);
     caller.openWindows();
@@ -193,7 +193,7 @@ describe("a caller that does not read", () => {
     await caller.waitForClose();
   });
 
-  test("fast, but in time, gets it all", async () => {
+  test("fast, but reads in time, gets the whole answer", async () => {
     const address = await startServer(muchOrEcho, { sendTimeoutMs: 20_000 });
     const call = new Http2Caller(address).begin().end();
     call.stream.on("readable", () => {
@@ -208,7 +208,7 @@ describe("a caller that does not read", () => {
   });
 });
 
-describe("a caller that speaks no gRPC", () => {
+describe("a caller that does not speak gRPC", () => {
   const NONSENSE = {
     "an HTTP/1.1 request": "GET / HTTP/1.1\r\nHost: peer\r\n\r\n",
     "random bytes": Buffer.from(Array.from({ length: 4_096 }, (_, index) => (index * 197) % 256)),
@@ -216,7 +216,7 @@ describe("a caller that speaks no gRPC", () => {
     "HTTP/2 that turns into nonsense": `PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n${"nonsense".repeat(64)}`,
   };
 
-  test.each(Object.entries(NONSENSE))("but %s is let go of", async (_, bytes) => {
+  test.each(Object.entries(NONSENSE))("but sends %s is disconnected", async (_, bytes) => {
     const address = await startServer(echo);
     const caller = await RawCaller.connect(address);
     caller.socket.write(bytes);
@@ -229,14 +229,14 @@ describe("a caller that speaks no gRPC", () => {
     ["a method that is not served", { ":path": "/no/such" }, "12 The server does not implement"],
     ["a deadline that is none", { "grpc-timeout": "soon" }, '13 Invalid grpc-timeout value "soon"'],
     ["a deadline that has passed", { "grpc-timeout": "0m" }, "4 Deadline exceeded"],
-  ])("but sends %s is told so", async (_, headers, status) => {
+  ])("but sends %s gets an error", async (_, headers, status) => {
     const address = await startServer(echo);
     const call = new Http2Caller(address).begin(headers).read();
     expect(await call.status()).toContain(status);
     await expectServing(address);
   });
 
-  test("and opens and resets calls without end is outlived", async () => {
+  test("and opens and resets calls endlessly does not stop the server", async () => {
     const address = await startServer(echo);
     const caller = await RawCaller.start(address);
     const cancel = Buffer.from([0, 0, 0, 8]);
@@ -264,7 +264,7 @@ describe("idle connections", () => {
         return caller;
       },
     ],
-  ])("one that %s is let go of, though it keeps its side open", async (_, open) => {
+  ])("one that %s is closed, even if it keeps its side open", async (_, open) => {
     useFakeTimers();
     const address = await startServer(echo);
     const caller = await open(address);
@@ -275,7 +275,7 @@ describe("idle connections", () => {
     expect(other).toMatchObject({ hasGoaway: false, isClosed: false });
   });
 
-  test("one that has made calls is let go of after an hour without one", async () => {
+  test("one that has made calls is closed after an hour without a call", async () => {
     useFakeTimers();
     const address = await startServer(echo, { sendTimeoutMs: 30_000 });
     const [idle, other] = [new Http2Caller(address), new Http2Caller(address)];
@@ -291,7 +291,7 @@ describe("idle connections", () => {
     expect(other).toMatchObject({ hasGoaway: false, isClosed: false });
   });
 
-  test("one with a call under way is not idle, and gets no keepalive pings", async () => {
+  test("one with a pending call is not idle, and gets no keepalive pings", async () => {
     useFakeTimers();
     const responds: (() => void)[] = [];
     const address = await startServer((_, respond) => responds.push(() => respond([])));
@@ -306,7 +306,7 @@ describe("idle connections", () => {
 });
 
 describe("limits on callers", () => {
-  test("a connection more than maxInboundConnections is closed while there are calls on all others", async () => {
+  test("a connection beyond maxInboundConnections is closed if all others have calls", async () => {
     const answers: (() => void)[] = [];
     const address = await startServer((_, respond) => answers.push(() => respond([])), {
       maxInboundConnections: 2,
@@ -333,7 +333,7 @@ describe("limits on callers", () => {
     await expectServing(address);
   });
 
-  test("a call more than maxCallsPerConnection is refused, and harms no other", async () => {
+  test("a call beyond maxCallsPerConnection is refused, and harms no other", async () => {
     const responds: (() => void)[] = [];
     const address = await startServer((_, respond) => responds.push(() => respond([])), {
       maxCallsPerConnection: 2,
@@ -352,7 +352,7 @@ describe("limits on callers", () => {
     });
   });
 
-  test("as many calls at once as maxCallsPerSecond are answered, and one more cuts them off", async () => {
+  test("a burst of maxCallsPerSecond calls is answered, and one more closes the connection", async () => {
     const cut: string[] = [];
     const options = { maxCallsPerSecond: 3, onTooFast: (from: string) => cut.push(from) };
     const address = await startServer(echo, options);
@@ -399,7 +399,7 @@ describe("limits on callers", () => {
     await expectServing(address);
   });
 
-  test("calls of ours that are more than maxCallsPerConnection wait for each other", async () => {
+  test("our own calls beyond maxCallsPerConnection wait for each other", async () => {
     const address = await startServer(echo, { maxCallsPerConnection: 2 });
     const caller = newTransport();
     const texts = Array.from({ length: 20 }, (_, index) => `call ${index}`);
@@ -450,7 +450,7 @@ describe("limits on callers", () => {
   });
 });
 
-test("a unary client of gRPC is answered like any other", async () => {
+test("a unary gRPC client is answered like any other", async () => {
   const address = await startServer((_, respond) => respond([message("pong")]));
   const client = new Client(address, credentials.createInsecure());
   onTestFinished(() => client.close());
@@ -464,7 +464,7 @@ test("a unary client of gRPC is answered like any other", async () => {
   expect(answer).toBe("pong");
 });
 
-describe("listening where it is not possible", () => {
+describe("listening", () => {
   test("at an address of another machine is LISTEN_FAILED", async () => {
     await expect(startServer(echo, { address: "192.0.2.1:0" })).rejects.toMatchObject({
       code: "LISTEN_FAILED",
@@ -481,7 +481,7 @@ describe("listening where it is not possible", () => {
     await expectServing(await listenWith(transport, echo));
   });
 
-  test("and the close comes before the host is found is STOPPED", async () => {
+  test("is STOPPED if the transport closes before the host is resolved", async () => {
     const transport = newTransport();
     const listening = listenWith(transport, echo, { address: "localhost:0" });
     const expectation = expect(listening).rejects.toMatchObject({ code: "STOPPED" });

@@ -20,7 +20,7 @@ import { RawCaller } from "./raw-caller.js";
 const SCRIPT = fileURLToPath(new URL("leaving-nothing.ts", import.meta.url));
 const ROOT = fileURLToPath(new URL("../..", import.meta.url));
 
-/** Runs the script to its own end. */
+/** Runs the script until it exits by itself. */
 async function run(task: Task, onListening: (address: string) => Promise<void>): Promise<Report> {
   await using child = fork<Report>(SCRIPT, [], {
     cwd: ROOT,
@@ -38,7 +38,7 @@ async function run(task: Task, onListening: (address: string) => Promise<void>):
   return reports.at(-1) ?? expect.fail("no report");
 }
 
-test("a gRPC transport that is closed leaves nothing", async () => {
+test("a closed gRPC transport leaves nothing behind", async () => {
   const address = await listenWith(closedAtEnd(new GrpcTransport(DEFAULT_LIMITS)), echo);
   const mute = await listenWith(closedAtEnd(new GrpcTransport(DEFAULT_LIMITS)), neverRespond);
   const silent = await startSilentHost();
@@ -59,7 +59,7 @@ test("a gRPC transport that is closed leaves nothing", async () => {
   });
 }, 60_000);
 
-test("a gRPC transport over TLS that is closed leaves nothing", async () => {
+test("a closed gRPC transport over TLS leaves nothing behind", async () => {
   const material = await (await TestAuthority.make()).issue();
   const secure = () => {
     return closedAtEnd(new GrpcTransport(DEFAULT_LIMITS, { tls: new TransportTls(material) }));
@@ -86,7 +86,7 @@ test("a gRPC transport over TLS that is closed leaves nothing", async () => {
   });
 }, 120_000);
 
-test("a transport in memory that is closed leaves nothing", async () => {
+test("a closed in-memory transport leaves nothing behind", async () => {
   const addresses = ["127.0.0.1:1", "127.0.0.1:2"];
   const report = await run({ kind: "memory", addresses }, async () => {});
   expect(report).toEqual({

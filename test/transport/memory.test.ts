@@ -36,7 +36,7 @@ test("a host that has vanished answers again once it is back", async () => {
   expect(textsOf(outcome)).toEqual(["back"]);
 });
 
-test("a host that vanishes before it has answered never does", async () => {
+test("a host that vanishes during a call never answers it", async () => {
   const network = new MemoryNetwork();
   const listener = closedAtEnd(new MemoryTransport(network));
   const address = await listenWith(listener, (call, respond) => {

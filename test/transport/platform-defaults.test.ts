@@ -1,5 +1,5 @@
-// What Node, HTTP/2 and the system do by default, where that is less than a peer's own time-outs and
-// bounds need.
+// Defaults of Node, HTTP/2 and the system that are overridden, because they are too low for a peer's own timeouts and
+// bounds.
 
 import type { ServerHttp2Session } from "node:http2";
 import { Server, Socket } from "node:net";
@@ -23,11 +23,11 @@ function newTransport(): GrpcTransport {
   return closedAtEnd(new GrpcTransport(DEFAULT_LIMITS));
 }
 
-/** What the other side of that session may send. */
+/** The flow-control windows that the other side of the session has granted. */
 function windowsOf(session: Pick<ServerHttp2Session, "remoteSettings" | "state">) {
   return {
     stream: session.remoteSettings.initialWindowSize,
-    // But for what has just come, and was not acknowledged.
+    // Rounded up, to ignore bytes that were just sent and not yet acknowledged.
     connection: Math.ceil((session.state.remoteWindowSize ?? 0) / 1_024) * 1_024,
   };
 }
@@ -40,7 +40,7 @@ describe("windows", () => {
     await eventually(() => expect(windowsOf(session)).toEqual(wide));
   });
 
-  test("so may whoever is linked to, and whoever is called", async () => {
+  test("a server may send as much ahead, on links and on calls", async () => {
     const linked = await TestHttp2Server.start(() => {});
     const called = await TestHttp2Server.start(answering(message("ok")));
     TestLink.open(newTransport(), { address: linked.address });
@@ -51,26 +51,26 @@ describe("windows", () => {
   });
 });
 
-test("as many connections may wait to be taken as may be open", async () => {
+test("the listen backlog equals maxInboundConnections", async () => {
   const listen = vi.spyOn(Server.prototype, "listen");
   await listenWith(newTransport(), echo);
   const [options] = listen.mock.calls[0] ?? [];
   expect(options).toMatchObject({ backlog: DEFAULT_LIMITS.maxInboundConnections });
 });
 
-test("no frame waits for the acknowledgement of the one before it", async () => {
+test("Nagle's algorithm is off at both ends of a link", async () => {
   const delays = vi.spyOn(Socket.prototype, "setNoDelay");
   const host = await hostLinks(newTransport());
   const near = TestLink.open(newTransport(), { address: host.address });
   near.link.send(message("hello"));
   await host.first();
-  // One for each end; HTTP/2 says it once more.
+  // One socket for each end. HTTP/2 sets the option a second time.
   const sockets = new Set(delays.mock.contexts);
   expect(sockets.size).toBe(2);
   expect(delays.mock.calls.every(([noDelay]) => noDelay !== false)).toBe(true);
 });
 
-test("a connection of HTTP/1.1 to the admin port is kept as long as one of HTTP/2", async () => {
+test("an HTTP/1.1 connection to the admin port is kept as long as an HTTP/2 one", async () => {
   const { admin } = await startAgent({}, { limits: { idleTimeoutMs: 45_000 } });
   const { headers } = await fetch(`${admin.url}/v1/health`);
   expect(headers.get("keep-alive")).toBe("timeout=45");

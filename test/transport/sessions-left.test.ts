@@ -1,4 +1,4 @@
-// Connections that end in nonsense leave nothing in memory: Node keeps a session of HTTP/2 that is not let go of.
+// Connections that end in garbage leave nothing in memory. Node keeps an HTTP/2 session until it is destroyed.
 
 import { connect as connectHttp2 } from "node:http2";
 import { queryObjects } from "node:v8";
@@ -20,7 +20,7 @@ async function sessionCounter(address: string): Promise<() => number> {
   return () => queryObjects(Http2Session, { format: "count" });
 }
 
-test("callers that say nonsense and go leave no session in memory", async () => {
+test("callers that send garbage and disconnect leave no session in memory", async () => {
   const address = await listenWith(closedAtEnd(new GrpcTransport(DEFAULT_LIMITS)), echo);
   const count = await sessionCounter(address);
   const before = count();

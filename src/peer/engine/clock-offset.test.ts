@@ -1,4 +1,4 @@
-// The offset between the two clocks: steady while they run on, and anew once the wall clock was set.
+// The offset between the two clocks is steady while both run, and changes when the wall clock is set.
 
 import { expect, test } from "vitest";
 import { realEnvironment } from "../environment.js";
@@ -15,7 +15,7 @@ function newClocks(): { clocks: { wallMs: number; nowMs: number }; clock: ClockO
   return { clocks, clock: new ClockOffset(environment) };
 }
 
-test("small differences between two readings do not change it", () => {
+test("small differences between two readings do not change the offset", () => {
   const { clocks, clock } = newClocks();
   expect(clock.offsetMs).toBe(999_600);
   clocks.nowMs += 50.4;
@@ -23,7 +23,7 @@ test("small differences between two readings do not change it", () => {
   expect(clock.offsetMs).toBe(999_600);
 });
 
-test("a wall clock that was set does", () => {
+test("setting the wall clock changes the offset", () => {
   const { clocks, clock } = newClocks();
   clocks.wallMs -= 3_600_000;
   expect(clock.offsetMs).toBe(999_600 - 3_600_000);

@@ -57,7 +57,7 @@ function driverAt(nowMs: number, limits = DEFAULT_LIMITS): NativeDriver<Messages
   });
 }
 
-test("as many frames at once as maxFramesPerSecond are taken, and one more closes the link", () => {
+test("a burst of maxFramesPerSecond frames is accepted, and one more closes the link", () => {
   const driver = driverAt(200_000);
   let isClosed = false;
   const link: Link = {
@@ -76,12 +76,12 @@ test("as many frames at once as maxFramesPerSecond are taken, and one more close
   onFrame(empty);
   expect(isClosed).toBe(true);
   expect(driver.rejected["caller-too-fast"]).toBe(1);
-  // Whatever comes after that is passed over.
+  // Later frames are ignored.
   onFrame(empty);
   expect(driver.rejected["caller-too-fast"]).toBe(1);
 });
 
-test("as many bytes as maxUnsentBytes may wait on a link, and one more closes it", () => {
+test("up to maxUnsentBytes may wait on a link, and one more byte closes it", () => {
   const driver = driverAt(200_000);
   let unsentBytes = DEFAULT_LIMITS.maxUnsentBytes;
   let isClosed = false;
@@ -105,7 +105,7 @@ test("as many bytes as maxUnsentBytes may wait on a link, and one more closes it
   expect(driver.rejected["reader-too-slow"]).toBe(1);
 });
 
-test("a caller with most of the links makes room for another, and none for itself", () => {
+test("the caller with the most links loses one to make room for another caller", () => {
   const limits = { ...DEFAULT_LIMITS, maxLinks: 32 };
   const driver = driverAt(200_000, limits);
   const refused: string[] = [];
@@ -113,7 +113,7 @@ test("a caller with most of the links makes room for another, and none for itsel
     const refuse = (): void => void refused.push(caller);
     driver.service.onLink({ caller, unsentBytes: 0, send: NOTHING, close: NOTHING, refuse });
   };
-  // An eighth is for links of our own.
+  // An eighth is reserved for outbound links.
   for (let count = 0; count < 28; count += 1) open("greedy");
   expect(refused).toEqual([]);
   open("modest");

@@ -6,7 +6,7 @@ import { wholeRecord } from "../../core/membership/own-member.js";
 import type { Records } from "../../core/replication/exchange-frames.js";
 import { SendQueue } from "./send-queue.js";
 
-test("rumors go before lists, and each in its order", () => {
+test("rumors are sent before lists, and each kind stays in order", () => {
   const records = (seq: number): Records<MemberRecord> => ({
     type: "records",
     seq,
@@ -32,7 +32,7 @@ test("rumors go before lists, and each in its order", () => {
   expect([waiting.take(), waiting.length]).toEqual([undefined, 0]);
 });
 
-test("rumors count with their metadata, which may be outdated while they wait, and lists do not", () => {
+test("the queue counts the metadata of rumors, which may become outdated, but not that of lists", () => {
   const value = "x".repeat(60_000);
   const record = wholeRecord({
     ...nativeRecord("10.0.0.2:7946"),

@@ -1,7 +1,7 @@
 import { describe, expect, test, vi } from "vitest";
 import { LOST_AFTER_MS, WakeUpTimer } from "./wake-up-timer.js";
 
-/** A clock and timers that the test lets run, or not. */
+/** A clock and timers that the test controls. */
 class TestTimers {
   readonly set: { readonly atMs: number; readonly run: () => void }[] = [];
   nowMs = 1_000;
@@ -29,7 +29,7 @@ function makeWakeUp() {
 }
 
 describe("a wake-up", () => {
-  test("comes at the time that was set last, once", () => {
+  test("fires once, at the time that was set last", () => {
     const { timers, onWake, wakeUp } = makeWakeUp();
     wakeUp.set(1_500);
     wakeUp.set(1_200.5);
@@ -39,7 +39,7 @@ describe("a wake-up", () => {
     expect(onWake).toHaveBeenCalledTimes(1);
   });
 
-  test("does not come when none is set any more", () => {
+  test("does not fire after it is cleared or cancelled", () => {
     const { timers, wakeUp } = makeWakeUp();
     wakeUp.set(1_500);
     wakeUp.set(undefined);
@@ -49,7 +49,7 @@ describe("a wake-up", () => {
     expect(timers.times).toEqual([]);
   });
 
-  test("that is late by less than is taken for lost is waited for", () => {
+  test("that is late by less than LOST_AFTER_MS is not set again", () => {
     const { timers, wakeUp } = makeWakeUp();
     wakeUp.set(1_500);
     timers.nowMs = 1_500 + LOST_AFTER_MS - 1;
@@ -58,7 +58,7 @@ describe("a wake-up", () => {
     expect(timers.times).toEqual([1_500]);
   });
 
-  test("that is later is set a second time, beside the first, whichever of both comes", () => {
+  test("that is later than that gets a second timer, and fires once with either", () => {
     for (const comes of [0, 1]) {
       const { timers, onWake, wakeUp } = makeWakeUp();
       wakeUp.set(1_500);
@@ -72,7 +72,7 @@ describe("a wake-up", () => {
     }
   });
 
-  test("that is lost a second time is set once more, and surely where that can be", () => {
+  test("that is lost twice is set again through callSurely", () => {
     const { timers, onWake, wakeUp } = makeWakeUp();
     const surely = vi.fn((run: () => void) => timers.setTimer(run, 7));
     Object.assign(timers, { callSurely: surely });
@@ -91,7 +91,7 @@ describe("a wake-up", () => {
     expect(timers.times).toEqual([]);
   });
 
-  test("that was due long ago when it was set has as long as any other", () => {
+  test("that was already overdue when it was set is not taken for lost at once", () => {
     const { timers, wakeUp } = makeWakeUp();
     wakeUp.set(-10_000);
     wakeUp.check();

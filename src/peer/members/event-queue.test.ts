@@ -1,4 +1,4 @@
-// The queue of one reader of events, by itself: its order, its bound and its end.
+// The event queue of one reader: its order, its bound and its end.
 
 import fc from "fast-check";
 import { expect, test } from "vitest";
@@ -32,7 +32,7 @@ test("events come out in the order in which they went in", async () => {
   for (const index of [1, 2, 3]) expect(await queue.next()).toEqual(given(index));
 });
 
-test("reads that wait are served in their order", async () => {
+test("pending reads are served in order", async () => {
   const { queue } = newQueue();
   const reads = Promise.all([queue.next(), queue.next()]);
   queue.push(eventNo(1));
@@ -40,7 +40,7 @@ test("reads that wait are served in their order", async () => {
   expect(await reads).toEqual([given(1), given(2)]);
 });
 
-test("the oldest events make room, and the reader is told how many before the others", async () => {
+test("a full queue drops its oldest events, and reports their count before the remaining ones", async () => {
   const { queue } = newQueue(2);
   const counts = [1, 2, 3, 4, 5].map((index) => queue.push(eventNo(index)));
   expect(counts).toEqual([0, 0, 1, 1, 1]);
@@ -54,7 +54,7 @@ test("the oldest events make room, and the reader is told how many before the ot
   expect(await queue.next()).toEqual(given(7));
 });
 
-test("after close what waits can still be read, then comes the end, each time", async () => {
+test("after close, queued events can still be read, and every later read is done", async () => {
   const { queue, closed } = newQueue(1);
   queue.push(eventNo(1));
   queue.push(eventNo(2));
@@ -68,14 +68,14 @@ test("after close what waits can still be read, then comes the end, each time", 
   expect(await queue.next()).toEqual(END);
 });
 
-test("close ends all reads that wait", async () => {
+test("close ends all pending reads", async () => {
   const { queue } = newQueue();
   const reads = Promise.all([queue.next(), queue.next()]);
   queue.close();
   expect(await reads).toEqual([END, END]);
 });
 
-test("a reader that breaks off throws away what waits", async () => {
+test("breaking out of the loop discards the queued events", async () => {
   const { queue, closed } = newQueue();
   queue.push(eventNo(1));
   queue.push(eventNo(2));
@@ -87,7 +87,7 @@ test("a reader that breaks off throws away what waits", async () => {
   expect(await queue.next()).toEqual(END);
 });
 
-test("whatever is pushed and read, events come in order, none twice, and the lost are counted", async () => {
+test("for any pushes and reads, events arrive in order and once, and dropped ones are counted", async () => {
   const steps = fc.array(fc.constantFrom("push", "read"), { maxLength: 100 });
   await fc.assert(
     fc.asyncProperty(steps, fc.integer({ min: 1, max: 5 }), async (all, maxQueued) => {

@@ -27,7 +27,7 @@ function picked(where: string): string[] {
   );
 }
 
-describe("a text that picks members", () => {
+describe("a text filter", () => {
   test.each([
     ["", ["1", "2", "3"]],
     ["role=api", ["1"]],
@@ -74,11 +74,11 @@ describe("a text that picks members", () => {
     ["health=failing", "health is one of serving, not-serving"],
     ["a ! b", "cannot be read from here on at character 2"],
     ['name="x', "cannot be read from here on at character 6"],
-  ])("%s cannot be read", (where, message) => {
+  ])("%s is a syntax error", (where, message) => {
     expect(() => predicateOf(where)).toThrow(message);
   });
 
-  test("is read or refused, whatever it is, and never anything else", () => {
+  test("is either parsed or refused with a GossipError, for any input", () => {
     const words = fc.constantFrom(
       "role",
       "=",
@@ -108,7 +108,7 @@ describe("a text that picks members", () => {
     );
   });
 
-  test("says the same as the function that it was written from", () => {
+  test("selects the same members as its equivalent function", () => {
     interface Written {
       readonly text: string;
       readonly isPicked: (member: FilteredMember) => boolean;
@@ -146,7 +146,7 @@ describe("a text that picks members", () => {
   });
 });
 
-test("a function sees metadata, be there any or not", () => {
+test("a filter function always gets a metadata object, even for a member without metadata", () => {
   const bare = memberDetail({ address: "10.0.0.4:7946", info: { name: "bare" } });
   expect([API, bare].map(predicateOf(({ info }) => info.metadata["role"] !== "api"))).toEqual([
     false,

@@ -3,10 +3,10 @@ import type { Requests } from "../messages/requests.js";
 import { memberMap } from "./member-list.js";
 import { UpdateAcks } from "./update-acks.js";
 
-/** Each question has a signal of its own. */
+/** Each question has its own signal. */
 const asker = (from = "10.0.0.2:7946") => ({ from, signal: new AbortController().signal });
 
-test("one member has so many questions wait here, and others are answered beside them", async () => {
+test("pending questions are capped per member, without blocking other members", async () => {
   let ask: (version: Uint8Array, by: ReturnType<typeof asker>) => Promise<void> = () =>
     Promise.reject();
   const requests = {

@@ -26,7 +26,7 @@ const ENVIRONMENT: Environment = {
   setTimer: () => NOTHING,
 };
 
-test("no piece of a message is longer than what every link takes", () => {
+test("no piece of a message exceeds the frame size that every link accepts", () => {
   const { core } = new LoneMessagesCore();
   const limits = DEFAULT_LIMITS;
   const lengths: number[] = [];
@@ -47,7 +47,7 @@ test("no piece of a message is longer than what every link takes", () => {
   expect(Math.max(...lengths)).toBeLessThanOrEqual(FRAME_BYTES);
 });
 
-test("a reader with the lowest limit is given no more at once than may wait for it", () => {
+test("a burst stays below even the lowest maxUnsentBytes", () => {
   const { core } = new LoneMessagesCore();
   const limits = { ...DEFAULT_LIMITS, maxUnsentBytes: 65_536 };
   let unsentBytes = 0;
@@ -73,7 +73,7 @@ test("a reader with the lowest limit is given no more at once than may wait for 
   expect(unsentBytes).toBeLessThan(limits.maxUnsentBytes);
 });
 
-test("a member that asks for one answer a thousand times, and reads none, is let go before they fill the memory", () => {
+test("a member that requests one answer a thousand times and reads none is dropped before memory fills", () => {
   const { core } = new LoneMessagesCore();
   core.requests.addHandler("task", { concurrency: 1, maxWaiting: 1 });
   const codec = new MessageCodec(DEFAULT_LIMITS);

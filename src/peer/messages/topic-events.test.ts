@@ -2,7 +2,7 @@ import { expect, test } from "vitest";
 import { LoneMessagesCore, runOf } from "../../../test/support/lone-messages-core.js";
 import { openMessage } from "./topic-events.js";
 
-test("a message whose headers an older relay dropped says so, and one without headers does not", () => {
+test("headersLost is set only on a message whose headers an older relay dropped", () => {
   const lone = new LoneMessagesCore();
   lone.link();
   const reader = lone.subscribe("t", "retained");

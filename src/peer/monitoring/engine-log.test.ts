@@ -31,14 +31,17 @@ test.each<[string, (each: number) => MemberEvent]>([
       message: `at 10.0.0.${each}:1`,
     }),
   ],
-])("a hundred times %s, each for another reason, are a few lines", (_, eventOf) => {
-  const logger = new RecordingLogger();
-  const log = new EngineLog(new RepeatedLogLines(logger, () => 0), "10.0.0.1:7946", 0);
-  for (let each = 0; each < 100; each += 1) log.event(eventOf(each));
-  expect(logger.messages).toHaveLength(REPEATS_WRITTEN);
-});
+])(
+  "a member that is %s a hundred times, for different reasons, causes only a few lines",
+  (_, eventOf) => {
+    const logger = new RecordingLogger();
+    const log = new EngineLog(new RepeatedLogLines(logger, () => 0), "10.0.0.1:7946", 0);
+    for (let each = 0; each < 100; each += 1) log.event(eventOf(each));
+    expect(logger.messages).toHaveLength(REPEATS_WRITTEN);
+  },
+);
 
-test("a seed that comes and goes is a few lines too", () => {
+test("a flapping seed causes only a few lines", () => {
   const logger = new RecordingLogger();
   const log = new EngineLog(new RepeatedLogLines(logger, () => 0), "10.0.0.1:7946", 0);
   const seed = "10.0.0.2:7946";

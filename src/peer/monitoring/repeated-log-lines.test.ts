@@ -13,7 +13,7 @@ function started() {
   return { logger, clock, log: new RepeatedLogLines(logger, () => clock.nowMs) };
 }
 
-test("the first lines of one kind are written, and of the others it is told once, with the last of them", () => {
+test("the first lines of a kind are written, and the rest are summarised once with the last one's fields", () => {
   const { logger, clock, log } = started();
   for (let each = 1; each <= 217; each += 1) log.warn({ each }, "refused", "refusal");
   expect(logger.messages).toEqual(Array(REPEATS_WRITTEN).fill("refused"));
@@ -29,7 +29,7 @@ test("the first lines of one kind are written, and of the others it is told once
   });
 });
 
-test("what comes after the time is over is written again", () => {
+test("a line is written again after the window ends", () => {
   const { logger, clock, log } = started();
   for (let minute = 0; minute < 4; minute += 1) {
     log.info({}, "listed");
@@ -38,7 +38,7 @@ test("what comes after the time is over is written again", () => {
   expect(logger.messages).toEqual(Array(4).fill("listed"));
 });
 
-test("lines of different kinds and levels are counted apart", () => {
+test("lines of different kinds and levels are counted separately", () => {
   const { logger, log } = started();
   for (let each = 0; each < REPEATS_WRITTEN; each += 1) {
     log.info({}, "a");
@@ -48,7 +48,7 @@ test("lines of different kinds and levels are counted apart", () => {
   expect(logger.lines).toHaveLength(3 * REPEATS_WRITTEN);
 });
 
-test("what is left is told at the end", () => {
+test("pending repeats are reported once at the end", () => {
   const { logger, clock, log } = started();
   for (let each = 0; each < REPEATS_WRITTEN + 2; each += 1) log.error({}, "broken");
   clock.nowMs += 7_000;
@@ -57,7 +57,7 @@ test("what is left is told at the end", () => {
   expect(logger.messages.slice(REPEATS_WRITTEN)).toEqual(["… 2 more in 7 s: broken"]);
 });
 
-test("however many kinds there are, their lines are bounded, and rare types are seen among them", () => {
+test("the output is bounded for any number of kinds, and rare types still get through", () => {
   const { logger, clock, log } = started();
   const minutes = 5;
   for (let second = 0; second < 60 * minutes; second += 1) {
@@ -66,7 +66,7 @@ test("however many kinds there are, their lines are bounded, and rare types are 
     }
     clock.nowMs += 1_000;
   }
-  // The first few of each that is counted, and one for the repeats of each.
+  // The first few lines of each tracked kind, and one summary of its repeats.
   expect(logger.lines.length).toBeLessThan(minutes * MAX_REPEATING * (REPEATS_WRITTEN + 2));
   log.info({ type: "member-failed" }, "member 999 failed");
   expect(logger.messages.at(-1)).toBe("member 999 failed");

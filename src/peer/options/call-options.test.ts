@@ -9,11 +9,11 @@ test.each([
   ["filter", "there are where, signal, timeoutMs"],
   ["timeout", "is it timeoutMs?"],
   ["retains", "is it retain?"],
-])("%s is refused, with what there is", (name, advice) => {
+])("the unknown option %s is refused with a hint", (name, advice) => {
   expect(() => knownOptions({ [name]: 1 }, NAMES)).toThrow(`${name} is no option here: ${advice}`);
 });
 
-test("those that there are stay as they are", () => {
+test("known options are returned unchanged", () => {
   const options = { where: "role=api", timeoutMs: undefined };
   expect(knownOptions(options, NAMES)).toBe(options);
 });

@@ -1,4 +1,4 @@
-// The check of an info by itself: what is taken, copied and refused.
+// The validation of an info: what is accepted, copied and refused.
 
 import { describe, expect, test } from "vitest";
 import { DEFAULT_LIMITS, type Limits } from "../../core/base/limits.js";
@@ -20,7 +20,7 @@ function expectRefused(info: unknown, message: string, limits: Partial<Limits> =
   );
 }
 
-test("an info is copied, and only what belongs to it", () => {
+test("an info is copied without unknown fields", () => {
   expect(check({ name: "mine", password: "secret" })).toEqual({ name: "mine" });
   expect(check({ name: "mine", metadata: undefined })).toEqual({ name: "mine" });
 });
@@ -29,7 +29,7 @@ test.each([undefined, null, {}, { name: 5 }, { metadata: {} }])("%j has no name"
   expectRefused(info, "info.name");
 });
 
-test("a change of what is neither name nor metadata says where it belongs", () => {
+test("a change of an unknown field suggests putting it in the metadata", () => {
   const change = { zone: "a" } as InfoChange;
   expect(() => changedInfo({ name: "mine" }, change)).toThrow('{ metadata: { "zone": "..." } }');
 });
@@ -40,21 +40,21 @@ test("a name is measured in bytes of UTF-8", () => {
   expectRefused({ name: "é".repeat(3) }, "6 bytes", limits);
 });
 
-test("a name is no half of a surrogate pair", () => {
+test("a name with a lone surrogate is refused", () => {
   expectRefused({ name: HALF_A_PAIR }, "info.name");
 });
 
 describe("metadata", () => {
-  test("are text and bytes by their keys", () => {
+  test("maps keys to text or bytes", () => {
     const metadata = { role: "db", zone: "", "key with spaces": "é😀", id: Uint8Array.of(0, 255) };
     expect(check({ name: "", metadata })).toEqual({ name: "", metadata });
   });
 
-  test("may be none", () => {
+  test("may be empty", () => {
     expect(check({ name: "", metadata: {} })).toEqual({ name: "", metadata: {} });
   });
 
-  test("are copies, with their bytes", () => {
+  test("is copied, including its bytes", () => {
     const bytes = Uint8Array.of(1, 2, 3);
     const metadata: Record<string, string | Uint8Array> = { role: "db", bytes };
     const { metadata: copied } = check({ name: "", metadata });
@@ -64,33 +64,33 @@ describe("metadata", () => {
     expect(copied).toEqual({ role: "db", bytes: Uint8Array.of(1, 2, 3) });
   });
 
-  test("hold the bytes of a buffer that is a part of a larger one", () => {
+  test("copies only the viewed part of a larger buffer", () => {
     const part = Buffer.from("0123456789").subarray(2, 5);
     const { metadata } = check({ name: "", metadata: { part } });
     expect(metadata?.["part"]).toEqual(Uint8Array.from(Buffer.from("234")));
   });
 
-  test.each([null, 5, "text", ["a"]])("are no %j", (metadata) => {
+  test.each([null, 5, "text", ["a"]])("cannot be %j", (metadata) => {
     expectRefused({ name: "", metadata }, "info.metadata must be an object");
   });
 
-  test.each([5, null, undefined, true, {}, [1]])("have no value %j", (value) => {
+  test.each([5, null, undefined, true, {}, [1]])("cannot have the value %j", (value) => {
     expectRefused({ name: "", metadata: { key: value } }, "info.metadata.key");
   });
 
-  test("have no half of a surrogate pair", () => {
+  test("cannot contain a lone surrogate", () => {
     expectRefused({ name: "", metadata: { key: HALF_A_PAIR } }, "info.metadata.key");
     expectRefused({ name: "", metadata: { [HALF_A_PAIR]: "" } }, "keys are well-formed");
   });
 
-  test("have keys of 1 byte or more, and no more than the limit", () => {
+  test("has keys from 1 byte up to the limit", () => {
     const limits = { maxMetadataKeyBytes: 4 };
     expect(check({ name: "", metadata: { éé: "" } }, limits).metadata).toEqual({ éé: "" });
     expectRefused({ name: "", metadata: { ééé: "" } }, "1 to 4 bytes", limits);
     expectRefused({ name: "", metadata: { "": "" } }, "1 to 4 bytes", limits);
   });
 
-  test("have no more keys than the limit", () => {
+  test("has no more keys than the limit", () => {
     const limits = { maxMetadataKeys: 2 };
     expect(check({ name: "", metadata: { a: "", b: "" } }, limits).metadata).toEqual({
       a: "",
@@ -99,7 +99,7 @@ describe("metadata", () => {
     expectRefused({ name: "", metadata: { a: "", b: "", c: "" } }, "3 keys", limits);
   });
 
-  test("have no more bytes than the limit, keys and values together", () => {
+  test("has no more bytes than the limit, keys and values together", () => {
     const limits = { maxMetadataBytes: 10 };
     const metadata = { ab: "éé", cd: Uint8Array.of(1, 2) };
     expect(check({ name: "", metadata }, limits).metadata).toEqual(metadata);

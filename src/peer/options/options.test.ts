@@ -1,4 +1,4 @@
-// The options by themselves: their defaults, and how what is given is combined. What is refused is
+// The defaults of the options, and how given values are combined with them. Invalid options are
 // tested through Peer.start, in test/scenarios/options.test.ts.
 
 import { describe, expect, test } from "vitest";
@@ -32,7 +32,7 @@ test("only the address has to be given", () => {
   });
 });
 
-test("what is given takes the place of its default, and nothing else changes", () => {
+test("a given option replaces its default, and nothing else changes", () => {
   const options: PeerOptions = {
     address: ADDRESS,
     pingPeriodMs: 100,
@@ -95,13 +95,13 @@ test.each([
   },
 );
 
-test("what is given wins over the profile", () => {
+test("a given option overrides the profile", () => {
   const given = { pingPeriodMs: 300, probeTimeoutMs: 40 };
   const options = resolveOptions({ address: ADDRESS, profile: "wan", ...given });
   expect(options).toMatchObject({ timing: { pingPeriodMs: 300 }, probeTimeoutMs: 40 });
 });
 
-test("the name of a cluster may be of 256 bytes", () => {
+test("a cluster name may have up to 256 bytes", () => {
   const cluster = "é".repeat(128);
   expect(resolveOptions({ address: ADDRESS, cluster }).cluster).toBe(cluster);
   expect(() => resolveOptions({ address: ADDRESS, cluster: `${cluster}n` })).toThrow(
@@ -112,7 +112,7 @@ test("the name of a cluster may be of 256 bytes", () => {
   );
 });
 
-test("the least maxConnections is what the calls of a peer may need at once", () => {
+test("maxConnections must cover all calls that a peer may make at once", () => {
   const limits = { maxExchanges: 2, maxDials: 3 };
   const withConnections = (maxConnections: number) => {
     return resolveOptions({ address: ADDRESS, limits: { ...limits, maxConnections } });
@@ -121,7 +121,7 @@ test("the least maxConnections is what the calls of a peer may need at once", ()
   expect(() => withConnections(7)).toThrow(expect.objectContaining({ code: "INVALID_OPTION" }));
 });
 
-test("a logger may have its methods from a class", () => {
+test("a logger may inherit its methods from a class", () => {
   class Base {
     debug(): void {}
     info(): void {}
@@ -161,7 +161,7 @@ describe("the advertised address", () => {
   });
 
   test.each(["0.0.0.0", "[::]", "[::0]", "[0::]", "[0:0:0:0:0:0:0:0]"])(
-    "is left to be found for %s, and cannot be that address",
+    "is detected later when listening on %s, and cannot be that wildcard",
     (host) => {
       const address = `${host}:7946`;
       expect(resolveOptions({ address }).advertiseAddress).toBeUndefined();

@@ -11,6 +11,6 @@ test.each<[object, string]>([
     "limits.maxMember is no option of a peer: is it maxMembers?",
   ],
   [{ address, zebra: 1 }, unknown],
-])("of %j the option that is meant is named", (options, advice) => {
+])("the error for %j suggests the intended option", (options, advice) => {
   expect(() => resolveOptions(options as { address: string })).toThrow(advice);
 });

@@ -22,7 +22,7 @@ function followed(expiresAtMs: number) {
   return { end, onEnd };
 }
 
-test("the end is told once, and when it comes", () => {
+test("an expiry is reported once, when it happens", () => {
   const { onEnd } = followed(START_MS + 60 * 24 * HOUR_MS);
   vi.advanceTimersByTime(60 * 24 * HOUR_MS - 1);
   expect(onEnd).not.toHaveBeenCalled();
@@ -32,7 +32,7 @@ test("the end is told once, and when it comes", () => {
   expect(onEnd).toHaveBeenCalledTimes(1);
 });
 
-test("of a certificate that was replaced, or of one that is looked after no longer, no end is told", () => {
+test("no expiry is reported for a replaced certificate, or after close", () => {
   const { end, onEnd } = followed(START_MS + HOUR_MS);
   end.follow(START_MS + 3 * HOUR_MS);
   vi.advanceTimersByTime(2 * HOUR_MS);
@@ -42,13 +42,13 @@ test("of a certificate that was replaced, or of one that is looked after no long
   expect(onEnd).not.toHaveBeenCalled();
 });
 
-test("an end that has come before is not told", () => {
+test("an expiry in the past is not reported", () => {
   const { onEnd } = followed(START_MS - 1);
   vi.advanceTimersByTime(HOUR_MS);
   expect(onEnd).not.toHaveBeenCalled();
 });
 
-test("what is wrong is said from the end on", () => {
+test("the expiry message appears from the moment of expiry", () => {
   expect(endedText(START_MS, START_MS - 1)).toBeUndefined();
   expect(endedText(START_MS, START_MS)).toMatch(/expired \(2030-01-01T00:00:00.000Z\).*renew/);
 });

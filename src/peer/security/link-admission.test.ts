@@ -1,4 +1,4 @@
-// Which peers may link, by what is known of them.
+// Which peers may link, given what is known about them.
 
 import { expect, test } from "vitest";
 import { LinkAdmission } from "./link-admission.js";
@@ -9,7 +9,7 @@ test.each([
   ["127.0.0.1:7946", "10.0.0.7"],
   ["localhost:7946", "10.0.0.7"],
   ["[::1]:7946", "2001:db8::7"],
-])("%s cannot be said by another machine, such as %s", (address, remoteIp) => {
+])("the address %s is refused from another machine, such as %s", (address, remoteIp) => {
   expect(admission.refusal({ remoteIp }, address)).toMatchObject({
     reason: "not-allowed",
     text: expect.stringContaining(
@@ -23,6 +23,6 @@ test.each([
   ["127.0.0.1:7946", undefined],
   ["10.0.0.7:7946", "10.0.0.7"],
   ["name:7946", "10.0.0.7"],
-])("%s can be said from %s", (address, remoteIp) => {
+])("the address %s is accepted from %s", (address, remoteIp) => {
   expect(admission.refusal({ remoteIp }, address)).toBeUndefined();
 });

@@ -9,7 +9,7 @@ import { readTls } from "./tls-files.js";
 const MAX_PEM_BYTES = 1_048_576;
 
 describe("a PEM file", () => {
-  test("is read when it has as many bytes as it may, and refused when it has one more", async () => {
+  test("is read up to the size limit, and refused one byte above it", async () => {
     const material = await (await TestAuthority.make()).issue();
     const ca = join(testFolder(), "ca.pem");
     writeFileSync(ca, material.ca.padEnd(MAX_PEM_BYTES, "\n"));
@@ -32,7 +32,7 @@ describe("a PEM file", () => {
     expect(await readTls(material)).toEqual(await readTls(clean));
   });
 
-  test("that never ends is refused, and not read", async () => {
+  test("that is an endless device is refused without being read", async () => {
     const material = await (await TestAuthority.make()).issue();
     const error = await errorOf(readTls({ ...material, key: "/dev/zero" }));
     expect(error.message).toMatch(/^tls\.key \/dev\/zero is a device, and no regular file/);

@@ -7,7 +7,7 @@ const KEY = Buffer.alloc(32, 7).toString("base64");
 const BOTH = { info: { metadata: { zone: "eu", role: "web" } } };
 const SEEDS = { seeds: ["a:7946", "b:7947"] };
 
-test("without variables it has the agent's address and name, and overrides nothing else", () => {
+test("without variables, only the agent's default address and name are set", () => {
   expect(optionsFromEnv({ GOSSIP_CLUSTER: " ", GOSSIP_ADMIN: "none" })).toStrictEqual({
     address: "127.0.0.1:7946",
     info: { name: hostname(), metadata: {} },
@@ -68,7 +68,7 @@ test.each([
   expect(read).toThrow(`GOSSIP_${name} `);
 });
 
-describe("a probable slip causes a warning", () => {
+describe("a probable mistake causes a warning", () => {
   test.each([
     [{ GOSSIP_METADATA: "zone=eu role=web" }, /all after zone= is one value/],
     [{ GOSSIP_METADATA: "zone=eu;role=web" }, /all after zone= is one value/],
@@ -91,6 +91,6 @@ test("a printed duration reads back exactly", () => {
   }
 });
 
-test("a key that is pasted into another variable is not repeated", () => {
+test("a key that is pasted into another variable is hidden in the error", () => {
   expect(() => optionsFromEnv({ GOSSIP_SEEDS: KEY })).toThrow(/GOSSIP_SEEDS.*\[hidden\]/);
 });

@@ -29,7 +29,7 @@ async function openDir(path: string): Promise<DataDir> {
 }
 
 describe("the snapshot", () => {
-  test("is not there at first, and then what was written last", async () => {
+  test("is absent at first, and then holds the last write", async () => {
     const dir = await openDir(join(testFolder(), "made", "as needed"));
     expect(await dir.read()).toEqual({ type: "none" });
     await dir.write("one");
@@ -37,7 +37,7 @@ describe("the snapshot", () => {
     expect(await dir.read()).toEqual({ type: "text", text: "two" });
   });
 
-  test("and its directory are for this user alone", async () => {
+  test("and its directory are accessible only to this user", async () => {
     const path = join(testFolder(), "data");
     const dir = await openDir(path);
     await dir.write("text");
@@ -45,7 +45,7 @@ describe("the snapshot", () => {
     expect(statSync(dir.file).mode & 0o777).toBe(0o600);
   });
 
-  test("is read up to a size, and not at all beyond it", async () => {
+  test("is read up to the size limit, and refused above it", async () => {
     const dir = await openDir(testFolder());
     await dir.write("x");
     truncateSync(dir.file, MAX_BYTES);
@@ -55,7 +55,7 @@ describe("the snapshot", () => {
   });
 });
 
-describe("what stands in the place of the snapshot and is no file", () => {
+describe("a snapshot path that is not a regular file", () => {
   const MAKERS: Readonly<Record<string, (path: string, other: string) => void>> = {
     "a symbolic link": (path, other) => symlinkSync(other, path),
     "a pipe": (path) => makePipe(path),
@@ -63,7 +63,7 @@ describe("what stands in the place of the snapshot and is no file", () => {
   };
 
   test.each(Object.entries(MAKERS))(
-    "is not read, not written, and kept aside as it is: %s",
+    "is neither read nor written, and is set aside unchanged: %s",
     async (kind, make) => {
       const folder = testFolder();
       const other = join(testFolder(), "other");
@@ -82,8 +82,8 @@ describe("what stands in the place of the snapshot and is no file", () => {
   );
 });
 
-describe("what is kept aside", () => {
-  test("is as much as is allowed, and then the oldest makes room", async () => {
+describe("snapshots that are set aside", () => {
+  test("are capped, and the oldest is deleted first", async () => {
     const folder = testFolder();
     const dir = await openDir(folder);
     for (let number = 1; number <= MAX_KEPT_ASIDE + 1; number += 1) {
@@ -101,7 +101,7 @@ describe("what is kept aside", () => {
 });
 
 describe("opening", () => {
-  test("clears away the temporary files of a crash, and nothing else", async () => {
+  test("removes the temporary files of a crash, and nothing else", async () => {
     const folder = testFolder();
     for (const name of ["snapshot.json.123", "snapshot.json.aside-1", "notes"]) {
       writeFileSync(join(folder, name), "");
@@ -110,7 +110,7 @@ describe("opening", () => {
     expect(readdirSync(folder).sort()).toEqual(["lock", "notes", "snapshot.json.aside-1"]);
   });
 
-  test("is refused to a second one until the first has closed", async () => {
+  test("is refused to a second owner until the first has closed", async () => {
     const folder = testFolder();
     const first = await openDir(folder);
     expect(await errorCodeOf(new DataDir(folder, MAX_BYTES).open())).toBe("DATA_DIR_IN_USE");
@@ -118,20 +118,20 @@ describe("opening", () => {
     await openDir(folder);
   });
 
-  test("is given to exactly one of many that ask at once", async () => {
+  test("succeeds for exactly one of many concurrent callers", async () => {
     const folder = testFolder();
     const opened = await Promise.allSettled(Array.from({ length: 8 }, () => openDir(folder)));
     expect(opened.filter(({ status }) => status === "fulfilled")).toHaveLength(1);
   });
 
-  test("takes over the socket of a process that is no more", async () => {
+  test("takes over the lock socket of a dead process", async () => {
     const folder = testFolder();
     await leaveSocket(join(folder, "lock"));
     await openDir(folder);
     expect(await errorCodeOf(new DataDir(folder, MAX_BYTES).open())).toBe("DATA_DIR_IN_USE");
   });
 
-  test("takes it over too where another was killed while it did", async () => {
+  test("takes over the lock even if another process was killed while taking it over", async () => {
     const folder = testFolder();
     await leaveSocket(join(folder, "lock"));
     await leaveSocket(join(folder, "lock.turn"));
@@ -139,7 +139,7 @@ describe("opening", () => {
     expect(readdirSync(folder)).toEqual(["lock"]);
   });
 
-  test("gives the socket of one that is no more to exactly one of many", async () => {
+  test("gives a dead process's lock to exactly one of many callers", async () => {
     const folder = testFolder();
     await leaveSocket(join(folder, "lock"));
     const opened = await Promise.allSettled(Array.from({ length: 8 }, () => openDir(folder)));
@@ -147,7 +147,7 @@ describe("opening", () => {
     expect(readdirSync(folder)).toEqual(["lock"]);
   });
 
-  test("takes over a socket that nobody listens on for 75 ms, and not one sooner", async () => {
+  test("takes over a socket only after 75 ms without a listener", async () => {
     const folder = testFolder();
     const lock = join(folder, "lock");
     useFakeTimers();
@@ -171,7 +171,7 @@ describe("opening", () => {
     }
   });
 
-  test("leaves alone what is no lock in its place, and says what to do", async () => {
+  test("leaves another file at the lock's path alone, and says what to do", async () => {
     const folder = testFolder();
     const elsewhere = testFolder();
     await openDir(elsewhere);
@@ -185,7 +185,7 @@ describe("opening", () => {
     expect(readFileSync(path, "utf8")).toBe("of somebody else");
   });
 
-  test("fails with the system's error where there can be no directory", async () => {
+  test("fails with the system's error if the directory cannot be created", async () => {
     const path = join(testFolder(), "file");
     writeFileSync(path, "");
     await expect(new DataDir(path, MAX_BYTES).open()).rejects.toMatchObject({ code: "EEXIST" });

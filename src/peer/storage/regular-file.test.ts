@@ -69,7 +69,7 @@ async function folderOfKinds() {
 }
 
 describe("reading", () => {
-  test("gives as many bytes as there may be, and none of a file with one more", async () => {
+  test("returns a file up to the size limit, and refuses one byte more", async () => {
     const path = join(testFolder(), "file");
     writeFileSync(path, "x");
     truncateSync(path, MAX_BYTES);
@@ -83,13 +83,13 @@ describe("reading", () => {
     );
   });
 
-  test("counts what comes, and does not believe what the file says of its size", async () => {
+  test("counts the bytes read instead of trusting the reported size", async () => {
     expect(statSync("/proc/self/maps").size).toBe(0);
     const reading = await readRegularFile("/proc/self/maps", { ...FOLLOWING, maxBytes: 1_000 });
     expect(reading).toEqual({ type: "unfit", fault: "is larger than 1000 bytes" });
   });
 
-  test("neither waits for what is no regular file, nor opens it", async () => {
+  test("neither opens nor waits for a non-regular file", async () => {
     const at = await folderOfKinds();
     symlinkSync("/dev/zero", at("link-to-device"));
     for (const [name, kind] of [
@@ -104,7 +104,7 @@ describe("reading", () => {
     }
   });
 
-  test("follows a link where it may, and only there", async () => {
+  test("follows a symbolic link only if that is allowed", async () => {
     const at = await folderOfKinds();
     expect(await readRegularFile(at("link"), FOLLOWING)).toHaveProperty(
       "bytes",
@@ -116,7 +116,7 @@ describe("reading", () => {
     }
   });
 
-  test("is not deceived by what is put in the place of a file that was looked at", async () => {
+  test("detects a file that is swapped between the stat and the open", async () => {
     for (const rule of [FOLLOWING, NOT_FOLLOWING]) {
       const at = await folderOfKinds();
       system.onLooked = () => execFileSync("mv", [at("pipe"), at("file")]);
@@ -130,14 +130,14 @@ describe("reading", () => {
     });
   });
 
-  test("rejects with the system's error where there is nothing", async () => {
+  test("rejects with the system's error if the file is missing", async () => {
     const missing = join(testFolder(), "missing");
     await expect(readRegularFile(missing, FOLLOWING)).rejects.toMatchObject({ code: "ENOENT" });
   });
 });
 
 describe("replacing", () => {
-  test("makes a file, and puts another in its place, with no more rights than that", async () => {
+  test("creates a file and replaces it atomically, with the given mode", async () => {
     const folder = testFolder();
     const path = join(folder, "file");
     expect(await replaceRegularFile(path, "one", 0o600)).toBe(true);
@@ -155,7 +155,7 @@ describe("replacing", () => {
     ["pipe", "a pipe"],
     ["directory", "a directory"],
     ["socket", "a socket"],
-  ])("leaves what is no regular file as it is: a %s", async (name, kind) => {
+  ])("leaves a non-regular file unchanged: a %s", async (name, kind) => {
     const at = await folderOfKinds();
     const before = lstatSync(at(name));
     const fault = `${at(name)} is ${kind}, and no regular file: it is left as it is`;
@@ -164,7 +164,7 @@ describe("replacing", () => {
     expect(readFileSync(at("file"), "utf8")).toBe("text");
   });
 
-  test("writes through no link that is put in place meanwhile", async () => {
+  test("does not write through a link that appears meanwhile", async () => {
     const at = await folderOfKinds();
     system.onLooked = () => execFileSync("ln", ["-sf", at("link"), at("new")]);
     await replaceRegularFile(at("new"), "new", 0o600);
@@ -173,7 +173,7 @@ describe("replacing", () => {
     expect(readlinkSync(at("link"))).toBe(at("file"));
   });
 
-  test("leaves nothing behind where it fails", async () => {
+  test("leaves no temporary file behind if it fails", async () => {
     const folder = testFolder();
     const path = join(folder, "file");
     writeFileSync(path, "old");
@@ -184,7 +184,7 @@ describe("replacing", () => {
   });
 
   test.each(["ERR_ACCESS_DENIED", "EINVAL", "ENOSYS", "ENOTSUP", "EOPNOTSUPP"])(
-    "goes on, and says so, where the system does not flush: %s",
+    "succeeds and returns false if the system cannot flush: %s",
     async (code) => {
       const path = join(testFolder(), "file");
       system.flushError = code;

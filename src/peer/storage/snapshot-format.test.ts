@@ -22,7 +22,7 @@ function faultOf(text: string, cluster = "blue"): string {
   return reading.type === "fault" ? reading.fault : expect.fail("no fault was found");
 }
 
-test("what was written is read again", () => {
+test("a snapshot survives a round trip", () => {
   expect(readSnapshot(TEXT, "blue")).toMatchObject({ type: "snapshot", snapshot: SNAPSHOT });
 });
 
@@ -35,7 +35,7 @@ test("times are written as whole milliseconds", () => {
 });
 
 describe("a snapshot", () => {
-  test("is as large as its members may be, within bounds", () => {
+  test("has a size limit that grows with maxFormerMembers, within bounds", () => {
     const most = (maxFormerMembers: number) => maxSnapshotBytes({ maxFormerMembers });
     expect(most(1)).toBe(1_048_576);
     expect(most(3_244)).toBe(1_048_576);
@@ -45,7 +45,7 @@ describe("a snapshot", () => {
     expect(most(Number.MAX_SAFE_INTEGER)).toBe(4_194_304);
   });
 
-  test("with as many members as are kept, each as long as it may be, fits", () => {
+  test("fits the maximum number of members with the longest addresses", () => {
     const maxFormerMembers = 4_000;
     const name = `${"abc.".repeat(62)}abcde`;
     const members = Array.from({ length: maxFormerMembers }, (_, index) => {
@@ -60,7 +60,7 @@ describe("a snapshot", () => {
     expect(readSnapshot(text, owner.cluster)).toMatchObject({ snapshot: { members } });
   });
 
-  test("has the first of the members where not all fit", () => {
+  test("keeps the first members if not all fit", () => {
     const members = Array.from({ length: 1_000 }, (_, index) => {
       return { address: `10.0.0.1:${index + 1}`, remainingMs: 1_000 };
     });
@@ -74,15 +74,15 @@ describe("a snapshot", () => {
   });
 });
 
-describe("a fault is", () => {
-  test("every torn beginning of a file", () => {
-    // Without the last two bytes, of which one is the line's end, it is no JSON.
+describe("reading reports a fault for", () => {
+  test("every truncation of a file", () => {
+    // The last byte is a newline, so the text is invalid JSON only without the last two bytes.
     for (let length = 0; length <= TEXT.length - 2; length += 1) {
       expect(faultOf(TEXT.slice(0, length))).toContain("is damaged");
     }
   });
 
-  test("any bit that tipped over in the content", () => {
+  test("a flipped bit anywhere in the content", () => {
     const bytes = Buffer.from(TEXT);
     for (let index = TEXT.indexOf('"content"'); index < bytes.length - 1; index += 1) {
       const changed = Buffer.from(bytes);
@@ -92,27 +92,27 @@ describe("a fault is", () => {
   });
 
   test.each([
-    ["nothing", ""],
+    ["an empty file", ""],
     ["a file full of zeros", "\0".repeat(TEXT.length)],
     ["another program's JSON", '{"name":"other","version":"1.0.0"}'],
     ["a list", "[]"],
-    ["a word", '"gossip-snapshot"'],
-    ["the format of no version", TEXT.replace('"version":1', '"version":0')],
-    ["a half version", TEXT.replace('"version":1', '"version":0.5')],
+    ["a string", '"gossip-snapshot"'],
+    ["format version 0", TEXT.replace('"version":1', '"version":0')],
+    ["a fractional format version", TEXT.replace('"version":1', '"version":0.5')],
   ])("%s", (_, text) => {
     expect(faultOf(text)).toContain("is damaged");
   });
 
-  test("what a later version wrote, whatever is in it", () => {
+  test("a file in a later format, whatever it contains", () => {
     const text = JSON.stringify({ format: "gossip-snapshot", version: 2, peers: [] });
     expect(faultOf(text)).toBe("was written by a later version of gossip (format 2)");
   });
 
-  test("what is of another cluster", () => {
+  test("a snapshot of another cluster", () => {
     expect(faultOf(TEXT, "green")).toBe('is of the cluster "blue", and not of this one');
   });
 
-  test("an address that nobody can dial", () => {
+  test("an address that cannot be dialled", () => {
     const members = [{ address: "nowhere", remainingMs: 1 }];
     expect(faultOf(writeSnapshot({ ...SNAPSHOT, members }, OWNER, MAX_BYTES))).toBe("is damaged");
   });

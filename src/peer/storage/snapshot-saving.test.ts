@@ -18,7 +18,7 @@ const CLOCK_WARNING_MS = 60_000;
 const WALL_CLOCK_MS = Date.UTC(2030, 0, 1);
 const OWN = "127.0.0.1:7946";
 
-/** A keeper of that folder, what it logs, and the timer that it waits for. */
+/** A keeper for the folder, with its log and its pending timers. */
 async function openKeeper(dataDir: string, wallClockMs = WALL_CLOCK_MS) {
   const logger = new RecordingLogger();
   const timers: { readonly delayMs: number; run(): void }[] = [];
@@ -41,7 +41,7 @@ async function openKeeper(dataDir: string, wallClockMs = WALL_CLOCK_MS) {
   return { keeper, beginning, logger, timers };
 }
 
-test("what changed is written a second later, and what did not once a minute", async () => {
+test("a snapshot is written one second after a change, and otherwise once a minute", async () => {
   const { keeper, beginning, timers } = await openKeeper(testFolder());
   const { generation, version } = beginning;
   await keeper.begin(OWN, beginning);
@@ -57,7 +57,7 @@ test("what changed is written a second later, and what did not once a minute", a
   await eventually(() => expect(keeper.figures.snapshotsWritten).toBe(2));
 });
 
-test("the last write does not wait for ever for a thread that the application has taken", async () => {
+test("the last write times out if the application occupies the thread pool", async () => {
   const dataDir = testFolder();
   const { keeper, beginning, timers, logger } = await openKeeper(dataDir);
   const { generation, version } = beginning;
@@ -77,7 +77,7 @@ test("the last write does not wait for ever for a thread that the application ha
   expect(next.beginning.generation).toBe(generation + 1);
 });
 
-test("a system that does not flush is told of once, and written to", async () => {
+test("a file system that cannot flush is reported once, and still written to", async () => {
   vi.spyOn(DataDir.prototype, "write").mockResolvedValue(false);
   onTestFinished(() => void vi.restoreAllMocks());
   const { keeper, beginning, logger } = await openKeeper(testFolder());
@@ -88,7 +88,7 @@ test("a system that does not flush is told of once, and written to", async () =>
 });
 
 test.each([
-  ["as far behind as it may be is not", CLOCK_WARNING_MS, 0],
+  ["behind by exactly the limit is not", CLOCK_WARNING_MS, 0],
   ["a millisecond further behind is", CLOCK_WARNING_MS + 1, 1],
 ])("a clock that is %s worth a warning", async (_, behindMs, warnings) => {
   const dataDir = testFolder();

@@ -2,8 +2,16 @@ import { expect, test } from "vitest";
 import { BlockedThread } from "./blocked-thread.js";
 
 test.each([
-  ["no heartbeat for a second and a half", [1_000, 1_499, 1_500], [false, false, true]],
-  ["the whole process stood still", [60_000, 60_001], [false, false]],
+  [
+    "a thread counts as blocked after 1.5 s without a heartbeat",
+    [1_000, 1_499, 1_500],
+    [false, false, true],
+  ],
+  [
+    "a stall of the whole process does not count as a blocked thread",
+    [60_000, 60_001],
+    [false, false],
+  ],
 ])("%s", (_, timesMs, blocked) => {
   const heartbeats = new Int32Array(1);
   const thread = new BlockedThread(heartbeats, 0);

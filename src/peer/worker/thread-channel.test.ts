@@ -4,7 +4,7 @@ import { ApplicationEnd, MAX_BACKLOG_BYTES, WorkerEnd } from "./thread-channel.j
 
 const CALLS = { echo: (value: unknown) => value };
 
-/** Both ends are in this thread, so one has its turn when the other waits. */
+/** Both ends are in this thread, so one runs while the other waits. */
 function newChannel(onNumber: (number: number) => unknown = () => {}) {
   const application = new ApplicationEnd<typeof CALLS>({ onNumber });
   const worker = new WorkerEnd<{ onNumber: typeof onNumber }>(application.handles);
@@ -55,7 +55,7 @@ test("the calls of a blocked application make no room for more notices", async (
   expect(wait).toHaveBeenCalled();
 });
 
-test("a worker that stands still answers calls", async () => {
+test("a worker that waits for the application still answers calls", async () => {
   const { application, worker, wait } = newChannel();
   worker.notify("onNumber", 1);
   worker.charge(MAX_BACKLOG_BYTES);
@@ -71,7 +71,7 @@ test("a worker that stands still answers calls", async () => {
   expect(await answer).toBe(0);
 });
 
-test("the late answer to a call that was given up is not taken for that of the next", () => {
+test("a late answer to a timed-out call is not taken as the next call's answer", () => {
   const { application, wait, takeOrders } = newChannel();
   wait.mockReturnValue("timed-out");
   expect(() => application.call("echo", "first")).toThrow("does not answer");
@@ -79,7 +79,7 @@ test("the late answer to a call that was given up is not taken for that of the n
   expect(application.call("echo", "second")).toBe("second");
 });
 
-test("a notice ends before the next begins, also where it catches up", async () => {
+test("a notice ends before the next begins, even if its handler calls catchUp", async () => {
   const heard: number[] = [];
   const { application, worker } = newChannel((number) => {
     application.catchUp();
@@ -91,7 +91,7 @@ test("a notice ends before the next begins, also where it catches up", async () 
   expect(heard).toEqual([1, 2, 3]);
 });
 
-test("what cannot cross, and what is asked after the end, fails with a code", async () => {
+test("a value that cannot be cloned, and a call after close, fail with an error code", async () => {
   const { application } = newChannel();
   await expect(application.ask("echo", () => {})).rejects.toMatchObject({ code: "INVALID_OPTION" });
   application.close();

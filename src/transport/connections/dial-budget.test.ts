@@ -4,13 +4,13 @@ import { DialBudget } from "./dial-budget.js";
 const PER_SECOND = 100;
 const VICTIM = "192.0.2.1";
 
-/** A budget with a clock of its own. */
+/** A budget with its own clock. */
 function budget() {
   const clock = { ms: 1_000 };
   return { clock, dials: new DialBudget(() => clock.ms) };
 }
 
-/** How many of those ports may be dialled now. */
+/** The number of these endpoints that may be dialled now. */
 function taken(dials: DialBudget, count: number, hostOf: (index: number) => string): number {
   const endpoints = Array.from({ length: count }, (_, index) => ({
     host: hostOf(index),
@@ -19,8 +19,8 @@ function taken(dials: DialBudget, count: number, hostOf: (index: number) => stri
   return endpoints.filter((endpoint) => dials.take(endpoint)).length;
 }
 
-describe("connections in vain", () => {
-  test("are bounded in all", () => {
+describe("unanswered dials", () => {
+  test("are bounded in total", () => {
     const { clock, dials } = budget();
     const hostOf = (index: number) => `192.0.2.${index}`;
     expect(taken(dials, 250, hostOf)).toBe(PER_SECOND);
@@ -29,13 +29,13 @@ describe("connections in vain", () => {
     expect(taken(dials, 250, hostOf)).toBe(PER_SECOND);
   });
 
-  test("to one IP address are half of all, whatever the port", () => {
+  test("to one IP address get half of the budget, whatever the port", () => {
     const { dials } = budget();
     expect(taken(dials, 250, () => VICTIM)).toBe(PER_SECOND / 2);
     expect(taken(dials, 250, () => "192.0.2.2")).toBe(PER_SECOND / 2);
   });
 
-  test("to one port become ever rarer", () => {
+  test("to one port back off", () => {
     const { clock, dials } = budget();
     const madeIn = (seconds: number): number => {
       let made = 0;
@@ -51,7 +51,7 @@ describe("connections in vain", () => {
   });
 });
 
-test("connections on which somebody answers cost nothing", () => {
+test("answered dials cost nothing", () => {
   const { dials } = budget();
   for (let count = 0; count < 10 * PER_SECOND; count += 1) {
     const endpoint = { host: VICTIM, port: count % 3 };
@@ -61,7 +61,7 @@ test("connections on which somebody answers cost nothing", () => {
   expect(taken(dials, 250, () => VICTIM)).toBe(PER_SECOND / 2);
 });
 
-test("a machine from which somebody linked to us is not dialled without end, at however many ports", () => {
+test("dials to a host that linked to us are still bounded, however many ports it has", () => {
   const { clock, dials } = budget();
   dials.onLinkFrom(VICTIM);
   const ports = Array.from({ length: 5_000 }, (_, index) => ({ host: VICTIM, port: 1 + index }));
@@ -73,7 +73,7 @@ test("a machine from which somebody linked to us is not dialled without end, at 
 });
 
 test.each(["we had linked to", "had linked to us"])(
-  "who is left of a host that died may look again and again at all that %s, and not for ever",
+  "after a host dies, its peers that %s may be redialled often, but not for ever",
   (who) => {
     const { clock, dials } = budget();
     const others = Array.from({ length: 100 }, (_, index) => ({ host: VICTIM, port: 1 + index }));

@@ -17,7 +17,7 @@ import { connectSocket, Dial, type DialEnd, type DialSetup } from "./dial.js";
 const ANOTHER_LOOPBACK = hasIpv6Loopback() ? "::1" : "127.0.0.2";
 const MAX_ATTEMPTS = 16;
 
-/** Dials, and notes the end. */
+/** Dials, and records the result. */
 class TestDial {
   readonly ends: DialEnd<Socket>[] = [];
   readonly #dial: Dial<Socket>;
@@ -74,7 +74,7 @@ describe("a dial", () => {
     expect(names.lookups).toEqual([]);
   });
 
-  test("passes over an address that refuses", async () => {
+  test("skips an address that refuses", async () => {
     const port = portOf(await unusedAddress());
     await listenAtPort(port);
     const names = new TestNames({ peer: ["127.0.0.1", ANOTHER_LOOPBACK] });
@@ -82,7 +82,7 @@ describe("a dial", () => {
     expect(await dial.connectedTo()).toBe(ANOTHER_LOOPBACK);
   });
 
-  test("tries the next address beside one that takes its time, and then lets that one go", async () => {
+  test("tries the next address in parallel with a slow one, and then drops the slow one", async () => {
     const port = portOf(await startFullHost());
     const sockets = await listenAtPort(port);
     const names = new TestNames({ peer: ["127.0.0.1", ANOTHER_LOOPBACK] });
@@ -91,7 +91,7 @@ describe("a dial", () => {
     expect(sockets.size).toBe(1);
   });
 
-  test("gives no address up that takes its time while the others refuse", async () => {
+  test("keeps waiting for a slow address while the others refuse", async () => {
     const slow = await startSlowHost();
     const names = new TestNames({ peer: ["127.0.0.1", "127.0.0.2", "127.0.0.3"] });
     const dial = new TestDial(`peer:${portOf(slow.address)}`, { names: names.resolver });
@@ -100,7 +100,7 @@ describe("a dial", () => {
     expect(await dial.connectedTo()).toBe("127.0.0.1");
   });
 
-  test("has failed when each address has, with what each said", async () => {
+  test("fails when all addresses have failed, with each error", async () => {
     const port = portOf(await unusedAddress());
     const names = new TestNames({ peer: ["127.0.0.1", "127.0.0.2"] });
     const dial = new TestDial(`peer:${port}`, { names: names.resolver });
@@ -110,7 +110,7 @@ describe("a dial", () => {
     ]);
   });
 
-  test("has failed when the name is not found", async () => {
+  test("fails when the name is not found", async () => {
     const names = new TestNames();
     const dial = new TestDial("peer:1", { names: names.resolver });
     await names.find();
@@ -127,7 +127,7 @@ describe("a dial", () => {
     }
   });
 
-  test("tries as many addresses of a name as it may, and no more", async () => {
+  test("tries a limited number of a name's addresses", async () => {
     const addresses = Array.from(
       { length: MAX_ATTEMPTS + 1 },
       (_, index) => `127.0.1.${index + 1}`,
@@ -137,7 +137,7 @@ describe("a dial", () => {
     expect(await dial.messages()).toHaveLength(MAX_ATTEMPTS);
   });
 
-  test("that is called off connects to nobody, and tells nothing", async () => {
+  test("that is cancelled makes no connection and reports nothing", async () => {
     const names = new TestNames();
     const lookedUp = new TestDial("peer:1", { names: names.resolver });
     lookedUp.cancel();

@@ -16,7 +16,7 @@ beforeEach(() => {
 });
 
 describe("the hosts file", () => {
-  test("has the addresses of a name in its order, however that is written", () => {
+  test("gives the addresses of a name in file order, however the name is spelt", () => {
     writeFileSync(
       hosts,
       [
@@ -46,15 +46,15 @@ describe("the hosts file", () => {
   });
 });
 
-test("a pipe in the place of a file is not waited for, and as one that is empty", () => {
+test("a pipe in place of a file does not block, and counts as empty", () => {
   makePipe(hosts);
   makePipe(resolvConf);
   expect(files.addressesOf("one")).toEqual([]);
   expect(files.candidatesOf("one")).toEqual(["one"]);
 });
 
-describe("the names that DNS is asked for", () => {
-  test("are the name alone where there is no search list", () => {
+describe("the names that are queried in DNS", () => {
+  test("are only the name itself without a search list", () => {
     expect(files.candidatesOf("one")).toEqual(["one"]);
   });
 
@@ -96,13 +96,13 @@ describe("the names that DNS is asked for", () => {
     ]);
   });
 
-  test("are asked for without IPv6 under the option no-aaaa", () => {
+  test("are queried without IPv6 under the option no-aaaa", () => {
     expect(files.families).toEqual([4, 6]);
     writeFileSync(resolvConf, "options no-aaaa\n");
     expect(files.families).toEqual([4]);
   });
 
-  test("are the name alone where it ends with a dot", () => {
+  test("are only the name itself if it ends with a dot", () => {
     writeFileSync(resolvConf, "search example\n");
     expect(files.candidatesOf("one.")).toEqual(["one."]);
   });

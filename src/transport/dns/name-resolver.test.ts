@@ -14,7 +14,7 @@ function answerOf(resolver: NameResolver, name: string): Promise<NameAnswer> {
   return new Promise((resolve) => resolver.lookup(name, resolve));
 }
 
-/** Real DNS at that server, and files that have these names to ask for. */
+/** A resolver that sends real DNS queries to `server`, for the given candidate names. */
 function resolverAt(
   server: string | string[],
   candidates = (name: string) => [name],
@@ -52,7 +52,7 @@ test.each([
 });
 
 describe("a name", () => {
-  test("that the hosts file has is not asked for", async () => {
+  test("in the hosts file is not queried in DNS", async () => {
     const names = new TestNames({ one: ["fd00::1", "fd00::2", "10.0.0.1"] });
     expect(await answerOf(names.resolver, "one")).toEqual({
       type: "found",
@@ -67,7 +67,7 @@ describe("a name", () => {
     expect(await answerOf(names.resolver, name)).toEqual({ type: "found", addresses });
   });
 
-  test("has its addresses of both families, in turns", async () => {
+  test("resolves to the addresses of both families, interleaved", async () => {
     const addresses = { 4: ["10.0.0.1", "10.0.0.2"], 6: ["fd00::1"] };
     const server = await startDnsServer((name, family) =>
       name === "one" ? addresses[family] : [],
@@ -78,7 +78,7 @@ describe("a name", () => {
     });
   });
 
-  test("is asked for with the domains of the search list, until there is an address", async () => {
+  test("is queried with each domain of the search list until one has an address", async () => {
     const asked = new Set<string>();
     const server = await startDnsServer((name, family) => {
       asked.add(name);
@@ -89,20 +89,20 @@ describe("a name", () => {
     expect([...asked]).toEqual(["one.a", "one.b"]);
   });
 
-  test("that nobody has is not found", async () => {
+  test("that does not exist is not found", async () => {
     const server = await startDnsServer(() => []);
     const answer = await answerOf(resolverAt(server), "one");
     expect(answer).toMatchObject({ type: "failed", error: { code: "ENOTFOUND" } });
   });
 
-  test("has the addresses of one family where the server says nothing of the other", async () => {
+  test("resolves to one family if the server does not answer for the other", async () => {
     const server = await startDnsServer((_name, family) =>
       family === 4 ? ["10.0.0.1"] : undefined,
     );
     expect(await answerOf(resolverAt(server), "one")).toMatchObject({ addresses: ["10.0.0.1"] });
   });
 
-  test("is looked up though others have taken all threads that the process shares", async () => {
+  test("is resolved even if the shared thread pool is fully occupied", async () => {
     const release = takeSharedThreads();
     const server = await startDnsServer((_name, family) => (family === 4 ? ["10.0.0.1"] : []));
     const resolver = resolverAt(server);
@@ -113,7 +113,7 @@ describe("a name", () => {
 });
 
 describe("a look-up", () => {
-  test("that takes longer than it may has failed, and is called off", () => {
+  test("that times out fails, and is cancelled", () => {
     useFakeTimers();
     const names = new TestNames();
     const onEnd = vi.fn();
@@ -140,7 +140,7 @@ describe("a look-up", () => {
     expect(onEnd).toHaveBeenCalledWith({ type: "found", addresses: ["fd00::1"] });
   });
 
-  test("that is called off tells nothing, whenever its answer comes", async () => {
+  test("that is cancelled reports nothing, whenever its answer comes", async () => {
     const names = new TestNames({ two: ["10.0.0.2"] });
     const onEnd = vi.fn();
     const cancel = names.resolver.lookup("one", onEnd);
@@ -152,7 +152,7 @@ describe("a look-up", () => {
     expect(onEnd).not.toHaveBeenCalled();
   });
 
-  test("waits while there are as many as may be, unless the hosts file answers it", async () => {
+  test("waits at the concurrency limit, unless the hosts file answers it", async () => {
     const names = new TestNames({ local: ["10.0.0.1"] });
     const ended: string[] = [];
     for (let count = 0; count <= MAX_LOOKUPS; count += 1) {
@@ -166,7 +166,7 @@ describe("a look-up", () => {
     expect(names.lookups.at(-1)?.name).toBe(`name${MAX_LOOKUPS}`);
   });
 
-  test("of a resolver that is closed ends without a word, also one that waits", async () => {
+  test("ends without a callback when its resolver closes, even if it is still queued", async () => {
     const names = new TestNames();
     const onEnd = vi.fn();
     for (let count = 0; count <= MAX_LOOKUPS; count += 1) names.resolver.lookup("one", onEnd);

@@ -16,7 +16,7 @@ function reader() {
   return { reader: made, messages };
 }
 
-test("messages are read alike in whatever pieces they come", () => {
+test("messages are read correctly however the bytes are split", () => {
   const message = fc.uint8Array({ maxLength: 60 });
   fc.assert(
     fc.property(
@@ -37,7 +37,7 @@ test("messages are read alike in whatever pieces they come", () => {
   );
 });
 
-test("what was handed on stays as it is while more comes", () => {
+test("a delivered message is not overwritten by later bytes", () => {
   const kept: Buffer[] = [];
   const read = new MessageReader({
     maxBytes: MAX_BYTES,
@@ -52,7 +52,7 @@ test("what was handed on stays as it is while more comes", () => {
   ]);
 });
 
-test("a message that is too long is refused by its header, also where that comes in pieces", () => {
+test("an oversized message is refused by its header, even if the header is split", () => {
   const header = Buffer.of(0, 0, 0, MAX_BYTES >> 8, (MAX_BYTES & 255) + 1);
   const fault = { code: STATUS.RESOURCE_EXHAUSTED };
   expect(reader().reader.push(header)).toMatchObject(fault);
@@ -62,7 +62,7 @@ test("a message that is too long is refused by its header, also where that comes
   expect(answers.at(-1)).toMatchObject(fault);
 });
 
-test("an encoding is known by its own name alone", () => {
+test("only the supported encoding names are known", () => {
   expect(["gzip", "deflate", "identity", undefined].map(isKnownEncoding)).toEqual(
     Array(4).fill(true),
   );
@@ -71,7 +71,7 @@ test("an encoding is known by its own name alone", () => {
   }
 });
 
-test("a first message may be bounded more than the others", () => {
+test("the first message may have a lower size limit than the others", () => {
   const read = (...sizes: readonly number[]) => {
     const options = { maxBytes: MAX_BYTES, maxFirstBytes: 10, encoding: undefined };
     const made = new MessageReader({ ...options, onMessage: () => {} });
@@ -81,7 +81,7 @@ test("a first message may be bounded more than the others", () => {
   expect(read(11)).toMatchObject({ code: STATUS.RESOURCE_EXHAUSTED });
 });
 
-test("messages are decompressed only where they may be, and what came of them is told", () => {
+test("messages are decompressed only within the budget, and their inflated size is reported", () => {
   const compressed = framed([gzipSync(new Uint8Array(500))]);
   compressed[0] = 1;
   const read = (isOpen: boolean, encoding: string | undefined = "gzip") => {

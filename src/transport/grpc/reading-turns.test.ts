@@ -25,7 +25,7 @@ function read(turns: ReadingTurns, stream: Stream, durationMs: number): void {
   turns.end(stream);
 }
 
-test("a link that was read for as long as a turn may take waits for the next one", async () => {
+test("a link that used up its turn is paused until the next one", async () => {
   const turns = new ReadingTurns();
   const stream = new Stream();
   read(turns, stream, 0);
@@ -36,7 +36,7 @@ test("a link that was read for as long as a turn may take waits for the next one
   expect(stream.isPaused).toBe(false);
 });
 
-test("few links wait at once, and others go on", async () => {
+test("only a few links are paused at once, and the others continue", async () => {
   const turns = new ReadingTurns();
   const streams = Array.from({ length: 5 }, () => new Stream());
   for (const stream of streams) read(turns, stream, 10);
@@ -45,7 +45,7 @@ test("few links wait at once, and others go on", async () => {
   expect(streams.some(({ isPaused }) => isPaused)).toBe(false);
 });
 
-test("a link goes on also where the timers were doubles as this package was loaded", async () => {
+test("a link resumes even if the timers were mocked when this package was loaded", async () => {
   vi.resetModules();
   vi.doMock("node:timers", () => ({ ...timers, setImmediate: () => {} }));
   onTestFinished(() => {
@@ -60,7 +60,7 @@ test("a link goes on also where the timers were doubles as this package was load
   expect(stream.isPaused).toBe(false);
 });
 
-test("jobs beyond a turn wait for the next one, in their order, unless they are cancelled", async () => {
+test("jobs beyond a turn wait for the next one, in order, unless they are cancelled", async () => {
   const turns = new ReadingTurns();
   const done: string[] = [];
   const jobOf = (name: string) => () => void done.push(name);

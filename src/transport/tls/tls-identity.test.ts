@@ -22,7 +22,7 @@ async function identityWith(...extensions: Extension[]): Promise<TlsIdentity> {
   return new TlsIdentity(new X509Certificate(made.toString("pem")));
 }
 
-test("the hosts and the peers are those that it names", async () => {
+test("a certificate's hosts and peer ids come from its alternative names", async () => {
   const identity = await identityWith(
     new SubjectAlternativeNameExtension([
       { type: "ip", value: "127.0.0.1" },
@@ -36,13 +36,13 @@ test("the hosts and the peers are those that it names", async () => {
   expect(identity.claimFault("127.0.0.1:7947")).toContain("not of 127.0.0.1:7947");
 });
 
-describe("nobody's is one", () => {
+describe("a certificate identifies no peer", () => {
   test.each([
     ["without alternative names", undefined],
     ["with an empty list of them", [0x30, 0x00]],
-    ["with a list that breaks off", [0x30, 0x05, 0x82]],
+    ["with a truncated list", [0x30, 0x05, 0x82]],
     ["with a name of an unknown kind", [0x30, 0x03, 0x9f, 0x01, 0x00]],
-    ["with bytes that are no list", [0xff, 0xff, 0xff]],
+    ["with bytes that are not a list", [0xff, 0xff, 0xff]],
   ])("%s", async (_, bytes) => {
     const names =
       bytes === undefined ? [] : [new Extension(ALTERNATIVE_NAMES, false, Uint8Array.from(bytes))];

@@ -43,7 +43,7 @@ function hex(text: string): Uint8Array {
   return Uint8Array.from(Buffer.from(text.replaceAll(" ", ""), "hex"));
 }
 
-/** The record of {@link ADDRESS} at version 7, by the name "me". */
+/** The record of {@link ADDRESS} at version 7, with the name "me". */
 const WHOLE = "0a0d 31302e302e302e313a37393436 1007 2202 6d65";
 
 const hosts = fc.oneof(
@@ -70,8 +70,8 @@ test("the methods and the empty message are those of the contract", () => {
   expect(EMPTY_MESSAGE.length).toBe(0);
 });
 
-describe("every record comes back as it was sent", () => {
-  test("from a message of its own", () => {
+describe("every record survives a round trip", () => {
+  test("from its own message", () => {
     fc.assert(
       fc.property(records, (record) => {
         expect(decode(encodeRecord(record))).toEqual({ record, rejections: [] });
@@ -90,7 +90,7 @@ describe("every record comes back as it was sent", () => {
     );
   });
 
-  test("with its fields in any order, and the last of those that come twice", () => {
+  test("with its fields in any order, where the last of a repeated field wins", () => {
     const reversed = hex("2202 6d65 1800 1007 0a0d 31302e302e302e313a37393436");
     const twice = hex(`2201 78 1003 1801 ${WHOLE} 1800`);
     const record = { address: ADDRESS, version: 7, deleted: false, name: "me" };
@@ -100,7 +100,7 @@ describe("every record comes back as it was sent", () => {
   });
 });
 
-describe("what is unknown is passed on as it came", () => {
+describe("an unknown field is passed on unchanged", () => {
   test.each([
     ["a string", "2a03 616263"],
     ["a number", "2801"],
@@ -116,7 +116,7 @@ describe("what is unknown is passed on as it came", () => {
     if (record !== undefined) expect(encodeRecord(record)).toEqual(hex(WHOLE + unknown));
   });
 
-  test("unless it is longer than a name may be", () => {
+  test("unless it exceeds the size limit", () => {
     const field = [...hex("2a 8120"), ...new Uint8Array(4_097)];
     const { record, rejections } = decode(Uint8Array.from([...hex(WHOLE), ...field]));
     expect(rejections).toMatchObject([{ reason: "metadata-too-large" }]);
@@ -157,7 +157,7 @@ describe("a record is dropped with its reason", () => {
     });
   });
 
-  test("what is at the limit is taken", () => {
+  test("values at the limits are accepted", () => {
     const name = "a".repeat(maxNameBytes);
     expect(decode(message({ name })).record?.name).toBe(name);
     expect(decode(message({ version: MAX_INT32 })).record?.version).toBe(MAX_INT32);
@@ -166,7 +166,7 @@ describe("a record is dropped with its reason", () => {
   });
 });
 
-describe("bytes that are no protobuf are dropped", () => {
+describe("invalid protobuf is dropped", () => {
   test.each([
     ["a tag that does not end", "ff"],
     ["a tag of field 0", "00"],
@@ -188,7 +188,7 @@ describe("bytes that are no protobuf are dropped", () => {
     expect(rejections).toEqual([{ reason: "undecodable", count: 1, example: expect.any(String) }]);
   });
 
-  test("whatever they are: never an exception, and nothing out of range", () => {
+  test("arbitrary bytes never throw or yield a value out of range", () => {
     const almost = fc.tuple(records, fc.nat(), fc.nat({ max: 255 })).map(([record, at, byte]) => {
       const bytes = encodeRecord(record);
       bytes[at % bytes.length] = byte;

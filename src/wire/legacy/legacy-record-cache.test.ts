@@ -28,7 +28,7 @@ const records = fc.record({
   name: fc.oneof(fc.constantFrom("a", "b"), fc.constant("a".repeat(300))),
 });
 
-test("every list comes back as it was sent, however often", () => {
+test("every list survives repeated round trips", () => {
   const codec = new LegacyRecordCache(DEFAULT_LIMITS);
   fc.assert(
     fc.property(fc.array(records), (list) => {
@@ -41,7 +41,7 @@ test("every list comes back as it was sent, however often", () => {
   );
 });
 
-test("any messages give what they give without a memory", () => {
+test("any messages decode the same with and without the cache", () => {
   const codec = new LegacyRecordCache(DEFAULT_LIMITS);
   const good = records.map(encodeRecord);
   fc.assert(
@@ -55,7 +55,7 @@ test("any messages give what they give without a memory", () => {
   );
 });
 
-describe("the memory", () => {
+describe("the cache", () => {
   test("gives the same record for the same bytes", () => {
     const codec = new LegacyRecordCache(DEFAULT_LIMITS);
     const bytes = encodeRecord(record(1));
@@ -65,7 +65,7 @@ describe("the memory", () => {
     expect(second).toBe(first);
   });
 
-  test("mistakes no record for another, however many there are", () => {
+  test("never confuses two records, however many there are", () => {
     const codec = new LegacyRecordCache(DEFAULT_LIMITS);
     const many = Array.from({ length: 50_000 }, (_, index) => record(index));
     const messages = many.map(encodeRecord);
@@ -77,7 +77,7 @@ describe("the memory", () => {
     }
   });
 
-  test("keeps no hold of the buffer that a message came in", () => {
+  test("keeps no reference to a message's buffer", () => {
     const codec = new LegacyRecordCache(DEFAULT_LIMITS);
     const buffer = Buffer.alloc(1_024);
     // All messages arrive in one buffer. If the cache kept a view of it, its keys would change.
@@ -89,7 +89,7 @@ describe("the memory", () => {
     }
   });
 
-  test("holds nothing that is bad: it is dropped, and counted, each time", () => {
+  test("stores no bad record, which is dropped and counted each time", () => {
     const codec = new LegacyRecordCache(DEFAULT_LIMITS);
     const bad = encodeRecord({ ...record(1), address: "no address" });
     const good = encodeRecord(record(2));

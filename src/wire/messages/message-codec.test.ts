@@ -124,7 +124,7 @@ function requestTo(...addresses: readonly string[]) {
 }
 
 describe("a message", () => {
-  test("has the bytes that the contract says, and is read from them", () => {
+  test("is encoded to the same bytes as by the generated code, and decoded from them", () => {
     fc.assert(
       fc.property(messages, (message) => {
         const bytes = codec().encode(message);
@@ -134,7 +134,7 @@ describe("a message", () => {
     );
   });
 
-  test("of any bytes is read as the contract says, or refused, and never throws", () => {
+  test("of arbitrary bytes is valid protobuf or refused, and never throws", () => {
     fc.assert(
       fc.property(fc.uint8Array({ maxLength: 60 }), (bytes) => {
         const { message, reasons } = decode(bytes);
@@ -144,7 +144,7 @@ describe("a message", () => {
     );
   });
 
-  test("is refused where it names somebody who cannot be dialled, or too many", () => {
+  test("is refused if it has an invalid address or too many addresses", () => {
     const request = requestTo(ADDRESS, OTHER);
     const bytes = codec().encode(request);
     expect(decode(bytes, { maxMembers: 2 }).message).toEqual(request);
@@ -153,7 +153,7 @@ describe("a message", () => {
     expect(decode(nameless).reasons).toEqual(["address-malformed"]);
   });
 
-  test("is refused where it would have a peer between send far more than came", () => {
+  test("is refused if it would make a relay send far more than it received", () => {
     const taken = (message: RequestMessage) => decode(codec().encode(message)).message;
     expect(taken(requestTo(ADDRESS, OTHER, ADDRESS))).toBe(undefined);
     expect(taken({ ...requestTo(ADDRESS), name: "t".repeat(257) })).toBe(undefined);
@@ -161,7 +161,7 @@ describe("a message", () => {
     expect(taken({ ...requestTo(ADDRESS), payload })).toBe(undefined);
   });
 
-  test("that is for one member is taken from its asker alone, and for an hour at most", () => {
+  test("for one member is accepted only from its asker, with a timeout of at most an hour", () => {
     const request = { ...requestTo(ADDRESS), timeoutMs: 2 ** 32 - 1 };
     const taken = (message: RequestMessage) => decode(codec().encode(message)).message;
     expect(taken(request)).toMatchObject({ timeoutMs: MAX_REQUEST_TIMEOUT_MS });
@@ -169,7 +169,7 @@ describe("a message", () => {
     expect(taken({ ...request, asker: OTHER, id: 2 })).not.toBe(undefined);
   });
 
-  test("tells no more of an error than a handler may", () => {
+  test("has its error code and reason truncated to a handler's limits", () => {
     const outcome = { type: "refused", code: "c".repeat(99), reason: "r".repeat(9_999) } as const;
     const answers = [{ address: "", outcome }];
     const bytes = codec().encode({ type: "answers", process: 1, id: 1, answers });

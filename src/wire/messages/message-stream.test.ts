@@ -3,7 +3,7 @@ import { describe, expect, test } from "vitest";
 import { MAX_MESSAGE_STREAM_BYTES, MessageInbox, MessageOutbox } from "./message-stream.js";
 
 describe("messages over a link", () => {
-  test("come as they were sent, however they are cut", () => {
+  test("arrive unchanged, however they are split", () => {
     const messages = fc.array(fc.uint8Array({ minLength: 1, maxLength: 300 }), { maxLength: 20 });
     fc.assert(
       fc.property(messages, fc.integer({ min: 1, max: 400 }), (sent, pieceBytes) => {
@@ -22,13 +22,13 @@ describe("messages over a link", () => {
     );
   });
 
-  test("share a piece where there is room", () => {
+  test("share a piece if they fit", () => {
     const outbox = new MessageOutbox();
     for (let count = 0; count < 10; count += 1) outbox.add(new Uint8Array(9));
     expect(new MessageInbox().add(outbox.take(1_000))).toHaveLength(10);
   });
 
-  test("are refused where one is longer than any may be, before it has come", () => {
+  test("are refused by their length prefix if they are too long", () => {
     const outbox = new MessageOutbox();
     outbox.add(new Uint8Array(MAX_MESSAGE_STREAM_BYTES + 1));
     expect(() => new MessageInbox().add(outbox.take(10))).toThrow("too long");
@@ -36,6 +36,6 @@ describe("messages over a link", () => {
   });
 });
 
-test("an empty message is none: a few bytes would ask for a great many", () => {
+test("an empty message is refused, because a few bytes could encode a great many", () => {
   expect(() => new MessageInbox().add(new Uint8Array(10))).toThrow("empty");
 });

@@ -157,7 +157,7 @@ function codec(): MessageCodec {
   return new MessageCodec(DEFAULT_LIMITS);
 }
 
-it("writes what the generated code reads, and reads it again", () => {
+it("the codec and the generated code read each other's frames", () => {
   fc.assert(
     fc.property(frames, (frame) => {
       const bytes = new Uint8Array(codec().encode(frame));
@@ -170,7 +170,7 @@ it("writes what the generated code reads, and reads it again", () => {
   );
 });
 
-/** Why some messages are not taken in. */
+/** The reason for which a run of messages is rejected, if any. */
 function rejectionOf(run: {
   readonly topic?: string;
   readonly origin?: string;
@@ -202,7 +202,7 @@ function rejectionOf(run: {
   return rejection?.reason;
 }
 
-it("leaves out what is malformed, with its reason", () => {
+it("a malformed run is dropped with its reason", () => {
   expect(rejectionOf({})).toBe(undefined);
   expect(rejectionOf({ topic: "" })).toBe("topic-malformed");
   expect(rejectionOf({ topic: "t".repeat(MAX_TOPIC_BYTES) })).toBe(undefined);
@@ -215,7 +215,7 @@ it("leaves out what is malformed, with its reason", () => {
   expect(rejectionOf({ payload: new Uint8Array(MAX_PAYLOAD_BYTES + 1) })).toBe("payload-too-long");
 });
 
-it("believes no head that has all below it lost, and more", () => {
+it("a head whose base is beyond its next sequence number is rejected", () => {
   const rejections = new RejectionCounter();
   const head = { topic: "t", origin: "10.0.0.1:7946", generation: 1, lostAgeMs: 0, bornAgeMs: 0 };
   const heads = [8, 9].map((lowest) => ({ ...head, head: 7, base: lowest }));
@@ -224,7 +224,7 @@ it("believes no head that has all below it lost, and more", () => {
   expect(rejections.take()).toMatchObject([{ reason: "sequence-out-of-range", count: 1 }]);
 });
 
-it("takes what is older than anything for as old as can be told on", () => {
+it("an excessive age is capped at the largest one that can be relayed", () => {
   const ageMs = Number.MAX_SAFE_INTEGER;
   const run = {
     ...{ topic: "t", origin: "10.0.0.1:7946", generation: 1, first: 1, base: 1, isSpare: false },
@@ -238,7 +238,7 @@ it("takes what is older than anything for as old as can be told on", () => {
   });
 });
 
-it("writes separate messages without headers for release 070bc21, and packs them again", () => {
+it("messages are written separately and without headers for release 070bc21, and packed again when read", () => {
   const sent = {
     ageMs: 0,
     encoding: "json",
@@ -266,7 +266,7 @@ it("writes separate messages without headers for release 070bc21, and packs them
   expect(read).toEqual([5, 7, 3].map((clock) => [clock, undefined]));
 });
 
-it("refuses a batch whose last message is cut off", () => {
+it("a batch whose last message is truncated is refused", () => {
   const run = runOf();
   const batches = run.batches.map(({ entries }) => ({
     entries: { ...entries, bytes: entries.bytes.subarray(0, -1) },
@@ -280,7 +280,7 @@ it("refuses a batch whose last message is cut off", () => {
   expect(rejections.take()).toMatchObject([{ reason: "undecodable" }]);
 });
 
-it("reads no more than 1,024 logs of a frame", () => {
+it("at most 1,024 logs of a frame are read", () => {
   const rejections = new RejectionCounter();
   const bytes = codec().encode({
     type: "topic-prune",

@@ -50,7 +50,7 @@ test("an exchange of equal lists takes a few bytes, however long they are", () =
   for (const members of SIZES) expect(bytesOf(members, 0)).toBeLessThan(50);
 });
 
-describe("a difference takes as many bytes in a list of 100 as in one of 5,000", () => {
+describe("a difference costs as many bytes in a list of 100 as in one of 5,000", () => {
   test.each([1, 10])("of %i records", (changed) => {
     const bytes = SIZES.map((members) => bytesOf(members, changed));
     // The counts of a sketch are a few bytes longer in longer lists.
@@ -59,7 +59,7 @@ describe("a difference takes as many bytes in a list of 100 as in one of 5,000",
   });
 });
 
-test("a larger difference takes more, and less than the whole list", () => {
+test("a larger difference costs more bytes, but fewer than the whole list", () => {
   const whole = bytesOf(5_000, 600);
   const bytes = [1, 10, 60].map((changed) => bytesOf(5_000, changed));
   expect(bytes).toEqual(bytes.toSorted((a, b) => a - b));

@@ -22,7 +22,7 @@ import { NativeCodec } from "./native-dialect.js";
 type TheirRecord = Exclude<MessageInitShape<typeof MemberRecordSchema>, { $typeName: string }>;
 type TheirKind = NonNullable<MessageInitShape<typeof FrameSchema>["kind"]>;
 
-/** Why it is dropped, what it is, and the example that the rejection gives. */
+/** The rejection reason, a description, the input, and the example in the rejection. */
 type BadInput<Input> = readonly [RejectionReason, string, Input, string?];
 
 const ADDRESS = "10.0.3.17:7946";
@@ -70,7 +70,7 @@ const RECORD: SentRecord = {
   deletedKeys: [],
 };
 
-/** A status that the contract may not have. */
+/** A record with a status number that the contract may not define. */
 function status(number: number): TheirRecord {
   return { status: number as MemberRecord_Status };
 }
@@ -93,7 +93,7 @@ function recordsOf(message: Uint8Array, limits: Partial<Limits> = {}): readonly 
   return frame !== undefined && "records" in frame ? frame.records : [];
 }
 
-describe("a record is dropped with its reason, and the others of its frame count", () => {
+describe("a bad record is dropped with its reason, and the rest of its frame is kept", () => {
   const long = "a".repeat(DEFAULT_LIMITS.maxAddressLength + 1);
   const bad: readonly BadInput<TheirRecord>[] = [
     ["address-empty", "no address", { address: "" }, ""],
@@ -155,7 +155,7 @@ describe("a record is dropped with its reason, and the others of its frame count
     });
   });
 
-  test("what is at the limit is taken", () => {
+  test("values at the limits are accepted", () => {
     const [generation] = recordsOf(rumors({ generation: 2n ** 53n - 1n }));
     expect(generation?.generation).toBe(Number.MAX_SAFE_INTEGER);
     const [versions] = recordsOf(rumors({ version: maxVersion, incarnation: maxVersion }));
@@ -170,31 +170,31 @@ describe("a record is dropped with its reason, and the others of its frame count
     expect(name?.name.length).toBe(512);
   });
 
-  test("key-malformed: a key that is no UTF-8", () => {
+  test("key-malformed: a key that is not UTF-8", () => {
     const good = "0a0e 31302e302e332e31373a37393436 1005 2007 2801";
     const { frame, rejections } = decode(hex(`421f 0a1d ${good} 3a05 0a01ff 1200`));
     expect(frame).toEqual({ type: "rumors", records: [], first: false, unconfirmed: false });
     expect(rejections).toEqual(rejected("key-malformed"));
   });
 
-  test("undecodable: a record that is no protobuf", () => {
+  test("undecodable: a record that is not protobuf", () => {
     const { frame, rejections } = decode(hex("4209 0a07 0a05 ff3a313a32"));
     expect(frame).toEqual({ type: "rumors", records: [], first: false, unconfirmed: false });
     expect(rejections).toEqual(rejected("undecodable", expect.any(String)));
-    // The name goes beyond the record, into the flag of the frame.
+    // The name overruns the record, into the flag of the frame.
     expect(decode(hex("4207 0a03 3203 61 1001")).rejections).toEqual(
       rejected("undecodable", expect.any(String)),
     );
   });
 
-  test("record-partial: a change in a list of whole records", () => {
+  test("record-partial: a delta in a list of whole records", () => {
     const records = [GOOD, { ...GOOD, sinceVersion: 3 }];
     const { frame, rejections } = decode(message({ case: "records", value: { records } }));
     expect(frame).toEqual({ type: "records", seq: 0, records: [RECORD], last: false });
     expect(rejections).toEqual(rejected("record-partial"));
   });
 
-  test("too-many-records: those that come after the limit, malformed ones counted too", () => {
+  test("too-many-records: records beyond the limit, where malformed ones count too", () => {
     const bytes = rumors({ address: "" }, {}, {}, {});
     expect(decode(bytes, { maxRecordsPerFrame: 2 })).toEqual({
       frame: { type: "rumors", records: [RECORD], first: false, unconfirmed: false },
@@ -202,7 +202,7 @@ describe("a record is dropped with its reason, and the others of its frame count
     });
   });
 
-  test("a key with a value of a later version is left out", () => {
+  test("a key whose value type is from a later version is left out", () => {
     const [record] = recordsOf(rumors({ metadata: [{ key: "a" }, entry("b", "")] }));
     expect(record?.metadata).toEqual(new Map([["b", { value: "", version: 0 }]]));
   });
@@ -252,7 +252,7 @@ describe("a frame is dropped with its reason", () => {
     expect(rejections).toEqual(rejected(reason, example ?? expect.any(String)));
   });
 
-  test("of addresses that may have time, the malformed are left out, and those too many", () => {
+  test("malformed and excess addresses are left out of a busy answer", () => {
     const addresses = [ADDRESS, "me", "b:1", "c:1"];
     const bytes = message({ case: "probeAnswer", value: { comparison: 3, seq: 9, addresses } });
     expect(decode(bytes, { maxRecordsPerFrame: 3 })).toEqual({
@@ -265,7 +265,7 @@ describe("a frame is dropped with its reason", () => {
     });
   });
 
-  test("the last of two kinds counts", () => {
+  test("the last of two kinds wins", () => {
     const ask: TheirKind = { case: "indirectProbe", value: { address: ADDRESS, seq: 4 } };
     const goodbye: TheirKind = { case: "goodbye", value: { reason: "leaving" } };
     const { frame } = decode(Buffer.concat([message(ask), message(goodbye)]));
@@ -279,7 +279,7 @@ describe("a long list of records", () => {
   });
   const frame: Frame = { type: "records", seq: 3, records: list, last: true };
 
-  test("is compressed, and comes back", () => {
+  test("is compressed, and survives a round trip", () => {
     const codec = new NativeCodec(DEFAULT_LIMITS);
     const bytes = codec.encode(frame);
     const { kind } = fromBinary(FrameSchema, bytes);
@@ -289,7 +289,7 @@ describe("a long list of records", () => {
     expect(decodeWith(codec, bytes)).toEqual({ frame, rejections: [] });
   });
 
-  test("comes back as protobuf-es and zlib make it, with all fields or the records alone", () => {
+  test("is decoded from the output of protobuf-es and zlib, with all fields or only the records", () => {
     const records = list.map(({ address, name }) => ({ ...GOOD, address, name }));
     for (const fields of [{}, { seq: 99, last: false, deflated: new Uint8Array(3) }]) {
       const whole = toBinary(RecordsSchema, create(RecordsSchema, { ...fields, records }));
@@ -299,7 +299,7 @@ describe("a long list of records", () => {
     }
   });
 
-  test("of few bytes, or of what cannot be compressed, is sent as it is", () => {
+  test("that is small or incompressible is sent uncompressed", () => {
     let state = 1;
     const noise = Uint8Array.from({ length: 2_000 }, () => {
       state = Math.imul(state, 1_103_515_245) + 12_345;
@@ -324,7 +324,7 @@ describe("a long list of records", () => {
     });
   });
 
-  test("that is compressed many times over is inflated once", () => {
+  test("with several compressed fields has only the last one inflated", () => {
     const part = deflateRawSync(Buffer.alloc(64 * 2 ** 20));
     const fields = [part, part, deflateRawSync(Buffer.alloc(0))].map((deflated) => {
       return toBinary(RecordsSchema, create(RecordsSchema, { deflated: new Uint8Array(deflated) }));
@@ -342,7 +342,7 @@ describe("a long list of records", () => {
   });
 });
 
-describe("the memory", () => {
+describe("the cache", () => {
   test("gives the same record for the same bytes, whatever frame they come in", () => {
     const codec = new NativeCodec(DEFAULT_LIMITS);
     const sent: Frame[] = [
@@ -364,7 +364,7 @@ describe("the memory", () => {
     expect(received[2]).toBe(received[0]);
   });
 
-  test("does not keep a change apart from its version", () => {
+  test("does not confuse a delta with the whole record of the same version", () => {
     const codec = new NativeCodec(DEFAULT_LIMITS);
     const metadata = new Map([["a", { value: "b", version: 7 }]]);
     const change: SentRecord = { ...RECORD, metadata, sinceVersion: 6, deletedKeys: ["c"] };
@@ -380,7 +380,7 @@ describe("the memory", () => {
     }
   });
 
-  test("keeps no hold of the buffer that a frame came in", () => {
+  test("keeps no reference to a frame's buffer", () => {
     const codec = new NativeCodec(DEFAULT_LIMITS);
     const buffer = Buffer.alloc(1_024);
     const data = new Uint8Array([1, 2, 3]);
@@ -395,7 +395,7 @@ describe("the memory", () => {
     }
   });
 
-  test("holds nothing that is bad: it is dropped, and counted, each time", () => {
+  test("stores no bad record, which is dropped and counted each time", () => {
     const codec = new NativeCodec(DEFAULT_LIMITS);
     const bytes = rumors(status(9));
     for (let time = 0; time < 3; time += 1) {

@@ -206,7 +206,7 @@ function theirKind(frame: Frame): TheirKind {
   }
 }
 
-/** The message of protobuf-es that says the same. */
+/** The same frame as protobuf-es encodes it. */
 function theirs(frame: Frame): Uint8Array {
   return toBinary(FrameSchema, create(FrameSchema, { kind: theirKind(frame) }));
 }
@@ -248,7 +248,7 @@ const live = fc.record({
   sinceVersion: fc.constant(0),
   deletedKeys: fc.constant([]),
 });
-/** Tombstones expire at these. */
+/** Tombstones expire at multiples of ten minutes. */
 const tenMinutes = fc.nat(2 ** 28).map((tens) => 10 * tens);
 const dead = fc
   .tuple(
@@ -356,7 +356,7 @@ test("the path is that of the contract", () => {
 });
 
 describe("every frame", () => {
-  test("has the bytes that protobuf-es makes, and comes back from them", () => {
+  test("is encoded to the same bytes as by protobuf-es, and decoded from them", () => {
     fc.assert(
       fc.property(frames, (frame) => {
         const bytes = encode(frame);
@@ -368,7 +368,7 @@ describe("every frame", () => {
     );
   });
 
-  test("is read by protobuf-es as it was meant", () => {
+  test("is read correctly by protobuf-es", () => {
     fc.assert(
       fc.property(frames, (frame) => {
         const bytes = encode(frame);
@@ -380,7 +380,7 @@ describe("every frame", () => {
     );
   });
 
-  test("comes back from a codec that has seen others before, again and again", () => {
+  test("survives repeated round trips through a codec that has seen other frames", () => {
     const codec = new NativeCodec(DEFAULT_LIMITS);
     const rejections = new RejectionCounter();
     fc.assert(
@@ -393,7 +393,7 @@ describe("every frame", () => {
     expect(rejections.take()).toEqual([]);
   });
 
-  test("comes back from the middle of a larger buffer, as a socket gives it", () => {
+  test("is decoded from the middle of a larger buffer, as a socket gives it", () => {
     fc.assert(
       fc.property(frames, fc.uint8Array(), fc.uint8Array(), (frame, before, after) => {
         const bytes = encode(frame);
@@ -406,7 +406,7 @@ describe("every frame", () => {
     );
   });
 
-  test("may be followed by what a later version adds", () => {
+  test("may have unknown fields from a later version", () => {
     const later = Buffer.from("f8070afa0703616263fd0701020304f9070102030405060708", "hex");
     fc.assert(
       fc.property(frames, (frame) => {
@@ -417,7 +417,7 @@ describe("every frame", () => {
   });
 });
 
-describe("of a member that is dead", () => {
+describe("the record of a dead member", () => {
   const info = { name: "me", metadata: new Map([["k", { value: "1", version: 2 }]]) };
   const numbers = { generation: 1, incarnation: 0, version: 2, expiresAt: 100 };
   const told = { address: ADDRESS, status: "failed" as const, ...numbers, ...info };
@@ -425,24 +425,24 @@ describe("of a member that is dead", () => {
   const rumors = { type: "rumors" as const, first: false, unconfirmed: false };
   const expected = { ...rumors, records: [{ ...sent, metadata: new Map() }] };
 
-  test("no metadata is sent", () => {
+  test("is sent without metadata", () => {
     expect(decode(encode({ ...rumors, records: [sent] }))).toEqual(expected);
     expect(encode({ ...rumors, records: [sent] })).toEqual(encode(expected));
   });
 
-  test("is forgotten at a minute at which all forget, whatever was said", () => {
+  test("has its expiry rounded up to the minute at which all peers forget", () => {
     const told = { ...rumors, records: [{ ...sent, expiresAt: 91 }] };
     expect(decode(encode(told))).toEqual(expected);
   });
 
-  test("that an earlier version sends is dropped", () => {
+  test("loses the metadata that an earlier version sends", () => {
     expect(decode(theirs({ ...rumors, records: [sent] }))).toEqual(expected);
     const partial = { ...sent, sinceVersion: 1, deletedKeys: ["l"] };
     expect(decode(theirs({ ...rumors, records: [partial] }))).toEqual(expected);
   });
 });
 
-describe("bytes that may be anything", () => {
+describe("arbitrary bytes", () => {
   const codec = new NativeCodec(DEFAULT_LIMITS);
   const almost = fc.tuple(frames, fc.nat(), fc.nat({ max: 255 })).map(([frame, at, byte]) => {
     const bytes = encode(frame);
@@ -458,7 +458,7 @@ describe("bytes that may be anything", () => {
     ["at random", fc.uint8Array({ maxLength: 60 })],
     ["of a frame with one of them changed", almost],
     ["of a frame that is cut off", cut],
-  ])("%s are no exception, and make nothing that could not be sent", (_, messages) => {
+  ])("%s never throw, and yield only frames that could be sent", (_, messages) => {
     fc.assert(
       fc.property(messages, (message) => {
         const rejections = new RejectionCounter();
@@ -470,7 +470,7 @@ describe("bytes that may be anything", () => {
     );
   });
 
-  test("cut off in the middle of the frame are no frame", () => {
+  test("that end in the middle of a frame yield no frame", () => {
     const bytes = encode({
       type: "indirect-probe",
       seq: 1,

@@ -14,7 +14,7 @@ const keys = fc.oneof(
   fc.constantFrom("__proto__", "constructor"),
 );
 
-test("what is packed reads as the map that it was made from", () => {
+test("packed metadata reads like the map that it was made from", () => {
   const many = fc.uniqueArray(fc.tuple(keys, entries), {
     selector: ([key]) => key,
     minLength: MANY_KEYS,

@@ -17,7 +17,7 @@ function remember(memory: DecodeCache<number>, bytes: Uint8Array, value: number)
   memory.remember(bytes, 0, bytes.length, value, undefined);
 }
 
-test("what is too long is not held", () => {
+test("an oversized entry is not cached", () => {
   const memory = new DecodeCache<number>({ maxBytesEach: 10, maxBytes: 1_000 });
   remember(memory, bytesOf(1, 10), 1);
   remember(memory, bytesOf(2, 11), 2);
@@ -25,7 +25,7 @@ test("what is too long is not held", () => {
   expect(isHeld(memory, bytesOf(2, 11))).toBe(false);
 });
 
-test("no more is held than all together may be, and it goes on taking in what is new", () => {
+test("the cache stays within its total size, and keeps accepting new entries", () => {
   const memory = new DecodeCache<number>({ maxBytesEach: 100, maxBytes: 1_000 });
   let latest = 0;
   for (let index = 0; index < 10_000; index += 1) {
@@ -38,7 +38,7 @@ test("no more is held than all together may be, and it goes on taking in what is
   expect(latest).toBeGreaterThan(9_000);
 });
 
-test("it grows with what is put in", () => {
+test("the cache grows with its entries", () => {
   const memory = new DecodeCache<number>({ maxBytesEach: 100, maxBytes: 100_000 });
   for (let index = 0; index < 5_000; index += 1) remember(memory, bytesOf(index, 4), index);
   const held = Array.from({ length: 5_000 }, (_, index) => isHeld(memory, bytesOf(index, 4)));
@@ -46,7 +46,7 @@ test("it grows with what is put in", () => {
   expect(held.filter(Boolean).length).toBeGreaterThan(4_500);
 });
 
-test("no more is held than there are slots at most", () => {
+test("the cache holds no more entries than its maximum number of slots", () => {
   const [most, put] = [2 ** 15, 200_000];
   const memory = new DecodeCache<number>({ maxBytesEach: 100, maxBytes: 10_000_000 });
   for (let index = 0; index < put; index += 1) remember(memory, bytesOf(index, 4), index);
@@ -57,7 +57,7 @@ test("no more is held than there are slots at most", () => {
   expect(held).toBeLessThan((1.2 * most) / put);
 });
 
-test("bytes are found as a part of others", () => {
+test("an entry is found by a slice of a larger buffer", () => {
   const memory = new DecodeCache<number>({ maxBytesEach: 100, maxBytes: 1_000 });
   remember(memory, Uint8Array.of(2, 3), 23);
   const found = memory.recall(Uint8Array.of(1, 2, 3, 4), 1, 3, undefined);
@@ -65,7 +65,7 @@ test("bytes are found as a part of others", () => {
   expect(memory.recall(Uint8Array.of(1, 2, 3, 4), 1, 4, undefined)).toBeUndefined();
 });
 
-test("what is asked for now and then stays, and what is not is forgotten in time", () => {
+test("an entry that is used now and then stays, and an unused one is eventually evicted", () => {
   const memory = new DecodeCache<number>({ maxBytesEach: 100, maxBytes: 1_000_000 });
   const [kept, passing] = [Uint8Array.of(1), Uint8Array.of(2)];
   remember(memory, kept, 1);

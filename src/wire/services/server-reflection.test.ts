@@ -25,6 +25,6 @@ test("a file is found by its name and by a symbol in it", () => {
   expect(answered([0x22, 1, "S".charCodeAt(0)], 0x22, 0x0a)).toBe("described");
 });
 
-test("who asks for an extension is told that the message has none", () => {
+test("a request for an extension is answered with an error that the message has none", () => {
   expect(answered([0x2a, 3, 0x0a, 1, "S".charCodeAt(0)], 0x3a, 0x12)).toBe("S has no extensions");
 });

@@ -1,5 +1,5 @@
-// A peer of the legacy rule on a network in memory, with a resolver and a clock of the test's own: what the driver
-// does with look-ups, log lines and calls, without a socket.
+// A legacy peer on an in-memory network, with a fake resolver and clock: how the driver
+// handles look-ups, log lines and calls, without a socket.
 
 import { describe, expect, onTestFinished, test } from "vitest";
 import { eventually } from "../../../../test/support/eventually.js";
@@ -54,7 +54,7 @@ class FakeResolver {
 
   readonly lookup: Environment["lookup"] = (name, onEnd) => {
     this.lookups.push(name);
-    // On a later turn, as a real one.
+    // Answer on a later turn, as a real resolver does.
     setImmediate(() => {
       if (this.addresses.length > 0) onEnd(this.addresses);
       else onEnd([], new GossipError("LOOKUP_FAILED", `${name} is unknown here`));
@@ -63,7 +63,7 @@ class FakeResolver {
 }
 
 describe("a seed that is a DNS name", () => {
-  test("means all of its addresses", async () => {
+  test("stands for all of its addresses", async () => {
     const network = new MemoryNetwork();
     const hosts = ["10.0.0.1", "10.0.0.2", "[fd00::3]"];
     const others = await Promise.all(
@@ -78,7 +78,7 @@ describe("a seed that is a DNS name", () => {
     expect(resolver.lookups).toEqual(["cluster.example"]);
   });
 
-  test("is looked up anew at each try", async () => {
+  test("is looked up again at each attempt", async () => {
     const network = new MemoryNetwork();
     const resolver = new FakeResolver();
     const peer = await startOn(network, { address: "10.0.0.9:7946" }, resolver);
@@ -105,7 +105,7 @@ describe("a seed that is a DNS name", () => {
     await eventually(() => expectAllSeeAll([peer, other]));
   });
 
-  test("may have our own address among others, which is not dialled", async () => {
+  test("may resolve to our own address, which is not dialled", async () => {
     const network = new MemoryNetwork();
     const resolver = new FakeResolver();
     resolver.addresses = ["10.0.0.9"];
@@ -124,7 +124,7 @@ describe("a seed that is a DNS name", () => {
     expect(peer.stats().exchangesStarted).toBe(3);
   });
 
-  test("whose look-up never ends keeps nobody from stopping", async () => {
+  test("whose look-up never ends does not block stop()", async () => {
     const network = new MemoryNetwork();
     let onEnd: Parameters<Environment["lookup"]>[1] = () => {};
     const lookup: Environment["lookup"] = (_, callback) => {
@@ -134,7 +134,7 @@ describe("a seed that is a DNS name", () => {
     const seeded = errorCodeOf(peer.addSeed("cluster.example:7946"));
     await peer.stop();
     expect(await seeded).toBe("STOPPED");
-    // And when it ends after all, nothing comes of it.
+    // A look-up that ends after the stop has no effect.
     const { exchangesStarted } = peer.stats();
     onEnd(["10.0.0.1"]);
     expect(peer.stats()).toMatchObject({ exchangesStarted, callsUnderWay: 0 });
@@ -142,7 +142,7 @@ describe("a seed that is a DNS name", () => {
 });
 
 describe("the log", () => {
-  test("tells each step", async () => {
+  test("records each step", async () => {
     const network = new MemoryNetwork();
     const logger = new RecordingLogger();
     const peer = await startOn(network, { address: "10.0.0.1:7946", logger });
@@ -169,7 +169,7 @@ describe("the log", () => {
       "told the others that we leave",
       "stopped",
     ];
-    // In this order, each for the first time.
+    // The first occurrences are in this order.
     const firsts = steps.map((step) => logger.messages.indexOf(step));
     expect(firsts).toEqual(firsts.toSorted((a, b) => a - b));
     expect(Math.min(...firsts)).toBe(0);
@@ -199,7 +199,7 @@ describe("the log", () => {
   });
 });
 
-test("a member that is silent is judged by a ping, and dead when that is not answered either", async () => {
+test("a silent member is pinged, and is dead if the ping fails too", async () => {
   const network = new MemoryNetwork();
   const quick = { exchangeTimeoutMs: 50, pingTimeoutMs: 50 };
   const peer = await startOn(network, { address: "10.0.0.1:7946", ...quick });
@@ -236,7 +236,7 @@ test("after stop no timer is set, and no call is answered", async () => {
   expect(peer.stats().exchangesServed).toBe(exchangesServed);
 });
 
-/** One exchange by a stranger that sends these messages. */
+/** Sends these messages in one exchange from a stranger. */
 function call(network: MemoryNetwork, address: string, ...messages: Uint8Array[]): Promise<void> {
   const transport = new MemoryTransport(network);
   const request = { address, method: SHARE_DATA_METHOD, messages, timeoutMs: 10_000 };
