@@ -165,11 +165,11 @@ const LIMITS = {
   }),
   maxConnections: elsewhere(
     "test/transport/grpc-pool.test.ts",
-    "the connection unused for longest makes room, and only that one",
+    "only the least recently used connection is evicted",
   ),
   maxInboundConnections: elsewhere(
     "test/transport/grpc-server.test.ts",
-    "a connection more than maxInboundConnections is closed while there are calls on all others",
+    "a connection beyond maxInboundConnections is closed if all others have calls",
   ),
   maxHandshakes: elsewhere(
     "test/security/refusals.test.ts",
@@ -182,7 +182,7 @@ const LIMITS = {
   }, 32),
   maxUnsentBytes: elsewhere(
     "src/peer/engine/native-driver.test.ts",
-    "as many bytes as maxUnsentBytes may wait on a link, and one more closes it",
+    "up to maxUnsentBytes may wait on a link, and one more byte closes it",
   ),
   maxUnsentBytesOfAll: few((bytes, maxUnsentBytesOfAll) => {
     const accounts = new CallerAccounts(limited({ maxUnsentBytesOfAll }), NOW_MS);
@@ -275,15 +275,15 @@ const LIMITS = {
   ),
   maxCallsPerConnection: elsewhere(
     "test/transport/grpc-server.test.ts",
-    "a call more than maxCallsPerConnection is refused, and harms no other",
+    "a call beyond maxCallsPerConnection is refused, and harms no other",
   ),
   maxCallsPerSecond: elsewhere(
     "test/transport/grpc-server.test.ts",
-    "as many calls at once as maxCallsPerSecond are answered, and one more cuts them off",
+    "a burst of maxCallsPerSecond calls is answered, and one more closes the connection",
   ),
   maxFramesPerSecond: elsewhere(
     "src/peer/engine/native-driver.test.ts",
-    "as many frames at once as maxFramesPerSecond are taken, and one more closes the link",
+    "a burst of maxFramesPerSecond frames is accepted, and one more closes the link",
   ),
   maxQueuedEvents: few((count, maxQueuedEvents) => {
     const queue = new EventQueue(maxQueuedEvents, () => {});
