@@ -16,6 +16,27 @@ const mayImport = {
   cli: ["gen", "internal", "admin"],
 };
 
+/** The folders of the core, from the bottom up. Each may import only those before it. */
+const coreLayers = [
+  "base",
+  "replication",
+  "discovery",
+  "membership",
+  "links",
+  "overlay",
+  "detection",
+  "self",
+  "exchanges",
+  "updates",
+  "joining",
+  "registry",
+  "routing",
+  "ownership",
+  "state",
+  "messages",
+  "legacy",
+];
+
 const folders = Object.keys(mayImport);
 const tests = "[.]test[.]tsx?$";
 const sources = "^src/(?:agent/|(?!agent/))";
@@ -35,10 +56,19 @@ const directions = Object.entries(mayImport).map(([folder, others]) => ({
   },
 }));
 
+const layers = coreLayers.map((folder, index) => ({
+  name: `core-layer-${folder}`,
+  comment: "A module never calls upward: it reports a fact (src/core/links/module.ts).",
+  severity: "error",
+  from: { path: `^src/core/${folder}/`, pathNot: tests },
+  to: { path: "^src/core/", pathNot: `^src/core/(${coreLayers.slice(0, index + 1).join("|")})/` },
+}));
+
 /** @type {import("dependency-cruiser").IConfiguration} */
 export default {
   forbidden: [
     ...directions,
+    ...layers,
     {
       name: "known-folders-only",
       comment: "A new folder of a package needs a line in mayImport (.dependency-cruiser.mjs).",
@@ -69,11 +99,11 @@ export default {
       to: { dependencyTypes: ["core", ...packageTypes] },
     },
     {
-      name: "core-base-is-the-ground",
-      comment: "src/core/base is what all of the core stands on, and stands on nothing.",
+      name: "core-folders-have-a-layer",
+      comment: "A new folder of the core needs a place in coreLayers (.dependency-cruiser.mjs).",
       severity: "error",
-      from: { path: "^src/core/base/", pathNot: tests },
-      to: { path: "^src/core/", pathNot: "^src/core/base/" },
+      from: { path: "^src/core/[^/]+/", pathNot: `^src/core/(${coreLayers.join("|")})/` },
+      to: {},
     },
     {
       name: "core-messages-stand-alone",
@@ -82,18 +112,7 @@ export default {
       from: { path: "^src/core/messages/", pathNot: tests },
       to: {
         path: "^src/core/",
-        pathNot:
-          "^src/core/(base/|messages/|registry/|state/|links/hello-validation|membership/capabilities)",
-      },
-    },
-    {
-      name: "core-replication-knows-no-kind",
-      comment: "Replication works for any kind of entry: see replication/entry-kind.ts.",
-      severity: "error",
-      from: { path: "^src/core/replication/", pathNot: tests },
-      to: {
-        path: "^src/core/",
-        pathNot: "^src/core/(base/|replication/|links/link-table)",
+        pathNot: "^src/core/(base/|messages/|registry/|state/|membership/member-capabilities)",
       },
     },
     {
@@ -110,13 +129,6 @@ export default {
       severity: "error",
       from: { path: "^src/core/", pathNot: "^src/core/legacy/" },
       to: { path: "^src/core/legacy/" },
-    },
-    {
-      name: "core-node-is-the-top",
-      comment: "node.ts puts the parts together: no part knows it.",
-      severity: "error",
-      from: { path: "^src/core/.+/", pathNot: tests },
-      to: { path: "^src/core/node[.]ts$" },
     },
     {
       name: "gen-imports-protobuf-only",

@@ -12,7 +12,6 @@ export type { HistogramFigures } from "./core/base/histogram.js";
 export type { MetadataValue, PeerInfo, PeerMetadata } from "./core/base/record.js";
 export { REJECTION_REASONS, type RejectionReason } from "./core/base/rejection.js";
 export type { ExchangeOutcome, ExchangeOutcomes } from "./core/detection/pending-probes.js";
-export type { ProbeResult } from "./core/links/frames.js";
 export type { LinkDetail } from "./core/links/link-details.js";
 export type {
   Availability,
@@ -27,6 +26,7 @@ export type {
   LinkBroken,
   OutOfReach,
   ProbeMissed,
+  ProbeResult,
   Refuted,
   Suspected,
   SuspicionCleared,

@@ -3,7 +3,7 @@
 
 import { monitorEventLoopDelay } from "node:perf_hooks";
 import { startAdmin } from "../../src/agent/admin/start-admin.js";
-import { NativeBase } from "../../src/core/membership/shared-members.js";
+import { SharedMembers } from "../../src/core/membership/shared-members.js";
 import { realEnvironment } from "../../src/peer/environment.js";
 import { resolveOptions } from "../../src/peer/options/options.js";
 import { Peer } from "../../src/peer/peer.js";
@@ -26,7 +26,7 @@ const { peer } = Peer.startIn({
   port: 7_946,
   codec: new LegacyRecordCache(options.limits),
   nativeCodec,
-  nativeBase: new NativeBase(crowd.records),
+  nativeBase: new SharedMembers(crowd.records),
 });
 const admin = await startAdmin(peer, { address: "127.0.0.1:0" });
 setInterval(() => crowd.change(), 1_000 / CHANGES_PER_SECOND);

@@ -3,7 +3,7 @@
 
 import { createHash, randomBytes } from "node:crypto";
 import type { ClusterMessage, ClusterResponse } from "socket.io-adapter";
-import { CAPABILITIES } from "../core/links/hello-validation.js";
+import { CAPABILITIES } from "../core/base/capabilities.js";
 import type { MessagesDriver } from "../peer/messages/messages-driver.js";
 import type { Subscription } from "../peer/messages/subscription.js";
 import type { Topic } from "../peer/messages/topic.js";

@@ -7,7 +7,7 @@ import type { Timing } from "./base/shared-timing.js";
 import type { KeptMember } from "./discovery/snapshot.js";
 import type { HistoryStep } from "./membership/history.js";
 import type { TableChange } from "./membership/membership-table.js";
-import type { NativeBase } from "./membership/shared-members.js";
+import type { SharedMembers } from "./membership/shared-members.js";
 
 /** Observes each change of the table, and each step in a member's history. */
 export interface NativeObserver {
@@ -34,7 +34,7 @@ export interface NodeOptions {
   readonly probeTimeoutMs: number;
   readonly random: Random;
   /** Members to begin with, shared with other cores; a simulated cluster can start joined. */
-  readonly base?: NativeBase | undefined;
+  readonly base?: SharedMembers | undefined;
   /** Members of an earlier boot, to look for. */
   readonly formerMembers?: readonly KeptMember[] | undefined;
   /** The ids of the cluster that an earlier boot was part of. */

@@ -1,69 +1,26 @@
 // Read-only queries of a node: its members, its links and its health.
 
-import type { NodeCounters } from "./base/counters.js";
 import type { Fingerprint } from "./base/fingerprint.js";
 import type { HistogramFigures } from "./base/histogram.js";
-import type { Detector } from "./detection/detector.js";
-import type { LocalHealth } from "./detection/local-health.js";
-import type { Absence } from "./detection/long-absence.js";
-import type { ExchangeOutcomes, Probes } from "./detection/pending-probes.js";
-import type { ClusterIds } from "./discovery/cluster-ids.js";
-import type { DialQueue } from "./discovery/dial-queue.js";
-import type { FormerMembers } from "./discovery/former-members.js";
-import { keptOf } from "./discovery/kept-members.js";
-import type { SeedDials } from "./discovery/seed-dials.js";
+import type { NodeCounters } from "./base/node-counters.js";
+import type { ExchangeOutcomes } from "./detection/pending-probes.js";
 import type { KeptMember } from "./discovery/snapshot.js";
 import { type LinkDetail, linkDetails } from "./links/link-details.js";
-import type { LinkTable } from "./links/link-table.js";
-import type { MemberCapabilities } from "./membership/capabilities.js";
-import type { History, TimedStep } from "./membership/history.js";
+import type { TimedStep } from "./membership/history.js";
+import { keptOf } from "./membership/kept-members.js";
 import type { Member, MemberDetail } from "./membership/member.js";
-import type { MemberRecord, SentRecord } from "./membership/member-record.js";
-import { isMember, type MemberViews } from "./membership/member-views.js";
-import type { MembershipTable } from "./membership/membership-table.js";
-import type { PeerStatistics } from "./membership/peer-statistics.js";
+import type { MemberCapabilities } from "./membership/member-capabilities.js";
+import type { MemberRecord } from "./membership/member-record.js";
+import { isMember } from "./membership/member-views.js";
 import type { TableEntry } from "./membership/table-entry.js";
-import type { RumorQueue } from "./replication/rumor-queue.js";
 import type { CodedSymbol } from "./replication/sketch.js";
-import type { AddressConflict } from "./self/address-conflict.js";
-import type { Leaving } from "./self/leaving.js";
-import type { WallClock } from "./self/wall-clock.js";
-import type { Warnings } from "./self/warnings.js";
-import type { Updates } from "./updates/updates.js";
-
-/** The dependencies of {@link NodeView}. */
-export interface ViewContext {
-  readonly absence: Absence;
-  readonly address: string;
-  readonly capabilities: MemberCapabilities;
-  readonly clusterIds: ClusterIds;
-  readonly isMemoryWithoutIds: boolean;
-  readonly counters: NodeCounters;
-  readonly detector: Detector;
-  readonly dials: DialQueue;
-  readonly former: FormerMembers;
-  readonly health: LocalHealth;
-  readonly history: History;
-  readonly leaving: Leaving;
-  readonly links: LinkTable;
-  readonly addressConflict: AddressConflict;
-  readonly peerStatistics: PeerStatistics;
-  readonly probes: Probes;
-  readonly process: number;
-  readonly rumors: RumorQueue<SentRecord>;
-  readonly seeds: SeedDials;
-  readonly table: MembershipTable;
-  readonly updates: Updates;
-  readonly views: MemberViews;
-  readonly wallClock: WallClock;
-  readonly warnings: Warnings;
-}
+import type { Wiring } from "./wiring.js";
 
 /** The read-only side of a node. */
 export class NodeView {
-  readonly #parts: ViewContext;
+  readonly #parts: Wiring;
 
-  constructor(parts: ViewContext) {
+  constructor(parts: Wiring) {
     this.#parts = parts;
   }
 
@@ -117,7 +74,7 @@ export class NodeView {
 
   /** The outcomes of the exchanges that we began. */
   get exchangeOutcomes(): ExchangeOutcomes {
-    return this.#parts.probes.exchangeOutcomes;
+    return this.#parts.prober.pending.exchangeOutcomes;
   }
 
   /** Our links that are ready. */
@@ -137,7 +94,7 @@ export class NodeView {
 
   /** The number of this process, as sent in its hellos. */
   get process(): number {
-    return this.#parts.process;
+    return this.#parts.identity.process;
   }
 
   /** What each member supports beside membership. */
@@ -147,12 +104,12 @@ export class NodeView {
 
   /** The ids of our cluster, the current one first; empty until we are part of one. */
   get clusterIds(): readonly number[] {
-    return this.#parts.clusterIds.all;
+    return this.#parts.identity.clusterIds.all;
   }
 
   /** The cluster ids to save; undefined if we remember an earlier boot's members but not their cluster. */
   get keptClusterIds(): readonly number[] | undefined {
-    const { clusterIds, isMemoryWithoutIds } = this.#parts;
+    const { clusterIds, isMemoryWithoutIds } = this.#parts.identity;
     return clusterIds.isEmpty && isMemoryWithoutIds ? undefined : clusterIds.all;
   }
 
@@ -225,11 +182,11 @@ export class NodeView {
 
   /** True once all peers have heard of our leave, or it has timed out. */
   get hasLeft(): boolean {
-    return this.#parts.leaving.hasEnded;
+    return this.#parts.leave.hasEnded;
   }
 
   get isLeaving(): boolean {
-    return this.#parts.leaving.isBegun;
+    return this.#parts.state.isLeaving;
   }
 
   /** The current sizes of the bounded collections. */
@@ -238,17 +195,17 @@ export class NodeView {
       live: this.#parts.table.liveCount,
       dead: this.#parts.table.deadCount,
       candidates: this.#parts.dials.waiting,
-      seeds: this.#parts.seeds.size,
+      seeds: this.#parts.seedSchedule.size,
       links: this.#parts.links.size,
       rumors: this.#parts.rumors.size,
-      probes: this.#parts.probes.size,
+      probes: this.#parts.prober.pending.size,
       suspected: this.#parts.detector.suspected,
     };
   }
 
   /** True while this peer stays quiet because another process uses its address. */
   get hasYielded(): boolean {
-    return this.#parts.addressConflict.hasYielded;
+    return this.#parts.state.hasYielded;
   }
 
   /** Our neighbours in the overlay, and whether a link to each is there. */

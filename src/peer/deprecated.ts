@@ -5,8 +5,8 @@ import {
   DEFAULT_LIMITS as CURRENT_DEFAULTS,
   type Limits as CurrentLimits,
 } from "../core/base/limits.js";
-import type { ProbeResult } from "../core/links/frames.js";
 import type * as history from "../core/membership/history.js";
+import type { ProbeResult } from "../core/membership/history.js";
 import type { FrameCounts as CurrentFrameCounts } from "./monitoring/frame-counters.js";
 import type { PeerStats as CurrentStats, QueueFill } from "./monitoring/stats.js";
 

@@ -1,8 +1,8 @@
 // What runs behind a `Peer`: the engine, all that is built on it, and how they begin and end together.
 
+import { CAPABILITIES } from "../core/base/capabilities.js";
 import type { PeerInfo } from "../core/base/record.js";
 import { beginningOf } from "../core/discovery/snapshot.js";
-import { CAPABILITIES } from "../core/links/hello-validation.js";
 import type { MemberEvent } from "../core/membership/member.js";
 import { weightOf } from "../core/ownership/owner-candidates.js";
 import { Callbacks, kept } from "./callbacks.js";

@@ -3,9 +3,9 @@
 import { DEFAULT_LIMITS } from "../core/base/limits.js";
 import { startGeneration, startVersion } from "../core/base/own-record.js";
 import { SharedPeers } from "../core/legacy/shared-peers.js";
-import { withCapabilities } from "../core/membership/capabilities.js";
+import { withCapabilities } from "../core/membership/member-capabilities.js";
 import { firstRecord, wholeRecord } from "../core/membership/own-member.js";
-import { NativeBase } from "../core/membership/shared-members.js";
+import { SharedMembers } from "../core/membership/shared-members.js";
 import type { FailureDetection } from "../peer/options/options.js";
 import { EPOCH_MS, type SimPeer } from "./sim-peer.js";
 
@@ -32,5 +32,5 @@ function nativeBase(peers: readonly SimPeer[]) {
       firstRecord(address, withCapabilities({ name }, DEFAULT_LIMITS), generation, version),
     ),
   );
-  return { nativeBase: new NativeBase(records) };
+  return { nativeBase: new SharedMembers(records) };
 }

@@ -3,10 +3,10 @@
 
 import type { Frame, Hello } from "../core/links/frames.js";
 import { PROTOCOL_VERSION } from "../core/links/hello-validation.js";
+import type { NodeEffect, NodeInput } from "../core/links/node-io.js";
 import type { MemberRecord } from "../core/membership/member-record.js";
 import { wholeRecord } from "../core/membership/own-member.js";
 import type { Node } from "../core/node.js";
-import type { NodeEffect, NodeInput } from "../core/node-io.js";
 import type { SimPeer } from "./sim-peer.js";
 
 /** The timers of a hostile member. */

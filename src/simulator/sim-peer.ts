@@ -13,7 +13,7 @@ import type { MemberEvent } from "../core/membership/member.js";
 import type { MemberRecord } from "../core/membership/member-record.js";
 import type { TableChange } from "../core/membership/membership-table.js";
 import { linkMessageBytes } from "../core/membership/record-size.js";
-import type { NativeBase } from "../core/membership/shared-members.js";
+import type { SharedMembers } from "../core/membership/shared-members.js";
 import type { HeldLog } from "../core/messages/log-table.js";
 import type { Node } from "../core/node.js";
 import { type HistoryStep, withDeprecatedFields } from "../peer/deprecated.js";
@@ -74,7 +74,7 @@ export interface ProcessStart {
 /** What peers that start joined share; of one protocol or the other. */
 export interface SharedBases {
   readonly base?: SharedPeers;
-  readonly nativeBase?: NativeBase;
+  readonly nativeBase?: SharedMembers;
   /** Whether they know their seeds all the same. */
   readonly keepsSeeds?: boolean;
 }

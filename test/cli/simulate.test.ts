@@ -229,7 +229,7 @@ describe("the coverage of random runs", () => {
     const byName = new Map(files.map((file) => [file.file, file]));
     // Types alone; what every run needs, but for the line of a mass join; what none calls.
     expect(byName.has("src/core/legacy/legacy-io.ts")).toBe(false);
-    const partner = byName.get("src/core/detection/exchange-partner.ts");
+    const partner = byName.get("src/core/exchanges/exchange-partner.ts");
     expect(partner?.unreached.map(({ text }) => text)).toEqual(["? Number.POSITIVE_INFINITY"]);
     const reflection = byName.get("src/wire/services/server-reflection.ts");
     expect(reflection?.unreached.length).toBeGreaterThan(20);

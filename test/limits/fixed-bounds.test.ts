@@ -19,7 +19,7 @@ import { mayBeLegacy } from "../../src/core/base/legacy-versions.js";
 import { RejectionCounter } from "../../src/core/base/rejection.js";
 import type { MemberRecord } from "../../src/core/membership/member-record.js";
 import { wholeRecord } from "../../src/core/membership/own-member.js";
-import { WallClock } from "../../src/core/self/wall-clock.js";
+import { WallClock } from "../../src/core/membership/wall-clock.js";
 import { ReporterTrust } from "../../src/core/updates/reporter-trust.js";
 import { realEnvironment } from "../../src/peer/environment.js";
 import { type HandlerOptions, Requests } from "../../src/peer/messages/requests.js";

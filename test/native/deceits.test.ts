@@ -5,7 +5,7 @@ import { describe, expect, test } from "vitest";
 import type { Frame } from "../../src/core/links/frames.js";
 import type { MemberRecord } from "../../src/core/membership/member-record.js";
 import { wholeRecord } from "../../src/core/membership/own-member.js";
-import { FEW_NEWCOMERS } from "../../src/core/updates/newcomers.js";
+import { FEW_NEWCOMERS } from "../../src/core/overlay/newcomers.js";
 import { DECEIT_NAMES, deceive } from "../../src/simulator/deceits.js";
 import type { HostileMember } from "../../src/simulator/hostile-member.js";
 import { type SimPeer, Simulator } from "../../src/simulator/index.js";

@@ -6,17 +6,15 @@ import { DEFAULT_LIMITS } from "../../src/core/base/limits.js";
 import type { PeerInfo } from "../../src/core/base/record.js";
 import type * as DetectorModule from "../../src/core/detection/detector.js";
 import type * as SendingModule from "../../src/core/legacy/outgoing-records.js";
-import type { IndirectProbe } from "../../src/core/links/frames.js";
 import type * as LinkTableModule from "../../src/core/links/link-table.js";
-import type { LinkState } from "../../src/core/links/link-table.js";
-import type { MemberRecord } from "../../src/core/membership/member-record.js";
+import { deadRecord, type MemberRecord } from "../../src/core/membership/member-record.js";
 import type * as TableModule from "../../src/core/membership/membership-table.js";
 import type * as MergeModule from "../../src/core/membership/merge.js";
 import type * as OwnMemberModule from "../../src/core/membership/own-member.js";
 import type * as RecordHashModule from "../../src/core/membership/record-hash.js";
 import type * as NativeCoreModule from "../../src/core/node.js";
-import type * as DigestModule from "../../src/core/replication/digest.js";
 import type * as SketchModule from "../../src/core/replication/sketch.js";
+import type * as DigestModule from "../../src/core/replication/table-digest.js";
 import type { NativeRules } from "../../src/simulator/checkers/native-rules.js";
 import { type Invariant, STATE_INVARIANTS } from "../../src/simulator/checkers/violation.js";
 import type { Simulator } from "../../src/simulator/simulator.js";
@@ -180,6 +178,17 @@ function restartedOriginal(stage: Stage): void {
   endWithAgreement(stage);
 }
 
+function declareFailed(
+  context: DetectorModule.DetectorContext,
+  address: string,
+  now: number,
+): void {
+  const { table, wallClock, rumorSender } = context;
+  const record = table.live(address)?.record;
+  if (record !== undefined)
+    rumorSender.announce(deadRecord(record, "failed", wallClock.expiry(now)), now);
+}
+
 const BROKEN: readonly Broken[] = [
   {
     invariant: "owner-writes",
@@ -265,7 +274,7 @@ const BROKEN: readonly Broken[] = [
   {
     invariant: "fingerprint",
     how: "forgets to take out of it what was replaced",
-    module: "replication/digest",
+    module: "replication/table-digest",
     replace: ({ TableDigest }: typeof DigestModule) => ({
       TableDigest: class extends TableDigest<MemberRecord> {
         override subtract(): void {}
@@ -332,13 +341,10 @@ const BROKEN: readonly Broken[] = [
     module: "detection/detector",
     replace: ({ Detector }: typeof DetectorModule) => ({
       Detector: class extends Detector {
-        readonly #declareFailed: DetectorModule.DetectorContext["tableChanges"]["declareFailed"];
         constructor(context: DetectorModule.DetectorContext) {
           super(context);
-          this.#declareFailed = (...declared) => context.tableChanges.declareFailed(...declared);
-        }
-        override onIndirectProbe(_link: LinkState, { address }: IndirectProbe, now: number): void {
-          this.#declareFailed(address, "another asks", true, now);
+          this.frames["indirect-probe"] = (_, { address }, now) =>
+            declareFailed(context, address, now);
         }
       },
     }),
@@ -354,13 +360,9 @@ const BROKEN: readonly Broken[] = [
     module: "detection/detector",
     replace: ({ Detector }: typeof DetectorModule) => ({
       Detector: class extends Detector {
-        readonly #declareFailed: DetectorModule.DetectorContext["tableChanges"]["declareFailed"];
         constructor(context: DetectorModule.DetectorContext) {
           super(context);
-          this.#declareFailed = (...declared) => context.tableChanges.declareFailed(...declared);
-        }
-        override onLinkBroken(address: string, reason: string, now: number): void {
-          this.#declareFailed(address, reason, true, now);
+          this.facts["peer-lost"] = ({ address }, now) => declareFailed(context, address, now);
         }
       },
     }),

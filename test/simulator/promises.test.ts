@@ -2,8 +2,8 @@
 // it forbids are caught under exactly its name, and the sound core passes the same scenarios.
 
 import { afterEach, describe, expect, test, vi } from "vitest";
-import type * as CountersModule from "../../src/core/base/counters.js";
 import type * as TimingModule from "../../src/core/base/native-timing.js";
+import type * as CountersModule from "../../src/core/base/node-counters.js";
 import type { PeerInfo } from "../../src/core/base/record.js";
 import type { Timing } from "../../src/core/base/shared-timing.js";
 import type * as DetectorModule from "../../src/core/detection/detector.js";
@@ -11,21 +11,22 @@ import type * as ChecksModule from "../../src/core/detection/reachability-checks
 import type * as SuspicionTimeModule from "../../src/core/detection/suspicion-timeout.js";
 import type * as CorrectionsModule from "../../src/core/legacy/dead-corrections.js";
 import type * as HelloModule from "../../src/core/links/hello-validation.js";
-import type * as OverlayModule from "../../src/core/links/neighbour-links.js";
 import type * as HistoryModule from "../../src/core/membership/history.js";
 import type { MemberEvent } from "../../src/core/membership/member.js";
 import type * as AnnouncerModule from "../../src/core/membership/member-events.js";
-import type { MemberRecord } from "../../src/core/membership/member-record.js";
+import { deadRecord, type MemberRecord } from "../../src/core/membership/member-record.js";
 import type * as TableModule from "../../src/core/membership/membership-table.js";
 import type * as OwnMemberModule from "../../src/core/membership/own-member.js";
+import type * as WallClockModule from "../../src/core/membership/wall-clock.js";
+import type * as OverlayModule from "../../src/core/overlay/neighbour-links.js";
 import type * as RumorQueueModule from "../../src/core/replication/rumor-queue.js";
 import type * as RefutationModule from "../../src/core/self/refutation.js";
-import type * as WallClockModule from "../../src/core/self/wall-clock.js";
 import type * as EngineModule from "../../src/peer/engine/legacy/bridged-engine.js";
 import type * as PeerModule from "../../src/peer/peer.js";
 import { type Invariant, PROMISES } from "../../src/simulator/checkers/violation.js";
 import type { SimPeer } from "../../src/simulator/sim-peer.js";
 import type { SimulatorOptions } from "../../src/simulator/simulator-options.js";
+import { after } from "../support/after-fact.js";
 import {
   crashing,
   FEW_NEAR,
@@ -175,8 +176,8 @@ const BROKEN: readonly Broken[] = [
     invariant: "promised-times",
     how: "does not look at a member whose link broke",
     module: "core/detection/reachability-checks",
-    replace: ({ Checks }: typeof ChecksModule) => ({
-      Checks: class extends Checks {
+    replace: ({ ReachabilityChecks }: typeof ChecksModule) => ({
+      ReachabilityChecks: class extends ReachabilityChecks {
         override onLinkBroken(): void {}
       },
     }),
@@ -196,17 +197,20 @@ const BROKEN: readonly Broken[] = [
     module: "core/detection/detector",
     replace: ({ Detector }: typeof DetectorModule) => ({
       Detector: class extends Detector {
-        readonly #sound: DetectorModule.DetectorContext;
         constructor(context: DetectorModule.DetectorContext) {
           super(context);
-          this.#sound = context;
-        }
-        override onMissed(address: string, now: number): void {
-          super.onMissed(address, now);
-          if (!this.isSuspected(address)) return;
-          const { history, tableChanges } = this.#sound;
-          history.add(address, { type: "declared-failed", reason: "it does not answer us" }, now);
-          tableChanges.declareFailed(address, "it does not answer us", true, now);
+          const { table, history, wallClock, rumorSender } = context;
+          after(this, "probe-missed", ({ address }, now) => {
+            const entry = table.live(address);
+            if (entry?.isSuspected !== true) return;
+            const reason = "it does not answer us";
+            history.add(address, { type: "declared-failed", reason }, now);
+            rumorSender.announce(
+              deadRecord(entry.record, "failed", wallClock.expiry(now)),
+              now,
+              reason,
+            );
+          });
         }
       },
     }),
@@ -216,7 +220,7 @@ const BROKEN: readonly Broken[] = [
   {
     invariant: "returns-by-itself",
     how: "remembers who is dead until a minute of its own",
-    module: "core/self/wall-clock",
+    module: "core/membership/wall-clock",
     replace: ({ WallClock }: typeof WallClockModule) => ({
       WallClock: class extends WallClock {
         override expiry(now: number): number {
@@ -236,21 +240,18 @@ const BROKEN: readonly Broken[] = [
   {
     invariant: "rest",
     how: "dials a neighbour over and over",
-    module: "core/links/neighbour-links",
+    module: "core/overlay/neighbour-links",
     replace: ({ NeighbourLinks }: typeof OverlayModule) => ({
       NeighbourLinks: class extends NeighbourLinks {
-        readonly #sound: OverlayModule.NeighbourLinksContext;
-        #openAtMs = 0;
-        constructor(context: OverlayModule.NeighbourLinksContext, now: number) {
-          super(context, now);
-          this.#sound = context;
-        }
-        override maintain(now: number): void {
-          super.maintain(now);
-          const [neighbour] = this.#sound.table.neighbours();
-          if (neighbour === undefined || now < this.#openAtMs) return;
-          this.#openAtMs = now + 2 * PING_PERIOD_MS;
-          this.#sound.control.open(neighbour, { type: "other" }, true, now);
+        constructor(context: OverlayModule.NeighbourLinksContext, startMs: number) {
+          super(context, startMs);
+          let openAtMs = 0;
+          after(this, "settled", (_, now) => {
+            const [neighbour] = context.table.neighbours();
+            if (neighbour === undefined || now < openAtMs) return;
+            openAtMs = now + 2 * PING_PERIOD_MS;
+            context.control.open(neighbour, { type: "other" }, true, now);
+          });
         }
       },
     }),
@@ -262,10 +263,13 @@ const BROKEN: readonly Broken[] = [
     module: "core/detection/detector",
     replace: ({ Detector }: typeof DetectorModule) => ({
       Detector: class extends Detector {
-        override onTimely(address: string, sentAtMs: number, now: number): void {
-          super.onTimely(address, sentAtMs, now);
-          super.onMissed(address, now);
-          super.onTimely(address, sentAtMs, now);
+        constructor(context: DetectorModule.DetectorContext) {
+          super(context);
+          const { "probe-answered": onAnswered, "probe-missed": onMissed } = this.facts;
+          after(this, "probe-answered", (answered, now) => {
+            onMissed?.({ type: "probe-missed", address: answered.address }, now);
+            onAnswered?.(answered, now);
+          });
         }
       },
     }),
@@ -285,7 +289,7 @@ const BROKEN: readonly Broken[] = [
         override onPeriod(now: number): void {
           super.onPeriod(now);
           const { own } = this.#sound.table;
-          this.#sound.updates.tell({ ...own, version: own.version + 1 }, now);
+          this.#sound.rumorSender.announce({ ...own, version: own.version + 1 }, now);
         }
       },
     }),
@@ -294,7 +298,7 @@ const BROKEN: readonly Broken[] = [
   {
     invariant: "truth",
     how: "counts no stalls",
-    module: "core/base/counters",
+    module: "core/base/node-counters",
     replace: ({ NodeCounters }: typeof CountersModule) => ({
       NodeCounters: class extends NodeCounters {
         constructor() {
@@ -350,7 +354,7 @@ const BROKEN: readonly Broken[] = [
   {
     invariant: "clock",
     how: "goes by the clock that is furthest ahead",
-    module: "core/self/wall-clock",
+    module: "core/membership/wall-clock",
     replace: ({ WallClock }: typeof WallClockModule) => ({
       WallClock: class extends WallClock {
         override confirm(offsetsMs: readonly number[]): boolean {

@@ -1,15 +1,15 @@
-// Two table that hold exchanges with each other, without the rest of their peers: each frame goes
+// Two tables that hold exchanges with each other, without the rest of their peers: each frame goes
 // through `carry` and is then taken in by the other side.
 
-import { NodeCounters } from "../../src/core/base/counters.js";
 import { DEFAULT_LIMITS } from "../../src/core/base/limits.js";
+import { NodeCounters } from "../../src/core/base/node-counters.js";
 import type { Frame } from "../../src/core/links/frames.js";
 import { type LinkState, LinkTable } from "../../src/core/links/link-table.js";
 import type { MemberRecord } from "../../src/core/membership/member-record.js";
 import { MemberViews } from "../../src/core/membership/member-views.js";
 import { MembershipTable } from "../../src/core/membership/membership-table.js";
 import { PeerStatistics } from "../../src/core/membership/peer-statistics.js";
-import type { NativeBase } from "../../src/core/membership/shared-members.js";
+import type { SharedMembers } from "../../src/core/membership/shared-members.js";
 import { Exchanges } from "../../src/core/replication/exchanges.js";
 import { seededRandom } from "./seeded-random.js";
 
@@ -23,7 +23,7 @@ export class ExchangeSide {
   named: readonly string[] | undefined;
   readonly sent: Frame[] = [];
 
-  constructor(own: MemberRecord, other: string, base?: NativeBase) {
+  constructor(own: MemberRecord, other: string, base?: SharedMembers) {
     const limits = { ...DEFAULT_LIMITS, maxMembers: 100_000 };
     this.table = new MembershipTable({ own, limits, base, onChange: () => {} });
     const links = new LinkTable(own.address, 16);
@@ -34,14 +34,9 @@ export class ExchangeSide {
       counters: this.counters,
       random: seededRandom(1),
       limits,
-      views: new MemberViews(this.table, new PeerStatistics(0)),
-      view: { isOutOfDate: () => false },
-      send: (_: LinkState, frame: Frame) => void this.sent.push(frame),
-      updates: {
-        onExchanged: (record: MemberRecord) => {
-          if (record.address !== own.address) this.table.merge(record);
-        },
-      },
+      liveOthers: () => new MemberViews(this.table, new PeerStatistics(0)).liveOthers(),
+      isOutOfDate: () => false,
+      send: (_: unknown, frame: Frame) => void this.sent.push(frame),
       suggestDial: () => {},
     };
     this.exchanges = new Exchanges(context, 0);
@@ -56,8 +51,11 @@ export class ExchangeSide {
     else if (frame.type === "symbols-request") exchanges.onSymbolsRequest(link, frame);
     else if (frame.type === "symbols") exchanges.onSymbols(link, frame);
     else if (frame.type === "records-request") exchanges.onRecordsRequest(link, frame, now);
-    else if (frame.type === "records") exchanges.onRecords(link, frame, now);
-    else throw new Error(`no frame of an exchange: ${frame.type}`);
+    else if (frame.type === "records") {
+      for (const record of frame.records)
+        if (record.address !== this.table.own.address) this.table.merge(record);
+      exchanges.onRecords(link, frame);
+    } else throw new Error(`no frame of an exchange: ${frame.type}`);
   }
 }
 

@@ -1,7 +1,7 @@
 // A messages core by itself, told of a few members, with what it says to them.
 
+import { OWN_CAPABILITIES } from "../../src/core/base/capabilities.js";
 import { DEFAULT_LIMITS, type Limits } from "../../src/core/base/limits.js";
-import { OWN_CAPABILITIES } from "../../src/core/links/hello-validation.js";
 import type { ReadFrom } from "../../src/core/messages/local-subscribers.js";
 import type { PeerStatus } from "../../src/core/messages/member-lookup.js";
 import { type Message, NO_PAYLOAD, type Request } from "../../src/core/messages/message.js";

@@ -5,12 +5,12 @@ import { DEFAULT_LIMITS, type Limits } from "../../src/core/base/limits.js";
 import type { Rejection, RejectionReason } from "../../src/core/base/rejection.js";
 import { DEFAULT_TIMING, type Timing } from "../../src/core/base/shared-timing.js";
 import type { Frame } from "../../src/core/links/frames.js";
+import type { LinkInquiryEnded, NodeEffect, NodeInput } from "../../src/core/links/node-io.js";
 import type { MemberEvent } from "../../src/core/membership/member.js";
 import type { MemberRecord } from "../../src/core/membership/member-record.js";
 import type { TableChange } from "../../src/core/membership/membership-table.js";
 import { wholeRecord } from "../../src/core/membership/own-member.js";
 import { Node } from "../../src/core/node.js";
-import type { LinkInquiryEnded, NodeEffect, NodeInput } from "../../src/core/node-io.js";
 import { olderHello } from "./older-hello.js";
 import { seededRandom } from "./seeded-random.js";
 

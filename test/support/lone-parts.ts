@@ -1,11 +1,13 @@
-// The parts of one core, wired as in a node but without its timers: a test sets up links and members
-// by hand, calls one part, and sees what the others make of it.
+// The modules of one core, wired as in a node but without its timers: a test sets up links and members
+// by hand, delivers a frame or a fact, and sees what the modules make of it.
 
 import { DEFAULT_LIMITS, type Limits } from "../../src/core/base/limits.js";
 import { DEFAULT_TIMING } from "../../src/core/base/shared-timing.js";
+import { Dispatcher } from "../../src/core/dispatcher.js";
 import type { Frame } from "../../src/core/links/frames.js";
 import type { LinkState } from "../../src/core/links/link-table.js";
-import { NodeServices } from "../../src/core/node-services.js";
+import { NodeView } from "../../src/core/node-view.js";
+import { wire } from "../../src/core/wiring.js";
 import { forged, GENERATION } from "./lone-node.js";
 import { seededRandom } from "./seeded-random.js";
 
@@ -13,8 +15,8 @@ export const ALICE = "10.0.0.2:7946";
 export const BOB = "10.0.0.3:7946";
 
 /** Those of a peer that is started at the time 0. */
-export function loneParts(limits: Partial<Limits> = {}): NodeServices {
-  return new NodeServices(
+export function loneParts(limits: Partial<Limits> = {}) {
+  const parts = wire(
     {
       address: "10.0.0.1:7946",
       cluster: "",
@@ -29,23 +31,28 @@ export function loneParts(limits: Partial<Limits> = {}): NodeServices {
     },
     0,
   );
+  const dispatcher = new Dispatcher(parts.modules, parts.outbox);
+  return { ...parts, dispatcher, view: new NodeView(parts), effects: parts.outbox.effects };
 }
 
+type LoneParts = ReturnType<typeof loneParts>;
+
 /** A ready link that we opened. */
-export function readyLink(parts: NodeServices, address: string, now = 0): LinkState {
+export function readyLink(parts: LoneParts, address: string, now = 0): LinkState {
   const link = parts.links.addOutbound(address, now);
   parts.links.setReady(link, address, GENERATION);
   return link;
 }
 
 /** Lists a member, and gives a ready link to it. */
-export function linkedMember(parts: NodeServices, address: string): LinkState {
+export function linkedMember(parts: LoneParts, address: string): LinkState {
   parts.table.merge(forged(address));
+  parts.dispatcher.drain(0);
   return readyLink(parts, address);
 }
 
 /** What was sent on that link so far. */
-export function framesOn({ effects }: NodeServices, { id }: LinkState): Frame[] {
+export function framesOn({ effects }: LoneParts, { id }: LinkState): Frame[] {
   return effects.flatMap((effect) =>
     effect.type === "send" && effect.linkId === id ? [effect.frame] : [],
   );

@@ -1,8 +1,8 @@
 // Messages cores that talk to each other in virtual time. Each node's neighbours are those that it has a link to.
 
+import { CAPABILITIES as BITS, OWN_CAPABILITIES } from "../../src/core/base/capabilities.js";
 import { DEFAULT_LIMITS, type Limits } from "../../src/core/base/limits.js";
 import type { RejectionReason } from "../../src/core/base/rejection.js";
-import { CAPABILITIES as BITS, OWN_CAPABILITIES } from "../../src/core/links/hello-validation.js";
 import type { ReadFrom } from "../../src/core/messages/local-subscribers.js";
 import type { Message } from "../../src/core/messages/message.js";
 import { MessagesCore } from "../../src/core/messages/messages-core.js";

@@ -2,9 +2,9 @@
 // address, or the identity in its certificate. No caller is throttled while plenty is left (docs/API.md).
 
 import { bareIp } from "./address.js";
-import { SharedRate } from "./caller-rates.js";
 import { CallerShares } from "./caller-shares.js";
 import type { Limits } from "./limits.js";
+import { SharedRate } from "./shared-rate.js";
 
 /** A resource that callers share, named as in `peer.stats()`. */
 export type SharedResource =

@@ -96,7 +96,7 @@ export const STALE_LINK_PERIODS = 20;
 /** How long a peer counts as a newcomer, which dials its neighbours without waiting for them. */
 export const NEWCOMER_MS = 5_000;
 /** The probe timeout, in periods, for the member that a peer joins through. It is capped at `NEWCOMER_MS`. */
-export const TAUGHT_PERIODS = 5;
+export const JOIN_PROBE_PERIODS = 5;
 /** How long the side that should not dial first waits before it dials. */
 export const LINK_PATIENCE_MS = 1_000;
 /** The rate at which overlay links are opened. Newcomers' lists change too fast for more to be useful. */
@@ -120,7 +120,7 @@ export const DIFFERENCE_TIMEOUT_MS = 10_000;
 /** How long a refuted declaration counts against its reporter. */
 export const REPORTER_TRUST_MEMORY_MS = 600_000;
 
-// Used by discovery/mass-join.ts.
+// Used by overlay/mass-join.ts.
 
 /** A member that started within this time counts towards a mass join. No peer postpones its links for longer. */
 export const MASS_JOIN_MS = 20_000;
@@ -137,7 +137,7 @@ export const CLOCK_COMPARISON_MS = 100;
 /** After its clock jumps, a peer compares clocks in each of this many periods. */
 export const COMPARED_PERIODS = 60;
 
-// Used by self/warnings.ts.
+// Used by membership/warnings.ts.
 
 /** A warning expires if its cause does not recur within this time. */
 export const WARNING_LASTS_MS = 10 * 60_000;
@@ -159,7 +159,7 @@ export const FUTURE_WARNING_MS = 3_600_000;
 /** A leaving peer also reports others that left within this time. */
 export const LEFT_LATELY_MS = 5_000;
 
-// Used by self/wall-clock.ts.
+// Used by membership/wall-clock.ts.
 
 /** How long the tombstone of a member that never answered is kept. */
 export const UNPROVEN_RETENTION_MS = 10 * 60_000;
@@ -194,7 +194,7 @@ export const DISPUTE_MS = 15_000;
  */
 export const OWN_WORD_SLACK_MS = 60_000;
 
-// Used by updates/newcomers.ts.
+// Used by overlay/newcomers.ts.
 
 /** The minimum interval between immediate dials of a candidate that reportedly restarted or refuted a claim. */
 export const CANDIDATE_REDIAL_MS = 5_000;
@@ -205,7 +205,7 @@ export const CANDIDATE_REDIAL_MS = 5_000;
 export const LINKS_TOLD_PERIOD_MS = 100;
 export const LINKS_ASKED_PERIOD_MS = 2 * LINKS_TOLD_PERIOD_MS;
 
-// Used by detection/link-quality.ts.
+// Used by detection/quality-checks.ts.
 
 /** How long a quality check waits for results after its last probe. */
 export const QUALITY_CHECK_END_MS = 5_000;
@@ -215,7 +215,7 @@ export const QUALITY_CHECK_END_MS = 5_000;
 /** The longest pause between two rounds of probes by which a peer checks whether it is cut off. */
 export const ISOLATION_PAUSE_MS = 4_000;
 
-// Used by detection/exchange-partner.ts.
+// Used by exchanges/exchange-partner.ts.
 
 /**
  * An exchange that the other side began does not show that it hears us. So we begin one with each neighbour after
@@ -234,7 +234,7 @@ export const ROUND_PERIODS_EACH = 1.25;
 /** For this many periods after one member goes, another may be about to leave too. */
 export const JUST_DEAD_PERIODS = 3;
 
-// Used by links/neighbour-links.ts.
+// Used by overlay/neighbour-links.ts.
 
 /** The pause after a failed attempt to link to a neighbour. */
 export const LINK_BACKOFF: BackoffRange = { baseMs: 250, maxMs: 5_000 };

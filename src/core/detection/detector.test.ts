@@ -8,23 +8,27 @@ test("probes that are lost with their link count as late in a quality check", ()
   const parts = loneParts();
   const asker = linkedMember(parts, ALICE);
   linkedMember(parts, BOB);
-  parts.detector.onIndirectProbe(
+  parts.dispatcher.onFrame(
     asker,
     { type: "indirect-probe", seq: 1, address: BOB, generation: GENERATION, qualityCheck: 10 },
     0,
   );
   for (let now = 0; now < 10_000; now += 1_000) {
     parts.detector.onTimeout(now);
-    parts.detector.onLost(BOB, false, now);
+    parts.dispatcher.onFact(
+      { type: "probe-lost", address: BOB, isBroken: true, isLinked: false },
+      now,
+    );
   }
   expect(framesOn(parts, asker)).toMatchObject([{ type: "indirect-result", late: 10 }]);
 });
 
 test("the history says that a suspect was cleared by its answer", () => {
   const parts = loneParts();
-  linkedMember(parts, ALICE);
-  parts.detector.onMissed(ALICE, 0);
-  parts.detector.onTimely(ALICE, 1, 2);
+  const link = linkedMember(parts, ALICE);
+  parts.dispatcher.onFact({ type: "probe-missed", address: ALICE }, 0);
+  const seq = framesOn(parts, link).findLast(({ type }) => type === "probe")?.seq;
+  parts.dispatcher.onFrame(link, { type: "probe-answer", seq, comparison: { type: "same" } }, 2);
   expect(parts.history.of(ALICE).at(-1)).toMatchObject({ type: "cleared", reason: "it answered" });
 });
 
@@ -34,9 +38,10 @@ test("an indirect probe for a member that just left reports the leave, even afte
   const left = forged(BOB, { status: "left" });
   parts.table.merge(forged(BOB));
   parts.table.merge(left);
+  parts.dispatcher.drain(0);
   parts.table.forgetExpired(left.expiresAt + 1);
   expect(parts.table.get(BOB)).toBeUndefined();
-  parts.detector.onIndirectProbe(
+  parts.dispatcher.onFrame(
     asker,
     { type: "indirect-probe", seq: 1, address: BOB, generation: GENERATION, qualityCheck: 0 },
     0,

@@ -2,23 +2,27 @@
 // declared failed only if most of them confirm, or if nobody contradicts for a long time. This combines SWIM's
 // indirect probe and suspicion, with Lifeguard's decay and local health.
 
-import type { NodeCounters } from "../base/counters.js";
 import { hashText } from "../base/fingerprint.js";
 import { COORDINATOR_PATIENCE_MS, COORDINATOR_STEP_MS, RELAPSE_MS } from "../base/native-timing.js";
 import { randomIndex } from "../base/random.js";
-import type { Frame, IndirectProbe, IndirectResult, ProbeResult } from "../links/frames.js";
-import type { LinkState } from "../links/link-table.js";
-import type { History } from "../membership/history.js";
+import type { ProbeAnswered } from "../links/facts.js";
+import type { IndirectProbe, IndirectResult } from "../links/frames.js";
+import type { LinkControl } from "../links/link-control.js";
+import type { LinkState, LinkTable } from "../links/link-table.js";
+import type { FactHandlers, FrameHandlers, Module, ModuleContext } from "../links/module.js";
+import type { History, ProbeResult } from "../membership/history.js";
 import type { MemberEvents } from "../membership/member-events.js";
-import type { TableEntry } from "../membership/table-entry.js";
-import type { NodeEffect } from "../node-io.js";
-import type { Refutation } from "../self/refutation.js";
-import type { Warnings } from "../self/warnings.js";
-import type { Newcomers } from "../updates/newcomers.js";
-import { Isolation, type IsolationContext } from "./isolation.js";
-import { QualityChecks } from "./link-quality.js";
-import type { Probes } from "./pending-probes.js";
-import { type Asker, Checks } from "./reachability-checks.js";
+import { deadRecord } from "../membership/member-record.js";
+import type { MembershipTable } from "../membership/membership-table.js";
+import type { WallClock } from "../membership/wall-clock.js";
+import type { Warnings } from "../membership/warnings.js";
+import type { Newcomers } from "../overlay/newcomers.js";
+import type { RumorSender } from "../overlay/rumor-sender.js";
+import { Isolation } from "./isolation.js";
+import type { LocalHealth } from "./local-health.js";
+import type { Prober } from "./prober.js";
+import { QualityChecks } from "./quality-checks.js";
+import { type Asker, ReachabilityChecks } from "./reachability-checks.js";
 import { type Confirmation, Suspicion, type SuspicionContext } from "./suspicion.js";
 
 /** Maximum number of concurrent suspects for a peer without recent acks. */
@@ -29,32 +33,22 @@ const MANY_SUSPECTS = 64;
 export const QUALITY_CHECK_REASON = "answers too rarely";
 
 /** The dependencies of {@link Detector}. */
-export interface DetectorContext extends IsolationContext {
-  readonly probes: Probes;
+export interface DetectorContext extends ModuleContext {
+  readonly table: MembershipTable;
+  readonly wallClock: WallClock;
   readonly history: History;
-  readonly counters: NodeCounters;
-  /** The link to a member, opened if there is none. */
-  linkTo(address: string, now: number): LinkState | undefined;
-  send(link: LinkState, frame: Frame): void;
   readonly memberEvents: MemberEvents;
-  readonly refutation: Refutation;
-  readonly newcomers: Newcomers;
   readonly warnings: Warnings;
-  readonly control: {
-    openBeside(address: string, now: number): LinkState | undefined;
-    closeHung(address: string): void;
-  };
-  readonly prober: {
-    probeOver(link: LinkState, address: string, isExchange: boolean, now: number): void;
-  };
-  readonly tableChanges: Pick<SuspicionContext, "declareFailed">;
-  emit(effect: NodeEffect): void;
-  /** Sends a peer our record of a member. */
-  tellEntry(link: LinkState, entry: Pick<TableEntry, "record" | "isDoubted">): void;
+  readonly links: LinkTable;
+  readonly control: LinkControl;
+  readonly newcomers: Newcomers;
+  readonly rumorSender: RumorSender;
+  readonly health: LocalHealth;
+  readonly prober: Prober;
 }
 
 /** Detects failures of other members. */
-export class Detector {
+export class Detector implements Module {
   readonly #context: DetectorContext;
   readonly #isolation: Isolation;
   readonly #suspicionContext: SuspicionContext;
@@ -63,21 +57,67 @@ export class Detector {
   #deadAtMs = Number.NEGATIVE_INFINITY;
   /** Periods with many suspects since the last one with none. */
   #busyPeriods = 0;
-  readonly #checks: Checks;
+  readonly #checks: ReachabilityChecks;
   readonly #qualityChecks: QualityChecks;
   /** When another watcher last asked us about a member. That watcher coordinates the suspicion. */
   readonly #askedAtMs = new Map<string, number>();
   /** When a suspicion of each member was last cleared. */
   readonly #clearedAtMs = new Map<string, number>();
 
+  readonly frames: FrameHandlers = {
+    "indirect-probe": (link, ask, now) => this.#onIndirectProbe(link, ask, now),
+    "indirect-result": (link, answer, now) => this.#onIndirectResult(link, answer, now),
+  };
+
+  readonly facts: FactHandlers = {
+    period: (_, now) => this.#onPeriod(now),
+    // If all peers had been silent, the running suspicions restart.
+    heard: (_, now) => {
+      if (!this.#isolation.onHeard(now)) return;
+      for (const suspicion of this.#suspicions.values()) suspicion.onHeardAgain(now);
+    },
+    linked: ({ hello, isFirst }) => {
+      if (isFirst) this.#context.table.setUnreachable(hello.address, false);
+    },
+    "probe-answered": (answered, now) => this.#onProbeAnswered(answered, now),
+    "probe-missed": ({ address }, now) => this.#onMissed(address, now),
+    "probe-lost": ({ address, isBroken, isLinked }, now) => {
+      if (isBroken) this.#qualityChecks.onResult(address, false, now);
+      if (isLinked) this.#checks.onLost(address, now);
+    },
+    "peer-lost": ({ address, reason, isReplaced }, now) => {
+      if (this.#context.table.live(address) === undefined && !this.#checks.has(address)) return;
+      this.#context.history.add(address, { type: "link-broken", reason }, now);
+      if (isReplaced) this.#checks.onReplaced(address, now);
+      else this.#checks.onLinkBroken(address, now);
+    },
+    "port-probe-ended": ({ address, outcome }, now) => {
+      if (outcome !== "silent") this.#isolation.onPortAnswered(now);
+      this.#checks.onPortProbe(address, outcome, now);
+    },
+    "member-changed": ({ change }, now) =>
+      this.#onRecordChanged(change.address, change.isListed, now),
+    // Silence during our own stall says nothing about the others.
+    stalled: ({ durationMs }) => {
+      for (const suspicion of this.#suspicions.values()) suspicion.delayBy(durationMs);
+      this.#checks.delayBy(durationMs);
+      this.#qualityChecks.delayBy(durationMs);
+    },
+    // We may have slept for longer than our clock shows, so all earlier results are out of date.
+    "clock-stepped": ({ byMs }, now) => {
+      if (byMs > 0) for (const suspicion of this.#suspicions.values()) suspicion.onSlept(now);
+    },
+  };
+
   constructor(context: DetectorContext) {
-    const { table, timing, health, history, probe } = context;
+    const { table, timing, health, history, state, links, random } = context;
+    const probe = (address: string, now: number) => this.#probe(address, now);
     this.#context = context;
-    this.#isolation = new Isolation(context);
-    this.#checks = new Checks({
+    this.#isolation = new Isolation({ table, health, timing, random, links, probe });
+    this.#checks = new ReachabilityChecks({
       probe,
       probePort: (address) =>
-        context.emit({ type: "port-probe", address, timeoutMs: timing.probeTimeoutMs }),
+        context.outbox.emit({ type: "port-probe", address, timeoutMs: timing.probeTimeoutMs }),
       onResult: (...found) => this.#onResult(...found),
     });
     this.#qualityChecks = new QualityChecks({
@@ -86,8 +126,7 @@ export class Detector {
       answer: (...answer) => this.#answer(...answer),
       ask: (...asked) => this.#ask(...asked),
       declareFailed: (address, now) => {
-        if (!context.refutation.isDeclaredFailed)
-          this.#declareFailed(address, QUALITY_CHECK_REASON, true, now);
+        if (!state.isDeclaredFailed) this.#declareFailed(address, QUALITY_CHECK_REASON, true, now);
       },
     });
     this.#suspicionContext = {
@@ -95,7 +134,7 @@ export class Detector {
       timing,
       health,
       history,
-      isDeclaredFailed: () => context.refutation.isDeclaredFailed,
+      state,
       probeAfresh: (address, now) => {
         const link = context.control.openBeside(address, now);
         if (link !== undefined) context.prober.probeOver(link, address, false, now);
@@ -124,10 +163,6 @@ export class Detector {
     return this.#suspicions.size;
   }
 
-  isSuspected(address: string): boolean {
-    return this.#suspicions.has(address);
-  }
-
   /** True if the member is not suspected, and has not recently failed a quality check. */
   isTrusted(address: string): boolean {
     return !this.#suspicions.has(address) && !this.#qualityChecks.wasFoundLate(address);
@@ -135,24 +170,21 @@ export class Detector {
 
   // Inputs.
 
-  /** A request that we sent at `sentAtMs` was answered in time. */
-  onTimely(address: string, sentAtMs: number, now: number): void {
-    this.#isolation.onTimely(sentAtMs);
-    this.#context.health.onTimely();
-    this.#context.warnings.clear("member-unreachable", address);
-    this.#qualityChecks.onResult(address, true, now);
-    this.#onAnswered(address, now);
-  }
-
-  /** A request of ours was answered, but too late to prove anything about us. */
-  onLate(address: string, now: number): void {
-    // Dead members never answer, so the fault is ours or our network's.
-    this.#isolation.onOwnFault(now);
+  #onProbeAnswered({ address, sentAtMs, isTimely }: ProbeAnswered, now: number): void {
+    if (isTimely) {
+      this.#isolation.onTimely(sentAtMs);
+      this.#context.health.onTimely();
+      this.#context.warnings.clear("member-unreachable", address);
+      this.#qualityChecks.onResult(address, true, now);
+    } else {
+      // Dead members never answer, so the fault is ours or our network's.
+      this.#isolation.onOwnFault(now);
+    }
     this.#onAnswered(address, now);
   }
 
   /** The member did not answer in time. */
-  onMissed(address: string, now: number): void {
+  #onMissed(address: string, now: number): void {
     const { table, history } = this.#context;
     // For a dead member this is no news, and would push the cause of its death out of the history.
     if (table.live(address) !== undefined) history.add(address, { type: "probe-missed" }, now);
@@ -161,44 +193,8 @@ export class Detector {
     else this.#onResult(address, "silent", [], now);
   }
 
-  /** Our probe of the member was lost with its link. */
-  onLost(address: string, isLinked: boolean, now: number): void {
-    this.#qualityChecks.onResult(address, false, now);
-    if (isLinked) this.#checks.onLost(address, now);
-  }
-
-  /** Our probe of the member was lost with a link that was closed as unneeded. */
-  onUnneeded(address: string, now: number): void {
-    this.#checks.onLost(address, now);
-  }
-
-  /** A frame arrived from some peer. If all had been silent, the running suspicions restart. */
-  onHeard(now: number): void {
-    if (!this.#isolation.onHeard(now)) return;
-    for (const suspicion of this.#suspicions.values()) suspicion.onHeardAgain(now);
-  }
-
-  /** The link to a member broke, so the member is checked at once. */
-  onLinkBroken(address: string, reason: string, now: number): void {
-    if (this.#context.table.live(address) === undefined && !this.#checks.has(address)) return;
-    this.#context.history.add(address, { type: "link-broken", reason }, now);
-    this.#checks.onLinkBroken(address, now);
-  }
-
-  /** The program at a member's address does not speak the native protocol. */
-  onReplaced(address: string, reason: string, now: number): void {
-    if (this.#context.table.live(address) === undefined && !this.#checks.has(address)) return;
-    this.#context.history.add(address, { type: "link-broken", reason }, now);
-    this.#checks.onReplaced(address, now);
-  }
-
-  onPortProbe(address: string, outcome: "accepted" | "refused" | "silent", now: number): void {
-    if (outcome !== "silent") this.#isolation.onPortAnswered(now);
-    this.#checks.onPortProbe(address, outcome, now);
-  }
-
   /** Another watcher asks us to check a member. */
-  onIndirectProbe(link: LinkState, ask: IndirectProbe, now: number): void {
+  #onIndirectProbe(link: LinkState, ask: IndirectProbe, now: number): void {
     const { table, counters } = this.#context;
     counters.indirectProbesServed += 1;
     const { address, seq, qualityCheck } = ask;
@@ -207,12 +203,13 @@ export class Detector {
     const entry = table.get(address);
     if (entry === undefined) {
       const left = this.#context.newcomers.leftLately(address);
-      if (left !== undefined) this.#context.tellEntry(link, { record: left, isDoubted: false });
+      if (left !== undefined) this.#context.control.sendRecord(link, left);
       return this.#answer(asker, "silent", 0);
     }
     if (entry.record.generation > ask.generation) return this.#answer(asker, "reachable", 0);
     // The member left, but the asker has only seen its links end.
-    if (entry.record.status === "left") this.#context.tellEntry(link, entry);
+    if (entry.record.status === "left")
+      this.#context.control.sendRecord(link, entry.record, entry.isDoubted);
     remember(this.#askedAtMs, address, COORDINATOR_PATIENCE_MS, now);
     const suspicion = this.#suspicions.get(address);
     suspicion?.onIndirectProbe(now);
@@ -222,7 +219,7 @@ export class Detector {
   }
 
   /** A watcher answers our indirect probe. */
-  onIndirectResult(link: LinkState, answer: IndirectResult, now: number): void {
+  #onIndirectResult(link: LinkState, answer: IndirectResult, now: number): void {
     const watcher = link.address;
     if (watcher === undefined) return;
     if (this.#qualityChecks.onIndirectResult(watcher, answer.seq, answer.late, now)) return;
@@ -232,7 +229,7 @@ export class Detector {
   }
 
   /** The member's record changed. That ends an old suspicion, and the quality check of a member that is now dead. */
-  onRecordChanged(address: string, isListed: boolean, now: number): void {
+  #onRecordChanged(address: string, isListed: boolean, now: number): void {
     if (isListed) this.#qualityChecks.onListed(address, now);
     else {
       this.#deadAtMs = now;
@@ -259,14 +256,14 @@ export class Detector {
    * Where nearly all members are dead, the probes of each period go to them, and the few acks come too rarely for any
    * suspicion to end. After a long time of that, a member that does answer is probed in each period too.
    */
-  onPeriod(now: number): void {
-    const { timing, random, probe } = this.#context;
+  #onPeriod(now: number): void {
+    const { timing, random } = this.#context;
     if (this.#suspicions.size === 0) this.#busyPeriods = 0;
     else if (this.#suspicions.size >= FEW_SUSPECTS) this.#busyPeriods += 1;
     if (this.#busyPeriods * timing.pingPeriodMs < timing.isolationMs) return;
     const answering = this.#isolation.answering();
     const address = answering[randomIndex(answering.length, random)];
-    if (address !== undefined) probe(address, now);
+    if (address !== undefined) this.#probe(address, now);
   }
 
   nextAtMs(): number {
@@ -275,16 +272,10 @@ export class Detector {
     return nextAtMs;
   }
 
-  /** This process stalled, so silence during that time says nothing about the others. */
-  onStall(durationMs: number): void {
-    for (const suspicion of this.#suspicions.values()) suspicion.delayBy(durationMs);
-    this.#checks.delayBy(durationMs);
-    this.#qualityChecks.delayBy(durationMs);
-  }
-
-  /** We may have slept for longer than our clock shows, so all earlier results are out of date. */
-  onSlept(now: number): void {
-    for (const suspicion of this.#suspicions.values()) suspicion.onSlept(now);
+  /** Probes a member at once, even if a dial has just failed. */
+  #probe(address: string, now: number): void {
+    this.#context.control.backoff.reset(address);
+    this.#context.prober.probe(address, now);
   }
 
   // Suspicion.
@@ -299,11 +290,11 @@ export class Detector {
   }
 
   #suspect(address: string, result: Confirmation, now: number): void {
-    const { table, history, counters, refutation, memberEvents } = this.#context;
+    const { table, history, counters, state, memberEvents } = this.#context;
     const record = table.live(address)?.record;
     if (record === undefined || address === table.own.address) return;
     // A peer without recent acks, or that was declared failed itself, doubts itself first.
-    const isInDoubt = refutation.isDeclaredFailed || !this.#isolation.isProven(now);
+    const isInDoubt = state.isDeclaredFailed || !this.#isolation.isProven(now);
     if (this.#suspicions.size >= FEW_SUSPECTS && isInDoubt) return;
     // More suspicions than can end in a declaration only add traffic; a closed port is soon settled.
     if (this.#suspicions.size >= MANY_SUSPECTS && result !== "refused") return;
@@ -352,11 +343,18 @@ export class Detector {
     if (now - clearedAtMs < RELAPSE_MS) this.#qualityChecks.beginOwn(address, now);
   }
 
+  /** A declaration that most watchers have not agreed on waits as a failure report. */
   #declareFailed(address: string, reason: string, isAgreed: boolean, now: number): void {
-    this.#context.counters.failuresDeclared += 1;
-    this.#context.history.add(address, { type: "declared-failed", reason }, now);
+    const { table, wallClock, rumorSender, history, counters, outbox } = this.#context;
+    counters.failuresDeclared += 1;
+    history.add(address, { type: "declared-failed", reason }, now);
     this.#end(address);
-    this.#context.tableChanges.declareFailed(address, reason, isAgreed, now);
+    const entry = table.live(address);
+    if (entry === undefined) return;
+    const record = deadRecord(entry.record, "failed", wallClock.expiry(now, entry.isUnproven));
+    if (!isAgreed) return outbox.report({ type: "report-failure", record, reason });
+    rumorSender.announce(record, now, reason);
+    table.forgetExcess();
   }
 
   #end(address: string): void {
@@ -368,20 +366,20 @@ export class Detector {
 
   /** Sends a watcher an indirect probe. Returns its sequence number, or undefined if there is no link. */
   #ask(watcher: string, address: string, qualityCheck: number, now: number): number | undefined {
-    const { table, probes, linkTo, send } = this.#context;
-    const link = linkTo(watcher, now);
+    const { table, prober, control } = this.#context;
+    const link = control.linkTo(watcher, now);
     if (link === undefined) return undefined;
-    const seq = probes.nextSeq();
+    const seq = prober.pending.nextSeq();
     const generation = table.get(address)?.record.generation ?? 0;
     link.usedAtMs = now;
-    send(link, { type: "indirect-probe", seq, address, generation, qualityCheck });
+    control.send(link, { type: "indirect-probe", seq, address, generation, qualityCheck });
     return seq;
   }
 
   #answer({ linkId, seq }: Asker, result: ProbeResult, late: number): void {
     const link = this.#context.links.get(linkId);
     if (link !== undefined)
-      this.#context.send(link, { type: "indirect-result", seq, result, late });
+      this.#context.control.send(link, { type: "indirect-result", seq, result, late });
   }
 }
 

@@ -1,24 +1,23 @@
 // Detects that this peer was asleep or cut off for longer than tombstones last. It then cannot know which of
 // its members died and were forgotten meanwhile, so it shares its list with nobody.
 
-import type { NativeTiming } from "../base/native-timing.js";
+import type { FormerMembers } from "../discovery/former-members.js";
 import type { LinkState, LinkTable } from "../links/link-table.js";
+import type { FactHandlers, Module, ModuleContext } from "../links/module.js";
 import type { MembershipTable } from "../membership/membership-table.js";
-import type { Probes } from "./pending-probes.js";
 import type { Prober } from "./prober.js";
 
-/** The dependencies of {@link Absence}. */
-export interface AbsenceContext {
+/** The dependencies of {@link LongAbsence}. */
+export interface LongAbsenceContext extends ModuleContext {
   readonly links: LinkTable;
-  readonly probes: Probes;
-  readonly timing: Pick<NativeTiming, "deadRetentionMs" | "linkTimeoutMs">;
+  readonly former: FormerMembers;
   readonly table: MembershipTable;
   readonly prober: Prober;
 }
 
 /** Tracks how long a peer has heard from nobody. */
-export class Absence {
-  readonly #context: AbsenceContext;
+export class LongAbsence implements Module {
+  readonly #context: LongAbsenceContext;
   /** When a frame last arrived from any peer. */
   #heardAtMs: number;
   /** How long we slept since then, assuming that the clock was not simply set. */
@@ -30,7 +29,15 @@ export class Absence {
   /** The number of links that have proved to be alive. */
   #outlasting = 0;
 
-  constructor(context: AbsenceContext, now: number) {
+  readonly facts: FactHandlers = {
+    "clock-stepped": ({ byMs }, now) => this.onStep(byMs, now),
+    heard: ({ link, frame }, now) => {
+      const answered = frame.type === "probe-answer" ? frame.seq : undefined;
+      if (this.onHeard(link, answered, now)) this.#discardList(now);
+    },
+  };
+
+  constructor(context: LongAbsenceContext, now: number) {
     this.#context = context;
     this.#heardAtMs = now;
   }
@@ -63,6 +70,14 @@ export class Absence {
     this.#sleptMs = 0;
     this.#asked = undefined;
     return isLong;
+  }
+
+  /** We learn the list anew, and dial our former members. */
+  #discardList(now: number): void {
+    const { table, former, timing } = this.#context;
+    const reason = "nobody was heard for longer than the dead are remembered";
+    const addresses = table.forgetWhere(({ status }) => status === "live", reason);
+    former.addAll(addresses, timing.deadRetentionMs, now);
   }
 
   /** Whether we now know if we slept. */
@@ -111,7 +126,7 @@ export class Absence {
 
   #isAskedSince({ id }: LinkState, answered: number | undefined): boolean {
     if (answered === undefined) return false;
-    const sentAtMs = this.#context.probes.sentAtMs(answered, id);
+    const sentAtMs = this.#context.prober.pending.sentAtMs(answered, id);
     return sentAtMs !== undefined && sentAtMs >= this.#sleptAtMs;
   }
 }

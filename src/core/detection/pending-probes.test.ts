@@ -3,7 +3,7 @@
 import { describe, expect, test } from "vitest";
 import { addressOf } from "../../../test/support/native-records.js";
 import { LinkTable } from "../links/link-table.js";
-import { newExchangeOutcomes, Probes } from "./pending-probes.js";
+import { newExchangeOutcomes, PendingProbes } from "./pending-probes.js";
 
 const [OWN, BOB, CAROL] = [addressOf(1), addressOf(2), addressOf(3)];
 const NOW = 1_000;
@@ -12,7 +12,7 @@ const FORGOTTEN_MS = 10_000;
 function setup() {
   const links = new LinkTable(OWN, 16);
   return {
-    probes: new Probes(),
+    probes: new PendingProbes(),
     toBob: links.addOutbound(BOB, 0),
     toCarol: links.addOutbound(CAROL, 0),
   };

@@ -26,7 +26,7 @@ export interface PendingProbe {
 }
 
 /** All probes under way. */
-export class Probes {
+export class PendingProbes {
   readonly #pending = new Map<number, PendingProbe>();
   readonly #outcomes = newExchangeOutcomes();
   #lastSeq = 0;

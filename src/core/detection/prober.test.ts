@@ -1,6 +1,6 @@
 // How a missed probe affects the link that it was sent on.
 
-import { expect, test, vi } from "vitest";
+import { expect, test } from "vitest";
 import {
   ALICE,
   BOB,
@@ -13,7 +13,7 @@ test("a missed probe counts against a link only if nothing else came on it", () 
   const parts = loneParts();
   const silent = linkedMember(parts, ALICE);
   const busy = linkedMember(parts, BOB);
-  for (const address of [ALICE, BOB]) parts.prober.probe(address, false, 0);
+  for (const address of [ALICE, BOB]) parts.prober.probe(address, 0);
   busy.heardAtMs = 1;
   parts.prober.onTimeout(1_000);
   expect([silent.missed, busy.missed]).toEqual([1, 0]);
@@ -33,9 +33,9 @@ test("the member through which a peer joins has five periods to answer", () => {
 test("a probe is missed even if its link was refused meanwhile", () => {
   const parts = loneParts();
   const link = parts.links.addInbound(-1, 0);
-  const onMissed = vi.spyOn(parts.prober, "onMissed");
   parts.prober.probeOver(link, ALICE, false, 0);
   parts.control.refuse(link, "another cluster");
+  parts.dispatcher.drain(0);
   parts.prober.onTimeout(10_000);
-  expect(onMissed).toHaveBeenCalledWith(ALICE, 10_000);
+  expect(parts.outbox.facts.first).toEqual({ type: "probe-missed", address: ALICE });
 });

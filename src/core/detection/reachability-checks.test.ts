@@ -2,7 +2,7 @@
 
 import { beforeEach, describe, expect, test } from "vitest";
 import { addressOf } from "../../../test/support/native-records.js";
-import { type Asker, Checks } from "./reachability-checks.js";
+import { type Asker, ReachabilityChecks } from "./reachability-checks.js";
 
 const [BOB, CAROL] = [addressOf(2), addressOf(3)];
 const NOW = 1_000;
@@ -12,12 +12,12 @@ const MAX_ASKERS = 32;
 
 let done: string[];
 let told: (readonly Asker[])[];
-let checks: Checks;
+let checks: ReachabilityChecks;
 
 beforeEach(() => {
   done = [];
   told = [];
-  checks = new Checks({
+  checks = new ReachabilityChecks({
     probe: (address) => void done.push(`probe ${address}`),
     probePort: (address) => void done.push(`probePort ${address}`),
     onResult: (address, result, askers) => {

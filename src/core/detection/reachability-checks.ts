@@ -2,7 +2,7 @@
 // goes to this peer and to those that asked by an indirect probe.
 
 import { MAX_CHECK_MS, SECOND_PORT_PROBE_MS } from "../base/native-timing.js";
-import type { ProbeResult } from "../links/frames.js";
+import type { ProbeResult } from "../membership/history.js";
 
 /** Maximum number of askers that wait for one result. No member has this many watchers. */
 export const MAX_ASKERS = 32;
@@ -29,7 +29,7 @@ interface Check {
   endAtMs: number;
 }
 
-/** The dependencies of {@link Checks}. */
+/** The dependencies of {@link ReachabilityChecks}. */
 export interface CheckContext {
   /** Sends a probe, opening a link if there is none. */
   probe(address: string, now: number): void;
@@ -38,7 +38,7 @@ export interface CheckContext {
 }
 
 /** The checks under way, one for each member. */
-export class Checks {
+export class ReachabilityChecks {
   readonly #context: CheckContext;
   readonly #checks = new Map<string, Check>();
 

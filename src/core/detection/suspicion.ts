@@ -9,11 +9,12 @@ import {
   JUST_DEAD_PERIODS,
   REFUSED_ALONE_MS,
 } from "../base/native-timing.js";
-import type { IndirectResult, ProbeResult } from "../links/frames.js";
-import type { History } from "../membership/history.js";
+import type { IndirectResult } from "../links/frames.js";
+import type { OwnState } from "../links/module.js";
+import type { History, ProbeResult } from "../membership/history.js";
 import type { MemberRecord } from "../membership/member-record.js";
 import type { Isolation, IsolationContext } from "./isolation.js";
-import type { Checks } from "./reachability-checks.js";
+import type { ReachabilityChecks } from "./reachability-checks.js";
 import { confirmationsNeeded, suspicionMs } from "./suspicion-timeout.js";
 
 /** A peer without recent acks rechecks its suspects this many times more slowly. */
@@ -31,10 +32,9 @@ interface Question {
 /** The dependencies of a {@link Suspicion}. */
 export interface SuspicionContext extends Pick<IsolationContext, "table" | "timing" | "health"> {
   readonly history: History;
-  readonly checks: Checks;
+  readonly checks: ReachabilityChecks;
   readonly isolation: Isolation;
-  /** True while this peer is itself declared failed, and so declares no failures. */
-  isDeclaredFailed(): boolean;
+  readonly state: OwnState;
   /** When another member last died or was forgotten. */
   lastDeadAtMs(): number;
   /** Also probes over a fresh link, if the existing one brought no answer. */
@@ -219,13 +219,13 @@ export class Suspicion {
   }
 
   #decide(watchers: ReadonlySet<string>, now: number): void {
-    const { isolation, isDeclaredFailed, declareFailed } = this.#context;
+    const { isolation, state, declareFailed } = this.#context;
     const { address } = this.#record;
     const needed = confirmationsNeeded(watchers.size);
     const isRefused = this.ownResult === "refused";
     const refusals = [...this.#confirmations.values()].filter((one) => one === "refused").length;
     const isClosed = isRefused && refusals >= needed && watchers.size > 0;
-    if (isClosed && !isDeclaredFailed() && this.#isAckedByNone(watchers, now)) {
+    if (isClosed && !state.isDeclaredFailed && this.#isAckedByNone(watchers, now)) {
       return declareFailed(address, "its port is closed", true, now);
     }
     const isConfirmed = this.#confirmations.size >= needed;
@@ -240,7 +240,7 @@ export class Suspicion {
       if (now - this.#startedAtMs >= waitMs) this.#doubtOurselves(watchers, now);
       return;
     }
-    if (now < this.#decideAtMs || isDeclaredFailed()) return;
+    if (now < this.#decideAtMs || state.isDeclaredFailed) return;
     if (!isConfirmed) {
       // Another watcher coordinates, or results are on their way. We never declare a failure alone without asking.
       this.#askAtMs = Math.min(this.#askAtMs, now);

@@ -27,6 +27,11 @@ export class FormerMembers {
     if (this.#untilMs.size < this.#limit) this.#untilMs.set(address, now + remainingMs);
   }
 
+  /** Looks for members that the table has dropped, and that may still be alive. */
+  addAll(addresses: readonly string[], remainingMs: number, now: number): void {
+    for (const address of addresses) this.add({ address, remainingMs }, now);
+  }
+
   get size(): number {
     return this.#untilMs.size;
   }

@@ -54,8 +54,6 @@ export interface SeedDialsContext {
 /** The seeds of one peer, dialled for ever. */
 export class SeedDials {
   readonly #context: SeedDialsContext;
-  /** The addresses that each seed last resolved to. */
-  readonly #addresses = new Map<string, readonly string[]>();
   /** Addresses that do not speak the native protocol, with the seeds that they were dialled for. */
   readonly #untried = new Map<string, readonly string[]>();
   #isEnded = false;
@@ -66,12 +64,6 @@ export class SeedDials {
 
   get size(): number {
     return this.#context.schedule.size;
-  }
-
-  /** True for an address of one of our seeds, which somebody chose on purpose. */
-  leadsTo(address: string): boolean {
-    for (const addresses of this.#addresses.values()) if (addresses.includes(address)) return true;
-    return false;
   }
 
   /** When the next seed is due; undefined when all are under way, or there is none. */
@@ -111,7 +103,7 @@ export class SeedDials {
     const addresses = input.addresses.slice(0, this.#context.limits.maxAddressesPerSeed);
     if (addresses.length > 0) return this.#onAddresses(input.seed, addresses, now);
     // Forget its old addresses: a peer that later takes one of them was never named as a seed.
-    this.#addresses.delete(input.seed);
+    this.#context.schedule.setAddresses(input.seed, []);
     this.#tell(this.#failed(input.seed, input, now));
   }
 
@@ -154,7 +146,7 @@ export class SeedDials {
   /** A seed list that all peers share includes our own address, which is not dialled. */
   #onAddresses(seed: string, addresses: readonly string[], now: number): void {
     const { schedule } = this.#context;
-    this.#addresses.set(seed, addresses);
+    schedule.setAddresses(seed, addresses);
     const others = addresses.filter((address) => address !== this.#context.address);
     if (others.length === 0) {
       const outcome = this.#answered(seed, now);

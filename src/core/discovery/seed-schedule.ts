@@ -9,6 +9,8 @@ import { SEED_BACKOFF, type Timing } from "../base/shared-timing.js";
 interface SeedEntry {
   readonly seed: string;
   dueMs: number;
+  /** The addresses that it last resolved to. */
+  addresses?: readonly string[];
   /** Consecutive unanswered attempts. */
   failures: number;
   /** Steps of the current attempt that have not ended: its look-up, then its dials. */
@@ -63,6 +65,16 @@ export class SeedSchedule {
 
   has(seed: string): boolean {
     return this.#seeds.has(seed);
+  }
+
+  /** True for an address of one of our seeds, which somebody chose on purpose. */
+  leadsTo(address: string): boolean {
+    return [...this.#seeds.values()].some(({ addresses }) => addresses?.includes(address));
+  }
+
+  setAddresses(seed: string, addresses: readonly string[]): void {
+    const held = this.#seeds.get(seed);
+    if (held !== undefined) held.addresses = addresses;
   }
 
   /** Adds a seed that is due at once, or makes a known idle seed due. Returns false at the seed limit. */

@@ -1,6 +1,7 @@
 // The messages of the native protocol, as the core sees them; src/wire/native/native-dialect.ts has them as
 // bytes, and proto/gossip/v1/gossip.proto says what each field means.
 
+import type { ProbeResult } from "../membership/history.js";
 import type { MemberRecord, SentRecord } from "../membership/member-record.js";
 import type { ExchangeFrame } from "../replication/exchange-frames.js";
 import type { LinkDetail } from "./link-details.js";
@@ -48,9 +49,6 @@ export interface IndirectProbe {
   /** The number of probes that the watcher must make before it answers; 0 for a single probe. */
   readonly qualityCheck: number;
 }
-
-/** The result of a watcher's probe of a member. */
-export type ProbeResult = "reachable" | "silent" | "refused";
 
 /** The answer to an indirect probe. */
 export interface IndirectResult {

@@ -9,17 +9,17 @@ import { WARNING_SETTLES_MS } from "../base/native-timing.js";
 test("a peer that dials itself as a seed answers, so that the dialling end detects the loop", () => {
   const parts = loneParts();
   const link = parts.links.addInbound(-1, 0);
-  parts.handshake.onHello(link, { ...parts.control.hello(link), isMerging: true }, 0);
+  parts.dispatcher.onFrame(link, { ...parts.control.hello(link, 0), isMerging: true }, 0);
   expect(framesOn(parts, link)).toMatchObject([{ type: "hello" }, { type: "goodbye" }]);
 });
 
 test("a peer of no cluster or of another is refused, with a warning that says how to join it", () => {
   for (const clusterIds of [[], [8]]) {
     const parts = loneParts();
-    parts.clusterIds.merge([7]);
+    parts.identity.clusterIds.merge([7]);
     const hello = { ...olderHello(ALICE, GENERATION), process: 2, clusterIds };
-    parts.handshake.onHello(parts.links.addInbound(-1, 0), hello, 0);
-    parts.handshake.onHello(
+    parts.dispatcher.onFrame(parts.links.addInbound(-1, 0), hello, 0);
+    parts.dispatcher.onFrame(
       parts.links.addInbound(-2, WARNING_SETTLES_MS),
       hello,
       WARNING_SETTLES_MS,
@@ -33,14 +33,14 @@ test("a peer of no cluster or of another is refused, with a warning that says ho
 
 test("a peer configured with no legacy peers names none in its hello", () => {
   const parts = loneParts();
-  expect(parts.control.hello(readyLink(parts, ALICE)).originals).toEqual([]);
+  expect(parts.control.hello(readyLink(parts, ALICE), 0).originals).toEqual([]);
 });
 
 test("a peer yields its address only to a process that answers at that address", () => {
   const parts = loneParts();
   const hello = { ...olderHello(parts.address, GENERATION + 1), process: 2 };
-  parts.handshake.onHello(parts.links.addOutbound(ALICE, 0), hello, 0);
-  expect(parts.addressConflict.hasYielded).toBe(false);
-  parts.handshake.onHello(parts.links.addOutbound(parts.address, 0), hello, 0);
-  expect(parts.addressConflict.hasYielded).toBe(true);
+  parts.dispatcher.onFrame(parts.links.addOutbound(ALICE, 0), hello, 0);
+  expect(parts.state.hasYielded).toBe(false);
+  parts.dispatcher.onFrame(parts.links.addOutbound(parts.address, 0), hello, 0);
+  expect(parts.state.hasYielded).toBe(true);
 });

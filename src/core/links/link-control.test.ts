@@ -21,22 +21,23 @@ test("a second link is opened only after the first missed an answer", () => {
 test("closing a link without pending probes repeats no probe", () => {
   const parts = loneParts();
   linkedMember(parts, BOB);
-  parts.detector.onIndirectProbe(
+  parts.dispatcher.onFrame(
     linkedMember(parts, ALICE),
     { type: "indirect-probe", seq: 1, address: BOB, generation: GENERATION, qualityCheck: 0 },
     0,
   );
   parts.control.close(readyLink(parts, BOB), "no longer needed");
+  parts.dispatcher.drain(0);
   expect(parts.counters.probesSent).toBe(1);
 });
 
 test("a leaving peer dials a member again only when the last link to it is lost", () => {
   const parts = loneParts();
   const links = [linkedMember(parts, ALICE), readyLink(parts, ALICE)];
-  parts.leaving.begin([ALICE], 1, 1_000);
+  parts.leave.begin(0);
   const hasDialled = links.map((link) => {
-    parts.control.forget(link, "broken");
-    parts.leaving.endIfTold();
+    parts.control.onEnded(link.id, "broken", "broken", 0);
+    parts.dispatcher.onFact({ type: "settled" }, 0);
     return parts.effects.some(({ type }) => type === "open-link");
   });
   expect(hasDialled).toEqual([false, true]);

@@ -3,13 +3,13 @@
 
 import { LINKS_ASKED_PERIOD_MS, LINKS_TOLD_PERIOD_MS } from "../base/native-timing.js";
 import { RateLimit } from "../base/rate-limit.js";
-import type { RejectionCounter } from "../base/rejection.js";
 import type { MembershipTable } from "../membership/membership-table.js";
 import type { PeerStatistics } from "../membership/peer-statistics.js";
-import type { LinkInquiryEnded } from "../node-io.js";
-import type { Frame, Links, LinksRequest } from "./frames.js";
+import type { Links, LinksRequest } from "./frames.js";
+import type { LinkControl } from "./link-control.js";
 import { linkDetails } from "./link-details.js";
 import type { LinkState, LinkTable } from "./link-table.js";
+import type { FactHandlers, FrameHandlers, Module, ModuleContext } from "./module.js";
 
 /** Maximum number of concurrent inquiries. Further ones wait. */
 export const MAX_LINK_INQUIRIES = 16;
@@ -19,17 +19,11 @@ export const INQUIRY_LINKS_PER_SECOND = 20;
 export const MAX_LINKS_TOLD = 256;
 
 /** The dependencies of {@link LinkInquiries}. */
-export interface LinkInquiriesContext {
+export interface LinkInquiriesContext extends ModuleContext {
   readonly table: MembershipTable;
   readonly links: LinkTable;
   readonly peerStatistics: PeerStatistics;
-  readonly rejections: RejectionCounter;
-  readonly probes: { nextSeq(): number };
-  /** The link to a member, opened if there is none. */
-  linkTo(address: string, now: number): LinkState | undefined;
-  send(link: LinkState, frame: Frame): void;
-  readonly control: { close(link: LinkState, reason: string): void };
-  emit(end: LinkInquiryEnded): void;
+  readonly control: LinkControl;
 }
 
 /** A pending inquiry to one peer, shared by all callers that asked about it. */
@@ -50,12 +44,22 @@ interface SentInquiry {
 }
 
 /** Asks others for their links, and answers them. */
-export class LinkInquiries {
+export class LinkInquiries implements Module {
   readonly #context: LinkInquiriesContext;
   readonly #rate: RateLimit;
   /** At most one for each member. */
   readonly #inquiries = new Map<string, Inquiry>();
   #turnAtMs = Number.POSITIVE_INFINITY;
+  #lastSeq = 0;
+
+  readonly frames: FrameHandlers = {
+    "links-request": (link, request, now) => this.#onRequest(link, request, now),
+    links: (link, answer, now) => this.#onLinks(link, answer, now),
+  };
+
+  readonly facts: FactHandlers = {
+    "link-ended": ({ link, reason }, now) => this.#onLinkEnded(link, reason, now),
+  };
 
   constructor(context: LinkInquiriesContext, now: number) {
     this.#context = context;
@@ -75,8 +79,8 @@ export class LinkInquiries {
   }
 
   /** Answers another peer's inquiry. */
-  onRequest(link: LinkState, { seq }: LinksRequest, now: number): void {
-    const { table, links, peerStatistics, rejections, send } = this.#context;
+  #onRequest(link: LinkState, { seq }: LinksRequest, now: number): void {
+    const { table, links, peerStatistics, rejections, control } = this.#context;
     if (now - link.linksToldAtMs < LINKS_TOLD_PERIOD_MS) {
       rejections.add("frame-too-often", link.address ?? "");
       return;
@@ -84,21 +88,21 @@ export class LinkInquiries {
     link.linksToldAtMs = now;
     const details = linkDetails(links, table, peerStatistics, now);
     const told = details.toSorted((a, b) => Number(b.isNeighbour) - Number(a.isNeighbour));
-    send(link, { type: "links", seq, links: told.slice(0, MAX_LINKS_TOLD) });
+    control.send(link, { type: "links", seq, links: told.slice(0, MAX_LINKS_TOLD) });
   }
 
   /** Handles the answer to our inquiry. */
-  onLinks(link: LinkState, { seq, links }: Links, now: number): void {
+  #onLinks(link: LinkState, { seq, links }: Links, now: number): void {
     const inquiry = this.#inquiryOn(link, seq);
     if (inquiry === undefined) return;
     for (const id of inquiry.deadlines.keys())
-      this.#context.emit({ type: "links-told", id, links });
+      this.#context.outbox.emit({ type: "links-told", id, links });
     this.#end(inquiry);
     this.#takeTurns(now);
   }
 
   /** Fails the inquiries on a link that has ended. */
-  onLinkEnded({ id: linkId }: LinkState, reason: string, now: number): void {
+  #onLinkEnded({ id: linkId }: LinkState, reason: string, now: number): void {
     for (const inquiry of this.#inquiries.values()) {
       if (inquiry.sent?.link.id !== linkId) continue;
       this.#inquiries.delete(inquiry.address);
@@ -112,7 +116,7 @@ export class LinkInquiries {
       for (const [id, deadlineMs] of inquiry.deadlines) {
         if (now < deadlineMs) continue;
         inquiry.deadlines.delete(id);
-        this.#context.emit({ type: "links-untold", id, isTimeout: true, reason: "" });
+        this.#context.outbox.emit({ type: "links-untold", id, isTimeout: true, reason: "" });
       }
       if (inquiry.deadlines.size === 0) this.#end(inquiry);
     }
@@ -156,18 +160,19 @@ export class LinkInquiries {
   }
 
   #send(inquiry: Inquiry, now: number): void {
-    const { links, linkTo, probes, send } = this.#context;
+    const { links, control } = this.#context;
     const isTemporary = links.to(inquiry.address) === undefined;
-    const link = linkTo(inquiry.address, now);
+    const link = control.linkTo(inquiry.address, now);
     if (link === undefined) {
       this.#inquiries.delete(inquiry.address);
       return this.#fail(inquiry, "no link to it can be opened at present");
     }
-    const seq = probes.nextSeq();
+    this.#lastSeq += 1;
+    const seq = this.#lastSeq;
     link.usedAtMs = now;
     link.linksAskedAtMs = now;
     inquiry.sent = { seq, link, isTemporary, atMs: now };
-    send(link, { type: "links-request", seq });
+    control.send(link, { type: "links-request", seq });
   }
 
   #inquiryOn(link: LinkState, seq: number): Inquiry | undefined {
@@ -187,7 +192,7 @@ export class LinkInquiries {
 
   #fail({ deadlines }: Inquiry, reason: string): void {
     for (const id of deadlines.keys()) {
-      this.#context.emit({ type: "links-untold", id, isTimeout: false, reason });
+      this.#context.outbox.emit({ type: "links-untold", id, isTimeout: false, reason });
     }
   }
 }

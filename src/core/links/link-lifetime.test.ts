@@ -3,7 +3,7 @@
 import { describe, expect, test } from "vitest";
 import { addressOf } from "../../../test/support/native-records.js";
 import { IDLE_LINK_MS, LINK_PATIENCE_MS, STALE_LINK_MS } from "../base/native-timing.js";
-import { careFor } from "./link-lifetime.js";
+import { lifetimeOf } from "./link-lifetime.js";
 import { type LinkState, LinkTable } from "./link-table.js";
 
 const [OWN, BOB] = [addressOf(1), addressOf(2)];
@@ -18,45 +18,44 @@ function tableWith(address: string, isOutbound: boolean): { links: LinkTable; li
   return { links, link };
 }
 
-function context(links: LinkTable, neighbours: readonly string[] = [], isForSeed = false) {
+function context(links: LinkTable, neighbours: readonly string[] = []) {
   return {
     links,
     neighbours: new Set(neighbours),
     pingPeriodMs: 1_000,
-    isForSeed: () => isForSeed,
   };
 }
 
 describe("a link", () => {
   test("that we opened to a non-neighbour is closed after the idle timeout", () => {
     const { links, link } = tableWith(BOB, true);
-    expect(careFor(link, context(links), IDLE_LINK_MS)).toEqual(KEEP);
-    expect(careFor(link, context(links), IDLE_LINK_MS + 1)).toEqual({
+    expect(lifetimeOf(link, context(links), IDLE_LINK_MS)).toEqual(KEEP);
+    expect(lifetimeOf(link, context(links), IDLE_LINK_MS + 1)).toEqual({
       type: "close",
       reason: "no longer needed",
     });
-    expect(careFor(link, context(links, [BOB]), IDLE_LINK_MS + 1)).toEqual(KEEP);
+    expect(lifetimeOf(link, context(links, [BOB]), IDLE_LINK_MS + 1)).toEqual(KEEP);
   });
 
   test("that the other side opened is left for that side to close", () => {
     const { links, link } = tableWith(BOB, false);
-    expect(careFor(link, context(links), IDLE_LINK_MS + 1)).toEqual(KEEP);
+    expect(lifetimeOf(link, context(links), IDLE_LINK_MS + 1)).toEqual(KEEP);
   });
 
   test("that stays silent for too long is closed by either side", () => {
     for (const isOutbound of [true, false]) {
       const { links, link } = tableWith(BOB, isOutbound);
       const at = context(links, [BOB]);
-      expect(careFor(link, at, STALE_LINK_MS)).toEqual(KEEP);
-      expect(careFor(link, at, STALE_LINK_MS + 1).type).toBe("close");
+      expect(lifetimeOf(link, at, STALE_LINK_MS)).toEqual(KEEP);
+      expect(lifetimeOf(link, at, STALE_LINK_MS + 1).type).toBe("close");
     }
   });
 
   test("without a hello is refused after the timeout", () => {
     const links = new LinkTable(OWN, 16);
     const link = links.addInbound(-1, 0);
-    expect(careFor(link, context(links), IDLE_LINK_MS)).toEqual(KEEP);
-    expect(careFor(link, context(links), IDLE_LINK_MS + 1).type).toBe("refuse");
+    expect(lifetimeOf(link, context(links), IDLE_LINK_MS)).toEqual(KEEP);
+    expect(lifetimeOf(link, context(links), IDLE_LINK_MS + 1).type).toBe("refuse");
   });
 
   test("that is a duplicate is closed, unless a seed has yet to answer on it", () => {
@@ -64,9 +63,10 @@ describe("a link", () => {
     links.setReady(links.addInbound(-1, 0), ABEL, 1);
     const at = context(links, [ABEL]);
     expect(links.isSuperfluous(link)).toBe(true);
-    expect(careFor(link, at, LINK_PATIENCE_MS)).toEqual(KEEP);
-    expect(careFor(link, at, LINK_PATIENCE_MS + 1).type).toBe("close");
-    expect(careFor(link, context(links, [ABEL], true), LINK_PATIENCE_MS + 1)).toEqual(KEEP);
+    expect(lifetimeOf(link, at, LINK_PATIENCE_MS)).toEqual(KEEP);
+    expect(lifetimeOf(link, at, LINK_PATIENCE_MS + 1).type).toBe("close");
+    link.purpose = { type: "seed", seed: ABEL };
+    expect(lifetimeOf(link, at, LINK_PATIENCE_MS + 1)).toEqual(KEEP);
   });
 
   test("that was replaced is closed once it is silent, even if the other side opened it", () => {
@@ -74,7 +74,7 @@ describe("a link", () => {
     links.setReady(links.addInbound(-2, 1), BOB, 1);
     const at = context(links, [BOB]);
     expect(links.isSuperfluous(link)).toBe(true);
-    expect(careFor(link, at, IDLE_LINK_MS)).toEqual(KEEP);
-    expect(careFor(link, at, IDLE_LINK_MS + 1).type).toBe("close");
+    expect(lifetimeOf(link, at, IDLE_LINK_MS)).toEqual(KEEP);
+    expect(lifetimeOf(link, at, IDLE_LINK_MS + 1).type).toBe("close");
   });
 });

@@ -20,14 +20,16 @@ export interface LinkLifetimeContext {
   readonly links: LinkTable;
   readonly neighbours: ReadonlySet<string>;
   readonly pingPeriodMs: number;
-  /** Whether it was opened to a seed that has not answered yet. */
-  isForSeed(link: LinkState): boolean;
 }
 
 const KEEP: LinkLifetime = { type: "keep" };
 
 /** Decides whether to keep, close or refuse a link now. */
-export function careFor(link: LinkState, context: LinkLifetimeContext, now: number): LinkLifetime {
+export function lifetimeOf(
+  link: LinkState,
+  context: LinkLifetimeContext,
+  now: number,
+): LinkLifetime {
   const { links, neighbours, pingPeriodMs } = context;
   const staleMs = Math.max(STALE_LINK_MS, STALE_LINK_PERIODS * pingPeriodMs);
   const silentMs = now - link.heardAtMs;
@@ -45,6 +47,6 @@ export function careFor(link: LinkState, context: LinkLifetimeContext, now: numb
   const isSecond =
     links.isSuperfluous(link) &&
     now - link.openedAtMs > LINK_PATIENCE_MS &&
-    !context.isForSeed(link);
+    link.purpose?.type !== "seed";
   return isUnneeded || isSecond ? { type: "close", reason: "no longer needed" } : KEEP;
 }

@@ -3,10 +3,22 @@
 
 import { bareIp, parseAddress } from "../base/address.js";
 
+/** Why a link was opened. */
+export type LinkPurpose =
+  | { readonly type: "seed"; readonly seed: string }
+  | { readonly type: "dial" }
+  /** To find out which dialect is spoken there. */
+  | { readonly type: "dialect"; readonly isRemembered: boolean }
+  /** To find out whether our own address is ours. */
+  | { readonly type: "own-address" }
+  | { readonly type: "other" };
+
 /** A link, as the core knows it. */
 export interface LinkState {
   readonly id: number;
   readonly isOutbound: boolean;
+  /** Why we opened it; undefined once that is served, and for an inbound link. */
+  purpose: LinkPurpose | undefined;
   /** The remote peer: the address that we dialled, or the one in its hello. */
   address: string | undefined;
   /** The remote host: its IP address if known, or else the host of the dialled or announced address. */
@@ -203,6 +215,7 @@ export class LinkTable {
     const link: LinkState = {
       id,
       isOutbound,
+      purpose: undefined,
       address,
       host: address === undefined ? undefined : parseAddress(address)?.host,
       isReady: false,

@@ -1,7 +1,9 @@
 // A bounded history of the steps between this peer and each member, for `peer.explain`.
 
 import { setLatest } from "../base/latest-entries.js";
-import type { ProbeResult } from "../links/frames.js";
+
+/** The result of a watcher's probe of a member. */
+export type ProbeResult = "reachable" | "silent" | "refused";
 
 /** The member did not answer our probe in time. */
 export interface ProbeMissed {

@@ -8,21 +8,21 @@ import { addressOf, changed, nativeRecord } from "../../../test/support/native-r
 import { seededRandom } from "../../../test/support/seeded-random.js";
 import { DEFAULT_LIMITS, type Limits } from "../base/limits.js";
 import { type Random, randomIndex } from "../base/random.js";
-import { KEPT_SYMBOLS, TableDigest } from "../replication/digest.js";
 import { Sketch } from "../replication/sketch.js";
+import { KEPT_SYMBOLS, TableDigest } from "../replication/table-digest.js";
 import type { MemberRecord } from "./member-record.js";
 import { MEMBER_KIND } from "./member-replication.js";
 import { MembershipTable, type TableChange } from "./membership-table.js";
 import { hashOf } from "./record-hash.js";
 import { FULL_MESH_MEMBERS, NeighbourSearch, ringPositions } from "./rings.js";
-import { NativeBase } from "./shared-members.js";
+import { SharedMembers } from "./shared-members.js";
 import type { TableEntry } from "./table-entry.js";
 
 const OWN = nativeRecord(addressOf(0), { name: "own" });
 
 interface Setup {
   readonly limits?: Partial<Limits>;
-  readonly base?: NativeBase;
+  readonly base?: SharedMembers;
   readonly own?: MemberRecord;
   readonly changes?: TableChange[];
 }
@@ -99,7 +99,7 @@ function recordsUpTo(members: number): MemberRecord[] {
 // Sizes around the end of the full mesh, and well beyond it.
 describe.each([2, 9, 11, 12, 40])("a table of %i members", (members) => {
   test.each(["alone", "on a shared list"])("stays consistent after each step (%s)", (kind) => {
-    const base = kind === "alone" ? undefined : new NativeBase(recordsUpTo(members));
+    const base = kind === "alone" ? undefined : new SharedMembers(recordsUpTo(members));
     const random = seededRandom(members);
     for (let run = 0; run < 4; run += 1) {
       const table = newTable(base === undefined ? {} : { base });
@@ -117,7 +117,7 @@ describe.each([2, 9, 11, 12, 40])("a table of %i members", (members) => {
 
   test("gives the same results with and without a shared list", () => {
     const records = recordsUpTo(members);
-    const shared = newTable({ base: new NativeBase(records) });
+    const shared = newTable({ base: new SharedMembers(records) });
     const alone = newTable();
     for (const record of records) alone.merge(record);
     const random = seededRandom(100 + members);
@@ -135,7 +135,7 @@ describe.each([2, 9, 11, 12, 40])("a table of %i members", (members) => {
 });
 
 test("a table on a shared list changes neither that list nor the other tables on it", () => {
-  const base = new NativeBase(recordsUpTo(20));
+  const base = new SharedMembers(recordsUpTo(20));
   const [one, two] = [newTable({ base }), newTable({ base })];
   const untouched = two.records();
   const random = seededRandom(7);
@@ -163,7 +163,7 @@ test("addresses break the tie between two members at one ring position, on a sha
   );
   for (const order of [twins, twins.toReversed()]) {
     const members = [...order, ...others].map((index) => nativeRecord(addressOf(index)));
-    const shared = newTable({ base: new NativeBase([OWN, ...members]) });
+    const shared = newTable({ base: new SharedMembers([OWN, ...members]) });
     for (const { address } of members) {
       const around = entryOf(shared, address);
       expect(shared.neighboursOf(around)).toEqual(searchedAmongAll(shared, address));

@@ -8,7 +8,7 @@ import { MEMBER_KIND } from "./member-replication.js";
 import { sameMemberRecord } from "./merge.js";
 import { hashOf } from "./record-hash.js";
 import { FULL_MESH_MEMBERS, NeighbourSearch, overlayOf } from "./rings.js";
-import type { NativeBase } from "./shared-members.js";
+import type { SharedMembers } from "./shared-members.js";
 import { newEntry, type TableEntry } from "./table-entry.js";
 import { Tombstones } from "./tombstones.js";
 
@@ -36,7 +36,7 @@ export interface MembershipTableOptions {
   readonly own: MemberRecord;
   readonly limits: Limits;
   /** Initial members, shared with other tables. They include our own record. */
-  readonly base?: NativeBase | undefined;
+  readonly base?: SharedMembers | undefined;
   readonly onChange: (change: TableChange) => void;
 }
 
@@ -44,7 +44,7 @@ export interface MembershipTableOptions {
 export class MembershipTable extends ReplicatedTable<MemberRecord> {
   readonly #own: string;
   readonly #limits: Limits;
-  readonly #base: NativeBase | undefined;
+  readonly #base: SharedMembers | undefined;
   readonly #onChange: (change: TableChange) => void;
   /** Members of the base whose entry this table has replaced or removed. */
   readonly #overridden = new Set<string>();
@@ -117,7 +117,7 @@ export class MembershipTable extends ReplicatedTable<MemberRecord> {
     return this.#base === undefined ? this.#entries.values() : this.#withBase(this.#base);
   }
 
-  *#withBase(base: NativeBase): Generator<TableEntry> {
+  *#withBase(base: SharedMembers): Generator<TableEntry> {
     for (const entry of base.entries.values()) {
       if (!this.#overridden.has(entry.address)) yield entry;
     }
@@ -222,10 +222,9 @@ export class MembershipTable extends ReplicatedTable<MemberRecord> {
 
   /** Forgets the tombstones that have expired by then. */
   forgetExpired(nowMinutes: number): void {
-    for (const address of this.#dead.addresses) {
+    for (const { address } of this.#dead.expiredBy(nowMinutes)) {
       const entry = this.get(address);
-      if (entry === undefined) continue;
-      if (entry.record.expiresAt <= nowMinutes) this.#forget(entry);
+      if (entry !== undefined) this.#forget(entry);
     }
   }
 

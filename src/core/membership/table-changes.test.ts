@@ -8,8 +8,10 @@ test("a link is probed when its member restarts, and not when it only changes", 
   const parts = loneParts();
   const link = linkedMember(parts, ALICE);
   parts.table.merge(forged(ALICE, { version: 2 }));
+  parts.dispatcher.drain(0);
   expect(framesOn(parts, link)).toEqual([]);
   parts.table.merge(forged(ALICE, { generation: GENERATION + 1 }));
+  parts.dispatcher.drain(0);
   expect(framesOn(parts, link)).toMatchObject([{ type: "probe" }]);
 });
 

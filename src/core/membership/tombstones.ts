@@ -30,6 +30,12 @@ export class Tombstones {
     return first === undefined || compareExpiry(record, first) <= 0;
   }
 
+  /** The tombstones that have expired by that minute. */
+  expiredBy(minutes: number): MemberRecord[] {
+    const end = this.#byExpiry.findIndex(({ expiresAt }) => expiresAt > minutes);
+    return this.#byExpiry.slice(0, end < 0 ? undefined : end);
+  }
+
   /** Adds a record, replacing any other for its address. */
   set(record: MemberRecord): void {
     this.#takeOut(record.address);

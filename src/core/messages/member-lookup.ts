@@ -1,6 +1,6 @@
 // The queries that the messages core makes about members, on demand.
 
-import type { LiveMember } from "../membership/capabilities.js";
+import type { LiveMember } from "../membership/member-capabilities.js";
 import type { Overlay } from "./routes.js";
 
 /** A member's status. `legacy` means that it speaks the legacy protocol, which has no messages. */

@@ -1,11 +1,11 @@
 // Application messaging as a pure state machine beside the membership core. Its inputs are links, members,
 // messages and the application's calls; its outputs are effects.
 
+import { CAPABILITIES } from "../base/capabilities.js";
 import type { Limits } from "../base/limits.js";
 import { MAX_CLOCK_ERROR_MS } from "../base/own-record.js";
 import type { Random } from "../base/random.js";
 import type { Rejection } from "../base/rejection.js";
-import { CAPABILITIES } from "../links/hello-validation.js";
 import { Registry } from "../registry/registry.js";
 import { RegistryMembers } from "../registry/registry-members.js";
 import { Maps } from "../state/maps.js";

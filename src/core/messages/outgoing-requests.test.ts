@@ -1,6 +1,6 @@
 import { describe, expect, test } from "vitest";
 import { LoneMessagesCore, OTHER, OWN } from "../../../test/support/lone-messages-core.js";
-import { OWN_CAPABILITIES } from "../links/hello-validation.js";
+import { OWN_CAPABILITIES } from "../base/capabilities.js";
 import { type Answer, NO_PAYLOAD, type Outcome, type Request } from "./message.js";
 import { ANSWER_KEPT_MS, DETOUR_AFTER_MS } from "./message-timing.js";
 import type { MessagesEffect } from "./messages-core.js";

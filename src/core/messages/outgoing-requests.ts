@@ -1,9 +1,9 @@
 // The asking side of requests. Tracks each question until every recipient has answered, failed or left, or
 // until it times out.
 
+import { CAPABILITIES } from "../base/capabilities.js";
 import type { Limits } from "../base/limits.js";
 import type { Random } from "../base/random.js";
-import { CAPABILITIES } from "../links/hello-validation.js";
 import { AnswerAcks } from "./answer-acks.js";
 import { Detours, routeOver, type Way } from "./detours.js";
 import type { Membership } from "./member-lookup.js";

@@ -1,7 +1,7 @@
 // The members that have a registry, and the overlay among them. While members of an older release are live,
 // that overlay passes over them, and needs links that membership does not keep.
 
-import type { LiveMember } from "../membership/capabilities.js";
+import type { LiveMember } from "../membership/member-capabilities.js";
 import { FULL_MESH_MEMBERS, NeighbourSearch, ringPositions } from "../membership/rings.js";
 
 /** The member list and the links, as {@link RegistryMembers} uses them. */

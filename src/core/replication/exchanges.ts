@@ -2,14 +2,12 @@
 // each other the missing records.
 
 import { parseAddress } from "../base/address.js";
-import type { NodeCounters } from "../base/counters.js";
 import { type Fingerprint, sameFingerprint } from "../base/fingerprint.js";
 import type { Limits } from "../base/limits.js";
 import { DIFFERENCE_TIMEOUT_MS } from "../base/native-timing.js";
+import type { NodeCounters } from "../base/node-counters.js";
 import { type Random, randomIndex } from "../base/random.js";
 import { RateLimit } from "../base/rate-limit.js";
-import type { LinkState } from "../links/link-table.js";
-import { KEPT_SYMBOLS } from "./digest.js";
 import type {
   Comparison,
   ExchangeFrame,
@@ -24,6 +22,7 @@ import type {
 import { frameBatches } from "./frame-batches.js";
 import type { ReplicatedTable } from "./replicated-table.js";
 import { type CodedSymbol, type Difference, differenceOf } from "./sketch.js";
+import { KEPT_SYMBOLS } from "./table-digest.js";
 
 /** The length of a second sketch, for when the first is too short. */
 const MORE_SYMBOLS = 512;
@@ -38,19 +37,22 @@ const LIST_BYTES_PER_SECOND = 2_097_152;
 /** The number of other members that a busy peer suggests. */
 const NAMED_OTHERS = 8;
 
-/** The dependencies of {@link Exchanges}. */
+/** The link that an exchange runs on. */
+export interface ExchangeLink {
+  readonly id: number;
+}
+
+/** What the owner of a table gives its {@link Exchanges}. */
 export interface ExchangeContext<Entry> {
   readonly table: ReplicatedTable<Entry>;
   readonly counters: NodeCounters;
   readonly random: Random;
   readonly limits: Pick<Limits, "maxRecordsPerFrame">;
   /** While our table is out of date, we send it to nobody. */
-  readonly view: { isOutOfDate(now: number): boolean };
+  isOutOfDate(now: number): boolean;
   /** The members that a busy peer can suggest. */
-  readonly views: { liveOthers(): readonly string[] };
-  /** Merges the other side's records. */
-  readonly updates: { onExchanged(record: Entry, link: LinkState, now: number): void };
-  send(link: LinkState, frame: ExchangeFrame<Entry>): void;
+  liveOthers(): readonly string[];
+  send(link: ExchangeLink, frame: ExchangeFrame<Entry>): void;
   suggestDial(address: string, now: number): void;
 }
 
@@ -84,7 +86,7 @@ export class Exchanges<Entry> {
   }
 
   /** Answers a probe. */
-  onProbe(link: LinkState, probe: Probe, now: number): void {
+  onProbe(link: ExchangeLink, probe: Probe, now: number): void {
     const { table, counters, send } = this.#context;
     counters.probesServed += 1;
     const { seq, fingerprint } = probe;
@@ -97,8 +99,8 @@ export class Exchanges<Entry> {
   }
 
   /** Goes on with an exchange of ours whose probe was answered. */
-  onProbeAnswer(link: LinkState, { seq, comparison }: ProbeAnswer, now: number): void {
-    if (this.#context.view.isOutOfDate(now)) return;
+  onProbeAnswer(link: ExchangeLink, { seq, comparison }: ProbeAnswer, now: number): void {
+    if (this.#context.isOutOfDate(now)) return;
     switch (comparison.type) {
       case "same":
         break;
@@ -118,17 +120,17 @@ export class Exchanges<Entry> {
     }
   }
 
-  onSymbolsRequest(link: LinkState, { seq }: SymbolsRequest): void {
+  onSymbolsRequest(link: ExchangeLink, { seq }: SymbolsRequest): void {
     const symbols = this.#context.table.symbols(MORE_SYMBOLS);
     this.#context.send(link, { type: "symbols", seq, from: 0, symbols });
   }
 
-  onSymbols(link: LinkState, { seq, symbols }: Symbols): void {
+  onSymbols(link: ExchangeLink, { seq, symbols }: Symbols): void {
     if (this.#sessions.get(link.id)?.seq !== seq) return;
     this.#onDifference(link, this.#differenceTo(symbols));
   }
 
-  onRecordsRequest(link: LinkState, { seq, hashes, all }: RecordsRequest, now: number): void {
+  onRecordsRequest(link: ExchangeLink, { seq, hashes, all }: RecordsRequest, now: number): void {
     if (all) {
       // A peer that is refused now asks again in its next exchange.
       if (this.#takeListRate(now)) this.#sendWholeList(link, seq);
@@ -138,26 +140,24 @@ export class Exchanges<Entry> {
     this.#sendRecords(link, seq, this.#find(hashes));
   }
 
-  onRecords(link: LinkState, { seq, records, last }: Records<Entry>, now: number): void {
+  /** Notes records that arrived. The caller must have merged them. */
+  onRecords(link: ExchangeLink, { seq, records, last }: Records<Entry>): void {
     const session = this.#sessions.get(link.id);
-    const isAnswer = session !== undefined && session.seq === seq;
+    if (session?.seq !== seq) return;
     for (const record of records) {
-      if (isAnswer) {
-        session.received.add(this.#nameOf(record));
-        session.receivedOf.add(this.#context.table.kind.keyOf(record));
-      }
-      this.#context.updates.onExchanged(record, link, now);
+      session.received.add(this.#nameOf(record));
+      session.receivedOf.add(this.#context.table.kind.keyOf(record));
     }
-    if (isAnswer && last) this.#finish(link, session);
+    if (last) this.#finish(link, session);
   }
 
   /** Drops the exchange on a link that has ended. */
-  onLinkEnded(link: LinkState): void {
+  onLinkEnded(link: ExchangeLink): void {
     this.#sessions.delete(link.id);
   }
 
   /** True while a difference is being settled on that link. */
-  isBusy(link: LinkState, now: number): boolean {
+  isBusy(link: ExchangeLink, now: number): boolean {
     const session = this.#sessions.get(link.id);
     if (session === undefined) return false;
     if (now - session.begunAtMs < DIFFERENCE_TIMEOUT_MS) return true;
@@ -173,8 +173,8 @@ export class Exchanges<Entry> {
   }
 
   #compare(theirCount: number, now: number): Comparison {
-    const { table, counters, random, view } = this.#context;
-    if (view.isOutOfDate(now)) return { type: "busy", addresses: [] };
+    const { table, counters, random, isOutOfDate } = this.#context;
+    if (isOutOfDate(now)) return { type: "busy", addresses: [] };
     counters.differencesFound += 1;
     const { count } = table.fingerprint;
     const apart = Math.abs(theirCount - count);
@@ -182,7 +182,7 @@ export class Exchanges<Entry> {
       return this.#differenceFrom(table.fingerprint);
     }
     if (this.#takeListRate(now)) return { type: "whole-list" };
-    const others = this.#context.views.liveOthers();
+    const others = this.#context.liveOthers();
     const start = randomIndex(others.length, random);
     const end = start + NAMED_OTHERS;
     const wrapped = others.slice(0, Math.min(start, Math.max(0, end - others.length)));
@@ -208,7 +208,7 @@ export class Exchanges<Entry> {
     return this.#difference.comparison;
   }
 
-  #begin(link: LinkState, seq: number, now: number): void {
+  #begin(link: ExchangeLink, seq: number, now: number): void {
     this.#context.counters.differencesFound += 1;
     this.#sessions.set(link.id, {
       seq,
@@ -227,7 +227,7 @@ export class Exchanges<Entry> {
     return differenceOf(this.#context.table.symbols(length), symbols);
   }
 
-  #onDifference(link: LinkState, difference: Difference | undefined): void {
+  #onDifference(link: ExchangeLink, difference: Difference | undefined): void {
     const session = this.#sessions.get(link.id);
     if (session === undefined) return;
     const { seq } = session;
@@ -246,7 +246,7 @@ export class Exchanges<Entry> {
   }
 
   /** Sends the other side the records that it lacks, now that we have all of its own. */
-  #finish(link: LinkState, session: Session): void {
+  #finish(link: ExchangeLink, session: Session): void {
     this.#sessions.delete(link.id);
     const { ours, asked, received, receivedOf } = session;
     // All the records that we requested have changed since it answered, so it has probably also learnt what it lacked.
@@ -277,7 +277,7 @@ export class Exchanges<Entry> {
     return nameOfHash(this.#context.table.kind.hashOf(record).item);
   }
 
-  #sendWholeList(link: LinkState, seq: number): void {
+  #sendWholeList(link: ExchangeLink, seq: number): void {
     this.#context.counters.wholeListsSent += 1;
     const { table, random } = this.#context;
     const records = table.records();
@@ -286,7 +286,7 @@ export class Exchanges<Entry> {
     this.#sendRecords(link, seq, [...records.slice(first), ...records.slice(0, first)]);
   }
 
-  #sendRecords(link: LinkState, seq: number, records: readonly Entry[]): void {
+  #sendRecords(link: ExchangeLink, seq: number, records: readonly Entry[]): void {
     const { maxRecordsPerFrame } = this.#context.limits;
     const mostRecords = Math.min(RECORDS_PER_FRAME, maxRecordsPerFrame);
     for (const { begin, end } of frameBatches(this.#context.table.kind, records, mostRecords)) {

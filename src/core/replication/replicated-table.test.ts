@@ -2,9 +2,9 @@
 
 import fc from "fast-check";
 import { expect, test } from "vitest";
-import { NodeCounters } from "../base/counters.js";
 import { hashLanes } from "../base/fingerprint.js";
 import { DEFAULT_LIMITS } from "../base/limits.js";
+import { NodeCounters } from "../base/node-counters.js";
 import { LinkTable } from "../links/link-table.js";
 import type { EntryKind } from "./entry-kind.js";
 import type { ExchangeFrame } from "./exchange-frames.js";
@@ -35,9 +35,8 @@ class Side extends ReplicatedTable<Bits> {
       counters: new NodeCounters(),
       random: () => 0,
       limits: DEFAULT_LIMITS,
-      view: { isOutOfDate: () => false },
-      views: { liveOthers: () => [] },
-      updates: { onExchanged: (entry) => this.#merge(entry) },
+      isOutOfDate: () => false,
+      liveOthers: () => [],
       send: (_, frame) => this.sent.push(frame),
       suggestDial: () => {},
     },
@@ -59,7 +58,10 @@ class Side extends ReplicatedTable<Bits> {
     else if (frame.type === "symbols-request") this.#exchanges.onSymbolsRequest(LINK, frame);
     else if (frame.type === "symbols") this.#exchanges.onSymbols(LINK, frame);
     else if (frame.type === "records-request") this.#exchanges.onRecordsRequest(LINK, frame, 0);
-    else this.#exchanges.onRecords(LINK, frame, 0);
+    else {
+      for (const entry of frame.records) this.#merge(entry);
+      this.#exchanges.onRecords(LINK, frame);
+    }
   }
 
   #merge(entry: Bits): void {

@@ -1,9 +1,9 @@
 // A table that exchanges can compare with another peer's. Each kind adds its storage, limits and expiry.
 
 import type { Fingerprint } from "../base/fingerprint.js";
-import { KEPT_SYMBOLS, TableDigest } from "./digest.js";
 import type { EntryKind } from "./entry-kind.js";
 import { type CodedSymbol, Sketch } from "./sketch.js";
+import { KEPT_SYMBOLS, TableDigest } from "./table-digest.js";
 
 /** The entries of one kind. It has its own fingerprint, so a busy kind costs the exchanges of others nothing. */
 export abstract class ReplicatedTable<Entry> {

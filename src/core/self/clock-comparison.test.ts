@@ -3,8 +3,8 @@
 import { beforeEach, expect, test } from "vitest";
 import { addressOf } from "../../../test/support/native-records.js";
 import { LinkTable } from "../links/link-table.js";
+import { WallClock } from "../membership/wall-clock.js";
 import { ClockComparison } from "./clock-comparison.js";
-import { WallClock } from "./wall-clock.js";
 
 const DAY_MS = 24 * 3_600_000;
 const START = 1_000 * DAY_MS;
@@ -33,7 +33,7 @@ function newComparison(): ClockComparison {
     links,
     timing: { pingPeriodMs: PERIOD_MS },
     isAlone: () => isAlone,
-    selfCorrection: {
+    actions: {
       onClockChanged: () => {},
       dialForClocks: (count) => {
         dialled += count;

@@ -5,7 +5,7 @@
 import { isOwnHost } from "../base/address.js";
 import { CLOCK_COMPARISON_MS, COMPARED_PERIODS } from "../base/native-timing.js";
 import type { LinkState, LinkTable } from "../links/link-table.js";
-import { FEWEST_CLOCKS, medianOf, type WallClock } from "./wall-clock.js";
+import { FEWEST_CLOCKS, medianOf, type WallClock } from "../membership/wall-clock.js";
 
 /** The dependencies of {@link ClockComparison}. */
 export interface ClockComparisonContext {
@@ -17,11 +17,11 @@ export interface ClockComparisonContext {
   readonly timing: { readonly pingPeriodMs: number };
   /** True while no other member is listed. */
   isAlone(): boolean;
-  readonly selfCorrection: ClockActions;
+  readonly actions: ClockActions;
 }
 
 /** What a peer does about its clock. */
-interface ClockActions {
+export interface ClockActions {
   /** The peer's time has changed. */
   onClockChanged(now: number): void;
   /** Opens links to `count` members that we have not dialled, to learn their time. */
@@ -70,19 +70,19 @@ export class ClockComparison {
 
   /** The wall clock jumped by `byMs` against the monotonic clock. */
   onStep(byMs: number, now: number): void {
-    const { wallClock, isAlone, selfCorrection } = this.#context;
+    const { wallClock, isAlone, actions } = this.#context;
     this.#steppedAtMs = now;
-    if (wallClock.step(byMs, isAlone())) selfCorrection.onClockChanged(now);
+    if (wallClock.step(byMs, isAlone())) actions.onClockChanged(now);
   }
 
   /** Once a ping period. */
   onPeriod(now: number): void {
-    const { timing, wallClock, selfCorrection } = this.#context;
+    const { timing, wallClock, actions } = this.#context;
     const linksTold = this.#linksTold;
     const isStepped = now - this.#steppedAtMs < COMPARED_PERIODS * timing.pingPeriodMs;
     // Nothing is new, as in most periods.
     if (!this.#isUnseen && !isStepped && this.#agreeing === linksTold)
-      return selfCorrection.onClocksCompared(undefined, now);
+      return actions.onClocksCompared(undefined, now);
     const { clocks } = this.#told(false);
     if (this.#isUnseen || isStepped) this.#compare(clocks, now);
     this.#isUnseen = false;
@@ -90,13 +90,13 @@ export class ClockComparison {
     const far = clocks.filter((each) => wallClock.isFar(each));
     const isInDoubt = 2 * far.length > clocks.length;
     this.#agreeing = far.length === 0 && !isStepped ? linksTold : undefined;
-    selfCorrection.onClocksCompared(
+    actions.onClocksCompared(
       isInDoubt ? (far[0] ?? 0) + now - wallClock.wallMs(now) : undefined,
       now,
     );
     if (!isInDoubt) return;
     const missing = FEWEST_CLOCKS - this.#told(true).members;
-    if (missing > 0) selfCorrection.dialForClocks(missing, now);
+    if (missing > 0) actions.dialForClocks(missing, now);
   }
 
   /** A hash of the set of links that reported a time. */
@@ -110,12 +110,12 @@ export class ClockComparison {
 
   /** `all`: the clocks of all linked peers, inbound and outbound. */
   #compare(all: readonly number[], now: number): void {
-    const { wallClock, isAlone, selfCorrection } = this.#context;
+    const { wallClock, isAlone, actions } = this.#context;
     const { clocks, members } = this.#told(true);
     const isChanged = wallClock.compare(clocks, isAlone(), members) || wallClock.confirm(all);
     if (!isChanged) return;
     this.#agreeing = undefined;
-    selfCorrection.onClockChanged(now);
+    actions.onClockChanged(now);
   }
 
   /**

@@ -14,7 +14,7 @@ import {
 
 const [ONE, TWO, THREE] = ["10.0.0.1:7946", "10.0.0.2:7946", "10.0.0.3:7946"];
 
-function departure(listed: readonly string[] = []) {
+function newLeave(listed: readonly string[] = []) {
   const ends: LeavingEnd[] = [];
   const toldLate: (readonly string[])[] = [];
   const leaving = new Leaving({
@@ -27,7 +27,7 @@ function departure(listed: readonly string[] = []) {
 
 describe("a leave", () => {
   test("ends once every member has answered a probe sent after the notice", () => {
-    const { leaving, ends } = departure();
+    const { leaving, ends } = newLeave();
     leaving.begin([ONE, TWO], 7, 5_000);
     leaving.onAnswered(ONE, 8);
     leaving.endIfTold();
@@ -39,7 +39,7 @@ describe("a leave", () => {
   });
 
   test("does not take the answer to an earlier probe as an acknowledgement", () => {
-    const { leaving, ends } = departure();
+    const { leaving, ends } = newLeave();
     leaving.begin([ONE], 7, 5_000);
     leaving.onAnswered(ONE, 7);
     leaving.endIfTold();
@@ -49,7 +49,7 @@ describe("a leave", () => {
   });
 
   test("neither waits for a member that also leaves nor counts it as notified", () => {
-    const { leaving, ends } = departure();
+    const { leaving, ends } = newLeave();
     leaving.begin([ONE, TWO], 7, 5_000);
     leaving.onDead(ONE);
     leaving.onAnswered(TWO, 9);
@@ -61,7 +61,7 @@ describe("a leave", () => {
   });
 
   test("notifies a member again if its link ends, and gives up if the second link ends too", () => {
-    const { leaving, ends, toldLate } = departure();
+    const { leaving, ends, toldLate } = newLeave();
     leaving.begin([ONE, TWO], 7, 5_000);
     leaving.onLost(ONE);
     leaving.onAnswered(TWO, 9);
@@ -74,7 +74,7 @@ describe("a leave", () => {
   });
 
   test("ends at once if there is no member to notify, and only once", () => {
-    const { leaving, ends } = departure();
+    const { leaving, ends } = newLeave();
     leaving.endIfTold();
     expect(ends).toEqual([]);
     leaving.begin([], 7, 5_000);
@@ -86,7 +86,7 @@ describe("a leave", () => {
 
 describe("if all notified members leave too", () => {
   test("other listed members are notified until one that stays acknowledges", () => {
-    const { leaving, ends, toldLate } = departure([ONE, TWO, THREE]);
+    const { leaving, ends, toldLate } = newLeave([ONE, TWO, THREE]);
     leaving.begin([ONE], 7, 5_000);
     leaving.onAnswered(ONE, 8);
     leaving.onDead(ONE);
@@ -100,7 +100,7 @@ describe("if all notified members leave too", () => {
 
   test("the leave ends when no member is left to notify, or at the limit", () => {
     const many = Array.from({ length: MAX_TOLD_LATE + 5 }, (_, index) => `10.0.1.${index}:7946`);
-    const { leaving, ends, toldLate } = departure(many);
+    const { leaving, ends, toldLate } = newLeave(many);
     leaving.begin([], 7, 5_000);
     leaving.endIfTold();
     expect(toldLate.flat()).toEqual(many.slice(0, MAX_TOLD_LATE));

@@ -12,10 +12,10 @@ export interface LeavingEnd {
 /** The dependencies of {@link Leaving}. */
 export interface LeavingContext {
   /** Announces the leave to these members, each over a new link. */
-  tell(addresses: readonly string[]): void;
+  tell(addresses: readonly string[], now: number): void;
   /** The listed members that would be the first to notice our absence. */
   listed(): Iterable<string>;
-  onEnded(end: LeavingEnd): void;
+  onEnded(end: LeavingEnd, now: number): void;
 }
 
 /** Maximum number of further members to tell over new links, if all linked peers are leaving too. */
@@ -95,22 +95,22 @@ export class Leaving {
    * input told us, such as other leaves. If all the told peers are leaving too, the rest would take us for failed, so
    * further members are told.
    */
-  endIfTold(): void {
+  endIfTold(now: number): void {
     if (!this.isBegun || this.#hasEnded) return;
     const again = this.#toTellAnew.filter((address) => this.#untold.has(address));
     this.#toTellAnew = [];
-    if (again.length > 0) this.#context.tell(again);
+    if (again.length > 0) this.#context.tell(again, now);
     if (this.#untold.size > 0) return;
     const others = this.#heard.size === 0 ? this.#others() : [];
-    if (others.length === 0) return this.#end();
+    if (others.length === 0) return this.#end(now);
     this.#toldLate += others.length;
     for (const address of others) this.#toldAnew.add(address);
     this.#expect(others);
-    this.#context.tell(others);
+    this.#context.tell(others, now);
   }
 
   onTimeout(now: number): void {
-    if (now >= this.endsAtMs) this.#end();
+    if (now >= this.endsAtMs) this.#end(now);
   }
 
   #others(): string[] {
@@ -127,10 +127,10 @@ export class Leaving {
     }
   }
 
-  #end(): void {
+  #end(now: number): void {
     if (this.#hasEnded) return;
     this.#hasEnded = true;
-    this.#context.onEnded({ told: this.#told, untold: this.#untold.size + this.#lost });
+    this.#context.onEnded({ told: this.#told, untold: this.#untold.size + this.#lost }, now);
   }
 }
 

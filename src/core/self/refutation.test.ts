@@ -2,8 +2,8 @@
 
 import { expect, test } from "vitest";
 import { addressOf, nativeRecord } from "../../../test/support/native-records.js";
-import { NodeCounters } from "../base/counters.js";
 import { DEFAULT_LIMITS } from "../base/limits.js";
+import { NodeCounters } from "../base/node-counters.js";
 import { History } from "../membership/history.js";
 import { MemberEvents } from "../membership/member-events.js";
 import { MembershipTable } from "../membership/membership-table.js";
@@ -26,10 +26,13 @@ class Subject {
     table: this.table,
     history: new History(() => {}),
     counters: new NodeCounters(),
-    hasAnswered: (address) => WATCHERS.some((watcher) => watcher === address),
+    state: { isDeclaredFailed: false },
+    peerStatistics: {
+      of: (address) => ({ roundTripMs: WATCHERS.includes(address) ? 1 : undefined }),
+    },
     memberEvents: new MemberEvents(() => {}),
     prober: { probe: () => {} },
-    updates: { tell: (record) => void this.table.merge(record) },
+    rumorSender: { announce: (record) => void this.table.merge(record) },
   });
   #now = 123_456;
 

@@ -1,14 +1,17 @@
 // Refutes what others say about this peer. It refutes mere claims at once. It refutes a declaration once most
 // of its watchers have acked for as long as the rejoin back-off requires.
 
-import type { NodeCounters } from "../base/counters.js";
 import { TROUBLE_MEMORY_MS } from "../base/native-timing.js";
+import type { Prober } from "../detection/prober.js";
+import type { FactHandlers, Module, ModuleContext } from "../links/module.js";
 import type { History } from "../membership/history.js";
 import type { MemberEvents } from "../membership/member-events.js";
 import type { MemberRecord } from "../membership/member-record.js";
 import type { MembershipTable } from "../membership/membership-table.js";
 import { compareLife } from "../membership/merge.js";
 import { MAX_COUNTER, risenAbove } from "../membership/own-member.js";
+import type { PeerStatistics } from "../membership/peer-statistics.js";
+import type { RumorSender } from "../overlay/rumor-sender.js";
 import { RejoinBackoff } from "./rejoin-backoff.js";
 
 /** A declaration that this many of our watchers hold cannot be the invention of one liar. */
@@ -29,16 +32,14 @@ const FEW_JUDGES = 8;
  */
 export type ClaimKind = "passed" | "reported" | "exchanged";
 
-/** What the refutation logic needs. */
-export interface RefutationContext {
+/** The dependencies of {@link Refutation}. */
+export interface RefutationContext extends ModuleContext {
   readonly table: MembershipTable;
+  readonly peerStatistics: PeerStatistics;
   readonly history: History;
-  readonly counters: NodeCounters;
-  /** True when that member has answered us before, and is listed. */
-  hasAnswered(address: string): boolean;
   readonly memberEvents: MemberEvents;
-  readonly prober: { probe(address: string, wantsExchange: boolean, now: number): void };
-  readonly updates: { tell(record: MemberRecord, now: number): void };
+  readonly rumorSender: RumorSender;
+  readonly prober: Prober;
 }
 
 /** The outcome of one of our probes. */
@@ -58,7 +59,7 @@ interface Round {
 }
 
 /** Handles other peers' claims about this peer. */
-export class Refutation {
+export class Refutation implements Module {
   readonly #context: RefutationContext;
   readonly #rejoinBackoff = new RejoinBackoff();
   #round: Round = { asked: new Set(), isOpen: false, timely: new Set() };
@@ -67,18 +68,21 @@ export class Refutation {
   /** The outcomes of our latest probes. */
   readonly #outcomes: Outcome[] = [];
 
+  readonly facts: FactHandlers = {
+    period: (_, now) => this.onPeriod(now),
+    "probe-missed": ({ address }, now) => this.onMissed(address, now),
+    "probe-answered": ({ address, isTimely }, now) => {
+      if (isTimely) this.onTimely(address, now);
+    },
+  };
+
   constructor(context: RefutationContext) {
     this.#context = context;
   }
 
-  /** True while we are declared failed and have not refuted that. */
-  get isDeclaredFailed(): boolean {
-    return this.#rejoinBackoff.isOn;
-  }
-
   /** Handles a claim of `from` about us. A peer without recent failures refutes an unconfirmed claim at once. */
   onClaim(claim: MemberRecord, claimKind: ClaimKind, from: string, now: number): void {
-    const { table, updates } = this.#context;
+    const { table, rumorSender } = this.#context;
     const { own } = table;
     const isDeclaration =
       claim.generation === own.generation && claim.status !== "live" && compareLife(claim, own) > 0;
@@ -88,7 +92,7 @@ export class Refutation {
       if (claimKind !== "reported") this.#noteHeld(claim, from, now);
       if (risen === undefined) return;
       if (isDeclaration) this.#noteRefuted(risen, now);
-      updates.tell(risen, now);
+      rumorSender.announce(risen, now);
       return;
     }
     // We hold the declaration like all others until we refute it, so that our fingerprints are equal.
@@ -109,6 +113,7 @@ export class Refutation {
   }
 
   #beginRejoinBackoff(claim: MemberRecord, now: number): void {
+    this.#context.state.isDeclaredFailed = true;
     this.#rejoinBackoff.begin(this.#isOnBadLine(now), now);
     this.#noteDeclaration(claim, now);
     this.#beginRound(now);
@@ -212,33 +217,41 @@ export class Refutation {
 
   #beginRound(now: number): void {
     const neighbours = this.#context.table.neighbours();
-    const answered = [...neighbours].filter(this.#context.hasAnswered).length;
+    const answered = [...neighbours].filter((address) => this.#hasAnswered(address)).length;
     // Our neighbours may be dead or invented. A peer that was declared failed declares no failures, so it would
     // wait for them for ever. In that case any member that answers counts.
     const isOpen = 2 * answered < neighbours.size;
-    const others = isOpen ? this.#someWhoAnswered() : [];
+    const others = isOpen ? this.#someThatAnswered() : [];
     const asked = others.length > 0 ? new Set(others) : neighbours;
     this.#round = { asked, isOpen, timely: new Set() };
-    for (const address of asked) this.#context.prober.probe(address, false, now);
+    for (const address of asked) this.#context.prober.probe(address, now);
   }
 
-  #someWhoAnswered(): string[] {
-    const { table, hasAnswered } = this.#context;
+  #someThatAnswered(): string[] {
     const some: string[] = [];
-    for (const { address } of table.entries()) {
-      if (some.length < FEW_JUDGES && hasAnswered(address)) some.push(address);
+    for (const { address } of this.#context.table.entries()) {
+      if (some.length < FEW_JUDGES && this.#hasAnswered(address)) some.push(address);
     }
     return some;
   }
 
+  /** True when that member is listed, and has answered us before. */
+  #hasAnswered(address: string): boolean {
+    const { table, peerStatistics } = this.#context;
+    return (
+      table.live(address) !== undefined && peerStatistics.of(address).roundTripMs !== undefined
+    );
+  }
+
   #rise(now: number): void {
-    const { table, updates } = this.#context;
+    const { table, rumorSender } = this.#context;
     const { own } = table;
+    this.#context.state.isDeclaredFailed = false;
     const incarnation = own.incarnation + 1;
     const next = incarnation > MAX_COUNTER ? { generation: own.generation + 1 } : { incarnation };
     const risen: MemberRecord = { ...own, incarnation: 0, ...next };
     this.#noteRefuted(risen, now);
-    updates.tell({ ...risen, status: "live", expiresAt: 0 }, now);
+    rumorSender.announce({ ...risen, status: "live", expiresAt: 0 }, now);
   }
 
   #noteRefuted({ address, incarnation }: MemberRecord, now: number): void {

@@ -16,18 +16,19 @@ function rumorOf(told: MemberRecord, unconfirmed = false): Rumors {
 test("a peer confirms its own record only to one that asks about it", () => {
   const parts = loneParts();
   const link = linkedMember(parts, ALICE);
-  parts.updates.onRumors(link, rumorOf(parts.table.own), 0);
+  parts.dispatcher.onFrame(link, rumorOf(parts.table.own), 0);
   expect(framesOn(parts, link)).toEqual([]);
-  parts.updates.onRumors(link, rumorOf(parts.table.own, true), 0);
+  parts.dispatcher.onFrame(link, rumorOf(parts.table.own, true), 0);
   expect(framesOn(parts, link)).toMatchObject([{ records: [{ address: parts.address }] }]);
 });
 
 test("a reported leave takes effect as soon as the member's link ends", () => {
   const parts = loneParts();
   const link = linkedMember(parts, BOB);
-  parts.updates.onRumors(linkedMember(parts, ALICE), rumorOf(forged(BOB, { status: "left" })), 0);
+  parts.dispatcher.onFrame(linkedMember(parts, ALICE), rumorOf(forged(BOB, { status: "left" })), 0);
   expect(parts.view.lists(BOB)).toBe(true);
   parts.control.onEnded(link.id, "closed", "closed", 1);
+  parts.dispatcher.drain(1);
   expect(parts.table.get(BOB)?.record.status).toBe("left");
 });
 
@@ -37,7 +38,7 @@ test("in the largest full mesh, a name from a third party is held back, and its 
   const bob = linkedMember(parts, BOB);
   for (let index = 4; index <= FULL_MESH_MEMBERS; index += 1) linkedMember(parts, addressOf(index));
   for (const now of [0, 1])
-    parts.updates.onRumors(alice, rumorOf(forged(BOB, { version: 2, name: "new" })), now);
+    parts.dispatcher.onFrame(alice, rumorOf(forged(BOB, { version: 2, name: "new" })), now);
   expect(parts.view.recordOf(BOB)?.version).toBe(1);
   expect(framesOn(parts, bob)).toMatchObject([
     { type: "rumors", unconfirmed: true, records: [{ name: "new" }] },

@@ -1,55 +1,48 @@
 // Handles incoming member records: merges those that are newer than ours, and passes them on.
 
-import type { NodeCounters } from "../base/counters.js";
 import { Histogram } from "../base/histogram.js";
-import type { Limits } from "../base/limits.js";
-import type { NativeTiming } from "../base/native-timing.js";
-import type { RejectionCounter } from "../base/rejection.js";
 import type { Detector } from "../detection/detector.js";
-import type { Prober } from "../detection/prober.js";
-import type { MassJoin } from "../discovery/mass-join.js";
-import type { Frame, Rumors } from "../links/frames.js";
+import type { MemberExchanges } from "../exchanges/member-exchanges.js";
+import type { Rumors } from "../links/frames.js";
+import type { LinkControl } from "../links/link-control.js";
 import { isHung, type LinkState, type LinkTable } from "../links/link-table.js";
+import type { FactHandlers, FrameHandlers, Module, ModuleContext } from "../links/module.js";
 import type { History } from "../membership/history.js";
 import { compareContent } from "../membership/info-order.js";
 import type { MemberRecord, SentRecord } from "../membership/member-record.js";
-import { MEMBER_KIND } from "../membership/member-replication.js";
 import type { MembershipTable } from "../membership/membership-table.js";
 import { compareLife, mergeRecords, sameMemberRecord } from "../membership/merge.js";
 import { completedRecord, wholeRecord } from "../membership/own-member.js";
 import type { PeerStatistics } from "../membership/peer-statistics.js";
 import { FULL_MESH_MEMBERS } from "../membership/rings.js";
-import type { TableEntry } from "../membership/table-entry.js";
-import { frameBatches } from "../replication/frame-batches.js";
-import type { RumorBatch, RumorKind, RumorQueue } from "../replication/rumor-queue.js";
+import type { WallClock } from "../membership/wall-clock.js";
+import type { MassJoin } from "../overlay/mass-join.js";
+import type { Newcomers } from "../overlay/newcomers.js";
+import type { RumorKind, RumorQueue } from "../replication/rumor-queue.js";
 import type { ClaimKind } from "../self/refutation.js";
-import type { WallClock } from "../self/wall-clock.js";
+import type { SelfCorrection } from "../self/self-correction.js";
 import { ChangeRates } from "./change-rates.js";
 import { DisputedInfo } from "./disputed-info.js";
 import { doubtOf } from "./doubted-claims.js";
 import { FailureReports } from "./failure-reports.js";
-import type { Newcomers } from "./newcomers.js";
 import type { RecordAdmission } from "./record-admission.js";
 import { ReporterTrust } from "./reporter-trust.js";
 
-/** What the handling of updates needs. */
-export interface UpdatesContext {
+/** The dependencies of {@link Updates}. */
+export interface UpdatesContext extends ModuleContext {
   readonly table: MembershipTable;
-  readonly newcomers: Newcomers;
-  readonly rumors: RumorQueue<SentRecord>;
-  readonly links: LinkTable;
   readonly wallClock: WallClock;
   readonly history: History;
-  readonly counters: NodeCounters;
-  readonly rejections: RejectionCounter;
-  readonly limits: Limits;
-  readonly timing: NativeTiming;
   readonly peerStatistics: PeerStatistics;
-  readonly detector: Detector;
+  readonly rumors: RumorQueue<SentRecord>;
+  readonly links: LinkTable;
+  readonly control: LinkControl;
+  readonly newcomers: Newcomers;
   readonly massJoin: MassJoin;
-  readonly prober: Prober;
+  readonly detector: Detector;
+  readonly selfCorrection: SelfCorrection;
+  readonly exchanges: MemberExchanges;
   readonly admission: RecordAdmission;
-  send(link: LinkState, frame: Frame): void;
 }
 
 /** How an update came. */
@@ -61,7 +54,7 @@ interface Source {
 }
 
 /** Merges updates, and passes them on. */
-export class Updates {
+export class Updates implements Module {
   /** The age of updates when they arrived as rumors. */
   readonly arrivals = new Histogram();
   readonly #context: UpdatesContext;
@@ -69,6 +62,25 @@ export class Updates {
   readonly #reporterTrust: ReporterTrust;
   readonly #disputedInfo = new DisputedInfo();
   readonly #changeRates = new ChangeRates();
+
+  readonly frames: FrameHandlers = {
+    rumors: (link, rumors, now) => this.#onRumors(link, rumors, now),
+    records: (link, frame, now) => {
+      for (const record of frame.records) this.#onExchanged(record, link, now);
+      this.#context.exchanges.onRecords(link, frame);
+    },
+  };
+
+  readonly facts: FactHandlers = {
+    "report-failure": ({ record, reason }, now) => {
+      const source = { from: undefined, passOn: true, claimKind: "reported" } as const;
+      this.#reportFailure(record, source, reason, now);
+    },
+    "peer-lost": ({ address, isReplaced }, now) => {
+      if (!isReplaced) this.#onPeerLost(address, now);
+    },
+    stalled: ({ durationMs }) => this.#failureReports.delayBy(durationMs),
+  };
 
   constructor(context: UpdatesContext) {
     this.#context = context;
@@ -79,8 +91,7 @@ export class Updates {
     this.#reporterTrust = new ReporterTrust(context.limits.maxRefutedReports);
   }
 
-  /** Handles a frame of rumors. */
-  onRumors(link: LinkState, rumors: Rumors, now: number): void {
+  #onRumors(link: LinkState, rumors: Rumors, now: number): void {
     const { records, agesMs } = rumors;
     for (let index = 0; index < records.length; index += 1) {
       const record = records[index];
@@ -96,12 +107,12 @@ export class Updates {
     sentAgeMs: number | undefined,
     now: number,
   ): void {
-    const { table, counters, prober } = this.#context;
+    const { table, counters, exchanges } = this.#context;
     counters.rumorsReceived += 1;
     const from = link.address ?? "";
     this.#noteOwnWord(sent, link);
     const record = completedRecord(sent, table.get(sent.address)?.record);
-    if (record === undefined) return prober.compareOver(link, from, now);
+    if (record === undefined) return exchanges.compareOver(link, from, now);
     // In a full mesh the origin tells all peers. But a peer without a link to a leaving member, as right after
     // its own start, would declare it failed before the next exchange.
     const isToldToAll = table.liveCount <= FULL_MESH_MEMBERS && first && record.status !== "left";
@@ -117,7 +128,7 @@ export class Updates {
   }
 
   /** An exchange brought a record. We cannot know which watchers confirmed a declaration in it. */
-  onExchanged(record: MemberRecord, link: LinkState, now: number): void {
+  #onExchanged(record: MemberRecord, link: LinkState, now: number): void {
     const { address: from } = link;
     if (from === undefined) return;
     this.#noteOwnWord(record, link);
@@ -127,38 +138,6 @@ export class Updates {
   #noteOwnWord({ address, status, generation }: MemberRecord, link: LinkState): void {
     const isOwnWord = address === link.address && status === "live";
     if (isOwnWord) this.#context.links.noteGeneration(link, generation);
-  }
-
-  /** Sends one peer our record of a member: its own, so that it can refute it, or another's. */
-  tellEntry(
-    link: LinkState,
-    { record, isDoubted }: Pick<TableEntry, "record" | "isDoubted">,
-  ): void {
-    const records = [wholeRecord(record)];
-    this.#context.send(link, { type: "rumors", records, first: false, unconfirmed: isDoubted });
-  }
-
-  /** A linked peer that heard our update from a third party waits for us to confirm it. */
-  confirmOwn(asker: string): void {
-    const { table, links } = this.#context;
-    const [link, own] = [links.readyTo(asker), table.get(table.own.address)];
-    if (link !== undefined && own !== undefined) this.tellEntry(link, own);
-  }
-
-  /** Sends a peer our record of an earlier boot at its address, without the metadata, which it does not need. */
-  tellFormer(link: LinkState, { record }: TableEntry): void {
-    const records = [wholeRecord({ ...record, metadata: new Map() })];
-    this.#context.send(link, { type: "rumors", records, first: false, unconfirmed: false });
-  }
-
-  /** Reports a declaration of ours that most watchers have not agreed on. */
-  reportFailure(record: MemberRecord, reason: string, now: number): void {
-    this.#reportFailure(
-      record,
-      { from: undefined, passOn: true, claimKind: "reported" },
-      reason,
-      now,
-    );
   }
 
   /** Applies the claims that nobody contradicted in time. */
@@ -177,7 +156,7 @@ export class Updates {
    * The last link to a member ended. If others reported that it left or restarted, and only its answers spoke against
    * that, the report takes effect now. The end of the link then implies nothing else.
    */
-  onLinkBroken(address: string, now: number): void {
+  #onPeerLost(address: string, now: number): void {
     const waiting = this.#failureReports.of(address);
     if (waiting?.from === undefined || waiting.record.status === "failed") return;
     const { record, from } = waiting;
@@ -193,16 +172,15 @@ export class Updates {
     return this.#failureReports.nextAtMs();
   }
 
-  /** Extends the grace periods by the length of a stall. */
-  delayBy(durationMs: number): void {
-    this.#failureReports.delayBy(durationMs);
-  }
-
   /** Merges another peer's record of a member, and passes it on if it is new. Returns whether it was. */
   #learn(told: MemberRecord, sent: SentRecord, source: Source, now: number): boolean {
     const { from, claimKind } = source;
     const record = this.#lasting(told, now);
-    if (!this.#context.admission.admits(record, from, claimKind, now)) return false;
+    if (record.address === this.#context.address) {
+      this.#context.selfCorrection.onClaim(record, claimKind, from, now);
+      return false;
+    }
+    if (!this.#context.admission.admits(record, from, now)) return false;
     const listed = this.#listedUnder(record);
     // A member holds the declaration of others until it refutes it, so only its leave is its own word.
     if (listed !== undefined && (from !== record.address || record.status === "failed")) {
@@ -212,14 +190,14 @@ export class Updates {
       }
       this.#reporterTrust.onBelieved(record, from);
     } else if (record.status === "live") {
-      if (this.#isToWait(record, from, now)) return this.#holdWord(record, sent, source, now);
+      if (this.#mustWait(record, from, now)) return this.#holdChange(record, sent, source, now);
       this.#reporterTrust.onLive(record, now);
     }
-    return this.#takeIn(record, record === told ? sent : undefined, source, now);
+    return this.#merge(record, record === told ? sent : undefined, source, now);
   }
 
   /** Merges a record and passes it on, in the form `sent` if that is given. Returns whether anything was newer. */
-  #takeIn(
+  #merge(
     record: MemberRecord,
     sent: SentRecord | undefined,
     { from, passOn }: Source,
@@ -249,8 +227,8 @@ export class Updates {
     const pauseMs = isJoin ? massJoin.pauseMs(now) : undefined;
     rumors.add(isAsSent ? sent : wholeRecord(merged), from, false, now, pauseMs);
     // A joining peer hears of newcomers later than the member that it joins through.
-    const teacher = isUnheard ? this.#context.newcomers.teacher(now) : undefined;
-    if (teacher !== undefined) rumors.noteKnown(record.address, teacher);
+    const seed = isUnheard ? this.#context.newcomers.joiningThrough(now) : undefined;
+    if (seed !== undefined) rumors.noteKnown(record.address, seed);
     return true;
   }
 
@@ -280,7 +258,7 @@ export class Updates {
    * True if a change of name or metadata must wait: the member changes it too quickly, or a third party reports it
    * while the info is disputed, or in a full mesh, where the member tells us itself.
    */
-  #isToWait(record: MemberRecord, from: string, now: number): boolean {
+  #mustWait(record: MemberRecord, from: string, now: number): boolean {
     const { table } = this.#context;
     const { address, status } = record;
     const listed = table.live(address)?.record;
@@ -294,10 +272,15 @@ export class Updates {
   }
 
   /** The change takes effect after the grace period, unless the member, which is told of it, refutes it. */
-  #holdWord(record: MemberRecord, sent: SentRecord, { from, passOn }: Source, now: number): false {
+  #holdChange(
+    record: MemberRecord,
+    sent: SentRecord,
+    { from, passOn }: Source,
+    now: number,
+  ): false {
     const { rumors, links } = this.#context;
-    const word = { record, from, isDoubted: false, reason: `${from} says so` };
-    if (this.#failureReports.hold(word, now) !== "held" || from === record.address) return false;
+    const change = { record, from, isDoubted: false, reason: `${from} says so` };
+    if (this.#failureReports.hold(change, now) !== "held" || from === record.address) return false;
     if (links.readyTo(record.address) !== undefined) this.#tellSubject(record);
     else if (passOn) rumors.add(sent, from, false, now);
     return false;
@@ -363,48 +346,7 @@ export class Updates {
   /** The origin may have told all peers except the subject, which can refute the claim. */
   #tellSubject(record: MemberRecord): void {
     const subject = this.#context.links.readyTo(record.address);
-    if (subject === undefined) return;
-    const records = [wholeRecord(record)];
-    this.#context.send(subject, { type: "rumors", records, first: false, unconfirmed: true });
-  }
-
-  /** Merges a record that originates here, and tells the others. */
-  tell(record: MemberRecord, now: number, reason = ""): void {
-    const { table, rumors } = this.#context;
-    const merged = table.merge(record, reason);
-    if (merged !== undefined) rumors.add(wholeRecord(merged), undefined, false, now);
-  }
-
-  /** Sends the queued rumors. */
-  flush(now: number): void {
-    const { table, links, rumors, massJoin } = this.#context;
-    const neighbours = [...table.neighbours()];
-    const linked = neighbours.filter((address) => links.to(address) !== undefined);
-    this.flushTo([...linked, ...massJoin.extraReceivers(rumors.records(), now)], now);
-  }
-
-  /** Sends the queued rumors to these linked peers. */
-  flushTo(addresses: readonly string[], now: number): void {
-    const { rumors, links } = this.#context;
-    for (const [address, batch] of rumors.take(addresses, now)) {
-      const link = links.to(address);
-      if (link !== undefined) this.#send(link, batch);
-    }
-  }
-
-  #send(link: LinkState, batch: RumorBatch<SentRecord>): void {
-    const { counters, limits, send } = this.#context;
-    const { first, unconfirmed } = batch;
-    counters.rumorsSent += batch.records.length;
-    for (const { begin, end } of frameBatches(
-      MEMBER_KIND,
-      batch.records,
-      limits.maxRecordsPerFrame,
-    )) {
-      const records = batch.records.slice(begin, end);
-      const agesMs = batch.agesMs.slice(begin, end);
-      send(link, { type: "rumors", records, agesMs, first, unconfirmed });
-    }
+    if (subject !== undefined) this.#context.control.sendRecord(subject, record, true);
   }
 
   /** A peer that sent us our current record need not be sent it. */

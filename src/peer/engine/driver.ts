@@ -3,7 +3,7 @@
 
 import type { Rejection, RejectionReason } from "../../core/base/rejection.js";
 import type { SeedEffect, SeedResolved } from "../../core/discovery/seed-dials.js";
-import type { NodeEffect } from "../../core/node-io.js";
+import type { NodeEffect } from "../../core/links/node-io.js";
 import { type Environment, lookUpSeed } from "../environment.js";
 import { EngineLog } from "../monitoring/engine-log.js";
 import type { Logger } from "../monitoring/logger.js";

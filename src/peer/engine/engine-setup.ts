@@ -4,9 +4,9 @@ import type { CallerAccounts } from "../../core/base/caller-accounts.js";
 import type { SeedOutcome } from "../../core/discovery/seed-schedule.js";
 import type { Beginning } from "../../core/discovery/snapshot.js";
 import type { SharedPeers } from "../../core/legacy/shared-peers.js";
+import type { LinkInquiryEnded } from "../../core/links/node-io.js";
 import type { MemberEvent } from "../../core/membership/member.js";
-import type { NativeBase } from "../../core/membership/shared-members.js";
-import type { LinkInquiryEnded } from "../../core/node-io.js";
+import type { SharedMembers } from "../../core/membership/shared-members.js";
 import type { LegacyRecordCache } from "../../wire/legacy/legacy-record-cache.js";
 import type { NativeCodec } from "../../wire/native/native-dialect.js";
 import type { Environment } from "../environment.js";
@@ -37,7 +37,7 @@ export interface EngineSetup {
   readonly accounts: CallerAccounts;
   /** Initial members of either protocol, so that a simulated cluster can start joined. */
   readonly base?: SharedPeers | undefined;
-  readonly nativeBase?: NativeBase | undefined;
+  readonly nativeBase?: SharedMembers | undefined;
   readonly listener: EngineListener;
   readonly beginning: Beginning;
   /** Receives each step, for the simulator's checkers. */

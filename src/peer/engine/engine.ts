@@ -1,8 +1,8 @@
 // The operations that a peer can ask of its membership protocol, and the table that lets them cross threads.
 
-import { NodeCounters } from "../../core/base/counters.js";
 import type { Fingerprint } from "../../core/base/fingerprint.js";
 import { Histogram } from "../../core/base/histogram.js";
+import { NodeCounters } from "../../core/base/node-counters.js";
 import type { PeerInfo } from "../../core/base/record.js";
 import type { RejectionReason } from "../../core/base/rejection.js";
 import { newExchangeOutcomes } from "../../core/detection/pending-probes.js";

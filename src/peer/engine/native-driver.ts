@@ -5,8 +5,8 @@ import type { Limits } from "../../core/base/limits.js";
 import { RateLimit } from "../../core/base/rate-limit.js";
 import { RejectionCounter } from "../../core/base/rejection.js";
 import type { Frame } from "../../core/links/frames.js";
+import type { Dialect, NodeEffect, NodeInput } from "../../core/links/node-io.js";
 import type { Node } from "../../core/node.js";
-import type { Dialect, NodeEffect, NodeInput } from "../../core/node-io.js";
 import type { Link, LinkEnd, LinkListener, LinkService } from "../../transport/transport.js";
 import { LINK_METHOD, type NativeCodec } from "../../wire/native/native-dialect.js";
 import {

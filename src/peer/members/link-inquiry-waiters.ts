@@ -2,8 +2,8 @@
 
 import { GossipError } from "../../core/base/errors.js";
 import type { LinkDetail } from "../../core/links/link-details.js";
+import type { LinkInquiryEnded } from "../../core/links/node-io.js";
 import type { MemberDetail } from "../../core/membership/member.js";
-import type { LinkInquiryEnded } from "../../core/node-io.js";
 import type { EngineApi } from "../engine/engine.js";
 import type { MemberList } from "./member-list.js";
 

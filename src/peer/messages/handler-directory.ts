@@ -1,6 +1,6 @@
 // Which members handle which requests, as the registry tells.
 
-import { CAPABILITIES } from "../../core/links/hello-validation.js";
+import { CAPABILITIES } from "../../core/base/capabilities.js";
 import type { MessagesDriver } from "./messages-driver.js";
 
 const TABLE = "handlers";

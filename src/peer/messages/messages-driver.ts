@@ -1,11 +1,11 @@
 // Drives the messages core: connects it to the native driver's links, the time and the application. Like the
 // native driver, it uses no promises.
 
+import { CAPABILITIES } from "../../core/base/capabilities.js";
 import type { Limits } from "../../core/base/limits.js";
 import { RateLimit } from "../../core/base/rate-limit.js";
 import { type Rejection, RejectionCounter } from "../../core/base/rejection.js";
 import { thrownText } from "../../core/base/thrown.js";
-import { CAPABILITIES } from "../../core/links/hello-validation.js";
 import type { ServedRequest } from "../../core/messages/incoming-requests.js";
 import type { Membership } from "../../core/messages/member-lookup.js";
 import { MessagesCore, type MessagesEffect } from "../../core/messages/messages-core.js";

@@ -1,10 +1,10 @@
 // The figures that a peer reports about itself.
 
 import type { SharedResource } from "../../core/base/caller-accounts.js";
-import type { NodeCounters } from "../../core/base/counters.js";
 import type { FailureReason } from "../../core/base/errors.js";
 import type { HistogramFigures } from "../../core/base/histogram.js";
 import type { Limits } from "../../core/base/limits.js";
+import type { NodeCounters } from "../../core/base/node-counters.js";
 import { REJECTION_REASONS, type RejectionReason } from "../../core/base/rejection.js";
 import type { ExchangeOutcomes } from "../../core/detection/pending-probes.js";
 import type { LegacyCounters } from "../../core/legacy/legacy-counters.js";

@@ -1,7 +1,7 @@
 // Finds the owners of keys in this peer's member list.
 
+import { CAPABILITIES } from "../../core/base/capabilities.js";
 import { GossipError } from "../../core/base/errors.js";
-import { CAPABILITIES } from "../../core/links/hello-validation.js";
 import type { Member } from "../../core/membership/member.js";
 import { MAX_EPOCH_LENGTH, type RequestOwnership } from "../../core/messages/message.js";
 import { hasMinMembers, ownerCandidates } from "../../core/ownership/owner-candidates.js";

@@ -1,7 +1,7 @@
 // Stands in for the worker's engine in the application's thread. Topics and requests run here, beside their handlers.
 
+import { OWN_CAPABILITIES } from "../../core/base/capabilities.js";
 import { setLatest } from "../../core/base/latest-entries.js";
-import { OWN_CAPABILITIES } from "../../core/links/hello-validation.js";
 import type { Membership } from "../../core/messages/member-lookup.js";
 import type { EngineApi } from "../engine/engine.js";
 import type { EngineOrder } from "../engine/engine-setup.js";

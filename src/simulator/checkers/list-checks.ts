@@ -6,7 +6,7 @@ import type { MemberRecord } from "../../core/membership/member-record.js";
 import { MEMBER_KIND } from "../../core/membership/member-replication.js";
 import { hashOf } from "../../core/membership/record-hash.js";
 import type { Node } from "../../core/node.js";
-import { KEPT_SYMBOLS, TableDigest } from "../../core/replication/digest.js";
+import { KEPT_SYMBOLS, TableDigest } from "../../core/replication/table-digest.js";
 import type { SimPeer } from "../sim-peer.js";
 import { infoText } from "./info-text.js";
 

@@ -6,7 +6,7 @@ import { startGeneration } from "../../core/base/own-record.js";
 import { DEFAULT_TIMING } from "../../core/base/shared-timing.js";
 import type { SentRecord } from "../../core/membership/member-record.js";
 import { firstRecord, wholeRecord } from "../../core/membership/own-member.js";
-import { NativeBase } from "../../core/membership/shared-members.js";
+import { SharedMembers } from "../../core/membership/shared-members.js";
 import { NativeCodec } from "../../wire/native/native-dialect.js";
 import { EPOCH_MS } from "../sim-peer.js";
 import { Simulator } from "../simulator.js";
@@ -129,12 +129,12 @@ function runPair(size: number, seed: number): PairResult | undefined {
     index < size - CHANGED ? record : recordOf(record.address, `${record.name}-new`, VERSION + 1),
   );
   const first = sim.peer(0);
-  first.start({}, { nativeBase: new NativeBase(older) });
+  first.start({}, { nativeBase: new SharedMembers(older) });
   // The neighbour that it links to first.
   const [address = ""] = first.native?.neighbours.keys() ?? [];
   const second = sim.peerAt(address);
   if (second === undefined) return undefined;
-  second.start({}, { nativeBase: new NativeBase(newer) });
+  second.start({}, { nativeBase: new SharedMembers(newer) });
   for (const peer of sim.peers) if (peer !== first && peer !== second) peer.host.isUp = false;
   let learnt = 0;
   sim.observe({

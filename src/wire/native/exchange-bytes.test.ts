@@ -6,7 +6,7 @@ import { addressOf, nativeRecord } from "../../../test/support/native-records.js
 import { seededRandom } from "../../../test/support/seeded-random.js";
 import { DEFAULT_LIMITS } from "../../core/base/limits.js";
 import { RejectionCounter } from "../../core/base/rejection.js";
-import { NativeBase } from "../../core/membership/shared-members.js";
+import { SharedMembers } from "../../core/membership/shared-members.js";
 import { NativeCodec } from "./native-dialect.js";
 
 /** Any time will do. */
@@ -22,7 +22,7 @@ function bytesOf(members: number, changed: number): number {
     const version = Math.floor(generation / 1_000);
     return nativeRecord(addressOf(index), { generation, version, name: `peer-${index}` });
   });
-  const base = new NativeBase(records);
+  const base = new SharedMembers(records);
   const [first, second] = [records[0], records[1]];
   if (first === undefined || second === undefined) throw new Error("two are needed");
   const one = new ExchangeSide(first, second.address, base);

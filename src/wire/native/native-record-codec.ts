@@ -8,7 +8,7 @@ import {
   type RecordStatus,
   type SentRecord,
 } from "../../core/membership/member-record.js";
-import { sharedExpiry } from "../../core/self/wall-clock.js";
+import { sharedExpiry } from "../../core/membership/wall-clock.js";
 import { addressRejection } from "../legacy/legacy-dialect.js";
 import type { ByteReader } from "../protobuf/byte-reader.js";
 import type { ByteWriter } from "../protobuf/byte-writer.js";

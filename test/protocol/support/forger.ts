@@ -3,10 +3,10 @@
 
 import { startGeneration } from "../../../src/core/base/own-record.js";
 import type { Frame, Hello, ProbeResult } from "../../../src/core/links/frames.js";
+import type { NodeEffect, NodeInput } from "../../../src/core/links/node-io.js";
 import type { MemberRecord, SentRecord } from "../../../src/core/membership/member-record.js";
 import { wholeRecord } from "../../../src/core/membership/own-member.js";
 import type { Node } from "../../../src/core/node.js";
-import type { NodeEffect, NodeInput } from "../../../src/core/node-io.js";
 import { EPOCH_MS, type SimPeer } from "../../../src/simulator/sim-peer.js";
 import { olderHello } from "../../support/older-hello.js";
 

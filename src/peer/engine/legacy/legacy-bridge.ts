@@ -4,10 +4,10 @@
 import type { PeerInfo, PeerRecord } from "../../../core/base/record.js";
 import { LegacyCore } from "../../../core/legacy/legacy-core.js";
 import type { Natives } from "../../../core/legacy/natives.js";
+import type { Dialect } from "../../../core/links/node-io.js";
 import type { Member, MemberEvent } from "../../../core/membership/member.js";
 import type { MemberRecord } from "../../../core/membership/member-record.js";
 import type { Node } from "../../../core/node.js";
-import type { Dialect } from "../../../core/node-io.js";
 import type { Environment } from "../../environment.js";
 import type { EngineListener, EngineSetup } from "../engine-setup.js";
 import type { NativeBridge } from "../native-engine.js";

@@ -2,8 +2,8 @@
 // knows that the address does not speak the native protocol.
 
 import { GossipError } from "../../../core/base/errors.js";
+import type { Dialect } from "../../../core/links/node-io.js";
 import type { Node } from "../../../core/node.js";
-import type { Dialect } from "../../../core/node-io.js";
 import type { CallOutcome, CallRequest, Transport } from "../../../transport/transport.js";
 
 /** The dialect is checked again after this number of calls, because another peer may have taken the address. */

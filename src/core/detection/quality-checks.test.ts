@@ -3,7 +3,7 @@
 import { beforeEach, describe, expect, test } from "vitest";
 import { addressOf, nativeRecord } from "../../../test/support/native-records.js";
 import { newEntry } from "../membership/table-entry.js";
-import { QualityChecks } from "./link-quality.js";
+import { QualityChecks } from "./quality-checks.js";
 
 const BOB = addressOf(2);
 const START_MS = 1_000;

@@ -3,17 +3,16 @@
 // beyond it is a candidate, which we dial and list once it answers. A listed member that has not answered us
 // displaces no neighbour (see `MembershipTable.neighbours`).
 
-import type { Limits } from "../base/limits.js";
-import { CANDIDATE_REDIAL_MS, type NativeTiming, NEWCOMER_MS } from "../base/native-timing.js";
-import type { RejectionCounter } from "../base/rejection.js";
+import { CANDIDATE_REDIAL_MS, NEWCOMER_MS } from "../base/native-timing.js";
 import type { DialQueue } from "../discovery/dial-queue.js";
+import type { LinkControl } from "../links/link-control.js";
 import type { LinkState, LinkTable } from "../links/link-table.js";
+import type { FactHandlers, Module, ModuleContext } from "../links/module.js";
 import type { MemberRecord } from "../membership/member-record.js";
 import type { MembershipTable } from "../membership/membership-table.js";
 import { type Boot, isSaidAfter } from "../membership/merge.js";
 import { RecentlyDead } from "../membership/recently-dead.js";
-import type { TableEntry } from "../membership/table-entry.js";
-import { Claims } from "./newcomer-claims.js";
+import { NewcomerClaims } from "./newcomer-claims.js";
 
 /** The number of unproven members that any reporter may introduce. */
 export const FEW_NEWCOMERS = 8;
@@ -61,16 +60,11 @@ export function placeOf(introduction: Introduction): "listed" | "candidate" {
 }
 
 /** The dependencies of {@link Newcomers}. */
-export interface NewcomersContext {
+export interface NewcomersContext extends ModuleContext {
   readonly table: MembershipTable;
   readonly links: LinkTable;
-  readonly rejections: RejectionCounter;
-  readonly limits: Limits;
-  readonly timing: NativeTiming;
   readonly dials: DialQueue;
-  readonly control: { closeBefore(address: string, generation: number): void };
-  suggestDial(address: string, now: number): void;
-  tellEntry(link: LinkState, entry: Pick<TableEntry, "record" | "isDoubted">): void;
+  readonly control: LinkControl;
 }
 
 interface Dialled extends Boot {
@@ -78,17 +72,17 @@ interface Dialled extends Boot {
 }
 
 /** The members that have not answered us yet, by reporter. */
-export class Newcomers {
+export class Newcomers implements Module {
   readonly #context: NewcomersContext;
   /** Introduced members, whether still listed or given up since. */
-  readonly #told: Claims;
+  readonly #told: NewcomerClaims;
   /** The introduced members that are still listed. */
   readonly #listed = new Set<string>();
-  readonly #candidates: Claims;
+  readonly #candidates: NewcomerClaims;
   /** The boot for which each candidate was last dialled at once, and when. */
   readonly #dialled = new Map<string, Dialled>();
   /** Members given up without an answer. */
-  readonly #silent: Claims;
+  readonly #silent: NewcomerClaims;
   readonly #dead: RecentlyDead;
   /** When we began to join; undefined if we are not joining. */
   #joiningSinceMs: number | undefined;
@@ -97,13 +91,21 @@ export class Newcomers {
   /** Whether our list has matched another peer's since then. */
   #hasAgreed = false;
 
+  readonly facts: FactHandlers = {
+    period: (_, now) => this.#onPeriod(now),
+    linked: ({ link, hello }, now) => this.onLinked(link, hello.address, now),
+    "member-changed": ({ change: { after, wasListed, isListed } }, now) => {
+      if (after !== undefined && wasListed && !isListed) this.#onDead(after, now);
+    },
+  };
+
   constructor(context: NewcomersContext) {
     this.#context = context;
     const { limits } = context;
     const { provingMs } = context.timing;
-    this.#told = new Claims(provingMs);
-    this.#candidates = new Claims(provingMs);
-    this.#silent = new Claims(provingMs);
+    this.#told = new NewcomerClaims(provingMs);
+    this.#candidates = new NewcomerClaims(provingMs);
+    this.#silent = new NewcomerClaims(provingMs);
     this.#dead = new RecentlyDead(provingMs, limits.maxMembers);
   }
 
@@ -119,9 +121,9 @@ export class Newcomers {
   }
 
   /** The member from which we learn the list; undefined once we have it. It is busy when many join at once. */
-  teacher(now: number): string | undefined {
-    const isTaught = !this.#hasAgreed && this.#isJoiningBy(this.#joinedBy, now);
-    return isTaught ? this.#joinedBy : undefined;
+  joiningThrough(now: number): string | undefined {
+    const isLearning = !this.#hasAgreed && this.#isJoiningBy(this.#joinedBy, now);
+    return isLearning ? this.#joinedBy : undefined;
   }
 
   /** Whether a member that `from` reports may be listed. If not, it is dialled. */
@@ -159,7 +161,7 @@ export class Newcomers {
     const left = this.leftLately(record.address);
     if (left === undefined || isSaidAfter(record, left)) return;
     const link = this.#context.links.readyTo(reporter);
-    if (link !== undefined) this.#context.tellEntry(link, { record: left, isDoubted: false });
+    if (link !== undefined) this.#context.control.sendRecord(link, left);
   }
 
   /** The table has merged a new member's record on the word of `from`. */
@@ -203,15 +205,14 @@ export class Newcomers {
   }
 
   /** The member is no longer listed. Its introduction still counts, or a liar could start again at once. */
-  onDead(record: MemberRecord, now: number): void {
+  #onDead(record: MemberRecord, now: number): void {
     const { address, status } = record;
     this.#dead.add(record, now);
     this.#listed.delete(address);
     if (status !== "left" && this.#told.has(address)) this.#silent.add(address, "", now);
   }
 
-  /** Once a ping period. */
-  onPeriod(now: number): void {
+  #onPeriod(now: number): void {
     const { table, dials } = this.#context;
     for (const address of this.#told.takeDue(now)) {
       this.#listed.delete(address);
@@ -232,7 +233,7 @@ export class Newcomers {
 
   #onCandidate(record: MemberRecord, from: string, now: number): void {
     const { address, generation, incarnation } = record;
-    const { limits, rejections, dials, control, suggestDial } = this.#context;
+    const { limits, rejections, dials, control } = this.#context;
     const reporter = this.#reporter(from);
     const most = Math.ceil(limits.maxCandidates * CANDIDATES_OF_ALL);
     const dialled = this.#dialled.get(address);
@@ -245,7 +246,7 @@ export class Newcomers {
     // A link to the previous process says nothing about this one.
     control.closeBefore(address, generation);
     dials.endRest(address, now);
-    suggestDial(address, now);
+    dials.suggest(address, now);
   }
 
   /**

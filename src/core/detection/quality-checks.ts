@@ -10,7 +10,7 @@ import {
   QUALITY_CHECK_STEP_MS,
   RELAPSE_MS,
 } from "../base/native-timing.js";
-import type { ProbeResult } from "../links/frames.js";
+import type { ProbeResult } from "../membership/history.js";
 import type { MembershipTable } from "../membership/membership-table.js";
 import { type Asker, MAX_ASKERS } from "./reachability-checks.js";
 import { confirmationsNeeded } from "./suspicion-timeout.js";

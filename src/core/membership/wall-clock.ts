@@ -6,8 +6,8 @@
 import { SAME_CLOCK_MS, UNPROVEN_RETENTION_MS } from "../base/native-timing.js";
 import { MAX_CLOCK_ERROR_MS, MAX_GENERATION_LEAD_MS } from "../base/own-record.js";
 import type { RejectionReason } from "../base/rejection.js";
-import type { MemberRecord } from "../membership/member-record.js";
-import { MAX_COUNTER } from "../membership/own-member.js";
+import type { MemberRecord } from "./member-record.js";
+import { MAX_COUNTER } from "./own-member.js";
 
 /** Tombstones expire at multiples of this, so that peers forget together. */
 const EXPIRY_STEP_MINUTES = 10;

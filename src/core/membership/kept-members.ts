@@ -1,9 +1,9 @@
 // Selects the members to save for the next boot: live ones, and failed ones that may return. Members that left
 // or were forgotten are not saved.
 
-import type { MembershipTable } from "../membership/membership-table.js";
-import type { WallClock } from "../self/wall-clock.js";
-import type { KeptMember } from "./snapshot.js";
+import type { KeptMember } from "../discovery/snapshot.js";
+import type { MembershipTable } from "./membership-table.js";
+import type { WallClock } from "./wall-clock.js";
 
 const MINUTE_MS = 60_000;
 

@@ -1,47 +1,51 @@
 // Tracks which links to neighbours are missing, and when to open each. Links change lazily, a few at a time,
 // since a link costs far more to set up than to hold.
 
-import { setLatest } from "../base/latest-entries.js";
-import {
-  LINK_BACKOFF,
-  LINK_PATIENCE_MS,
-  NEWCOMER_MS,
-  OVERLAY_LINKS_PER_SECOND,
-} from "../base/native-timing.js";
-import { backoffMs, type Random } from "../base/random.js";
+import { LINK_PATIENCE_MS, NEWCOMER_MS, OVERLAY_LINKS_PER_SECOND } from "../base/native-timing.js";
 import { RateLimit } from "../base/rate-limit.js";
-import type { MassJoin } from "../discovery/mass-join.js";
+import type { LinkEnded } from "../links/facts.js";
+import type { LinkControl } from "../links/link-control.js";
+import { isHung, type LinkTable } from "../links/link-table.js";
+import type { FactHandlers, Module, ModuleContext } from "../links/module.js";
 import type { MembershipTable } from "../membership/membership-table.js";
-import type { WallClock } from "../self/wall-clock.js";
-import { isHung, type LinkTable } from "./link-table.js";
+import type { WallClock } from "../membership/wall-clock.js";
+import type { Warnings } from "../membership/warnings.js";
+import type { MassJoin } from "./mass-join.js";
 
 /** The dependencies of {@link NeighbourLinks}. */
-export interface NeighbourLinksContext {
+export interface NeighbourLinksContext extends ModuleContext {
   readonly table: MembershipTable;
   readonly links: LinkTable;
   readonly wallClock: WallClock;
-  readonly massJoin: Pick<MassJoin, "postponedUntilMs" | "awaitsDial">;
-  readonly random: Random;
-  /** `maxLinks` also bounds the number of remembered dial failures. */
-  readonly limits: { readonly maxLinks: number };
-  readonly control: {
-    open(address: string, purpose: { type: "other" }, exchange: boolean, now: number): unknown;
-  };
+  readonly warnings: Warnings;
+  readonly control: LinkControl;
+  readonly massJoin: MassJoin;
 }
 
 /** Keeps the links to the neighbours. */
-export class NeighbourLinks {
+export class NeighbourLinks implements Module {
   readonly #context: NeighbourLinksContext;
   readonly #startedAtMs: number;
   readonly #rate: RateLimit;
-  /** For each neighbour that could not be linked: the number of failures, and the end of its backoff. */
-  readonly #failures = new Map<string, { attempts: number; untilMs: number }>();
   /** Since when each neighbour has had no link. */
   readonly #unlinkedSince = new Map<string, number>();
   /** Neighbours with a link attempt whose outcome is not known yet. */
   readonly #opened = new Set<string>();
   #listVersion = -1;
   #dueAtMs: number;
+
+  readonly facts: FactHandlers = {
+    settled: (_, now) => this.#maintain(now),
+    linked: ({ hello: { address } }) => {
+      this.#unlinkedSince.delete(address);
+      this.#opened.delete(address);
+    },
+    "link-ended": (ended, now) => this.#onLinkEnded(ended, now),
+    "probe-missed": ({ address }, now) => {
+      const link = this.#context.links.to(address);
+      if (link !== undefined && isHung(link)) this.#dueAtMs = Math.min(this.#dueAtMs, now);
+    },
+  };
 
   constructor(context: NeighbourLinksContext, now: number) {
     this.#context = context;
@@ -50,14 +54,14 @@ export class NeighbourLinks {
     this.#dueAtMs = now;
   }
 
-  /** When {@link maintain} has something to do. */
-  get dueAtMs(): number {
+  nextAtMs(): number {
     return this.#dueAtMs;
   }
 
   /** Opens the missing links to neighbours, a few at a time. */
-  maintain(now: number): void {
-    const { table, links, massJoin } = this.#context;
+  #maintain(now: number): void {
+    const { table, links, massJoin, state } = this.#context;
+    if (state.isLeaving || state.hasYielded) return;
     const isChanged = this.#listVersion !== table.listVersion;
     if (!isChanged && now < this.#dueAtMs) return;
     this.#listVersion = table.listVersion;
@@ -88,32 +92,11 @@ export class NeighbourLinks {
     }
   }
 
-  /** Schedules maintenance now, because a link has ended or hangs. */
-  hurry(now: number): void {
+  #onLinkEnded({ link: { address, heardAtMs, bypassedAtMs } }: LinkEnded, now: number): void {
     this.#dueAtMs = Math.min(this.#dueAtMs, now);
-  }
-
-  /** True while a member is in backoff after a failed link. */
-  isResting(address: string, now: number): boolean {
-    const failure = this.#failures.get(address);
-    return failure !== undefined && now < failure.untilMs;
-  }
-
-  /** Ends a member's backoff, so that it can be tried at once. */
-  forgetFailure(address: string): void {
-    this.#failures.delete(address);
-  }
-
-  onLinked(address: string): void {
-    this.#failures.delete(address);
-    this.#unlinkedSince.delete(address);
-    this.#opened.delete(address);
-  }
-
-  onLinkFailed(address: string, now: number): void {
-    const attempts = (this.#failures.get(address)?.attempts ?? 0) + 1;
-    const untilMs = now + backoffMs(attempts, LINK_BACKOFF, this.#context.random);
-    setLatest(this.#failures, address, { attempts, untilMs }, this.#context.limits.maxLinks);
+    if (address === undefined || heardAtMs >= bypassedAtMs) return;
+    const message = `links to ${address} keep stalling while new ones open: check the path for a limit on packet size (MTU), and for a firewall that forgets connections`;
+    this.#context.warnings.raise("links-stall", address, message, now, "may-settle");
   }
 
   #link(address: string, now: number): void {
@@ -121,7 +104,7 @@ export class NeighbourLinks {
     this.#unlinkedSince.set(address, sinceMs);
     const dueAtMs = Math.max(
       sinceMs + this.#patienceMs(address, now),
-      this.#failures.get(address)?.untilMs ?? now,
+      this.#context.control.backoff.untilMs(address),
     );
     if (now < dueAtMs) this.#dueAtMs = Math.min(this.#dueAtMs, dueAtMs);
     else if (this.#rate.take(now)) {

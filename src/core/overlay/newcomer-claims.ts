@@ -8,7 +8,7 @@ interface Claim {
 const NONE: readonly string[] = [];
 
 /** Claims about addresses: one per address, all with the same lifetime. */
-export class Claims {
+export class NewcomerClaims {
   readonly #lastingMs: number;
   /** In order of expiry. */
   readonly #claims = new Map<string, Claim>();

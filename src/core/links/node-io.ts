@@ -1,11 +1,11 @@
 // The inputs and effects of the native core.
 
-import type { Rejection } from "./base/rejection.js";
-import type { SeedLookup, SeedResolved } from "./discovery/seed-dials.js";
-import type { SeedOutcome } from "./discovery/seed-schedule.js";
-import type { Frame } from "./links/frames.js";
-import type { LinkDetail } from "./links/link-details.js";
-import type { MemberEvent } from "./membership/member.js";
+import type { Rejection } from "../base/rejection.js";
+import type { SeedLookup, SeedResolved } from "../discovery/seed-dials.js";
+import type { SeedOutcome } from "../discovery/seed-schedule.js";
+import type { MemberEvent } from "../membership/member.js";
+import type { Frame } from "./frames.js";
+import type { LinkDetail } from "./link-details.js";
 
 /** How a link ended. `unserved` means that the other side does not speak the native protocol. */
 export type LinkEndType = "closed" | "refused" | "unserved" | "broken" | "timed-out";

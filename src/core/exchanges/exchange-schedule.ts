@@ -1,30 +1,37 @@
 // When a peer begins an exchange: once a ping period, and four more times in its first period.
 
-import {
-  FAR_EXCHANGE_PERIODS,
-  FIRST_CATCH_UP_PERIODS,
-  type NativeTiming,
-} from "../base/native-timing.js";
-import { type Random, randomIndex } from "../base/random.js";
-import type { MassJoin } from "../discovery/mass-join.js";
+import { FAR_EXCHANGE_PERIODS, FIRST_CATCH_UP_PERIODS } from "../base/native-timing.js";
+import { randomIndex } from "../base/random.js";
+import type { FactHandlers, FrameHandlers, Module, ModuleContext } from "../links/module.js";
+import type { MassJoin } from "../overlay/mass-join.js";
 import type { ExchangePartner } from "./exchange-partner.js";
-import type { Prober } from "./prober.js";
+import type { MemberExchanges } from "./member-exchanges.js";
 
 /** The dependencies of {@link ExchangeSchedule}. */
-export interface ExchangeScheduleContext {
+export interface ExchangeScheduleContext extends ModuleContext {
   readonly exchangePartner: ExchangePartner;
   readonly massJoin: MassJoin;
-  readonly prober: Prober;
-  readonly random: Random;
-  readonly timing: NativeTiming;
+  readonly exchanges: MemberExchanges;
 }
 
 /** The exchanges that one peer begins. */
-export class ExchangeSchedule {
+export class ExchangeSchedule implements Module {
   readonly #context: ExchangeScheduleContext;
   /** The next extra exchange of a newcomer, and the pause before it. */
   #catchUp: { atMs: number; waitMs: number };
   #periods: number;
+
+  readonly frames: FrameHandlers = {
+    probe: ({ address }, { fingerprint }, now) => {
+      if (fingerprint !== undefined && address !== undefined)
+        this.#context.exchangePartner.onBegun(address, now);
+    },
+  };
+
+  readonly facts: FactHandlers = {
+    period: (_, now) => this.#onPeriod(now),
+    "probe-answered": ({ address }, now) => this.#context.exchangePartner.onAnswered(address, now),
+  };
 
   constructor(context: ExchangeScheduleContext, now: number) {
     const { random, timing } = context;
@@ -39,8 +46,9 @@ export class ExchangeSchedule {
   }
 
   /** Exchanges with the least recently contacted neighbour, and now and then with a member outside the overlay. */
-  onPeriod(now: number): void {
-    const { exchangePartner, massJoin, prober, random, timing } = this.#context;
+  #onPeriod(now: number): void {
+    const { exchangePartner, massJoin, exchanges, random, timing } = this.#context;
+    exchangePartner.prune();
     if (massJoin.postponedUntilMs(now) !== undefined) return;
     this.#periods += 1;
     const isFar = this.#periods % FAR_EXCHANGE_PERIODS === 0;
@@ -48,7 +56,7 @@ export class ExchangeSchedule {
     const address = far ?? exchangePartner.dueNeighbour(timing.pingPeriodMs, now);
     if (address === undefined) return;
     if (far !== undefined) exchangePartner.touch(far, now);
-    prober.probe(address, true, now);
+    exchanges.begin(address, now);
   }
 
   /**
@@ -57,7 +65,7 @@ export class ExchangeSchedule {
    */
   onTimeout(now: number): void {
     if (now < this.#catchUp.atMs) return;
-    const { exchangePartner, massJoin, prober, timing } = this.#context;
+    const { exchangePartner, massJoin, exchanges, timing } = this.#context;
     this.#catchUp.atMs = massJoin.postponedUntilMs(now) ?? now;
     if (now < this.#catchUp.atMs) return;
     const { waitMs } = this.#catchUp;
@@ -65,6 +73,6 @@ export class ExchangeSchedule {
     const atMs = isLast ? Number.POSITIVE_INFINITY : now + 2 * waitMs;
     this.#catchUp = { atMs, waitMs: 2 * waitMs };
     const address = exchangePartner.dueNeighbour(waitMs, now);
-    if (address !== undefined) prober.probe(address, true, now);
+    if (address !== undefined) exchanges.begin(address, now);
   }
 }

@@ -2,7 +2,7 @@
 
 import { expect, test } from "vitest";
 import { WARNING_LASTS_MS, WARNING_SETTLES_MS } from "../base/native-timing.js";
-import type { PeerWarning } from "../membership/member.js";
+import type { PeerWarning } from "./member.js";
 import { MAX_WARNINGS, Warnings } from "./warnings.js";
 
 function newWarnings(): { warnings: Warnings; told: string[] } {

@@ -6,18 +6,18 @@ import {
   BATCH_PAUSE_PER_MEMBER_MS,
   MASS_JOIN_MS,
   MAX_BATCH_PAUSE_PERIODS,
-  type NativeTiming,
   NEWCOMER_MS,
   QUIET_PAUSES,
   RUMOR_FLUSH_MS,
 } from "../base/native-timing.js";
 import { RateLimit } from "../base/rate-limit.js";
 import type { LinkTable } from "../links/link-table.js";
+import type { FactHandlers, Module, ModuleContext } from "../links/module.js";
 import type { MemberRecord } from "../membership/member-record.js";
 import type { MembershipTable } from "../membership/membership-table.js";
 import { mostBytesOf } from "../membership/record-size.js";
 import { FULL_MESH_MEMBERS } from "../membership/rings.js";
-import type { WallClock } from "../self/wall-clock.js";
+import type { WallClock } from "../membership/wall-clock.js";
 
 /** The budget for rumors to non-neighbours. Beyond it they see no growth, and link to their neighbours. */
 export const MASS_JOIN_BYTES_PER_SECOND = 16_777_216;
@@ -25,15 +25,14 @@ export const MASS_JOIN_BYTES_PER_SECOND = 16_777_216;
 const FRAME_COST_BYTES = 2_048;
 
 /** The dependencies of {@link MassJoin}. */
-export interface MassJoinContext {
+export interface MassJoinContext extends ModuleContext {
   readonly table: MembershipTable;
   readonly links: LinkTable;
   readonly wallClock: WallClock;
-  readonly timing: NativeTiming;
 }
 
 /** What one peer sees of a mass join. */
-export class MassJoin {
+export class MassJoin implements Module {
   readonly #context: MassJoinContext;
   #startedAtMs: number;
   readonly #budget: RateLimit;
@@ -45,6 +44,10 @@ export class MassJoin {
   #source = "";
   /** When that peer last reported one. No other peer can delay our links to neighbours. */
   #toldAtMs = 0;
+
+  readonly facts: FactHandlers = {
+    stalled: ({ durationMs }, now) => this.delayBy(durationMs, now),
+  };
 
   constructor(context: MassJoinContext, now: number) {
     this.#context = context;

@@ -3,15 +3,15 @@
 
 import { OWN_PERIODS, OWN_ROUNDS, ROUND_PERIODS_EACH } from "../base/native-timing.js";
 import { type Random, randomIndex } from "../base/random.js";
-import type { MassJoin } from "../discovery/mass-join.js";
+import type { PendingProbes } from "../detection/pending-probes.js";
 import type { MembershipTable } from "../membership/membership-table.js";
-import type { Probes } from "./pending-probes.js";
+import type { MassJoin } from "../overlay/mass-join.js";
 
 /** The latest exchanges, by member. */
 export class ExchangePartner {
   readonly #table: MembershipTable;
-  readonly #probes: Probes;
-  readonly #massJoin: Pick<MassJoin, "awaitsDial">;
+  readonly #probes: PendingProbes;
+  readonly #massJoin: MassJoin;
   /** When each member last answered us, or had its turn. */
   readonly #contacts = new Map<string, number>();
   /** When each member last began an exchange with us. */
@@ -19,7 +19,7 @@ export class ExchangePartner {
   /** When anyone last answered us. */
   #answeredAtMs = Number.NEGATIVE_INFINITY;
 
-  constructor(table: MembershipTable, probes: Probes, massJoin: Pick<MassJoin, "awaitsDial">) {
+  constructor(table: MembershipTable, probes: PendingProbes, massJoin: MassJoin) {
     this.#massJoin = massJoin;
     this.#table = table;
     this.#probes = probes;

@@ -1,7 +1,7 @@
 // The request rate of one link.
 
 import { expect, test } from "vitest";
-import { RequestRates } from "./link-request-rates.js";
+import { RequestRates } from "./request-rates.js";
 
 const NOW = 1_000;
 

@@ -1,10 +1,9 @@
 // What each member supports beside membership. A peer announces its capabilities under a reserved metadata key,
 // which older releases pass on. A member without the key is classed by its hello.
 
+import { CAPABILITIES, OWN_CAPABILITIES } from "../base/capabilities.js";
 import type { Limits } from "../base/limits.js";
 import type { MetadataValue, PeerInfo } from "../base/record.js";
-import { CAPABILITIES, OWN_CAPABILITIES } from "../links/hello-validation.js";
-import type { LinkTable } from "../links/link-table.js";
 import { CAPABILITIES_KEY } from "./availability.js";
 import type { MemberRecord } from "./member-record.js";
 import type { MembershipTable, TableChange } from "./membership-table.js";
@@ -53,16 +52,14 @@ function bytesOf(value: MetadataValue): number {
 /** The capabilities of the members of one table. */
 export class MemberCapabilities {
   readonly #table: MembershipTable;
-  readonly #links: LinkTable;
   /** Live members without the key, and the capabilities in their hello once it has arrived. */
   readonly #unannounced = new Map<string, number | undefined>();
   #live: ReadonlyMap<string, LiveMember> | undefined;
   #neighbours: { readonly of: unknown; readonly addresses: ReadonlySet<string> } | undefined;
   #hasKeylessOwner: boolean | undefined;
 
-  constructor(table: MembershipTable, links: LinkTable) {
+  constructor(table: MembershipTable) {
     this.#table = table;
-    this.#links = links;
   }
 
   /** 0 for an address that is not a live member. */
@@ -153,10 +150,8 @@ export class MemberCapabilities {
     if (isSameBoot && announced === (before && announcedIn(before))) return;
     // In a mixed cluster a topic neighbour may be far away on the rings.
     if (this.#unannounced.size > 0) this.#neighbours = undefined;
-    if (isListed && announced === undefined) {
-      // A hello usually arrives before the record.
-      this.#unannounced.set(address, this.#links.to(address)?.capabilities);
-    } else this.#unannounced.delete(address);
+    if (isListed && announced === undefined) this.#unannounced.set(address, undefined);
+    else this.#unannounced.delete(address);
     this.#onChanged();
   }
 

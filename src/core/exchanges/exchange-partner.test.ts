@@ -4,9 +4,9 @@ import { expect, test } from "vitest";
 import { loneParts } from "../../../test/support/lone-parts.js";
 import { addressOf, nativeRecord } from "../../../test/support/native-records.js";
 import { DEFAULT_LIMITS } from "../base/limits.js";
+import { PendingProbes } from "../detection/pending-probes.js";
 import { MembershipTable } from "../membership/membership-table.js";
 import { ExchangePartner } from "./exchange-partner.js";
-import { Probes } from "./pending-probes.js";
 
 const ME = "10.0.0.1:7946";
 const OTHERS = ["10.0.0.2:7946", "10.0.0.3:7946", "10.0.0.4:7946", "10.0.0.5:7946"] as const;
@@ -23,7 +23,7 @@ function contacts(): ExchangePartner {
     onChange: () => {},
   });
   for (const address of OTHERS) table.merge(nativeRecord(address));
-  const made = new ExchangePartner(table, new Probes(), { awaitsDial: () => false });
+  const made = new ExchangePartner(table, new PendingProbes(), { awaitsDial: () => false });
   for (const address of OTHERS) made.onAnswered(address, START_MS);
   return made;
 }
@@ -63,7 +63,8 @@ test("while no member answers, a neighbour is due each period", () => {
 });
 
 test("the first untouched far member is chosen at random", () => {
-  const { table, exchangePartner } = loneParts();
+  const { table, prober, massJoin } = loneParts();
+  const exchangePartner = new ExchangePartner(table, prober.pending, massJoin);
   for (let index = 2; index < 60; index += 1) table.merge(nativeRecord(addressOf(index)));
   const chosen = [0, 0.25, 0.5].map((chance) => exchangePartner.untouchedFar(() => chance));
   expect(new Set(chosen).size).toBe(3);

@@ -1,7 +1,7 @@
 // No caller is limited until half of the budget is used; then each gets a share.
 
 import { expect, test } from "vitest";
-import { MAX_CALLERS, SharedRate } from "./caller-rates.js";
+import { MAX_CALLERS, SharedRate } from "./shared-rate.js";
 
 const NOW = 5_000;
 

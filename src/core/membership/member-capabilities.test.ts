@@ -3,9 +3,8 @@
 import { expect, test } from "vitest";
 import { addressOf, nativeRecord } from "../../../test/support/native-records.js";
 import { DEFAULT_LIMITS } from "../base/limits.js";
-import { LinkTable } from "../links/link-table.js";
 import { CAPABILITIES_KEY } from "./availability.js";
-import { MemberCapabilities, withCapabilities } from "./capabilities.js";
+import { MemberCapabilities, withCapabilities } from "./member-capabilities.js";
 import { MembershipTable } from "./membership-table.js";
 
 /** Members 1 to `count` without the key. */
@@ -16,10 +15,7 @@ function among(count: number) {
     limits: DEFAULT_LIMITS,
     onChange: (change) => change.address === own.address || capabilities.onChange(change),
   });
-  const capabilities: MemberCapabilities = new MemberCapabilities(
-    table,
-    new LinkTable(own.address),
-  );
+  const capabilities: MemberCapabilities = new MemberCapabilities(table);
   for (let index = 1; index <= count; index += 1) table.merge(nativeRecord(addressOf(index)));
   return { table, capabilities };
 }

@@ -3,7 +3,7 @@
 
 import { setLatest } from "../base/latest-entries.js";
 import { WARNING_LASTS_MS, WARNING_SETTLES_MS } from "../base/native-timing.js";
-import type { PeerWarning } from "../membership/member.js";
+import type { PeerWarning } from "./member.js";
 
 /** Maximum number of warnings kept. The oldest is evicted first. */
 export const MAX_WARNINGS = 64;

@@ -218,10 +218,10 @@ test("a joining peer learns from the first member reached until their lists agre
   const parts = loneParts();
   const { newcomers } = parts;
   newcomers.onLinked(readyLink(parts, ALICE), ALICE, 0);
-  expect(newcomers.teacher(1)).toBe(ALICE);
-  expect(newcomers.teacher(MINUTE_MS)).toBeUndefined();
+  expect(newcomers.joiningThrough(1)).toBe(ALICE);
+  expect(newcomers.joiningThrough(MINUTE_MS)).toBeUndefined();
   newcomers.onAgreed(1);
-  expect(newcomers.teacher(1)).toBeUndefined();
+  expect(newcomers.joiningThrough(1)).toBeUndefined();
 });
 
 test.each([

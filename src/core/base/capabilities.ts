@@ -1,0 +1,16 @@
+// The features that a peer announces beside membership.
+
+/** Optional features, as the bits whose sum a hello carries. */
+export const CAPABILITIES = {
+  requests: 1,
+  topics: 2,
+  /** Batches, headers, topics without retention, and confirmations. */
+  topicBatches: 8,
+  registry: 4,
+  maps: 16,
+  requestHeaders: 32,
+  /** Shards and singletons, and the owner rules that came with them. */
+  shards: 64,
+} as const;
+/** All capabilities of this version. */
+export const OWN_CAPABILITIES = Object.values<number>(CAPABILITIES).reduce((sum, bit) => sum | bit);

@@ -1,0 +1,85 @@
+// Dials the seeds over links, and decides when one has answered.
+
+import type { Prober } from "../detection/prober.js";
+import { SeedDials } from "../discovery/seed-dials.js";
+import type { SeedSchedule } from "../discovery/seed-schedule.js";
+import type { MemberExchanges } from "../exchanges/member-exchanges.js";
+import type { DialEnded } from "../links/facts.js";
+import type { LinkControl } from "../links/link-control.js";
+import type { LinkState, LinkTable } from "../links/link-table.js";
+import type { FactHandlers, FrameHandlers, Module, ModuleContext } from "../links/module.js";
+import type { MembershipTable } from "../membership/membership-table.js";
+
+/** The dependencies of {@link SeedLinks}. */
+export interface SeedLinksContext extends ModuleContext {
+  readonly table: MembershipTable;
+  readonly seedSchedule: SeedSchedule;
+  readonly links: LinkTable;
+  readonly control: LinkControl;
+  readonly prober: Prober;
+  readonly exchanges: MemberExchanges;
+}
+
+/** The links to seeds, and to addresses whose dialect is unknown. */
+export class SeedLinks implements Module {
+  readonly dials: SeedDials;
+  readonly #context: SeedLinksContext;
+
+  readonly frames: FrameHandlers = {
+    symbols: (link, _, now) => this.#onHeard(link, now),
+    records: (link, _, now) => this.#onHeard(link, now),
+  };
+
+  readonly facts: FactHandlers = {
+    linked: ({ link }, now) => this.#onHeard(link, now),
+    "probe-answered": ({ link }, now) => this.#onHeard(link, now),
+    // A seed that sent a hello and then nothing still counts as answered.
+    period: (_, now) => {
+      for (const link of this.#context.links.values()) this.#onHeard(link, now);
+    },
+    "dial-ended": (ended, now) => this.#onDialEnded(ended, now),
+    "member-changed": ({ change: { wasListed, isListed } }, now) => {
+      if (wasListed && !isListed) this.dials.hurry(now);
+    },
+  };
+
+  constructor(context: SeedLinksContext) {
+    const { table, links, control, state, outbox } = context;
+    this.#context = context;
+    this.dials = new SeedDials({
+      address: context.address,
+      limits: context.limits,
+      schedule: context.seedSchedule,
+      isKnown: (address) => (links.readyTo(address) ?? table.live(address)) !== undefined,
+      isAlone: () => table.liveCount === 1,
+      hasYielded: () => state.hasYielded,
+      dialSeed: (address, seed, now) => control.open(address, { type: "seed", seed }, true, now),
+      emit: (effect) => outbox.emit(effect),
+    });
+  }
+
+  nextAtMs(): number {
+    return this.dials.nextAtMs() ?? Number.POSITIVE_INFINITY;
+  }
+
+  onTimeout(now: number): void {
+    this.dials.onTimeout(now);
+  }
+
+  /** A seed counts as answered once the exchange with it is over, because it is listed by then. */
+  #onHeard(link: LinkState, now: number): void {
+    if (link.purpose?.type !== "seed" || !link.isReady) return;
+    const { prober, exchanges, control } = this.#context;
+    if (!prober.pending.isProbingOn(link.id) && !exchanges.isBusy(link, now)) control.serve(link);
+  }
+
+  #onDialEnded({ address, purpose, outcome, reason }: DialEnded, now: number): void {
+    if (purpose.type === "seed") {
+      if (outcome === "legacy") this.dials.onOtherDialect(purpose.seed, address);
+      else this.dials.onDialEnded(purpose.seed, outcome === "failed" ? { reason } : undefined, now);
+    } else if (purpose.type === "dialect" && outcome !== "legacy") {
+      const dialect = outcome === "served" ? "native" : "unreachable";
+      this.#context.outbox.emit({ type: "dialect", address, dialect });
+    }
+  }
+}

@@ -1,0 +1,102 @@
+// Builds the modules of a node from the bottom up. Each gets only what is built before it.
+
+import { Detector } from "./detection/detector.js";
+import { LongAbsence } from "./detection/long-absence.js";
+import { Periods } from "./detection/periods.js";
+import { Prober } from "./detection/prober.js";
+import { Stalls } from "./detection/stalls.js";
+import { ExchangePartner } from "./exchanges/exchange-partner.js";
+import { ExchangeSchedule } from "./exchanges/exchange-schedule.js";
+import { MemberExchanges } from "./exchanges/member-exchanges.js";
+import { Reconnects } from "./joining/reconnects.js";
+import { SeedLinks } from "./joining/seed-links.js";
+import { Handshake } from "./links/handshake.js";
+import { LinkControl } from "./links/link-control.js";
+import { LinkInquiries } from "./links/link-inquiries.js";
+import type { Module } from "./links/module.js";
+import type { NodeOptions } from "./node-options.js";
+import { MassJoin } from "./overlay/mass-join.js";
+import { NeighbourLinks } from "./overlay/neighbour-links.js";
+import { Newcomers } from "./overlay/newcomers.js";
+import { RumorSender } from "./overlay/rumor-sender.js";
+import { ClockCorrection } from "./self/clock-correction.js";
+import { LeaveAnnouncement } from "./self/leave-announcement.js";
+import { Refutation } from "./self/refutation.js";
+import { SelfCorrection } from "./self/self-correction.js";
+import { newTables } from "./tables.js";
+import { RecordAdmission } from "./updates/record-admission.js";
+import { Updates } from "./updates/updates.js";
+
+/** What a node is made of. Only `Node` and `NodeView` see all of it. */
+export type Wiring = ReturnType<typeof wire>;
+
+/** Builds a node's tables and modules. */
+export function wire(options: NodeOptions, now: number) {
+  const tables = newTables(options, now);
+  const control = new LinkControl(tables);
+  const handshake = new Handshake({ ...tables, control, uniqueId: options.uniqueId });
+  const inquiries = new LinkInquiries({ ...tables, control }, now);
+
+  const massJoin = new MassJoin(tables, now);
+  const newcomers = new Newcomers({ ...tables, control });
+  const rumorSender = new RumorSender({ ...tables, control, massJoin });
+  const neighbourLinks = new NeighbourLinks({ ...tables, control, massJoin }, now);
+
+  const stalls = new Stalls(tables);
+  const periods = new Periods(tables, now);
+  const prober = new Prober({ ...tables, control, newcomers });
+  const absence = new LongAbsence({ ...tables, prober }, now);
+  const detector = new Detector({ ...tables, control, newcomers, rumorSender, prober });
+
+  const refutation = new Refutation({ ...tables, rumorSender, prober });
+  const selfCorrection = new SelfCorrection({ ...tables, control, rumorSender, refutation }, now);
+  const clockCorrection = new ClockCorrection({ ...tables, control });
+  const leave = new LeaveAnnouncement({ ...tables, control, newcomers, rumorSender, prober });
+
+  const exchanges = new MemberExchanges({ ...tables, control, prober, absence }, now);
+  const exchangePartner = new ExchangePartner(tables.table, prober.pending, massJoin);
+  const schedule = new ExchangeSchedule({ ...tables, massJoin, exchanges, exchangePartner }, now);
+
+  const admission = new RecordAdmission({ ...tables, newcomers });
+  const updates = new Updates({
+    ...tables,
+    control,
+    newcomers,
+    massJoin,
+    detector,
+    selfCorrection,
+    exchanges,
+    admission,
+  });
+
+  const seeds = new SeedLinks({ ...tables, control, prober, exchanges });
+  const reconnects = new Reconnects({ ...tables, control, exchanges }, now);
+
+  // Frames, facts and timeouts reach the modules in this order.
+  const modules = {
+    stalls,
+    control,
+    handshake,
+    inquiries,
+    massJoin,
+    newcomers,
+    rumorSender,
+    prober,
+    periods,
+    absence,
+    // A probe counts for our own standing before it can end in a declaration.
+    refutation,
+    // A reported leave explains a lost link before the detector checks it.
+    updates,
+    detector,
+    selfCorrection,
+    clockCorrection,
+    exchanges,
+    schedule,
+    seeds,
+    reconnects,
+    neighbourLinks,
+    leave,
+  } satisfies Record<string, Module>;
+  return { ...tables, ...modules, modules: Object.values<Module>(modules) };
+}
