@@ -47,6 +47,14 @@ const THIRD = "10.0.0.3:7946";
 const { process } = requestOf(1);
 
 describe("a request to one member", () => {
+  test("is answered over the link that brought it, because the asker may have closed a newer one", () => {
+    const lone = serving();
+    lone.link(2);
+    const [serveId = 0] = served(lone.hear(requestOf(1), 1));
+    expect(answer(lone, serveId)).toMatchObject([{ type: "send", linkId: 1 }]);
+    expect(lone.hear(requestOf(1), 2)).toMatchObject([{ type: "send", linkId: 2 }]);
+  });
+
   test("does not reveal its answer to another member that uses the same id", () => {
     const lone = serving();
     lone.link(2, THIRD);

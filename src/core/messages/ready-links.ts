@@ -20,6 +20,8 @@ export class ReadyLinks {
   readonly #links = new Map<number, ReadyLink>();
   /** Newest last. If a link hangs, a second one is opened beside it. */
   readonly #byAddress = new Map<string, ReadyLink[]>();
+  /** For each member, the link that brought its latest request. */
+  readonly #askedOver = new Map<string, ReadyLink>();
   /** For each member that needs a link: the number of users, and when to request it next. */
   readonly #wishes = new Map<string, { count: number; dueAtMs: number }>();
   #dueAtMs = Number.POSITIVE_INFINITY;
@@ -35,6 +37,18 @@ export class ReadyLinks {
 
   to(address: string): ReadyLink | undefined {
     return this.#byAddress.get(address)?.at(-1);
+  }
+
+  onRequest(link: ReadyLink): void {
+    this.#askedOver.set(link.address, link);
+  }
+
+  /**
+   * The link for answers to a member. The asker repeats a request if its link ends, but it may have closed any other
+   * link before it sent the request, and would then never miss the answer.
+   */
+  backTo(address: string): ReadyLink | undefined {
+    return this.#askedOver.get(address) ?? this.to(address);
   }
 
   all(): Iterable<ReadyLink> {
@@ -61,6 +75,7 @@ export class ReadyLinks {
     const link = this.#links.get(linkId);
     if (link === undefined) return undefined;
     this.#links.delete(linkId);
+    if (this.#askedOver.get(link.address) === link) this.#askedOver.delete(link.address);
     const others = this.#byAddress.get(link.address)?.filter((other) => other !== link) ?? [];
     if (others.length > 0) {
       this.#byAddress.set(link.address, others);

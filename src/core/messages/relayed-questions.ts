@@ -253,7 +253,7 @@ export class RelayedQuestions {
   }
 
   #answer(replyTo: string, { process, id }: QuestionId, answers: readonly Answer[]): void {
-    const link = this.#context.links.to(replyTo);
+    const link = this.#context.links.backTo(replyTo);
     if (link !== undefined)
       this.#context.send(link.linkId, { type: "answers", process, id, answers });
   }

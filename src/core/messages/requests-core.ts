@@ -152,6 +152,7 @@ export class RequestsCore {
   }
 
   onMessage(link: ReadyLink, message: RequestMessage, now: number): void {
+    if (message.type === "request") this.#context.links.onRequest(link);
     if (message.type === "request" && message.name === LEAVE_NOTICE) {
       this.#onLeaveNotice(link, message, now);
     } else this.#onMessage(link.address, message, now);
@@ -227,7 +228,7 @@ export class RequestsCore {
     const { process, id } = question;
     const message = { type: "answers", process, id, answers: [{ address: "", outcome }] } as const;
     if (replyTo === membership.address) return this.#onMessage(replyTo, message, now);
-    const link = links.to(replyTo);
+    const link = links.backTo(replyTo);
     if (link !== undefined) send(link.linkId, message);
   }
 }
