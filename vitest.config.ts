@@ -1,12 +1,31 @@
-// `npm test` runs the quick tests, and `npm run test:long` runs the others.
+// `npm test` runs the quick tests, `npm run test:long` the slow ones in real time, and
+// `npx vitest run --project simulations` the slow ones in virtual time.
 import { readdirSync, readFileSync } from "node:fs";
 import { availableParallelism } from "node:os";
 import { fileURLToPath } from "node:url";
 import { defineConfig } from "vitest/config";
 
-/** Slow files. */
-const LONG = [
+/** Slow files that only compute, in virtual time. Beside them, a test in real time would starve. */
+const SIMULATIONS = [
   "src/simulator/fault-plan.test.ts",
+  "test/cli/simulate.test.ts",
+  "test/native/deceits.test.ts",
+  "test/native/found-faults.test.ts",
+  "test/native/hostile-member.test.ts",
+  "test/native/large-lists.test.ts",
+  "test/native/long-absences.test.ts",
+  "test/native/losses.test.ts",
+  "test/native/splits.test.ts",
+  "test/protocol/*.test.ts",
+  "test/simulator/applications.test.ts",
+  "test/simulator/experiments.test.ts",
+  "test/simulator/invariants.test.ts",
+  "test/simulator/more-random-runs.test.ts",
+  "test/simulator/native-invariants.test.ts",
+  "test/simulator/promises.test.ts",
+];
+/** Slow files with real processes, sockets and timers. */
+const LONG = [
   "test/bad-input/calls.test.ts",
   "test/bad-input/floods.test.ts",
   "test/bad-input/versions.test.ts",
@@ -20,7 +39,6 @@ const LONG = [
   "test/cli/doctor.test.ts",
   "test/cli/formats.test.ts",
   "test/cli/keys.test.ts",
-  "test/cli/simulate.test.ts",
   "test/cli/stalled-log.test.ts",
   "test/docs/commands.test.ts",
   "test/docs/guide.test.ts",
@@ -30,24 +48,12 @@ const LONG = [
   "test/interop/going.test.ts",
   "test/interop/harmless.test.ts",
   "test/interop/returning.test.ts",
-  "test/native/deceits.test.ts",
-  "test/native/found-faults.test.ts",
-  "test/native/hostile-member.test.ts",
-  "test/native/large-lists.test.ts",
-  "test/native/long-absences.test.ts",
-  "test/native/losses.test.ts",
-  "test/native/splits.test.ts",
-  "test/protocol/*.test.ts",
   "test/scenarios/coming-back.test.ts",
   "test/scenarios/vanished-host.test.ts",
-  "test/simulator/applications.test.ts",
-  "test/simulator/experiments.test.ts",
-  "test/simulator/invariants.test.ts",
-  "test/simulator/more-random-runs.test.ts",
-  "test/simulator/native-invariants.test.ts",
-  "test/simulator/promises.test.ts",
   "test/transport/leaving-nothing.test.ts",
 ];
+/** Some tests start a dozen processes or threads in turn. */
+const LONG_TIMEOUT_MS = 180_000;
 const APART = ["test/browser/**", "test/engines/**", "test/faults/**", "test/packed/**"];
 
 /** What runs once more with `detector: "worker"`. */
@@ -61,7 +67,7 @@ const NEEDS_A_PROCESS =
 const ISOLATED = ["src", "test"]
   .flatMap((folder) => readdirSync(folder, { recursive: true }).map((file) => `${folder}/${file}`))
   .filter((file) => file.endsWith(".test.ts") && NEEDS_A_PROCESS.test(readFileSync(file, "utf8")));
-const NOT_QUICK = ["test/truth/**", "test/applications/**", ...APART, ...LONG];
+const NOT_QUICK = ["test/truth/**", "test/applications/**", ...APART, ...LONG, ...SIMULATIONS];
 
 function sourceOf(path: string): string {
   return `${fileURLToPath(new URL("src/", import.meta.url))}${path}`;
@@ -120,12 +126,18 @@ export default defineConfig({
           name: "worker",
           include: WITH_WORKER,
           env: { TEST_DETECTOR: "worker" },
+          testTimeout: LONG_TIMEOUT_MS,
           sequence: { groupOrder: 1 },
         },
       },
       {
         extends: true,
-        test: { name: "long", include: LONG, sequence: { groupOrder: 1 } },
+        test: {
+          name: "long",
+          include: LONG,
+          testTimeout: LONG_TIMEOUT_MS,
+          sequence: { groupOrder: 1 },
+        },
       },
       {
         // It compares with what real processes take, so it has the machine to itself, at the end.
@@ -140,6 +152,17 @@ export default defineConfig({
           include: ["test/applications/*.test.ts"],
           maxWorkers: 1,
           sequence: { groupOrder: 3 },
+        },
+      },
+      {
+        // Their results do not depend on speed, and CI gives them only spare CPU time.
+        extends: true,
+        test: {
+          name: "simulations",
+          include: SIMULATIONS,
+          testTimeout: 900_000,
+          hookTimeout: 900_000,
+          sequence: { groupOrder: 4 },
         },
       },
     ],

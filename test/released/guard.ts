@@ -1,5 +1,6 @@
 // `npm run test:released`: what worked with a release works with the packed checkout.
 // `-- --add COMMIT` freezes the names of a new release in names/. `-- --only TEXT` selects checks.
+// `-- --build` only builds the releases, for a later run.
 
 import { readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { parseArgs } from "node:util";
@@ -13,11 +14,14 @@ import { freeze, missingFrom, namesOf } from "./surface.js";
 import { upgrade } from "./upgrade.js";
 
 const NAMES = new URL("names/", import.meta.url);
-const { add, only = "" } = parseArgs({
-  options: { add: { type: "string" }, only: { type: "string" } },
-}).values;
+const COMMITS = readdirSync(NAMES).map((file) => file.replace(".txt", ""));
+const { values } = parseArgs({
+  options: { add: { type: "string" }, only: { type: "string" }, build: { type: "boolean" } },
+});
+const { add, only = "" } = values;
 
-if (add === undefined) await checkReleases();
+if (values.build === true) for (const commit of COMMITS) await buildRevision(commit);
+else if (add === undefined) await checkReleases();
 else {
   const release = await buildRevision(add);
   writeFileSync(new URL(`${release.name}.txt`, NAMES), await freeze(release));
@@ -27,8 +31,7 @@ else {
 process.exit();
 
 async function checkReleases(): Promise<void> {
-  const commits = readdirSync(NAMES).map((file) => file.replace(".txt", ""));
-  const [build, ...releases] = await Promise.all([packCheckout(), ...commits.map(buildRevision)]);
+  const [build, ...releases] = await Promise.all([packCheckout(), ...COMMITS.map(buildRevision)]);
   let names: Set<string> | undefined;
   let count = 0;
   for (const release of releases) {
