@@ -139,7 +139,7 @@ describe("many random runs", () => {
 });
 
 describe("workers", () => {
-  test("make the same of the same runs, however many there are", { timeout: 90_000 }, async () => {
+  test("make the same of the same runs, however many there are", async () => {
     const few = ["--seed", "33", "--runs", "8", "--peers", "3"];
     const one = await simulateBroken(...few, "--workers", "1");
     expect(one.stdout).toMatch(/^traces: [0-9a-f]{16}$/m);
@@ -215,9 +215,7 @@ describe("the coverage of random runs", () => {
     return coverage;
   }
 
-  test("names lines with code that were not reached, as they stand in the sources", {
-    timeout: 90_000,
-  }, async () => {
+  test("names lines with code that were not reached, as they stand in the sources", async () => {
     const { lines, reached, files } = await coverageBy("1");
     const unreached = files.flatMap((file) => file.unreached.map((line) => ({ ...line, ...file })));
     expect(lines - reached).toBe(unreached.length);
@@ -257,9 +255,7 @@ describe("runs that fail", () => {
   /** A few small ones: to shrink one takes many runs. */
   const FEW = ["--seed", "33", "--runs", "6", "--peers", "3"];
 
-  test("are shrunk, each prints the command that repeats it, and the exit code is 1", {
-    timeout: 90_000,
-  }, async () => {
+  test("are shrunk, each prints the command that repeats it, and the exit code is 1", async () => {
     const { code, stdout, stderr } = await simulateBroken(...FEW);
     const replays = Array.from(
       stdout.matchAll(/replay: gossip simulate (.*)/g),
@@ -284,7 +280,7 @@ describe("runs that fail", () => {
     expect((await simulate(...replay.split(" "))).code).toBe(0);
   });
 
-  test("are told in JSON too", { timeout: 90_000 }, async () => {
+  test("are told in JSON too", async () => {
     const { code, stdout } = await simulateBroken(...FEW, "--json");
     expect(code).toBe(1);
     const { failures } = printedJson("simulate", stdout) as { failures: { replay: string }[] };

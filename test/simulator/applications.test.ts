@@ -49,7 +49,7 @@ afterEach(() => {
   vi.resetModules();
 });
 
-describe("applications of a random run", { timeout: 300_000 }, () => {
+describe("applications of a random run", () => {
   test("find nothing wrong with a sound core", async () => {
     expect(await brokenInvariants()).toEqual([]);
   });

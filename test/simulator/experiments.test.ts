@@ -1,9 +1,10 @@
 // The experiments: their figures, what they count, how they say that something did not finish, and
 // that each of them runs.
 
-import { describe, expect, test } from "vitest";
+import { describe, expect, test, vi } from "vitest";
 import { drawSvg } from "../../src/agent/cli/simulate/chart.js";
 import { Budget } from "../../src/simulator/experiments/budget.js";
+import type * as ClusterModule from "../../src/simulator/experiments/cluster.js";
 import { Cluster, Removals } from "../../src/simulator/experiments/cluster.js";
 import type { Row } from "../../src/simulator/experiments/experiment.js";
 import { formatRow } from "../../src/simulator/experiments/format.js";
@@ -16,6 +17,17 @@ import { quantile, scaleCount } from "../../src/simulator/experiments/statistics
 import type { SimulatorOptions } from "../../src/simulator/simulator-options.js";
 
 type PeerOptions = NonNullable<SimulatorOptions["options"]>;
+
+// To build clusters of 5,000 peers would take minutes. test/cli/simulate.test.ts builds one.
+vi.mock("../../src/simulator/experiments/cluster.js", async (importOriginal) => {
+  const original = await importOriginal<typeof ClusterModule>();
+  class SmallCluster extends original.Cluster {
+    constructor(options: ConstructorParameters<typeof original.Cluster>[0]) {
+      super({ ...options, peers: Math.min(options.peers, 128) });
+    }
+  }
+  return { ...original, Cluster: SmallCluster };
+});
 
 /** A budget that is never used up. */
 function endless(): Budget {
@@ -223,8 +235,7 @@ describe("rows", () => {
   });
 });
 
-// Some build several clusters of 5,000 peers before they first look at their budget.
-describe("each experiment", { timeout: 120_000 }, () => {
+describe("each experiment", () => {
   test.each(EXPERIMENTS.map((experiment) => [experiment.name, experiment] as const))(
     "%s ends with its budget, and says in each row what came of it",
     async (_name, experiment) => {

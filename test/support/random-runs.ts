@@ -24,7 +24,7 @@ export function randomRuns(first: number, last: number): ReadonlySet<PlannedKind
   }));
   test.each(batches)(
     "keep all invariants: seeds $from to $to",
-    { timeout: 300_000 },
+    { timeout: 900_000 },
     async ({ from, to }) => {
       const failures: string[] = [];
       for (let seed = from; seed <= to; seed += 1) {

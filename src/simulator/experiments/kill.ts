@@ -209,7 +209,9 @@ function rowsOf(way: Way, share: number, result: Result): Row[] {
     anchor: isFull ? 0.9 : undefined,
     goal: isFull ? { atLeast: 1 } : undefined,
     ours: delivered,
-    note: isFinished ? `${UPDATES} updates` : note,
+    note: isFinished
+      ? `${UPDATES} updates${delivered === undefined ? ", not finished" : ""}`
+      : note,
   });
   return rows;
 }
