@@ -1,5 +1,6 @@
 // One member of a cluster that is being upgraded. It uses as much as its build offers, all the time.
 
+import { monitorEventLoopDelay } from "node:perf_hooks";
 import type * as Gossip from "gossip";
 import { serve } from "../support/child.js";
 
@@ -18,9 +19,10 @@ export interface View {
   readonly faults: string[];
 }
 
-/** Each message crosses every link. At a higher rate, nine processes on two cores starve the one that starts. */
 const TICK_MS = 300;
 
+const delay = monitorEventLoopDelay({ resolution: 100 });
+delay.enable();
 const [url = "", json = ""] = process.argv.slice(2);
 const { Peer }: typeof Gossip = await import(url);
 const peer = await Peer.start(JSON.parse(json));
@@ -40,6 +42,11 @@ if (topic !== undefined) peer.handle("name", {}, () => Buffer.from(name));
 
 serve({
   address: () => peer.address,
+  load: () => {
+    const { user, system } = process.cpuUsage();
+    const share = Math.round((user + system) / 10_000 / process.uptime());
+    return `${name} at ${peer.address}: ${share} % CPU, stalled ${Math.round(delay.max / 1e6)} ms`;
+  },
   view: (): View => {
     const infos = Array.from(peer.members().values(), ({ info }) => info);
     const listed = Object.fromEntries(

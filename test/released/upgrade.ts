@@ -36,8 +36,8 @@ export async function upgrade(release: BuiltRevision, build: BuiltRevision, inPl
     const options = {
       address: listen,
       info: { name },
-      // Nine processes may share two cores, while one of them starts.
-      probeTimeoutMs: 2_000,
+      // A busy machine can stall a starting process for seconds. A crash closes the port, and needs no timeout.
+      probeTimeoutMs: 10_000,
       seeds: seed === undefined ? [] : [seed.address],
       ...(inPlace && { dataDir: join(folder, String(index)) }),
     };
@@ -74,6 +74,10 @@ export async function upgrade(release: BuiltRevision, build: BuiltRevision, inPl
       await checkCluster([...members]);
       await checkNoFaults([...members], stopped);
     }
+  } catch (error) {
+    // Tells a starved process from a lost message.
+    const loads = Array.from(members, ({ child }) => child.call("load").catch(String));
+    throw new Error(`${error}\n${(await Promise.all(loads)).join("; ")}`);
   } finally {
     await Promise.all(Array.from(members, ({ child }) => child.stop()));
   }
