@@ -409,7 +409,7 @@ describe("gossip agent --handle", () => {
       `${name}=${path}`,
     ]);
     const env = { GOSSIP_SECRET: "secret" };
-    await using agent = await startAgent([...flags, "--handle-timeout", "300ms"], { env });
+    await using agent = await startAgent([...flags, "--handle-timeout", "2s"], { env });
     const ask = (...argv: string[]) => gossip([...argv, "--admin", agent.admin]);
     const counted = await ask("request", agent.address, "count", '{"a": 1}');
     expect(counted).toEqual({ code: 0, stdout: 'count $HOME;ls {"a":1} \n', stderr: "" });
@@ -420,6 +420,6 @@ describe("gossip agent --handle", () => {
     });
     const all = await ask("ask", "hangs");
     expect(all.code).toBe(1);
-    expect(all.stdout).toMatch(/ {2}handler-failed: \S+hangs\.sh ran for longer than 300 ms\n$/);
+    expect(all.stdout).toMatch(/ {2}handler-failed: \S+hangs\.sh ran for longer than 2 s\n$/);
   });
 });

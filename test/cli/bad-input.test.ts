@@ -11,6 +11,7 @@ import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { startAgent } from "../support/agent.js";
 import { type Ended, gossip } from "../support/command.js";
 import { makePipe } from "../support/folder.js";
+import { unusedAddress } from "../support/hosts.js";
 
 let folder = "";
 beforeAll(() => {
@@ -160,8 +161,7 @@ describe("ports", () => {
   });
 
   test("where no agent runs", async () => {
-    const port = await freePort();
-    const ended = await gossip(["members", "--admin", `127.0.0.1:${port}`]);
+    const ended = await gossip(["members", "--admin", await unusedAddress()]);
     expectOneLine(ended, 3, /no agent answers at .* \(ECONNREFUSED\): start one with gossip agent/);
     const named = await gossip(["events", "--admin", "nowhere.invalid:7980"]);
     expectOneLine(named, 3, /no agent answers at nowhere\.invalid:7980 \(E/);
@@ -213,11 +213,4 @@ async function listening(server: Server): Promise<string> {
   await once(server, "listening");
   const { port } = server.address() as AddressInfo;
   return `127.0.0.1:${port}`;
-}
-
-async function freePort(): Promise<number> {
-  const server = createServer();
-  const [, port] = (await listening(server)).split(":");
-  await once(server.close(), "close");
-  return Number(port);
 }

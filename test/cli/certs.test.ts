@@ -142,7 +142,7 @@ test("agents with such certificates form a cluster, reload them, and are asked b
   await eventually(() => expect(second.lines.join("\n")).toContain("certificates reloaded"));
   expect(fingerprint).toMatch(/^[\dA-F:]+$/);
   expect(first.lines.join("\n")).not.toContain('"level":"error"');
-}, 60_000);
+});
 
 test("a part of the certificates is none", async () => {
   const ended = await gossip(["agent", "--tls-ca", "ca.pem", "--check"]);

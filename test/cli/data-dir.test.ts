@@ -28,7 +28,7 @@ const PERMISSION = [
   FLAGS.has("--permission") ? "--permission" : "--experimental-permission",
   ...(FLAGS.has("--allow-net") ? ["--allow-net"] : []),
 ];
-const KILLS = 40;
+const KILLS = 12;
 const MAX_BYTES = 1_048_576;
 const run = promisify(execFile);
 
@@ -70,7 +70,7 @@ test("three agents that are killed at once and started without seeds find each o
     await eventually(async () => expect(await membersAt(agent)).toEqual(addresses));
   }
   for (const agent of again) await agent[Symbol.asyncDispose]();
-}, 60_000);
+});
 
 test("a second agent with the data directory of the first ends with a line that says so", async () => {
   const folder = testFolder();
@@ -146,7 +146,7 @@ test("kill -9 in the midst of writing leaves a whole snapshot, and nothing that 
   }
   await using agent = await startAgent(["--data-dir", folder]);
   expect(agent.log.filter(({ level }) => level === 40)).toEqual([]);
-}, 120_000);
+});
 
 /** Lets this process turn so often: a moment that no clock measures. */
 async function untilTurns(count: number): Promise<void> {

@@ -34,7 +34,7 @@ test("it finds nothing in a healthy cluster of 30", async () => {
   expect(examined).toBe(30);
   // A busy test machine does block event loops.
   expect(found.filter((finding: string) => !finding.includes("event-loop"))).toEqual([]);
-}, 60_000);
+});
 
 test("it finds a wrong clock, a blocked event loop, a full limit, a legacy peer and a sick member", async () => {
   const peer = await startPeer({ probeTimeoutMs: 5_000, pingPeriodMs: 1_000 });
@@ -61,7 +61,7 @@ test("it finds a wrong clock, a blocked event loop, a full limit, a legacy peer 
     { problem: expect.stringContaining("s behind the others"), remedy: "run NTP on its machine" },
   ]);
   expect(code).toBe(1);
-}, 60_000);
+});
 
 test("it finds a certificate near expiry, and plain text on a public address", async () => {
   const tls = await (await TestAuthority.make()).issue({ to: 3_600_000 });

@@ -114,8 +114,7 @@ describe("docs/GUIDE.md", () => {
       }
     }
     expect(done).toEqual(expect.arrayContaining([...Object.keys(seen), "gossip explain"]));
-    // A dozen processes are started, one after another.
-  }, 120_000);
+  });
 
   test("gives agents on one machine settings that are right", async () => {
     const agents = BLOCKS.filter(({ machine }) => machine === undefined)

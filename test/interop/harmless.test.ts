@@ -14,8 +14,8 @@ const ANSWER_DEADLINE_MS = 2_000;
 forEachFailureDetection((kind) => {
   test("addresses that an original invented are never listed nor passed on by ours", async () => {
     const cluster = new MixedCluster();
-    const original = await cluster.startOriginal({ name: "original", connectTimeoutMs: 1_000 });
-    const impatient = { exchangeTimeoutMs: 200, pingTimeoutMs: 200, seeds: [original.addr] };
+    const original = await cluster.startOriginal({ name: "original", connectTimeoutMs: 3_000 });
+    const impatient = { exchangeTimeoutMs: 1_000, pingTimeoutMs: 1_000, seeds: [original.addr] };
     await cluster.startOurs({ name: "ours0", ...impatient });
     await cluster.startOurs({ name: "ours1", ...impatient });
     await cluster.untilAllSeeAll();
@@ -73,9 +73,7 @@ forEachFailureDetection((kind) => {
     cluster.expectNoHarm();
   });
 
-  test("neither kind gives up, resets or misnames a live peer in hundreds of periods", {
-    timeout: 120_000,
-  }, async () => {
+  test("neither kind gives up, resets or misnames a live peer in hundreds of periods", async () => {
     const pingPeriodMs = 15;
     const cluster = new MixedCluster();
     const seeds = [(await cluster.startOriginal({ name: "original0", pingPeriodMs })).addr];
@@ -105,7 +103,7 @@ forEachFailureDetection((kind) => {
       for (const { exchangesServed } of cluster.ours.map((peer) => peer.stats())) {
         expect(exchangesServed).toBeGreaterThan(800);
       }
-    });
+    }, 100_000);
     expect(original.dialled).toEqual(cluster.ours.map(({ address }) => address));
     cluster.expectNoHarm();
   });

@@ -5,6 +5,7 @@ import type { Peer } from "gossip";
 import { expect, onTestFinished } from "vitest";
 import { EventLog } from "../support/event-log.js";
 import { eventually } from "../support/eventually.js";
+import { unusedAddress } from "../support/hosts.js";
 import { countAnswered, namesSeenBy, startPeer, type TestPeerOptions } from "../support/peers.js";
 import {
   type Observation,
@@ -68,7 +69,9 @@ export class MixedCluster {
   }
 
   async startOurs(options: TestPeerOptions): Promise<Peer> {
-    const peer = await startPeer({ pingPeriodMs: PING_PERIOD_MS, ...options });
+    // The legacy protocol knows no clusters: a peer of another test at a dead peer's port would join this one.
+    const address = await unusedAddress();
+    const peer = await startPeer({ address, pingPeriodMs: PING_PERIOD_MS, ...options });
     this.add(peer);
     return peer;
   }
@@ -81,6 +84,7 @@ export class MixedCluster {
 
   async startOriginal(options: OriginalPeerOptions): Promise<OriginalPeer> {
     const original: OriginalPeer = await OriginalPeer.start({
+      listen: await unusedAddress(),
       pingPeriodMs: PING_PERIOD_MS,
       ...options,
       observe: (observation) => {

@@ -7,6 +7,9 @@ import { type Child, start } from "./child.js";
 
 const MAIN = fileURLToPath(new URL("../../dist/cli/main.js", import.meta.url));
 
+/** On a busy machine, a command and an agent that have just started can miss the default timeout. */
+const ENV = { TZ: "UTC", GOSSIP_TIMEOUT: "20s" };
+
 /** What came of a command. */
 export interface Ended {
   readonly code: number | null;
@@ -50,7 +53,7 @@ export function gossipChild(
   const [program, ...args] = descriptors === undefined ? command : bounded;
   return start(program, args, {
     stdio: ["ignore", "pipe", "pipe"],
-    env: { ...Object.fromEntries(outer.map((name) => [name, undefined])), TZ: "UTC", ...env },
+    env: { ...Object.fromEntries(outer.map((name) => [name, undefined])), ...ENV, ...env },
     cwd,
   });
 }

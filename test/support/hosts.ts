@@ -1,6 +1,7 @@
 // Things that a peer may find where it expects another peer: a host that has vanished, a port that
 // nobody listens on, and a road between the two that can be cut.
 
+import { randomInt } from "node:crypto";
 import { connect, createServer, type Server, type Socket } from "node:net";
 import { networkInterfaces } from "node:os";
 import { expect, onTestFinished } from "vitest";
@@ -23,6 +24,11 @@ const FULL_HOST = `
     process.send(server.address().port, () => require("node:fs").readSync(0, Buffer.alloc(1)));
   });
 `;
+
+const PORTS_PER_WORKER = 1_000;
+const FIRST_PORT = 12_000 + PORTS_PER_WORKER * (Number(process.env["VITEST_POOL_ID"] ?? 0) % 20);
+/** Starts at random, because two runs of Vitest share the ranges. */
+let lastOffset = randomInt(PORTS_PER_WORKER);
 
 /** A TCP port that accepts and never says a word. */
 export interface SilentHost {
@@ -65,15 +71,24 @@ export async function startSlowHost(
   return { address: `127.0.0.1:${port}`, open: () => child.write("\n") };
 }
 
-/** Ports of loopback that were free a moment ago, all at the same time. */
+/**
+ * Free ports of loopback. No other test takes them meanwhile: each worker has a range of its own, below the ports
+ * that the system assigns to port 0 and to outgoing connections.
+ */
 export async function freePorts(count: number): Promise<readonly number[]> {
-  const listeners = Array.from({ length: count }, () => new TcpListener(() => {}));
-  const addresses = await Promise.all(listeners.map((each) => each.listen("127.0.0.1:0")));
-  await Promise.all(listeners.map((each) => each.close()));
-  return addresses.map(portOf);
+  const ports: number[] = [];
+  for (let tried = 0; ports.length < count; tried += 1) {
+    if (tried === PORTS_PER_WORKER) throw new Error(`too few free ports from ${FIRST_PORT} on`);
+    lastOffset = (lastOffset + 1) % PORTS_PER_WORKER;
+    const listener = new TcpListener(() => {});
+    const address = await listener.listen(`127.0.0.1:${FIRST_PORT + lastOffset}`).catch(() => {});
+    await listener.close();
+    if (address !== undefined) ports.push(portOf(address));
+  }
+  return ports;
 }
 
-/** An address of loopback that refuses connections: its port was free a moment ago. */
+/** An address of loopback that refuses connections. */
 export async function unusedAddress(): Promise<string> {
   const [port] = await freePorts(1);
   return `127.0.0.1:${port}`;
