@@ -77,7 +77,7 @@ export async function upgrade(release: BuiltRevision, build: BuiltRevision, inPl
   } catch (error) {
     // Tells a starved process from a lost message.
     const loads = Array.from(members, ({ child }) => child.call("load").catch(String));
-    throw new Error(`${error}\n${(await Promise.all(loads)).join("; ")}`);
+    throw new Error(`${error}\n${(await Promise.all(loads)).join("; ")}`, { cause: error });
   } finally {
     await Promise.all(Array.from(members, ({ child }) => child.stop()));
   }
