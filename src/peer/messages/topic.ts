@@ -192,10 +192,9 @@ export class Topic<Schema extends StandardSchema | undefined = undefined, Value 
 }
 
 /** @throws GossipError INVALID_OPTION */
-export function checkName(name: string, what: string): void {
+export function checkName(name: string, what: string, maxBytes = MAX_TOPIC_BYTES): void {
   const bytes = typeof name === "string" ? Buffer.byteLength(name) : 0;
-  if (bytes < 1 || bytes > MAX_TOPIC_BYTES)
-    throw invalid(`${what} has 1 to ${MAX_TOPIC_BYTES} bytes in UTF-8`);
+  if (bytes < 1 || bytes > maxBytes) throw invalid(`${what} has 1 to ${maxBytes} bytes in UTF-8`);
   // UTF-8 would replace half a character, and other members would see another name.
   if (/\p{Surrogate}/u.test(name)) throw invalid(`${what} has half of a surrogate pair`);
 }

@@ -7,8 +7,14 @@ import type { Payload } from "../../core/messages/message.js";
 import { MAX_KEY_BYTES } from "../../core/state/map-frames.js";
 import { ENCODINGS } from "../../wire/messages/message-tags.js";
 import { kept } from "../callbacks.js";
-import { type Codec, checkCodec, payloadOf, sentValue } from "../messages/payload-encoding.js";
+import {
+  borrowedPayloadOf,
+  type Codec,
+  checkCodec,
+  sentValue,
+} from "../messages/payload-encoding.js";
 import { issuesText, type StandardSchema } from "../messages/standard-schema.js";
+import { checkName } from "../messages/topic.js";
 import { knownOptions } from "../options/call-options.js";
 
 /** Selects keys. */
@@ -62,7 +68,7 @@ export class StateValues<Value> {
     if (this.#isBytes && !isUint8Array(value)) {
       throw invalid(`${this.#what} has no schema, so it takes a Uint8Array: give it a schema`);
     }
-    const payload = payloadOf(value, this.#context.maxPayloadBytes, this.#codec);
+    const payload = borrowedPayloadOf(value, this.#context.maxPayloadBytes, this.#codec);
     // The schema checks what readers will get: JSON turns a date into a string.
     this.#read(payload);
     const stored = new Uint8Array(1 + payload.data.length);
@@ -102,11 +108,7 @@ export class StateValues<Value> {
 
 /** @throws GossipError INVALID_OPTION */
 export function checkKey(key: string): void {
-  const bytes = typeof key === "string" ? Buffer.byteLength(key) : 0;
-  // UTF-8 would replace half a surrogate pair, and other members would see another key.
-  if (bytes >= 1 && bytes <= MAX_KEY_BYTES && !/\p{Surrogate}/u.test(key)) return;
-  const message = `a key must be well-formed text of 1 to ${MAX_KEY_BYTES} bytes in UTF-8`;
-  throw new GossipError("INVALID_OPTION", message);
+  checkName(key, "a key", MAX_KEY_BYTES);
 }
 
 /** @throws GossipError INVALID_OPTION */
