@@ -29,7 +29,7 @@ function unwatched({ stage, subject }: Scene, links: readonly ForgedLink[]): For
   const others = links.filter(({ address }) => !watched.has(address));
   for (const link of others) link.sends({ type: "goodbye", reason: "no longer needed" });
   stage.pass(HEARD_MS);
-  stage.check("some are not watched", others.length > 5);
+  stage.check("some members are not neighbours", others.length > 5);
   return others;
 }
 
@@ -47,7 +47,7 @@ alone(
     link.tells([forged(link.address, { incarnation: 1, version: 7, name: "after" })]);
     stage.pass(HEARD_MS);
     const name = subject.peer.members().get(link.address)?.info.name;
-    stage.check("it is known by its words after it", name === "after");
+    stage.check("the member has its newer name", name === "after");
   },
 );
 
@@ -64,12 +64,12 @@ alone("rejects generations and expiries from the far future", ({ stage, subject,
     link.tells([forged(address, { ...what, name: "absurd" })]);
     stage.pass(HEARD_MS);
     const name = subject.peer.members().get(address)?.info.name;
-    stage.check("it is known as before", name === "forged");
+    stage.check("the member keeps its name", name === "forged");
   }
   const expiresAt = GENERATION / 60_000 + 61 * DAY_MINUTES;
   other.tells([forged(nowhere(9), { status: "failed", expiresAt })]);
   stage.pass(HEARD_MS);
-  stage.check("nobody is remembered for months", !subject.remembers(nowhere(9)));
+  stage.check("a tombstone with a far expiry is not kept", !subject.remembers(nowhere(9)));
 });
 
 scenario(
@@ -88,7 +88,7 @@ scenario(
     member.tells([forged(member.address, { version: 2 ** 30 + 1, name: "beyond" })]);
     stage.pass(HEARD_MS);
     const name = subject.peer.members().get(member.address)?.info.name;
-    stage.check("it is not believed", name === "forged");
+    stage.check("the record is rejected", name === "forged");
   },
 );
 
@@ -98,7 +98,7 @@ alone("a new version with the same info changes the fingerprint", ({ stage, subj
   const before = subject.fingerprint?.lanes.join();
   member.tells([forged(member.address, { version: 6 })]);
   stage.pass(HEARD_MS);
-  stage.check("the fingerprint is another", subject.fingerprint?.lanes.join() !== before);
+  stage.check("the fingerprint has changed", subject.fingerprint?.lanes.join() !== before);
 });
 
 alone(
@@ -111,16 +111,19 @@ alone(
     reporter.tells([forged(reporter.address)], { first: true });
     for (const from of [0, 550]) reporter.tells(members.slice(from, from + 550));
     stage.pass(LINKED_MS);
-    stage.check("who joins learns all", subject.listSize === 1_102);
+    stage.check("the joining peer lists all members", subject.listSize === 1_102);
     const failed = members.map(({ address }) => forged(address, { status: "failed" }));
     for (const from of [0, 515]) reporter.tells(failed.slice(from, from + 515));
     stage.pass(LINKED_MS);
-    stage.check("it is believed", subject.listSize === 72);
+    stage.check("the failure declarations take effect", subject.listSize === 72);
     reporter.tells([forged(nowhere(0), { incarnation: 1 })]);
     stage.pass(HEARD_MS);
     reporter.tells(failed.slice(1_050, 1_051));
     stage.pass(HEARD_MS);
-    stage.check("of the first nobody knows who said it", !lists(subject, nowhere(1_050)));
+    stage.check(
+      "the reporter is still trusted after its oldest declaration is refuted",
+      !lists(subject, nowhere(1_050)),
+    );
   },
   { maxRefutedReports: 1, maxDeadMembers: 2_000 },
 );
@@ -141,15 +144,15 @@ alone(
     forger.links(subject, nowhere(99)).tells([forged(three, { status: "failed" })]);
     reporter.tells([forged(four, { status: "failed" })]);
     stage.pass(HEARD_MS);
-    stage.check("that a live one is forgotten waits", lists(subject, one));
-    stage.check("that a boot failed of which nobody heard waits", lists(subject, two));
-    stage.check("the word of who is no member waits", lists(subject, three));
-    stage.check("that of a member does not", !lists(subject, four));
+    stage.check("a report that a live member is forgotten is held back", lists(subject, one));
+    stage.check("a report that an unknown boot failed is held back", lists(subject, two));
+    stage.check("a report from a non-member is held back", lists(subject, three));
+    stage.check("a report from a member takes effect", !lists(subject, four));
     leaver.tells([forged(leaver.address, { status: "left" })], { first: true });
     stage.pass(HEARD_MS);
     leaver.tells([forged(five, { status: "left" })]);
     stage.pass(HEARD_MS);
-    stage.check("who left is believed that another left too", !lists(subject, five));
+    stage.check("a leaver's report of another leave takes effect", !lists(subject, five));
   },
 );
 
@@ -162,18 +165,18 @@ alone(
     stage.pass(2_500);
     reporter.tells([forged(member.address, { status: "left" })]);
     stage.pass(HEARD_MS);
-    stage.check("that it left waits for its own word", lists(subject, member.address));
+    stage.check("a reported leave waits for the member's answer", lists(subject, member.address));
     member.tells([forged(member.address, { incarnation: 1 })], { first: true });
     stage.pass(2 * GRACE_MS);
-    stage.check("which it gave", lists(subject, member.address));
+    stage.check("the member stays listed after it answers", lists(subject, member.address));
     reporter.tells([forged(failed.address, { status: "failed" })], { unconfirmed: true });
     stage.pass(LONG_GRACE_MS - GRACE_MS);
-    stage.check("a failure report waits", lists(subject, failed.address));
+    stage.check("a failure report is held back", lists(subject, failed.address));
     stage.pass(GRACE_MS + HEARD_MS);
-    stage.check("and takes effect where nobody contradicts", !lists(subject, failed.address));
+    stage.check("an unrefuted failure report takes effect", !lists(subject, failed.address));
     failed.tells([forged(third.address, { status: "failed" })]);
     stage.pass(2 * GRACE_MS);
-    stage.check("who is held as failed is not believed on others", lists(subject, third.address));
+    stage.check("a report from a failed member is ignored", lists(subject, third.address));
   },
 );
 
@@ -190,10 +193,10 @@ alone(
       stage.pass(100);
       member.tells([]);
     }
-    stage.check("it is suspected", isSuspected());
+    stage.check("the member is suspected", isSuspected());
     reporter.tells([forged(member.address, { status: "failed" })]);
     stage.pass(HEARD_MS);
-    stage.check("it is given up at once", !lists(subject, member.address));
+    stage.check("the member is removed at once", !lists(subject, member.address));
   },
 );
 
@@ -207,7 +210,10 @@ alone("stops trusting a reporter that was wrong four times", (scene) => {
   for (const [index, { address }] of victims.slice(0, 5).entries()) {
     liar.tells([forged(address, { status: "failed" })]);
     stage.pass(HEARD_MS);
-    stage.check(`it is believed ${index} times`, lists(subject, address) === index >= 4);
+    stage.check(
+      `report ${index} takes effect only if it is among the first four`,
+      lists(subject, address) === index >= 4,
+    );
     honest.tells([forged(address, { incarnation: 1 })]);
     stage.pass(HEARD_MS);
   }
@@ -225,7 +231,7 @@ alone(
     stage.pass(LONG_GRACE_MS + HEARD_MS);
     const dead = reported.filter(({ address }) => !lists(subject, address));
     stage.atMost("failure reports that took effect", dead.length, 3);
-    stage.check("three did", dead.length === 3);
+    stage.check("three failure reports took effect", dead.length === 3);
   },
   { maxFailureReports: 3 },
 );
@@ -240,14 +246,20 @@ alone(
     member.sends({ type: "goodbye", reason: "it sleeps" });
     reporter.tells([forged(address, { status: "failed" })], { unconfirmed: true });
     stage.pass(GRACE_MS + 2 * HEARD_MS);
-    stage.check("it is held as failed", !lists(subject, address));
+    stage.check("the member is recorded as failed", !lists(subject, address));
     const back = forger.links(subject, address);
     stage.pass(HEARD_MS);
-    stage.check("it hears so", back.heardOf(address).at(-1)?.status === "failed");
+    stage.check(
+      "the member is told that it failed",
+      back.heardOf(address).at(-1)?.status === "failed",
+    );
     const later = forger.links(subject, address, { generation: GENERATION + 5_000 });
     stage.pass(HEARD_MS);
     const [former] = later.heardOf(address);
-    stage.check("its next boot hears of the one before", former?.generation === GENERATION);
+    stage.check(
+      "the next boot receives the record of the previous one",
+      former?.generation === GENERATION,
+    );
   },
 );
 
@@ -257,7 +269,10 @@ alone("raises its version above that of an earlier boot", ({ stage, subject, for
   const version = (subject.native?.own.version ?? 0) + 1_000;
   reporter.tells([forged(subject.address, { generation: GENERATION - 60_000, version })]);
   stage.pass(HEARD_MS);
-  stage.check("it rises to three above that", subject.native?.own.version === version + 3);
+  stage.check(
+    "the version rises to three above the earlier boot's",
+    subject.native?.own.version === version + 3,
+  );
 });
 
 alone(
@@ -271,7 +286,7 @@ alone(
     stage.pass(HEARD_MS);
     stage.atMost("members", subject.listSize, 1 + 3 + 8);
     stage.pass(3_000);
-    stage.check("who is told of beyond them is dialled", forger.accepted.length > 0);
+    stage.check("a member beyond the allowance is dialled", forger.accepted.length > 0);
   },
 );
 
@@ -307,10 +322,10 @@ alone(
     const invented = Array.from({ length: 16 }, (_, index) => nowhere(100 + index));
     liar.tells(invented.map((address) => forged(address)));
     stage.pass(HEARD_MS);
-    stage.check("they are listed at first", subject.listSize === 57);
+    stage.check("the reported members are listed at first", subject.listSize === 57);
     other.tells(invented.map((address) => forged(address, { status: "failed" })));
     stage.pass(GRACE_MS + HEARD_MS);
-    stage.check("they are given up", subject.listSize === 41);
+    stage.check("the silent members are removed", subject.listSize === 41);
     const next = Array.from({ length: 16 }, (_, index) => nowhere(200 + index));
     other.tells(next.map((address) => forged(address)));
     stage.pass(HEARD_MS);
@@ -324,7 +339,7 @@ alone("invented members displace no neighbour", ({ stage, subject, forger }) => 
   const before = subject.peer.watchersOf(subject.address);
   nth(links, 0).tells(Array.from({ length: 8 }, (_, index) => forged(nowhere(100 + index))));
   stage.pass(HEARD_MS);
-  stage.check("they are listed", subject.listSize === 25);
+  stage.check("the invented members are listed", subject.listSize === 25);
   const now = new Set(subject.native?.neighbours.keys());
   stage.check(
     "all neighbours stay",

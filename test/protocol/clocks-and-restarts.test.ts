@@ -1,6 +1,6 @@
 // Wrong clocks, restarts, two processes at one address, and clusters that meet.
 
-import type { SimPeer } from "../../src/simulator/sim-peer.js";
+import { hoursOff } from "./support/clocks.js";
 import { CALM_MS, scenario } from "./support/stage.js";
 
 const HOUR_MS = 3_600_000;
@@ -15,7 +15,7 @@ scenario("lists a member that restarts with its clock set back", { peers: 6 }, (
   sim.jumpClock(peer, -30 * DAY_MS);
   sim.restart(peer, "back");
   stage.until(
-    "all list it by its new name",
+    "all peers list the new name",
     () =>
       sim.running.every((other) => other.peer.members().get(peer.address)?.info.name === "back"),
     5_000,
@@ -32,12 +32,12 @@ scenario("lists a member that restarts with its clock days ahead", { peers: 6 },
   stage.pass(3_000);
   sim.jumpClock(peer, 30 * DAY_MS);
   sim.restart(peer, "back");
-  stage.until("it is listed by all", () => sim.agrees && peer.listSize === 6, 10_000);
+  stage.until("all peers list the member", () => sim.agrees && peer.listSize === 6, 10_000);
   sim.jumpClock(peer, -30 * DAY_MS);
   stage.pass(2_000);
   sim.restart(peer, "again");
   stage.until(
-    "all list it by its newest name",
+    "all peers list the newest name",
     () =>
       sim.running.every((other) => other.peer.members().get(peer.address)?.info.name === "again"),
     10_000,
@@ -55,7 +55,7 @@ scenario(
     stage.pass(3_000);
     sim.jumpClock(peer, 30 * DAY_MS);
     sim.restart(peer, "back");
-    stage.until("both list both", () => sim.agrees && peer.listSize === 2, 10_000);
+    stage.until("the two peers list each other", () => sim.agrees && peer.listSize === 2, 10_000);
   },
 );
 
@@ -69,7 +69,7 @@ scenario(
     for (const name of ["one", "two", "three"]) {
       sim.restart(peer, name);
       stage.until(
-        `all list it as ${name}`,
+        `all peers list the name ${name}`,
         () =>
           sim.running.every((other) => other.peer.members().get(peer.address)?.info.name === name),
         2_000,
@@ -88,7 +88,7 @@ scenario("agrees without a warning after a fast clock is corrected", { peers: 5 
     stage.untilAgreed(5_000);
   }
   stage.check(
-    "nobody warns",
+    "no peer raises a warning",
     sim.running.every(({ peer }) => (peer.health().warnings ?? []).length === 0),
   );
 });
@@ -105,10 +105,10 @@ scenario(
     sim.jumpClock(peer, -30 * DAY_MS);
     sim.restart(peer, { name: "back", seeds: [] });
     stage.check(
-      "its generation is above that of before",
+      "the generation is above the previous boot's",
       (peer.native?.own.generation ?? 0) > generation,
     );
-    stage.until("it is back", () => sim.agrees && peer.listSize === 6, 10_000);
+    stage.until("the member is back", () => sim.agrees && peer.listSize === 6, 10_000);
   },
 );
 
@@ -121,11 +121,11 @@ scenario(
     for (const peer of sim.peers) sim.crash(peer);
     stage.pass(60_000);
     for (const peer of sim.peers) sim.restart(peer, { seeds: [] });
-    stage.until("they are one", () => sim.agrees && sim.peer(0).listSize === 6, 15_000);
+    stage.until("the cluster forms again", () => sim.agrees && sim.peer(0).listSize === 6, 15_000);
     stage.pass(20_000);
     const before = sim.peer(0).host.counters.dials;
     stage.pass(30_000);
-    stage.atMost("dials of one in half a minute", sim.peer(0).host.counters.dials - before, 3);
+    stage.atMost("dials by one peer in 30 s", sim.peer(0).host.counters.dials - before, 3);
   },
 );
 
@@ -140,14 +140,17 @@ scenario(
     const { sim } = stage;
     stage.pass(10_000);
     const twin = sim.peer(4);
-    stage.check("the one that is not there keeps still", twin.hasYielded);
-    stage.atMost("members that it lists", twin.listSize, 1);
-    stage.atMost("links that it has", twin.peer.links().length, 0);
-    stage.check("the other keeps the address", sim.peer(3).listSize === 4);
+    stage.check("the unreachable process yields", twin.hasYielded);
+    stage.atMost("members listed by the yielded process", twin.listSize, 1);
+    stage.atMost("links of the yielded process", twin.peer.links().length, 0);
+    stage.check("the reachable process keeps the address", sim.peer(3).listSize === 4);
     stage.untilAgreed(1_000);
     sim.crash(sim.peer(3));
     stage.pass(400_000);
-    stage.check("it looked again", !twin.hasYielded || twin.host.counters.dials > 4);
+    stage.check(
+      "the yielded process checks its address again",
+      !twin.hasYielded || twin.host.counters.dials > 4,
+    );
   },
 );
 
@@ -172,7 +175,7 @@ scenario(
       sim.restart(peer);
     }
     stage.pass(5_000);
-    stage.atMost("hours that the right one goes wrong", hoursOff(right), 1);
+    stage.atMost("clock error of the correct peer, in hours", hoursOff(right), 1);
   },
 );
 
@@ -181,7 +184,7 @@ scenario("a peer whose clock is set back follows the time of the others", { peer
   stage.pass(CALM_MS);
   sim.jumpClock(sim.peer(2), -20 * HOUR_MS);
   stage.pass(20_000);
-  stage.check("it goes by the time of the others", hoursOff(sim.peer(2)) > 19);
+  stage.check("the peer follows the time of the others", hoursOff(sim.peer(2)) > 19);
 });
 
 scenario(
@@ -202,8 +205,8 @@ scenario(
     // A peer of the other cluster starts at this address, which the first cluster still dials.
     sim.restart(moved, { seeds: [sim.peer(6).address], disk: "lost" });
     stage.pass(10_000);
-    stage.check("the first stays as it is", sim.peer(0).listSize === 5);
-    stage.check("the second has one more", sim.peer(6).listSize === 7);
+    stage.check("the first cluster is unchanged", sim.peer(0).listSize === 5);
+    stage.check("the second cluster gains a member", sim.peer(6).listSize === 7);
     const [one, other] = [sim.peer(0), sim.peer(6)].map(({ native }) => native?.clusterIds[0] ?? 0);
     // A peer that knows only the larger id is down during the merge.
     const late = sim.peer((one ?? 0) < (other ?? 0) ? 9 : 4);
@@ -216,18 +219,23 @@ scenario(
       .peer(1)
       .peer.addSeed(sim.peer(7).address)
       .catch(() => {});
-    stage.until("they are one by a seed", () => sim.agrees && moved.listSize === 11, 2_000);
+    stage.until(
+      "the clusters merge through a seed",
+      () => sim.agrees && moved.listSize === 11,
+      2_000,
+    );
     stage.pass(5_000);
-    stage.atMost("links that were refused meanwhile", met() - before, 0);
+    stage.atMost("links refused during the merge", met() - before, 0);
     const ids = new Set(sim.running.map(({ native }) => native?.clusterIds[0]));
-    stage.check("the smaller id stays", ids.size === 1 && ids.has(Math.min(one ?? 0, other ?? 0)));
+    stage.check(
+      "all peers keep the smaller cluster id",
+      ids.size === 1 && ids.has(Math.min(one ?? 0, other ?? 0)),
+    );
     sim.restart(late, { seeds: [] });
-    stage.until("who slept through it is back", () => sim.agrees && late.listSize === 12, 10_000);
+    stage.until(
+      "the member that missed the merge rejoins",
+      () => sim.agrees && late.listSize === 12,
+      10_000,
+    );
   },
 );
-
-/** The hours between a peer's time of day and its system clock. */
-function hoursOff(peer: SimPeer): number {
-  const deadByMs = peer.native?.wallMs(peer.host.monotonicMs()) ?? Number.NaN;
-  return Math.abs(deadByMs - peer.wallMs) / HOUR_MS;
-}

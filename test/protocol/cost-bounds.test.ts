@@ -81,31 +81,31 @@ function falseRemovals(cluster: Cluster): Figures {
 
 bounded(
   "all of 24 see a crash within 200 ms",
-  { "ms until all know": 200, "live members removed": 0 },
+  { "ms until all peers know": 200, "live members removed": 0 },
   (seed) => {
     const cluster = converged(seed, 24);
     const tookMs = goes(cluster, (peer) => cluster.sim.crash(peer));
-    return { "ms until all know": tookMs, ...falseRemovals(cluster) };
+    return { "ms until all peers know": tookMs, ...falseRemovals(cluster) };
   },
 );
 
 bounded(
   "all of 24 see a vanished host within 7 s",
-  { "ms until all know": 7_000, "live members removed": 0 },
+  { "ms until all peers know": 7_000, "live members removed": 0 },
   (seed) => {
     const cluster = converged(seed, 24);
     const tookMs = goes(cluster, (peer) => cluster.sim.killHost(peer));
-    return { "ms until all know": tookMs, ...falseRemovals(cluster) };
+    return { "ms until all peers know": tookMs, ...falseRemovals(cluster) };
   },
 );
 
 bounded(
   "a change to one key of large metadata spreads quickly and cheaply",
   {
-    "ms until all know": 30,
-    "copies a peer gets": 7.5,
-    "bytes a peer sends": 1_000,
-    "share by which the time told is wrong": 0.3,
+    "ms until all peers know": 30,
+    "copies received per peer": 7.5,
+    "bytes sent per peer": 1_000,
+    "relative error of the reported delay": 0.3,
   },
   (seed) => {
     const latency = { oneWayMs: 4, jitterMs: 0.5 };
@@ -127,10 +127,10 @@ bounded(
     const toldMs = (after.sumMs - before.sumMs) / Math.max(1, after.count - before.count);
     const trueMs = mean(spread.timesMs) ?? 0;
     return {
-      "ms until all know": tookMs,
-      "copies a peer gets": (after.copies - before.copies) / 48,
-      "bytes a peer sends": cluster.bytesSent / 48,
-      "share by which the time told is wrong": Math.abs(toldMs - trueMs) / trueMs,
+      "ms until all peers know": tookMs,
+      "copies received per peer": (after.copies - before.copies) / 48,
+      "bytes sent per peer": cluster.bytesSent / 48,
+      "relative error of the reported delay": Math.abs(toldMs - trueMs) / trueMs,
     };
   },
 );
@@ -149,7 +149,7 @@ function told({ sim }: Cluster): { copies: number; sumMs: number; count: number 
 
 bounded(
   "a small cluster sends few copies, and does not take a quick leave for a failure",
-  { "copies a peer gets": 1.5, "times it was taken for dead": 0 },
+  { "copies received per peer": 1.5, "false failures of the leaver": 0 },
   (seed) => {
     const cluster = converged(seed, 8);
     const { sim } = cluster;
@@ -173,17 +173,17 @@ bounded(
     cluster.pass(40, ENDLESS);
     sim.leave(leaver);
     cluster.pass(5_000, ENDLESS);
-    return { "copies a peer gets": copies, "times it was taken for dead": takenForDead };
+    return { "copies received per peer": copies, "false failures of the leaver": takenForDead };
   },
 );
 
 bounded(
   "32 peers join through one seed with few dials, links and bytes",
   {
-    "ms until all list all": 500,
-    "dials of a peer in a minute": 9,
-    "links of a peer after it": 4.6,
-    "bytes that a peer sends": 14_000,
+    "ms until all lists are complete": 500,
+    "dials per peer in a minute": 9,
+    "links per peer afterwards": 4.6,
+    "bytes sent per peer": 14_000,
   },
   (seed) => {
     const cluster = new Cluster({ seed, peers: 32 });
@@ -193,10 +193,10 @@ bounded(
     cluster.pass(60 * PERIOD_MS - tookMs, ENDLESS);
     const { perPeer } = cluster.numbers("join", true, {});
     return {
-      "ms until all list all": tookMs,
-      "dials of a peer in a minute": perPeer.dials,
-      "links of a peer after it": perPeer.connections,
-      "bytes that a peer sends": perPeer.bytes,
+      "ms until all lists are complete": tookMs,
+      "dials per peer in a minute": perPeer.dials,
+      "links per peer afterwards": perPeer.connections,
+      "bytes sent per peer": perPeer.bytes,
     };
   },
 );
@@ -204,8 +204,8 @@ bounded(
 bounded(
   "12 vanished members of 48 cost few dials, and return within 2 s",
   {
-    "dials of a peer in that minute": 45,
-    "ms until all are back": 2_000,
+    "dials per peer during the outage": 45,
+    "ms until all members are back": 2_000,
     "live members removed": 0,
   },
   (seed) => {
@@ -221,8 +221,8 @@ bounded(
     for (const peer of dead) sim.restart(peer);
     const isOne = (): boolean => sim.agrees && sim.peers.every(({ listSize }) => listSize === 48);
     return {
-      "dials of a peer in that minute": dials / sim.running.length,
-      "ms until all are back": until(cluster, isOne, 120_000),
+      "dials per peer during the outage": dials / sim.running.length,
+      "ms until all members are back": until(cluster, isOne, 120_000),
       ...falseRemovals(cluster),
     };
   },

@@ -52,7 +52,7 @@ scenario("a short stall removes no member", { peers: 16 }, (stage) => {
   stage.pass(5_000);
   stage.atMost("members removed", removals.count, 0);
   stage.pass(20_000);
-  stage.atMost("local health of who stood still", sim.peer(5).native?.healthScore ?? 9, 0);
+  stage.atMost("health score of the stalled peer", sim.peer(5).native?.healthScore ?? 9, 0);
 });
 
 scenario("a member that hears nobody is removed, and removes no other", { peers: 12 }, (stage) => {
@@ -63,12 +63,12 @@ scenario("a member that hears nobody is removed, and removes no other", { peers:
   const removals = removalsIn(sim);
   sim.cut(others, [deaf]);
   stage.pass(8_000);
-  stage.atMost("suspects of who hears nobody", deaf.peer.stats().suspicions, 8);
-  stage.atMost("members that the deaf one removes", removals.by(deaf), 0);
+  stage.atMost("suspicions raised by the deaf peer", deaf.peer.stats().suspicions, 8);
+  stage.atMost("members removed by the deaf peer", removals.by(deaf), 0);
   stage.pass(7_000);
-  stage.check("the deaf one is removed by all others", removals.of(deaf) === 11);
+  stage.check("all other peers remove the deaf peer", removals.of(deaf) === 11);
   stage.pass(20_000);
-  stage.atMost("others that are removed by others", removals.among(others), 0);
+  stage.atMost("removals among the healthy peers", removals.among(others), 0);
   sim.heal();
   stage.untilAgreed(10_000);
 });
@@ -78,12 +78,12 @@ scenario("a vanished host costs a bounded number of probes", { peers: 24 }, (sta
   stage.pass(CALM_MS);
   const before = counted(sim);
   sim.killHost(sim.peer(7));
-  stage.until("it is dead", () => sim.agrees, 5_000);
+  stage.until("the member is dead", () => sim.agrees, 5_000);
   stage.pass(1_000);
   const { indirectProbesServed, probesLate, differencesFound } = grown(before, counted(sim));
-  stage.atMost("questions among its watchers", indirectProbesServed, 18);
-  stage.atMost("probes that are not answered", probesLate, 19);
-  stage.atMost("lists that differ", differencesFound, 2);
+  stage.atMost("indirect probes", indirectProbesServed, 18);
+  stage.atMost("unanswered probes", probesLate, 19);
+  stage.atMost("exchanges that found a difference", differencesFound, 2);
 });
 
 scenario(
@@ -94,11 +94,11 @@ scenario(
     stage.pass(CALM_MS);
     const before = counted(sim);
     sim.crash(sim.peer(7));
-    const tookMs = stage.until("it is dead", () => sim.agrees, 200);
+    const tookMs = stage.until("the member is dead", () => sim.agrees, 200);
     stage.check("its port was refused twice, 50 ms apart", tookMs > 50);
     stage.pass(1_000);
     const { indirectProbesServed, probesServed } = grown(before, counted(sim));
-    stage.atMost("questions among its watchers", indirectProbesServed, 14);
+    stage.atMost("indirect probes", indirectProbesServed, 14);
     stage.atMost("exchanges in that second", probesServed, 12);
   },
 );
@@ -123,11 +123,11 @@ scenario("a stalled member returns at a bounded cost", { peers: 16 }, (stage) =>
   sim.pause(sim.peer(7));
   stage.pass(12_000);
   sim.resume(sim.peer(7));
-  stage.until("it is back", () => sim.agrees, 270);
+  stage.until("the member is back", () => sim.agrees, 270);
   stage.pass(3_000);
   const { indirectProbesServed, differencesFound } = grown(before, counted(sim));
-  stage.atMost("questions among its watchers", indirectProbesServed, 14);
-  stage.atMost("lists that differ", differencesFound, 5);
+  stage.atMost("indirect probes", indirectProbesServed, 14);
+  stage.atMost("exchanges that found a difference", differencesFound, 5);
 });
 
 scenario("a member that loses half of its packets stays listed", { peers: 12 }, (stage) => {
@@ -137,9 +137,9 @@ scenario("a member that loses half of its packets stays listed", { peers: 12 }, 
   sim.lose([sim.peer(3)], sim.peers, 0.5);
   stage.pass(30_000);
   const { indirectProbesServed, probesLate, rumorsNew } = grown(before, counted(sim));
-  stage.atMost("questions among watchers", indirectProbesServed, 50);
-  stage.atMost("probes that are answered late", probesLate, 30);
-  stage.atMost("changes of lists", rumorsNew, 0);
+  stage.atMost("indirect probes", indirectProbesServed, 50);
+  stage.atMost("late probes", probesLate, 30);
+  stage.atMost("list changes", rumorsNew, 0);
 });
 
 scenario("20 of 24 restart together and open a bounded number of links", { peers: 24 }, (stage) => {
@@ -150,10 +150,10 @@ scenario("20 of 24 restart together and open a bounded number of links", { peers
   for (const peer of starting) sim.crash(peer);
   stage.pass(8_000);
   for (const peer of starting) sim.restart(peer, { seeds: [sim.peer(0).address] });
-  stage.until("all list all", () => sim.agrees, 200);
+  stage.until("all lists are complete", () => sim.agrees, 200);
   stage.pass(15_000);
   const { linksOpened, wholeListsSent } = grown(before, counted(sim));
-  stage.atMost("links that are opened", linksOpened, 300);
+  stage.atMost("links opened", linksOpened, 300);
   stage.check("newcomers are sent whole lists", wholeListsSent >= 5);
 });
 
@@ -163,11 +163,11 @@ scenario("replaces links that were reset or silently dropped", { peers: 12 }, (s
   const before = counted(sim);
   sim.resetConnections(sim.peer(7));
   stage.pass(3_000);
-  stage.check("they are made anew", grown(before, counted(sim)).linksOpened >= 6);
+  stage.check("the links are reopened", grown(before, counted(sim)).linksOpened >= 6);
   const between = counted(sim);
   sim.forgetConnections(sim.peer(5));
   stage.pass(25_000);
-  stage.atMost("questions among watchers", grown(between, counted(sim)).indirectProbesServed, 27);
+  stage.atMost("indirect probes", grown(between, counted(sim)).indirectProbesServed, 27);
 });
 
 scenario("five members that leave together cause no suspicion", { peers: 16 }, (stage) => {
@@ -175,7 +175,7 @@ scenario("five members that leave together cause no suspicion", { peers: 16 }, (
   stage.pass(CALM_MS);
   const before = counted(sim);
   for (const peer of sim.peers.slice(11)) sim.leave(peer);
-  stage.until("they have left", () => sim.agrees && sim.running.length === 11, 200);
+  stage.until("the five members have left", () => sim.agrees && sim.running.length === 11, 200);
   stage.pass(1_000);
   stage.atMost("suspicions", grown(before, counted(sim)).suspicions, 0);
 });
@@ -189,8 +189,8 @@ scenario("a flapping member is readmitted later each time", { peers: 12 }, (stag
     sim.cut(others, [deaf]);
     stage.pass(12_000);
     sim.heal();
-    const tookMs = stage.until("it is back", () => sim.agrees, leastMs + 3_000);
-    stage.check(`not before ${leastMs} ms`, tookMs > 0.95 * leastMs);
+    const tookMs = stage.until("the member is back", () => sim.agrees, leastMs + 3_000);
+    stage.check(`the member stays out for at least ${leastMs} ms`, tookMs > 0.95 * leastMs);
   }
 });
 
@@ -204,8 +204,8 @@ scenario("a member stays listed when a firewall refuses most peers", { peers: 12
   sim.resetConnections(subject);
   stage.pass(5_000);
   const { indirectProbesServed, rumorsNew } = grown(before, counted(sim));
-  stage.atMost("changes of lists", rumorsNew, 0);
-  stage.atMost("questions among watchers", indirectProbesServed, 13);
+  stage.atMost("list changes", rumorsNew, 0);
+  stage.atMost("indirect probes", indirectProbesServed, 13);
 });
 
 scenario(
@@ -215,12 +215,12 @@ scenario(
     const { sim } = stage;
     stage.pass(CALM_MS);
     sim.killHost(sim.peer(1));
-    stage.until("the other is alone", () => sim.peer(0).listSize === 1, 12_000);
+    stage.until("the remaining peer is alone", () => sim.peer(0).listSize === 1, 12_000);
     sim.restart(sim.peer(1));
     stage.untilAgreed(10_000);
     stage.pass(CALM_MS);
     sim.crash(sim.peer(1));
-    stage.until("it is alone again", () => sim.peer(0).listSize === 1, 1_300);
+    stage.until("the remaining peer is alone again", () => sim.peer(0).listSize === 1, 1_300);
   },
 );
 
@@ -228,7 +228,7 @@ scenario("the last peer of two removes a crashed member", { peers: 2 }, (stage) 
   const { sim } = stage;
   stage.pass(CALM_MS);
   sim.crash(sim.peer(1));
-  stage.until("the other is alone", () => sim.peer(0).listSize === 1, 300);
+  stage.until("the remaining peer is alone", () => sim.peer(0).listSize === 1, 300);
 });
 
 scenario("a member stays listed when a firewall refuses three peers", { peers: 16 }, (stage) => {
@@ -269,14 +269,14 @@ scenario("removes two very lossy members, and no other", { peers: 16 }, (stage) 
   const removals = removalsIn(sim);
   sim.lose(lossy, others, 0.8);
   stage.pass(45_000);
-  stage.atMost("others that are removed", removals.among(others), 0);
+  stage.atMost("removals among the healthy peers", removals.among(others), 0);
   stage.check(
-    "the lossy are removed",
+    "the lossy members are removed",
     lossy.every((peer) => removals.of(peer) > 0),
   );
   stage.pass(60_000);
   const most = Math.max(...lossy.map((peer) => removals.of(peer))) / others.length;
-  stage.atMost("times that a lossy one goes", most, 4);
+  stage.atMost("removals of one lossy member", most, 4);
 });
 
 scenario(
@@ -304,9 +304,9 @@ scenario(
       sim.heal();
       stage.pass(15_000);
     }
-    stage.atMost("others that are removed by others", removals.among(others), 0);
-    stage.atMost("times that it goes", removals.of(deaf) / others.length, 5);
-    stage.until("it is back", () => sim.agrees && deaf.listSize === 12, 320 * PERIOD_MS);
+    stage.atMost("removals among the healthy peers", removals.among(others), 0);
+    stage.atMost("removals of the deaf member per peer", removals.of(deaf) / others.length, 5);
+    stage.until("the member is back", () => sim.agrees && deaf.listSize === 12, 320 * PERIOD_MS);
   },
 );
 
@@ -324,20 +324,23 @@ scenario(
     const leaver = sim.peer(3);
     sim.leave(leaver);
     stage.pass(29_000);
-    stage.check("they are two", sim.peer(0).listSize === 7 && sim.peer(8).listSize === 8);
+    stage.check(
+      "the cluster is split in two",
+      sim.peer(0).listSize === 7 && sim.peer(8).listSize === 8,
+    );
     sim.heal();
-    stage.until("they are one", () => sim.agrees && sim.peer(0).listSize === 15, 5_000);
+    stage.until("the split heals", () => sim.agrees && sim.peer(0).listSize === 15, 5_000);
     for (const { peer } of sim.running) {
-      stage.check("who left has left", peer.detail(leaver.address)?.status === "left");
+      stage.check("the leaver is recorded as left", peer.detail(leaver.address)?.status === "left");
       for (const { address, name } of sim.running) {
         const listed = peer.members().get(address)?.info.name;
-        stage.check("all is known that was written apart", listed === `${name}, apart`);
+        stage.check("every update from the split has arrived", listed === `${name}, apart`);
       }
     }
     const stayed = one.filter((peer) => peer !== leaver);
-    stage.atMost("removed by its own half", removals.among(stayed) + removals.among(other), 0);
+    stage.atMost("removals within each half", removals.among(stayed) + removals.among(other), 0);
     stage.pass(10_000);
-    stage.check("they stay one", sim.agrees);
+    stage.check("the peers still agree", sim.agrees);
   },
 );
 
@@ -349,7 +352,7 @@ scenario("most of a cluster crashes and returns", { peers: 12 }, (stage) => {
   stage.untilAgreed(5_000);
   stage.pass(5_000);
   for (const peer of dead) sim.restart(peer);
-  stage.until("all are back", () => sim.agrees && sim.peer(0).listSize === 12, 3_000);
+  stage.until("all members are back", () => sim.agrees && sim.peer(0).listSize === 12, 3_000);
 });
 
 /** The sum of the counters of all running native peers. */

@@ -1,6 +1,7 @@
 // A peer that leaves, has a wrong clock, or was isolated for long.
 
 import type { SimPeer } from "../../src/simulator/sim-peer.js";
+import { hoursOff } from "./support/clocks.js";
 import { Forger, forged, GENERATION, nowhere } from "./support/forger.js";
 import { alone, effectsOf, lists, nth } from "./support/scene.js";
 import { scenario } from "./support/stage.js";
@@ -9,12 +10,6 @@ const HEARD_MS = 20;
 const LINKED_MS = 200;
 const SECOND_MS = 1_000;
 const HOUR_MS = 3_600_000;
-
-/** The hours between a peer's time of day and its system clock. */
-function hoursOff(peer: SimPeer): number {
-  const deadByMs = peer.native?.wallMs(peer.host.monotonicMs()) ?? Number.NaN;
-  return Math.abs(deadByMs - peer.wallMs) / HOUR_MS;
-}
 
 /** The number of links that a peer has opened, most of them to addresses without a peer. */
 function dials({ native }: SimPeer): number {
@@ -33,7 +28,7 @@ alone("a leaving peer tells every member that it has a link to", ({ stage, subje
   stage.pass(HEARD_MS);
   const hears = (link: (typeof links)[0]) =>
     link.heardOf(subject.address).some(({ status }) => status === "left");
-  stage.check("all to whom it has links hear so", links.every(hears));
+  stage.check("every linked member is told of the leave", links.every(hears));
 });
 
 alone(
@@ -45,12 +40,12 @@ alone(
     leaver.answers = false;
     stage.sim.leave(subject);
     stage.pass(HEARD_MS);
-    stage.check("who has not answered is waited for", subject.isRunning);
+    stage.check("the leaver waits for the missing acknowledgement", subject.isRunning);
     leaver.tells([forged(leaver.address, { status: "left" })], { first: true });
-    stage.until("unless it leaves too", () => !subject.isRunning, LINKED_MS);
+    stage.until("the leave ends once that member leaves too", () => !subject.isRunning, LINKED_MS);
     stage.pass(HEARD_MS);
     const said = listener.heardOf(leaver.address).at(-1)?.status;
-    stage.check("who stays hears that both left", said === "left");
+    stage.check("the remaining member is told of both leaves", said === "left");
   },
 );
 
@@ -76,8 +71,14 @@ alone(
     const late = forger.accepted.slice(before);
     const statusesOf = (of: string) =>
       late.flatMap((link) => link.heardOf(of).map(({ status }) => status));
-    stage.check("that one is told", statusesOf(subject.address).includes("left"));
-    stage.check("of the other, too", statusesOf(leaver.address).includes("left"));
+    stage.check(
+      "the last member is told of this leave",
+      statusesOf(subject.address).includes("left"),
+    );
+    stage.check(
+      "the last member is told of the other leave",
+      statusesOf(leaver.address).includes("left"),
+    );
   },
 );
 
@@ -91,7 +92,7 @@ alone(
     sim.crash(subject);
     sim.jumpClock(subject, -20 * HOUR_MS);
     sim.restart(subject);
-    stage.check("it goes by the time that it kept", hoursOff(subject) > 19);
+    stage.check("the peer uses its stored time", hoursOff(subject) > 19);
     const clock = GENERATION + Math.floor(sim.nowMs);
     // Three members on one host, which also use the wrong time, have one vote.
     for (const port of [1, 2, 3]) {
@@ -100,7 +101,7 @@ alone(
     stage.pass(LINKED_MS);
     forger.links(subject, nowhere(1), { clock });
     stage.pass(LINKED_MS);
-    stage.atMost("hours that it is wrong", hoursOff(subject), 1);
+    stage.atMost("clock error in hours", hoursOff(subject), 1);
   },
   {},
   { dataDir: "disk" },
@@ -115,8 +116,11 @@ alone(
     Object.defineProperty(native, "own", { get: () => own });
     stage.sim.crash(subject);
     stage.sim.restart(subject);
-    stage.check("the next one is newer", (subject.native?.own.generation ?? 0) > own.generation);
-    stage.atMost("hours that it takes that for later", hoursOff(subject), 1);
+    stage.check(
+      "the next generation is newer",
+      (subject.native?.own.generation ?? 0) > own.generation,
+    );
+    stage.atMost("clock error in hours", hoursOff(subject), 1);
   },
   {},
   { dataDir: "disk" },
@@ -127,8 +131,12 @@ alone("a seed that echoes frames does not count as answered", ({ stage, subject,
   const answered = effectsOf(subject, "seed-answered");
   const failed = effectsOf(subject, "seed-failed");
   subject.peer.addSeed(forger.peer.address).catch(() => {});
-  stage.until("it is tried", () => answered.length + failed.length > 0, 10 * SECOND_MS);
-  stage.check("it is not said to have answered", answered.length === 0);
+  stage.until(
+    "the dial of the seed ends",
+    () => answered.length + failed.length > 0,
+    10 * SECOND_MS,
+  );
+  stage.check("the seed does not count as answered", answered.length === 0);
 });
 
 alone("dials inbound peers before it adopts their time", ({ stage, subject, forger }) => {
@@ -137,8 +145,8 @@ alone("dials inbound peers before it adopts their time", ({ stage, subject, forg
     forger.links(subject, address, { clock }).tells([forged(address)], { first: true });
   }
   stage.pass(3 * SECOND_MS);
-  stage.check("it is not believed", hoursOff(subject) < 1);
-  stage.check("they are dialled", forger.accepted.length > 0);
+  stage.check("the time of inbound peers is not adopted", hoursOff(subject) < 1);
+  stage.check("the inbound peers are dialled", forger.accepted.length > 0);
 });
 
 alone("catches up with the time after its machine has slept", ({ stage, subject }) => {
@@ -147,7 +155,7 @@ alone("catches up with the time after its machine has slept", ({ stage, subject 
   stage.pass(14 * HOUR_MS);
   sim.wake(subject);
   stage.pass(3 * SECOND_MS);
-  stage.atMost("hours that it is behind", hoursOff(subject), 1);
+  stage.atMost("clock lag in hours", hoursOff(subject), 1);
 });
 
 alone("withholds its list after a sleep that may have outlasted the tombstones", (scene) => {
@@ -159,11 +167,11 @@ alone("withholds its list after a sleep that may have outlasted the tombstones",
     stage.pass(HEARD_MS);
     return asker.got("probe-answer").find((each) => each.seq === seq)?.comparison.type;
   };
-  stage.check("it tells what it knows", answer(1) === "different");
+  stage.check("the peer compares its list", answer(1) === "different");
   stage.sim.jumpClock(subject, 30 * HOUR_MS);
-  stage.check("it tells nothing until that is settled", answer(2) === "busy");
+  stage.check("the peer withholds its list while it may have slept", answer(2) === "busy");
   stage.pass(5 * SECOND_MS);
-  stage.check("and then it does", answer(3) === "different");
+  stage.check("the peer compares its list again", answer(3) === "different");
 });
 
 alone("keeps its time when its clock is set back", ({ stage, subject, forger }) => {
@@ -171,7 +179,7 @@ alone("keeps its time when its clock is set back", ({ stage, subject, forger }) 
   stage.pass(3 * SECOND_MS);
   stage.sim.jumpClock(subject, -20 * HOUR_MS);
   stage.pass(3 * SECOND_MS);
-  stage.check("it goes by the time as it was", hoursOff(subject) > 19);
+  stage.check("the peer keeps its earlier time", hoursOff(subject) > 19);
 });
 
 alone(
@@ -184,7 +192,7 @@ alone(
     forger.links(subject, nowhere(2), { ...hello, clusterIds: [3] });
     stage.pass(HEARD_MS);
     const ids = subject.native?.clusterIds ?? [];
-    stage.check("the smallest is that of both", ids[0] === 3);
+    stage.check("the smallest id of both clusters comes first", ids[0] === 3);
     stage.atMost("ids", ids.length, 256);
   },
 );
@@ -201,7 +209,7 @@ alone(
     stage.pass(11 * SECOND_MS);
     forger.links(subject, nowhere(2), { process: 8 });
     stage.pass(HEARD_MS);
-    stage.check("it is told of once it has not settled", warnings() === 1);
+    stage.check("a warning is raised once the problem persists", warnings() === 1);
   },
 );
 
@@ -214,12 +222,15 @@ alone(
     stage.pass(200 * SECOND_MS);
     const reporter = nth(forger.members(subject, 1, 100), 0);
     stage.pass(HEARD_MS);
-    stage.check("it gave up its list", !lists(subject, nowhere(3)) && subject.listSize === 2);
-    stage.atMost("former members that it looks for", kept(subject) - 1, 5);
-    stage.check("it looks for some", kept(subject) === 6);
+    stage.check(
+      "the peer has dropped its list",
+      !lists(subject, nowhere(3)) && subject.listSize === 2,
+    );
+    stage.atMost("former members kept", kept(subject) - 1, 5);
+    stage.check("the peer keeps some former members", kept(subject) === 6);
     const before = dials(subject);
     stage.pass(4 * SECOND_MS);
-    stage.atMost("dials of them in four seconds", dials(subject) - before, 3);
+    stage.atMost("dials of former members in 4 s", dials(subject) - before, 3);
     const former = links.map(({ address }) => forged(address, { status: "left" }));
     reporter.tells(former);
     stage.pass(HEARD_MS);
@@ -240,7 +251,7 @@ alone(
     stage.pass(60 * SECOND_MS);
     const before = dials(subject);
     stage.pass(30 * SECOND_MS);
-    stage.check("they are dialled", dials(subject) > before);
+    stage.check("the former members are dialled", dials(subject) > before);
     stage.pass(100 * SECOND_MS);
     const after = dials(subject);
     stage.pass(60 * SECOND_MS);
@@ -256,7 +267,7 @@ alone(
     const reporter = nth(forger.members(subject, 1), 0);
     stage.pass(HEARD_MS);
     reporter.tells([forged(forger.peer.address)]);
-    stage.until("it links to it at once", () => forger.accepted.length > 0, 1_200);
+    stage.until("the newcomer opens a link at once", () => forger.accepted.length > 0, 1_200);
   },
   {},
   { pingPeriodMs: 60_000 },
@@ -281,7 +292,7 @@ scenario(
     reporter.tells([forged(forger.peer.address)]);
     stage.pass(800);
     stage.atMost("links that the larger address opens at once", forger.accepted.length, 0);
-    stage.until("it does in the end", () => forger.accepted.length > 0, 1_500);
+    stage.until("the larger address dials eventually", () => forger.accepted.length > 0, 1_500);
   },
 );
 
@@ -297,7 +308,7 @@ alone(
       if (last !== undefined) nth(links, 0).tells([forged(last, { status: "failed" })]);
       stage.pass(40);
     }
-    stage.check("the next ones are tried at once", opened.length > 20);
+    stage.check("the next neighbours are dialled at once", opened.length > 20);
   },
   {},
   { pingPeriodMs: 60_000 },
@@ -313,7 +324,7 @@ alone("bounds the dials after a member fails", ({ stage, subject, forger }) => {
     // A link that stays silent for long would be closed.
     for (const link of links) link.tells([]);
   }
-  stage.atMost("dials of one of the others", dials(subject) - before, 34);
+  stage.atMost("dials after the failure", dials(subject) - before, 34);
 });
 
 scenario(
@@ -330,7 +341,11 @@ scenario(
     sim.crash(peer);
     stage.pass(SECOND_MS);
     sim.restart(peer);
-    stage.until("all list it again", () => sim.agrees && peer.listSize === 3, 5 * SECOND_MS);
+    stage.until(
+      "all peers list the member again",
+      () => sim.agrees && peer.listSize === 3,
+      5 * SECOND_MS,
+    );
   },
 );
 
@@ -343,7 +358,7 @@ scenario("dials a long-dead member at a bounded rate", { peers: 3 }, (stage) => 
   const before = all();
   stage.pass(60 * SECOND_MS);
   stage.atMost("dials in a minute", all() - before, 38);
-  stage.check("it is dialled", all() - before > 10);
+  stage.check("the member is dialled", all() - before > 10);
 });
 
 scenario("drops the metadata of a crashed member", { peers: 3 }, (stage) => {
@@ -356,6 +371,6 @@ scenario("drops the metadata of a crashed member", { peers: 3 }, (stage) => {
   stage.untilAgreed(SECOND_MS);
   for (const { native } of sim.running) {
     const held = native?.records().find(({ address }) => address === dead.address);
-    stage.check("nobody keeps its metadata", held?.metadata.size === 0);
+    stage.check("the metadata is dropped", held?.metadata.size === 0);
   }
 });

@@ -38,16 +38,23 @@ scenario(
     stage.untilAgreed(3_000);
     stage.pass(5_000);
     sim.peer(2).peer.updateInfo({ name: "two" });
-    stage.until("all list the new name", () => isNamed(stage, sim.peer(2), "two"), 5_000);
+    stage.until("all peers list the new name", () => isNamed(stage, sim.peer(2), "two"), 5_000);
     sim.crash(sim.peer(5));
     stage.untilAgreed(12_000);
     stage.pass(5_000);
     sim.restart(sim.peer(5), "back");
-    stage.until("it is back", () => sim.agrees && isNamed(stage, sim.peer(5), "back"), 6_000);
+    stage.until(
+      "the member is back",
+      () => sim.agrees && isNamed(stage, sim.peer(5), "back"),
+      6_000,
+    );
     sim.leave(sim.peer(6));
-    stage.until("it is dead", () => sim.agrees && sim.running.length === 7, 5_000);
+    stage.until("the member is dead", () => sim.agrees && sim.running.length === 7, 5_000);
     for (const { peer } of sim.running) {
-      stage.check("it left", peer.detail(sim.peer(6).address)?.status === "left");
+      stage.check(
+        "the member is recorded as left",
+        peer.detail(sim.peer(6).address)?.status === "left",
+      );
     }
   },
 );
@@ -56,11 +63,15 @@ scenario("a split legacy cluster heals", { peers: 8, options: IMMEDIATE }, (stag
   const { sim } = stage;
   stage.pass(5_000);
   sim.partition(sim.peers.slice(0, 4), sim.peers.slice(4));
-  stage.until("they are two", () => sim.peers.every(({ listSize }) => listSize === 4), 30_000);
+  stage.until(
+    "the cluster is split in two",
+    () => sim.peers.every(({ listSize }) => listSize === 4),
+    30_000,
+  );
   sim.peer(1).peer.updateInfo({ name: "apart" });
   stage.pass(10_000);
   sim.heal();
-  stage.until("they are one", () => sim.agrees && sim.peer(0).listSize === 8, 12_000);
+  stage.until("the split heals", () => sim.agrees && sim.peer(0).listSize === 8, 12_000);
 });
 
 scenario(
@@ -73,9 +84,9 @@ scenario(
     sim.crash(peer);
     sim.jumpClock(peer, -1_000 * 86_400_000);
     sim.restart(peer, "back");
-    stage.until("all list its new name", () => isNamed(stage, peer, "back"), 20_000);
+    stage.until("all peers list the new name", () => isNamed(stage, peer, "back"), 20_000);
     peer.peer.updateInfo({ name: "again" });
-    stage.until("and the next one", () => isNamed(stage, peer, "again"), 20_000);
+    stage.until("all peers list the next name", () => isNamed(stage, peer, "again"), 20_000);
   },
 );
 
@@ -102,18 +113,14 @@ scenario(
     stage.atMost("calls under way", mostCalls, 4 + 2);
     stage.atMost("dials in 5 s", told.host.counters.dials - before, 5 * 8 + 8 + 4);
     stage.check(
-      "nobody is listed who does not answer",
+      "no silent address is listed",
       sim.peers.every(({ listSize }) => listSize === 4),
     );
     sim.crash(sim.peer(3));
     stage.pass(10_000);
     sim.restart(sim.peer(3), { seeds: [] });
     tell(told, ...invented(9), { address: sim.peer(3).address, version: 2 ** 28 });
-    stage.until(
-      "one that is there is found all the same",
-      () => sim.agrees && told.listSize === 4,
-      60_000,
-    );
+    stage.until("a live peer is still found", () => sim.agrees && told.listSize === 4, 60_000);
   },
 );
 
@@ -128,21 +135,28 @@ scenario(
     for (const version of [2 ** 30 + 1, versionOf(subject) + 2 ** 20 + 1, 2 ** 31 - 1]) {
       tell(told, { address, version, name: "forged" });
       const listed = told.peer.members().get(address)?.info.name;
-      stage.check("it is not believed", listed === subject.name);
+      stage.check("the forged record is rejected", listed === subject.name);
     }
     tell(told, { address, version: versionOf(subject) + 3, name: "forged" });
     stage.check(
-      "it is believed at first",
+      "a plausible forged record is accepted at first",
       told.peer.members().get(address)?.info.name === "forged",
     );
-    stage.until("until it says otherwise", () => isNamed(stage, subject, subject.name), 15_000);
+    stage.until(
+      "the member's own name is restored",
+      () => isNamed(stage, subject, subject.name),
+      15_000,
+    );
     tell(told, { address, version: versionOf(subject) + 3, deleted: true });
-    stage.check("it is listed all the same", told.peer.members().has(address));
+    stage.check("a forged deletion does not remove the member", told.peer.members().has(address));
     stage.pass(5_000);
-    stage.check("it stays so", told.listSize === 4);
+    stage.check("the member stays listed", told.listSize === 4);
     sim.crash(subject);
-    stage.until("it failed", () => told.listSize === 3, 10_000);
-    stage.check("and did not leave", told.peer.detail(address)?.status === "failed");
+    stage.until("the crashed member is removed", () => told.listSize === 3, 10_000);
+    stage.check(
+      "the member is recorded as failed, not as left",
+      told.peer.detail(address)?.status === "failed",
+    );
   },
 );
 
@@ -156,13 +170,16 @@ scenario(
     const { address } = told;
     const said = versionOf(told) + 50;
     tell(told, { address, version: said, name: "forged" });
-    stage.check("it rises above that", versionOf(told) === said + 1);
+    stage.check("the version rises above the forged one", versionOf(told) === said + 1);
     tell(told, { address, version: 2 ** 30 + 1, name: "forged" });
-    stage.check("but not above any", versionOf(told) === said + 1);
+    stage.check(
+      "the version ignores a forged one that is out of range",
+      versionOf(told) === said + 1,
+    );
     tell(told, { address, version: 5, name: "forged" });
-    stage.check("nor above what is old", versionOf(told) === said + 1);
+    stage.check("the version ignores an older forged one", versionOf(told) === said + 1);
     told.peer.updateInfo({ name: "own" });
-    stage.until("all list its own words", () => isNamed(stage, told, "own"), 15_000);
+    stage.until("all peers list the member's own name", () => isNamed(stage, told, "own"), 15_000);
   },
 );
 
@@ -208,10 +225,10 @@ scenario(
     stage.pass(5_000);
     sim.crash(sim.peer(2));
     stage.pass(30_000);
-    stage.check("it is remembered", sim.peer(0).remembers(sim.peer(2).address));
+    stage.check("the member is remembered", sim.peer(0).remembers(sim.peer(2).address));
     stage.pass(50_000);
     stage.check(
-      "it is forgotten",
+      "the member is forgotten",
       !sim.running.some((peer) => peer.remembers(sim.peer(2).address)),
     );
   },
@@ -227,7 +244,7 @@ scenario("a slow legacy peer stays listed", { peers: 5, options: IMMEDIATE }, (s
     sim.resume(sim.peer(3));
     stage.pass(3_000);
   }
-  stage.atMost("times that it is taken for dead", removals.count, 0);
+  stage.atMost("removals of the slow peer", removals.count, 0);
 });
 
 scenario(
@@ -241,17 +258,17 @@ scenario(
     sim.leave(leaver);
     let most = 0;
     stage.until(
-      "it has left",
+      "the member has left",
       () => {
         most = Math.max(most, leaver.isRunning ? leaver.peer.stats().callsUnderWay : 0);
         return !leaver.isRunning;
       },
       5_000,
     );
-    stage.atMost("calls of who leaves", most, 17);
-    stage.atMost("bytes that it sends", leaver.host.counters.bytesSent - before, 90_000);
+    stage.atMost("concurrent calls by the leaver", most, 17);
+    stage.atMost("bytes sent by the leaver", leaver.host.counters.bytesSent - before, 90_000);
     stage.until(
-      "all hold it as left",
+      "all peers record the member as left",
       () => sim.running.every(({ peer }) => peer.detail(leaver.address)?.status === "left"),
       10_000,
     );
@@ -263,33 +280,33 @@ scenario(
   { peers: 5, originals: 2, start: "seeded" },
   (stage) => {
     const { sim } = stage;
-    stage.until("all agree", () => sim.agrees, 10_000);
+    stage.until("all peers agree", () => sim.agrees, 10_000);
     const lists = (): boolean => sim.originals.every(({ members }) => members.size === 7);
-    stage.until("originals list all", lists, 20_000);
+    stage.until("original peers list all members", lists, 20_000);
     sim.peer(2).peer.updateInfo({ name: "two" });
     const isTold = (): boolean =>
       sim.originals.every(({ members }) => members.get(sim.peer(2).address) === "two");
-    stage.until("originals hear of an update", isTold, 10_000);
+    stage.until("original peers receive an update", isTold, 10_000);
     sim.originals[0]?.updateInfo("renamed");
     const hears = (): boolean =>
       sim.peers.every(({ peer }) =>
         [...peer.members().values()].some(({ info }) => info.name === "renamed"),
       );
-    stage.until("we hear of theirs", hears, 15_000);
+    stage.until("our peers receive an original peer's update", hears, 15_000);
     sim.restart(sim.peer(3), "back");
     stage.until(
-      "originals list who starts anew",
+      "original peers list a restarted member",
       () => sim.originals.every(({ members }) => members.get(sim.peer(3).address) === "back"),
       20_000,
     );
     const [original] = sim.originals;
     if (original !== undefined) sim.restart(original);
-    stage.until("an original that starts anew is back", () => sim.agrees && lists(), 30_000);
+    stage.until("a restarted original peer is back", () => sim.agrees && lists(), 30_000);
     stage.pass(10_000);
     sim.leave(sim.peer(4));
     stage.pass(10_000);
     stage.check(
-      "originals do not list who left",
+      "original peers remove a member that left",
       sim.originals.every(({ members }) => !members.has(sim.peer(4).address)),
     );
   },

@@ -45,7 +45,7 @@ function between(
     const members = all.slice(0, known);
     call(subject, ...members.map(({ address }) => said(address, OUR_VERSION)));
     stage.pass(SOON_MS);
-    stage.check("it lists those that answer", subject.listSize === 1 + known);
+    stage.check("the peer lists the members that answer", subject.listSize === 1 + known);
     play({ stage, subject, members, others: all.slice(known) });
   });
 }
@@ -58,14 +58,18 @@ function nameOf({ peer }: SimPeer, { address }: StandIn): string | undefined {
 function asked(stage: Stage, member: StandIn): void {
   member.answer = undefined;
   const before = member.received.length;
-  stage.until("it is asked", () => member.received.length > before, 10 * SECOND_MS);
+  stage.until(
+    "the member receives an exchange",
+    () => member.received.length > before,
+    10 * SECOND_MS,
+  );
 }
 
 between("exchanges with every member in turn", [4, 0], ({ stage, members }) => {
   const before = members.map(({ received }) => received.length);
   stage.pass(12 * SECOND_MS);
   const turns = members.map(({ received }, index) => received.length - nth(before, index));
-  stage.check("each had two at least", Math.min(...turns) >= 2);
+  stage.check("each member had at least two exchanges", Math.min(...turns) >= 2);
 });
 
 between("prefers a member's own record to a relayed one", [2, 0], (scene) => {
@@ -74,19 +78,28 @@ between("prefers a member's own record to a relayed one", [2, 0], (scene) => {
   const { address } = member;
   const tell = (version: number, name: string) => call(subject, said(address, version, { name }));
   tell(OUR_VERSION, "zzz");
-  stage.check("its own word is worth more", nameOf(subject, member) === "said");
+  stage.check(
+    "the member's own record wins at an equal version",
+    nameOf(subject, member) === "said",
+  );
   tell(OUR_VERSION + 1, "bbb");
   tell(OUR_VERSION + 1, "aaa");
-  stage.check("of two names the last in order stays", nameOf(subject, member) === "bbb");
+  stage.check(
+    "of two relayed names, the one that sorts last wins",
+    nameOf(subject, member) === "bbb",
+  );
   tell(OUR_VERSION + 100, "forged");
-  stage.check("what is newer is believed", nameOf(subject, member) === "forged");
+  stage.check("a newer relayed record is accepted", nameOf(subject, member) === "forged");
   stage.until(
-    "its own word is true, whatever was held",
+    "the member's own record replaces a newer relayed one",
     () => nameOf(subject, member) === "said",
     5 * SECOND_MS,
   );
   tell(OUR_VERSION + 50, "forged");
-  stage.check("what was outdone is not believed again", nameOf(subject, member) === "said");
+  stage.check(
+    "a superseded relayed record is not accepted again",
+    nameOf(subject, member) === "said",
+  );
 });
 
 between("a late answer does not undo a newer update", [1, 0], ({ stage, subject, members }) => {
@@ -105,8 +118,11 @@ between("a late answer does not revive a member that left", [1, 0], (scene) => {
   call(subject, said(member.address, OUR_VERSION + 1, { deleted: true }));
   member.release(said(member.address, OUR_VERSION));
   member.fallSilent();
-  stage.until("it is dead", () => !lists(subject, member.address), 10 * SECOND_MS);
-  stage.check("it left", subject.peer.detail(member.address)?.status === "left");
+  stage.until("the member is dead", () => !lists(subject, member.address), 10 * SECOND_MS);
+  stage.check(
+    "the member is recorded as left",
+    subject.peer.detail(member.address)?.status === "left",
+  );
 });
 
 between("a failed ping does not remove a member that has answered since", [1, 0], (scene) => {
@@ -114,13 +130,13 @@ between("a failed ping does not remove a member that has answered since", [1, 0]
   const member = nth(members, 0);
   member.pongs = false;
   asked(stage, member);
-  stage.until("it is pinged", () => member.pings > 0, 5 * SECOND_MS);
+  stage.until("the member is pinged", () => member.pings > 0, 5 * SECOND_MS);
   member.answer = () => [said(member.address, OUR_VERSION)];
   stage.pass(SOON_MS);
   call(subject, said(member.address, OUR_VERSION + 2 ** 20 + 5));
   for (let step = 0; step < 20; step += 1) {
     stage.pass(100);
-    stage.check("it stays on the list", lists(subject, member.address));
+    stage.check("the member stays listed", lists(subject, member.address));
   }
 });
 
@@ -130,11 +146,11 @@ between(
   ({ stage, subject, members }) => {
     const member = nth(members, 0);
     member.fallSilent();
-    stage.until("it is dead", () => !lists(subject, member.address), 10 * SECOND_MS);
+    stage.until("the member is dead", () => !lists(subject, member.address), 10 * SECOND_MS);
     member.answer = () => [said(member.address, OUR_VERSION)];
     call(subject, said(member.address, OUR_VERSION));
     stage.pass(SOON_MS);
-    stage.check("it is dialled at once", lists(subject, member.address));
+    stage.check("the member is dialled at once", lists(subject, member.address));
   },
 );
 
@@ -146,9 +162,12 @@ between(
     alias.answer = () => [said(nowhere(1), OUR_VERSION)];
     call(subject, said(alias.address, OUR_VERSION));
     stage.pass(SOON_MS);
-    stage.check("it is dialled", alias.received.length === 1);
-    stage.check("it is not listed", !lists(subject, alias.address));
-    stage.check("it hears of nobody", alias.heardOf(member.address).length === 0);
+    stage.check("the alias is dialled", alias.received.length === 1);
+    stage.check("the alias is not listed", !lists(subject, alias.address));
+    stage.check(
+      "the alias receives no other member's record",
+      alias.heardOf(member.address).length === 0,
+    );
   },
 );
 
@@ -159,7 +178,7 @@ between("asks the seeds after it loses a member", [1, 1], (scene) => {
   subject.peer.addSeed(seed.address).catch(() => {});
   stage.pass(4 * SECOND_MS);
   member.fallSilent();
-  stage.until("it is lost", () => !lists(subject, member.address), 10 * SECOND_MS);
+  stage.until("the member is removed", () => !lists(subject, member.address), 10 * SECOND_MS);
   const before = seed.received.length;
   stage.until("the seed is asked", () => seed.received.length > before, 5_100);
 });
@@ -175,10 +194,13 @@ between(
     stage.pass(SOON_MS);
     const versions = original.heardOf(subject.address).map((record) => record.version - version);
     stage.check(
-      "we rise by two, and by twice as much each time, at once",
+      "the version rises at once by two, and each further rise doubles",
       versions.slice(0, 4).join() === "0,2,6,14",
     );
-    stage.check("it is never sent its own record", original.heardOf(original.address).length === 0);
+    stage.check(
+      "the original peer never receives its own record",
+      original.heardOf(original.address).length === 0,
+    );
   },
 );
 
@@ -191,7 +213,7 @@ between(
     original.answer = () => [said(original.address, 3)];
     call(subject, said(original.address, 3));
     stage.pass(10 * SECOND_MS);
-    stage.atMost("how far we rise", (subject.core?.own.version ?? 0) - version, 1_011);
+    stage.atMost("rise of the version", (subject.core?.own.version ?? 0) - version, 1_011);
   },
   { maxVersionLead: 1_000 },
 );
@@ -204,14 +226,17 @@ between(
     original.answer = () => [said(original.address, 9), said(subject.address, 63_158_400)];
     call(subject, said(original.address, 9));
     stage.pass(SOON_MS);
-    stage.check("it is listed", lists(subject, original.address));
+    stage.check("the member is listed", lists(subject, original.address));
     const anew = call(subject, said(original.address, 1));
     stage.check(
       "its former record is withheld",
       !anew.some(({ address }) => address === original.address) && anew.length === 3,
     );
     const replaced = call(subject, said(nth(members, 0).address, 1));
-    stage.check("where one of ours was it hears of us alone", replaced.length === 1);
+    stage.check(
+      "an original peer at a former member's address receives only our record",
+      replaced.length === 1,
+    );
   },
 );
 
@@ -229,19 +254,23 @@ between(
     ];
     call(subject, said(leaver.address, OUR_VERSION + 1, { deleted: true }));
     leaver.fallSilent();
-    stage.until("it is dead", () => !lists(subject, leaver.address), 10 * SECOND_MS);
+    stage.until("the member is dead", () => !lists(subject, leaver.address), 10 * SECOND_MS);
     call(subject, said(original.address, 9));
     const isDeleted = ({ address }: StandIn) => {
       return original.heardOf(address).some(({ deleted }) => deleted);
     };
-    stage.until("it is told so", () => isDeleted(leaver), 200);
+    stage.until("the original peer is told of the leave", () => isDeleted(leaver), 200);
     failed.fallSilent();
-    stage.until("the other fails", () => !lists(subject, failed.address), 10 * SECOND_MS);
+    stage.until("the second member fails", () => !lists(subject, failed.address), 10 * SECOND_MS);
     const before = original.received.length;
-    stage.until("it is asked again", () => original.received.length > before, 2 * SECOND_MS);
+    stage.until(
+      "the original peer receives another exchange",
+      () => original.received.length > before,
+      2 * SECOND_MS,
+    );
     stage.pass(SOON_MS);
-    stage.check("one failure is not told yet", !isDeleted(failed));
-    stage.until("a second one is", () => isDeleted(failed), 30 * SECOND_MS);
+    stage.check("the first failure is not reported", !isDeleted(failed));
+    stage.until("the second failure is reported", () => isDeleted(failed), 30 * SECOND_MS);
   },
 );
 
@@ -258,7 +287,7 @@ between(
     call(subject, said(original.address, 9));
     stage.pass(3 * SECOND_MS);
     const isDeleted = original.heardOf(replaced.address).some(({ deleted }) => deleted);
-    stage.check("no other is told that it is dead", !isDeleted);
+    stage.check("no peer is told that the original peer is dead", !isDeleted);
   },
 );
 
@@ -267,7 +296,7 @@ between("rejects a version beyond the end of the range", [1, 0], ({ stage, subje
   member.answer = () => [said(member.address, 2 ** 30 - 10)];
   stage.pass(3 * SECOND_MS);
   call(subject, said(member.address, 2 ** 30 + 5, { name: "beyond" }));
-  stage.check("what is beyond is not believed", nameOf(subject, member) === "said");
+  stage.check("the out-of-range version is rejected", nameOf(subject, member) === "said");
 });
 
 between("passes on the fields of a later version", [1, 0], ({ subject, members, stage }) => {
@@ -276,7 +305,7 @@ between("passes on the fields of a later version", [1, 0], ({ subject, members, 
   const unknownFields = new Uint8Array([0x48, 7]);
   call(subject, said(address, OUR_VERSION + 1, { unknownFields }));
   const record = call(subject).find((each) => each.address === address);
-  stage.check("they are passed on", record?.unknownFields?.length === 2);
+  stage.check("the unknown fields are passed on", record?.unknownFields?.length === 2);
 });
 
 between(
@@ -318,9 +347,9 @@ between(
       while (startedAtMs.length < dials) startedAtMs.push(stage.sim.nowMs);
     }
     const second = startedAtMs.slice(30, 60);
-    stage.check("all are dialled again", second.length === 30);
+    stage.check("all addresses are dialled again", second.length === 30);
     const spreadMs = nth(second, 29) - nth(second, 0);
-    stage.check("and not at once", spreadMs > 250);
+    stage.check("the dials are spread out", spreadMs > 250);
   },
   { maxConnections: 300, maxDials: 100, maxDialsPerSecond: 1_000 },
 );
@@ -342,7 +371,7 @@ between(
     const before = dials();
     call(subject, lone);
     stage.pass(SOON_MS);
-    stage.check("it is dialled at once", dials() === before + 1);
+    stage.check("the member is dialled at once", dials() === before + 1);
   },
   { maxCandidates: 10, maxConnections: 300, maxDials: 100 },
 );
@@ -354,7 +383,7 @@ between(
     call(subject, ...Array.from({ length: 15 }, (_, index) => said(nowhere(index), 5)));
     for (const { address } of others) call(subject, said(address, OUR_VERSION));
     stage.pass(30 * SECOND_MS);
-    stage.check("some of them are found", subject.listSize >= 3);
+    stage.check("some live candidates are found", subject.listSize >= 3);
   },
   { maxCandidates: 10, maxDials: 8, maxDialsPerSecond: 1 },
 );
@@ -366,7 +395,10 @@ scenario(
     const peer = stage.sim.peer(0);
     stage.sim.jumpClock(peer, -3 * 365 * 86_400_000);
     stage.sim.restart(peer);
-    stage.check("its version is no original's", (peer.native?.own.version ?? 0) >= 2 ** 24);
+    stage.check(
+      "the version is above the original's range",
+      (peer.native?.own.version ?? 0) >= 2 ** 24,
+    );
   },
 );
 
@@ -398,14 +430,14 @@ scenario(
     const told = originals.map(({ address }) => said(address, 9));
     for (const native of natives) call(native, ...told);
     const isKnown = () => natives.every(({ listSize }) => listSize === 12);
-    stage.until("all are known to all", isKnown, 30 * SECOND_MS);
+    stage.until("all lists are complete", isKnown, 30 * SECOND_MS);
     stage.pass(3 * SECOND_MS);
     const dead = sim.peer(4);
     sim.crash(dead);
-    stage.until("it is dead", () => !lists(sim.peer(0), dead.address), SECOND_MS);
+    stage.until("the member is dead", () => !lists(sim.peer(0), dead.address), SECOND_MS);
     const isTold = (original: StandIn) =>
       original.heardOf(dead.address).some(({ deleted }) => deleted);
-    stage.until("all originals are told soon", () => originals.every(isTold), 300);
+    stage.until("all original peers are told", () => originals.every(isTold), 300);
   },
 );
 
@@ -421,8 +453,12 @@ scenario(
     const answered = effectsOf(subject, "seed-answered");
     const failed = effectsOf(subject, "seed-failed");
     subject.peer.addSeed(server.address).catch(() => {});
-    stage.until("it is tried", () => answered.length + failed.length > 0, 10 * SECOND_MS);
-    stage.check("it is not said to have answered", answered.length === 0);
+    stage.until(
+      "the dial of the seed ends",
+      () => answered.length + failed.length > 0,
+      10 * SECOND_MS,
+    );
+    stage.check("the seed does not count as answered", answered.length === 0);
   },
 );
 
@@ -431,12 +467,12 @@ scenario(
   { peers: 6, originals: 6, start: "seeded", isChecked: false },
   (stage) => {
     const { sim } = stage;
-    stage.until("all agree", () => sim.agrees, 30 * SECOND_MS);
+    stage.until("all peers agree", () => sim.agrees, 30 * SECOND_MS);
     stage.pass(5 * SECOND_MS);
     const original = nth(sim.originals, 2);
     const holders = () => sim.peers.filter((peer) => lists(peer, original.address)).length;
     sim.crash(original);
-    stage.until("somebody notices", () => holders() < 6, 20 * SECOND_MS);
-    stage.until("and soon all", () => holders() === 0, 500);
+    stage.until("one peer removes the original peer", () => holders() < 6, 20 * SECOND_MS);
+    stage.until("all peers remove the original peer", () => holders() === 0, 500);
   },
 );

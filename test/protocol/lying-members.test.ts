@@ -54,14 +54,18 @@ function lying(status: RecordStatus, more = {}): void {
       );
       reportFailure(stage, liar, victim, status, more);
       stage.atMost(
-        "share of time that its neighbours miss it at first",
+        "share of time that neighbours do not list the victim at first",
         absence(stage, victim, neighbours, 1_000),
         0,
       );
       liar.every(200, () => reportFailure(stage, liar, victim, status, more));
-      stage.atMost("share of time that it is missed", absence(stage, victim, honest, 6_000), 0.02);
       stage.atMost(
-        "share of time that it is missed later",
+        "share of time that the victim is unlisted",
+        absence(stage, victim, honest, 6_000),
+        0.02,
+      );
+      stage.atMost(
+        "share of time that the victim is unlisted later",
         absence(stage, victim, honest, 6_000),
         0.002,
       );
@@ -124,7 +128,7 @@ scenario(
       if (own !== undefined) liar.tells({ ...own, version: own.version + 1, name: "forged" });
     });
     stage.pass(5_000);
-    stage.atMost("times that it contradicts in 5 s", (version() - before) / 2, 12);
+    stage.atMost("refutations in 5 s", (version() - before) / 2, 12);
   },
 );
 
@@ -145,7 +149,7 @@ scenario(
       liar.tells({ ...forged, name: "forged" });
       stage.pass(300);
       stage.check(
-        "nobody believes it",
+        "no peer accepts the record",
         sim.peers.every(
           (peer) =>
             peer === liar.peer ||
@@ -164,7 +168,7 @@ scenario(
     }
     const hears = ({ peer }: SimPeer) => peer.members().get(subject.address)?.info.name === "own";
     stage.check(
-      "all list its own words",
+      "all peers list the member's own name",
       sim.peers.filter((peer) => peer !== liar.peer).every(hears),
     );
   },

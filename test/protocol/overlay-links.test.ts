@@ -48,22 +48,22 @@ scenario(
     const { sim } = stage;
     stage.pass(15_000);
     stage.atMost("share of a period's probes in its busiest twentieth", busiest(stage), 0.4);
-    stage.atMost("links of a peer", mean(sim.peers, links), 8);
-    stage.check("a peer has its links", mean(sim.peers, links) > 7);
+    stage.atMost("links per peer", mean(sim.peers, links), 8);
+    stage.check("each peer has nearly all its links", mean(sim.peers, links) > 7);
     const [first, ...others] = sim.peers;
     for (const { address } of sim.peers.slice(0, 8)) {
       const watchers = first?.peer.watchersOf(address).toSorted().join();
       const isOne = others.every(
         ({ peer }) => peer.watchersOf(address).toSorted().join() === watchers,
       );
-      stage.check("all agree on who watches whom", isOne);
+      stage.check("all peers agree on the watchers", isOne);
     }
     const probes = growth(stage, 2 * MINUTE_MS, ({ native }) => native?.counters.probesSent ?? 0);
-    stage.atMost("probes of a peer in a period", probes / 120, 0.75);
+    stage.atMost("probes per peer and period", probes / 120, 0.75);
     stage.check("a peer probes its neighbours", probes > 60);
     const far = growth(stage, 8 * MINUTE_MS, dials);
-    stage.atMost("dials of a peer in eight minutes", far, 3);
-    stage.check("each meets others than its neighbours", far > 1);
+    stage.atMost("dials per peer in eight minutes", far, 3);
+    stage.check("peers also dial members that are not neighbours", far > 1);
   },
 );
 
@@ -78,8 +78,8 @@ scenario(
     stage.untilAgreed(1_000);
     stage.pass(15_000);
     const { peers } = stage.sim;
-    stage.atMost("links of a peer", Math.max(...peers.map(links)), 5);
-    stage.atMost("dials of a peer in half a minute", growth(stage, 30_000, dials), 2);
+    stage.atMost("links per peer", Math.max(...peers.map(links)), 5);
+    stage.atMost("dials per peer in 30 s", growth(stage, 30_000, dials), 2);
   },
 );
 
@@ -87,7 +87,7 @@ scenario(
   "50 peers that start together list each other",
   { peers: 50, start: "seeded" },
   (stage) => {
-    stage.until("all list all", () => stage.sim.agrees, 400);
+    stage.until("all lists are complete", () => stage.sim.agrees, 400);
   },
 );
 
@@ -101,12 +101,12 @@ scenario(
     for (const peer of sim.peers.slice(12)) sim.restart(peer);
     stage.untilAgreed(2_000);
     stage.pass(3_000);
-    stage.atMost("links that a newcomer lacks", Math.max(...sim.peers.slice(12).map(lacking)), 3);
+    stage.atMost("missing links per newcomer", Math.max(...sim.peers.slice(12).map(lacking)), 3);
     stage.pass(2_000);
-    stage.atMost("dials of a peer", mean(sim.peers, dials), 10);
+    stage.atMost("dials per peer", mean(sim.peers, dials), 10);
     stage.pass(17_000);
-    stage.atMost("links of a peer", mean(sim.peers, links), 8.5);
-    stage.atMost("links that a peer lacks", Math.max(...sim.peers.map(lacking)), 0);
+    stage.atMost("links per peer", mean(sim.peers, links), 8.5);
+    stage.atMost("missing links per peer", Math.max(...sim.peers.map(lacking)), 0);
   },
 );
 
@@ -120,9 +120,9 @@ scenario(
     const newcomer = sim.peer(12);
     sim.restart(newcomer);
     stage.pass(300);
-    stage.check("it lists all", newcomer.listSize === 13);
+    stage.check("the newcomer lists all members", newcomer.listSize === 13);
     stage.pass(1_500);
-    stage.atMost("links that it lacks", lacking(newcomer), 0);
+    stage.atMost("missing links of the newcomer", lacking(newcomer), 0);
   },
 );
 
@@ -134,7 +134,7 @@ scenario(
     for (const [index, peer] of sim.peers.entries()) sim.refuse([peer], sim.peers.slice(index + 1));
     for (const peer of sim.peers) sim.restart(peer);
     stage.pass(12_000);
-    stage.atMost("links that a peer lacks", Math.max(...sim.peers.map(lacking)), 0);
+    stage.atMost("missing links per peer", Math.max(...sim.peers.map(lacking)), 0);
   },
 );
 
@@ -142,9 +142,9 @@ scenario("replaces its links after half of the cluster vanishes", { peers: 24 },
   const { sim } = stage;
   stage.pass(CALM_MS);
   for (const peer of sim.peers.slice(12)) sim.killHost(peer);
-  stage.until("the others agree", () => sim.agrees, 20_000);
+  stage.until("the survivors agree", () => sim.agrees, 20_000);
   stage.pass(5_000);
-  stage.atMost("links that one of them lacks", Math.max(...sim.running.map(lacking)), 0);
+  stage.atMost("missing links per survivor", Math.max(...sim.running.map(lacking)), 0);
 });
 
 scenario("detects a host that was replaced before anyone noticed", { peers: 3 }, (stage) => {
@@ -154,9 +154,9 @@ scenario("detects a host that was replaced before anyone noticed", { peers: 3 },
   stage.pass(200);
   sim.restart(sim.peer(1));
   stage.pass(20_000);
-  stage.atMost("links of a peer", links(sim.peer(0)), 2);
+  stage.atMost("links per peer", links(sim.peer(0)), 2);
   sim.crash(sim.peer(1));
-  stage.until("it is dead", () => sim.peer(0).listSize === 2, 500);
+  stage.until("the member is dead", () => sim.peer(0).listSize === 2, 500);
 });
 
 scenario(
@@ -184,7 +184,7 @@ scenario("an update reaches each peer in a bounded number of copies", { peers: 4
   stage.pass(CALM_MS);
   sim.peer(7).peer.updateInfo({ name: "changed" });
   const copies = growth(stage, 500, ({ native }) => native?.counters.rumorsReceived ?? 0);
-  stage.atMost("copies that a peer gets", copies, 7.2);
+  stage.atMost("copies received per peer", copies, 7.2);
 });
 
 scenario("agrees after repeated updates by all members at once", { peers: 12 }, (stage) => {
@@ -216,7 +216,7 @@ scenario("repairs a missed metadata update when the next one arrives", { peers: 
     stage.pass(30 + 20 * round);
     writer.peer.updateInfo({ name: "writer", metadata: { [`a${round}`]: "1", y: `${round}` } });
     stage.pass(150);
-    stage.check("all agree soon", sim.agrees);
+    stage.check("all peers agree soon", sim.agrees);
     stage.pass(4_000);
   }
   stage.checkers.checkAtRest();
@@ -226,13 +226,13 @@ scenario("records all as left when half of a cluster leaves together", { peers: 
   const { sim } = stage;
   stage.pass(CALM_MS);
   for (const peer of sim.peers.slice(6)) sim.leave(peer);
-  stage.until("they have left", () => sim.running.length === 6, 1_000);
+  stage.until("half of the members have left", () => sim.running.length === 6, 1_000);
   stage.pass(200);
-  stage.check("all that stay agree", sim.agrees);
+  stage.check("the remaining peers agree", sim.agrees);
   for (const { peer } of sim.running) {
     const statuses = peer.details().map(({ status }) => status);
     stage.check(
-      "all are held as left",
+      "all leavers are recorded as left",
       statuses.filter((status) => status === "left").length === 6,
     );
   }
@@ -249,5 +249,5 @@ scenario("reconciles lists that diverged", { peers: 16, start: "seeded" }, (stag
   stage.pass(1_000);
   for (const peer of sim.peers) sim.resetConnections(peer);
   sim.heal();
-  stage.until("all agree", () => sim.agrees, 8_000);
+  stage.until("all peers agree", () => sim.agrees, 8_000);
 });

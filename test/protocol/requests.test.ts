@@ -87,7 +87,7 @@ function relaying(limits: Partial<Limits>): void {
     for (let ms = 0; ms < 8; ms += 1) {
       await sim.runForAsync(1);
       const held = sim.peers.map(({ peer }) => peer.stats().queues.relayedRequests.length);
-      stage.atMost("questions that one peer hands on", Math.max(...held), 2);
+      stage.atMost("questions relayed by one peer", Math.max(...held), 2);
     }
   });
 }
@@ -100,7 +100,7 @@ trio(
     await stage.sim.runForAsync(100);
     stage.sim.resetConnections(asker);
     await stage.sim.runForAsync(2_500);
-    stage.equal("replies, and runs", [replies, ran.length], [{ answered: 1 }, 1]);
+    stage.equal("replies and handler runs", [replies, ran.length], [{ answered: 1 }, 1]);
   },
 );
 
@@ -116,7 +116,7 @@ trio(
     sim.resetConnections(asker);
     sim.heal();
     await sim.runForAsync(2_000);
-    stage.equal("replies, and runs", [replies, ran.length], [{ answered: 1 }, 1]);
+    stage.equal("replies and handler runs", [replies, ran.length], [{ answered: 1 }, 1]);
   },
 );
 
@@ -127,7 +127,7 @@ trio("a request fails as member-failed when its member restarts", async (stage, 
   stage.sim.restart(server);
   const ranAgain = serve(stage, server, 1);
   await stage.sim.runForAsync(2_000);
-  stage.equal("replies, and runs", [replies, ranAgain.length], [{ "member-failed": 1 }, 0]);
+  stage.equal("replies and handler runs", [replies, ranAgain.length], [{ "member-failed": 1 }, 0]);
 });
 
 trio(
@@ -142,12 +142,16 @@ trio(
     await stage.sim.runForAsync(50);
     giving.abort();
     await stage.sim.runForAsync(50);
-    stage.equal("aborted once it gave up", aborted(), [true, false, false]);
+    stage.equal("handlers aborted after the cancellation", aborted(), [true, false, false]);
     await stage.sim.runForAsync(250);
-    stage.equal("after its time", [late, aborted()], [{ "timed-out": 1 }, [true, true, false]]);
+    stage.equal(
+      "replies and aborted handlers after the timeout",
+      [late, aborted()],
+      [{ "timed-out": 1 }, [true, true, false]],
+    );
     stage.sim.crash(asker);
     await stage.sim.runForAsync(1_000);
-    stage.equal("aborted after its crash", aborted(), [true, true, true]);
+    stage.equal("handlers aborted after the caller's crash", aborted(), [true, true, true]);
   },
 );
 
@@ -178,12 +182,12 @@ trio(
     };
     peer.report(address, "ok");
     stage.pass(500);
-    stage.equal("reports while all is well", peer.detail(peer.address)?.reports, undefined);
+    stage.equal("reports before any failure", peer.detail(peer.address)?.reports, undefined);
     for (let call = 0; call < 2; call += 1) peer.report(address, "failed");
-    stage.equal("health by one caller", healthAfter(500), "serving");
+    stage.equal("health after one caller's reports", healthAfter(500), "serving");
     stage.sim.peer(2).peer.report(address, "failed");
     stage.equal(
-      "health by two, and later",
+      "health after two callers' reports, and after they stop",
       [healthAfter(50), healthAfter(10_000)],
       ["degraded", "serving"],
     );
@@ -212,7 +216,7 @@ crowd("a question reaches 30 members with about two frames each", {}, async (sta
   const replies = ask(sim.peer(0), {});
   await sim.runForAsync(50);
   stage.equal("replies", replies, { answered: 30 });
-  stage.atMost("frames a peer", (frames() - before) / 30, 2.2);
+  stage.atMost("frames per peer", (frames() - before) / 30, 2.2);
 });
 
 crowd("a question runs once at each of 30 members although links break", {}, async (stage, ran) => {
@@ -223,5 +227,5 @@ crowd("a question runs once at each of 30 members although links break", {}, asy
   await sim.runForAsync(1);
   const replies = ask(sim.peer(0), {});
   await sim.runForAsync(700);
-  stage.equal("replies, and runs", [replies, ran.flat().length], [{ answered: 30 }, 30]);
+  stage.equal("replies and handler runs", [replies, ran.flat().length], [{ answered: 30 }, 30]);
 });

@@ -47,7 +47,7 @@ alone(
     stage.pass(LINKED_MS);
     const answers = new Set(link.got("records").map(({ seq }) => seq));
     stage.atMost("whole lists", answers.size, 7);
-    stage.check("it is given some", answers.size > 2);
+    stage.check("some whole lists are sent", answers.size > 2);
   },
   { maxRequestsPerSecond: 20 },
 );
@@ -61,7 +61,10 @@ alone("splits a list with much metadata into bounded frames", ({ stage, subject,
   stage.pass(LINKED_MS);
   link.sends({ type: "records-request", seq: 1, hashes: [], all: true });
   stage.pass(LINKED_MS);
-  stage.check("all is given", bytesOf(link).reduce((sum, bytes) => sum + bytes, 0) > 140_000);
+  stage.check(
+    "all metadata is sent",
+    bytesOf(link).reduce((sum, bytes) => sum + bytes, 0) > 140_000,
+  );
   stage.atMost("bytes of metadata in a frame", Math.max(...bytesOf(link)), 32_768);
 });
 
@@ -74,7 +77,7 @@ alone(
     }
     stage.pass(LINKED_MS);
     stage.atMost("members with much metadata", subject.listSize - 1, 10);
-    stage.check("some have it", subject.listSize > 3);
+    stage.check("some members with much metadata are listed", subject.listSize > 3);
   },
   { maxMetadataOfAllBytes: 80_000, maxMembers: 100 },
 );
@@ -106,8 +109,8 @@ alone(
     for (let batch = 0; batch < 12; batch += 1) reporter.tells(tombstones(10, 1_000 + 10 * batch));
     stage.pass(HEARD_MS);
     const counts = listener.got("rumors").map(({ records }) => records.length);
-    stage.atMost("records of a frame", Math.max(...counts), 10);
-    stage.check("all is told", counts.reduce((sum, count) => sum + count, 0) > 110);
+    stage.atMost("records per frame", Math.max(...counts), 10);
+    stage.check("all records are sent", counts.reduce((sum, count) => sum + count, 0) > 110);
   },
   { maxRecordsPerFrame: 10 },
 );
@@ -123,7 +126,7 @@ alone("bounds the callers that wait for one result", ({ stage, subject, forger }
   }
   stage.pass(3_000);
   stage.atMost("answers", asker.got("indirect-result").length, 32);
-  stage.check("there are some", asker.got("indirect-result").length > 0);
+  stage.check("some callers are answered", asker.got("indirect-result").length > 0);
 });
 
 alone(
@@ -136,12 +139,12 @@ alone(
     }
     stage.pass(LINKED_MS);
     const steps = (address: string) => subject.native?.explain(address).length ?? 0;
-    stage.atMost("steps of one member", steps(member.address), 32);
-    stage.check("they are the latest", steps(member.address) === 32);
+    stage.atMost("history steps of one member", steps(member.address), 32);
+    stage.check("the history is full", steps(member.address) === 32);
     member.tells(tombstones(300));
     stage.pass(LINKED_MS);
     const remembered = tombstones(300).filter(({ address }) => steps(address) > 0);
-    stage.atMost("members that steps are kept of", remembered.length, 256);
+    stage.atMost("members with a history", remembered.length, 256);
   },
 );
 
@@ -154,8 +157,8 @@ alone("limits the rate and size of answers about its links", ({ stage, subject, 
   stage.pass(50);
   const told = asker.got("links");
   stage.atMost("answers within a tenth of a second", told.length, 1);
-  stage.atMost("links that it tells of", nth(told, 0).links.length, 256);
-  stage.check("so many are told", nth(told, 0).links.length === 256);
+  stage.atMost("links in one answer", nth(told, 0).links.length, 256);
+  stage.check("the answer has 256 links", nth(told, 0).links.length === 256);
 });
 
 alone("asks at most 16 members for their links at once", ({ stage, subject, forger }) => {
@@ -167,7 +170,7 @@ alone("asks at most 16 members for their links at once", ({ stage, subject, forg
   stage.pass(LINKED_MS);
   const asked = links.filter((link) => link.got("links-request").length > 0);
   stage.atMost("members asked at once", asked.length, 16);
-  stage.check("these are asked", asked.length === 16);
+  stage.check("16 members are asked", asked.length === 16);
 });
 
 alone("closes links that send no hello or stay silent", ({ stage, subject, forger }) => {
@@ -177,13 +180,13 @@ alone("closes links that send no hello or stay silent", ({ stage, subject, forge
   // The network reports a link only with its first frame, so this link without frames is injected directly.
   subject.links?.onLink({ unsentBytes: 0, send: () => {}, close: () => {}, refuse: () => {} });
   stage.pass(9_000);
-  stage.check("they are kept for a while", links() === 2);
+  stage.check("both links stay open at first", links() === 2);
   stage.pass(6_000);
-  stage.check("one without a hello is closed", links() === 1);
+  stage.check("the link without a hello is closed", links() === 1);
   stage.pass(40_000);
-  stage.check("one that is silent is kept for a minute", links() === 1);
+  stage.check("the silent link stays open for a minute", links() === 1);
   stage.pass(10_000);
-  stage.check("and no longer", links() === 0);
+  stage.check("the silent link is closed after a minute", links() === 0);
 });
 
 alone("closes the link to a member's earlier boot", ({ stage, subject, forger }) => {
@@ -191,8 +194,8 @@ alone("closes the link to a member's earlier boot", ({ stage, subject, forger })
   stage.pass(LINKED_MS);
   const later = forger.links(subject, former.address, { generation: GENERATION + 1_000 });
   stage.pass(HEARD_MS);
-  stage.check("the link to the boot before is closed", !former.isOpen);
-  stage.check("that to the present one is not", later.isOpen);
+  stage.check("the link to the earlier boot is closed", !former.isOpen);
+  stage.check("the link to the current boot stays open", later.isOpen);
 });
 
 alone(
@@ -207,7 +210,7 @@ alone(
       link.sends({ type: "goodbye", reason: "no longer needed" });
       stage.pass(5);
     }
-    stage.check("it lists them", subject.listSize === 42);
+    stage.check("the peer lists all members", subject.listSize === 42);
     for (let index = 0; index < 16; index += 1) {
       subject.peer.askLinks(nowhere(index), { timeoutMs: 1_000 }).catch(() => {});
     }
@@ -222,7 +225,7 @@ alone(
     const link = nth(forger.members(subject, 2), 0);
     link.answers = false;
     const isAsked = () => link.got("probe").some(({ fingerprint }) => fingerprint !== undefined);
-    stage.until("it is asked", isAsked, 5_000);
+    stage.until("the peer begins an exchange", isAsked, 5_000);
     const { seq } = nth(
       link.got("probe").filter(({ fingerprint }) => fingerprint !== undefined),
       0,
@@ -238,10 +241,13 @@ alone(
     link.sends({ type: "probe-answer", seq, comparison });
     stage.pass(HEARD_MS);
     const [request] = link.got("symbols-request");
-    stage.check("more symbols are asked for", request !== undefined);
+    stage.check("more symbols are requested", request !== undefined);
     link.sends({ type: "symbols", seq, from: 0, symbols: symbols(512) });
     stage.pass(HEARD_MS);
-    stage.check("and then everything", link.got("records-request").at(-1)?.all === true);
+    stage.check(
+      "the whole list is requested next",
+      link.got("records-request").at(-1)?.all === true,
+    );
   },
 );
 
@@ -259,9 +265,9 @@ alone("names other members when too many ask for the whole list", ({ stage, subj
   const compared = link.got("probe-answer").map(({ comparison }) => comparison);
   const whole = compared.filter(({ type }) => type === "whole-list").length;
   stage.atMost("whole lists", whole, 60);
-  stage.check("many are sent", whole > 40);
+  stage.check("many whole lists are sent", whole > 40);
   const named = compared.flatMap((each) => (each.type === "busy" ? each.addresses : []));
-  stage.check("then others are named", named.includes(member.address));
+  stage.check("later callers are referred to other members", named.includes(member.address));
 });
 
 alone(
@@ -276,7 +282,7 @@ alone(
     stage.pass(5);
     const asked = member.got("probe").slice(before);
     stage.check(
-      "the whole is asked for",
+      "the whole record is requested",
       asked.some(({ fingerprint }) => fingerprint !== undefined),
     );
   },
@@ -292,13 +298,13 @@ alone(
     stage.pass(HEARD_MS);
     const [untimed] = listener.got("rumors").slice(-1);
     stage.check(
-      "nobody makes up how old it is",
+      "the relayed update has no age",
       (untimed?.agesMs ?? []).every((age) => age === undefined),
     );
     reporter.tells([forged(reporter.address, { status: "left" })], { first: true });
     stage.pass(HEARD_MS);
     const said = listener.heardOf(reporter.address).at(-1);
-    stage.check("all pass on that one leaves", said?.status === "left");
+    stage.check("the leave is passed on", said?.status === "left");
     const before = third.received.length;
     listener.sends({
       type: "indirect-probe",
@@ -310,10 +316,10 @@ alone(
     const heard = listener.heardOf(reporter.address).length;
     stage.pass(HEARD_MS);
     stage.check(
-      "who asks about one that left is told so",
+      "an indirect probe of a leaver is answered with its leave",
       listener.heardOf(reporter.address).length > heard,
     );
-    stage.check("and nobody else", third.received.length === before);
+    stage.check("no other member is told again", third.received.length === before);
   },
 );
 
@@ -346,7 +352,7 @@ alone("reports how long its own update was delayed", ({ stage, subject, forger }
   stage.sim.resume(subject);
   stage.pass(HEARD_MS);
   const last = link.got("rumors").findLast(({ records }) => records[0]?.name === "two");
-  stage.check("it says for how long", (last?.agesMs?.[0] ?? 0) > 300);
+  stage.check("the rumor carries its delay", (last?.agesMs?.[0] ?? 0) > 300);
 });
 
 scenario(
@@ -376,6 +382,6 @@ scenario(
       stage.pass(50);
     }
     stage.atMost("local health", sim.peer(0).peer.health().score, 8);
-    stage.check("it is bad", sim.peer(0).peer.health().score > 5);
+    stage.check("the health score is high", sim.peer(0).peer.health().score > 5);
   },
 );

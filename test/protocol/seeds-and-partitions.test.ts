@@ -41,7 +41,7 @@ scenario(
       .catch(() => {});
     stage.pass(3_000);
     stage.check(
-      "they stay two",
+      "the clusters stay apart",
       sim.peers.every(({ listSize }) => listSize === 4),
     );
   },
@@ -58,12 +58,12 @@ scenario(
     const removals = removalsIn(sim);
     sim.partition([lone], others);
     stage.pass(4_000);
-    stage.atMost("members that it gives up too soon", removals.by(lone), 0);
+    stage.atMost("members that the isolated peer removes early", removals.by(lone), 0);
     stage.pass(26_000);
-    stage.check("it is alone", lone.listSize === 1);
+    stage.check("the isolated peer lists only itself", lone.listSize === 1);
     sim.heal();
-    stage.until("they are one again", () => sim.agrees && lone.listSize === 6, 10_000);
-    stage.atMost("others that are removed by others", removals.among(others), 0);
+    stage.until("the isolated peer rejoins", () => sim.agrees && lone.listSize === 6, 10_000);
+    stage.atMost("removals among the healthy peers", removals.among(others), 0);
   },
 );
 
@@ -76,7 +76,11 @@ scenario(
     stage.pass(20_000);
     stage.atMost("dials of a seed in 20 s", sim.peer(1).host.counters.dials, 20);
     sim.restart(sim.peer(0));
-    stage.until("they find each other", () => sim.agrees && sim.peer(0).listSize === 2, 6_000);
+    stage.until(
+      "the two peers list each other",
+      () => sim.agrees && sim.peer(0).listSize === 2,
+      6_000,
+    );
   },
 );
 
@@ -93,7 +97,7 @@ scenario(
   (stage) => {
     const peer = stage.sim.peer(0);
     stage.pass(200);
-    stage.atMost("dials of its addresses", peer.native?.counters.linksOpened ?? 0, 4);
+    stage.atMost("dials of the seed's addresses", peer.native?.counters.linksOpened ?? 0, 4);
     for (const seed of addressesFrom(40, 6)) peer.peer.addSeed(seed).catch(() => {});
     stage.pass(100);
     stage.atMost("seeds", peer.peer.stats().seeds, 3);
@@ -127,7 +131,10 @@ scenario(
     sim.crash(peer);
     sim.jumpClock(peer, -300 * 86_400_000);
     sim.restart(peer);
-    stage.check("its version is above that of before", (peer.core?.own.version ?? 0) > version);
+    stage.check(
+      "the version is above the previous boot's",
+      (peer.core?.own.version ?? 0) > version,
+    );
   },
 );
 
@@ -137,9 +144,12 @@ scenario("a suspected member stops being a watcher", { peers: 24 }, (stage) => {
   const dead = sim.peer(7);
   sim.killHost(dead);
   const suspecting = () => sim.running.find(({ native }) => (native?.sizes.suspected ?? 0) > 0);
-  stage.until("somebody suspects it", () => suspecting() !== undefined, 5_000);
+  stage.until("a peer suspects the member", () => suspecting() !== undefined, 5_000);
   const peer = suspecting()?.peer;
-  stage.check("it watches nobody", peer?.watchersOf(peer.address).includes(dead.address) === false);
+  stage.check(
+    "the suspect is no longer a watcher",
+    peer?.watchersOf(peer.address).includes(dead.address) === false,
+  );
 });
 
 scenario("100 peers agree after updates on both sides of a split", { peers: 100 }, (stage) => {
@@ -150,5 +160,5 @@ scenario("100 peers agree after updates on both sides of a split", { peers: 100 
   stage.pass(500);
   for (const peer of sim.peers) sim.resetConnections(peer);
   sim.heal();
-  stage.until("all agree", () => sim.agrees, 6_000);
+  stage.until("all peers agree", () => sim.agrees, 6_000);
 });

@@ -17,7 +17,7 @@ function suspected({ stage, subject, forger }: Scene, finds?: ForgedLink["finds"
   silent.answers = false;
   for (const link of links) link.finds = finds;
   const isSuspected = () => subject.peer.detail(silent.address)?.isSuspected === true;
-  stage.until("it is suspected", isSuspected, 20 * SECOND_MS);
+  stage.until("the member is suspected", isSuspected, 20 * SECOND_MS);
   return links;
 }
 
@@ -43,8 +43,8 @@ alone("gives a member one ping period when all its watchers find it silent", (sc
   const { stage, subject } = scene;
   const { address } = nth(suspected(scene, "silent"), 0);
   stage.pass(800);
-  stage.check("it is given a ping period", lists(subject, address));
-  stage.until("and no more", () => !lists(subject, address), 1_000);
+  stage.check("the member stays listed for a ping period", lists(subject, address));
+  stage.until("the member is removed after that period", () => !lists(subject, address), 1_000);
 });
 
 alone("asks all watchers before it reports a member that one finds silent", (scene) => {
@@ -62,14 +62,14 @@ alone("asks all watchers before it reports a member that one finds silent", (sce
     others.every((link) => link.got("indirect-probe").length > 0),
   );
   stage.pass(4 * SECOND_MS);
-  stage.check("it is listed for a while", lists(subject, address));
+  stage.check("the member stays listed for a while", lists(subject, address));
   const isLookedAt = (link: ForgedLink) =>
     link.got("probe").some(({ fingerprint }) => fingerprint === undefined);
-  stage.check("those that say nothing are looked at", others.some(isLookedAt));
+  stage.check("the silent watchers are probed", others.some(isLookedAt));
   const isDeclaredFailed = () =>
     others.some((link) => link.got("rumors").some(({ unconfirmed }) => unconfirmed));
-  stage.until("all hear that it is reported failed", isDeclaredFailed, 18 * SECOND_MS);
-  stage.until("it goes", () => !lists(subject, address), 2 * SECOND_MS);
+  stage.until("all watchers receive the failure report", isDeclaredFailed, 18 * SECOND_MS);
+  stage.until("the member is removed", () => !lists(subject, address), 2 * SECOND_MS);
 });
 
 alone("a late answer clears a suspicion", (scene) => {
@@ -77,7 +77,10 @@ alone("a late answer clears a suspicion", (scene) => {
   const silent = nth(suspected(scene), 0);
   silent.agrees(silent.got("probe").at(-1)?.seq ?? 0);
   stage.pass(HEARD_MS);
-  stage.check("that clears it", subject.peer.detail(silent.address)?.isSuspected === false);
+  stage.check(
+    "the suspicion is cleared",
+    subject.peer.detail(silent.address)?.isSuspected === false,
+  );
 });
 
 alone("opens a fresh link to a member whose link is silent", ({ stage, subject, forger }) => {
@@ -89,8 +92,8 @@ alone("opens a fresh link to a member whose link is silent", ({ stage, subject, 
   const before = forger.accepted.length;
   link.answers = false;
   const isSuspected = () => subject.peer.detail(address)?.isSuspected === true;
-  stage.until("it is suspected", isSuspected, 20 * SECOND_MS);
-  stage.until("a fresh link is made", () => forger.accepted.length > before, 800);
+  stage.until("the member is suspected", isSuspected, 20 * SECOND_MS);
+  stage.until("a fresh link is opened", () => forger.accepted.length > before, 800);
 });
 
 alone(
@@ -116,8 +119,11 @@ alone(
         reportedAtMs = now;
       }
     }
-    stage.check("it reports it failed in the end", reportedAtMs < Number.POSITIVE_INFINITY);
-    stage.check("once all had the time to answer", reportedAtMs - askedAtMs > 500);
+    stage.check("the failure is reported eventually", reportedAtMs < Number.POSITIVE_INFINITY);
+    stage.check(
+      "the report waits until all watchers had time to answer",
+      reportedAtMs - askedAtMs > 500,
+    );
   },
   {},
   { pingPeriodMs: 200 },
@@ -143,9 +149,9 @@ alone(
     const isTried = links.some((link) =>
       link.got("indirect-probe").some(({ qualityCheck }) => qualityCheck > 0),
     );
-    stage.check("others are asked to try it", isTried);
-    stage.atMost("probes of it in a fifth of a second", most, 4);
-    stage.check("one that finds as we do is not enough", lists(subject, silent.address));
+    stage.check("other watchers are asked to probe the member", isTried);
+    stage.atMost("probes of the member in 200 ms", most, 4);
+    stage.check("one confirmation does not remove the member", lists(subject, silent.address));
   },
 );
 
@@ -168,12 +174,12 @@ scenario(
     for (const link of links) link.finds = "silent";
     silent.answers = false;
     const isSuspected = () => subject.peer.detail(silent.address)?.isSuspected === true;
-    stage.until("it is suspected", isSuspected, 20 * SECOND_MS);
+    stage.until("the member is suspected", isSuspected, 20 * SECOND_MS);
     stage.pass(1);
     for (const link of links) [link.answers, link.finds] = [false, undefined];
     stage.pass(1_200);
     stage.check(
-      "who was answered last before that declares no failure",
+      "a peer without an ack since the suspicion began declares no failure",
       lists(subject, silent.address),
     );
     const bare = (link: ForgedLink) =>
@@ -184,10 +190,14 @@ scenario(
     const counts = others.map(bare);
     for (const link of links.slice(1)) link.answers = true;
     const asks = () => others.some((link, index) => bare(link) > nth(counts, index));
-    stage.until("but asks others whether they are there", asks, 900);
+    stage.until("the peer probes other members", asks, 900);
     stage.pass(700);
-    stage.check("time counts from then on", lists(subject, silent.address));
-    stage.until("and is over in the end", () => !lists(subject, silent.address), 3 * SECOND_MS);
+    stage.check("the suspicion timeout restarts with the acks", lists(subject, silent.address));
+    stage.until(
+      "the member is removed eventually",
+      () => !lists(subject, silent.address),
+      3 * SECOND_MS,
+    );
   },
 );
 
@@ -222,10 +232,13 @@ alone("a late answer from another member delays a failure", (scene) => {
   late.agrees(late.got("probe").at(-1)?.seq ?? 0);
   late.answers = true;
   pass(5 * SECOND_MS);
-  stage.check("the fault may be one's own", lists(subject, silent.address));
+  stage.check(
+    "the member stays listed while the fault may be local",
+    lists(subject, silent.address),
+  );
   // The watchers, which answer no question, are asked once more.
   pass(7 * SECOND_MS);
-  stage.check("it goes in the end", !lists(subject, silent.address));
+  stage.check("the member is removed eventually", !lists(subject, silent.address));
 });
 
 alone("bounds the number of suspects", ({ stage, subject, forger }) => {
@@ -248,18 +261,18 @@ alone("bounds the number of suspects", ({ stage, subject, forger }) => {
     most = Math.max(most, subject.native?.sizes.suspected ?? 0);
   }
   stage.atMost("suspects", most, 64);
-  stage.check("there are many", most > 40);
+  stage.check("many members are suspected", most > 40);
 });
 
 alone("reports no failure when all others fall silent", ({ stage, subject, forger }) => {
   const links = forger.members(subject, 2);
   stage.pass(2 * SECOND_MS);
   for (const link of links) link.answers = false;
-  stage.until("it is alone", () => subject.listSize === 1, 20 * SECOND_MS);
+  stage.until("the peer lists only itself", () => subject.listSize === 1, 20 * SECOND_MS);
   stage.pass(HEARD_MS);
   const records = links.flatMap((link) => link.got("rumors").flatMap((each) => each.records));
   stage.check(
-    "nobody is told so",
+    "no failure is reported",
     records.every(({ status }) => status === "live"),
   );
 });
@@ -275,8 +288,11 @@ alone(
     stage.pass(LINKED_MS);
     stage.sim.crash(forger.peer);
     stage.pass(600);
-    stage.check("it may yet be told that it left", lists(subject, address));
-    stage.until("it goes", () => !lists(subject, address), 2 * SECOND_MS);
+    stage.check(
+      "the member stays listed while news of its leave may arrive",
+      lists(subject, address),
+    );
+    stage.until("the member is removed", () => !lists(subject, address), 2 * SECOND_MS);
   },
 );
 
@@ -287,7 +303,7 @@ alone("returns at once when a single watcher reports it failed", (scene) => {
   for (const expected of [1, 2]) {
     condemn(scene, links.slice(0, 1));
     stage.pass(LINKED_MS);
-    stage.check("it is back at once", incarnation(scene) === expected);
+    stage.check("the peer refutes the report at once", incarnation(scene) === expected);
   }
 });
 
@@ -310,17 +326,17 @@ alone("returns later each time that two watchers report it failed after an outag
     const before = incarnation(scene);
     outage(scene, links);
     condemn(scene, links.slice(0, 2));
-    return stage.until("it is back", () => incarnation(scene) > before, 305 * SECOND_MS);
+    return stage.until("the member is back", () => incarnation(scene) > before, 305 * SECOND_MS);
   };
-  stage.atMost("ms until it is back at first", back(), LINKED_MS);
+  stage.atMost("ms until the first return", back(), LINKED_MS);
   stage.pass(LINKED_MS);
   for (const seconds of [10, 20, 40, 80, 160, 300]) {
     const tookMs = back();
-    stage.check(`it takes ${seconds} s`, Math.abs(tookMs / SECOND_MS - seconds) < 3);
+    stage.check(`the return takes ${seconds} s`, Math.abs(tookMs / SECOND_MS - seconds) < 3);
     stage.pass(LINKED_MS);
   }
   stage.pass(601 * SECOND_MS);
-  stage.atMost("ms until it is back after ten minutes", back(), LINKED_MS);
+  stage.atMost("ms until the return after ten quiet minutes", back(), LINKED_MS);
 });
 
 alone("returns from a failure only when most members answer", (scene) => {
@@ -330,9 +346,13 @@ alone("returns from a failure only when most members answer", (scene) => {
   for (const link of links.slice(1)) link.answers = false;
   condemn(scene, links.slice(0, 2));
   stage.pass(400);
-  stage.check("that is not enough to come back", incarnation(scene) === 0);
+  stage.check("one answering member is not enough to rejoin", incarnation(scene) === 0);
   for (const link of links.slice(1, 5)) link.answers = true;
-  stage.until("five are", () => incarnation(scene) > 0, 5 * SECOND_MS);
+  stage.until(
+    "the peer rejoins once five members answer",
+    () => incarnation(scene) > 0,
+    5 * SECOND_MS,
+  );
 });
 
 alone("a peer that is held as failed reports no other", (scene) => {
@@ -349,10 +369,13 @@ alone("a peer that is held as failed reports no other", (scene) => {
   const silent = nth(links, 0);
   silent.answers = false;
   stage.pass(6 * SECOND_MS);
-  stage.check("it is still held as failed", subject.native?.own.status === "failed");
-  stage.check("it suspects the silent one", (subject.native?.counters.suspicions ?? 0) > 0);
+  stage.check("the peer is still declared failed", subject.native?.own.status === "failed");
+  stage.check(
+    "the peer suspects the silent member",
+    (subject.native?.counters.suspicions ?? 0) > 0,
+  );
   const said = nth(links, 7).heardOf(silent.address).at(-1)?.status ?? "live";
-  stage.check("and reports nobody", said === "live");
+  stage.check("the peer reports no failure", said === "live");
 });
 
 scenario(
@@ -368,6 +391,6 @@ scenario(
       Object.defineProperty(replaced, service, { get: () => undefined });
     }
     const isListed = () => sim.peers.slice(0, 3).some((peer) => lists(peer, replaced.address));
-    stage.until("it is dead", () => !isListed(), SECOND_MS);
+    stage.until("the member is dead", () => !isListed(), SECOND_MS);
   },
 );

@@ -32,7 +32,7 @@ function twoOf({ stage, subject, forger }: Scene, count: number, afterMs = LINKE
 function justProbed(scene: Scene, count: number) {
   const [member, other] = twoOf(scene, count);
   const before = member.got("probe").length;
-  scene.stage.until("it is probed", () => member.got("probe").length > before, PROBED_MS);
+  scene.stage.until("the member is probed", () => member.got("probe").length > before, PROBED_MS);
   scene.stage.pass(HEARD_MS);
   return [member, other] as const;
 }
@@ -40,13 +40,17 @@ function justProbed(scene: Scene, count: number) {
 alone("in a small cluster, a relayed name waits for the member's confirmation", (scene) => {
   const [member, other] = justProbed(scene, 3);
   tell(scene, other, forged(member.address, { version: 6, name: "renamed" }));
-  scene.stage.equal("its name, until it confirms", nameOf(scene, member.address), "forged");
+  scene.stage.equal(
+    "the member's name before it confirms",
+    nameOf(scene, member.address),
+    "forged",
+  );
 });
 
 alone("in a large cluster, a relayed name is taken at once", (scene) => {
   const [member, other] = justProbed(scene, 24);
   tell(scene, other, forged(member.address, { version: 6, name: "renamed" }));
-  scene.stage.equal("its name", nameOf(scene, member.address), "renamed");
+  scene.stage.equal("the member's name", nameOf(scene, member.address), "renamed");
 });
 
 alone("keeps a member's own name after it has refuted false ones three times", (scene) => {
@@ -56,7 +60,7 @@ alone("keeps a member's own name after it has refuted false ones three times", (
     tell(scene, member, forged(member.address, { version: version + 1 }));
   }
   tell(scene, liar, forged(member.address, { version: 12, name: "lie" }));
-  scene.stage.equal("its name", nameOf(scene, member.address), "forged");
+  scene.stage.equal("the member's name", nameOf(scene, member.address), "forged");
 });
 
 alone("confirms its new name on request", (scene) => {
@@ -78,14 +82,18 @@ alone("limits the rate of large updates, and takes the latest", (scene) => {
     tell(scene, member, forged(member.address, { version, name: `${version}`, metadata }));
     taken.add(nameOf(scene, member.address));
   }
-  scene.stage.atMost("versions taken at once", taken.size, 6);
-  scene.stage.until("the latest is taken", () => nameOf(scene, member.address) === "15", 2_000);
+  scene.stage.atMost("versions accepted at once", taken.size, 6);
+  scene.stage.until(
+    "the latest version is accepted",
+    () => nameOf(scene, member.address) === "15",
+    2_000,
+  );
 });
 
 alone("does not spread an expired tombstone", (scene) => {
   const [reporter, other] = twoOf(scene, 2);
   tell(scene, reporter, forged(nowhere(9), { status: "left", expiresAt: NOW_MINUTES - 1 }));
-  scene.stage.equal("rumors of it", other.heardOf(nowhere(9)).length, 0);
+  scene.stage.equal("rumors of the tombstone", other.heardOf(nowhere(9)).length, 0);
 });
 
 alone("passes on a tombstone again only for a much later expiry", (scene) => {
@@ -95,7 +103,7 @@ alone("passes on a tombstone again only for a much later expiry", (scene) => {
     tell(scene, reporter, forged(nowhere(9), { status: "left", expiresAt }));
   }
   const passedOn = other.heardOf(nowhere(9)).map(({ expiresAt }) => expiresAt - NOW_MINUTES);
-  scene.stage.equal("minutes that are passed on", passedOn, [360, 1_080]);
+  scene.stage.equal("expiries passed on, in minutes", passedOn, [360, 1_080]);
 });
 
 alone(
@@ -114,7 +122,7 @@ alone(
     const told = () => late.heardOf(address).map(({ status }) => status);
     tell(scene, late, forged(address));
     stage.check("the leaver is not back", !lists(subject, address));
-    stage.equal("the answer to its rumor", told(), ["left"]);
+    stage.equal("statuses sent after a stale rumor", told(), ["left"]);
     late.sends({
       type: "indirect-probe",
       seq: 1,
@@ -123,7 +131,7 @@ alone(
       qualityCheck: 0,
     });
     stage.pass(HEARD_MS);
-    stage.equal("and to its indirect probe", told(), ["left", "left"]);
+    stage.equal("statuses sent after an indirect probe", told(), ["left", "left"]);
   },
   { maxDeadMembers: 1 },
 );
@@ -140,8 +148,8 @@ alone("lists a member that uses a former id of a merged cluster", ({ stage, subj
 alone("closes a member's first link when it opens a second", (scene) => {
   const [first] = twoOf(scene, 2);
   const second = scene.forger.links(scene.subject, first.address);
-  scene.stage.until("the first is closed", () => !first.isOpen, 15_000);
-  scene.stage.check("the second stays", second.isOpen);
+  scene.stage.until("the first link is closed", () => !first.isOpen, 15_000);
+  scene.stage.check("the second link stays open", second.isOpen);
 });
 
 alone("dials a candidate at once when it refutes a report", (scene) => {
@@ -150,11 +158,11 @@ alone("dials a candidate at once when it refutes a report", (scene) => {
   reporter.tells(Array.from({ length: 9 }, (_, index) => forged(nowhere(100 + index))));
   const address = nowhere(108);
   stage.pass(20_000);
-  stage.check("the ninth is not listed", !lists(subject, address));
+  stage.check("the ninth member is not listed", !lists(subject, address));
   const dials = effectsOf(subject, "open-link");
   tell(scene, reporter, forged(address, { incarnation: 1 }));
   stage.check(
-    "it is dialled at once",
+    "the candidate is dialled at once",
     dials.some((dial) => dial.address === address),
   );
 });

@@ -28,10 +28,10 @@ scenario("forgets failed and departed members in time", { peers: 6, options: SLO
   stage.pass(5 * MINUTE_MS);
   sim.leave(left);
   stage.pass(40 * MINUTE_MS);
-  stage.check("both are remembered", holders(sim, failed) + holders(sim, left) === 8);
+  stage.check("both tombstones are kept", holders(sim, failed) + holders(sim, left) === 8);
   stage.pass(50 * MINUTE_MS);
-  stage.check("both are forgotten", holders(sim, failed) + holders(sim, left) === 0);
-  stage.check("all agree", sim.agrees);
+  stage.check("both tombstones are forgotten", holders(sim, failed) + holders(sim, left) === 0);
+  stage.check("all peers agree", sim.agrees);
 });
 
 scenario(
@@ -47,8 +47,8 @@ scenario(
     stage.pass(20 * MINUTE_MS);
     const learnt = changesIn(sim, (_, { before }) => before === undefined);
     stage.pass(70 * MINUTE_MS);
-    stage.atMost("times that it is learnt again", learnt.count, 0);
-    stage.check("it is forgotten", holders(sim, sim.peer(5)) === 0);
+    stage.atMost("times that the tombstone is relearnt", learnt.count, 0);
+    stage.check("the member is forgotten", holders(sim, sim.peer(5)) === 0);
   },
 );
 
@@ -67,8 +67,8 @@ scenario(
     });
     sim.resume(lone);
     stage.pass(10 * MINUTE_MS);
-    stage.atMost("times that the dead one is listed anew", revived.count, 0);
-    stage.check("all agree", sim.agrees);
+    stage.atMost("revivals of the dead member", revived.count, 0);
+    stage.check("all peers agree", sim.agrees);
   },
 );
 
@@ -87,10 +87,10 @@ scenario(
     });
     sim.wake(lone);
     stage.pass(30 * MINUTE_MS);
-    stage.check("it gave up its old list", forgotten.count > 0);
-    const deadByMs = lone.native?.wallMs(lone.host.monotonicMs()) ?? 0;
-    stage.atMost("ms that its time is wrong", Math.abs(deadByMs - lone.wallMs), MINUTE_MS);
-    stage.check("all agree", sim.agrees && lone.listSize === 5);
+    stage.check("the peer has dropped its old list", forgotten.count > 0);
+    const peerTimeMs = lone.native?.wallMs(lone.host.monotonicMs()) ?? 0;
+    stage.atMost("clock error in ms", Math.abs(peerTimeMs - lone.wallMs), MINUTE_MS);
+    stage.check("all peers agree", sim.agrees && lone.listSize === 5);
   },
 );
 
@@ -106,7 +106,7 @@ scenario(
     sim.partition([other], [third]);
     stage.pass(4 * HOUR_MS);
     sim.heal();
-    stage.until("all are one", () => sim.agrees && one.listSize === 3, HOUR_MS);
+    stage.until("the three peers reunite", () => sim.agrees && one.listSize === 3, HOUR_MS);
   },
 );
 
@@ -116,7 +116,7 @@ scenario("a clock that jumps a day ahead changes no list", { peers: 6, options: 
   const changes = changesIn(sim);
   sim.jumpClock(sim.peer(5), 20 * HOUR_MS);
   stage.pass(HOUR_MS);
-  stage.atMost("changes of lists", changes.count, 0);
+  stage.atMost("list changes", changes.count, 0);
 });
 
 scenario(
@@ -127,17 +127,17 @@ scenario(
     stage.pass(CALM_MS);
     const dead = sim.peer(7);
     sim.killHost(dead);
-    stage.until("it is dead", () => sim.agrees, 14_000);
+    stage.until("the member is dead", () => sim.agrees, 14_000);
     sim.peer(3).peer.forget(dead.address);
     const isShown = (peer: SimPeer) => peer.peer.detail(dead.address) !== undefined;
-    stage.until("nobody shows it", () => !sim.running.some(isShown), 500);
+    stage.until("no peer shows the member", () => !sim.running.some(isShown), 500);
     stage.pass(15_000);
     const before = dialsOf(sim);
     stage.pass(60_000);
-    stage.atMost("dials of all in a minute", dialsOf(sim) - before, 16);
-    stage.check("nobody shows it", !sim.running.some(isShown));
+    stage.atMost("dials by all peers in a minute", dialsOf(sim) - before, 16);
+    stage.check("no peer shows the member", !sim.running.some(isShown));
     sim.restart(dead);
-    stage.until("it is back", () => sim.agrees && dead.listSize === 12, 3_000);
+    stage.until("the member is back", () => sim.agrees && dead.listSize === 12, 3_000);
   },
 );
 
@@ -148,7 +148,7 @@ scenario("a member that left is rarely dialled", { peers: 6 }, (stage) => {
   stage.pass(15_000);
   const before = dialsOf(sim);
   stage.pass(30_000);
-  stage.atMost("dials of all in half a minute", dialsOf(sim) - before, 3);
+  stage.atMost("dials by all peers in 30 s", dialsOf(sim) - before, 3);
 });
 
 scenario("a failed member is dialled at a bounded rate", { peers: 24 }, (stage) => {
@@ -159,8 +159,8 @@ scenario("a failed member is dialled at a bounded rate", { peers: 24 }, (stage) 
   const before = dialsOf(sim);
   stage.pass(60_000);
   const dials = dialsOf(sim) - before;
-  stage.atMost("dials of all in a minute", dials, 400);
-  stage.check("it is dialled", dials > 60);
+  stage.atMost("dials by all peers in a minute", dials, 400);
+  stage.check("the member is dialled", dials > 60);
 });
 
 scenario(
@@ -182,7 +182,7 @@ scenario(
       sim.running.reduce((total, { native }) => total + (native?.counters.rumorsNew ?? 0), 0);
     const before = rumors();
     stage.pass(30_000);
-    stage.atMost("changes of lists at rest", rumors() - before, 0);
+    stage.atMost("list changes while idle", rumors() - before, 0);
     for (const { peer } of sim.running.slice(1))
       stage.atMost("dead members", peer.stats().deadMembers, 2);
   },

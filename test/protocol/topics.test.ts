@@ -62,7 +62,7 @@ few(
     stage.sim.restart(publisher);
     publish(publisher, [3]);
     await stage.sim.runForAsync(2_000);
-    stage.equal("the subscriber gets", got, [1, 2, "gap of 0", 3]);
+    stage.equal("messages received by the subscriber", got, [1, 2, "gap of 0", 3]);
   },
 );
 
@@ -74,9 +74,9 @@ few(
     stage.sim.restart(subscriber);
     const [retained, fresh] = [read(subscriber, "retained"), read(subscriber)];
     await stage.sim.runForAsync(20_000);
-    stage.equal("the subscribers get", [retained, fresh], [[3, 4], []]);
+    stage.equal("messages received by the subscribers", [retained, fresh], [[3, 4], []]);
     const held = stage.sim.peers.map(({ peer }) => peer.topic(TOPIC).inspect().latest.length);
-    stage.equal("messages retained after their time", held, [0, 0, 0, 0]);
+    stage.equal("messages retained after their expiry", held, [0, 0, 0, 0]);
   },
 );
 
@@ -95,7 +95,7 @@ few(
     await sim.runForAsync(12_000);
     sim.heal();
     await sim.runForAsync(10_000);
-    stage.equal("the subscriber gets", got, [1, "gap of 3", 5, 6]);
+    stage.equal("messages received by the subscriber", got, [1, "gap of 3", 5, 6]);
   },
 );
 
@@ -105,11 +105,11 @@ few(
     const got = read(subscriber);
     publish(publisher, [1], 60_000);
     await stage.sim.runForAsync(15);
-    stage.equal("messages, and copies", [got, copiesAt(subscriber)], [[1], 1]);
+    stage.equal("messages and copies received", [got, copiesAt(subscriber)], [[1], 1]);
     publish(publisher, [2, 3, 4, 5], 60_000);
     stage.sim.leave(publisher);
     await stage.sim.runForAsync(500);
-    stage.equal("the subscriber gets", got, [1, 2, 3, 4, 5]);
+    stage.equal("messages received by the subscriber", got, [1, 2, 3, 4, 5]);
   },
 );
 
@@ -128,7 +128,7 @@ few(
     stage.equal("copies of a rare message", await copiesOf(1), 3);
     await copiesOf(450);
     stage.atMost("copies under load", await copiesOf(50), 1.1);
-    stage.atMost("messages that are not there yet", 501 - got.length, 2);
+    stage.atMost("messages not yet received", 501 - got.length, 2);
   },
 );
 
@@ -172,7 +172,7 @@ few(
     }
     const { length, limit } = subscriber.peer.stats().queues.retainedBytes;
     stage.atMost("bytes retained", length, limit);
-    stage.atMost("room that is left", limit - length, limit / 4);
+    stage.atMost("unused bytes", limit - length, limit / 4);
     stage.equal("messages", got.length, 24);
   },
   { maxRetainedBytes: 1_048_576 },
@@ -185,7 +185,11 @@ few(
     publish(publisher, new Array(24).fill(1));
     await stage.sim.runForAsync(100);
     const { value } = await subscription.next();
-    stage.equal("its first event", value?.type === "gap" && value.missed, 8);
+    stage.equal(
+      "messages missed according to the first event",
+      value?.type === "gap" && value.missed,
+      8,
+    );
   },
   { maxQueuedMessages: 16 },
 );

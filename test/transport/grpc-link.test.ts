@@ -111,12 +111,12 @@ describe("a link to a name", () => {
   test("leaves no look-up behind when the transport closes, and neither does a port probe", async () => {
     const transport = transportWithNames();
     const near = TestLink.open(transport, { address: "peer.test:1" });
-    const onPortProbeed = vi.fn();
-    transport.probePort("other.test:1", 600_000, onPortProbeed);
+    const onPortProbed = vi.fn();
+    transport.probePort("other.test:1", 600_000, onPortProbed);
     await transport.close();
     expect(names.lookups).toMatchObject([{ isCancelled: true }, { isCancelled: true }]);
     expect(near.ends).toEqual([]);
-    expect(onPortProbeed).not.toHaveBeenCalled();
+    expect(onPortProbed).not.toHaveBeenCalled();
   });
 });
 

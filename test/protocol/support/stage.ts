@@ -60,7 +60,7 @@ export class Stage {
 
   /** Advances virtual time until all running peers have the same list. */
   untilAgreed(withinMs: number): number {
-    return this.until("all agree", () => this.sim.agrees, withinMs);
+    return this.until("all peers agree", () => this.sim.agrees, withinMs);
   }
 
   check(what: string, condition: boolean): void {
