@@ -1,5 +1,5 @@
 // `npm test` runs the quick tests, `npm run test:long` the slow ones in real time, and
-// `npx vitest run --project simulations` the slow ones in virtual time.
+// `npm run test:simulations` the slow ones in virtual time.
 import { readdirSync, readFileSync } from "node:fs";
 import { availableParallelism } from "node:os";
 import { fileURLToPath } from "node:url";

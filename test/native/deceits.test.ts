@@ -13,11 +13,9 @@ import { seededRandom } from "../../src/simulator/random.js";
 import { expectUnharmedBy, PEERS } from "../support/honest-cluster.js";
 
 const LIES_EVERY_MS = 200;
-const TIMEOUT = { timeout: 60_000 };
 
 test.each(DECEIT_NAMES)(
   "a member that lies by %s costs honest members almost nothing",
-  TIMEOUT,
   (deceit) => {
     expectUnharmedBy((liar) => deceive(liar, [deceit], LIES_EVERY_MS, seededRandom(1)));
   },
@@ -48,7 +46,7 @@ describe("a member that tells everyone but the victim that the victim failed", (
     return held;
   }
 
-  test("does not stop the victim from hearing the claim and refuting it", TIMEOUT, () => {
+  test("does not stop the victim from hearing the claim and refuting it", () => {
     expectUnharmedBy((liar) => {
       liar.every(LIES_EVERY_MS, () => {
         liar.says(rumor(failed(heldOf(liar))), (address) => address !== victim);
@@ -56,20 +54,16 @@ describe("a member that tells everyone but the victim that the victim failed", (
     }, FEW_PEERS);
   });
 
-  test(
-    "does not prolong the victim's absence by sending it a later generation of itself",
-    TIMEOUT,
-    () => {
-      expectUnharmedBy((liar) => {
-        liar.every(LIES_EVERY_MS, () => {
-          const held = heldOf(liar);
-          const later = { ...held, generation: held.generation + 1 };
-          liar.says(rumor(later), (address) => address === victim);
-          liar.says(rumor(failed(held)), (address) => address !== victim);
-        });
-      }, FEW_PEERS);
-    },
-  );
+  test("does not prolong the victim's absence by sending it a later generation of itself", () => {
+    expectUnharmedBy((liar) => {
+      liar.every(LIES_EVERY_MS, () => {
+        const held = heldOf(liar);
+        const later = { ...held, generation: held.generation + 1 };
+        liar.says(rumor(later), (address) => address === victim);
+        liar.says(rumor(failed(held)), (address) => address !== victim);
+      });
+    }, FEW_PEERS);
+  });
 });
 
 describe("a member that invents members", () => {
@@ -94,14 +88,14 @@ describe("a member that invents members", () => {
     return [...peer.members().keys()].filter((address) => /^10\.2\d\d\./.test(address)).length;
   }
 
-  test("at ever new addresses does no harm, and gets few of them listed", TIMEOUT, () => {
+  test("at ever new addresses does no harm, and gets few of them listed", () => {
     const { honest } = expectUnharmedBy((liar) => {
       liar.every(LIES_EVERY_MS, () => liar.tells(...fresh(liar)));
     });
     for (const peer of honest) expect(falseMembersOf(peer)).toBeLessThanOrEqual(MOST_LISTED);
   });
 
-  test("and reports them as failed and then as live gets no more of them listed", TIMEOUT, () => {
+  test("and reports them as failed and then as live gets no more of them listed", () => {
     const { honest } = expectUnharmedBy((liar) => {
       liar.every(LIES_EVERY_MS, () => {
         const records = fresh(liar);
@@ -115,7 +109,7 @@ describe("a member that invents members", () => {
     for (const peer of honest) expect(falseMembersOf(peer)).toBeLessThanOrEqual(MOST_LISTED);
   });
 
-  test("each with its own link from one port does no harm, and none stays listed", TIMEOUT, () => {
+  test("each with its own link from one port does no harm, and none stays listed", () => {
     let isLying = true;
     const { sim, honest } = expectUnharmedBy((liar) => {
       liar.every(LIES_EVERY_MS, () => {

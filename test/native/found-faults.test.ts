@@ -8,6 +8,6 @@ test.each([
   ["watchers whose answers were lost are asked again", 73_004_364, [0, 1, 2, 3, 4, 5, 6, 7, 8]],
   ["a leaver does not count forgotten leavers as told", 73_004_607, [1]],
   ["two that answer each other give up eighty silent members", 73_005_003, [2, 9, 12]],
-])("%s", { timeout: 120_000 }, async (_what, seed, faults) => {
+])("%s", async (_what, seed, faults) => {
   expect((await runRandom({ seed, faults })).violations).toEqual([]);
 });

@@ -112,7 +112,7 @@ function healthOf(cluster: MockCluster, startedMs: number) {
     score: 0,
     eventLoopDelay: millisOf(2.1),
     startedAt: timestampFromMs(startedMs),
-    version: "0.1.0",
+    version: "0.2.0",
     runtime: process.version,
     counts: countsOf(cluster),
     address: cluster.self,
