@@ -250,7 +250,8 @@ export class PeerRuntime {
       ...{ limits: options.limits, logger: options.logger, environment, requests, file },
       driver: this.engine.messages,
       hasFormerMembers: (beginning?.formerMembers.length ?? 0) > 0,
-      isSeeking: () => this.#isSeeking,
+      // Not `#isSeeking`: a worker's list may be ahead of what the maps know.
+      isSeeking: () => seeds.leadToOthers && !this.members.hasMetOthers,
       hasAgreed: () => {
         if (!readiness.hasAgreed) readiness.needAgreement();
         // A leaving peer no longer looks for agreement, and its handlers may still write.

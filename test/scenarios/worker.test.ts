@@ -44,6 +44,15 @@ test("a blocked application stays listed, does not serve, and misses no message"
   expect(watcher.stats().failuresDeclared).toBe(0);
 });
 
+test("leave() hands over the maps if the worker joined while the application was busy", async () => {
+  const stayer = await startPeer({ detector });
+  const leaver = await startPeer({ detector, seeds: [stayer.address], leaveTimeoutMs: 30_000 });
+  leaver.map("flags").set("key", Uint8Array.of(1));
+  for (let naps = 0; naps < 2_000 && leaver.stats().liveMembers < 2; naps += 1) nap();
+  await leaver.leave();
+  expect(stayer.map("flags").keys()).toEqual(["key"]);
+});
+
 test("a blocked application gets the message of a member that has left meanwhile", async () => {
   const publisher = await startPeer();
   await using child = startNode([BLOCKED_PEER, publisher.address]);

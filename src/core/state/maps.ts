@@ -66,8 +66,10 @@ export class Maps {
       (table) => [table, table.heads(now)] as const,
     );
     return (at) => {
-      this.#context.members.update(at);
-      const lacking = new Set(this.#context.members.neighbours);
+      const members = this.members(at);
+      // A worker reports its first neighbours later than it lists them.
+      const { neighbours } = this.#context.members;
+      const lacking = new Set(neighbours.size > 0 ? neighbours : members.keys());
       for (const link of this.#links.values()) {
         if (held.every(([table, heads]) => link.hasReached(table, heads)))
           lacking.delete(link.address);
