@@ -187,6 +187,7 @@ function declareFailed(
   const record = table.live(address)?.record;
   if (record !== undefined)
     rumorSender.announce(deadRecord(record, "failed", wallClock.expiry(now)), now);
+  table.forgetExcess();
 }
 
 const BROKEN: readonly Broken[] = [
