@@ -84,13 +84,14 @@ export function wire(options: NodeOptions, now: number) {
     prober,
     periods,
     absence,
+    // A lone peer believes a single clock, so it compares before the detector lists a linked member again.
+    clockCorrection,
     // A probe counts for our own standing before it can end in a declaration.
     refutation,
     // A reported leave explains a lost link before the detector checks it.
     updates,
     detector,
     selfCorrection,
-    clockCorrection,
     exchanges,
     schedule,
     seeds,

@@ -85,10 +85,10 @@ export class Detector implements Module {
       if (isBroken) this.#qualityChecks.onResult(address, false, now);
       if (isLinked) this.#checks.onLost(address, now);
     },
-    "peer-lost": ({ address, reason, isReplaced }, now) => {
+    "peer-lost": ({ address, reason, cause }, now) => {
       if (this.#context.table.live(address) === undefined && !this.#checks.has(address)) return;
       this.#context.history.add(address, { type: "link-broken", reason }, now);
-      if (isReplaced) this.#checks.onReplaced(address, now);
+      if (cause === "replaced") this.#checks.onReplaced(address, now);
       else this.#checks.onLinkBroken(address, now);
     },
     "port-probe-ended": ({ address, outcome }, now) => {
@@ -285,6 +285,9 @@ export class Detector implements Module {
     if (result === "reachable") return this.#onAnswered(address, now);
     const suspicion = this.#suspicions.get(address);
     if (suspicion === undefined) return this.#suspect(address, result, now);
+    // The fact that ends the suspicion of an earlier boot may still be queued.
+    const record = this.#context.table.live(address)?.record;
+    if (record === undefined || !suspicion.isOf(record)) return;
     suspicion.ownResult = result;
     suspicion.evaluate(now);
   }

@@ -128,6 +128,8 @@ export class Prober implements Module {
       const isLinked = !isBroken || links.to(address) !== undefined;
       if (end === "timed-out") this.#onMissed(address);
       else outbox.report({ type: "probe-lost", address, isBroken, isLinked });
+      // One repeat is enough for a link that was closed on purpose.
+      if (!isBroken) return;
     }
   }
 

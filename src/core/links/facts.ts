@@ -1,4 +1,4 @@
-// The facts and commands that travel upward between the modules of the core.
+// The facts and commands that modules report, in place of calls to higher modules.
 
 import type { MemberRecord } from "../membership/member-record.js";
 import type { TableChange } from "../membership/membership-table.js";
@@ -69,12 +69,12 @@ export type Fact =
       readonly isOurs: boolean;
     }
   | LinkEnded
-  /** The last link to a peer broke. `isReplaced`: another program answers at its port. */
+  /** The last link to a peer broke, another program answers at its port, or a peer of another cluster claims its address. */
   | {
       readonly type: "peer-lost";
       readonly address: string;
       readonly reason: string;
-      readonly isReplaced: boolean;
+      readonly cause: "broken" | "replaced" | "claimed";
     }
   | DialEnded
   | ProbeAnswered

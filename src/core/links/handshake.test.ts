@@ -1,7 +1,7 @@
 // How a hello is answered, and which peers are refused.
 
 import { expect, test } from "vitest";
-import { GENERATION } from "../../../test/support/lone-node.js";
+import { forged, GENERATION } from "../../../test/support/lone-node.js";
 import { ALICE, framesOn, loneParts, readyLink } from "../../../test/support/lone-parts.js";
 import { olderHello } from "../../../test/support/older-hello.js";
 import { WARNING_SETTLES_MS } from "../base/native-timing.js";
@@ -43,4 +43,14 @@ test("a peer yields its address only to a process that answers at that address",
   expect(parts.state.hasYielded).toBe(false);
   parts.dispatcher.onFrame(parts.links.addOutbound(parts.address, 0), hello, 0);
   expect(parts.state.hasYielded).toBe(true);
+});
+
+test("a peer whose members are all out of reach adopts the first clock that it dials", () => {
+  const parts = loneParts();
+  parts.table.merge(forged(ALICE));
+  parts.table.setUnreachable(ALICE, true);
+  const clock = GENERATION + 48 * 3_600_000;
+  const hello = { ...olderHello(ALICE, GENERATION), clock };
+  parts.dispatcher.onFrame(parts.links.addOutbound(ALICE, 0), hello, 0);
+  expect(parts.wallClock.wallMs(0)).toBe(clock);
 });

@@ -142,7 +142,7 @@ export class Handshake implements Module {
     const { links, control, outbox } = this.#context;
     control.refuse(link, reason);
     if (links.to(address) === undefined)
-      outbox.report({ type: "peer-lost", address, reason, isReplaced: false });
+      outbox.report({ type: "peer-lost", address, reason, cause: "claimed" });
   }
 
   /** Dials the members whose capabilities only a hello can tell. The link closes in the next period. */

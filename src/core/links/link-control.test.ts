@@ -42,3 +42,19 @@ test("a leaving peer dials a member again only when the last link to it is lost"
   });
   expect(hasDialled).toEqual([false, true]);
 });
+
+test("a goodbye repeats one probe, however many were pending on the link", () => {
+  const parts = loneParts();
+  const link = linkedMember(parts, BOB);
+  const ask = {
+    type: "indirect-probe",
+    seq: 1,
+    address: BOB,
+    generation: GENERATION,
+    qualityCheck: 0,
+  } as const;
+  parts.dispatcher.onFrame(linkedMember(parts, ALICE), ask, 0);
+  parts.prober.probe(BOB, 0);
+  parts.dispatcher.onFrame(link, { type: "goodbye", reason: "no longer needed" }, 1);
+  expect(parts.counters.probesSent).toBe(3);
+});

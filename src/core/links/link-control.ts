@@ -232,7 +232,12 @@ export class LinkControl implements Module {
       outbox.emit({ type: "dialect", address, dialect: "seed" });
     }
     if (links.to(address) !== undefined || end === "timed-out" || end === "refused") return;
-    outbox.report({ type: "peer-lost", address, reason, isReplaced });
+    outbox.report({
+      type: "peer-lost",
+      address,
+      reason,
+      cause: isReplaced ? "replaced" : "broken",
+    });
   }
 
   #remove(link: LinkState, end: LinkEnded["end"], reason: string): void {

@@ -1,5 +1,5 @@
 // What a module of the core is. A module calls the lower modules that it is given. It never calls upward: it
-// reports a fact, which the node delivers to the modules that handle it once the current step is over.
+// reports a fact, which waits in one queue and then reaches every module that handles it.
 
 import type { Limits } from "../base/limits.js";
 import { LinkedQueue } from "../base/linked-queue.js";

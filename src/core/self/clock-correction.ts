@@ -59,8 +59,6 @@ export class ClockCorrection implements Module, ClockActions {
    */
   onClockChanged(now: number): void {
     this.#warnOfClock(now);
-    // Peers that rely on the time in our earlier hello may follow the change.
-    this.#context.control.resendHello(now);
     const reason = "its clock is far ahead";
     // No peer would accept the times that the old clock wrote, such as a tombstone's expiry.
     const isRefused = (record: MemberRecord) =>
@@ -68,6 +66,8 @@ export class ClockCorrection implements Module, ClockActions {
     const { table, former, timing } = this.#context;
     former.addAll(table.forgetWhere(isRefused, reason), timing.deadRetentionMs, now);
     this.#beginInPresent(now);
+    // Peers that rely on the time in our earlier hello may follow the change.
+    this.#context.control.resendHello(now);
   }
 
   #beginInPresent(now: number): void {

@@ -76,8 +76,8 @@ export class Updates implements Module {
       const source = { from: undefined, passOn: true, claimKind: "reported" } as const;
       this.#reportFailure(record, source, reason, now);
     },
-    "peer-lost": ({ address, isReplaced }, now) => {
-      if (!isReplaced) this.#onPeerLost(address, now);
+    "peer-lost": ({ address, cause }, now) => {
+      if (cause === "broken") this.#onPeerLost(address, now);
     },
     stalled: ({ durationMs }) => this.#failureReports.delayBy(durationMs),
   };
