@@ -65,7 +65,8 @@ export class OneWay {
 
   #attempt(packet: Packet, delayMs: number, retransmitMs: number): void {
     const { network, schedule } = this.#world;
-    if (network.isCut(this.#from, this.#to) || this.#isStuck()) {
+    const isTooLarge = network.isTooLarge(this.#from, this.#to, packet.bytes);
+    if (isTooLarge || network.isCut(this.#from, this.#to) || this.#isStuck()) {
       this.#retry(packet, retransmitMs);
       return;
     }

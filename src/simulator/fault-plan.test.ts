@@ -73,13 +73,16 @@ describe("a plan", () => {
   test("has a member that lies besides, where it is to have one, and the others are the same", () => {
     const without = drawFaultPlan(7, { endMs: END_MS });
     const plan = drawFaultPlan(7, { endMs: END_MS, hasLiar: true });
-    expect(plan.slice(0, -1)).toEqual(without);
-    expect(plan.at(-1)?.kind).toBe("hostile-member");
+    const unnumbered = (faults: readonly PlannedFault[]) =>
+      faults.map((fault) => ({ ...fault, number: 0 }));
+    const others = plan.filter(({ kind }) => kind !== "hostile-member");
+    expect(unnumbered(others)).toEqual(unnumbered(without));
+    expect(plan).toHaveLength(without.length + 1);
   });
 
-  test("has from two to fourteen faults, numbered from 0, each over before the end", () => {
+  test("has from two to fifteen faults, numbered from 0, each over before the end", () => {
     const lengths = new Set(plans.map(({ length }) => length));
-    expect([Math.min(...lengths), Math.max(...lengths), lengths.size]).toEqual([2, 14, 13]);
+    expect([Math.min(...lengths), Math.max(...lengths), lengths.size]).toEqual([2, 15, 14]);
     for (const plan of plans) {
       expect(plan.map(({ number }) => number)).toEqual(plan.map((_, index) => index));
       for (const { atMs, durationMs, place, reach, strength } of plan) {

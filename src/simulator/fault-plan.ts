@@ -5,6 +5,7 @@
 import { type Random, randomIndex } from "../core/base/random.js";
 import type { FaultKindSpec, PlannedFault, Stage } from "./faults/fault.js";
 import { hostileFault } from "./faults/hostile-fault.js";
+import { LONG_FAULTS } from "./faults/long-faults.js";
 import { NETWORK_FAULTS } from "./faults/network-faults.js";
 import { OPERATOR_ACTS } from "./faults/operator-acts.js";
 import { PROCESS_FAULTS } from "./faults/process-faults.js";
@@ -15,12 +16,13 @@ export type { PlannedFault, Stage } from "./faults/fault.js";
 /** The kinds that a run draws its faults from. */
 const DRAWN = { ...PROCESS_FAULTS, ...NETWORK_FAULTS, ...OPERATOR_ACTS } as const;
 /** Every kind of planned fault, by its name. A member that lies is drawn with the shape of a run. */
-const KINDS = { ...DRAWN, "hostile-member": hostileFault } as const;
+const KINDS = { ...DRAWN, ...LONG_FAULTS, "hostile-member": hostileFault } as const;
 
 /** One of the kinds of planned faults. */
 export type PlannedKind = keyof typeof KINDS;
 
 const DRAWN_KINDS = Object.keys(DRAWN) as readonly PlannedKind[];
+const LONG_KINDS = Object.keys(LONG_FAULTS) as readonly PlannedKind[];
 /** All kinds of planned faults. */
 export const PLANNED_KINDS = Object.keys(KINDS) as readonly PlannedKind[];
 
@@ -30,6 +32,8 @@ const KIND_SHARE = 0.4;
 const FEWEST = 2;
 /** The bound on the number of further faults. */
 const MORE = 12;
+/** The share of the runs that have a long fault. */
+const LONG_SHARE = 1 / 3;
 /** The shortest fault of a fast run. */
 const SHORTEST_MS = 200;
 
@@ -49,10 +53,17 @@ export function drawFaultPlan(seed: number, { endMs, hasLiar }: PlanShape): Plan
   const plan = Array.from({ length: count }, (_, number) => {
     return drawFault(number, kinds, endMs, random);
   });
-  // Drawn last and from its own generator, so that the other faults are the same without it.
-  const liar = (): PlannedFault =>
-    drawFault(count, ["hostile-member"], endMs, forkRandom(seed, "liar"));
-  return hasLiar === true ? [...plan, liar()] : plan;
+  // These come last and from their own generators, so that the other faults are the same without them.
+  if (hasLiar === true) {
+    plan.push(drawFault(plan.length, ["hostile-member"], endMs, forkRandom(seed, "liar")));
+  }
+  const long = forkRandom(seed, "long fault");
+  if (long() < LONG_SHARE) {
+    const fault = drawFault(plan.length, LONG_KINDS, endMs, long);
+    const atMs = Math.floor(fault.atMs / 4);
+    plan.push({ ...fault, atMs, durationMs: endMs - atMs });
+  }
+  return plan;
 }
 
 /** Schedules a plan's faults in a simulation. `onFired` is called for each one that happens. */

@@ -37,6 +37,10 @@ interface LossRule extends Rule {
   readonly lossRate: number;
 }
 
+interface SizeRule extends Rule {
+  readonly maxBytes: number;
+}
+
 const DEFAULT_LATENCY: Latency = { oneWayMs: 0.25, jitterMs: 0.1 };
 const DEFAULT_BYTES_PER_MS = 125_000;
 const SEGMENT_BYTES = 1_448;
@@ -53,6 +57,7 @@ export class Network {
   #cuts: Rule[] = [];
   #refusals: Rule[] = [];
   #losses: LossRule[] = [];
+  #sizeLimits: SizeRule[] = [];
 
   constructor(options: NetworkOptions, random: Random) {
     this.#options = options;
@@ -76,11 +81,17 @@ export class Network {
     this.#losses.push({ from: new Set(from), to: new Set(to), lossRate });
   }
 
-  /** Ends all cuts, refusals and losses of groups. */
+  /** Packets above `maxBytes` from one group to the other vanish, and the sender is not told. */
+  limitSize(from: Iterable<Host>, to: Iterable<Host>, maxBytes: number): void {
+    this.#sizeLimits.push({ from: new Set(from), to: new Set(to), maxBytes });
+  }
+
+  /** Ends all cuts, refusals, losses and size limits of groups. */
   heal(): void {
     this.#cuts = [];
     this.#refusals = [];
     this.#losses = [];
+    this.#sizeLimits = [];
   }
 
   /** True while there is no fault on any path, and nothing gets lost on any of them. */
@@ -98,7 +109,8 @@ export class Network {
 
   /** True while there is no fault on any path. */
   get isWhole(): boolean {
-    return this.#cuts.length + this.#refusals.length + this.#losses.length === 0;
+    const dropping = this.#cuts.length + this.#losses.length + this.#sizeLimits.length;
+    return dropping + this.#refusals.length === 0;
   }
 
   /** True if nothing gets from one host to the other: the path is cut, or a host has vanished or sleeps. */
@@ -110,6 +122,15 @@ export class Network {
   /** True when a dial is answered with a reset by something in between. */
   isRefused(from: Host, to: Host): boolean {
     return matches(this.#refusals, from, to);
+  }
+
+  /** True if the path drops the first packet of a message of that size. Default: a full packet. */
+  isTooLarge(from: Host, to: Host, bytes: number = SEGMENT_BYTES): boolean {
+    const packetBytes = Math.min(bytes, SEGMENT_BYTES);
+    for (const rule of this.#sizeLimits) {
+      if (packetBytes > rule.maxBytes && rule.from.has(from) && rule.to.has(to)) return true;
+    }
+    return false;
   }
 
   /** The share of packets lost on a path. */

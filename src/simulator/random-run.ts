@@ -208,6 +208,7 @@ class RandomWorld {
       // A seed may have left meanwhile.
       this.#endFaults();
     }
+    checkers.checkRecovery();
     const withinMs = Math.max(AGREEMENT_WITHIN_MS, AGREEMENT_PERIODS * pingPeriodMs);
     if (checkers.checkAgreement(withinMs) === undefined) return;
     // Callers withdraw their reports this long after their last call.

@@ -293,7 +293,16 @@ export class Simulator {
     this.network.lose(hostsOf(from), hostsOf(to), lossRate);
   }
 
-  /** Ends all partitions, cuts, refusals and losses. */
+  /**
+   * Drops packets above `maxBytes` from one group to the other, as a path with a wrong MTU does. A
+   * full packet has 1,448 bytes.
+   */
+  dropLargePackets(from: Iterable<SimProcess>, to: Iterable<SimProcess>, maxBytes: number): void {
+    this.#observers.onFault("lose", [...from, ...to]);
+    this.network.limitSize(hostsOf(from), hostsOf(to), maxBytes);
+  }
+
+  /** Ends all partitions, cuts, refusals and losses, including those of large packets. */
   heal(): void {
     this.#observers.onFault("heal", this.processes);
     this.network.heal();

@@ -117,6 +117,21 @@ test("health points to packet size when links keep stalling, and not after one s
   expect(warnings()).toContain("packet size");
 });
 
+test("health points to packet size when a path drops large packets, and the lists recover", () => {
+  const sim = cluster(1, 4);
+  const [others, victim] = [sim.peers.slice(0, 3), sim.peer(3)];
+  sim.dropLargePackets(others, [victim], 1_400);
+  sim.runFor(20_000);
+  expectWhole(sim, 0);
+  const random = forkRandom(1, "payload");
+  const payload = Uint8Array.from({ length: 3_000 }, () => 256 * random());
+  sim.peer(0).peer.topic("news").publish(payload);
+  const isWarned = () => others.some(({ peer }) => /packet size/.test(`${peer.health().warnings}`));
+  expect(sim.runUntil(isWarned, { withinMs: 45_000 })).toBeDefined();
+  sim.heal();
+  expectWhole(sim, 15_000);
+});
+
 test("a sole replica whose seed name resolves to itself joins within 10 s, and keeps looking", () => {
   const sim = new Simulator({ seed: 1, peers: 2, seedsOf: () => [] });
   const [sole, later] = [sim.peer(0), sim.peer(1)];

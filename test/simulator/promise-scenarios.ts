@@ -91,6 +91,17 @@ export function standingStill(stage: Stage): void {
   endWithAgreement(stage);
 }
 
+/** One stalls three times, and is declared failed each time. */
+export function stallingRepeatedly({ sim, checkers }: Stage): void {
+  sim.runFor(CALM_MS);
+  for (let stall = 0; stall < 3; stall += 1) {
+    sim.pause(sim.peer(5));
+    sim.runFor(4_000);
+    sim.resume(sim.peer(5));
+    checkers.checkRecovery();
+  }
+}
+
 /** One reaches only one of the others, all of which reach each other. */
 export function islet(stage: Stage): void {
   const { sim } = stage;

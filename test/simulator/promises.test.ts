@@ -17,6 +17,7 @@ import type * as AnnouncerModule from "../../src/core/membership/member-events.j
 import { deadRecord, type MemberRecord } from "../../src/core/membership/member-record.js";
 import type * as TableModule from "../../src/core/membership/membership-table.js";
 import type * as OwnMemberModule from "../../src/core/membership/own-member.js";
+import type * as BackoffModule from "../../src/core/self/rejoin-backoff.js";
 import type * as WallClockModule from "../../src/core/membership/wall-clock.js";
 import type * as OverlayModule from "../../src/core/overlay/neighbour-links.js";
 import type * as RumorQueueModule from "../../src/core/replication/rumor-queue.js";
@@ -40,6 +41,7 @@ import {
   restartingThenCrashing,
   resting,
   type Stage,
+  stallingRepeatedly,
   standingStill,
   TWO_CLUSTERS,
   writing,
@@ -350,6 +352,23 @@ const BROKEN: readonly Broken[] = [
       return { BridgedEngine };
     },
     scenario: writing,
+  },
+  {
+    invariant: "recovery",
+    how: "backs off after every failure, even a stall",
+    module: "core/self/rejoin-backoff",
+    replace: ({ RejoinBackoff }: typeof BackoffModule) => ({
+      RejoinBackoff: class extends RejoinBackoff {
+        override hasFailedLately(): boolean {
+          return true;
+        }
+        override begin(isOnBadLine: boolean, now: number): void {
+          super.begin(isOnBadLine, now);
+          this.confirm(now);
+        }
+      },
+    }),
+    scenario: stallingRepeatedly,
   },
   {
     invariant: "clock",

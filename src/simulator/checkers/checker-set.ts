@@ -25,6 +25,7 @@ import { OneClusterChecker } from "./one-cluster.js";
 import { OriginalListsChecker } from "./original-lists.js";
 import { PromisedTimesChecker } from "./promised-times.js";
 import { Reach } from "./reach.js";
+import { RecoveryChecker } from "./recovery.js";
 import { RestWatch } from "./rest.js";
 import { TruthChecker } from "./truth.js";
 import { DECEIVED, type Violate, type Violation } from "./violation.js";
@@ -60,6 +61,7 @@ export class CheckerSet implements StepObserver {
   readonly #calm: Calm;
   readonly #words: OwnWordsChecker;
   readonly #truth: TruthChecker;
+  readonly #recovery: RecoveryChecker | undefined;
   readonly #state: NativeRules | LegacyRules;
   readonly #observers: readonly StepObserver[];
   /** Whether any table has changed since the last agreement check. */
@@ -84,11 +86,13 @@ export class CheckerSet implements StepObserver {
     this.#state = isNative
       ? new NativeRules(sim, { limits, pingPeriodMs, reach, violate })
       : new LegacyRules(sim, { limits, violate });
+    if (isNative) this.#recovery = new RecoveryChecker({ sim, reach, pingPeriodMs, violate });
     const basis = { pingPeriodMs, probeTimeoutMs, roundTripMs: 2 * sim.network.longestOneWayMs };
     this.#observers = [
       // Before the checker that marks a leaving peer as in trouble.
       ...(isNative ? [new LeaveChecker(sim, reach, violate)] : []),
       this.#state,
+      ...(this.#recovery === undefined ? [] : [this.#recovery]),
       this.#words,
       new EventStreamChecker(sim, violate),
       this.#truth,
@@ -137,6 +141,14 @@ export class CheckerSet implements StepObserver {
       groups.set(cluster, [...(groups.get(cluster) ?? []), peer]);
     }
     return [...groups.values()];
+  }
+
+  /**
+   * Advances time until all peers list each other, and records a violation if that takes longer than
+   * promised. Call it when all faults have ended. It does nothing under the legacy protocol.
+   */
+  checkRecovery(): void {
+    this.#recovery?.check(() => this.groups);
   }
 
   /** Advances time until all peers agree, and records a violation if they do not in time. */

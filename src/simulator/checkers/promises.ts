@@ -17,6 +17,9 @@ export const EXPIRY_STEP_MINUTES = 10;
 /** A process notices a stall that exceeds a ping period by this much. */
 export const NOTICED_STALL_MS = 1_000;
 
+/** The longest pause between two dials of a seed that answers. */
+export const SEED_REDIAL_MS = 45_000;
+
 /** The time within which all healthy peers see an act. */
 export function promisedMs(act: PromisedAct, basis: PromiseBasis): number {
   const { pingPeriodMs, probeTimeoutMs, roundTripMs } = basis;
@@ -42,6 +45,16 @@ export function promisedMs(act: PromisedAct, basis: PromiseBasis): number {
     default:
       return act satisfies never;
   }
+}
+
+/** The time after the last fault within which all peers list each other, apart from any rejoin back-off. */
+export function recoveryMs(pingPeriodMs: number): number {
+  return 10_000 + 10 * pingPeriodMs;
+}
+
+/** The rejoin back-off of a member whose own network made it fail this many times. */
+export function rejoinBackoffMs(failures: number): number {
+  return failures < 2 ? 0 : Math.min(300_000, 10_000 * 2 ** (failures - 2));
 }
 
 /** The number of watchers that must find a member silent for it to be declared failed at once. */

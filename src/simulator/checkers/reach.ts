@@ -88,7 +88,8 @@ export class Reach {
   #isFaulty(from: SimProcess, to: SimProcess): boolean {
     const { network } = this.#sim;
     const [a, b] = [from.host, to.host];
-    return network.isCut(a, b) || network.isRefused(a, b) || network.lossRate(a, b) > 0;
+    const isLossy = network.lossRate(a, b) > 0 || network.isTooLarge(a, b);
+    return isLossy || network.isCut(a, b) || network.isRefused(a, b);
   }
 }
 

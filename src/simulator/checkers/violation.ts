@@ -19,6 +19,7 @@ export const PROMISES = [
   "leave-is-a-leave",
   "original-lists",
   "promised-times",
+  "recovery",
   "declared-by-most",
   "rest",
   "truth",

@@ -1,5 +1,6 @@
 // A planned fault, and what a kind of fault is: how often it is drawn, and how it happens.
 
+import type { SimProcess } from "../processes.js";
 import type { SimPeer } from "../sim-peer.js";
 import type { Simulator } from "../simulator.js";
 
@@ -50,6 +51,12 @@ export function groupOf(stage: Stage, fault: PlannedFault): SimPeer[] {
   const { index } = firstOf(stage, fault);
   const size = Math.min(Math.max(1, peers.length - 1), 1 + Math.floor(fault.reach * peers.length));
   return Array.from({ length: size }, (_, step) => stage.sim.peer((index + step) % peers.length));
+}
+
+/** All processes outside the group. */
+export function othersOf({ sim }: Stage, group: readonly SimProcess[]): SimProcess[] {
+  const members = new Set(group);
+  return sim.processes.filter((process) => !members.has(process));
 }
 
 /** A pseudo-random fraction for one step of a fault, independent of everything else in the run. */

@@ -1,7 +1,13 @@
 // Network faults: cuts, loss, refusals, resets, forgotten connections and narrow lines.
 
-import type { SimProcess } from "../processes.js";
-import { type FaultKindSpec, firstOf, groupOf, type PlannedFault, type Stage } from "./fault.js";
+import {
+  type FaultKindSpec,
+  firstOf,
+  groupOf,
+  othersOf,
+  type PlannedFault,
+  type Stage,
+} from "./fault.js";
 
 /** A narrow line, in bytes a millisecond: from a modem's 56 kbit/s to 8 Mbit/s. */
 const NARROWEST = 7;
@@ -9,12 +15,6 @@ const WIDEST = 1_000;
 
 /** The most ping periods for which an islet is first fully isolated. */
 const ISLET_ALONE_PERIODS = 12;
-
-/** All processes outside the group. */
-function othersOf({ sim }: Stage, group: readonly SimProcess[]): SimProcess[] {
-  const members = new Set(group);
-  return sim.processes.filter((process) => !members.has(process));
-}
 
 /** Healing ends all rules at once. It does not matter that a later rule may end early. */
 function healLater({ sim }: Stage, { durationMs }: PlannedFault): void {

@@ -1,0 +1,98 @@
+// Faults that repeat or last until the end of a run's faults. They show whether the defences against flapping keep a
+// healthy member out.
+
+import {
+  type FaultKindSpec,
+  firstOf,
+  groupOf,
+  othersOf,
+  type PlannedFault,
+  type Stage,
+} from "./fault.js";
+
+/** The share of each round for which its fault lasts. */
+const FAULTY_SHARE = 0.7;
+/** The range of the largest packet that passes a size-limited path. */
+const SMALLEST_PACKET_BYTES = 500;
+const LARGEST_PACKET_BYTES = 1_400;
+
+/** Begins and ends a fault two to four times. The last round ends with the planned fault. */
+function repeat({ sim }: Stage, fault: PlannedFault, begin: () => void, end: () => void): void {
+  const rounds = 2 + Math.floor(3 * fault.strength);
+  const roundMs = fault.durationMs / (rounds - 1 + FAULTY_SHARE);
+  for (let round = 0; round < rounds; round += 1) {
+    sim.after(Math.floor(round * roundMs), begin);
+    sim.after(Math.floor((round + FAULTY_SHARE) * roundMs), end);
+  }
+}
+
+const repeatedSplit: FaultKindSpec = {
+  weight: 2,
+  fire(stage, fault) {
+    const { sim } = stage;
+    const group = groupOf(stage, fault);
+    const others = othersOf(stage, group);
+    repeat(
+      stage,
+      fault,
+      () => sim.partition(group, others),
+      () => sim.heal(),
+    );
+    return others.length > 0;
+  },
+};
+
+const repeatedStall: FaultKindSpec = {
+  weight: 2,
+  fire(stage, fault) {
+    const { sim } = stage;
+    const peer = firstOf(stage, fault);
+    if (!peer.isRunning) return false;
+    repeat(
+      stage,
+      fault,
+      () => sim.pause(peer),
+      () => sim.resume(peer),
+    );
+    return true;
+  },
+};
+
+/** Two members cannot reach each other, and all others reach both. */
+const cutPair: FaultKindSpec = {
+  weight: 1,
+  fire(stage, fault) {
+    const { sim } = stage;
+    const one = firstOf(stage, fault);
+    const others = othersOf(stage, [one]);
+    const other = others[Math.floor(fault.reach * others.length)];
+    if (other === undefined) return false;
+    sim.partition([one], [other]);
+    sim.after(fault.durationMs, () => sim.heal());
+    return true;
+  },
+};
+
+/** The paths to and from one member drop large packets. */
+const sizeLimit: FaultKindSpec = {
+  weight: 1,
+  fire(stage, fault) {
+    const { sim } = stage;
+    const subject = firstOf(stage, fault);
+    const others = othersOf(stage, [subject]);
+    const maxBytes =
+      SMALLEST_PACKET_BYTES + (LARGEST_PACKET_BYTES - SMALLEST_PACKET_BYTES) * fault.strength;
+    sim.dropLargePackets(others, [subject], maxBytes);
+    sim.dropLargePackets([subject], others, maxBytes);
+    sim.after(fault.durationMs, () => sim.heal());
+    return others.length > 0;
+  },
+};
+
+/** By their names in plans. */
+export const LONG_FAULTS = {
+  "repeated-split": repeatedSplit,
+  "repeated-stall": repeatedStall,
+  "cut-pair": cutPair,
+  "size-limit": sizeLimit,
+} as const satisfies Readonly<Record<string, FaultKindSpec>>;
