@@ -1,6 +1,5 @@
 // Cables, firewalls and splits: who cannot be reached goes, nobody else does, and all come back.
 
-import { expect } from "vitest";
 import { EventType } from "../../src/agent/gen/gossip/admin/v1/admin_pb.js";
 import type { FaultCluster } from "./support/fault-cluster.js";
 import { faultTest } from "./support/fault-test.js";
@@ -48,8 +47,7 @@ faultTest("a split into halves for 60 s", { hosts: 8 }, async (cluster) => {
   const odd = cluster.hosts.filter(isOdd);
   const even = cluster.hosts.filter((host, index) => !isOdd(host, index));
   cluster.sightings.begin("split");
-  for (const host of odd) await cluster.network.cut(host, { direction: "in", others: even });
-  for (const host of even) await cluster.network.cut(host, { direction: "in", others: odd });
+  await cluster.network.split(odd, even);
   await cluster.update();
   await cluster.agreed(odd);
   await cluster.agreed(even);
@@ -57,14 +55,7 @@ faultTest("a split into halves for 60 s", { hosts: 8 }, async (cluster) => {
   cluster.sightings.begin("healed");
   await cluster.network.heal();
   await cluster.agreed();
-  // Of the other half only: nobody lost one of its own.
-  for (const half of [odd, even]) {
-    const names = half.map(({ name }) => name);
-    const within = cluster.sightings
-      .removals()
-      .filter(({ by, of }) => names.includes(by) && names.includes(of));
-    expect(within).toEqual([]);
-  }
+  for (const half of [odd, even]) cluster.expectNoRemovalAmong(half);
 });
 
 /** A fault that takes h6 from the others: it alone goes, it removes nobody, and it comes back. */

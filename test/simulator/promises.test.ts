@@ -17,11 +17,11 @@ import type * as AnnouncerModule from "../../src/core/membership/member-events.j
 import { deadRecord, type MemberRecord } from "../../src/core/membership/member-record.js";
 import type * as TableModule from "../../src/core/membership/membership-table.js";
 import type * as OwnMemberModule from "../../src/core/membership/own-member.js";
-import type * as BackoffModule from "../../src/core/self/rejoin-backoff.js";
 import type * as WallClockModule from "../../src/core/membership/wall-clock.js";
 import type * as OverlayModule from "../../src/core/overlay/neighbour-links.js";
 import type * as RumorQueueModule from "../../src/core/replication/rumor-queue.js";
 import type * as RefutationModule from "../../src/core/self/refutation.js";
+import type * as BackoffModule from "../../src/core/self/rejoin-backoff.js";
 import type * as EngineModule from "../../src/peer/engine/legacy/bridged-engine.js";
 import type * as PeerModule from "../../src/peer/peer.js";
 import { type Invariant, PROMISES } from "../../src/simulator/checkers/violation.js";

@@ -38,10 +38,10 @@ export interface AgentSetup {
 /** A running agent. */
 export class FaultAgent implements AsyncDisposable {
   readonly traffic: TopicTraffic = new TopicTraffic();
+  readonly client: Client<typeof AdminService>;
   readonly #setup: AgentSetup;
   readonly #socket: string;
   readonly #log: string;
-  readonly #client: Client<typeof AdminService>;
   readonly #reading = new AbortController();
   #process: Child | undefined;
   #road: Child | undefined;
@@ -51,7 +51,7 @@ export class FaultAgent implements AsyncDisposable {
     this.#socket = join(setup.folder, `${setup.host.name}.sock`);
     this.#log = join(setup.folder, `${setup.host.name}.log`);
     const nodeOptions = { socketPath: this.#socket };
-    this.#client = createClient(
+    this.client = createClient(
       AdminService,
       createConnectTransport({ baseUrl: "http://localhost", httpVersion: "1.1", nodeOptions }),
     );
@@ -76,12 +76,12 @@ export class FaultAgent implements AsyncDisposable {
     const { onEvent } = this.#setup;
     const read = async (): Promise<void> => {
       const { signal } = this.#reading;
-      const events = this.#client.watchEvents({ cursor: "", latest: EVENTS_BEFORE }, { signal });
+      const events = this.client.watchEvents({ cursor: "", latest: EVENTS_BEFORE }, { signal });
       for await (const { event } of events) if (event !== undefined) onEvent(event);
     };
     // The stream breaks when the agent is killed: that is what is tested.
     read().catch(() => undefined);
-    this.traffic.start(this.#client, this.#reading.signal);
+    this.traffic.start(this.client, this.#reading.signal);
   }
 
   signal(name: NodeJS.Signals): void {
@@ -95,7 +95,7 @@ export class FaultAgent implements AsyncDisposable {
 
   /** All members that it knows. */
   async members(): Promise<readonly Member[]> {
-    return (await this.#client.listMembers({}, { timeoutMs: ASK_TIMEOUT_MS })).members;
+    return (await this.client.listMembers({}, { timeoutMs: ASK_TIMEOUT_MS })).members;
   }
 
   /** What it has logged, in this boot and those before. */
@@ -106,7 +106,7 @@ export class FaultAgent implements AsyncDisposable {
   /** Changes one key of its metadata. */
   async setText(key: string, text: string): Promise<void> {
     const metadata = { [key]: { kind: { case: "text" as const, value: text } } };
-    await this.#client.setInfo({ metadata }, { timeoutMs: ASK_TIMEOUT_MS });
+    await this.client.setInfo({ metadata }, { timeoutMs: ASK_TIMEOUT_MS });
   }
 
   async [Symbol.asyncDispose](): Promise<void> {

@@ -178,6 +178,7 @@ export class FaultCluster {
   async agreed(
     among: readonly Host[] = [...this.#running.keys()],
     seen: readonly Host[] = among,
+    boundMs = AGREEMENT_BOUND_MS,
   ): Promise<void> {
     const expected = seen.map((host) => `${host.name} ${this.#said.get(host)}`).sort();
     await this.until(async () => {
@@ -185,8 +186,13 @@ export class FaultCluster {
       for (const list of lists) expect(liveOf(list)).toEqual(expected);
       const [first, ...others] = lists.map(countersOf);
       for (const other of others) expect(other).toEqual(first);
-    });
+    }, boundMs);
     this.sightings.note(`${nameAll(among, this.hosts)} agree`);
+  }
+
+  /** Waits until all running agents agree, for at most that time. */
+  agreedWithin(boundMs: number): Promise<void> {
+    return this.agreed(undefined, undefined, boundMs);
   }
 
   /** Waits until all of these have seen such an event about that host, in the present chapter. */
@@ -211,6 +217,13 @@ export class FaultCluster {
       of.some(({ name }) => name === removal.of) && by.some(({ name }) => name === removal.by);
     const others = this.sightings.removals().filter((removal) => !isAllowed(removal));
     expect(others).toEqual([]);
+  }
+
+  /** None of these hosts removed another of them. */
+  expectNoRemovalAmong(hosts: readonly Host[]): void {
+    const names = hosts.map(({ name }) => name);
+    const isAmong = ({ by, of }: Removal): boolean => names.includes(by) && names.includes(of);
+    expect(this.sightings.removals().filter(isAmong)).toEqual([]);
   }
 
   /** No message came twice or out of order, and each agent gets what each publishes from now on. */

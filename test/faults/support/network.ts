@@ -66,6 +66,12 @@ export class Network implements AsyncDisposable {
     await this.filter(host, direction, `${ips === undefined ? "" : `ip ${side} { ${ips} } `}drop`);
   }
 
+  /** Cuts two groups off from each other, until they are healed. */
+  async split(one: readonly Host[], other: readonly Host[]): Promise<void> {
+    for (const host of one) await this.cut(host, { direction: "in", others: other });
+    for (const host of other) await this.cut(host, { direction: "in", others: one });
+  }
+
   /** Has a rule of nftables decide on what a host gets or sends, loopback apart. */
   async filter(host: Host, direction: "in" | "out", rule: string): Promise<void> {
     const hook = direction === "in" ? "input" : "output";
