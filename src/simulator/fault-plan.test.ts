@@ -30,6 +30,7 @@ function stageOf(peers: number): Stage {
   return {
     sim,
     pingPeriodMs: PING_PERIOD_MS,
+    untilMs: END_MS,
     otherSeeds,
     seedName: SEED_NAME,
     seedIps: SEED_IPS,

@@ -169,6 +169,7 @@ class RandomWorld {
     this.stage = {
       sim,
       pingPeriodMs,
+      untilMs,
       otherSeeds: strangerSeeds,
       seedName: SEED_NAME,
       seedIps: shape.usesDns ? this.#seedIps() : [],

@@ -24,6 +24,8 @@ export interface Stage {
   readonly sim: Simulator;
   /** The ping period of all peers. */
   readonly pingPeriodMs: number;
+  /** The time from which on no fault begins, or begins again. */
+  readonly untilMs: number;
   /** The seeds that peers of the other cluster start with; empty in most runs. */
   readonly otherSeeds: readonly string[];
   /** The DNS name that some seeds are given by. */

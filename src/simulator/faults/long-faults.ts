@@ -17,10 +17,11 @@ const SMALLEST_PACKET_BYTES = 500;
 const LARGEST_PACKET_BYTES = 1_400;
 
 /** Begins and ends a fault two to four times. The last round ends with the planned fault. */
-function repeat({ sim }: Stage, fault: PlannedFault, begin: () => void, end: () => void): void {
+function repeat(stage: Stage, fault: PlannedFault, begin: () => void, end: () => void): void {
+  const { sim, untilMs } = stage;
   const rounds = 2 + Math.floor(3 * fault.strength);
   const roundMs = fault.durationMs / (rounds - 1 + FAULTY_SHARE);
-  for (let round = 0; round < rounds; round += 1) {
+  for (let round = 0; round < rounds && sim.nowMs + round * roundMs < untilMs; round += 1) {
     sim.after(Math.floor(round * roundMs), begin);
     sim.after(Math.floor((round + FAULTY_SHARE) * roundMs), end);
   }
