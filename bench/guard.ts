@@ -1,8 +1,9 @@
-// The work of the `peers` suite, by this checkout and another commit in turns.
+// The work of the `peers` suite and one case of `messages`, by this checkout and another commit in turns.
 // It fails if a median of this checkout is more than 15 % worse.
 //
 //   --with HEAD^   --runs 3   --peers 100
 
+import { execFileSync } from "node:child_process";
 import { parseArgs } from "node:util";
 import { buildRevision, ROOT } from "../scripts/revision.js";
 import { median } from "../src/simulator/experiments/statistics.js";
@@ -14,7 +15,7 @@ import { printTable } from "./support/report.js";
 
 const TOLERANCE = 1.15;
 
-type Run = Findings & { readonly importMs: number };
+type Run = Findings & { readonly importMs: number; readonly messageUs: number };
 
 const FIGURES: readonly (readonly [keyof Run, string])[] = [
   ["joinS", "all joined, s"],
@@ -22,6 +23,7 @@ const FIGURES: readonly (readonly [keyof Run, string])[] = [
   ["crashS", "a crash seen by all, s"],
   ["cpuMsPerS", "CPU of a peer at rest, ms a second"],
   ["bytesPerS", "bytes of a peer at rest, a second"],
+  ["messageUs", "a message to 3 processes, µs"],
   ["residentMb", "memory, MiB"],
   ["importMs", "import, ms"],
 ];
@@ -57,7 +59,16 @@ process.exit(compared.every(({ ratio }) => ratio <= TOLERANCE) ? 0 : 1);
 async function measure(checkout: string): Promise<Run> {
   const extent = { peers: Number(values.peers), stops: 0 };
   const findings = await measureContender(oursIn(checkout), extent, hasNamespaces);
-  return { ...findings, ...importFigures(checkout, "gossip") };
+  return { ...findings, ...importFigures(checkout, "gossip"), messageUs: messageUsOf(checkout) };
+}
+
+/** The inverse of the messages a second, so that less is better, as in every other row. */
+function messageUsOf(checkout: string): number {
+  const flags = "--only topics --systems gossip --processes 3 --values bytes --rounds 1".split(" ");
+  const argv = ["--import", "tsx", `${checkout}/bench/messages.ts`, ...flags];
+  const table = execFileSync(process.execPath, argv, { encoding: "utf8" });
+  const [, perSecond = ""] = /bytes\D+([\d,]+)/.exec(table) ?? [];
+  return 1e6 / Number(perSecond.replaceAll(",", ""));
 }
 
 /** What did not happen in time counts as endless. */

@@ -3,6 +3,7 @@
 //   --runs 3           the first run measures everything, later runs what the goals are about
 //   --peers 10,50      other sizes; every contender then runs at each size, in every run
 //   --contender NAME   only this contender; can be repeated
+//   --stops 1          how often some members are paused; 0 saves 20 s a cluster
 //   --floors           only the CPU of one message, beside raw HTTP/2 and raw UDP
 //   --messages         messages and questions to 100 members, beside serf and Redis
 //   --account          where the packets, timers and memory of an idle peer go
@@ -24,6 +25,7 @@ import { canMakeNamespaces } from "./support/namespace.js";
 import { printTable } from "./support/report.js";
 
 const DEFAULT_RUNS = 3;
+const DEFAULT_STOPS = 1;
 const FLOOR_REPETITIONS = 4;
 /** After so long no cluster is begun any more, so that a full run has an end. */
 const LAST_START_MS = 35 * 60_000;
@@ -71,6 +73,7 @@ function parseFlags(): Flags | undefined {
     options: {
       runs: { type: "string", default: String(DEFAULT_RUNS) },
       peers: { type: "string" },
+      stops: { type: "string", default: String(DEFAULT_STOPS) },
       contender: { type: "string", multiple: true },
       floors: { type: "boolean", default: false },
       messages: { type: "boolean", default: false },
@@ -80,13 +83,14 @@ function parseFlags(): Flags | undefined {
   });
   const peers = values.peers?.split(",").map(Number);
   const runs = Number(values.runs);
+  const stops = Number(values.stops);
   const names = values.contender;
   const unknown = names?.find((name) => !CONTENDERS.some((contender) => contender.name === name));
-  const areCounts = [runs, ...(peers ?? [])].every((count) => Number.isInteger(count) && count > 0);
+  const areCounts = [runs, stops + 1, ...(peers ?? [])].every((count) => Number.isInteger(count) && count > 0);
   if (unknown !== undefined || !areCounts) {
     const known = CONTENDERS.map(({ name }) => name).join(", ");
     console.error(
-      areCounts ? `--contender takes ${known}` : "--runs and --peers take positive integers",
+      areCounts ? `--contender takes ${known}` : "--runs, --peers and --stops take counts",
     );
     process.exitCode = 2;
     return;
@@ -96,6 +100,7 @@ function parseFlags(): Flags | undefined {
   return {
     runs,
     peers,
+    stops,
     contenders,
     onlyFloors: values.floors,
     onlyMessages: values.messages,

@@ -13,8 +13,6 @@ const SINGLE_FIGURES = [
   { peers: 1, only: "crash" },
   { peers: 500, only: "nothing" },
 ] as const;
-/** Of those that are stopped now and then, at the size of the goals. */
-const STOPS = 1;
 
 /** One contender at one size. */
 export interface Session extends Extent {
@@ -24,6 +22,8 @@ export interface Session extends Extent {
 /** What was asked for. */
 export interface Wanted {
   readonly runs: number;
+  /** How often some members are paused, at the size of the goals. */
+  readonly stops: number;
   /** Undefined for the sizes that each contender has by default. */
   readonly peers: readonly number[] | undefined;
 }
@@ -32,7 +32,8 @@ export interface Wanted {
  * All sessions, in order. By default the first run has all, and those after it what the goals are
  * about; with sizes given, all runs have all.
  */
-export function plan(contenders: readonly Contender[], { runs, peers }: Wanted): Session[] {
+export function plan(contenders: readonly Contender[], wanted: Wanted): Session[] {
+  const { runs, peers } = wanted;
   const agents = contenders.filter(({ isAgent }) => isAgent === true);
   const hosted = contenders.filter(({ isAgent }) => isAgent !== true);
   const main = hosted.filter(({ name }) => MAIN.includes(name));
@@ -40,7 +41,7 @@ export function plan(contenders: readonly Contender[], { runs, peers }: Wanted):
     those.map((contender) => ({ contender, ...extent }));
   return Array.from({ length: runs }, (_, run) => {
     const isWhole = run === 0 || peers !== undefined;
-    const [stops, only] = isWhole ? [STOPS] : [0, "rest" as const];
+    const [stops, only] = isWhole ? [wanted.stops] : [0, "rest" as const];
     return [
       ...(peers ?? PEERS).flatMap((size) =>
         size === GOAL_PEERS
