@@ -144,6 +144,7 @@ export class Node extends NodeView {
         control.onEnded(input.linkId, input.end, input.reason, now);
         break;
       case "port-probe-ended":
+      case "input-read":
         outbox.report(input);
         break;
       case "seed-resolved":

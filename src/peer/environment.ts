@@ -8,6 +8,7 @@ import type { Random } from "../core/base/random.js";
 import type { SeedResolved } from "../core/discovery/seed-dials.js";
 import { NameResolver } from "../transport/dns/name-resolver.js";
 import {
+  afterTurns,
   callSurely,
   clearTimeout,
   MAX_TIMER_MS,
@@ -36,6 +37,8 @@ export interface Environment {
   defer?: ((callback: () => void) => void) | undefined;
   /** Resolves in the next turn of the event loop. Without it, a timer of 0 ms is used. */
   nextTurn?: (() => Promise<void>) | undefined;
+  /** Calls once the input that is pending has been read. Without it, a timer of 0 ms is used. */
+  afterInput?: ((callback: () => void) => void) | undefined;
   /** Looks up the IP addresses of a DNS name. On failure it gives no addresses, and the error. */
   lookup(name: string, onEnd: (addresses: readonly string[], error?: GossipError) => void): void;
   /** The addresses that each seed source suggests, by its name. A simulated peer has no sources. */
@@ -61,6 +64,7 @@ export function realEnvironment(
     callSurely,
     defer: nextTick,
     nextTurn,
+    afterInput: afterTurns,
     lookup(name, onEnd) {
       names.lookup(name, (answer) => {
         if (answer.type === "found") return onEnd(answer.addresses);
@@ -70,6 +74,12 @@ export function realEnvironment(
       });
     },
   };
+}
+
+/** Calls once the input that is pending has been read. */
+export function afterInput(environment: Environment, callback: () => void): void {
+  if (environment.afterInput === undefined) environment.setTimer(callback, 0);
+  else environment.afterInput(callback);
 }
 
 /** Looks up a seed for the core. A name resolves to all its addresses, each with the seed's port. */

@@ -42,6 +42,9 @@ export class FaultBarrier {
         return () => cancel();
       },
       defer: inner.defer && ((call) => inner.defer?.(() => this.#attempt("what was due", call))),
+      afterInput:
+        inner.afterInput &&
+        ((call) => inner.afterInput?.(() => this.#attempt("what was due", call))),
       lookup: (name, onEnd) => {
         inner.lookup(name, (...found) =>
           this.#attempt(`the look-up of ${name}`, () => onEnd(...found)),

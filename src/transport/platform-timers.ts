@@ -52,6 +52,22 @@ export function nextTurn(): Promise<void> {
   });
 }
 
+/** An idle event loop makes these turns in microseconds. A busy one is given no longer than the time. */
+const INPUT_TURNS = 8;
+const INPUT_TURNS_MS = 100;
+
+/** Calls after a few turns of the event loop, each of which reads the pending input. */
+export function afterTurns(callback: () => void): void {
+  const untilMs = monotonicMs() + INPUT_TURNS_MS;
+  let turns = 0;
+  const onTurn = (): void => {
+    turns += 1;
+    if (turns < INPUT_TURNS && monotonicMs() < untilMs) setImmediate(onTurn);
+    else callback();
+  };
+  setImmediate(onTurn);
+}
+
 /** The longest delay of a timer. Node fires a longer one at once. */
 export const MAX_TIMER_MS = 2 ** 31 - 1;
 

@@ -222,6 +222,9 @@ export class LoneNode {
       case "send":
         this.#peers.get(effect.linkId)?.onFrame(effect.frame);
         break;
+      case "await-input":
+        this.#handle({ type: "input-read" });
+        break;
       case "refuse-link":
         this.refusals.push(effect.reason);
         this.#peers.delete(effect.linkId);

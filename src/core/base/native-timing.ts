@@ -67,6 +67,8 @@ export const FIRST_CATCH_UP_PERIODS = 1 / 16;
 export const RECONNECTING = 8;
 /** How long rumors wait to be batched if others were just sent. */
 export const RUMOR_FLUSH_MS = 2;
+/** A rumor is lone if none was sent for this time. */
+export const RUMOR_QUIET_MS = 100;
 /** The timeout of a probe whose link is still opening. It allows for one retransmission of the dial. */
 export const DIAL_PATIENCE_MS = 1_500;
 /** The deadline of a reachability check. */

@@ -44,6 +44,8 @@ export class ExchangePartner {
   /** Forgets addresses that are no longer members. */
   prune(): void {
     for (const times of [this.#contacts, this.#begun]) {
+      // In time all members are in here, and a scan in every period would cost more than the exchange.
+      if (times.size <= this.#table.liveCount) continue;
       for (const address of times.keys()) {
         if (this.#table.get(address) === undefined) times.delete(address);
       }

@@ -44,6 +44,8 @@ export type Fact =
   | { readonly type: "period" }
   /** An input and all its facts are handled. */
   | { readonly type: "settled" }
+  /** The driver has read the input that was pending at an `await-input` effect. */
+  | { readonly type: "input-read" }
   /** This process did not run for this duration. */
   | { readonly type: "stalled"; readonly durationMs: number }
   /** The wall clock jumped against the monotonic clock. Somebody set it, or the machine slept. */

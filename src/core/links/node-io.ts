@@ -36,6 +36,7 @@ export type NodeInput =
       readonly address: string;
       readonly outcome: "accepted" | "refused" | "silent";
     }
+  | { readonly type: "input-read" }
   | SeedResolved;
 
 /** A link is ready for the layers above membership. */
@@ -77,6 +78,8 @@ export type NodeEffect =
   | { readonly type: "refuse-link"; readonly linkId: number; readonly reason: string }
   /** Find out whether a port is open. */
   | { readonly type: "port-probe"; readonly address: string; readonly timeoutMs: number }
+  /** Read the pending input, and then answer with `input-read`. */
+  | { readonly type: "await-input" }
   | SeedLookup
   | NodeNotice;
 

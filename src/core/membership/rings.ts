@@ -59,13 +59,11 @@ export class NeighbourSearch {
     if (this.#isNearer(ring, member, this.#before[ring], true)) this.#before[ring] = member;
   }
 
-  /** The neighbours, each once. */
+  /** The neighbours, each once. The successors come first: a rumor that all send to theirs reaches every member. */
   get addresses(): Set<string> {
     const addresses = new Set<string>();
-    for (let ring = 0; ring < RING_COUNT; ring += 1) {
-      const [after, before] = [this.#after[ring], this.#before[ring]];
-      if (after !== undefined) addresses.add(after.address);
-      if (before !== undefined) addresses.add(before.address);
+    for (const member of [...this.#after, ...this.#before]) {
+      if (member !== undefined) addresses.add(member.address);
     }
     return addresses;
   }

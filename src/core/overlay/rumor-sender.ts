@@ -1,8 +1,10 @@
-// Sends the queued rumors over the overlay, and starts those that originate here.
+// Sends the queued rumors over the overlay, and starts those that originate here. A lone rumor goes ahead to two
+// neighbours, which is enough to reach all members. Its other copies guard against loss: they wait until the pending
+// input is read, which may show that a neighbour has it.
 
 import type { LinkControl } from "../links/link-control.js";
 import type { LinkState, LinkTable } from "../links/link-table.js";
-import type { Module, ModuleContext } from "../links/module.js";
+import type { FactHandlers, Module, ModuleContext } from "../links/module.js";
 import type { MemberRecord, SentRecord } from "../membership/member-record.js";
 import { MEMBER_KIND } from "../membership/member-replication.js";
 import type { MembershipTable } from "../membership/membership-table.js";
@@ -23,6 +25,18 @@ export interface RumorSenderContext extends ModuleContext {
 /** Sends rumors. */
 export class RumorSender implements Module {
   readonly #context: RumorSenderContext;
+
+  readonly facts: FactHandlers = {
+    settled: (_, now) => {
+      const { rumors, state, outbox } = this.#context;
+      if (!rumors.isLone(now) || state.isLeaving || state.hasYielded) return;
+      this.#sendEach(rumors.takeAhead(this.#linked(), now));
+      outbox.emit({ type: "await-input" });
+    },
+    "input-read": (_, now) => {
+      if (this.#context.rumors.size > 0) this.flush(now);
+    },
+  };
 
   constructor(context: RumorSenderContext) {
     this.#context = context;
@@ -45,16 +59,23 @@ export class RumorSender implements Module {
 
   /** Sends the queued rumors. */
   flush(now: number): void {
-    const { table, links, rumors, massJoin } = this.#context;
-    const linked = [...table.neighbours()].filter((address) => links.to(address) !== undefined);
-    this.flushTo([...linked, ...massJoin.extraReceivers(rumors.records(), now)], now);
+    const { rumors, massJoin } = this.#context;
+    this.flushTo([...this.#linked(), ...massJoin.extraReceivers(rumors.records(), now)], now);
   }
 
   /** Sends the queued rumors to these linked peers. */
   flushTo(addresses: readonly string[], now: number): void {
-    const { rumors, links } = this.#context;
-    for (const [address, batch] of rumors.take(addresses, now)) {
-      const link = links.to(address);
+    this.#sendEach(this.#context.rumors.take(addresses, now));
+  }
+
+  #linked(): string[] {
+    const { table, links } = this.#context;
+    return [...table.neighbours()].filter((address) => links.to(address) !== undefined);
+  }
+
+  #sendEach(batches: Iterable<[string, RumorBatch<SentRecord>]>): void {
+    for (const [address, batch] of batches) {
+      const link = this.#context.links.to(address);
       if (link !== undefined) this.#send(link, batch);
     }
   }

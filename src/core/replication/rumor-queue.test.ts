@@ -32,6 +32,29 @@ function take(
   return taken;
 }
 
+test("a lone rumor goes ahead to two neighbours, and later only to those that still lack it", () => {
+  const queue = new RumorQueue<SentRecord>(MEMBER_KIND, 10);
+  const neighbours = [ALICE, BOB, CAROL, "dave", "erin"];
+  queue.add(rumor(1), ALICE, false, NOW);
+  expect(queue.isLone(NOW)).toBe(true);
+  expect(Array.from(queue.takeAhead(neighbours, NOW), ([to]) => to)).toEqual([BOB, CAROL]);
+  expect(queue.isLone(NOW)).toBe(false);
+  queue.noteKnown(addressOf(1), "dave");
+  expect(Object.keys(take(queue, neighbours))).toEqual(["erin"]);
+});
+
+test("a rumor is not lone if it originates here, has company, or follows another closely", () => {
+  const queue = new RumorQueue<SentRecord>(MEMBER_KIND, 10);
+  queue.add(rumor(1), undefined, false, NOW);
+  expect(queue.isLone(NOW)).toBe(false);
+  queue.add(rumor(1, 2), ALICE, false, NOW);
+  queue.add(rumor(2), ALICE, false, NOW);
+  expect(queue.isLone(NOW)).toBe(false);
+  take(queue, [BOB]);
+  queue.add(rumor(3), ALICE, false, NOW + 99);
+  expect(queue.isLone(NOW + 99)).toBe(false);
+});
+
 test("a rumor is sent once to every neighbour except its sender", () => {
   const queue = new RumorQueue<SentRecord>(MEMBER_KIND, 10);
   queue.add(rumor(1), undefined, false, NOW);

@@ -3,8 +3,11 @@
 // link that brings the same rumor meanwhile.
 
 import { setLatest } from "../base/latest-entries.js";
-import { RUMOR_FLUSH_MS } from "../base/native-timing.js";
+import { RUMOR_FLUSH_MS, RUMOR_QUIET_MS } from "../base/native-timing.js";
 import type { EntryKind } from "./entry-kind.js";
+
+/** How many neighbours get a lone rumor ahead of the others. With one, it would travel around a ring. */
+const AHEAD_COUNT = 2;
 
 /** Only rumors of the same kind share a frame. */
 export interface RumorKind {
@@ -100,6 +103,29 @@ export class RumorQueue<Entry> {
   /** A neighbour sent us a rumor that we were about to send to it. */
   noteKnown(key: string, by: string): void {
     this.#rumors.get(key)?.knownBy.add(by);
+  }
+
+  /** True if one forwarded rumor is due after a quiet time. Under load, sharing frames saves more than going ahead. */
+  isLone(now: number): boolean {
+    if (this.#flushAtMs !== now || this.#rumors.size > 1) return false;
+    const [rumor] = this.#rumors.values();
+    return rumor?.first === false && now - this.#flushedAtMs >= RUMOR_QUIET_MS;
+  }
+
+  /** Yields the lone rumor for the first neighbours that lack it. It stays queued for the others, without a deadline. */
+  *takeAhead(neighbours: Iterable<string>, now: number): Generator<[string, RumorBatch<Entry>]> {
+    const rumors = [...this.#rumors.values()];
+    this.#flushAtMs = undefined;
+    this.#flushedAtMs = now;
+    let count = 0;
+    for (const neighbour of neighbours) {
+      const batch = batchFor(neighbour, rumors, now);
+      if (batch === undefined) continue;
+      for (const { knownBy } of rumors) knownBy.add(neighbour);
+      yield [neighbour, batch];
+      count += 1;
+      if (count === AHEAD_COUNT) return;
+    }
   }
 
   /** Empties the queue, and yields the batches for each neighbour. Empty batches are skipped. */

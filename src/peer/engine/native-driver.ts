@@ -9,6 +9,7 @@ import type { Dialect, NodeEffect, NodeInput } from "../../core/links/node-io.js
 import type { Node } from "../../core/node.js";
 import type { Link, LinkEnd, LinkListener, LinkService } from "../../transport/transport.js";
 import { LINK_METHOD, type NativeCodec } from "../../wire/native/native-dialect.js";
+import { afterInput } from "../environment.js";
 import {
   MESSAGE_FRAMES_FACTOR,
   type MessageLinks,
@@ -124,6 +125,9 @@ export class NativeDriver<Messages extends MessagesSide> extends Driver<NodeInpu
         break;
       case "port-probe":
         this.#probePort(effect);
+        break;
+      case "await-input":
+        afterInput(this.environment, () => this.handle({ type: "input-read" }));
         break;
       case "dialect":
         this.#options.legacy.onDialect(effect.address, effect.dialect);
