@@ -86,7 +86,9 @@ function parseFlags(): Flags | undefined {
   const stops = Number(values.stops);
   const names = values.contender;
   const unknown = names?.find((name) => !CONTENDERS.some((contender) => contender.name === name));
-  const areCounts = [runs, stops + 1, ...(peers ?? [])].every((count) => Number.isInteger(count) && count > 0);
+  const areCounts = [runs, stops + 1, ...(peers ?? [])].every(
+    (count) => Number.isInteger(count) && count > 0,
+  );
   if (unknown !== undefined || !areCounts) {
     const known = CONTENDERS.map(({ name }) => name).join(", ");
     console.error(
