@@ -27,6 +27,7 @@ test("the history says that a suspect was cleared by its answer", () => {
   const parts = loneParts();
   const link = linkedMember(parts, ALICE);
   parts.dispatcher.onFact({ type: "probe-missed", address: ALICE }, 0);
+  parts.prober.probe(ALICE, 1);
   const seq = framesOn(parts, link).findLast(({ type }) => type === "probe")?.seq;
   parts.dispatcher.onFrame(link, { type: "probe-answer", seq, comparison: { type: "same" } }, 2);
   expect(parts.history.of(ALICE).at(-1)).toMatchObject({ type: "cleared", reason: "it answered" });

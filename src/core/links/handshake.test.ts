@@ -49,6 +49,7 @@ test("a peer whose members are all out of reach adopts the first clock that it d
   const parts = loneParts();
   parts.table.merge(forged(ALICE));
   parts.table.setUnreachable(ALICE, true);
+  parts.dispatcher.drain(0);
   const clock = GENERATION + 48 * 3_600_000;
   const hello = { ...olderHello(ALICE, GENERATION), clock };
   parts.dispatcher.onFrame(parts.links.addOutbound(ALICE, 0), hello, 0);
