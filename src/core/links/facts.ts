@@ -93,7 +93,7 @@ export type Fact =
       readonly address: string;
       readonly outcome: "accepted" | "refused" | "silent";
     }
-  /** Begin an exchange on this new link. */
+  /** Begin an exchange on this link. */
   | { readonly type: "exchange"; readonly link: LinkState; readonly address: string }
   /** Spread a declaration of ours that most watchers have not agreed on. */
   | { readonly type: "report-failure"; readonly record: MemberRecord; readonly reason: string };

@@ -5,6 +5,7 @@ import { describe, expect, test } from "vitest";
 import { forged, LoneNode } from "../../../test/support/lone-node.js";
 import { ALICE, loneParts, readyLink } from "../../../test/support/lone-parts.js";
 import { DEFAULT_LIMITS } from "../base/limits.js";
+import type { Frame } from "../links/frames.js";
 import { FEW_NEWCOMERS, type Introduction, placeOf } from "./newcomers.js";
 
 const CLUSTER = 100;
@@ -168,6 +169,25 @@ test("during a join, a reporter other than the first member reached fills at mos
   expect(lone.core.liveCount).toBeLessThanOrEqual(2 + 100 / 2 + 1);
   first.tells(forged("10.2.0.1:7946"));
   expect(lone.core.lists("10.2.0.1:7946")).toBe(true);
+});
+
+test("a joining peer that others reach first asks its busy seed again, and lists all its members", () => {
+  const lone = new LoneNode({ limits: { maxMembers: 100 } });
+  const others = Array.from({ length: 98 }, (_, index) => forged(`10.1.0.${index}:7946`));
+  const early = lone.meets("10.1.0.0:7946");
+  early.tells(forged(early.address));
+  const seed = lone.joins("10.0.2.1:7946");
+  // The first probe went out with the hello, before the forged seed could answer it.
+  seed.sends({ type: "probe-answer", seq: 1, comparison: { type: "busy", addresses: [] } });
+  early.exchanges(...others);
+  expect(lone.core.liveCount).toBeLessThan(60);
+  const isExchange = (frame: Frame) => frame.type === "probe" && frame.fingerprint !== undefined;
+  // Lists that agree would end the join.
+  early.onFrame = () => {};
+  lone.advance(1_000);
+  expect(seed.received.filter(isExchange)).toHaveLength(1);
+  seed.exchanges(forged(seed.address), ...others);
+  expect(lone.core.liveCount).toBe(100);
 });
 
 describe("a member that left and whose tombstone is gone", () => {

@@ -86,14 +86,19 @@ export class Newcomers implements Module {
   readonly #dead: RecentlyDead;
   /** When we began to join; undefined if we are not joining. */
   #joiningSinceMs: number | undefined;
-  /** The first member that we reached. Any later peer could merely claim to be a member. */
+  /** The member that we reached while alone, or else our first seed. Any later peer could merely claim to be a member. */
   #joinedBy = "";
   /** Whether our list has matched another peer's since then. */
   #hasAgreed = false;
+  /** That member, if it was too busy to send its list in this period. */
+  #busy = "";
 
   readonly facts: FactHandlers = {
     period: (_, now) => this.#onPeriod(now),
     linked: ({ link, hello }, now) => this.onLinked(link, hello.address, now),
+    "probe-answered": ({ address, answer }) => {
+      if (answer.comparison.type === "busy" && address === this.#joinedBy) this.#busy = address;
+    },
     "member-changed": ({ change: { after, wasListed, isListed } }, now) => {
       if (after !== undefined && wasListed && !isListed) this.#onDead(after, now);
     },
@@ -173,7 +178,7 @@ export class Newcomers implements Module {
   #onListed(address: string, from: string, now: number): void {
     this.#forgetCandidate(address);
     if (this.#isJoiningBy(from, now)) return;
-    if (this.#context.links.isReached(address)) return this.#onReached(address, now);
+    if (this.#context.links.isReached(address)) return this.#onReached(address, false, now);
     const isFirstHand = address === from;
     const reporter = this.#isWelcome(now) ? JOINED_WITH_US : this.#reporter(from);
     this.#told.add(address, isFirstHand ? address : reporter, now);
@@ -182,13 +187,14 @@ export class Newcomers implements Module {
   }
 
   /** A linked peer claims this address. Only if we dialled it do we know that it is not one peer posing as many. */
-  onLinked({ isReached }: LinkState, address: string, now: number): void {
+  onLinked({ isReached, purpose }: LinkState, address: string, now: number): void {
     this.#context.table.setUnproven(address, false);
-    if (isReached) this.#onReached(address, now);
+    if (isReached) this.#onReached(address, purpose?.type === "seed", now);
   }
 
-  #onReached(address: string, now: number): void {
-    if (this.#context.table.liveCount === 1) {
+  #onReached(address: string, isSeed: boolean, now: number): void {
+    // Members that still dial our previous boot may reach us before we reach a seed.
+    if (this.#context.table.liveCount === 1 || (isSeed && this.#joinedBy === "")) {
       this.#joiningSinceMs = now;
       this.#joinedBy = address;
       this.#hasAgreed = false;
@@ -214,6 +220,7 @@ export class Newcomers implements Module {
 
   #onPeriod(now: number): void {
     const { table, dials } = this.#context;
+    this.#askForListAgain(now);
     for (const address of this.#told.takeDue(now)) {
       this.#listed.delete(address);
       if (table.live(address) !== undefined) table.setUnproven(address, false);
@@ -224,6 +231,15 @@ export class Newcomers implements Module {
     }
     this.#silent.takeDue(now);
     this.#dead.forgetDue(now);
+  }
+
+  /** Other members may fill only half of the table, so a large list must come from the member that we join through. */
+  #askForListAgain(now: number): void {
+    const address = this.#busy;
+    this.#busy = "";
+    if (address !== this.joiningThrough(now)) return;
+    const link = this.#context.links.readyTo(address);
+    if (link !== undefined) this.#context.outbox.report({ type: "exchange", link, address });
   }
 
   #forgetCandidate(address: string): void {
