@@ -9,6 +9,8 @@ export interface NativeTiming {
   readonly pingPeriodMs: number;
   /** How long an answer to a probe may take; longer while this peer's own health is bad. */
   readonly probeTimeoutMs: number;
+  /** A wake-up this late means that the process or its machine stalled. */
+  readonly stallMs: number;
   /** The suspicion timeout when enough watchers confirm that the member is silent. */
   readonly minSuspicionMs: number;
   /** The suspicion timeout when no watcher confirms it. */
@@ -45,6 +47,8 @@ export function nativeTiming(timing: Timing, probeTimeoutMs: number): NativeTimi
   return {
     pingPeriodMs,
     probeTimeoutMs,
+    // A round trip takes up to four turns of an event loop that both ends share.
+    stallMs: Math.min(STALL_MS, probeTimeoutMs / 4),
     minSuspicionMs,
     maxSuspicionMs,
     provingMs: Math.max(30_000, 3 * maxSuspicionMs),
@@ -88,8 +92,8 @@ export const REFUSED_ALONE_MS = 100;
 export const COORDINATOR_STEP_MS = 20;
 /** How long to wait for another coordinator. */
 export const COORDINATOR_PATIENCE_MS = 1_500;
-/** A wake-up this late means that the process or its machine stalled. */
-export const STALL_MS = 200;
+/** The upper bound of `stallMs`. */
+const STALL_MS = 200;
 /** A link that no neighbour needs is closed after this time without use. */
 export const IDLE_LINK_MS = 10_000;
 /** A link is closed once it has received nothing for both this time and this number of periods. */

@@ -164,15 +164,22 @@ describe("a pause of the process", () => {
   test("extends the deadlines of pending probes", () => {
     const { probes, toBob } = setup();
     const probe = probes.begin(BOB, toBob, true, 500, NOW);
-    probes.delayBy(3_000);
+    probes.onStall(3_000, 0);
     expect(probes.takeMissed(4_499)).toEqual([]);
     expect(probes.takeMissed(4_500)).toEqual([probe]);
+  });
+
+  test("adds extra time for the first eight stalls only", () => {
+    const { probes, toBob } = setup();
+    const probe = probes.begin(BOB, toBob, true, 500, NOW);
+    for (let stall = 0; stall < 10; stall += 1) probes.onStall(200, 500);
+    expect(probe.deadlineMs).toBe(NOW + 500 + 10 * 200 + 8 * 500);
   });
 
   test("does not lose an answer, even if it outlasts the probe's retention", () => {
     const { probes, toBob } = setup();
     const probe = probes.begin(BOB, toBob, true, 500, NOW);
-    probes.delayBy(60_000);
+    probes.onStall(60_000, 0);
     expect(probes.takeMissed(NOW + 60_000)).toEqual([]);
     expect(probes.end(probe.seq, toBob.id)).toBe(probe);
   });

@@ -4,6 +4,9 @@
 import { DIFFERENCE_TIMEOUT_MS } from "../base/native-timing.js";
 import type { LinkState } from "../links/link-table.js";
 
+/** A probe gets extra time after this many stalls at most, so that a peer that always stalls still finds failures. */
+const FORGIVEN_STALLS = 8;
+
 /** How an exchange ended: with the result of the comparison, with a timeout, or with the loss of its link. */
 export type ExchangeOutcome = "same" | "different" | "whole-list" | "busy" | "unanswered";
 
@@ -21,6 +24,8 @@ export interface PendingProbe {
   /** Whether its link was ready, so that the time to the answer is a round trip. */
   readonly isOnReadyLink: boolean;
   deadlineMs: number;
+  /** The number of our stalls since it was sent. */
+  stalls: number;
   /** Its deadline has passed, but a late answer is still accepted. */
   isMissed: boolean;
 }
@@ -56,6 +61,7 @@ export class PendingProbes {
       isExchange,
       isOnReadyLink: link.isReady,
       deadlineMs: now + timeoutMs,
+      stalls: 0,
       isMissed: false,
     };
     this.#pending.set(probe.seq, probe);
@@ -81,6 +87,11 @@ export class PendingProbes {
   /** True while an exchange's probe on the link is pending and not yet missed. */
   isComparingOn(linkId: number): boolean {
     return this.#isWaitingFor((probe) => probe.linkId === linkId && probe.isExchange);
+  }
+
+  /** True while an exchange that one of our stalls held up waits for its ack. */
+  get isHeldUp(): boolean {
+    return this.#isWaitingFor((probe) => probe.isExchange && probe.stalls > 0);
   }
 
   #isWaitingFor(isMeant: (probe: PendingProbe) => boolean): boolean {
@@ -132,9 +143,12 @@ export class PendingProbes {
     return ended;
   }
 
-  /** Extends the deadlines by the length of a stall. */
-  delayBy(durationMs: number): void {
-    for (const probe of this.#pending.values()) probe.deadlineMs += durationMs;
+  /** Extends the deadlines by the length of a stall, and by `extraMs`: the acks may wait behind the same load. */
+  onStall(durationMs: number, extraMs: number): void {
+    for (const probe of this.#pending.values()) {
+      probe.stalls += 1;
+      probe.deadlineMs += durationMs + (probe.stalls <= FORGIVEN_STALLS ? extraMs : 0);
+    }
   }
 
   nextAtMs(): number {

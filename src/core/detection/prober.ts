@@ -36,7 +36,8 @@ export class Prober implements Module {
     exchange: ({ link, address }, now) => this.probeOver(link, address, true, now),
     "link-ended": (ended) => this.#onLinkEnded(ended),
     "member-changed": ({ change }, now) => this.#onMemberChanged(change, now),
-    stalled: ({ durationMs }) => this.pending.delayBy(durationMs),
+    stalled: ({ durationMs }) =>
+      this.pending.onStall(durationMs, this.#context.timing.probeTimeoutMs),
   };
 
   constructor(context: ProberContext) {

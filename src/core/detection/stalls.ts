@@ -1,7 +1,6 @@
 // Detects that this process or its machine stalled. Timers are then overdue, and the stalled time must not
 // count.
 
-import { STALL_MS } from "../base/native-timing.js";
 import type { FactHandlers, Module, ModuleContext } from "../links/module.js";
 import type { MembershipTable } from "../membership/membership-table.js";
 import type { LocalHealth } from "./local-health.js";
@@ -37,7 +36,7 @@ export class Stalls implements Module {
     // A deadline stays overdue until its timer runs, so the same stall must not be counted twice.
     const durationMs = now - Math.max(this.dueAtMs, this.#untilMs);
     this.dueAtMs = Number.POSITIVE_INFINITY;
-    if (durationMs < STALL_MS) return;
+    if (durationMs < this.#context.timing.stallMs) return;
     this.#untilMs = now;
     const { counters, health, outbox } = this.#context;
     counters.stalls += 1;

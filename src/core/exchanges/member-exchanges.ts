@@ -60,6 +60,8 @@ export class MemberExchanges extends Exchanges<MemberRecord> implements Module {
   /** Probes a member, with an exchange unless one is running. */
   begin(address: string, now: number): void {
     const { control, prober } = this.#context;
+    // An overloaded peer begins exchanges no faster than they end.
+    if (prober.pending.isHeldUp) return;
     const link = control.linkTo(address, now);
     if (link !== undefined) prober.probeOver(link, address, !this.isBusy(link, now), now);
   }
