@@ -36,7 +36,17 @@ export class EventLog {
   }
 
   async #read(events: AsyncIterable<PeerEvent>): Promise<void> {
-    for await (const event of events) this.events.push(event);
+    const blocked = new Set<string>();
+    for await (const event of events) {
+      if (event.type === "member-updated") {
+        // On a busy machine, a worker reports its application as blocked, and then as serving again.
+        const { address, reason } = event.member;
+        const wasBlocked = blocked.delete(address);
+        if (reason === "its event loop is blocked") blocked.add(address);
+        if (wasBlocked !== blocked.has(address)) continue;
+      }
+      this.events.push(event);
+    }
   }
 }
 

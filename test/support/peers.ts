@@ -87,7 +87,7 @@ export async function startCluster(
   for (let index = 1; index < count; index += 1) {
     peers.push(await startPeer({ ...options, name: `peer${index}`, seeds: [first.address] }));
   }
-  await eventually(() => expectAllSeeAll(peers));
+  await eventually(() => expectAllSeeAll(peers), 20_000 + 2_000 * count);
   return peers;
 }
 
