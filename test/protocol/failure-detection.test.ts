@@ -99,7 +99,7 @@ scenario(
     stage.pass(1_000);
     const { indirectProbesServed, probesServed } = grown(before, counted(sim));
     stage.atMost("indirect probes", indirectProbesServed, 14);
-    stage.atMost("exchanges in that second", probesServed, 12);
+    stage.atMost("exchanges in that second", probesServed, 15);
   },
 );
 
@@ -127,7 +127,7 @@ scenario("a stalled member returns at a bounded cost", { peers: 16 }, (stage) =>
   stage.pass(3_000);
   const { indirectProbesServed, differencesFound } = grown(before, counted(sim));
   stage.atMost("indirect probes", indirectProbesServed, 14);
-  stage.atMost("exchanges that found a difference", differencesFound, 5);
+  stage.atMost("exchanges that found a difference", differencesFound, 6);
 });
 
 scenario("a member that loses half of its packets stays listed", { peers: 12 }, (stage) => {

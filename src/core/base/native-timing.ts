@@ -5,7 +5,7 @@ import type { BackoffRange, Timing } from "./shared-timing.js";
 
 /** The durations that the native core works with, in milliseconds. */
 export interface NativeTiming {
-  /** Time between two exchanges that this peer begins. */
+  /** The unit of the exchange schedule: see `TURN_PERIODS`. */
   readonly pingPeriodMs: number;
   /** How long an answer to a probe may take; longer while this peer's own health is bad. */
   readonly probeTimeoutMs: number;
@@ -224,16 +224,10 @@ export const ISOLATION_PAUSE_MS = 4_000;
 // Used by exchanges/exchange-partner.ts.
 
 /**
- * An exchange that the other side began does not show that it hears us. So we begin one with each neighbour after
- * `OWN_ROUNDS` rounds, and one with any neighbour after `OWN_PERIODS` periods: a peer without recent acks must not
- * declare failures.
+ * The periods between two probes of one member by its watchers. It is below 2, after which a peer that has heard nothing
+ * doubts its own network.
  */
-export const OWN_ROUNDS = 2;
-export const OWN_PERIODS = 1.5;
-/**
- * A round's length in periods per neighbour. With 1, neighbours fall due just before their turn, a third more often.
- */
-export const ROUND_PERIODS_EACH = 1.25;
+export const TURN_PERIODS = 1.9;
 
 // Used by detection/suspicion.ts.
 

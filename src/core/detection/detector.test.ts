@@ -20,13 +20,14 @@ test("probes that are lost with their link count as late in a quality check", ()
       now,
     );
   }
-  expect(framesOn(parts, asker)).toMatchObject([{ type: "indirect-result", late: 10 }]);
+  expect(framesOn(parts, asker)).toMatchObject([{ type: "indirect-result", late: 5 }]);
 });
 
 test("the history says that a suspect was cleared by its answer", () => {
   const parts = loneParts();
   const link = linkedMember(parts, ALICE);
-  parts.dispatcher.onFact({ type: "probe-missed", address: ALICE }, 0);
+  parts.prober.probe(ALICE, 0);
+  parts.dispatcher.onFact({ type: "probe-missed", address: ALICE, sentAtMs: 0 }, 0);
   parts.prober.probe(ALICE, 1);
   const seq = framesOn(parts, link).findLast(({ type }) => type === "probe")?.seq;
   parts.dispatcher.onFrame(link, { type: "probe-answer", seq, comparison: { type: "same" } }, 2);

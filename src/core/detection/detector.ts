@@ -55,8 +55,6 @@ export class Detector implements Module {
   readonly #suspicions = new Map<string, Suspicion>();
   /** When a member last died or was forgotten. */
   #deadAtMs = Number.NEGATIVE_INFINITY;
-  /** Periods with many suspects since the last one with none. */
-  #busyPeriods = 0;
   readonly #checks: ReachabilityChecks;
   readonly #qualityChecks: QualityChecks;
   /** When another watcher last asked us about a member. That watcher coordinates the suspicion. */
@@ -70,11 +68,12 @@ export class Detector implements Module {
   };
 
   readonly facts: FactHandlers = {
-    period: (_, now) => this.#onPeriod(now),
+    period: (_, now) => this.#proveOwnNetwork(now),
     // If all peers had been silent, the running suspicions restart.
     heard: (_, now) => {
       if (!this.#isolation.onHeard(now)) return;
       for (const suspicion of this.#suspicions.values()) suspicion.onHeardAgain(now);
+      this.#proveOwnNetwork(now);
     },
     linked: ({ hello, isFirst }) => {
       if (isFirst) this.#context.table.setUnreachable(hello.address, false);
@@ -252,15 +251,10 @@ export class Detector implements Module {
     }
   }
 
-  /**
-   * Where nearly all members are dead, the probes of each period go to them, and the few acks come too rarely for any
-   * suspicion to end. After a long time of that, a member that does answer is probed in each period too.
-   */
-  #onPeriod(now: number): void {
-    const { timing, random } = this.#context;
-    if (this.#suspicions.size === 0) this.#busyPeriods = 0;
-    else if (this.#suspicions.size >= FEW_SUSPECTS) this.#busyPeriods += 1;
-    if (this.#busyPeriods * timing.pingPeriodMs < timing.isolationMs) return;
+  /** Time counts against a suspect only while others ack our probes, so we probe a member that should answer. */
+  #proveOwnNetwork(now: number): void {
+    if (this.#suspicions.size === 0) return;
+    const { random } = this.#context;
     const answering = this.#isolation.answering();
     const address = answering[randomIndex(answering.length, random)];
     if (address !== undefined) this.#probe(address, now);
@@ -309,6 +303,7 @@ export class Detector implements Module {
     const askAtMs = now + this.#askDelayMs(address, result, now);
     const suspicion = new Suspicion(this.#suspicionContext, record, result, askAtMs, now);
     this.#suspicions.set(address, suspicion);
+    if (this.#suspicions.size === 1 && result === "silent") this.#proveOwnNetwork(now);
     suspicion.evaluate(now);
   }
 

@@ -37,5 +37,5 @@ test("a probe is missed even if its link was refused meanwhile", () => {
   parts.control.refuse(link, "another cluster");
   parts.dispatcher.drain(0);
   parts.prober.onTimeout(10_000);
-  expect(parts.outbox.facts.first).toEqual({ type: "probe-missed", address: ALICE });
+  expect(parts.outbox.facts.first).toMatchObject({ type: "probe-missed", address: ALICE });
 });

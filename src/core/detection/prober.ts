@@ -76,7 +76,7 @@ export class Prober implements Module {
         continue;
       }
       if (link !== undefined && link.heardAtMs <= sentAtMs) link.missed += 1;
-      this.#onMissed(address);
+      this.#onMissed(address, sentAtMs);
     }
   }
 
@@ -95,7 +95,7 @@ export class Prober implements Module {
     const probe = this.pending.end(answer.seq, link.id);
     const { address } = link;
     if (probe === undefined || address === undefined) return;
-    const { sentAtMs } = probe;
+    const { sentAtMs, isExchange } = probe;
     const isTimely = !probe.isMissed;
     if (isTimely) counters.probesTimely += 1;
     if (this.#remembers(probe.address)) {
@@ -105,18 +105,26 @@ export class Prober implements Module {
     this.pending.noteOutcome(probe, answer.comparison.type);
     table.setUnreachable(address, false);
     // Our table equals another's, so the members that we could not reach are live: it would hold them as dead.
-    if (probe.isExchange && answer.comparison.type === "same") {
+    if (isExchange && answer.comparison.type === "same") {
       table.setAllReachable();
       newcomers.onAgreed(now);
     }
-    outbox.report({ type: "probe-answered", link, address, answer, sentAtMs, isTimely });
+    outbox.report({
+      type: "probe-answered",
+      link,
+      address,
+      answer,
+      sentAtMs,
+      isExchange,
+      isTimely,
+    });
   }
 
-  #onMissed(address: string): void {
+  #onMissed(address: string, sentAtMs: number): void {
     const { peerStatistics, counters, outbox } = this.#context;
     counters.probesLate += 1;
     if (this.#remembers(address)) peerStatistics.onMissed(address);
-    outbox.report({ type: "probe-missed", address });
+    outbox.report({ type: "probe-missed", address, sentAtMs });
   }
 
   #onLinkEnded({ link, end }: LinkEnded): void {
@@ -124,10 +132,10 @@ export class Prober implements Module {
     if (end === "rejected") return;
     const { links, outbox } = this.#context;
     const isBroken = end !== "goodbye";
-    for (const { address, isMissed } of this.pending.endAllOn(link.id)) {
+    for (const { address, isMissed, sentAtMs } of this.pending.endAllOn(link.id)) {
       if (isMissed) continue;
       const isLinked = !isBroken || links.to(address) !== undefined;
-      if (end === "timed-out") this.#onMissed(address);
+      if (end === "timed-out") this.#onMissed(address, sentAtMs);
       else outbox.report({ type: "probe-lost", address, isBroken, isLinked });
       // One repeat is enough for a link that was closed on purpose.
       if (!isBroken) return;

@@ -49,7 +49,7 @@ function hold(late: number, begin = START_MS): number {
   for (let probe = 0; probe < PROBES; probe += 1) {
     const now = begin + probe * STEP_MS;
     qualityChecks.onTimeout(now);
-    qualityChecks.onResult(BOB, probe >= late, now + 1);
+    qualityChecks.onResult(BOB, probe < PROBES - late, now + 1);
   }
   return begin + (PROBES - 1) * STEP_MS + 1;
 }
@@ -68,6 +68,12 @@ test("a quality check is ten probes, 350 ms apart", () => {
     (_, index) => START_MS + (index + 1) * STEP_MS,
   );
   expect(doneNow().slice(0, PROBES)).toEqual(expected.map((at) => `probe ${BOB} at ${at}`));
+});
+
+test("a quality check ends with its fifth late probe", () => {
+  qualityChecks.beginOwn(BOB, START_MS);
+  hold(PROBES);
+  expect(doneNow().filter((what) => what.startsWith("probe"))).toHaveLength(LATE);
 });
 
 describe("a peer's own quality check", () => {
@@ -154,7 +160,7 @@ describe("a quality check for other watchers", () => {
     doneNow();
     qualityChecks.serve(BOB, { linkId: 1, seq: 7 }, endedAt);
     hold(PROBES, endedAt);
-    expect(doneNow()).toContain(`answer 1:7 silent ${PROBES}`);
+    expect(doneNow()).toContain(`answer 1:7 silent ${LATE}`);
   });
 
   test("serves at most 32 askers", () => {

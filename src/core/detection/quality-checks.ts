@@ -82,7 +82,9 @@ export class QualityChecks {
     if (qualityCheck === undefined || qualityCheck.results >= qualityCheck.sent) return;
     qualityCheck.results += 1;
     if (!timely) qualityCheck.late += 1;
-    if (qualityCheck.results >= QUALITY_CHECK_PROBES) this.#end(address, qualityCheck, now);
+    const isCertain = qualityCheck.late >= QUALITY_CHECK_LATE;
+    if (isCertain || qualityCheck.results >= QUALITY_CHECK_PROBES)
+      this.#end(address, qualityCheck, now);
   }
 
   /** Records a watcher's result. Returns false if `seq` belongs to none of our requests. */

@@ -1,4 +1,4 @@
-// Choosing the next partner: an exchange that the other side began also counts, but only for a while.
+// Choosing the next partner: by the turns that neighbours give, or else by the oldest contact.
 
 import { expect, test } from "vitest";
 import { loneParts } from "../../../test/support/lone-parts.js";
@@ -12,7 +12,7 @@ const ME = "10.0.0.1:7946";
 const OTHERS = ["10.0.0.2:7946", "10.0.0.3:7946", "10.0.0.4:7946", "10.0.0.5:7946"] as const;
 const [FIRST] = OTHERS;
 const PERIOD_MS = 1_000;
-const ROUND_MS = 1.25 * OTHERS.length * PERIOD_MS;
+const TURN_MS = 1.9 * PERIOD_MS;
 const START_MS = 123_456;
 
 /** A peer that was answered by all its neighbours at the start. */
@@ -24,42 +24,38 @@ function contacts(): ExchangePartner {
   });
   for (const address of OTHERS) table.merge(nativeRecord(address));
   const made = new ExchangePartner(table, new PendingProbes(), { awaitsDial: () => false });
-  for (const address of OTHERS) made.onAnswered(address, START_MS);
+  for (const address of OTHERS) made.touch(address, START_MS);
   return made;
 }
 
-/** A non-neighbour answers, so that only the neighbours' turns matter. */
-function due(made: ExchangePartner, afterMs: number): string | undefined {
-  made.onAnswered("10.0.9.9:7946", START_MS + afterMs);
-  return made.dueNeighbour(PERIOD_MS, START_MS + afterMs);
-}
-
-test("no neighbour is due before a round has passed", () => {
-  expect(due(contacts(), ROUND_MS - PERIOD_MS)).toBeUndefined();
-  expect(due(contacts(), ROUND_MS)).toBe(FIRST);
+test("the turns of all watchers are evenly spaced, and other peers get none", () => {
+  const made = contacts();
+  const turns = OTHERS.map((address) => made.turnInMs(address, PERIOD_MS, START_MS) ?? 0);
+  const [first = 0, ...rest] = turns.toSorted((one, other) => one - other);
+  expect(first).toBeLessThanOrEqual(TURN_MS);
+  expect(rest.map((ms) => ms - first)).toEqual([TURN_MS, 2 * TURN_MS, 3 * TURN_MS]);
+  expect(made.turnInMs("10.0.9.9:7946", PERIOD_MS, START_MS)).toBeUndefined();
 });
 
-test("a neighbour that began an exchange is due one round later", () => {
+test.each([
+  ["the turn that it names", 5_000, 5_000],
+  ["a period for each neighbour, if it names none", undefined, OTHERS.length * PERIOD_MS],
+  ["a period at least", 1, PERIOD_MS],
+  ["eight turns at most", 2 ** 32 - 1, 8 * TURN_MS],
+])("a neighbour is probed again after %s", (_, turnInMs, afterMs) => {
   const made = contacts();
-  for (const address of OTHERS) made.onBegun(address, START_MS + PERIOD_MS);
-  expect(due(made, ROUND_MS)).toBeUndefined();
-  expect(due(made, ROUND_MS + PERIOD_MS)).toBe(FIRST);
+  made.onExchanged(FIRST, turnInMs, PERIOD_MS, START_MS);
+  expect(made.takeTurns(START_MS + afterMs - 1)).toEqual([]);
+  expect(made.takeTurns(START_MS + afterMs)).toEqual([FIRST]);
 });
 
-test("a neighbour that never answers becomes due, however often it begins an exchange", () => {
+test("a neighbour that does not ack its turn is due in every period", () => {
   const made = contacts();
-  for (let afterMs = 0; afterMs <= 2 * ROUND_MS; afterMs += PERIOD_MS) {
-    for (const address of OTHERS) made.onBegun(address, START_MS + afterMs);
-  }
-  expect(due(made, 2 * ROUND_MS)).toBeUndefined();
-  expect(due(made, 2 * ROUND_MS + 1)).toBe(FIRST);
-});
-
-test("while no member answers, a neighbour is due each period", () => {
-  const made = contacts();
-  const afterMs = 1.5 * PERIOD_MS;
-  expect(made.dueNeighbour(PERIOD_MS, START_MS + afterMs)).toBeUndefined();
-  expect(made.dueNeighbour(PERIOD_MS, START_MS + afterMs + 1)).toBe(FIRST);
+  for (const address of OTHERS)
+    made.onExchanged(address, address === FIRST ? 1_000 : 5_000, PERIOD_MS, START_MS);
+  expect(made.untouchedNeighbour("without-turn", START_MS)).toBeUndefined();
+  made.takeTurns(START_MS + 1_000);
+  expect(made.untouchedNeighbour("without-turn", START_MS + 2_000)).toBe(FIRST);
 });
 
 test("the first untouched far member is chosen at random", () => {

@@ -1,10 +1,13 @@
-// Picks the partner of the next exchange by the legacy rule (longest without contact first): among the
-// neighbours, and now and then among all other members.
+// Picks the partners of exchanges. Each member gives its watchers evenly spaced turns, so that its silence is noticed
+// within one turn. Neighbours without a turn, and now and then other members, are picked by the legacy rule: longest
+// without contact first.
 
-import { OWN_PERIODS, OWN_ROUNDS, ROUND_PERIODS_EACH } from "../base/native-timing.js";
+import { hashText } from "../base/fingerprint.js";
+import { TURN_PERIODS } from "../base/native-timing.js";
 import { type Random, randomIndex } from "../base/random.js";
 import type { PendingProbes } from "../detection/pending-probes.js";
 import type { MembershipTable } from "../membership/membership-table.js";
+import { RING_COUNT } from "../membership/rings.js";
 import type { MassJoin } from "../overlay/mass-join.js";
 
 /** The latest exchanges, by member. */
@@ -14,10 +17,8 @@ export class ExchangePartner {
   readonly #massJoin: MassJoin;
   /** When each member last answered us, or had its turn. */
   readonly #contacts = new Map<string, number>();
-  /** When each member last began an exchange with us. */
-  readonly #begun = new Map<string, number>();
-  /** When anyone last answered us. */
-  #answeredAtMs = Number.NEGATIVE_INFINITY;
+  /** When it is our turn to probe each neighbour. A neighbour that has not acked its latest exchange has no entry. */
+  readonly #turns = new Map<string, number>();
 
   constructor(table: MembershipTable, probes: PendingProbes, massJoin: MassJoin) {
     this.#massJoin = massJoin;
@@ -25,53 +26,71 @@ export class ExchangePartner {
     this.#probes = probes;
   }
 
-  /** That member answered a request of ours. */
-  onAnswered(address: string, now: number): void {
-    this.touch(address, now);
-    this.#answeredAtMs = now;
-  }
-
-  /** The member has had its turn, whatever the outcome. */
+  /** The member answered us, or was picked. */
   touch(address: string, now: number): void {
     this.#contacts.set(address, now);
   }
 
-  /** That member began an exchange with us. */
-  onBegun(address: string, now: number): void {
-    this.#begun.set(address, now);
+  /** The time until a watcher's next turn to probe us; undefined for other peers. Only our own clock matters. */
+  turnInMs(watcher: string, pingPeriodMs: number, now: number): number | undefined {
+    const watchers = [...this.#table.neighbours()];
+    const rank = watchers.indexOf(watcher);
+    if (rank < 0) return undefined;
+    const turnMs = TURN_PERIODS * pingPeriodMs;
+    const roundMs = watchers.length * turnMs;
+    // The hash keeps peers that share a clock from being probed at the same instant.
+    const sinceMs = now + (hashText(this.#table.own.address, 0) >>> 0) + rank * turnMs;
+    return Math.ceil(roundMs - (sinceMs % roundMs));
+  }
+
+  /** A member acked our exchange. Earlier releases name no turn, and a liar may name any. */
+  onExchanged(
+    address: string,
+    turnInMs: number | undefined,
+    pingPeriodMs: number,
+    now: number,
+  ): void {
+    const neighbours = this.#table.neighbours();
+    if (!neighbours.has(address)) return;
+    const periods = turnInMs === undefined ? neighbours.size : turnInMs / pingPeriodMs;
+    const bounded = Math.min(Math.max(1, periods), 2 * RING_COUNT * TURN_PERIODS);
+    this.#turns.set(address, now + bounded * pingPeriodMs);
+  }
+
+  nextTurnAtMs(): number {
+    let nextAtMs = Number.POSITIVE_INFINITY;
+    for (const atMs of this.#turns.values()) nextAtMs = Math.min(nextAtMs, atMs);
+    return nextAtMs;
+  }
+
+  /** Removes the turns that have come, and returns the neighbours to probe. */
+  takeTurns(now: number): string[] {
+    const due: string[] = [];
+    for (const [address, atMs] of this.#turns) {
+      if (now < atMs) continue;
+      this.#turns.delete(address);
+      if (this.#table.neighbours().has(address) && !this.#probes.isProbing(address))
+        due.push(address);
+    }
+    return due;
   }
 
   /** Forgets addresses that are no longer members. */
   prune(): void {
-    for (const times of [this.#contacts, this.#begun]) {
-      // In time all members are in here, and a scan in every period would cost more than the exchange.
-      if (times.size <= this.#table.liveCount) continue;
-      for (const address of times.keys()) {
-        if (this.#table.get(address) === undefined) times.delete(address);
-      }
+    // In time all members are in here, and a scan in every period would cost more than the exchange.
+    if (this.#contacts.size <= this.#table.liveCount) return;
+    for (const address of this.#contacts.keys()) {
+      if (this.#table.get(address) === undefined) this.#contacts.delete(address);
     }
   }
 
-  /** The least recently contacted neighbour, or undefined if none is due. Each is due once a round. */
-  dueNeighbour(pingPeriodMs: number, now: number): string | undefined {
-    const neighbours = this.#table.neighbours();
-    const roundMs = Math.floor(ROUND_PERIODS_EACH * neighbours.size) * pingPeriodMs;
-    const latest = (address: string): number =>
-      this.#massJoin.awaitsDial(address, now)
-        ? Number.POSITIVE_INFINITY
-        : this.#latest(address, roundMs, now);
-    const address = this.#longestUntouched(neighbours, latest);
-    if (address === undefined) return undefined;
-    const isDue = now - latest(address) >= roundMs - pingPeriodMs / 2;
-    const isUnproven = now - this.#answeredAtMs > OWN_PERIODS * pingPeriodMs;
-    return isDue || isUnproven ? address : undefined;
-  }
-
-  /** When we last exchanged with a neighbour, whichever side began. */
-  #latest(address: string, roundMs: number, now: number): number {
-    const contactMs = this.#contactMs(address);
-    if (now - contactMs > OWN_ROUNDS * roundMs) return contactMs;
-    return Math.max(contactMs, this.#begun.get(address) ?? contactMs);
+  /** The least recently contacted neighbour among `all`, or among those that have given us no turn. */
+  untouchedNeighbour(among: "all" | "without-turn", now: number): string | undefined {
+    return this.#longestUntouched(this.#table.neighbours(), (address) => {
+      const hasTurn = among === "without-turn" && this.#turns.has(address);
+      const isSkipped = hasTurn || this.#massJoin.awaitsDial(address, now);
+      return isSkipped ? Number.POSITIVE_INFINITY : this.#contactMs(address);
+    });
   }
 
   #contactMs(address: string): number {

@@ -1,4 +1,5 @@
-// When a peer begins an exchange: once a ping period, and four more times in its first period.
+// When a peer begins an exchange: at the turns that its neighbours give it, once a ping period while a turn is
+// missing, and four more times in its first period.
 
 import { FAR_EXCHANGE_PERIODS, FIRST_CATCH_UP_PERIODS } from "../base/native-timing.js";
 import { randomIndex } from "../base/random.js";
@@ -22,15 +23,24 @@ export class ExchangeSchedule implements Module {
   #periods: number;
 
   readonly frames: FrameHandlers = {
-    probe: ({ address }, { fingerprint }, now) => {
-      if (fingerprint !== undefined && address !== undefined)
-        this.#context.exchangePartner.onBegun(address, now);
+    probe: (link, probe, now) => {
+      const { exchangePartner, exchanges, massJoin, timing } = this.#context;
+      const isTurnWanted = probe.fingerprint && massJoin.postponedUntilMs(now) === undefined;
+      const turnInMs = isTurnWanted
+        ? exchangePartner.turnInMs(link.address ?? "", timing.pingPeriodMs, now)
+        : undefined;
+      exchanges.onProbe(link, probe, now, turnInMs);
     },
   };
 
   readonly facts: FactHandlers = {
     period: (_, now) => this.#onPeriod(now),
-    "probe-answered": ({ address }, now) => this.#context.exchangePartner.onAnswered(address, now),
+    "probe-answered": ({ address, answer, isExchange, isTimely }, now) => {
+      const { exchangePartner, timing } = this.#context;
+      exchangePartner.touch(address, now);
+      if (isExchange && isTimely)
+        exchangePartner.onExchanged(address, answer.turnInMs, timing.pingPeriodMs, now);
+    },
   };
 
   constructor(context: ExchangeScheduleContext, now: number) {
@@ -42,28 +52,36 @@ export class ExchangeSchedule implements Module {
   }
 
   nextAtMs(): number {
-    return this.#catchUp.atMs;
+    return Math.min(this.#catchUp.atMs, this.#context.exchangePartner.nextTurnAtMs());
   }
 
-  /** Exchanges with the least recently contacted neighbour, and now and then with a member outside the overlay. */
+  /** Exchanges with a neighbour that has given us no turn, and now and then with a member outside the overlay. */
   #onPeriod(now: number): void {
-    const { exchangePartner, massJoin, exchanges, random, timing } = this.#context;
+    const { exchangePartner, massJoin, exchanges, random } = this.#context;
     exchangePartner.prune();
     if (massJoin.postponedUntilMs(now) !== undefined) return;
     this.#periods += 1;
     const isFar = this.#periods % FAR_EXCHANGE_PERIODS === 0;
     const far = isFar ? exchangePartner.untouchedFar(random) : undefined;
-    const address = far ?? exchangePartner.dueNeighbour(timing.pingPeriodMs, now);
+    const address = far ?? exchangePartner.untouchedNeighbour("without-turn", now);
     if (address === undefined) return;
     if (far !== undefined) exchangePartner.touch(far, now);
     exchanges.begin(address, now);
+  }
+
+  onTimeout(now: number): void {
+    const { exchangePartner, massJoin, exchanges } = this.#context;
+    for (const address of exchangePartner.takeTurns(now)) {
+      if (massJoin.postponedUntilMs(now) === undefined) exchanges.begin(address, now);
+    }
+    this.#catchUpIfDue(now);
   }
 
   /**
    * A newcomer's first list lacks the peers that started with it. It is nobody's neighbour yet, so rumors miss it too.
    * It asks again, with growing pauses.
    */
-  onTimeout(now: number): void {
+  #catchUpIfDue(now: number): void {
     if (now < this.#catchUp.atMs) return;
     const { exchangePartner, massJoin, exchanges, timing } = this.#context;
     this.#catchUp.atMs = massJoin.postponedUntilMs(now) ?? now;
@@ -72,7 +90,7 @@ export class ExchangeSchedule implements Module {
     const isLast = 2 * waitMs >= timing.pingPeriodMs;
     const atMs = isLast ? Number.POSITIVE_INFINITY : now + 2 * waitMs;
     this.#catchUp = { atMs, waitMs: 2 * waitMs };
-    const address = exchangePartner.dueNeighbour(waitMs, now);
+    const address = exchangePartner.untouchedNeighbour("all", now);
     if (address !== undefined) exchanges.begin(address, now);
   }
 }

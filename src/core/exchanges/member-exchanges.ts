@@ -26,7 +26,6 @@ export class MemberExchanges extends Exchanges<MemberRecord> implements Module {
   readonly #context: MemberExchangesContext;
 
   readonly frames: FrameHandlers = {
-    probe: (link, probe, now) => this.onProbe(link, probe, now),
     "symbols-request": (link, request) => this.onSymbolsRequest(link, request),
     symbols: (link, symbols) => this.onSymbols(link, symbols),
     "records-request": (link, request, now) => this.onRecordsRequest(link, request, now),

@@ -35,6 +35,7 @@ export interface ProbeAnswered {
   readonly address: string;
   readonly answer: ProbeAnswer;
   readonly sentAtMs: number;
+  readonly isExchange: boolean;
   readonly isTimely: boolean;
 }
 
@@ -80,7 +81,7 @@ export type Fact =
     }
   | DialEnded
   | ProbeAnswered
-  | { readonly type: "probe-missed"; readonly address: string }
+  | { readonly type: "probe-missed"; readonly address: string; readonly sentAtMs: number }
   /** A probe went down with its link. `isLinked`: it can be repeated over a link. */
   | {
       readonly type: "probe-lost";

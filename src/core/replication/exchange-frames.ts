@@ -31,6 +31,8 @@ export interface ProbeAnswer {
   readonly type: "probe-answer";
   readonly seq: number;
   readonly comparison: Comparison;
+  /** The time until the prober's next turn, if it is one of the sender's watchers. */
+  readonly turnInMs?: number | undefined;
 }
 
 /** Asks for more coded symbols. */

@@ -86,7 +86,7 @@ export class Exchanges<Entry> {
   }
 
   /** Answers a probe. */
-  onProbe(link: ExchangeLink, probe: Probe, now: number): void {
+  onProbe(link: ExchangeLink, probe: Probe, now: number, turnInMs?: number): void {
     const { table, counters, send } = this.#context;
     counters.probesServed += 1;
     const { seq, fingerprint } = probe;
@@ -94,7 +94,7 @@ export class Exchanges<Entry> {
       fingerprint === undefined || sameFingerprint(fingerprint, table.fingerprint)
         ? { type: "same" }
         : this.#compare(fingerprint.count, now);
-    send(link, { type: "probe-answer", seq, comparison });
+    send(link, { type: "probe-answer", seq, comparison, turnInMs });
     if (comparison.type === "whole-list") this.#sendWholeList(link, seq);
   }
 

@@ -26,6 +26,7 @@ class Subject {
     table: this.table,
     history: new History(() => {}),
     counters: new NodeCounters(),
+    timing: { probeTimeoutMs: 500 },
     state: { isDeclaredFailed: false },
     peerStatistics: {
       of: (address) => ({ roundTripMs: WATCHERS.includes(address) ? 1 : undefined }),

@@ -47,6 +47,7 @@ interface Outcome {
   readonly address: string;
   readonly incarnation: number;
   readonly isTimely: boolean;
+  /** When the probe was sent. */
   readonly atMs: number;
 }
 
@@ -67,12 +68,16 @@ export class Refutation implements Module {
   #declaration = { generation: -1, incarnation: -1, heldBy: new Set<string>(), mayCount: false };
   /** The outcomes of our latest probes. */
   readonly #outcomes: Outcome[] = [];
+  #stalledAtMs = Number.NEGATIVE_INFINITY;
 
   readonly facts: FactHandlers = {
     period: (_, now) => this.onPeriod(now),
-    "probe-missed": ({ address }, now) => this.onMissed(address, now),
-    "probe-answered": ({ address, isTimely }, now) => {
-      if (isTimely) this.onTimely(address, now);
+    "probe-missed": ({ address, sentAtMs }) => this.onMissed(address, sentAtMs),
+    "probe-answered": ({ address, isTimely, sentAtMs }, now) => {
+      if (isTimely) this.onTimely(address, now, sentAtMs);
+    },
+    stalled: (_, now) => {
+      this.#stalledAtMs = now;
     },
   };
 
@@ -114,7 +119,7 @@ export class Refutation implements Module {
 
   #beginRejoinBackoff(claim: MemberRecord, now: number): void {
     this.#context.state.isDeclaredFailed = true;
-    this.#rejoinBackoff.begin(this.#isOnBadLine(now), now);
+    this.#rejoinBackoff.begin(now);
     this.#noteDeclaration(claim, now);
     this.#beginRound(now);
   }
@@ -136,7 +141,20 @@ export class Refutation implements Module {
       const record = table.get(address)?.record;
       return !isTimely && record?.status === "live" && record.incarnation === incarnation;
     });
-    return new Set(missed.map(({ address }) => address)).size >= this.#few;
+    return new Set(missed.map(({ address }) => address)).size >= this.#few && !this.#isSplit(now);
+  }
+
+  /** True if some members acked all our probes while others missed them. A bad line spares nobody. */
+  #isSplit(now: number): boolean {
+    const recent = this.#recentOutcomes(now);
+    const misses = recent.filter(({ isTimely }) => !isTimely);
+    const missing = new Set(misses.map(({ address }) => address));
+    const [firstMs, lastMs] = [misses[0]?.atMs ?? 0, misses.at(-1)?.atMs ?? 0];
+    const acks = recent.filter(({ isTimely, atMs }) => isTimely && atMs > firstMs && atMs < lastMs);
+    const steady = acks.map(({ address }) => address).filter((address) => !missing.has(address));
+    // After an earlier split, the acks of the time in between outnumber those of our own side.
+    const isOften = (one: string) => steady.filter((other) => other === one).length >= FEW_RETURNS;
+    return 2 * steady.length > acks.length || steady.some(isOften);
   }
 
   get #few(): number {
@@ -144,10 +162,12 @@ export class Refutation implements Module {
   }
 
   /** Ignores unlisted members, whose silence is expected. */
-  #noteOutcome(address: string, isTimely: boolean, now: number): void {
+  #noteOutcome(address: string, isTimely: boolean, atMs: number): void {
     const incarnation = this.#context.table.live(address)?.record.incarnation;
     if (incarnation === undefined) return;
-    this.#outcomes.push({ address, incarnation, isTimely, atMs: now });
+    this.#outcomes.push({ address, incarnation, isTimely, atMs });
+    // When an outage ends, the acks of new probes overtake the timeouts of old ones.
+    this.#outcomes.sort((one, other) => one.atMs - other.atMs);
     if (this.#outcomes.length > MAX_OUTCOMES) this.#outcomes.shift();
   }
 
@@ -167,7 +187,7 @@ export class Refutation implements Module {
     const returns = recent.filter(
       ({ isTimely }, index) => isTimely && recent[index - 1]?.isTimely === false,
     );
-    return returns.length >= FEW_RETURNS && this.#isInTrouble(now);
+    return returns.length >= FEW_RETURNS && this.#isInTrouble(now) && !this.#isSplit(now);
   }
 
   #recentOutcomes(now: number): readonly Outcome[] {
@@ -197,22 +217,33 @@ export class Refutation implements Module {
     if (!this.#rejoinBackoff.isOn) return;
     const { asked, timely } = this.#round;
     const isSound = asked.size === 0 || 2 * timely.size > asked.size;
-    if (this.#rejoinBackoff.onRound(isSound, now)) this.#rise(now);
+    if (this.#mayRise(isSound, now)) this.#rise(now);
     else this.#beginRound(now);
   }
 
-  /** A probe of ours was not answered in time. */
-  onMissed(address: string, now: number): void {
-    this.#noteOutcome(address, false, now);
+  /** A probe of ours was not answered in time. A slow ack counts for the round, but also as a sign of a bad line. */
+  onMissed(address: string, sentAtMs: number): void {
+    this.#noteOutcome(address, false, sentAtMs);
   }
 
   /** A probe of ours was answered in time. */
-  onTimely(address: string, now: number): void {
-    this.#noteOutcome(address, true, now);
+  onTimely(address: string, now: number, sentAtMs: number = now): void {
+    // Bad local health stretches our timeouts, which would hide a bad line. Our own stall explains a slow ack.
+    const isSlow = now - sentAtMs > this.#context.timing.probeTimeoutMs;
+    this.#noteOutcome(address, !isSlow || sentAtMs <= this.#stalledAtMs, sentAtMs);
     if (!this.#rejoinBackoff.isOn) return;
     const { asked, isOpen, timely } = this.#round;
     if (isOpen || asked.has(address)) timely.add(address);
-    if (2 * timely.size > asked.size && this.#rejoinBackoff.onRound(true, now)) this.#rise(now);
+    if (2 * timely.size > asked.size && this.#mayRise(true, now)) this.#rise(now);
+  }
+
+  /** A bad line often shows only in the rounds, since a peer at rest sends few probes. */
+  #mayRise(isSound: boolean, now: number): boolean {
+    if (this.#isOnBadLine(now)) {
+      this.#rejoinBackoff.onBadLine();
+      this.#rejoinBackoff.confirm(now);
+    }
+    return this.#rejoinBackoff.onRound(isSound, now);
   }
 
   #beginRound(now: number): void {

@@ -8,7 +8,7 @@ const MEMORY_MS = 10 * 60_000;
 
 /** Fails once and is healthy afterwards. Returns the time until it rejoins. */
 function failAndReturn(rejoinBackoff: RejoinBackoff, now: number): number {
-  rejoinBackoff.begin(false, now);
+  rejoinBackoff.begin(now);
   rejoinBackoff.confirm(now);
   for (let afterMs = 0; ; afterMs += 1_000) {
     if (rejoinBackoff.onRound(true, now + afterMs)) return afterMs;
@@ -23,7 +23,8 @@ test("the back-off is inactive before a failure", () => {
 
 test("a peer that found its own connection bad first rejoins after three healthy seconds", () => {
   const rejoinBackoff = new RejoinBackoff();
-  rejoinBackoff.begin(true, START_MS);
+  rejoinBackoff.begin(START_MS);
+  rejoinBackoff.onBadLine();
   rejoinBackoff.confirm(START_MS);
   expect(rejoinBackoff.onRound(true, START_MS)).toBe(false);
   expect(rejoinBackoff.onRound(true, START_MS + 2_999)).toBe(false);
@@ -32,7 +33,7 @@ test("a peer that found its own connection bad first rejoins after three healthy
 
 test("after the first failure, a peer rejoins with the first healthy round, and not before", () => {
   const rejoinBackoff = new RejoinBackoff();
-  rejoinBackoff.begin(false, START_MS);
+  rejoinBackoff.begin(START_MS);
   expect(rejoinBackoff.isOn).toBe(true);
   expect(rejoinBackoff.onRound(false, START_MS)).toBe(false);
   expect(rejoinBackoff.isOn).toBe(true);
@@ -67,7 +68,7 @@ describe("an unhealthy round", () => {
     const rejoinBackoff = new RejoinBackoff();
     failAndReturn(rejoinBackoff, START_MS);
     const now = START_MS + 1_000;
-    rejoinBackoff.begin(false, now);
+    rejoinBackoff.begin(now);
     rejoinBackoff.confirm(now);
     for (let second = 0; second < 1_000; second += 1) {
       const isBack = rejoinBackoff.onRound(
@@ -94,10 +95,10 @@ describe("an unhealthy round", () => {
 test("a declaration heard during the rejoin back-off is the same failure", () => {
   const rejoinBackoff = new RejoinBackoff();
   failAndReturn(rejoinBackoff, START_MS);
-  rejoinBackoff.begin(false, START_MS + 1_000);
+  rejoinBackoff.begin(START_MS + 1_000);
   rejoinBackoff.confirm(START_MS + 1_000);
   rejoinBackoff.onRound(true, START_MS + 1_000);
-  rejoinBackoff.begin(false, START_MS + 6_000);
+  rejoinBackoff.begin(START_MS + 6_000);
   expect(rejoinBackoff.onRound(true, START_MS + 11_000)).toBe(true);
   expect(failAndReturn(rejoinBackoff, START_MS + 20_000)).toBe(20_000);
 });
@@ -107,7 +108,7 @@ test("a failure that only one watcher holds always ends with the first healthy r
   failAndReturn(rejoinBackoff, START_MS);
   for (let index = 1; index < 10; index += 1) {
     const now = START_MS + index * 1_000;
-    rejoinBackoff.begin(false, now);
+    rejoinBackoff.begin(now);
     expect(rejoinBackoff.onRound(true, now)).toBe(true);
   }
   expect(failAndReturn(rejoinBackoff, START_MS + 20_000)).toBe(10_000);
@@ -115,7 +116,7 @@ test("a failure that only one watcher holds always ends with the first healthy r
 
 test("a failure that is confirmed only after the rejoin counts towards the next back-off", () => {
   const rejoinBackoff = new RejoinBackoff();
-  rejoinBackoff.begin(false, START_MS);
+  rejoinBackoff.begin(START_MS);
   expect(rejoinBackoff.onRound(true, START_MS)).toBe(true);
   expect(rejoinBackoff.hasFailedLately(START_MS)).toBe(false);
   rejoinBackoff.confirm(START_MS);

@@ -34,14 +34,14 @@ export class RejoinBackoff {
     return this.#isOn || this.#failures.some((atMs) => now - atMs < REJOIN_BACKOFF_MEMORY_MS);
   }
 
-  /** A declaration about us arrived. `isOnBadLine` says that acks of our own probes come and go. */
-  begin(isOnBadLine: boolean, now: number): void {
+  /** A declaration about us arrived. */
+  begin(now: number): void {
     if (this.#isOn) return;
     this.#isOn = true;
     this.#isConfirmed = false;
     this.#failures = this.#failures.filter((atMs) => now - atMs < REJOIN_BACKOFF_MEMORY_MS);
     const repeated = this.#failures.length;
-    if (repeated === 0) this.#durationMs = isOnBadLine ? BAD_LINE_REJOIN_MS : 0;
+    if (repeated === 0) this.#durationMs = 0;
     else {
       const durationMs = REJOIN_BACKOFF_BASE_MS * 2 ** (repeated - 1);
       this.#durationMs = Math.min(MAX_REJOIN_BACKOFF_MS, durationMs);
@@ -49,8 +49,14 @@ export class RejoinBackoff {
     this.#soundSinceMs = undefined;
   }
 
+  /** The acks of our own probes come and go, so one good round proves nothing. */
+  onBadLine(): void {
+    this.#durationMs = Math.max(this.#durationMs, BAD_LINE_REJOIN_MS);
+  }
+
   /** Several of our watchers hold the latest declaration, so it counts, even if we have already rejoined. */
   confirm(now: number): void {
+    if (this.#isOn && this.#isConfirmed) return;
     this.#isConfirmed = true;
     this.#failures.push(now);
   }

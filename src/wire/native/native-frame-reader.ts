@@ -177,8 +177,9 @@ export class NativeFrameReader {
   ): ProbeAnswer | undefined {
     const type = COMPARISONS[fields.number(PROBE_ANSWER.comparison)];
     const seq = fields.uint32(SEQ);
+    const turnInMs = fields.uint32(PROBE_ANSWER.turnInMs) || undefined;
     const answer = (comparison: Comparison): ProbeAnswer => {
-      return { type: "probe-answer", seq, comparison };
+      return { type: "probe-answer", seq, comparison, turnInMs };
     };
     if (type === "different") return answer({ type, symbols: symbolsIn(reader, fields) });
     if (type === "busy") {

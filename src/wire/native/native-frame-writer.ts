@@ -134,7 +134,7 @@ function writeProbe(writer: ByteWriter, { fingerprint }: Probe): void {
   writer.close(start);
 }
 
-function writeProbeAnswer(writer: ByteWriter, { comparison }: ProbeAnswer): void {
+function writeProbeAnswer(writer: ByteWriter, { comparison, turnInMs }: ProbeAnswer): void {
   writer.number(PROBE_ANSWER.comparison, COMPARISONS.indexOf(comparison.type));
   if (comparison.type === "different") {
     writeSymbols(writer, PROBE_ANSWER.symbols, comparison.symbols);
@@ -143,4 +143,5 @@ function writeProbeAnswer(writer: ByteWriter, { comparison }: ProbeAnswer): void
       writer.presentText(PROBE_ANSWER.addresses, address);
     }
   }
+  writer.number(PROBE_ANSWER.turnInMs, turnInMs ?? 0);
 }

@@ -38,7 +38,12 @@ export const HELLO = {
 } as const;
 export const FINGERPRINT = { lanes: 0x0a, count: 0x10 } as const;
 export const PROBE = { fingerprint: 0x12 } as const;
-export const PROBE_ANSWER = { comparison: 0x10, symbols: 0x1a, addresses: 0x22 } as const;
+export const PROBE_ANSWER = {
+  comparison: 0x10,
+  symbols: 0x1a,
+  addresses: 0x22,
+  turnInMs: 0x28,
+} as const;
 export const SYMBOLS_REQUEST = { from: 0x10, count: 0x18 } as const;
 export const SYMBOLS = { from: 0x10, symbols: 0x1a } as const;
 export const RECORDS_REQUEST = { hashes: 0x12, all: 0x18 } as const;
