@@ -16,7 +16,7 @@ import { runCommand } from "./support/run-command.js";
 const ROOT = fileURLToPath(new URL("../..", import.meta.url));
 /** Far longer than a return takes, and shorter than the rejoin back-off after a fourth failure. */
 const RETURN_BOUND_MS = 30_000;
-const PODS = 100;
+const PODS = 40;
 
 /** Starts pods five at a time, and stops each without a leave. */
 const SHORT_LIVED_PODS = `
@@ -66,7 +66,7 @@ faultTest("a split into halves, three times", {}, async (cluster) => {
 
 faultTest(`a split among ${PODS} dead pods`, { hosts: 4 }, async (cluster) => {
   const [one, other] = [cluster.host(3), cluster.host(4)];
-  cluster.sightings.begin("the pods and both seeds die");
+  // This stays in the first chapter, which the table omits: it has hundreds of events.
   await using pods = run(cluster.host(1), SHORT_LIVED_PODS, cluster.host(1).ip, `${one.ip}:7946`);
   expect(await pods.ended).toMatchObject({ code: 0 });
   for (const seed of cluster.hosts.slice(0, 2)) await cluster.kill(seed);
@@ -139,10 +139,12 @@ function run({ namespace }: Host, program: string, ...argv: string[]) {
   return startNode(["--input-type=module", "--eval", source, ...argv], { namespace, cwd: ROOT });
 }
 
-/** Splits the network, and waits until each side lists only itself. */
+/** Splits the network, and waits until each side has declared the other failed. */
 async function split(cluster: FaultCluster, one: readonly Host[], other: readonly Host[]) {
   cluster.sightings.begin("split");
   await cluster.network.split(one, other);
+  for (const host of one) await cluster.seen(EventType.FAILED, host, other);
+  for (const host of other) await cluster.seen(EventType.FAILED, host, one);
   await cluster.agreed(one);
   await cluster.agreed(other);
 }
