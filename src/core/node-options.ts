@@ -10,7 +10,7 @@ import type { TableChange } from "./membership/membership-table.js";
 import type { SharedMembers } from "./membership/shared-members.js";
 
 /** Observes each change of the table, and each step in a member's history. */
-export interface NativeObserver {
+interface NativeObserver {
   onTableChange?(change: TableChange): void;
   onHistoryStep?(address: string, step: HistoryStep): void;
 }
