@@ -49,3 +49,21 @@ test.each(SEEDS)(
     expect(lists.removedByOthersThan(lossy)).toEqual([lossy.name]);
   },
 );
+
+test.each(SEEDS)("short splits do not count as a bad line of the minority (seed %i)", (seed) => {
+  const sim = new Simulator({ seed, peers: 6, start: "converged", seedsOf: () => [] });
+  sim.runFor(5_000);
+  const lists = new ListWatch(sim);
+  const isWhole = () => sim.running.every(({ listSize }) => listSize === 6);
+  for (let split = 0; split < 3; split += 1) {
+    sim.partition(sim.peers.slice(0, 2), sim.peers.slice(2));
+    sim.runFor(4_000);
+    sim.heal();
+    // Declarations that were under way at the heal take effect first.
+    sim.runFor(1_500);
+    expect(sim.runUntil(isWhole, { withinMs: 1_500 })).toBeDefined();
+    sim.runFor(6_000);
+  }
+  const isMinority = (name: string) => name === "peer-0" || name === "peer-1";
+  expect(lists.removals.filter(({ by, of }) => isMinority(by) === isMinority(of))).toEqual([]);
+});
