@@ -1,5 +1,4 @@
-// The data that the modules of a node share. None of it calls a module, and each module's `…Context` type names
-// the part that it may use.
+// Builds the data that the modules of a node share.
 
 import { nativeTiming } from "./base/native-timing.js";
 import { NodeCounters } from "./base/node-counters.js";
@@ -9,9 +8,8 @@ import { ClusterIds } from "./discovery/cluster-ids.js";
 import { DialQueue } from "./discovery/dial-queue.js";
 import { FormerMembers } from "./discovery/former-members.js";
 import { SeedSchedule } from "./discovery/seed-schedule.js";
-import type { Identity } from "./links/link-control.js";
 import { LinkTable } from "./links/link-table.js";
-import { type ModuleContext, Outbox } from "./links/module.js";
+import { type Identity, type ModuleContext, Outbox } from "./links/module.js";
 import { History } from "./membership/history.js";
 import { MemberCapabilities, withCapabilities } from "./membership/member-capabilities.js";
 import { MemberEvents } from "./membership/member-events.js";

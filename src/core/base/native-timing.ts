@@ -75,7 +75,7 @@ export const RUMOR_FLUSH_MS = 2;
 export const RUMOR_QUIET_MS = 100;
 /** The timeout of a probe whose link is still opening. It allows for one retransmission of the dial. */
 export const DIAL_PATIENCE_MS = 1_500;
-/** The deadline of a reachability check. */
+/** The deadline of a reachability check, unless two probe timeouts are longer. */
 export const MAX_CHECK_MS = 5_000;
 /** The number of watchers that are asked first, and the delay before the rest are. */
 export const FIRST_ASKED = 3;
@@ -126,8 +126,6 @@ export const DIFFERENCE_TIMEOUT_MS = 10_000;
 /** How long a refuted declaration counts against its reporter. */
 export const REPORTER_TRUST_MEMORY_MS = 600_000;
 
-// Used by overlay/mass-join.ts.
-
 /** A member that started within this time counts towards a mass join. No peer postpones its links for longer. */
 export const MASS_JOIN_MS = 20_000;
 /** The pause between batches of new members: this much per listed member, up to this fraction of a period. */
@@ -136,43 +134,29 @@ export const MAX_BATCH_PAUSE_PERIODS = 1 / 2;
 /** The list has stopped growing after this many pauses without a new member. */
 export const QUIET_PAUSES = 3;
 
-// Used by self/clock-comparison.ts.
-
 /** The minimum interval between clock comparisons for a peer with many links. */
 export const CLOCK_COMPARISON_MS = 100;
 /** After its clock jumps, a peer compares clocks in each of this many periods. */
 export const COMPARED_PERIODS = 60;
-
-// Used by membership/warnings.ts.
 
 /** A warning expires if its cause does not recur within this time. */
 export const WARNING_LASTS_MS = 10 * 60_000;
 /** A problem that may settle by itself is reported only if it recurs this long after it was first seen. */
 export const WARNING_SETTLES_MS = 10_000;
 
-// Used by self/refutation.ts.
-
 /** The window of recent probes by which a peer judges whether it is itself in trouble. */
 export const TROUBLE_MEMORY_MS = 15_000;
-
-// Used by self/self-correction.ts.
 
 /** A peer warns if another reports a boot of it this far in the future. */
 export const FUTURE_WARNING_MS = 3_600_000;
 
-// Used by self/leaving.ts.
-
 /** A leaving peer also reports others that left within this time. */
 export const LEFT_LATELY_MS = 5_000;
-
-// Used by membership/wall-clock.ts.
 
 /** How long the tombstone of a member that never answered is kept. */
 export const UNPROVEN_RETENTION_MS = 10 * 60_000;
 /** Two clocks this close confirm each other, since two wrong clocks are rarely wrong by the same amount. */
 export const SAME_CLOCK_MS = 60 * 60_000;
-
-// Used by self/address-conflict.ts.
 
 /** The minimum interval between a peer's refutations of a rival at its address. */
 export const RISE_PERIOD_MS = 500;
@@ -182,8 +166,6 @@ export const CONFLICT_SERIES_MS = 5_000;
 export const FIRST_ADDRESS_CHECK_MS = 30_000;
 export const LONGEST_ADDRESS_CHECK_MS = 5 * 60_000;
 
-// Used by updates/disputed-info.ts.
-
 /**
  * A change that is undone within this time counts as refuted: a member hears of it at once, and answers at most twice a
  * second.
@@ -192,36 +174,24 @@ export const TAKEN_BACK_MS = 2_000;
 /** The window in which repeated refutations put a member's info in dispute. */
 export const DISPUTE_MS = 15_000;
 
-// Used by updates/record-admission.ts.
-
 /**
  * Allows for small differences between the members' clocks. It must stay small: a member whose clock was this far
  * ahead, and is then corrected, would never rise above the record that we accepted.
  */
 export const OWN_WORD_SLACK_MS = 60_000;
 
-// Used by overlay/newcomers.ts.
-
 /** The minimum interval between immediate dials of a candidate that reportedly restarted or refuted a claim. */
 export const CANDIDATE_REDIAL_MS = 5_000;
-
-// Used by links/link-inquiries.ts.
 
 /** The minimum intervals between answers, and between inquiries, on one link. */
 export const LINKS_TOLD_PERIOD_MS = 100;
 export const LINKS_ASKED_PERIOD_MS = 2 * LINKS_TOLD_PERIOD_MS;
 
-// Used by detection/quality-checks.ts.
-
 /** How long a quality check waits for results after its last probe. */
 export const QUALITY_CHECK_END_MS = 5_000;
 
-// Used by detection/isolation.ts.
-
 /** The longest pause between two rounds of probes by which a peer checks whether it is cut off. */
 export const ISOLATION_PAUSE_MS = 4_000;
-
-// Used by exchanges/exchange-partner.ts.
 
 /**
  * The periods between two probes of one member by its watchers. It is below 2, after which a peer that has heard nothing
@@ -229,12 +199,8 @@ export const ISOLATION_PAUSE_MS = 4_000;
  */
 export const TURN_PERIODS = 1.9;
 
-// Used by detection/suspicion.ts.
-
 /** For this many periods after one member goes, another may be about to leave too. */
 export const JUST_DEAD_PERIODS = 3;
-
-// Used by overlay/neighbour-links.ts.
 
 /** The pause after a failed attempt to link to a neighbour. */
 export const LINK_BACKOFF: BackoffRange = { baseMs: 250, maxMs: 5_000 };

@@ -8,14 +8,10 @@ import { randomIndex } from "../base/random.js";
 import type { ProbeAnswered } from "../links/facts.js";
 import type { IndirectProbe, IndirectResult } from "../links/frames.js";
 import type { LinkControl } from "../links/link-control.js";
-import type { LinkState, LinkTable } from "../links/link-table.js";
+import type { LinkState } from "../links/link-table.js";
 import type { FactHandlers, FrameHandlers, Module, ModuleContext } from "../links/module.js";
-import type { History, ProbeResult } from "../membership/history.js";
-import type { MemberEvents } from "../membership/member-events.js";
+import type { ProbeResult } from "../membership/history.js";
 import { deadRecord } from "../membership/member-record.js";
-import type { MembershipTable } from "../membership/membership-table.js";
-import type { WallClock } from "../membership/wall-clock.js";
-import type { Warnings } from "../membership/warnings.js";
 import type { Newcomers } from "../overlay/newcomers.js";
 import type { RumorSender } from "../overlay/rumor-sender.js";
 import { Isolation } from "./isolation.js";
@@ -33,13 +29,8 @@ const MANY_SUSPECTS = 64;
 export const QUALITY_CHECK_REASON = "answers too rarely";
 
 /** The dependencies of {@link Detector}. */
-export interface DetectorContext extends ModuleContext {
-  readonly table: MembershipTable;
-  readonly wallClock: WallClock;
-  readonly history: History;
-  readonly memberEvents: MemberEvents;
-  readonly warnings: Warnings;
-  readonly links: LinkTable;
+export interface DetectorContext
+  extends ModuleContext<"table" | "wallClock" | "history" | "memberEvents" | "warnings" | "links"> {
   readonly control: LinkControl;
   readonly newcomers: Newcomers;
   readonly rumorSender: RumorSender;
@@ -113,12 +104,15 @@ export class Detector implements Module {
     const probe = (address: string, now: number) => this.#probe(address, now);
     this.#context = context;
     this.#isolation = new Isolation({ table, health, timing, random, links, probe });
-    this.#checks = new ReachabilityChecks({
-      probe,
-      probePort: (address) =>
-        context.outbox.emit({ type: "port-probe", address, timeoutMs: timing.probeTimeoutMs }),
-      onResult: (...found) => this.#onResult(...found),
-    });
+    this.#checks = new ReachabilityChecks(
+      {
+        probe,
+        probePort: (address) =>
+          context.outbox.emit({ type: "port-probe", address, timeoutMs: timing.probeTimeoutMs }),
+        onResult: (...found) => this.#onResult(...found),
+      },
+      timing.probeTimeoutMs,
+    );
     this.#qualityChecks = new QualityChecks({
       table,
       probe,

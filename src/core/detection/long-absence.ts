@@ -1,17 +1,12 @@
 // Detects that this peer was asleep or cut off for longer than tombstones last. It then cannot know which of
 // its members died and were forgotten meanwhile, so it shares its list with nobody.
 
-import type { FormerMembers } from "../discovery/former-members.js";
-import type { LinkState, LinkTable } from "../links/link-table.js";
+import type { LinkState } from "../links/link-table.js";
 import type { FactHandlers, Module, ModuleContext } from "../links/module.js";
-import type { MembershipTable } from "../membership/membership-table.js";
 import type { Prober } from "./prober.js";
 
 /** The dependencies of {@link LongAbsence}. */
-export interface LongAbsenceContext extends ModuleContext {
-  readonly links: LinkTable;
-  readonly former: FormerMembers;
-  readonly table: MembershipTable;
+export interface LongAbsenceContext extends ModuleContext<"links" | "former" | "table"> {
   readonly prober: Prober;
 }
 

@@ -3,21 +3,17 @@
 import { DIAL_PATIENCE_MS, JOIN_PROBE_PERIODS, NEWCOMER_MS } from "../base/native-timing.js";
 import type { LinkEnded } from "../links/facts.js";
 import type { LinkControl } from "../links/link-control.js";
-import type { LinkState, LinkTable } from "../links/link-table.js";
+import type { LinkState } from "../links/link-table.js";
 import type { FactHandlers, FrameHandlers, Module, ModuleContext } from "../links/module.js";
 import { isMember } from "../membership/member-views.js";
-import type { MembershipTable, TableChange } from "../membership/membership-table.js";
-import type { PeerStatistics } from "../membership/peer-statistics.js";
+import type { TableChange } from "../membership/membership-table.js";
 import type { Newcomers } from "../overlay/newcomers.js";
 import type { ProbeAnswer } from "../replication/exchange-frames.js";
 import type { LocalHealth } from "./local-health.js";
 import { PendingProbes } from "./pending-probes.js";
 
 /** The dependencies of {@link Prober}. */
-export interface ProberContext extends ModuleContext {
-  readonly table: MembershipTable;
-  readonly peerStatistics: PeerStatistics;
-  readonly links: LinkTable;
+export interface ProberContext extends ModuleContext<"table" | "peerStatistics" | "links"> {
   readonly control: LinkControl;
   readonly newcomers: Newcomers;
   readonly health: LocalHealth;

@@ -17,14 +17,17 @@ let checks: ReachabilityChecks;
 beforeEach(() => {
   done = [];
   told = [];
-  checks = new ReachabilityChecks({
-    probe: (address) => void done.push(`probe ${address}`),
-    probePort: (address) => void done.push(`probePort ${address}`),
-    onResult: (address, result, askers) => {
-      done.push(`${result} ${address}`);
-      told.push(askers);
+  checks = new ReachabilityChecks(
+    {
+      probe: (address) => void done.push(`probe ${address}`),
+      probePort: (address) => void done.push(`probePort ${address}`),
+      onResult: (address, result, askers) => {
+        done.push(`${result} ${address}`);
+        told.push(askers);
+      },
     },
-  });
+    500,
+  );
 });
 
 /** What was done since the last call. */
@@ -56,6 +59,12 @@ test("a member that refuses every link is probed again at most twice", () => {
   expect(doneNow()).toEqual([`probe ${BOB}`, `probe ${BOB}`, `probe ${BOB}`]);
   checks.onTimeout(NOW + MAX_CHECK_MS);
   expect(doneNow()).toEqual([`silent ${BOB}`]);
+});
+
+test("a check outlasts a long probe timeout", () => {
+  const patient = new ReachabilityChecks({ probe() {}, probePort() {}, onResult() {} }, 10_000);
+  patient.begin(BOB, undefined, NOW);
+  expect(patient.nextAtMs()).toBe(NOW + 20_000);
 });
 
 test("a missed probe ends the check as silent", () => {

@@ -40,9 +40,11 @@ export interface CheckContext {
 /** The checks under way, one for each member. */
 export class ReachabilityChecks {
   readonly #context: CheckContext;
+  readonly #timeoutMs: number;
   readonly #checks = new Map<string, Check>();
 
-  constructor(context: CheckContext) {
+  constructor(context: CheckContext, probeTimeoutMs: number) {
+    this.#timeoutMs = Math.max(MAX_CHECK_MS, 2 * probeTimeoutMs);
     this.#context = context;
   }
 
@@ -149,7 +151,7 @@ export class ReachabilityChecks {
       refusals: 0,
       relinks: 0,
       portProbeAtMs: undefined,
-      endAtMs: now + MAX_CHECK_MS,
+      endAtMs: now + this.#timeoutMs,
     };
     this.#checks.set(address, check);
     return check;

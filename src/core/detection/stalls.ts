@@ -2,12 +2,10 @@
 // count.
 
 import type { FactHandlers, Module, ModuleContext } from "../links/module.js";
-import type { MembershipTable } from "../membership/membership-table.js";
 import type { LocalHealth } from "./local-health.js";
 
 /** The dependencies of {@link Stalls}. */
-export interface StallsContext extends ModuleContext {
-  readonly table: MembershipTable;
+export interface StallsContext extends ModuleContext<"table"> {
   readonly health: LocalHealth;
 }
 

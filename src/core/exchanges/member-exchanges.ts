@@ -2,20 +2,14 @@
 
 import type { LongAbsence } from "../detection/long-absence.js";
 import type { Prober } from "../detection/prober.js";
-import type { DialQueue } from "../discovery/dial-queue.js";
 import type { LinkControl } from "../links/link-control.js";
 import type { LinkState } from "../links/link-table.js";
 import type { FactHandlers, FrameHandlers, Module, ModuleContext } from "../links/module.js";
 import type { MemberRecord } from "../membership/member-record.js";
-import type { MemberViews } from "../membership/member-views.js";
-import type { MembershipTable } from "../membership/membership-table.js";
 import { Exchanges } from "../replication/exchanges.js";
 
 /** The dependencies of {@link MemberExchanges}. */
-export interface MemberExchangesContext extends ModuleContext {
-  readonly table: MembershipTable;
-  readonly views: MemberViews;
-  readonly dials: DialQueue;
+export interface MemberExchangesContext extends ModuleContext<"table" | "views" | "dials"> {
   readonly control: LinkControl;
   readonly prober: Prober;
   readonly absence: LongAbsence;

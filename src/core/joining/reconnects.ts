@@ -3,28 +3,17 @@
 import { RECONNECTING } from "../base/native-timing.js";
 import { randomIndex } from "../base/random.js";
 import { CANDIDATE_BACKOFF, DEAD_BACKOFF } from "../base/shared-timing.js";
-import type { DialQueue } from "../discovery/dial-queue.js";
-import type { FormerMembers } from "../discovery/former-members.js";
 import type { MemberExchanges } from "../exchanges/member-exchanges.js";
 import type { LinkControl } from "../links/link-control.js";
-import type { LinkTable } from "../links/link-table.js";
 import type { FactHandlers, Module, ModuleContext } from "../links/module.js";
 import { isMember } from "../membership/member-views.js";
-import type { MembershipTable } from "../membership/membership-table.js";
-import type { PeerStatistics } from "../membership/peer-statistics.js";
-import type { WallClock } from "../membership/wall-clock.js";
 
 /** The most recently lost members are dialled in every period: after a split they are the other side. */
 const RECENTLY_LOST = 4;
 
 /** The dependencies of {@link Reconnects}. */
-export interface ReconnectsContext extends ModuleContext {
-  readonly table: MembershipTable;
-  readonly wallClock: WallClock;
-  readonly peerStatistics: PeerStatistics;
-  readonly dials: DialQueue;
-  readonly former: FormerMembers;
-  readonly links: LinkTable;
+export interface ReconnectsContext
+  extends ModuleContext<"table" | "wallClock" | "peerStatistics" | "dials" | "former" | "links"> {
   readonly control: LinkControl;
   readonly exchanges: MemberExchanges;
 }

@@ -2,19 +2,14 @@
 
 import type { Prober } from "../detection/prober.js";
 import { SeedDials } from "../discovery/seed-dials.js";
-import type { SeedSchedule } from "../discovery/seed-schedule.js";
 import type { MemberExchanges } from "../exchanges/member-exchanges.js";
 import type { DialEnded } from "../links/facts.js";
 import type { LinkControl } from "../links/link-control.js";
-import type { LinkState, LinkTable } from "../links/link-table.js";
+import type { LinkState } from "../links/link-table.js";
 import type { FactHandlers, FrameHandlers, Module, ModuleContext } from "../links/module.js";
-import type { MembershipTable } from "../membership/membership-table.js";
 
 /** The dependencies of {@link SeedLinks}. */
-export interface SeedLinksContext extends ModuleContext {
-  readonly table: MembershipTable;
-  readonly seedSchedule: SeedSchedule;
-  readonly links: LinkTable;
+export interface SeedLinksContext extends ModuleContext<"table" | "seedSchedule" | "links"> {
   readonly control: LinkControl;
   readonly prober: Prober;
   readonly exchanges: MemberExchanges;

@@ -1,23 +1,16 @@
 // Handles the other side's hello: decides whether to accept the link, and records what the hello says.
 
 import { ECHO } from "../base/errors.js";
-import type { MemberCapabilities } from "../membership/member-capabilities.js";
-import type { MembershipTable } from "../membership/membership-table.js";
-import type { Warnings } from "../membership/warnings.js";
 import type { Hello } from "./frames.js";
 import { helloFault } from "./hello-validation.js";
-import type { Identity, LinkControl } from "./link-control.js";
-import type { LinkState, LinkTable } from "./link-table.js";
+import type { LinkControl } from "./link-control.js";
+import type { LinkState } from "./link-table.js";
 import type { FactHandlers, FrameHandlers, Module, ModuleContext } from "./module.js";
 
 /** The dependencies of {@link Handshake}. */
-export interface HandshakeContext extends ModuleContext {
-  readonly identity: Identity;
+export interface HandshakeContext
+  extends ModuleContext<"identity" | "table" | "capabilities" | "warnings" | "links"> {
   readonly uniqueId: () => number;
-  readonly table: MembershipTable;
-  readonly capabilities: MemberCapabilities;
-  readonly warnings: Warnings;
-  readonly links: LinkTable;
   readonly control: LinkControl;
 }
 

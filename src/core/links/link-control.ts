@@ -2,19 +2,15 @@
 
 import { parseAddress } from "../base/address.js";
 import { OWN_CAPABILITIES } from "../base/capabilities.js";
-import type { ClusterIds } from "../discovery/cluster-ids.js";
-import type { FormerMembers } from "../discovery/former-members.js";
-import type { SeedSchedule } from "../discovery/seed-schedule.js";
 import type { MemberRecord } from "../membership/member-record.js";
-import type { MembershipTable, TableChange } from "../membership/membership-table.js";
+import type { TableChange } from "../membership/membership-table.js";
 import { wholeRecord } from "../membership/own-member.js";
-import type { WallClock } from "../membership/wall-clock.js";
 import type { DialEnded, LinkEnded } from "./facts.js";
 import type { Frame, Hello } from "./frames.js";
 import { PROTOCOL_VERSION } from "./hello-validation.js";
 import { LinkBackoff } from "./link-backoff.js";
 import { lifetimeOf } from "./link-lifetime.js";
-import { isHung, type LinkPurpose, type LinkState, type LinkTable } from "./link-table.js";
+import { isHung, type LinkPurpose, type LinkState } from "./link-table.js";
 import type { FactHandlers, FrameHandlers, Module, ModuleContext } from "./module.js";
 import type { LinkEndType } from "./node-io.js";
 import { RequestRates } from "./request-rates.js";
@@ -22,26 +18,10 @@ import { RequestRates } from "./request-rates.js";
 /** Why a peer that has yielded its address keeps no links. */
 export const YIELDED_REASON = "another process goes by the address of this peer, which keeps still";
 
-/** What this peer says of itself in each hello. */
-export interface Identity {
-  readonly cluster: string;
-  readonly process: number;
-  readonly clusterIds: ClusterIds;
-  /** Former members were saved without their cluster's ids, as an earlier version did. */
-  readonly isMemoryWithoutIds: boolean;
-  /** A sample of the members that speak only the legacy protocol. */
-  readonly legacyPeers: () => readonly string[];
-}
-
 /** The dependencies of {@link LinkControl}. */
-export interface LinkControlContext extends ModuleContext {
-  readonly identity: Identity;
-  readonly table: MembershipTable;
-  readonly links: LinkTable;
-  readonly wallClock: WallClock;
-  readonly former: FormerMembers;
-  readonly seedSchedule: SeedSchedule;
-}
+export type LinkControlContext = ModuleContext<
+  "identity" | "table" | "links" | "wallClock" | "former" | "seedSchedule"
+>;
 
 /** Opens and closes links. */
 export class LinkControl implements Module {

@@ -3,12 +3,10 @@
 
 import { LINKS_ASKED_PERIOD_MS, LINKS_TOLD_PERIOD_MS } from "../base/native-timing.js";
 import { RateLimit } from "../base/rate-limit.js";
-import type { MembershipTable } from "../membership/membership-table.js";
-import type { PeerStatistics } from "../membership/peer-statistics.js";
 import type { Links, LinksRequest } from "./frames.js";
 import type { LinkControl } from "./link-control.js";
 import { linkDetails } from "./link-details.js";
-import type { LinkState, LinkTable } from "./link-table.js";
+import type { LinkState } from "./link-table.js";
 import type { FactHandlers, FrameHandlers, Module, ModuleContext } from "./module.js";
 
 /** Maximum number of concurrent inquiries. Further ones wait. */
@@ -19,10 +17,7 @@ export const INQUIRY_LINKS_PER_SECOND = 20;
 export const MAX_LINKS_TOLD = 256;
 
 /** The dependencies of {@link LinkInquiries}. */
-export interface LinkInquiriesContext extends ModuleContext {
-  readonly table: MembershipTable;
-  readonly links: LinkTable;
-  readonly peerStatistics: PeerStatistics;
+export interface LinkInquiriesContext extends ModuleContext<"table" | "links" | "peerStatistics"> {
   readonly control: LinkControl;
 }
 

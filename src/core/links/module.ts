@@ -7,9 +7,23 @@ import type { NativeTiming } from "../base/native-timing.js";
 import type { NodeCounters } from "../base/node-counters.js";
 import type { Random } from "../base/random.js";
 import type { RejectionCounter } from "../base/rejection.js";
+import type { ClusterIds } from "../discovery/cluster-ids.js";
+import type { DialQueue } from "../discovery/dial-queue.js";
+import type { FormerMembers } from "../discovery/former-members.js";
+import type { SeedSchedule } from "../discovery/seed-schedule.js";
+import type { History } from "../membership/history.js";
+import type { MemberCapabilities } from "../membership/member-capabilities.js";
+import type { MemberEvents } from "../membership/member-events.js";
+import type { SentRecord } from "../membership/member-record.js";
+import type { MemberViews } from "../membership/member-views.js";
+import type { MembershipTable } from "../membership/membership-table.js";
+import type { PeerStatistics } from "../membership/peer-statistics.js";
+import type { WallClock } from "../membership/wall-clock.js";
+import type { Warnings } from "../membership/warnings.js";
+import type { RumorQueue } from "../replication/rumor-queue.js";
 import type { Fact } from "./facts.js";
 import type { Frame } from "./frames.js";
-import type { LinkState } from "./link-table.js";
+import type { LinkState, LinkTable } from "./link-table.js";
 import type { NodeEffect } from "./node-io.js";
 
 /** Handlers by type of frame. */
@@ -41,8 +55,39 @@ export interface OwnState {
   isDeclaredFailed: boolean;
 }
 
-/** What every module gets, beside its lower modules. */
-export interface ModuleContext {
+/** What this peer says of itself in each hello. */
+export interface Identity {
+  readonly cluster: string;
+  readonly process: number;
+  readonly clusterIds: ClusterIds;
+  /** Former members were saved without their cluster's ids, as an earlier version did. */
+  readonly isMemoryWithoutIds: boolean;
+  /** A sample of the members that speak only the legacy protocol. */
+  readonly legacyPeers: () => readonly string[];
+}
+
+/** The data that modules share. None of it calls a module. */
+interface Tables {
+  readonly identity: Identity;
+  readonly table: MembershipTable;
+  readonly wallClock: WallClock;
+  readonly peerStatistics: PeerStatistics;
+  readonly capabilities: MemberCapabilities;
+  readonly views: MemberViews;
+  readonly memberEvents: MemberEvents;
+  readonly history: History;
+  readonly warnings: Warnings;
+  readonly former: FormerMembers;
+  readonly seedSchedule: SeedSchedule;
+  readonly dials: DialQueue;
+  readonly rumors: RumorQueue<SentRecord>;
+  readonly links: LinkTable;
+}
+
+/** What a module gets beside its lower modules: the tables that it names, and what all get. */
+export type ModuleContext<Used extends keyof Tables = never> = Pick<Tables, Used> & Common;
+
+interface Common {
   /** Our advertised address. */
   readonly address: string;
   readonly limits: Limits;

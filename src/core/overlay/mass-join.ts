@@ -11,13 +11,10 @@ import {
   RUMOR_FLUSH_MS,
 } from "../base/native-timing.js";
 import { RateLimit } from "../base/rate-limit.js";
-import type { LinkTable } from "../links/link-table.js";
 import type { FactHandlers, Module, ModuleContext } from "../links/module.js";
 import type { MemberRecord } from "../membership/member-record.js";
-import type { MembershipTable } from "../membership/membership-table.js";
 import { mostBytesOf } from "../membership/record-size.js";
 import { FULL_MESH_MEMBERS } from "../membership/rings.js";
-import type { WallClock } from "../membership/wall-clock.js";
 
 /** The budget for rumors to non-neighbours. Beyond it they see no growth, and link to their neighbours. */
 export const MASS_JOIN_BYTES_PER_SECOND = 16_777_216;
@@ -25,11 +22,7 @@ export const MASS_JOIN_BYTES_PER_SECOND = 16_777_216;
 const FRAME_COST_BYTES = 2_048;
 
 /** The dependencies of {@link MassJoin}. */
-export interface MassJoinContext extends ModuleContext {
-  readonly table: MembershipTable;
-  readonly links: LinkTable;
-  readonly wallClock: WallClock;
-}
+export type MassJoinContext = ModuleContext<"table" | "links" | "wallClock">;
 
 /** What one peer sees of a mass join. */
 export class MassJoin implements Module {

@@ -5,19 +5,13 @@ import { LINK_PATIENCE_MS, NEWCOMER_MS, OVERLAY_LINKS_PER_SECOND } from "../base
 import { RateLimit } from "../base/rate-limit.js";
 import type { LinkEnded } from "../links/facts.js";
 import type { LinkControl } from "../links/link-control.js";
-import { isHung, type LinkTable } from "../links/link-table.js";
+import { isHung } from "../links/link-table.js";
 import type { FactHandlers, Module, ModuleContext } from "../links/module.js";
-import type { MembershipTable } from "../membership/membership-table.js";
-import type { WallClock } from "../membership/wall-clock.js";
-import type { Warnings } from "../membership/warnings.js";
 import type { MassJoin } from "./mass-join.js";
 
 /** The dependencies of {@link NeighbourLinks}. */
-export interface NeighbourLinksContext extends ModuleContext {
-  readonly table: MembershipTable;
-  readonly links: LinkTable;
-  readonly wallClock: WallClock;
-  readonly warnings: Warnings;
+export interface NeighbourLinksContext
+  extends ModuleContext<"table" | "links" | "wallClock" | "warnings"> {
   readonly control: LinkControl;
   readonly massJoin: MassJoin;
 }

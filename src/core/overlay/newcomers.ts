@@ -4,12 +4,10 @@
 // displaces no neighbour (see `MembershipTable.neighbours`).
 
 import { CANDIDATE_REDIAL_MS, NEWCOMER_MS } from "../base/native-timing.js";
-import type { DialQueue } from "../discovery/dial-queue.js";
 import type { LinkControl } from "../links/link-control.js";
-import type { LinkState, LinkTable } from "../links/link-table.js";
+import type { LinkState } from "../links/link-table.js";
 import type { FactHandlers, Module, ModuleContext } from "../links/module.js";
 import type { MemberRecord } from "../membership/member-record.js";
-import type { MembershipTable } from "../membership/membership-table.js";
 import { type Boot, isSaidAfter } from "../membership/merge.js";
 import { RecentlyDead } from "../membership/recently-dead.js";
 import { NewcomerClaims } from "./newcomer-claims.js";
@@ -60,10 +58,7 @@ export function placeOf(introduction: Introduction): "listed" | "candidate" {
 }
 
 /** The dependencies of {@link Newcomers}. */
-export interface NewcomersContext extends ModuleContext {
-  readonly table: MembershipTable;
-  readonly links: LinkTable;
-  readonly dials: DialQueue;
+export interface NewcomersContext extends ModuleContext<"table" | "links" | "dials"> {
   readonly control: LinkControl;
 }
 

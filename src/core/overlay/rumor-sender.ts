@@ -3,21 +3,17 @@
 // input is read, which may show that a neighbour has it.
 
 import type { LinkControl } from "../links/link-control.js";
-import type { LinkState, LinkTable } from "../links/link-table.js";
+import type { LinkState } from "../links/link-table.js";
 import type { FactHandlers, Module, ModuleContext } from "../links/module.js";
 import type { MemberRecord, SentRecord } from "../membership/member-record.js";
 import { MEMBER_KIND } from "../membership/member-replication.js";
-import type { MembershipTable } from "../membership/membership-table.js";
 import { wholeRecord } from "../membership/own-member.js";
 import { frameBatches } from "../replication/frame-batches.js";
-import type { RumorBatch, RumorQueue } from "../replication/rumor-queue.js";
+import type { RumorBatch } from "../replication/rumor-queue.js";
 import type { MassJoin } from "./mass-join.js";
 
 /** The dependencies of {@link RumorSender}. */
-export interface RumorSenderContext extends ModuleContext {
-  readonly table: MembershipTable;
-  readonly rumors: RumorQueue<SentRecord>;
-  readonly links: LinkTable;
+export interface RumorSenderContext extends ModuleContext<"table" | "rumors" | "links"> {
   readonly control: LinkControl;
   readonly massJoin: MassJoin;
 }

@@ -1,26 +1,15 @@
 // What a peer does when its clock turns out to be wrong.
 
 import { parseAddress } from "../base/address.js";
-import type { FormerMembers } from "../discovery/former-members.js";
 import type { LinkControl } from "../links/link-control.js";
-import type { LinkTable } from "../links/link-table.js";
 import type { FactHandlers, Module, ModuleContext } from "../links/module.js";
-import type { MemberRecord, SentRecord } from "../membership/member-record.js";
-import type { MembershipTable } from "../membership/membership-table.js";
+import type { MemberRecord } from "../membership/member-record.js";
 import { wholeRecord } from "../membership/own-member.js";
-import type { WallClock } from "../membership/wall-clock.js";
-import type { Warnings } from "../membership/warnings.js";
-import type { RumorQueue } from "../replication/rumor-queue.js";
 import { type ClockActions, ClockComparison } from "./clock-comparison.js";
 
 /** The dependencies of {@link ClockCorrection}. */
-export interface ClockCorrectionContext extends ModuleContext {
-  readonly table: MembershipTable;
-  readonly wallClock: WallClock;
-  readonly warnings: Warnings;
-  readonly former: FormerMembers;
-  readonly rumors: RumorQueue<SentRecord>;
-  readonly links: LinkTable;
+export interface ClockCorrectionContext
+  extends ModuleContext<"table" | "wallClock" | "warnings" | "former" | "rumors" | "links"> {
   readonly control: LinkControl;
 }
 

@@ -2,22 +2,16 @@
 
 import type { Prober } from "../detection/prober.js";
 import type { LinkControl } from "../links/link-control.js";
-import { isHung, type LinkTable } from "../links/link-table.js";
+import { isHung } from "../links/link-table.js";
 import type { FactHandlers, Module, ModuleContext } from "../links/module.js";
-import type { MembershipTable } from "../membership/membership-table.js";
 import { wholeRecord } from "../membership/own-member.js";
-import type { PeerStatistics } from "../membership/peer-statistics.js";
-import type { WallClock } from "../membership/wall-clock.js";
 import type { Newcomers } from "../overlay/newcomers.js";
 import type { RumorSender } from "../overlay/rumor-sender.js";
 import { Leaving, leftLately } from "./leaving.js";
 
 /** The dependencies of {@link LeaveAnnouncement}. */
-export interface LeaveAnnouncementContext extends ModuleContext {
-  readonly table: MembershipTable;
-  readonly wallClock: WallClock;
-  readonly peerStatistics: PeerStatistics;
-  readonly links: LinkTable;
+export interface LeaveAnnouncementContext
+  extends ModuleContext<"table" | "wallClock" | "peerStatistics" | "links"> {
   readonly control: LinkControl;
   readonly newcomers: Newcomers;
   readonly rumorSender: RumorSender;

@@ -4,13 +4,9 @@
 import { TROUBLE_MEMORY_MS } from "../base/native-timing.js";
 import type { Prober } from "../detection/prober.js";
 import type { FactHandlers, Module, ModuleContext } from "../links/module.js";
-import type { History } from "../membership/history.js";
-import type { MemberEvents } from "../membership/member-events.js";
 import type { MemberRecord } from "../membership/member-record.js";
-import type { MembershipTable } from "../membership/membership-table.js";
 import { compareLife } from "../membership/merge.js";
 import { MAX_COUNTER, risenAbove } from "../membership/own-member.js";
-import type { PeerStatistics } from "../membership/peer-statistics.js";
 import type { RumorSender } from "../overlay/rumor-sender.js";
 import { RejoinBackoff } from "./rejoin-backoff.js";
 
@@ -33,11 +29,8 @@ const FEW_JUDGES = 8;
 export type ClaimKind = "passed" | "reported" | "exchanged";
 
 /** The dependencies of {@link Refutation}. */
-export interface RefutationContext extends ModuleContext {
-  readonly table: MembershipTable;
-  readonly peerStatistics: PeerStatistics;
-  readonly history: History;
-  readonly memberEvents: MemberEvents;
+export interface RefutationContext
+  extends ModuleContext<"table" | "peerStatistics" | "history" | "memberEvents"> {
   readonly rumorSender: RumorSender;
   readonly prober: Prober;
 }
@@ -221,12 +214,12 @@ export class Refutation implements Module {
     else this.#beginRound(now);
   }
 
-  /** A probe of ours was not answered in time. A slow ack counts for the round, but also as a sign of a bad line. */
+  /** A probe of ours was not answered in time. */
   onMissed(address: string, sentAtMs: number): void {
     this.#noteOutcome(address, false, sentAtMs);
   }
 
-  /** A probe of ours was answered in time. */
+  /** A probe of ours was answered in time. A slow ack counts for the round, but also as a sign of a bad line. */
   onTimely(address: string, now: number, sentAtMs: number = now): void {
     // Bad local health stretches our timeouts, which would hide a bad line. Our own stall explains a slow ack.
     const isSlow = now - sentAtMs > this.#context.timing.probeTimeoutMs;

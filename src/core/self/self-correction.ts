@@ -1,16 +1,10 @@
 // Handles other peers' records of this peer's address: claims about it, an earlier boot, or a rival process.
 
 import { FUTURE_WARNING_MS } from "../base/native-timing.js";
-import type { SeedSchedule } from "../discovery/seed-schedule.js";
 import { type LinkControl, YIELDED_REASON } from "../links/link-control.js";
-import type { LinkTable } from "../links/link-table.js";
 import type { FactHandlers, Module, ModuleContext } from "../links/module.js";
-import type { History } from "../membership/history.js";
 import type { MemberRecord } from "../membership/member-record.js";
-import type { MembershipTable } from "../membership/membership-table.js";
 import { MAX_COUNTER, risenAbove, versionAboveFormer } from "../membership/own-member.js";
-import type { WallClock } from "../membership/wall-clock.js";
-import type { Warnings } from "../membership/warnings.js";
 import type { RumorSender } from "../overlay/rumor-sender.js";
 import { AddressConflict, type ConflictActions } from "./address-conflict.js";
 import type { ClaimKind, Refutation } from "./refutation.js";
@@ -19,13 +13,8 @@ import type { ClaimKind, Refutation } from "./refutation.js";
 const MAX_FORMER_BOOTS = 16;
 
 /** The dependencies of {@link SelfCorrection}. */
-export interface SelfCorrectionContext extends ModuleContext {
-  readonly table: MembershipTable;
-  readonly wallClock: WallClock;
-  readonly history: History;
-  readonly warnings: Warnings;
-  readonly seedSchedule: SeedSchedule;
-  readonly links: LinkTable;
+export interface SelfCorrectionContext
+  extends ModuleContext<"table" | "wallClock" | "history" | "warnings" | "seedSchedule" | "links"> {
   readonly control: LinkControl;
   readonly rumorSender: RumorSender;
   readonly refutation: Refutation;

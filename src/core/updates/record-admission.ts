@@ -3,19 +3,12 @@
 import { OWN_WORD_SLACK_MS } from "../base/native-timing.js";
 import type { RejectionReason } from "../base/rejection.js";
 import type { ModuleContext } from "../links/module.js";
-import type { History } from "../membership/history.js";
 import type { MemberRecord } from "../membership/member-record.js";
-import type { MembershipTable } from "../membership/membership-table.js";
-import type { WallClock } from "../membership/wall-clock.js";
-import type { Warnings } from "../membership/warnings.js";
 import type { Newcomers } from "../overlay/newcomers.js";
 
 /** The dependencies of {@link RecordAdmission}. */
-export interface RecordAdmissionContext extends ModuleContext {
-  readonly table: MembershipTable;
-  readonly wallClock: WallClock;
-  readonly history: History;
-  readonly warnings: Warnings;
+export interface RecordAdmissionContext
+  extends ModuleContext<"table" | "wallClock" | "history" | "warnings"> {
   readonly newcomers: Newcomers;
 }
 

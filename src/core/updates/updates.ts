@@ -5,20 +5,16 @@ import type { Detector } from "../detection/detector.js";
 import type { MemberExchanges } from "../exchanges/member-exchanges.js";
 import type { Rumors } from "../links/frames.js";
 import type { LinkControl } from "../links/link-control.js";
-import { isHung, type LinkState, type LinkTable } from "../links/link-table.js";
+import { isHung, type LinkState } from "../links/link-table.js";
 import type { FactHandlers, FrameHandlers, Module, ModuleContext } from "../links/module.js";
-import type { History } from "../membership/history.js";
 import { compareContent } from "../membership/info-order.js";
 import type { MemberRecord, SentRecord } from "../membership/member-record.js";
-import type { MembershipTable } from "../membership/membership-table.js";
 import { compareLife, mergeRecords, sameMemberRecord } from "../membership/merge.js";
 import { completedRecord, wholeRecord } from "../membership/own-member.js";
-import type { PeerStatistics } from "../membership/peer-statistics.js";
 import { FULL_MESH_MEMBERS } from "../membership/rings.js";
-import type { WallClock } from "../membership/wall-clock.js";
 import type { MassJoin } from "../overlay/mass-join.js";
 import type { Newcomers } from "../overlay/newcomers.js";
-import type { RumorKind, RumorQueue } from "../replication/rumor-queue.js";
+import type { RumorKind } from "../replication/rumor-queue.js";
 import type { ClaimKind } from "../self/refutation.js";
 import type { SelfCorrection } from "../self/self-correction.js";
 import { ChangeRates } from "./change-rates.js";
@@ -29,13 +25,8 @@ import type { RecordAdmission } from "./record-admission.js";
 import { ReporterTrust } from "./reporter-trust.js";
 
 /** The dependencies of {@link Updates}. */
-export interface UpdatesContext extends ModuleContext {
-  readonly table: MembershipTable;
-  readonly wallClock: WallClock;
-  readonly history: History;
-  readonly peerStatistics: PeerStatistics;
-  readonly rumors: RumorQueue<SentRecord>;
-  readonly links: LinkTable;
+export interface UpdatesContext
+  extends ModuleContext<"table" | "wallClock" | "history" | "peerStatistics" | "rumors" | "links"> {
   readonly control: LinkControl;
   readonly newcomers: Newcomers;
   readonly massJoin: MassJoin;
