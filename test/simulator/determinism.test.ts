@@ -102,10 +102,10 @@ describe("golden hashes", { timeout: 120_000 }, () => {
     );
     expect(hashes).toMatchInlineSnapshot(`
       [
-        "cd608222bfd6debd after 8965 steps, suspicion: a quiet cluster of 50 that begins joined",
-        "ac96ba9bb1d5a7b6 after 1242 steps, suspicion: a join of 30 through one seed",
-        "7b533da6bd58e64a after 9408 steps, suspicion: a partition under loss, between zones, with encryption",
-        "381e8a5643587de6 after 14352 steps, suspicion: troubled processes among originals",
+        "038ffb7f2762b79a after 9420 steps, suspicion: a quiet cluster of 50 that begins joined",
+        "746f0591e67e0ed3 after 1242 steps, suspicion: a join of 30 through one seed",
+        "28fafbef8e2e7620 after 10739 steps, suspicion: a partition under loss, between zones, with encryption",
+        "ed518de82a929592 after 14584 steps, suspicion: troubled processes among originals",
         "02d704c6bb8a185d after 11501 steps, immediate: a quiet cluster of 50 that begins joined",
         "07c4e82b1818f145 after 9465 steps, immediate: a join of 30 through one seed",
         "30c215d2f1c023c4 after 7043 steps, immediate: a partition under loss, between zones, with encryption",
@@ -125,17 +125,17 @@ describe("golden hashes", { timeout: 120_000 }, () => {
     }
     expect(hashes).toMatchInlineSnapshot(`
       [
-        "500d844d18bbc8fd after 7642 steps, suspicion: seed 1",
-        "f1fa09e580fbc542 after 3933 steps, suspicion: seed 2",
-        "b57857fd3a458549 after 9744 steps, suspicion: seed 3",
-        "ff7cb0e230938147 after 101112 steps, suspicion: seed 17",
-        "4f0b2af703c13629 after 9525 steps, suspicion: seed 119",
-        "bee879e2457981f8 after 9946 steps, suspicion: seed 4000000000",
+        "8b6d693aec49c573 after 7027 steps, suspicion: seed 1",
+        "72b998bb51cafad4 after 2926 steps, suspicion: seed 2",
+        "627a939eef57f163 after 10820 steps, suspicion: seed 3",
+        "e39761e794ed445a after 103157 steps, suspicion: seed 17",
+        "9f1808670a0d8b45 after 13357 steps, suspicion: seed 119",
+        "ab60f7c971f6162b after 10520 steps, suspicion: seed 4000000000",
         "013af74ed3ca6f54 after 8063 steps, immediate: seed 1",
-        "acb53aff2593dd89 after 3976 steps, immediate: seed 2",
+        "feb574733ce1a23d after 3970 steps, immediate: seed 2",
         "9f054f34a10faf63 after 13851 steps, immediate: seed 3",
         "7a9c281b540558ab after 17890 steps, immediate: seed 17",
-        "1abb890607510a6c after 12983 steps, immediate: seed 119",
+        "7187111289490241 after 13217 steps, immediate: seed 119",
         "213023b249ba2f3d after 13794 steps, immediate: seed 4000000000",
       ]
     `);
