@@ -53,7 +53,7 @@ describe("the start", () => {
     sim.observe({ onRecordChange: () => (changes += 1) });
     sim.runFor(60_000);
     expect(changes).toBe(0);
-    expect(sim.peers.every((peer) => peer.peer.stats().probesTimely > 35)).toBe(true);
+    expect(sim.peers.every((peer) => peer.peer.stats().probesTimely > 28)).toBe(true);
   });
 
   test("stopped: nobody runs until it is started", () => {

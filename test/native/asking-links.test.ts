@@ -28,7 +28,8 @@ function ask(sim: Simulator, subject: SimPeer, withinMs = 1_000) {
   const asked = sim.peer(0).peer.askLinks(subject.address, { timeoutMs: withinMs });
   // Avoids an unhandled rejection: the caller awaits the result after time has passed.
   asked.catch(() => {});
-  sim.runFor(withinMs);
+  // Timers round up to a whole millisecond.
+  sim.runFor(withinMs + 1);
   return asked;
 }
 

@@ -13,7 +13,7 @@ test("every suspicion ends with an event: cleared, failed or left", async () => 
   for (let round = 0; round < 6; round += 1) {
     const subject = sim.peer(6 + round);
     sim.pause(subject);
-    sim.runFor(800 + 100 * round);
+    sim.runFor(1_500 + 200 * round);
     sim.resume(subject);
     sim.runFor(2_000);
     if (round === 3) sim.restart(sim.peer(8), "anew");

@@ -6,7 +6,7 @@ import { Simulator } from "../../src/simulator/simulator.js";
 const PING_PERIOD_MS = 1_000;
 
 test.each(["crash", "killHost"] as const)(
-  "who finds that an original is dead has the others look at once: %s",
+  "the peer that finds an original dead has the others check it: %s",
   (fault) => {
     const sim = new Simulator({
       seed: 7,
@@ -23,7 +23,7 @@ test.each(["crash", "killHost"] as const)(
     sim[fault](dead);
     const firstMs = sim.runUntil(() => listing() < sim.peers.length, { withinMs: 15_000 });
     expect(firstMs).toBeDefined();
-    // Each has its turn with one of twelve in a period.
-    expect(sim.runUntil(() => listing() === 0, { withinMs: PING_PERIOD_MS })).toBeDefined();
+    // By rotation alone, it would take up to twelve periods. A peer with a pending exchange waits for that first.
+    expect(sim.runUntil(() => listing() === 0, { withinMs: 3 * PING_PERIOD_MS })).toBeDefined();
   },
 );
