@@ -121,3 +121,19 @@ test("a receiver without room counts a rejection, keeps what it has, and asks ag
   net.run(60_000);
   expect(net.contents(1, ID)).toEqual({ k: "v" });
 });
+
+test("a peer without maps keeps no deadline when its last link ends during a fetch", () => {
+  const net = new MapNet(2);
+  const [linkId] = net.links.keys();
+  const reader = net.nodes[1].maps;
+  reader.onFrame(
+    linkId,
+    { type: "map-heads", id: ID, heads: [{ writer: 1, seq: 1 }], entries: [] },
+    0,
+  );
+  reader.update(0);
+  expect(reader.nextAtMs()).toBeLessThan(Infinity);
+  net.cut(0, 1);
+  reader.update(1);
+  expect(reader.nextAtMs()).toBe(Infinity);
+});

@@ -134,6 +134,7 @@ export class Maps {
 
   /** To be called after each step and timeout. A peer without maps does not even read the member list. */
   update(now: number): void {
+    this.#nextAtMs = NEVER;
     if (this.store.tables.size === 0 && this.#links.size === 0) return;
     this.#followMembers(now);
     this.#pushWrites(now);
