@@ -94,3 +94,10 @@ describe("a schedule", () => {
     );
   });
 });
+
+test("a timer that is always due ends the run with an error", () => {
+  const schedule = new Schedule();
+  const again = () => void schedule.add(1, again);
+  again();
+  expect(() => schedule.runUntil(2)).toThrow("time stands still at 1 ms");
+});

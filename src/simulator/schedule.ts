@@ -1,6 +1,9 @@
 // Virtual time, and what is to happen in it: at equal times in the order in which it was put in. A binary
 // heap.
 
+/** More steps than this at one instant are a busy loop. */
+const MAX_STEPS_AT_ONCE = 5_000_000;
+
 /** A scheduled action, which can be cancelled. */
 export interface Scheduled {
   readonly atMs: number;
@@ -15,6 +18,7 @@ export class Schedule {
   #order = 0;
   #nowMs = 0;
   #steps = 0;
+  #advancedAtStep = 0;
 
   /** Virtual time since the start, in milliseconds. */
   get nowMs(): number {
@@ -60,8 +64,12 @@ export class Schedule {
   /** Lets virtual time pass until `endMs`, or until a step after which `isReached`; returns whether there was one. */
   runUntil(endMs: number, isReached?: () => boolean): boolean {
     for (let next = this.take(endMs); next !== undefined; next = this.take(endMs)) {
+      if (next.atMs > this.#nowMs) this.#advancedAtStep = this.#steps;
       this.#nowMs = next.atMs;
       this.#steps += 1;
+      if (this.#steps - this.#advancedAtStep > MAX_STEPS_AT_ONCE) {
+        throw new Error(`time stands still at ${next.atMs} ms: a timer is always due`);
+      }
       next.run?.();
       if (isReached?.() === true) return true;
     }

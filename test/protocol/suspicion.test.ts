@@ -175,8 +175,9 @@ scenario(
     silent.answers = false;
     const isSuspected = () => subject.peer.detail(silent.address)?.isSuspected === true;
     stage.until("the member is suspected", isSuspected, 20 * SECOND_MS);
+    for (const link of links) link.answers = false;
     stage.pass(1);
-    for (const link of links) [link.answers, link.finds] = [false, undefined];
+    for (const link of links) link.finds = undefined;
     stage.pass(1_200);
     stage.check(
       "a peer without an ack since the suspicion began declares no failure",
@@ -325,7 +326,9 @@ alone("returns later each time that two watchers report it failed after an outag
   const back = (): number => {
     const before = incarnation(scene);
     outage(scene, links);
-    condemn(scene, links.slice(0, 2));
+    // A member that is still suspected is no watcher.
+    const watchers = links.filter(({ address }) => subject.native?.neighbours.has(address));
+    condemn(scene, watchers.slice(0, 2));
     return stage.until("the member is back", () => incarnation(scene) > before, 305 * SECOND_MS);
   };
   stage.atMost("ms until the first return", back(), LINKED_MS);

@@ -362,8 +362,8 @@ const BROKEN: readonly Broken[] = [
         override hasFailedLately(): boolean {
           return true;
         }
-        override begin(isOnBadLine: boolean, now: number): void {
-          super.begin(isOnBadLine, now);
+        override begin(now: number): void {
+          super.begin(now);
           this.confirm(now);
         }
       },

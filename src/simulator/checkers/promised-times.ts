@@ -64,7 +64,7 @@ export class PromisedTimesChecker implements StepObserver {
     const lives = observers.map(({ host }) => host.life);
     const withinMs = promisedMs(act, basis);
     const said = words.of(subject);
-    this.#afterDrain(act, subject, withinMs, () => {
+    const check = (): void => {
       if (calm.count !== expected || !calm.isFor(0)) return;
       // A later update has its own deadline.
       if (act === "update" && (subject.isLeaving || words.of(subject) !== said)) return;
@@ -73,6 +73,15 @@ export class PromisedTimesChecker implements StepObserver {
         if (this.#isSeen(act, observer, subject)) continue;
         this.#tell(act, observer, subject, withinMs);
       }
+    };
+    this.#afterDrain(act, subject, withinMs, () => {
+      // After repeated splits a peer may distrust its reporters, and then gives the member time to refute them.
+      const isDistrusted = observers.some(
+        ({ isRunning, peer }) =>
+          isRunning && (peer.stats().rejected["reporter-often-wrong"] ?? 0) > 0,
+      );
+      if (isDistrusted) sim.after(2 * basis.probeTimeoutMs, check);
+      else check();
     });
   }
 

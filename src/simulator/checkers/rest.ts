@@ -15,6 +15,8 @@ const MESSAGES_MORE = 40;
 /** A peer's dials: to failed members, to seeds that are not members, and to non-neighbours. */
 const DIALS_PER_SECOND = 0.5;
 const DIALS_MORE = 8;
+/** A peer with more dead members than this also dials that many of the latest, every two seconds. */
+const RECENTLY_LOST = 4;
 
 /** One peer's activity counters. */
 interface Done {
@@ -68,7 +70,8 @@ export class RestWatch {
       this.#violate("rest", message, { observer: peer.address });
     };
     tell(is.messages - was.messages, "messages", messages);
-    tell(is.dials - was.dials, "dials", dials);
+    const redials = peer.peer.stats().deadMembers > RECENTLY_LOST ? RECENTLY_LOST : 0;
+    tell(is.dials - was.dials, "dials", dials + (redials * watchedMs) / 2_000);
     tell(is.suspicions - was.suspicions, "suspicions", suspicions);
     tell(is.records - was.records, "changes of its list", records);
   }
