@@ -47,7 +47,8 @@ export interface PeerOptions extends DeprecatedOptions {
    */
   readonly advertiseAddress?: string | undefined;
   /**
-   * The time between two exchanges. Default 1,000, or by the profile. From 10 to 3,600,000. A
+   * The pace of exchanges: a member is probed about every two periods, and a legacy peer is called
+   * in each. Default 1,000, or by the profile. From 10 to 3,600,000. A
    * shorter period finds vanished hosts sooner, and costs more CPU and bytes. Updates do not wait
    * for it, except in the legacy protocol.
    */
