@@ -160,8 +160,9 @@ export default defineConfig({
         test: {
           name: "simulations",
           include: SIMULATIONS,
-          testTimeout: 900_000,
-          hookTimeout: 900_000,
+          // CI runs them on spare CPU time, which can be a thirtieth of a core for minutes.
+          testTimeout: 2_400_000,
+          hookTimeout: 2_400_000,
           sequence: { groupOrder: 4 },
         },
       },

@@ -4,9 +4,6 @@ import { expect, test } from "vitest";
 import { Simulator } from "../../src/simulator/index.js";
 import { isListedByNone, ListWatch, namesListedBy } from "../support/removals.js";
 
-/** Of nine seconds where nothing else runs. */
-const BOUND_MS = 120_000;
-
 test("25 % of the packets lost on every path for a minute remove nobody, at 100 peers", () => {
   const sim = new Simulator({ seed: 1, peers: 100, start: "converged" });
   sim.runFor(2_000);
@@ -41,9 +38,7 @@ test("a quarter of the packets lost on every path delays hardly any update", () 
   expect(late.length).toBeLessThan(5);
 });
 
-test("peers that lose most of what they send go, and take nobody with them, at 100 peers", {
-  timeout: BOUND_MS,
-}, () => {
+test("peers that lose most of what they send go, and take nobody with them, at 100 peers", () => {
   const sim = new Simulator({ seed: 1, peers: 100, start: "converged" });
   sim.runFor(2_000);
   const [lossy, sound] = [sim.peers.slice(0, 5), sim.peers.slice(5)];
