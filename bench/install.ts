@@ -10,7 +10,6 @@ import { printTable } from "./support/report.js";
 
 const OTHERS: readonly Installed[] = [
   { spec: "@grpc/grpc-js@1.14.7", module: "@grpc/grpc-js" },
-  { spec: "moleculer@0.14.36", module: "moleculer" },
   { spec: "@nats-io/transport-node@3.5.0", module: "@nats-io/transport-node" },
   { spec: "ioredis@6.2.0", module: "ioredis" },
 ];

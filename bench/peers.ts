@@ -1,71 +1,44 @@
-// Membership beside memberlist, serf and moleculer, with the same work for all.
+// Membership beside memberlist and serf, with the same work for all.
 //
 //   --runs 3           the first run measures everything, later runs what the goals are about
 //   --peers 10,50      other sizes; every contender then runs at each size, in every run
 //   --contender NAME   only this contender; can be repeated
 //   --stops 1          how often some members are paused; 0 saves 20 s a cluster
-//   --floors           only the CPU of one message, beside raw HTTP/2 and raw UDP
-//   --messages         messages and questions to 100 members, beside serf and Redis
-//   --account          where the packets, timers and memory of an idle peer go
-//   --profile          where the CPU goes, during the join and when idle
 //
-// Byte counts, --messages and --account need root, for network namespaces.
+// Byte counts need root, for network namespaces.
 
 import { parseArgs } from "node:util";
 import { type Progress, startProgress } from "../src/agent/cli/output/progress.js";
-import { printAccount, printProfile } from "./peers/account/account.js";
 import { buildHosts, CONTENDERS, type Contender, versions } from "./peers/contenders.js";
-import { type FloorCosts, measureFloors } from "./peers/floors.js";
-import { compareMessaging } from "./peers/messaging/compare.js";
 import { plan, type Session, type Wanted } from "./peers/plan.js";
 import { bareNodeMb } from "./peers/process-figures.js";
-import { floorTable, goalTable, type Report, sizeTables, type TextTable } from "./peers/tables.js";
+import { goalTable, type Report, sizeTables, type TextTable } from "./peers/tables.js";
 import { type Findings, measureContender } from "./peers/work.js";
 import { canMakeNamespaces } from "./support/namespace.js";
 import { printTable } from "./support/report.js";
 
 const DEFAULT_RUNS = 3;
 const DEFAULT_STOPS = 1;
-const FLOOR_REPETITIONS = 4;
 /** After so long no cluster is begun any more, so that a full run has an end. */
 const LAST_START_MS = 35 * 60_000;
 
 interface Flags extends Wanted {
   readonly contenders: readonly Contender[];
-  readonly onlyFloors: boolean;
-  readonly onlyMessages: boolean;
-  readonly onlyAccount: boolean;
-  readonly onlyProfile: boolean;
 }
 
 async function main(): Promise<void> {
   const flags = parseFlags();
   if (flags === undefined) return;
-  if (flags.onlyAccount) return printAccount(flags.peers ?? [10, 100]);
-  if (flags.onlyProfile) return printProfile(flags.peers ?? [100]);
-  if (flags.onlyMessages) return measureMessages(flags);
-  const contenders = flags.onlyFloors ? [] : flags.contenders.filter(isThere);
+  const contenders = flags.contenders.filter(isThere);
   buildHosts(contenders);
   console.log(versions(contenders).join(", "));
   const hasNamespaces = canMakeNamespaces();
   if (!hasNamespaces) console.log("Without the bytes at rest: only root can make the namespaces.");
   const results = await runAll(plan(contenders, flags), hasNamespaces);
-  const floors = flags.onlyFloors || flags.contenders === CONTENDERS ? await floorsOf() : undefined;
-  const report: Report = {
-    results,
-    floors,
-    bareMb: bareNodeMb(),
-    contenders,
-  };
-  const floor = floorTable(report);
-  for (const table of [...sizeTables(report), ...(floor ? [floor] : []), goalTable(report)]) {
+  const report: Report = { results, bareMb: bareNodeMb(), contenders };
+  for (const table of [...sizeTables(report), goalTable(report)]) {
     print(table);
   }
-}
-
-async function measureMessages({ runs, peers = [100] }: Flags): Promise<void> {
-  if (!canMakeNamespaces()) throw new Error("--messages needs root, for network namespaces");
-  for (const members of peers) print(await compareMessaging(members, runs));
 }
 
 function parseFlags(): Flags | undefined {
@@ -75,10 +48,6 @@ function parseFlags(): Flags | undefined {
       peers: { type: "string" },
       stops: { type: "string", default: String(DEFAULT_STOPS) },
       contender: { type: "string", multiple: true },
-      floors: { type: "boolean", default: false },
-      messages: { type: "boolean", default: false },
-      account: { type: "boolean", default: false },
-      profile: { type: "boolean", default: false },
     },
   });
   const peers = values.peers?.split(",").map(Number);
@@ -99,16 +68,7 @@ function parseFlags(): Flags | undefined {
   }
   const contenders =
     names === undefined ? CONTENDERS : CONTENDERS.filter(({ name }) => names.includes(name));
-  return {
-    runs,
-    peers,
-    stops,
-    contenders,
-    onlyFloors: values.floors,
-    onlyMessages: values.messages,
-    onlyAccount: values.account,
-    onlyProfile: values.profile,
-  };
+  return { runs, peers, stops, contenders };
 }
 
 function isThere(contender: Contender): boolean {
@@ -146,11 +106,6 @@ function tell(progress: Progress, { contender, peers }: Session, findings: Findi
     typeof value === "number" ? Number(value.toPrecision(3)) : value,
   );
   progress.print(`${contender.title}, ${peers} peers: ${figures}`);
-}
-
-async function floorsOf(): Promise<FloorCosts> {
-  console.log("What a message costs, in half a minute.");
-  return measureFloors(FLOOR_REPETITIONS);
 }
 
 function print({ title, head, rows }: TextTable): void {

@@ -14,7 +14,7 @@ const MEMBERLIST = `${BUILD}memberlist`;
 const GO_PATH = "/usr/share/gocode";
 const MEMBERLIST_SOURCE = `${GO_PATH}/src/github.com/hashicorp/memberlist`;
 /** Run without a compiler in the process, so that its memory is not counted. */
-const NODE_HOSTS = ["messages", "views", "line-host", "gossip-host", "moleculer-host"] as const;
+const NODE_HOSTS = ["messages", "views", "line-host", "gossip-host"] as const;
 const SHORT_INTERVAL_MS = 200;
 
 /** One of those that are compared. */
@@ -79,13 +79,6 @@ export const CONTENDERS: readonly Contender[] = [
   memberlist("memberlist-200", `memberlist, ${SHORT_INTERVAL_MS} ms`, [String(SHORT_INTERVAL_MS)]),
   ours("legacy", "gossip, legacy protocol", { failureDetection: "immediate" }),
   {
-    name: "moleculer",
-    title: "moleculer TCP",
-    side: "other",
-    missing: () => undefined,
-    host: (place) => new LineHost(place, [process.execPath, `${BUILD}moleculer-host.js`]),
-  },
-  {
     name: "gossip-agents",
     title: "gossip agents",
     isAgent: true,
@@ -131,15 +124,7 @@ export function versions(contenders: readonly Contender[]): string[] {
       ? [execFileSync("go", ["version"], { encoding: "utf8" }).split(" ").slice(2, 3).join()]
       : []),
     ...(names.has("serf") ? [`serf ${debianVersion("serf")}`] : []),
-    ...(names.has("moleculer") ? [`moleculer ${moleculerVersion()}`] : []),
   ];
-}
-
-function moleculerVersion(): string {
-  // Its exports name no package.json, which lies beside its entry.
-  const file = new URL("package.json", import.meta.resolve("moleculer"));
-  const { version }: { version: string } = JSON.parse(readFileSync(file, "utf8"));
-  return version;
 }
 
 function debianVersion(name: string): string {
@@ -153,7 +138,7 @@ function debianVersion(name: string): string {
 }
 
 /** Whether that program is installed. */
-export function hasCommand(name: string): boolean {
+function hasCommand(name: string): boolean {
   try {
     execFileSync("sh", ["-c", `command -v ${name}`], { stdio: "ignore" });
     return true;

@@ -1,7 +1,6 @@
 // What is to come out of the comparison, as ratios of figures of one run.
 
 import { type FigureName, significant, summarize } from "./figures.js";
-import type { FloorCosts } from "./floors.js";
 import type { Findings } from "./work.js";
 
 /** The size at which the goals are set. */
@@ -21,11 +20,7 @@ export interface GoalRow {
 }
 
 /** All goals. */
-export function goalRows(
-  results: Results,
-  floors: FloorCosts | undefined,
-  bareMb: number,
-): GoalRow[] {
+export function goalRows(results: Results, bareMb: number): GoalRow[] {
   const figureOf = (contender: string, name: FigureName, peers = GOAL_PEERS): number | undefined =>
     summarize(name, results.get(peers)?.get(contender) ?? [])?.median;
   const sooner = (name: FigureName, suffix = ""): number | undefined =>
@@ -65,11 +60,6 @@ export function goalRows(
     atMost("the same, share of a Node that only listens for HTTP/2", ratio(agentMb, bareMb), 1.25),
     removals("removals of peers that ran, less memberlist's", "removedRunning", figureOf),
     removals("removals of peers that were stopped, less memberlist's", "removedStopped", figureOf),
-    atMost(
-      "CPU of a message over a link, share of raw http2 frames'",
-      ratio(floors?.link, floors?.http2),
-      1.4,
-    ),
   ];
 }
 

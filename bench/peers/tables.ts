@@ -1,14 +1,12 @@
 // The comparison as tables.
 
 import type { Contender } from "./contenders.js";
-import { FIGURES, type FigureName, significant, summarize, summaryText } from "./figures.js";
-import type { FloorCosts } from "./floors.js";
+import { FIGURES, type FigureName, summarize, summaryText } from "./figures.js";
 import { goalRows, type Results } from "./goals.js";
 
 /** What came out, and how. */
 export interface Report {
   readonly results: Results;
-  readonly floors: FloorCosts | undefined;
   /** What a Node takes that only listens. */
   readonly bareMb: number;
   readonly contenders: readonly Contender[];
@@ -24,12 +22,12 @@ export interface TextTable {
 const FIGURE_NAMES = Object.keys(FIGURES).filter((name): name is FigureName => name in FIGURES);
 
 /** Whether each goal is met. */
-export function goalTable({ results, floors, bareMb }: Report): TextTable {
+export function goalTable({ results, bareMb }: Report): TextTable {
   const verdict = (met: boolean | undefined): string => (met === true ? "yes" : "no");
   return {
     title: "Goals",
     head: ["ratio of medians", "came out", "goal", "met"],
-    rows: goalRows(results, floors, bareMb).map(({ what, ratio, goal, met }) => [
+    rows: goalRows(results, bareMb).map(({ what, ratio, goal, met }) => [
       what,
       ratio,
       goal,
@@ -54,24 +52,4 @@ export function sizeTables({ results, contenders }: Report): TextTable[] {
       ]),
     };
   });
-}
-
-/** What a message costs, in microseconds of CPU of both sides. */
-export function floorTable({ floors }: Report): TextTable | undefined {
-  if (floors === undefined) return;
-  const row = (what: string, costMs: number): readonly string[] => [
-    what,
-    significant(1_000 * costMs),
-    significant(costMs / floors.http2),
-    significant(costMs / floors.udp),
-  ];
-  return {
-    title: "A message",
-    head: ["a small message, both sides", "CPU, µs", "over raw HTTP/2", "over raw UDP"],
-    rows: [
-      row("on a link of ours, encoded and decoded", floors.link),
-      row("raw frame of node:http2", floors.http2),
-      row("raw UDP datagram", floors.udp),
-    ],
-  };
 }

@@ -1,5 +1,5 @@
-// The costs of the real transport, which the simulator charges to each peer. `npm run bench -- costs`
-// measures them over loopback.
+// The costs of the real transport, which the simulator charges to each peer. They are a least-squares
+// fit to measurements over loopback.
 
 /** CPU time and bytes of the real transport, for one side of each. */
 export interface Costs {
