@@ -1,7 +1,10 @@
 // How a legacy peer treats answers and relayed records. Most other members are scripted.
 
 import type { Limits } from "../../src/core/base/limits.js";
+import { DEFAULT_TIMING } from "../../src/core/base/shared-timing.js";
 import type { SimPeer } from "../../src/simulator/sim-peer.js";
+import { errorCodeOf } from "../support/peers.js";
+import { RecordingLogger } from "../support/recording-logger.js";
 import { nowhere } from "./support/forger.js";
 import { effectsOf, lists, nth } from "./support/scene.js";
 import { type Stage, scenario } from "./support/stage.js";
@@ -386,6 +389,144 @@ between(
     stage.check("some live candidates are found", subject.listSize >= 3);
   },
   { maxCandidates: 10, maxDials: 8, maxDialsPerSecond: 1 },
+);
+
+between("lists a reported address that answers only pings", [0, 2], (scene) => {
+  const { stage, subject, others } = scene;
+  const [busy, deleted] = [nth(others, 0), nth(others, 1)];
+  busy.answer = undefined;
+  call(subject, said(busy.address, 5, { name: "newest" }), said(busy.address, 4));
+  call(subject, said(deleted.address, 5, { deleted: true }));
+  stage.until("the busy peer is listed", () => lists(subject, busy.address), 5 * SECOND_MS);
+  stage.equal("its name", nameOf(subject, busy), "newest");
+  stage.equal("dials of an address that is reported as deleted", deleted.received.length, 0);
+});
+
+between("records a member as left when it confirms its deletion", [1, 0], (scene) => {
+  const { stage, subject, members } = scene;
+  const member = nth(members, 0);
+  member.answer = () => [said(member.address, OUR_VERSION + 1, { deleted: true })];
+  stage.pass(2 * SECOND_MS);
+  stage.equal("status", subject.peer.detail(member.address)?.status, "left");
+});
+
+between("a pong refutes a reported deletion, and a stale deletion is ignored", [1, 0], (scene) => {
+  const { stage, subject, members } = scene;
+  const member = nth(members, 0);
+  member.answer = undefined;
+  call(subject, said(member.address, OUR_VERSION + 1, { deleted: true }));
+  stage.pass(10 * SECOND_MS);
+  member.fallSilent();
+  call(subject, said(member.address, OUR_VERSION, { deleted: true }));
+  stage.until("the member is dead", () => !lists(subject, member.address), 10 * SECOND_MS);
+  stage.equal("status", subject.peer.detail(member.address)?.status, "failed");
+});
+
+between("backs off from a member whose deletion is reported endlessly", [1, 0], (scene) => {
+  const { stage, subject, members } = scene;
+  const member = nth(members, 0);
+  for (let step = 0; step < 100; step += 1) {
+    call(subject, said(member.address, OUR_VERSION + 1, { deleted: true }));
+    stage.pass(SOON_MS);
+  }
+  stage.atMost("exchanges in 5 s", member.received.length, 25);
+});
+
+between("distrusts a former version until the member itself exceeds it", [1, 0], (scene) => {
+  const { stage, subject, members } = scene;
+  const member = nth(members, 0);
+  const { address } = member;
+  member.fallSilent();
+  stage.until("the member is dead", () => !lists(subject, address), 10 * SECOND_MS);
+  member.answer = () => [said(address, OUR_VERSION - 7)];
+  stage.until("the member is back", () => lists(subject, address), 10 * SECOND_MS);
+  call(subject, said(address, OUR_VERSION, { name: "former" }));
+  stage.equal("name after a former record", nameOf(subject, member), "said");
+  call(subject, said(address, OUR_VERSION + 1, { name: "newer" }));
+  stage.equal("name after a newer record", nameOf(subject, member), "newer");
+});
+
+between("keeps its version if an answer is incomplete or has no sender", [0, 1], (scene) => {
+  const { stage, subject, others } = scene;
+  const original = nth(others, 0);
+  const version = subject.core?.own.version;
+  original.answer = () => [said(original.address, 3), said("no address", 3)];
+  call(subject, said(original.address, 3));
+  stage.pass(3 * SECOND_MS);
+  original.answer = () => [];
+  stage.pass(3 * SECOND_MS);
+  stage.equal("version", subject.core?.own.version, version);
+  stage.check("a member that omits itself stays listed", lists(subject, original.address));
+});
+
+between("does not catch up on the exchanges that it missed in a stall", [4, 0], (scene) => {
+  const { stage, subject } = scene;
+  stage.sim.pause(subject);
+  stage.pass(10 * SECOND_MS);
+  const before = subject.peer.stats().exchangesStarted;
+  stage.sim.resume(subject);
+  stage.pass(SOON_MS);
+  stage.atMost("exchanges", subject.peer.stats().exchangesStarted - before, 2);
+});
+
+between("ends a leave at its timeout if a member stays silent", [1, 0], (scene) => {
+  const { stage, subject, members } = scene;
+  const member = nth(members, 0);
+  member.fallSilent();
+  stage.sim.leave(subject);
+  stage.pass(SOON_MS);
+  stage.check("the leaver waits for the member", subject.isRunning);
+  stage.until("the leave ends", () => !subject.isRunning, DEFAULT_TIMING.leaveTimeoutMs);
+  stage.equal("pings", member.pings, 0);
+});
+
+between("never reports the failure of one original peer to another", [0, 2], (scene) => {
+  const { stage, subject, others } = scene;
+  const [failed, original] = [nth(others, 0), nth(others, 1)];
+  const records = [said(failed.address, 4), said(original.address, 9)];
+  for (const each of others) each.answer = () => [...records, said(subject.address, 1)];
+  call(subject, ...records);
+  stage.until("both are listed", () => subject.listSize === 3, SECOND_MS);
+  failed.fallSilent();
+  stage.pass(60 * SECOND_MS);
+  stage.check("the failure is detected", !lists(subject, failed.address));
+  stage.check(
+    "no deletion is sent",
+    !original.heardOf(failed.address).some((each) => each.deleted),
+  );
+});
+
+const logger = new RecordingLogger();
+
+scenario(
+  "logs at most ten rejections a second, and counts all",
+  { peers: 1, options: { failureDetection: "immediate", logger } },
+  (stage) => {
+    const subject = stage.sim.peer(0);
+    for (const seconds of [1, 2]) {
+      for (let count = 0; count < 25; count += 1) call(subject, said(subject.address, 2 ** 30 + 1));
+      const warnings = logger.lines.filter(({ level }) => level === "warn");
+      stage.equal("warnings", warnings.length, 10 * seconds);
+      stage.equal("count", subject.peer.stats().rejected["version-out-of-range"], 25 * seconds);
+      stage.pass(SECOND_MS);
+    }
+  },
+);
+
+scenario(
+  "looks up a seed's name at each attempt, and stops during a look-up",
+  { peers: 3, start: "seeded", seedsOf: () => [], options: { failureDetection: "immediate" } },
+  async (stage) => {
+    const { peer } = stage.sim.peer(0);
+    const first = errorCodeOf(peer.addSeed("seeds.test:7946"));
+    stage.pass(SECOND_MS);
+    stage.equal("error for an unknown name", await first, "SEED_UNREACHABLE");
+    stage.sim.setDns("seeds.test", ["10.0.0.2", "10.0.0.3", "10.9.9.9"]);
+    stage.until("both peers are found", () => peer.members().size === 3, 10 * SECOND_MS);
+    const second = errorCodeOf(peer.addSeed("other.test:7946"));
+    void peer.stop();
+    stage.equal("error after a stop", await second, "STOPPED");
+  },
 );
 
 scenario(
