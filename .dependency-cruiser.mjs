@@ -58,7 +58,7 @@ const directions = Object.entries(mayImport).map(([folder, others]) => ({
 
 const layers = coreLayers.map((folder, index) => ({
   name: `core-layer-${folder}`,
-  comment: "A module never calls upward: it reports a fact (src/core/links/module.ts).",
+  comment: "A module never calls upward: it reports a fact (src/membership/core/links/module.ts).",
   severity: "error",
   from: { path: `^src/core/${folder}/`, pathNot: tests },
   to: { path: "^src/core/", pathNot: `^src/core/(${coreLayers.slice(0, index + 1).join("|")})/` },

@@ -7,7 +7,7 @@ import { defineConfig } from "vitest/config";
 
 /** Slow files that only compute, in virtual time. Beside them, a test in real time would starve. */
 const SIMULATIONS = [
-  "src/simulator/fault-plan.test.ts",
+  "src/simulator/faults/fault-plan.test.ts",
   "test/cli/simulate.test.ts",
   "test/native/deceits.test.ts",
   "test/native/found-faults.test.ts",

@@ -100,7 +100,8 @@ export async function bundleCode(): Promise<Bundle> {
 
 /** What `gossip simulate --coverage` needs of the source maps: those of the core and the wire format, by built file. */
 function coveredLines(files: readonly BuiltFile[]): BuiltFile {
-  const isCovered = (source = ""): boolean => /\/src\/(core|wire)\//.test(source);
+  const isCovered = (source = ""): boolean =>
+    /\/src\/.*(\/core\/|codec|\/protobuf\/|\/services\/)/.test(source);
   const maps: Record<string, unknown> = {};
   for (const { path, contents } of files.filter((file) => file.path.endsWith(".map"))) {
     const map = JSON.parse(Buffer.from(contents).toString());

@@ -1,13 +1,13 @@
 // The tables of options, limits, errors and rejection reasons, from their doc comments.
 
 import { DEFAULT_ADMIN_LIMITS } from "../../src/agent/admin/limits.js";
-import { DEFAULT_LIMITS } from "../../src/core/base/limits.js";
+import { DEFAULT_LIMITS } from "../../src/base/core/limits.js";
 import { resolveOptions } from "../../src/peer/options/options.js";
 import { type Comments, elementComments, propertyComments } from "./doc-comments.js";
 import { code, type Sections, table } from "./sections.js";
 
 const OPTIONS = propertyComments("src/peer/options/options.ts", "PeerOptions");
-const LIMITS = propertyComments("src/core/base/limits.ts", "Limits");
+const LIMITS = propertyComments("src/base/core/limits.ts", "Limits");
 /** A comment that begins with this goes to docs/LEGACY.md. */
 const LEGACY = "Legacy protocol: ";
 const DEFAULT = / Default ((2\^)?(\d+(?:,\d{3})*)( [KM]iB)?)(\.)?/;
@@ -19,8 +19,8 @@ export function apiSections(): Sections {
   for (const [name, comment] of OPTIONS) if (name in durations) defaultOf(name, comment, durations);
   const adminOptions = propertyComments("src/agent/admin/options.ts", "AdminOptions");
   const adminLimits = propertyComments("src/agent/admin/limits.ts", "AdminLimits");
-  const codes = elementComments("src/core/base/errors.ts", "GOSSIP_ERROR_CODES");
-  const reasons = elementComments("src/core/base/rejection.ts", "REJECTION_REASONS");
+  const codes = elementComments("src/base/core/errors.ts", "GOSSIP_ERROR_CODES");
+  const reasons = elementComments("src/base/core/rejection.ts", "REJECTION_REASONS");
   return {
     options: meaningTable("option", general(OPTIONS)),
     limits: limitTable(general(LIMITS), DEFAULT_LIMITS),

@@ -1,9 +1,9 @@
 // The tables of docs/CLI.md, from the command tree: commands, flags, settings and exit codes.
 
 import type { Command, Option } from "commander";
-import { clientCommand } from "../../src/agent/cli/admin-client.js";
 import { SETTING_KEYS, settingOf } from "../../src/agent/cli/agent/agent-settings.js";
-import { EXIT_MEANINGS } from "../../src/agent/cli/exit-codes.js";
+import { clientCommand } from "../../src/agent/cli/common/admin-client.js";
+import { EXIT_MEANINGS } from "../../src/agent/cli/common/exit-codes.js";
 import { program } from "../../src/agent/cli/program.js";
 import { code, type Sections, table } from "./sections.js";
 

@@ -1,12 +1,12 @@
 // Selects the members that serve calls, and finds their hosts and ports.
 
-import { parseAddress } from "../core/base/address.js";
-import { GossipError } from "../core/base/errors.js";
-import type { Member } from "../core/membership/member.js";
-import { withoutDegraded } from "../core/routing/degraded-members.js";
-import { workingMembers } from "../core/routing/working-members.js";
-import type { MemberFilter } from "../peer/members/member-filter.js";
+import { parseAddress } from "../base/core/address.js";
+import { GossipError } from "../base/core/errors.js";
+import type { Member } from "../membership/core/table/member.js";
+import type { MemberFilter } from "../membership/member-filter.js";
 import type { Peer } from "../peer/peer.js";
+import { withoutDegraded } from "../routing/core/degraded-members.js";
+import { workingMembers } from "../routing/core/working-members.js";
 import { checkOption } from "./option-checks.js";
 
 /** Selects the members to call, and their port. */

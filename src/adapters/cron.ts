@@ -1,8 +1,8 @@
 // `gossip/cron`: runs each scheduled job on one member, with node-cron or a similar scheduler.
 
-import { GossipError } from "../core/base/errors.js";
-import { setLatest } from "../core/base/latest-entries.js";
-import { type MemberFilter, withWhere } from "../peer/members/member-filter.js";
+import { GossipError } from "../base/core/errors.js";
+import { setLatest } from "../base/core/latest-entries.js";
+import { type MemberFilter, withWhere } from "../membership/member-filter.js";
 import type { Peer } from "../peer/peer.js";
 
 /** The interface that node-cron calls before each run. */

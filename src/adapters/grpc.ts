@@ -1,11 +1,11 @@
 // `gossip/grpc`: a @grpc/grpc-js resolver for targets such as `gossip:///?port=grpc&role=api`.
 
 import { type ChannelOptions, experimental, Metadata, status } from "@grpc/grpc-js";
-import { thrownText } from "../core/base/thrown.js";
-import type { AsyncItems } from "../peer/async-items.js";
+import type { AsyncItems } from "../base/async-items.js";
+import { knownOptions } from "../base/call-options.js";
+import { thrownText } from "../base/core/thrown.js";
 import type { MemberChange } from "../peer/members/list-watchers.js";
 import type { MemberMap } from "../peer/members/member-list.js";
-import { knownOptions } from "../peer/options/call-options.js";
 import type { Peer } from "../peer/peer.js";
 import { type Backend, type BackendOptions, backendsOf, hostOf } from "./backends.js";
 import { BALANCER_NAME, ROUTES_KEY, type Routes, registerBalancer } from "./grpc-balancer.js";

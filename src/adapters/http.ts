@@ -1,9 +1,9 @@
 // `gossip/http`: health endpoints for load balancers and Kubernetes, and graceful shutdown.
 
 import type { IncomingMessage, ServerResponse } from "node:http";
-import { isTakingWork } from "../core/routing/working-members.js";
-import { knownOptions } from "../peer/options/call-options.js";
+import { knownOptions } from "../base/call-options.js";
 import type { Peer } from "../peer/peer.js";
+import { isTakingWork } from "../routing/core/working-members.js";
 
 export type { ClosableServer } from "./server-closer.js";
 export { type ShutdownOptions, shutDownOnSignal } from "./shutdown.js";

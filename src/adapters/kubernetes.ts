@@ -1,9 +1,9 @@
 // `gossip/kubernetes`: keeps the lease of each singleton in a Lease object, and finds pods as seeds.
 
 import { createHash } from "node:crypto";
-import { GossipError } from "../core/base/errors.js";
-import { knownOptions } from "../peer/options/call-options.js";
-import { checkedLease, type Lease } from "../peer/shards/lease.js";
+import { knownOptions } from "../base/call-options.js";
+import { GossipError } from "../base/core/errors.js";
+import { checkedLease, type Lease } from "../shards/lease.js";
 import {
   KUBERNETES_OPTIONS,
   KubernetesClient,

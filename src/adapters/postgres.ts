@@ -1,10 +1,10 @@
 // `gossip/postgres`: keeps the lease of each singleton in a row. Advisory locks would break behind a pooler.
 
-import { GossipError } from "../core/base/errors.js";
-import { thrownCode, thrownText } from "../core/base/thrown.js";
-import { onAbort } from "../peer/abort-listeners.js";
-import { knownOptions } from "../peer/options/call-options.js";
-import { checkedLease, type Lease } from "../peer/shards/lease.js";
+import { onAbort } from "../base/abort-listeners.js";
+import { knownOptions } from "../base/call-options.js";
+import { GossipError } from "../base/core/errors.js";
+import { thrownCode, thrownText } from "../base/core/thrown.js";
+import { checkedLease, type Lease } from "../shards/lease.js";
 
 /** The part of a `pg` client that a lease uses. */
 export interface PostgresClient {

@@ -1,9 +1,9 @@
 // Graceful shutdown on a signal, for `gossip/http`.
 
 import { constants } from "node:os";
-import { knownOptions } from "../peer/options/call-options.js";
+import { knownOptions } from "../base/call-options.js";
+import { pause } from "../base/platform-timers.js";
 import type { Peer } from "../peer/peer.js";
-import { pause } from "../transport/platform-timers.js";
 import { checkDuration, checkOption } from "./option-checks.js";
 import { type ClosableServer, ServerCloser } from "./server-closer.js";
 

@@ -9,9 +9,9 @@ import {
   MessageType,
   SessionAwareAdapter,
 } from "socket.io-adapter";
-import { knownOptions } from "../peer/options/call-options.js";
+import { knownOptions } from "../base/call-options.js";
+import { clearTimeout, setTimeout } from "../base/platform-timers.js";
 import type { Peer } from "../peer/peer.js";
-import { clearTimeout, setTimeout } from "../transport/platform-timers.js";
 import { checkDuration } from "./option-checks.js";
 import { type Receiver, SocketServers } from "./socket-servers.js";
 

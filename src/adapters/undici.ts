@@ -2,9 +2,9 @@
 
 import { isIP, type LookupFunction } from "node:net";
 import { Agent, type Dispatcher } from "undici";
-import { formatAddress } from "../core/base/address.js";
-import { GossipError } from "../core/base/errors.js";
-import { knownOptions } from "../peer/options/call-options.js";
+import { knownOptions } from "../base/call-options.js";
+import { formatAddress } from "../base/core/address.js";
+import { GossipError } from "../base/core/errors.js";
 import type { Peer } from "../peer/peer.js";
 import { type Backend, type BackendOptions, cachedBackends, hostOf } from "./backends.js";
 import { checkOption } from "./option-checks.js";

@@ -1,10 +1,10 @@
 // Which metrics there are, and of which of a peer's figures each is made. `npm run generate`
 // lists them in docs/OPERATIONS.md.
 
-import type { HistogramFigures } from "../core/base/histogram.js";
-import type { TopicStats } from "../peer/messages/topic-stats.js";
-import type { PeerStats } from "../peer/monitoring/stats.js";
+import type { HistogramFigures } from "../base/core/histogram.js";
+import type { PeerStats } from "../peer/engine/stats.js";
 import type { Peer } from "../peer/peer.js";
+import type { TopicStats } from "../topics/topic-stats.js";
 import { OTHER_TOPICS } from "./topic-labels.js";
 
 /** A value with what tells it from the others of its metric. */

@@ -2,10 +2,10 @@
 // when it is asked for.
 
 import { Counter, Gauge, Histogram, Registry } from "prom-client";
-import type { HistogramFigures } from "../core/base/histogram.js";
-import { knownOptions } from "../peer/options/call-options.js";
+import { knownOptions } from "../base/call-options.js";
+import type { HistogramFigures } from "../base/core/histogram.js";
+import { queueMicrotask } from "../base/platform-timers.js";
 import type { Peer } from "../peer/peer.js";
-import { queueMicrotask } from "../transport/platform-timers.js";
 import {
   EVENT_LOOP_DELAY,
   HISTOGRAM_DEFINITIONS,

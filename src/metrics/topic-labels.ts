@@ -1,6 +1,6 @@
 // The values of the label `topic`. Any member can name topics, so their number needs a bound.
 
-import type { TopicStats } from "../peer/messages/topic-stats.js";
+import type { TopicStats } from "../topics/topic-stats.js";
 
 /** Topics that get series of their own. */
 const MAX_TOPIC_LABELS = 100;

@@ -1,14 +1,14 @@
 // The names that earlier releases of the library used. All other code uses the current names only.
 
-import { GossipError } from "../core/base/errors.js";
+import { GossipError } from "../base/core/errors.js";
 import {
   DEFAULT_LIMITS as CURRENT_DEFAULTS,
   type Limits as CurrentLimits,
-} from "../core/base/limits.js";
-import type * as history from "../core/membership/history.js";
-import type { ProbeResult } from "../core/membership/history.js";
-import type { FrameCounts as CurrentFrameCounts } from "./monitoring/frame-counters.js";
-import type { PeerStats as CurrentStats, QueueFill } from "./monitoring/stats.js";
+} from "../base/core/limits.js";
+import type * as history from "../membership/core/table/history.js";
+import type { ProbeResult } from "../membership/core/table/history.js";
+import type { FrameCounts as CurrentFrameCounts } from "../membership/driver/frame-counters.js";
+import type { PeerStats as CurrentStats, QueueFill } from "./engine/stats.js";
 
 // Options and limits.
 

@@ -1,34 +1,34 @@
 // What runs behind a `Peer`: the engine, all that is built on it, and how they begin and end together.
 
-import { CAPABILITIES } from "../core/base/capabilities.js";
-import type { PeerInfo } from "../core/base/record.js";
-import { beginningOf } from "../core/discovery/snapshot.js";
-import type { MemberEvent } from "../core/membership/member.js";
-import { weightOf } from "../core/ownership/owner-candidates.js";
-import { Callbacks, kept } from "./callbacks.js";
+import { Callbacks, kept } from "../base/callbacks.js";
+import { CAPABILITIES } from "../base/core/capabilities.js";
+import type { PeerInfo } from "../base/core/record.js";
+import { PeerState } from "../maps/peer-state.js";
+import { beginningOf } from "../membership/core/discovery/snapshot.js";
+import type { MemberEvent } from "../membership/core/table/member.js";
+import { newMessagesDriver } from "../mesh/messages-driver.js";
+import { AnyRequests } from "../requests/any-request.js";
+import { Requests } from "../requests/requests.js";
+import { CallReports } from "../routing/call-reports.js";
+import { weightOf } from "../routing/core/owner-candidates.js";
+import { Ownership } from "../routing/ownership.js";
+import { ShardGroups } from "../shards/shard-groups.js";
+import { PeerTopics } from "../topics/peer-topics.js";
 import type { EngineApi } from "./engine/engine.js";
 import type { EngineListener } from "./engine/engine-setup.js";
+import type { PeerStats } from "./engine/stats.js";
 import { EventReaders } from "./members/event-queue.js";
 import { LinkInquiryWaiters } from "./members/link-inquiry-waiters.js";
 import { ListWatchers } from "./members/list-watchers.js";
 import { MemberList } from "./members/member-list.js";
 import { UpdateAcks } from "./members/update-acks.js";
-import { AnyRequests } from "./messages/any-request.js";
-import { newMessagesDriver } from "./messages/messages-driver.js";
-import { PeerTopics } from "./messages/peer-topics.js";
-import { Requests } from "./messages/requests.js";
-import { whyNotJoined } from "./monitoring/peer-health.js";
-import { serveSelfReport } from "./monitoring/self-report.js";
-import type { PeerStats } from "./monitoring/stats.js";
+import type { PeerSetup } from "./network/peer-setup.js";
 import { advertisedAddress } from "./options/advertised-address.js";
 import { checkInfo } from "./options/info-validation.js";
-import type { PeerSetup } from "./peer-setup.js";
-import { CallReports } from "./routing/call-reports.js";
-import { Ownership } from "./routing/ownership.js";
-import { Readiness } from "./routing/readiness.js";
+import { whyNotJoined } from "./peer-health.js";
+import { Readiness } from "./readiness.js";
 import { Seeds } from "./seeds.js";
-import { ShardGroups } from "./shards/shard-groups.js";
-import { PeerState } from "./state/peer-state.js";
+import { serveSelfReport } from "./self-report.js";
 import { NO_SNAPSHOTS } from "./storage/snapshot-saving.js";
 
 /** The runtime of one peer. */

@@ -1,11 +1,18 @@
 // What an application reads of a peer: members, owners, events and figures.
 
-import { GossipError } from "../core/base/errors.js";
-import type { PeerInfo } from "../core/base/record.js";
-import type { LinkDetail } from "../core/links/link-details.js";
-import type { Member, MemberDetail } from "../core/membership/member.js";
-import type { AsyncItems } from "./async-items.js";
-import { kept } from "./callbacks.js";
+import type { AsyncItems } from "../base/async-items.js";
+import { knownOptions } from "../base/call-options.js";
+import { kept } from "../base/callbacks.js";
+import { GossipError } from "../base/core/errors.js";
+import type { PeerInfo } from "../base/core/record.js";
+import type { StateStats } from "../base/values/state-stats.js";
+import type { WaitOptions } from "../base/waits.js";
+import type { LinkDetail } from "../membership/core/links/link-details.js";
+import type { Member, MemberDetail } from "../membership/core/table/member.js";
+import { type MemberFilter, withWhere } from "../membership/member-filter.js";
+import type { KeyMove, OwnerOptions, OwnersOptions } from "../routing/ownership.js";
+import type { ShardStats } from "../shards/shard-stats.js";
+import type { TopicStats } from "../topics/topic-stats.js";
 import {
   type ExplainedStep,
   type PeerStats,
@@ -14,17 +21,10 @@ import {
 } from "./deprecated.js";
 import type { PeerEvent } from "./members/event-queue.js";
 import type { MemberChange, MovesOptions, WatchOptions } from "./members/list-watchers.js";
-import { type MemberFilter, withWhere } from "./members/member-filter.js";
 import type { MemberMap } from "./members/member-list.js";
-import type { TopicStats } from "./messages/topic-stats.js";
-import { healthOf, type PeerHealth } from "./monitoring/peer-health.js";
-import { knownOptions } from "./options/call-options.js";
+import { healthOf, type PeerHealth } from "./peer-health.js";
 import type { PeerRuntime } from "./peer-runtime.js";
-import type { KeyMove, OwnerOptions, OwnersOptions } from "./routing/ownership.js";
 import type { SeedAttempt } from "./seeds.js";
-import type { ShardStats } from "./shards/shard-stats.js";
-import type { StateStats } from "./state/state-stats.js";
-import type { WaitOptions } from "./waits.js";
 
 /** The read-only methods of a {@link Peer}. Give this type to code that must not change the peer. */
 export class PeerView {

@@ -2,59 +2,64 @@
 
 /// <reference lib="esnext.disposable" preserve="true" />
 
-import { GossipError } from "../core/base/errors.js";
-import type { Limits } from "../core/base/limits.js";
-import type { PeerInfo } from "../core/base/record.js";
-import type { LinkDetail } from "../core/links/link-details.js";
-import type { CallOutcome } from "../core/membership/availability.js";
-import type { Member } from "../core/membership/member.js";
-import type { AsyncItems } from "./async-items.js";
-import { kept } from "./callbacks.js";
-import type { Environment } from "./environment.js";
-import type { AskLinksOptions } from "./members/link-inquiry-waiters.js";
-import { withWhere } from "./members/member-filter.js";
-import type { SeenOptions } from "./members/update-acks.js";
-import type { AnyRequestOptions } from "./messages/any-request.js";
-import type { HandlerOptions, HandlerRemoval, RequestHandler } from "./messages/handlers.js";
-import type { PatternOptions } from "./messages/peer-topics.js";
-import { Question } from "./messages/question.js";
+import type { AsyncItems } from "../base/async-items.js";
+import { knownOptions } from "../base/call-options.js";
+import { kept } from "../base/callbacks.js";
+import { GossipError } from "../base/core/errors.js";
+import type { Limits } from "../base/core/limits.js";
+import type { PeerInfo } from "../base/core/record.js";
+import type { StandardSchema } from "../base/values/standard-schema.js";
+import { WAIT_OPTIONS, type WaitOptions } from "../base/waits.js";
+import type { MapOptions, SharedMap } from "../maps/shared-map.js";
+import type { LinkDetail } from "../membership/core/links/link-details.js";
+import type { CallOutcome } from "../membership/core/table/availability.js";
+import type { Member } from "../membership/core/table/member.js";
+import { withWhere } from "../membership/member-filter.js";
+import type { Presence } from "../presence/presence.js";
+import type { AnyRequestOptions } from "../requests/any-request.js";
+import type { HandlerOptions, HandlerRemoval, RequestHandler } from "../requests/handlers.js";
+import { Question } from "../requests/question.js";
 import type {
   AnswerOf,
   RequestDefinition,
   ResultOf,
   TaskOf,
-} from "./messages/request-definition.js";
+} from "../requests/request-definition.js";
 import {
   type AskOptions,
   type QuestionReply,
   type RequestOptions,
   SEND_OPTIONS,
-} from "./messages/requests.js";
-import type { StandardSchema } from "./messages/standard-schema.js";
-import type { Confirmation, Subscription } from "./messages/subscription.js";
-import type { ReceivedValue, Topic, TopicOptions, ValueOptions } from "./messages/topic.js";
-import { knownOptions } from "./options/call-options.js";
-import { changedInfo, type InfoChange } from "./options/info-validation.js";
-import type { PeerOptions } from "./options/options.js";
-import { PeerRuntime } from "./peer-runtime.js";
-import { type HostedSetup, type PeerParts, type PeerSetup, startHosted } from "./peer-setup.js";
-import { PeerView } from "./peer-view.js";
-import { askOwner, type OwnerRequestOptions, type OwnerSource } from "./routing/owner-request.js";
-import { checkRequestFilter } from "./routing/ownership.js";
-import type { CordonOptions } from "./routing/readiness.js";
-import { checkedKeys, type SharedKeys } from "./security/shared-keys.js";
-import type { TlsOptions } from "./security/tls-files.js";
-import { Shards, type ShardsOptions } from "./shards/shards.js";
+} from "../requests/requests.js";
+import { askOwner, type OwnerRequestOptions, type OwnerSource } from "../routing/owner-request.js";
+import { checkRequestFilter } from "../routing/ownership.js";
+import { Shards, type ShardsOptions } from "../shards/shards.js";
 import {
   type Singleton,
   type SingletonFunction,
   type SingletonOptions,
   startSingleton,
-} from "./shards/singleton.js";
+} from "../shards/singleton.js";
+import type { PatternOptions } from "../topics/peer-topics.js";
+import type { Confirmation, Subscription } from "../topics/subscription.js";
+import type { ReceivedValue, Topic, TopicOptions, ValueOptions } from "../topics/topic.js";
+import type { Environment } from "../transport/host/environment.js";
+import type { AskLinksOptions } from "./members/link-inquiry-waiters.js";
+import type { SeenOptions } from "./members/update-acks.js";
+import {
+  type HostedSetup,
+  type PeerParts,
+  type PeerSetup,
+  startHosted,
+} from "./network/peer-setup.js";
+import { changedInfo, type InfoChange } from "./options/info-validation.js";
+import type { PeerOptions } from "./options/options.js";
+import { PeerRuntime } from "./peer-runtime.js";
+import { PeerView } from "./peer-view.js";
+import type { CordonOptions } from "./readiness.js";
+import { checkedKeys, type SharedKeys } from "./security/shared-keys.js";
+import type { TlsOptions } from "./security/tls-files.js";
 import { startListening } from "./start.js";
-import type { Presence } from "./state/presence.js";
-import type { MapOptions, SharedMap } from "./state/shared-map.js";
-import { WAIT_OPTIONS, type WaitOptions } from "./waits.js";
 
 const REQUEST_OPTIONS = [...SEND_OPTIONS, "key", "epoch", "where"];
 const OWNER_REQUEST_OPTIONS = [...SEND_OPTIONS, "where", "idempotent"];

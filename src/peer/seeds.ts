@@ -1,15 +1,15 @@
 // Tracks a peer's seeds: the outcome of the latest attempt at each, and the callers that wait for an answer.
 
-import { GossipError } from "../core/base/errors.js";
-import { SEED_BACKOFF } from "../core/base/shared-timing.js";
-import type { SeedOutcome } from "../core/discovery/seed-schedule.js";
+import { GossipError } from "../base/core/errors.js";
+import { SEED_BACKOFF } from "../base/core/shared-timing.js";
+import type { WaitOptions } from "../base/waits.js";
+import type { SeedOutcome } from "../membership/core/discovery/seed-schedule.js";
+import type { Environment } from "../transport/host/environment.js";
 import type { SeedSource, SourceState } from "./discovery/seed-source.js";
 import { SourcePoller } from "./discovery/source-poller.js";
 import type { EngineApi } from "./engine/engine.js";
-import type { Environment } from "./environment.js";
+import type { PeerSetup } from "./network/peer-setup.js";
 import { checkDialAddress } from "./options/options.js";
-import type { PeerSetup } from "./peer-setup.js";
-import type { WaitOptions } from "./waits.js";
 
 /** A seed, and how the latest attempt at it ended. */
 export interface SeedAttempt {

@@ -1,14 +1,15 @@
 // Starts a peer on a real network: it listens, and loads the state of an earlier boot.
 
 import { once } from "node:events";
-import { GossipError, type GossipErrorCode } from "../core/base/errors.js";
-import { monotonicMs } from "../transport/platform-timers.js";
-import { Callbacks, kept } from "./callbacks.js";
-import { findOwnAddress } from "./discovery/own-address.js";
-import type { Environment } from "./environment.js";
-import { InThreadNetwork } from "./in-thread-network.js";
-import type { PeerHealth } from "./monitoring/peer-health.js";
-import { collapsed } from "./monitoring/repeated-log-lines.js";
+import { Callbacks, kept } from "../base/callbacks.js";
+import { GossipError, type GossipErrorCode } from "../base/core/errors.js";
+import { monotonicMs } from "../base/platform-timers.js";
+import { collapsed } from "../base/repeated-log-lines.js";
+import type { WaitOptions } from "../base/waits.js";
+import { MapFile } from "../maps/map-file.js";
+import type { Environment } from "../transport/host/environment.js";
+import { InThreadNetwork } from "./network/in-thread-network.js";
+import type { PeerSetup } from "./network/peer-setup.js";
 import { advertisedAddress } from "./options/advertised-address.js";
 import {
   isUnspecified,
@@ -16,11 +17,10 @@ import {
   type ResolvedOptions,
   resolveOptions,
 } from "./options/options.js";
-import type { PeerSetup } from "./peer-setup.js";
+import { findOwnAddress } from "./options/own-address.js";
+import type { PeerHealth } from "./peer-health.js";
 import { CordonFile } from "./storage/cordon-file.js";
-import { MapFile } from "./storage/map-file.js";
 import { SnapshotKeeper } from "./storage/snapshot-saving.js";
-import type { WaitOptions } from "./waits.js";
 import { WorkerNetwork } from "./worker/worker-network.js";
 
 /** The retry interval while the previous process still holds the port or the data directory. */

@@ -2,13 +2,13 @@
 // what is left repeats exactly that.
 
 import { describe, expect, test, vi } from "vitest";
-import type * as DialQueueModule from "../core/discovery/dial-queue.js";
+import type * as DialQueueModule from "../membership/core/discovery/dial-queue.js";
 import { type RandomRunResult, runRandom } from "./random-run.js";
 import { replayCommand, shrink } from "./shrink.js";
 import { storyOf } from "./story.js";
 
 // Never redials an address after one failed dial, so that partitions do not heal everywhere.
-vi.mock("../core/discovery/dial-queue.js", async (importOriginal) => {
+vi.mock("../membership/core/discovery/dial-queue.js", async (importOriginal) => {
   const sound = await importOriginal<typeof DialQueueModule>();
   return {
     ...sound,

@@ -1,21 +1,26 @@
 // One random run: a small cluster in a random world, a plan of faults, every checker, at the end
 // agreement, and then some acts in a calm world.
 
-import { OUTCOME_KEPT_MS } from "../core/routing/routing-timing.js";
 import type { FailureDetection } from "../peer/options/options.js";
-import { Applications, type ApplicationsContext } from "./applications.js";
+import { OUTCOME_KEPT_MS } from "../routing/core/routing-timing.js";
 import { CheckerSet } from "./checkers/checker-set.js";
 import type { Violation } from "./checkers/violation.js";
-import { startConverged } from "./converged-start.js";
-import { type Costs, MEASURED_COSTS } from "./costs.js";
-import { playEpilogue } from "./epilogue.js";
-import { applyFaultPlan, drawFaultPlan, type PlannedKind, type Stage } from "./fault-plan.js";
-import type { StepObserver } from "./observers.js";
-import { forkRandom } from "./random.js";
+import { playEpilogue } from "./faults/epilogue.js";
+import {
+  applyFaultPlan,
+  drawFaultPlan,
+  type PlannedKind,
+  type Stage,
+} from "./faults/fault-plan.js";
 import { drawShape, type RunShape } from "./run-shape.js";
-import { ShardApplications } from "./shard-applications.js";
-import type { SimPeer } from "./sim-peer.js";
-import { Simulator } from "./simulator.js";
+import { Applications, type ApplicationsContext } from "./workloads/applications.js";
+import { ShardApplications } from "./workloads/shard-applications.js";
+import { startConverged } from "./world/converged-start.js";
+import { type Costs, MEASURED_COSTS } from "./world/costs.js";
+import type { StepObserver } from "./world/observers.js";
+import { forkRandom } from "./world/random.js";
+import type { SimPeer } from "./world/sim-peer.js";
+import { Simulator } from "./world/simulator.js";
 
 /** Shards would triple the cost of larger runs. */
 const MOST_PEERS_WITH_SHARDS = 12;

@@ -1,11 +1,11 @@
 // What one random run is like, all drawn from its seed: how many peers, which protocol, which network,
 // which options, how they find each other and how they start. Faults are drawn apart.
 
-import { DEFAULT_LIMITS, type Limits } from "../core/base/limits.js";
-import { type Random, randomIndex } from "../core/base/random.js";
+import { DEFAULT_LIMITS, type Limits } from "../base/core/limits.js";
+import { type Random, randomIndex } from "../base/core/random.js";
 import type { FailureDetection } from "../peer/options/options.js";
-import type { NetworkOptions } from "./network.js";
-import { forkRandom } from "./random.js";
+import type { NetworkOptions } from "./world/network.js";
+import { forkRandom } from "./world/random.js";
 
 /** What is not drawn but given. */
 export interface GivenShape {

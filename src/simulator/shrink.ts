@@ -1,7 +1,7 @@
 // Makes a failed run smaller: fewer faults, fewer peers, and a shorter time, for as long as what remains
 // breaks the same invariant, or throws at the same place; and names it by the command that repeats it.
 
-import { thrownStack } from "../core/base/thrown.js";
+import { thrownStack } from "../base/core/thrown.js";
 import { type RandomRunOptions, type RandomRunResult, tryRandom } from "./random-run.js";
 
 /** Maximum number of runs made to find a smaller one. */

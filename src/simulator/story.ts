@@ -1,15 +1,15 @@
 // Tells a failed run as a story: what was done to whom, and what the peers that it is about told of each
 // other, up to the moment at which an invariant broke, or something was thrown.
 
-import type { PeerInfo } from "../core/base/record.js";
-import { thrownText } from "../core/base/thrown.js";
-import type { HistoryStep } from "../core/membership/history.js";
-import type { MemberEvent } from "../core/membership/member.js";
+import type { PeerInfo } from "../base/core/record.js";
+import { thrownText } from "../base/core/thrown.js";
+import type { HistoryStep } from "../membership/core/table/history.js";
+import type { MemberEvent } from "../membership/core/table/member.js";
 import type { Concerned } from "./checkers/violation.js";
-import type { FaultKind, StepObserver } from "./observers.js";
-import type { SimProcess } from "./processes.js";
 import { type RandomRunResult, tryRandom } from "./random-run.js";
-import type { SimPeer } from "./sim-peer.js";
+import type { FaultKind, StepObserver } from "./world/observers.js";
+import type { SimProcess } from "./world/processes.js";
+import type { SimPeer } from "./world/sim-peer.js";
 
 /** Maximum number of lines in a story. The latest are kept. */
 const MOST_LINES = 40;

@@ -1,11 +1,11 @@
 // A random run that throws has failed: it is shrunk, and its story ends at the exception.
 
 import { afterEach, expect, test, vi } from "vitest";
-import { drawFaultPlan } from "./fault-plan.js";
+import { drawFaultPlan } from "./faults/fault-plan.js";
 import { type RandomRunResult, runRandom, tryRandom } from "./random-run.js";
 import { replayCommand, shrink } from "./shrink.js";
-import { Simulator } from "./simulator.js";
 import { storyOf } from "./story.js";
+import { Simulator } from "./world/simulator.js";
 
 /** Later crashes are none of the plan. */
 const FAULTS_END_MS = 20_000;

@@ -5,9 +5,9 @@ import { readFile } from "node:fs/promises";
 import { Agent, type RequestOptions, request } from "node:https";
 import { isIPv6 } from "node:net";
 import { join } from "node:path";
-import { GossipError, type GossipErrorCode } from "../core/base/errors.js";
-import { thrownText } from "../core/base/thrown.js";
-import { clearTimeout, setTimeout } from "./platform-timers.js";
+import { GossipError, type GossipErrorCode } from "../base/core/errors.js";
+import { thrownText } from "../base/core/thrown.js";
+import { clearTimeout, setTimeout } from "../base/platform-timers.js";
 
 const SERVICE_ACCOUNT_DIR = "/var/run/secrets/kubernetes.io/serviceaccount";
 const DEFAULT_TIMEOUT_MS = 10_000;

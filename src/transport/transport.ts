@@ -1,7 +1,7 @@
 // What the peer needs of a network: calls that carry messages of bytes each way. The gRPC and the
 // memory transport implement it, and one conformance suite (conformance.ts in test/) runs on both.
 
-import { GossipError } from "../core/base/errors.js";
+import { GossipError } from "../base/core/errors.js";
 
 /** One call to make. */
 export interface CallRequest {

@@ -1,12 +1,12 @@
 // A link as any member opens one, by a process that is none: it answers probes, and says what it likes.
 
 import { type ClientHttp2Session, type ClientHttp2Stream, connect } from "node:http2";
-import { DEFAULT_LIMITS } from "../../src/core/base/limits.js";
-import { RejectionCounter } from "../../src/core/base/rejection.js";
-import type { Frame, Hello } from "../../src/core/links/frames.js";
-import type { MemberRecord } from "../../src/core/membership/member-record.js";
-import { wholeRecord } from "../../src/core/membership/own-member.js";
-import { LINK_METHOD, NativeCodec } from "../../src/wire/native/native-dialect.js";
+import { DEFAULT_LIMITS } from "../../src/base/core/limits.js";
+import { RejectionCounter } from "../../src/base/core/rejection.js";
+import { LINK_METHOD, NativeCodec } from "../../src/membership/codec/native-dialect.js";
+import type { Frame, Hello } from "../../src/membership/core/links/frames.js";
+import type { MemberRecord } from "../../src/membership/core/table/member-record.js";
+import { wholeRecord } from "../../src/membership/core/table/own-member.js";
 import { framed } from "../transport/http2-caller.js";
 
 const YEAR_2024_MS = Date.UTC(2024, 0, 1);

@@ -2,8 +2,8 @@
 // member makes one.
 
 import { createServer, type Server } from "node:net";
-import type { RecordStatus } from "../../src/core/membership/member-record.js";
-import { ringPositions } from "../../src/core/membership/rings.js";
+import type { RecordStatus } from "../../src/membership/core/table/member-record.js";
+import { ringPositions } from "../../src/membership/core/table/rings.js";
 import type { Attack, Round } from "./attack.js";
 import { generationNow, HostileLink, type HostileLinkOptions, lie } from "./hostile-link.js";
 

@@ -3,11 +3,11 @@
 
 import type { Peer } from "gossip";
 import { expect, onTestFinished, test } from "vitest";
-import { DEFAULT_LIMITS } from "../../src/core/base/limits.js";
-import { RejectionCounter } from "../../src/core/base/rejection.js";
-import type { Frame } from "../../src/core/links/frames.js";
+import { DEFAULT_LIMITS } from "../../src/base/core/limits.js";
+import { RejectionCounter } from "../../src/base/core/rejection.js";
+import { LINK_METHOD, NativeCodec } from "../../src/membership/codec/native-dialect.js";
+import type { Frame } from "../../src/membership/core/links/frames.js";
 import { GrpcTransport } from "../../src/transport/grpc/grpc-transport.js";
-import { LINK_METHOD, NativeCodec } from "../../src/wire/native/native-dialect.js";
 import { eventually } from "../support/eventually.js";
 import { olderHello } from "../support/older-hello.js";
 import { startPeer } from "../support/peers.js";

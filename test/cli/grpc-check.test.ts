@@ -8,7 +8,7 @@ import { HealthImplementation } from "grpc-health-check";
 import { expect, onTestFinished, test } from "vitest";
 import { AgentCheck } from "../../src/agent/cli/agent/agent-check.js";
 import { checkByGrpc } from "../../src/agent/cli/agent/grpc-check.js";
-import { SILENT_LOGGER } from "../../src/peer/monitoring/logger.js";
+import { SILENT_LOGGER } from "../../src/base/logger.js";
 import { eventually } from "../support/eventually.js";
 import { startPeer } from "../support/peers.js";
 

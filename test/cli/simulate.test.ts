@@ -226,14 +226,14 @@ describe("the coverage of random runs", () => {
     }
     const byName = new Map(files.map((file) => [file.file, file]));
     // Types alone; what every run needs, but for a few lines; what none calls.
-    expect(byName.has("src/core/legacy/legacy-io.ts")).toBe(false);
-    const partner = byName.get("src/core/exchanges/exchange-partner.ts");
+    expect(byName.has("src/legacy/core/legacy-io.ts")).toBe(false);
+    const partner = byName.get("src/membership/core/exchanges/exchange-partner.ts");
     expect(partner?.unreached.length).toBeLessThan(10);
-    const reflection = byName.get("src/wire/services/server-reflection.ts");
+    const reflection = byName.get("src/transport/services/server-reflection.ts");
     expect(reflection?.unreached.length).toBeGreaterThan(20);
     expect(reflection?.unreached.map(({ functionName }) => functionName)).toContain("writeFailure");
     // What a worker needs itself is counted from its beginning, too.
-    const thrown = byName.get("src/core/base/thrown.ts");
+    const thrown = byName.get("src/base/core/thrown.ts");
     expect(thrown?.unreached.map(({ functionName }) => functionName)).toContain("thrownCause");
     // However many processes there were, each with a part of it.
     expect(await coverageBy("3")).toEqual({ lines, reached, files, percent: expect.anything() });

@@ -11,7 +11,7 @@ import {
   encodeRecord,
   PING_METHOD,
   SHARE_DATA_METHOD,
-} from "../../src/wire/legacy/legacy-dialect.js";
+} from "../../src/legacy/legacy-dialect.js";
 import {
   file_gossip,
   GossipService,

@@ -8,7 +8,7 @@ import { fileURLToPath } from "node:url";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { parseAllDocuments } from "yaml";
 import { STOP_GRACE_MS } from "../../src/agent/cli/agent/agent-run.js";
-import { EXIT_USAGE } from "../../src/agent/cli/exit-codes.js";
+import { EXIT_USAGE } from "../../src/agent/cli/common/exit-codes.js";
 import { resolveOptions } from "../../src/peer/options/options.js";
 import { type CommandSetup, gossip } from "../support/command.js";
 

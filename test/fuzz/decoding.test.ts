@@ -3,10 +3,10 @@
 
 import fc from "fast-check";
 import { expect, test } from "vitest";
-import { DEFAULT_LIMITS } from "../../src/core/base/limits.js";
-import { RejectionCounter } from "../../src/core/base/rejection.js";
-import { LegacyRecordCache } from "../../src/wire/legacy/legacy-record-cache.js";
-import { NativeCodec } from "../../src/wire/native/native-dialect.js";
+import { DEFAULT_LIMITS } from "../../src/base/core/limits.js";
+import { RejectionCounter } from "../../src/base/core/rejection.js";
+import { LegacyRecordCache } from "../../src/legacy/legacy-record-cache.js";
+import { NativeCodec } from "../../src/membership/codec/native-dialect.js";
 import { LoneNode } from "../support/lone-node.js";
 import { ADDRESSES, damaged, drawnDamage, drawnFrame } from "./drawn-frames.js";
 import { FUZZ_BOUND_MS, tryOften } from "./fuzz-run.js";

@@ -3,9 +3,9 @@
 
 import fc from "fast-check";
 import { expect, test } from "vitest";
-import type { MemberRecord } from "../../src/core/membership/member-record.js";
-import type { TableChange } from "../../src/core/membership/membership-table.js";
-import { mergeRecords } from "../../src/core/membership/merge.js";
+import type { MemberRecord } from "../../src/membership/core/table/member-record.js";
+import type { TableChange } from "../../src/membership/core/table/membership-table.js";
+import { mergeRecords } from "../../src/membership/core/table/merge.js";
 import { LoneNode } from "../support/lone-node.js";
 import { ADDRESSES, drawnFrame } from "./drawn-frames.js";
 import { FUZZ_BOUND_MS, tryOften } from "./fuzz-run.js";

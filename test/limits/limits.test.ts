@@ -2,22 +2,22 @@
 // is tested elsewhere names the test.
 
 import { expect, test } from "vitest";
-import { CallerAccounts } from "../../src/core/base/caller-accounts.js";
-import { DEFAULT_LIMITS, type Limits } from "../../src/core/base/limits.js";
-import { OwnRecord } from "../../src/core/base/own-record.js";
-import { RejectionCounter } from "../../src/core/base/rejection.js";
-import { DialQueue } from "../../src/core/discovery/dial-queue.js";
-import { FormerMembers } from "../../src/core/discovery/former-members.js";
-import type { MemberRecord, MetadataEntry } from "../../src/core/membership/member-record.js";
-import { wholeRecord } from "../../src/core/membership/own-member.js";
-import { hashOf, KEY_COST_BYTES } from "../../src/core/membership/record-hash.js";
-import { LOG_BYTES } from "../../src/core/messages/log-table.js";
-import type { Request } from "../../src/core/messages/message.js";
-import type { TopicRun } from "../../src/core/messages/topic-frames.js";
-import { DEFAULT_RETENTION } from "../../src/core/messages/topic-log.js";
+import { CallerAccounts } from "../../src/base/core/caller-accounts.js";
+import { DEFAULT_LIMITS, type Limits } from "../../src/base/core/limits.js";
+import { OwnRecord } from "../../src/base/core/own-record.js";
+import { RejectionCounter } from "../../src/base/core/rejection.js";
+import { NativeCodec } from "../../src/membership/codec/native-dialect.js";
+import { DialQueue } from "../../src/membership/core/discovery/dial-queue.js";
+import { FormerMembers } from "../../src/membership/core/discovery/former-members.js";
+import type { MemberRecord, MetadataEntry } from "../../src/membership/core/table/member-record.js";
+import { wholeRecord } from "../../src/membership/core/table/own-member.js";
+import { hashOf, KEY_COST_BYTES } from "../../src/membership/core/table/record-hash.js";
 import { EventQueue } from "../../src/peer/members/event-queue.js";
+import type { Request } from "../../src/requests/core/message.js";
+import { LOG_BYTES } from "../../src/topics/core/log-table.js";
+import type { TopicRun } from "../../src/topics/core/topic-frames.js";
+import { DEFAULT_RETENTION } from "../../src/topics/core/topic-log.js";
 import { CallInbox } from "../../src/transport/grpc/call-inbox.js";
-import { NativeCodec } from "../../src/wire/native/native-dialect.js";
 import { LoneCore, record } from "../support/lone-core.js";
 import { LoneMessagesCore, requestOf, runOf } from "../support/lone-messages-core.js";
 import { forged, LoneNode } from "../support/lone-node.js";
@@ -181,7 +181,7 @@ const LIMITS = {
     return lone.refusals.length === 0;
   }, 32),
   maxUnsentBytes: elsewhere(
-    "src/peer/engine/native-driver.test.ts",
+    "src/membership/driver/native-driver.test.ts",
     "up to maxUnsentBytes may wait on a link, and one more byte closes it",
   ),
   maxUnsentBytesOfAll: few((bytes, maxUnsentBytesOfAll) => {
@@ -282,7 +282,7 @@ const LIMITS = {
     "a burst of maxCallsPerSecond calls is answered, and one more closes the connection",
   ),
   maxFramesPerSecond: elsewhere(
-    "src/peer/engine/native-driver.test.ts",
+    "src/membership/driver/native-driver.test.ts",
     "a burst of maxFramesPerSecond frames is accepted, and one more closes the link",
   ),
   maxQueuedEvents: few((count, maxQueuedEvents) => {

@@ -2,7 +2,7 @@
 // opened for it and closed afterwards.
 
 import { expect, test } from "vitest";
-import { MAX_LINK_INQUIRIES } from "../../src/core/links/link-inquiries.js";
+import { MAX_LINK_INQUIRIES } from "../../src/membership/core/links/link-inquiries.js";
 import { type SimPeer, Simulator } from "../../src/simulator/index.js";
 import { errorCodeOf } from "../support/peers.js";
 

@@ -2,14 +2,14 @@
 // receive each other's updates, and detect each other's crashes.
 
 import { describe, expect, test } from "vitest";
-import type { Frame } from "../../src/core/links/frames.js";
-import type { MemberRecord } from "../../src/core/membership/member-record.js";
-import { wholeRecord } from "../../src/core/membership/own-member.js";
-import { FEW_NEWCOMERS } from "../../src/core/overlay/newcomers.js";
-import { DECEIT_NAMES, deceive } from "../../src/simulator/deceits.js";
-import type { HostileMember } from "../../src/simulator/hostile-member.js";
+import type { Frame } from "../../src/membership/core/links/frames.js";
+import { FEW_NEWCOMERS } from "../../src/membership/core/overlay/newcomers.js";
+import type { MemberRecord } from "../../src/membership/core/table/member-record.js";
+import { wholeRecord } from "../../src/membership/core/table/own-member.js";
 import { type SimPeer, Simulator } from "../../src/simulator/index.js";
-import { seededRandom } from "../../src/simulator/random.js";
+import { DECEIT_NAMES, deceive } from "../../src/simulator/world/deceits.js";
+import type { HostileMember } from "../../src/simulator/world/hostile-member.js";
+import { seededRandom } from "../../src/simulator/world/random.js";
 import { expectUnharmedBy, PEERS } from "../support/honest-cluster.js";
 
 const LIES_EVERY_MS = 200;

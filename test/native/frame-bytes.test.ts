@@ -1,12 +1,12 @@
 // Frames are split by the estimated size of their records, and the estimate is never below the bytes sent.
 
 import { expect, test } from "vitest";
-import type { SentRecord } from "../../src/core/membership/member-record.js";
-import { MEMBER_KIND } from "../../src/core/membership/member-replication.js";
-import { mostBytesOf } from "../../src/core/membership/record-size.js";
-import { FRAME_BYTES, frameBatches } from "../../src/core/replication/frame-batches.js";
-import { writeSent } from "../../src/wire/native/native-record-codec.js";
-import { ByteWriter } from "../../src/wire/protobuf/byte-writer.js";
+import { ByteWriter } from "../../src/base/protobuf/byte-writer.js";
+import { writeSent } from "../../src/membership/codec/native-record-codec.js";
+import { FRAME_BYTES, frameBatches } from "../../src/membership/core/replication/frame-batches.js";
+import type { SentRecord } from "../../src/membership/core/table/member-record.js";
+import { MEMBER_KIND } from "../../src/membership/core/table/member-replication.js";
+import { mostBytesOf } from "../../src/membership/core/table/record-size.js";
 import { addressOf, nativeRecord } from "../support/native-records.js";
 
 /** The delta of a member that deleted `count` long keys from its metadata. */

@@ -2,12 +2,12 @@
 // briefly and only a few times. See docs/SECURITY.md.
 
 import { describe, expect, test } from "vitest";
-import { DEFAULT_LIMITS } from "../../src/core/base/limits.js";
-import type { RecordStatus } from "../../src/core/membership/member-record.js";
-import { FULL_MESH_MEMBERS } from "../../src/core/membership/rings.js";
-import { HostileMember } from "../../src/simulator/hostile-member.js";
+import { DEFAULT_LIMITS } from "../../src/base/core/limits.js";
+import type { RecordStatus } from "../../src/membership/core/table/member-record.js";
+import { FULL_MESH_MEMBERS } from "../../src/membership/core/table/rings.js";
 import { type SimPeer, Simulator } from "../../src/simulator/index.js";
-import { EPOCH_MS } from "../../src/simulator/sim-peer.js";
+import { HostileMember } from "../../src/simulator/world/hostile-member.js";
+import { EPOCH_MS } from "../../src/simulator/world/sim-peer.js";
 import { DAY_MINUTES, forged, GENERATION, LoneNode } from "../support/lone-node.js";
 import { isListedByAll, isListedByNone, ListWatch } from "../support/removals.js";
 

@@ -2,7 +2,7 @@
 // than before: no claim can block a peer's own updates, and no implausible number is accepted.
 
 import { describe, expect, test } from "vitest";
-import { MAX_COUNTER } from "../../src/core/membership/own-member.js";
+import { MAX_COUNTER } from "../../src/membership/core/table/own-member.js";
 import { Simulator } from "../../src/simulator/index.js";
 import { runRandom } from "../../src/simulator/random-run.js";
 import {

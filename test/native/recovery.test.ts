@@ -2,7 +2,7 @@
 
 import { expect, test } from "vitest";
 import { type SimPeer, Simulator } from "../../src/simulator/index.js";
-import { forkRandom } from "../../src/simulator/random.js";
+import { forkRandom } from "../../src/simulator/world/random.js";
 import { ListWatch } from "../support/removals.js";
 
 const SEEDS = [1, 2, 3, 4, 5];

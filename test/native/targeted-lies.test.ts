@@ -1,10 +1,10 @@
 // One member lies about a single victim, which stays listed under its own name and keeps its links.
 
 import { expect, test } from "vitest";
-import { deadRecord, type MemberRecord } from "../../src/core/membership/member-record.js";
-import { wholeRecord } from "../../src/core/membership/own-member.js";
-import { HostileMember } from "../../src/simulator/hostile-member.js";
+import { deadRecord, type MemberRecord } from "../../src/membership/core/table/member-record.js";
+import { wholeRecord } from "../../src/membership/core/table/own-member.js";
 import { type SimPeer, Simulator } from "../../src/simulator/index.js";
+import { HostileMember } from "../../src/simulator/world/hostile-member.js";
 
 const TIMEOUT = { timeout: 60_000 };
 const LOOK_MS = 50;

@@ -80,7 +80,7 @@ describe.concurrent("the installed packages", () => {
   test.each([
     ["certs init", "ca.pem"],
     ["simulate --list", "churn"],
-    ["simulate --runs 1 --coverage", "src/core/"],
+    ["simulate --runs 1 --coverage", "src/membership/core/"],
   ])("run gossip %s, whose code loads late", async (command, expected) => {
     const argv = ["node_modules/.bin/gossip", ...command.split(" ")];
     expect(await node(BARE, ...argv)).toContain(expected);

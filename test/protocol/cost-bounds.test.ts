@@ -1,12 +1,12 @@
 // Upper bounds on the time, traffic and dials of everyday events, in virtual time.
 
 import { expect, test } from "vitest";
-import type { PeerInfo } from "../../src/core/base/record.js";
+import type { PeerInfo } from "../../src/base/core/record.js";
 import { Budget } from "../../src/simulator/experiments/budget.js";
 import { Cluster, Removals } from "../../src/simulator/experiments/cluster.js";
 import { mean } from "../../src/simulator/experiments/statistics.js";
-import type { SimPeer } from "../../src/simulator/sim-peer.js";
-import type { SimulatorOptions } from "../../src/simulator/simulator-options.js";
+import type { SimPeer } from "../../src/simulator/world/sim-peer.js";
+import type { SimulatorOptions } from "../../src/simulator/world/simulator-options.js";
 import { SEED } from "./support/stage.js";
 
 /** Measured figures, by name. */

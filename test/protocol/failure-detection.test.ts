@@ -1,7 +1,7 @@
 // Small clusters whose members fail, or only seem to.
 
-import { NodeCounters } from "../../src/core/base/node-counters.js";
-import type { Simulator } from "../../src/simulator/simulator.js";
+import { NodeCounters } from "../../src/base/core/node-counters.js";
+import type { Simulator } from "../../src/simulator/world/simulator.js";
 import { CALM_MS, scenario } from "./support/stage.js";
 import { removalsIn } from "./support/tally.js";
 

@@ -1,6 +1,6 @@
 // A peer that leaves, has a wrong clock, or was isolated for long.
 
-import type { SimPeer } from "../../src/simulator/sim-peer.js";
+import type { SimPeer } from "../../src/simulator/world/sim-peer.js";
 import { hoursOff } from "./support/clocks.js";
 import { Forger, forged, GENERATION, nowhere } from "./support/forger.js";
 import { alone, effectsOf, lists, nth } from "./support/scene.js";

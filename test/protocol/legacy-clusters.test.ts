@@ -1,7 +1,7 @@
 // Clusters on the legacy protocol, with and without peers of the original program.
 
-import type { PeerRecord } from "../../src/core/base/record.js";
-import type { SimPeer } from "../../src/simulator/sim-peer.js";
+import type { PeerRecord } from "../../src/base/core/record.js";
+import type { SimPeer } from "../../src/simulator/world/sim-peer.js";
 import { type Stage, scenario } from "./support/stage.js";
 import { call } from "./support/stand-in.js";
 import { removalsIn } from "./support/tally.js";

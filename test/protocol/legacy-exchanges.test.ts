@@ -1,8 +1,8 @@
 // How a legacy peer treats answers and relayed records. Most other members are scripted.
 
-import type { Limits } from "../../src/core/base/limits.js";
-import { DEFAULT_TIMING } from "../../src/core/base/shared-timing.js";
-import type { SimPeer } from "../../src/simulator/sim-peer.js";
+import type { Limits } from "../../src/base/core/limits.js";
+import { DEFAULT_TIMING } from "../../src/base/core/shared-timing.js";
+import type { SimPeer } from "../../src/simulator/world/sim-peer.js";
 import { errorCodeOf } from "../support/peers.js";
 import { RecordingLogger } from "../support/recording-logger.js";
 import { nowhere } from "./support/forger.js";

@@ -1,9 +1,9 @@
 // Members that lie, and clusters that exceed their limits.
 
-import type { RecordStatus } from "../../src/core/membership/member-record.js";
-import { HostileMember } from "../../src/simulator/hostile-member.js";
-import type { SimPeer } from "../../src/simulator/sim-peer.js";
-import { EPOCH_MS } from "../../src/simulator/sim-peer.js";
+import type { RecordStatus } from "../../src/membership/core/table/member-record.js";
+import { HostileMember } from "../../src/simulator/world/hostile-member.js";
+import type { SimPeer } from "../../src/simulator/world/sim-peer.js";
+import { EPOCH_MS } from "../../src/simulator/world/sim-peer.js";
 import { type Stage, scenario } from "./support/stage.js";
 
 const YEAR_2024_MS = Date.UTC(2024, 0, 1);

@@ -1,6 +1,6 @@
 // The links of the overlay, their traffic, and the cost of an idle cluster.
 
-import type { SimPeer } from "../../src/simulator/sim-peer.js";
+import type { SimPeer } from "../../src/simulator/world/sim-peer.js";
 import { CALM_MS, type Stage, scenario } from "./support/stage.js";
 
 const MINUTE_MS = 60_000;

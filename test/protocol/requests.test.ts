@@ -1,8 +1,9 @@
 // Requests and questions run once, report why they failed, and respect their limits.
 
-import type { Limits } from "../../src/core/base/limits.js";
-import type { AskOptions, HandlerOptions } from "../../src/peer/messages/requests.js";
-import type { SimPeer } from "../../src/simulator/sim-peer.js";
+import type { Limits } from "../../src/base/core/limits.js";
+import type { HandlerOptions } from "../../src/requests/handlers.js";
+import type { AskOptions } from "../../src/requests/requests.js";
+import type { SimPeer } from "../../src/simulator/world/sim-peer.js";
 import { type Stage, scenario } from "./support/stage.js";
 
 const NAME = "work";

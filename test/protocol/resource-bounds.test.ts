@@ -1,6 +1,6 @@
 // Bounds on what other members can make a peer send, open or remember.
 
-import { Sketch } from "../../src/core/replication/sketch.js";
+import { Sketch } from "../../src/membership/core/replication/sketch.js";
 import { type ForgedLink, forged, GENERATION, nowhere } from "./support/forger.js";
 import { alone, nth } from "./support/scene.js";
 import { scenario } from "./support/stage.js";

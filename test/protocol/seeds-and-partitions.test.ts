@@ -1,6 +1,6 @@
 // Wrong or late seeds, isolated peers, and limits on dials.
 
-import { Simulator } from "../../src/simulator/simulator.js";
+import { Simulator } from "../../src/simulator/world/simulator.js";
 import {
   islet,
   PING_PERIOD_MS,

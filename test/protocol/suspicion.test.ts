@@ -1,6 +1,6 @@
 // How a peer suspects others and answers suspicion. Its watchers are scripted.
 
-import { MEASURED_COSTS } from "../../src/simulator/costs.js";
+import { MEASURED_COSTS } from "../../src/simulator/world/costs.js";
 import { type ForgedLink, Forger, forged, GENERATION } from "./support/forger.js";
 import { alone, lists, nth, type Scene } from "./support/scene.js";
 import { scenario } from "./support/stage.js";

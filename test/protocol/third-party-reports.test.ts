@@ -1,6 +1,6 @@
 // What a peer does with reports about third members: their info, tombstones and cluster ids.
 
-import type { MemberRecord } from "../../src/core/membership/member-record.js";
+import type { MemberRecord } from "../../src/membership/core/table/member-record.js";
 import { DAY_MINUTES, type ForgedLink, forged, GENERATION, nowhere } from "./support/forger.js";
 import { alone, effectsOf, lists, nth, type Scene } from "./support/scene.js";
 

@@ -1,7 +1,7 @@
 // How long failed and departed members are remembered. Long periods let hours pass quickly.
 
-import type { SimPeer } from "../../src/simulator/sim-peer.js";
-import type { Simulator } from "../../src/simulator/simulator.js";
+import type { SimPeer } from "../../src/simulator/world/sim-peer.js";
+import type { Simulator } from "../../src/simulator/world/simulator.js";
 import { CALM_MS, scenario } from "./support/stage.js";
 import { changesIn } from "./support/tally.js";
 

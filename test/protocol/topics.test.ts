@@ -1,8 +1,8 @@
 // What a subscriber gets after a restart, a split or a flood, and what that costs.
 
-import type { Limits } from "../../src/core/base/limits.js";
-import type { TopicOptions } from "../../src/peer/messages/topic.js";
-import type { SimPeer } from "../../src/simulator/sim-peer.js";
+import type { Limits } from "../../src/base/core/limits.js";
+import type { SimPeer } from "../../src/simulator/world/sim-peer.js";
+import type { TopicOptions } from "../../src/topics/topic.js";
 import { type Stage, scenario } from "./support/stage.js";
 
 const TOPIC = "news";

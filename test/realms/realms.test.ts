@@ -9,13 +9,13 @@ import { deflateRawSync, gzipSync } from "node:zlib";
 import { DEFAULT_LIMITS, GossipError, type Peer } from "gossip";
 import { beforeAll, describe, expect, onTestFinished, test } from "vitest";
 import type * as admin from "../../src/agent/admin/index.js";
-import type * as rejection from "../../src/core/base/rejection.js";
+import type * as rejection from "../../src/base/core/rejection.js";
+import type * as deflate from "../../src/membership/codec/native-deflate.js";
 import type * as info from "../../src/peer/options/info-validation.js";
 import type * as tlsFiles from "../../src/peer/security/tls-files.js";
 import type * as portProbes from "../../src/transport/connections/port-probe.js";
 import type * as resolvers from "../../src/transport/dns/name-resolver.js";
 import type * as messages from "../../src/transport/grpc/grpc-message.js";
-import type * as deflate from "../../src/wire/native/native-deflate.js";
 import { TestAuthority } from "../support/certificates.js";
 import { eventually } from "../support/eventually.js";
 import { testFolder } from "../support/folder.js";
@@ -35,14 +35,14 @@ type Inside = typeof admin &
 
 const SOURCE = `
 export * from "./src/index.ts";
-export { startAdmin } from "./src/agent/admin/index.ts";
-export { RejectionCounter } from "./src/core/base/rejection.ts";
-export { checkInfo } from "./src/peer/options/info-validation.ts";
-export { readTls } from "./src/peer/security/tls-files.ts";
-export { MessageReader } from "./src/transport/grpc/grpc-message.ts";
-export { PortProbe } from "./src/transport/connections/port-probe.ts";
-export { NameResolver } from "./src/transport/dns/name-resolver.ts";
-export { inflated } from "./src/wire/native/native-deflate.ts";
+export { startAdmin } from "../../src/agent/admin/start-admin.js";
+export { RejectionCounter } from "../../src/base/core/rejection.js";
+export { checkInfo } from "../../src/peer/options/info-validation.js";
+export { readTls } from "../../src/peer/security/tls-files.js";
+export { MessageReader } from "../../src/transport/grpc/grpc-message.js";
+export { PortProbe } from "../../src/transport/connections/port-probe.js";
+export { NameResolver } from "../../src/transport/dns/name-resolver.js";
+export { inflated } from "../../src/membership/codec/native-deflate.js";
 `;
 
 let realm: Realm<Library & Inside>;

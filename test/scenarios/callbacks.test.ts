@@ -5,7 +5,7 @@ import type { LinkCandidate, Logger, PeerInfo, PeerOptions, TlsOptions } from "g
 import { Peer } from "gossip";
 import { startAdmin } from "gossip/admin";
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
-import { Callbacks } from "../../src/peer/callbacks.js";
+import { Callbacks } from "../../src/base/callbacks.js";
 import { readTls } from "../../src/peer/security/tls-files.js";
 import { eventually } from "../support/eventually.js";
 import { unusedAddress } from "../support/hosts.js";

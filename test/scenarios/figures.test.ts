@@ -3,7 +3,7 @@
 
 import { DEFAULT_LIMITS } from "gossip";
 import { expect, test } from "vitest";
-import { flatFigures } from "../../src/peer/monitoring/flat-stats.js";
+import { flatFigures } from "../../src/peer/engine/flat-stats.js";
 import { eventually } from "../support/eventually.js";
 import { forEachFailureDetection, startCluster, startPeer } from "../support/peers.js";
 

@@ -1,4 +1,4 @@
-// Maps, over real gRPC on loopback. src/core/state tests their replication under faults.
+// Maps, over real gRPC on loopback. src/maps/core tests their replication under faults.
 
 import { copyFileSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";

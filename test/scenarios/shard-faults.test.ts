@@ -2,7 +2,7 @@
 
 import type { Peer } from "gossip";
 import { expect, onTestFinished, test, vi } from "vitest";
-import { Registry } from "../../src/core/registry/registry.js";
+import { Registry } from "../../src/registry/core/registry.js";
 import { fork } from "../support/child.js";
 import { counters, fault, openAt } from "../support/counters.js";
 import { eventually } from "../support/eventually.js";

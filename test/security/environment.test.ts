@@ -10,7 +10,7 @@ import { join } from "node:path";
 import tls, { createServer as createTlsServer } from "node:tls";
 import { beforeAll, describe, expect, onTestFinished, test, vi } from "vitest";
 import { httpCheck } from "../../src/agent/cli/agent/http-check.js";
-import { DEFAULT_LIMITS } from "../../src/core/base/limits.js";
+import { DEFAULT_LIMITS } from "../../src/base/core/limits.js";
 import { GrpcTransport } from "../../src/transport/grpc/grpc-transport.js";
 import type { TlsFailure } from "../../src/transport/tls/tls-refusal.js";
 import { type TlsMaterial, TransportTls } from "../../src/transport/tls/transport-tls.js";

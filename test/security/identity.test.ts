@@ -3,13 +3,13 @@
 
 import type { Peer } from "gossip";
 import { describe, expect, onTestFinished, test } from "vitest";
-import { DEFAULT_LIMITS } from "../../src/core/base/limits.js";
-import { RejectionCounter } from "../../src/core/base/rejection.js";
-import type { Frame } from "../../src/core/links/frames.js";
+import { DEFAULT_LIMITS } from "../../src/base/core/limits.js";
+import { RejectionCounter } from "../../src/base/core/rejection.js";
+import { LINK_METHOD, NativeCodec } from "../../src/membership/codec/native-dialect.js";
+import type { Frame } from "../../src/membership/core/links/frames.js";
 import { GrpcTransport } from "../../src/transport/grpc/grpc-transport.js";
 import { type TlsMaterial, TransportTls } from "../../src/transport/tls/transport-tls.js";
 import type { LinkEnd } from "../../src/transport/transport.js";
-import { LINK_METHOD, NativeCodec } from "../../src/wire/native/native-dialect.js";
 import { TestAuthority } from "../support/certificates.js";
 import { eventually } from "../support/eventually.js";
 import { unusedAddress } from "../support/hosts.js";

@@ -5,7 +5,7 @@ import { connect as connectTcp } from "node:net";
 import { connect as connectTls } from "node:tls";
 import type { TlsRefusalCause } from "gossip";
 import { describe, expect, onTestFinished, test } from "vitest";
-import { REPEATS_WRITTEN } from "../../src/peer/monitoring/repeated-log-lines.js";
+import { REPEATS_WRITTEN } from "../../src/base/repeated-log-lines.js";
 import type { TlsMaterial } from "../../src/transport/tls/transport-tls.js";
 import { TestAuthority } from "../support/certificates.js";
 import { eventually } from "../support/eventually.js";

@@ -1,15 +1,15 @@
 // The applications of random runs notice what is lost, and what runs twice: with cores that are broken so.
 
 import { afterEach, describe, expect, test, vi } from "vitest";
-import type * as IncomingModule from "../../src/core/messages/incoming-requests.js";
-import type * as ReaderModule from "../../src/core/messages/subscriber-queue.js";
-import type * as OwnerSetModule from "../../src/core/ownership/owner-set.js";
+import type * as IncomingModule from "../../src/requests/core/incoming-requests.js";
+import type * as OwnerSetModule from "../../src/routing/core/owner-set.js";
 import { MESSAGE_PROMISES } from "../../src/simulator/checkers/violation.js";
 import { drawShape } from "../../src/simulator/run-shape.js";
+import type * as ReaderModule from "../../src/topics/core/subscriber-queue.js";
 
-const READER = "../../src/core/messages/subscriber-queue.js";
-const INCOMING = "../../src/core/messages/incoming-requests.js";
-const OWNER_SET = "../../src/core/ownership/owner-set.js";
+const READER = "../../src/topics/core/subscriber-queue.js";
+const INCOMING = "../../src/requests/core/incoming-requests.js";
+const OWNER_SET = "../../src/routing/core/owner-set.js";
 /** One of these runs at least shows what is broken. */
 const SEEDS = Array.from({ length: 100 }, (_, seed) => seed)
   .filter((seed) => drawShape({ seed }).hasApplications && drawShape({ seed }).peers <= 12)
@@ -71,7 +71,7 @@ describe("applications of a random run", () => {
   });
 
   test("notice a log that does not spread, also on a topic that few subscribe to", async () => {
-    const { Topics } = await import("../../src/core/messages/topics.js");
+    const { Topics } = await import("../../src/topics/core/topics.js");
     const { onFrame } = Topics.prototype;
     vi.spyOn(Topics.prototype, "onFrame").mockImplementation(function (
       this: unknown,
@@ -86,7 +86,7 @@ describe("applications of a random run", () => {
   });
 
   test("notice messages that differ from peer to peer", async () => {
-    const { TopicLog } = await import("../../src/core/messages/topic-log.js");
+    const { TopicLog } = await import("../../src/topics/core/topic-log.js");
     const { add } = TopicLog.prototype;
     let count = 0;
     vi.spyOn(TopicLog.prototype, "add").mockImplementation(function (this: unknown, batch) {
@@ -96,7 +96,7 @@ describe("applications of a random run", () => {
   });
 
   test("notice a handler whose concurrency is ignored", async () => {
-    const { IncomingRequests } = await import("../../src/core/messages/incoming-requests.js");
+    const { IncomingRequests } = await import("../../src/requests/core/incoming-requests.js");
     const { addHandler } = IncomingRequests.prototype;
     vi.spyOn(IncomingRequests.prototype, "addHandler").mockImplementation(function (
       this: unknown,
@@ -109,7 +109,7 @@ describe("applications of a random run", () => {
   });
 
   test("notice a retention that keeps too little", async () => {
-    const { TopicLog } = await import("../../src/core/messages/topic-log.js");
+    const { TopicLog } = await import("../../src/topics/core/topic-log.js");
     const { trim } = TopicLog.prototype;
     vi.spyOn(TopicLog.prototype, "trim").mockImplementation(function (
       this: InstanceType<typeof TopicLog>,
@@ -143,7 +143,7 @@ describe("applications of a random run", () => {
   });
 
   test("notice a map whose merge keeps the first entry", async () => {
-    const { MapTable } = await import("../../src/core/state/map-table.js");
+    const { MapTable } = await import("../../src/maps/core/map-table.js");
     const { apply } = MapTable.prototype;
     vi.spyOn(MapTable.prototype, "apply").mockImplementation(function (delta, ...rest) {
       const entries = delta.entries.filter(({ key }) => !this.entries.has(key));
@@ -153,25 +153,25 @@ describe("applications of a random run", () => {
   });
 
   test("notice a request that runs at another than the owner of its epoch", async () => {
-    const { Ownership } = await import("../../src/peer/routing/ownership.js");
+    const { Ownership } = await import("../../src/routing/ownership.js");
     vi.spyOn(Ownership.prototype, "refusalOf").mockReturnValue(undefined);
     expect(await brokenInvariants()).toEqual([MESSAGE_PROMISES[2]]);
   });
 
   test("notice an epoch that never changes", async () => {
-    const { Ownership } = await import("../../src/peer/routing/ownership.js");
+    const { Ownership } = await import("../../src/routing/ownership.js");
     vi.spyOn(Ownership.prototype, "epoch", "get").mockReturnValue("constant");
     expect(await firstViolation("other owners in epoch")).toBe("owners");
   });
 
   test("notice a shard that opens before its claim is confirmed", async () => {
-    const { ShardCandidate } = await import("../../src/core/ownership/shard-candidate.js");
+    const { ShardCandidate } = await import("../../src/shards/core/shard-candidate.js");
     vi.spyOn(ShardCandidate.prototype, "nextRound").mockReturnValue(0);
     expect(await firstViolation("while it was open at")).toBe("shards");
   });
 
   test("notice a move that drops the state", async () => {
-    const { ShardClaims } = await import("../../src/core/ownership/shard-claims.js");
+    const { ShardClaims } = await import("../../src/shards/core/shard-claims.js");
     const { onFetched } = ShardClaims.prototype;
     vi.spyOn(ShardClaims.prototype, "onFetched").mockImplementation(function (
       this: unknown,

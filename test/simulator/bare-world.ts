@@ -1,12 +1,16 @@
 // The parts of a simulation without any peers: hosts, a network and virtual time, for tests of the
 // parts themselves.
 
-import type { Costs } from "../../src/simulator/costs.js";
-import { Host } from "../../src/simulator/host.js";
-import { Network, type NetworkOptions } from "../../src/simulator/network.js";
-import { seededRandom } from "../../src/simulator/random.js";
-import { Schedule } from "../../src/simulator/schedule.js";
-import { SimTransport, type SimWorld, type StepKind } from "../../src/simulator/sim-transport.js";
+import type { Costs } from "../../src/simulator/world/costs.js";
+import { Host } from "../../src/simulator/world/host.js";
+import { Network, type NetworkOptions } from "../../src/simulator/world/network.js";
+import { seededRandom } from "../../src/simulator/world/random.js";
+import { Schedule } from "../../src/simulator/world/schedule.js";
+import {
+  SimTransport,
+  type SimWorld,
+  type StepKind,
+} from "../../src/simulator/world/sim-transport.js";
 import type { CallHandler, LinkService } from "../../src/transport/transport.js";
 
 /** Nothing costs anything, so that times are those of the network alone. */

@@ -14,7 +14,7 @@ import { budgetMs, EXPERIMENTS } from "../../src/simulator/experiments/registry.
 import { makeReport } from "../../src/simulator/experiments/report.js";
 import { Spread } from "../../src/simulator/experiments/spread.js";
 import { quantile, scaleCount } from "../../src/simulator/experiments/statistics.js";
-import type { SimulatorOptions } from "../../src/simulator/simulator-options.js";
+import type { SimulatorOptions } from "../../src/simulator/world/simulator-options.js";
 
 type PeerOptions = NonNullable<SimulatorOptions["options"]>;
 

@@ -2,23 +2,23 @@
 // caught under exactly its name, and the sound core passes the same scenarios.
 
 import { afterEach, describe, expect, test, vi } from "vitest";
-import type * as FingerprintModule from "../../src/core/base/fingerprint.js";
-import { DEFAULT_LIMITS } from "../../src/core/base/limits.js";
-import type * as OwnRecordModule from "../../src/core/base/own-record.js";
-import type { PeerRecord } from "../../src/core/base/record.js";
-import type * as DialQueueModule from "../../src/core/discovery/dial-queue.js";
-import type * as CallsModule from "../../src/core/legacy/calls.js";
-import type { MemberEntry } from "../../src/core/legacy/legacy-entry.js";
-import type { LegacyState } from "../../src/core/legacy/legacy-state.js";
-import type * as LegacyTableModule from "../../src/core/legacy/legacy-table.js";
-import type * as SendingModule from "../../src/core/legacy/outgoing-records.js";
-import type * as PrecedenceModule from "../../src/core/legacy/precedence.js";
-import type { Claim } from "../../src/core/legacy/precedence.js";
-import type * as ThirdPartyRecordsModule from "../../src/core/legacy/third-party-records.js";
+import type * as FingerprintModule from "../../src/base/core/fingerprint.js";
+import { DEFAULT_LIMITS } from "../../src/base/core/limits.js";
+import type * as OwnRecordModule from "../../src/base/core/own-record.js";
+import type { PeerRecord } from "../../src/base/core/record.js";
+import type * as CallsModule from "../../src/legacy/core/calls.js";
+import type { MemberEntry } from "../../src/legacy/core/legacy-entry.js";
+import type { LegacyState } from "../../src/legacy/core/legacy-state.js";
+import type * as LegacyTableModule from "../../src/legacy/core/legacy-table.js";
+import type * as SendingModule from "../../src/legacy/core/outgoing-records.js";
+import type * as PrecedenceModule from "../../src/legacy/core/precedence.js";
+import type { Claim } from "../../src/legacy/core/precedence.js";
+import type * as ThirdPartyRecordsModule from "../../src/legacy/core/third-party-records.js";
+import type * as DialQueueModule from "../../src/membership/core/discovery/dial-queue.js";
 import type { LegacyRules } from "../../src/simulator/checkers/legacy-rules.js";
 import { type Invariant, STATE_INVARIANTS } from "../../src/simulator/checkers/violation.js";
-import type { Simulator } from "../../src/simulator/simulator.js";
-import type { SimulatorOptions } from "../../src/simulator/simulator-options.js";
+import type { Simulator } from "../../src/simulator/world/simulator.js";
+import type { SimulatorOptions } from "../../src/simulator/world/simulator-options.js";
 
 /** What a scenario has: a cluster of eight, and what makes it run. */
 interface Stage {
@@ -29,7 +29,7 @@ interface Stage {
 interface Broken {
   readonly invariant: Invariant;
   readonly how: string;
-  /** The module of src/core/ that is replaced. */
+  /** The module of src/ that is replaced. */
   readonly module: string;
   /** Gives what of the module is replaced. */
   readonly replace: (sound: never) => object;
@@ -130,7 +130,7 @@ const BROKEN: readonly Broken[] = [
   {
     invariant: "owner-writes",
     how: "takes relayed versions for one higher than their owner wrote",
-    module: "legacy/legacy-table",
+    module: "legacy/core/legacy-table",
     replace: ({ LegacyTable }: typeof LegacyTableModule) => ({
       LegacyTable: class extends LegacyTable {
         override acceptRelayed(held: MemberEntry, record: PeerRecord): void {
@@ -143,7 +143,7 @@ const BROKEN: readonly Broken[] = [
   {
     invariant: "owner-writes",
     how: "sees a version fall: what is older replaces what is newer",
-    module: "legacy/legacy-table",
+    module: "legacy/core/legacy-table",
     replace: ({ LegacyTable }: typeof LegacyTableModule) => ({
       LegacyTable: class extends LegacyTable {
         override adoptFirstHand(held: MemberEntry, record: PeerRecord): void {
@@ -156,7 +156,7 @@ const BROKEN: readonly Broken[] = [
   {
     invariant: "owner-writes",
     how: "lowers its own version",
-    module: "base/own-record",
+    module: "base/core/own-record",
     replace: ({ OwnRecord }: typeof OwnRecordModule) => ({
       OwnRecord: class extends OwnRecord {
         #lowered: PeerRecord | undefined;
@@ -175,7 +175,7 @@ const BROKEN: readonly Broken[] = [
   {
     invariant: "returns-by-itself",
     how: "lists whatever is relayed, without a dial",
-    module: "legacy/third-party-records",
+    module: "legacy/core/third-party-records",
     replace: ({ ThirdPartyRecords }: typeof ThirdPartyRecordsModule) => ({
       ThirdPartyRecords: class extends ThirdPartyRecords {
         readonly #members: LegacyState["members"];
@@ -198,7 +198,7 @@ const BROKEN: readonly Broken[] = [
   {
     invariant: "merge-order",
     how: "leaves ties to whoever came first",
-    module: "legacy/precedence",
+    module: "legacy/core/precedence",
     replace: (_sound: typeof PrecedenceModule) => {
       const comparePrecedence = (a: Claim, b: Claim): number => a.record.version - b.record.version;
       const mergeClaims = (a: Claim, b: Claim): Claim => (comparePrecedence(a, b) >= 0 ? a : b);
@@ -209,7 +209,7 @@ const BROKEN: readonly Broken[] = [
   {
     invariant: "fingerprint",
     how: "forgets to take those who went out of it",
-    module: "base/fingerprint",
+    module: "base/core/fingerprint",
     replace: ({ RecordSum }: typeof FingerprintModule) => ({
       RecordSum: class extends RecordSum {
         override subtract(): void {}
@@ -220,7 +220,7 @@ const BROKEN: readonly Broken[] = [
   {
     invariant: "fingerprint",
     how: "leaves the names out of it, so that different lists look equal",
-    module: "base/fingerprint",
+    module: "base/core/fingerprint",
     replace: ({ RecordSum }: typeof FingerprintModule) => {
       const nameless = (record: PeerRecord): PeerRecord => ({ ...record, name: "", version: 0 });
       return {
@@ -246,7 +246,7 @@ const BROKEN: readonly Broken[] = [
   {
     invariant: "agreement",
     how: "never dials again who is dead",
-    module: "discovery/dial-queue",
+    module: "membership/core/discovery/dial-queue",
     replace: ({ DialQueue }: typeof DialQueueModule) => ({
       DialQueue: class extends DialQueue {
         override suggest(): undefined {}
@@ -258,7 +258,7 @@ const BROKEN: readonly Broken[] = [
   {
     invariant: "agreement",
     how: "does not pass on what it hears",
-    module: "legacy/legacy-table",
+    module: "legacy/core/legacy-table",
     replace: ({ LegacyTable }: typeof LegacyTableModule) => ({
       LegacyTable: class extends LegacyTable {
         override acceptRelayed(): void {}
@@ -270,7 +270,7 @@ const BROKEN: readonly Broken[] = [
   {
     invariant: "no-false-removal",
     how: "removes members on third-party records: takes an older record for a fall",
-    module: "legacy/third-party-records",
+    module: "legacy/core/third-party-records",
     replace: ({ ThirdPartyRecords }: typeof ThirdPartyRecordsModule) => ({
       ThirdPartyRecords: class extends ThirdPartyRecords {
         readonly #members: LegacyState["members"];
@@ -291,7 +291,7 @@ const BROKEN: readonly Broken[] = [
   {
     invariant: "no-false-removal",
     how: "removes members after one late answer, without a ping",
-    module: "legacy/calls",
+    module: "legacy/core/calls",
     replace: ({ Calls }: typeof CallsModule) => ({
       Calls: class extends Calls {
         override end(callId: number): CallsModule.PendingCall | undefined {
@@ -309,7 +309,7 @@ const BROKEN: readonly Broken[] = [
   {
     invariant: "limits",
     how: "has a queue without a limit",
-    module: "discovery/dial-queue",
+    module: "membership/core/discovery/dial-queue",
     replace: ({ DialQueue }: typeof DialQueueModule) => ({
       DialQueue: class extends DialQueue {
         constructor(...[limits, ...rest]: ConstructorParameters<typeof DialQueue>) {
@@ -323,7 +323,7 @@ const BROKEN: readonly Broken[] = [
   {
     invariant: "limits",
     how: "remembers all who ever went",
-    module: "legacy/legacy-table",
+    module: "legacy/core/legacy-table",
     replace: ({ LegacyTable }: typeof LegacyTableModule) => ({
       LegacyTable: class extends LegacyTable {
         constructor(options: LegacyTableModule.LegacyTableOptions) {
@@ -337,7 +337,7 @@ const BROKEN: readonly Broken[] = [
   {
     invariant: "limits",
     how: "begins as many calls as there are reasons for",
-    module: "discovery/dial-queue",
+    module: "membership/core/discovery/dial-queue",
     replace: ({ DialQueue }: typeof DialQueueModule) => ({
       DialQueue: class extends DialQueue {
         constructor(...[limits, ...rest]: ConstructorParameters<typeof DialQueue>) {
@@ -351,7 +351,7 @@ const BROKEN: readonly Broken[] = [
   {
     invariant: "original-unharmed",
     how: "sends originals what it holds of them",
-    module: "legacy/outgoing-records",
+    module: "legacy/core/outgoing-records",
     replace: (_sound: typeof SendingModule) => {
       type Sender = (own: PeerRecord, members: LegacyTableModule.LegacyTable) => PeerRecord[];
       const all: Sender = (own, members) => {
@@ -371,7 +371,7 @@ const BROKEN: readonly Broken[] = [
 
 /** The scenario with whatever core is loaded now; the violations by name. */
 async function violationsOf({ options, scenario }: Broken): Promise<string[]> {
-  const { Simulator } = await import("../../src/simulator/simulator.js");
+  const { Simulator } = await import("../../src/simulator/world/simulator.js");
   const { LegacyRules } = await import("../../src/simulator/checkers/legacy-rules.js");
   const sim = new Simulator({
     seed: 1,
@@ -396,7 +396,7 @@ function namesOf(violations: readonly string[]): Set<string> {
 }
 
 afterEach(() => {
-  for (const { module } of BROKEN) vi.doUnmock(`../../src/core/${module}.js`);
+  for (const { module } of BROKEN) vi.doUnmock(`../../src/${module}.js`);
   vi.resetModules();
 });
 
@@ -408,7 +408,7 @@ describe.each(STATE_INVARIANTS)("the checker of %s", (invariant) => {
   });
 
   test.each(broken)("catches a core that $how", async (one) => {
-    const path = `../../src/core/${one.module}.js`;
+    const path = `../../src/${one.module}.js`;
     vi.resetModules();
     const sound = await vi.importActual<object>(path);
     vi.doMock(path, () => ({ ...sound, ...one.replace(sound as never) }));

@@ -1,7 +1,7 @@
 // Enough random runs that every kind of fault happens in some.
 
 import { describe, expect, test } from "vitest";
-import { drawFaultPlan, PLANNED_KINDS } from "../../src/simulator/fault-plan.js";
+import { drawFaultPlan, PLANNED_KINDS } from "../../src/simulator/faults/fault-plan.js";
 import { runRandom } from "../../src/simulator/random-run.js";
 import { drawShape } from "../../src/simulator/run-shape.js";
 import { randomRuns } from "../support/random-runs.js";

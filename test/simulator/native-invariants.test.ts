@@ -2,23 +2,23 @@
 // that only it forbids are caught under exactly its name, and the sound core passes the same scenarios.
 
 import { afterEach, describe, expect, test, vi } from "vitest";
-import { DEFAULT_LIMITS } from "../../src/core/base/limits.js";
-import type { PeerInfo } from "../../src/core/base/record.js";
-import type * as DetectorModule from "../../src/core/detection/detector.js";
-import type * as SendingModule from "../../src/core/legacy/outgoing-records.js";
-import type * as LinkTableModule from "../../src/core/links/link-table.js";
-import { deadRecord, type MemberRecord } from "../../src/core/membership/member-record.js";
-import type * as TableModule from "../../src/core/membership/membership-table.js";
-import type * as MergeModule from "../../src/core/membership/merge.js";
-import type * as OwnMemberModule from "../../src/core/membership/own-member.js";
-import type * as RecordHashModule from "../../src/core/membership/record-hash.js";
-import type * as NativeCoreModule from "../../src/core/node.js";
-import type * as SketchModule from "../../src/core/replication/sketch.js";
-import type * as DigestModule from "../../src/core/replication/table-digest.js";
+import { DEFAULT_LIMITS } from "../../src/base/core/limits.js";
+import type { PeerInfo } from "../../src/base/core/record.js";
+import type * as SendingModule from "../../src/legacy/core/outgoing-records.js";
+import type * as DetectorModule from "../../src/membership/core/detection/detector.js";
+import type * as LinkTableModule from "../../src/membership/core/links/link-table.js";
+import type * as NativeCoreModule from "../../src/membership/core/node.js";
+import type * as SketchModule from "../../src/membership/core/replication/sketch.js";
+import type * as DigestModule from "../../src/membership/core/replication/table-digest.js";
+import { deadRecord, type MemberRecord } from "../../src/membership/core/table/member-record.js";
+import type * as TableModule from "../../src/membership/core/table/membership-table.js";
+import type * as MergeModule from "../../src/membership/core/table/merge.js";
+import type * as OwnMemberModule from "../../src/membership/core/table/own-member.js";
+import type * as RecordHashModule from "../../src/membership/core/table/record-hash.js";
 import type { NativeRules } from "../../src/simulator/checkers/native-rules.js";
 import { type Invariant, STATE_INVARIANTS } from "../../src/simulator/checkers/violation.js";
-import type { Simulator } from "../../src/simulator/simulator.js";
-import type { SimulatorOptions } from "../../src/simulator/simulator-options.js";
+import type { Simulator } from "../../src/simulator/world/simulator.js";
+import type { SimulatorOptions } from "../../src/simulator/world/simulator-options.js";
 
 /** What a scenario has: a cluster of eight, and what makes it run. */
 interface Stage {
@@ -29,7 +29,7 @@ interface Stage {
 interface Broken {
   readonly invariant: Invariant;
   readonly how: string;
-  /** The module of src/core/ that is replaced. */
+  /** The module of src/ that is replaced. */
   readonly module: string;
   /** Gives what of the module is replaced. */
   readonly replace: (sound: never) => object;
@@ -194,7 +194,7 @@ const BROKEN: readonly Broken[] = [
   {
     invariant: "owner-writes",
     how: "takes versions of others for higher than their owner wrote",
-    module: "membership/membership-table",
+    module: "membership/core/table/membership-table",
     replace: ({ MembershipTable }: typeof TableModule) => ({
       MembershipTable: class extends MembershipTable {
         override merge(record: MemberRecord): MemberRecord | undefined {
@@ -208,7 +208,7 @@ const BROKEN: readonly Broken[] = [
   {
     invariant: "owner-writes",
     how: "raises the incarnation of another whom it hears from",
-    module: "membership/membership-table",
+    module: "membership/core/table/membership-table",
     replace: ({ MembershipTable }: typeof TableModule) => ({
       MembershipTable: class extends MembershipTable {
         override setUnreachable(address: string, isUnreachable: boolean): void {
@@ -225,7 +225,7 @@ const BROKEN: readonly Broken[] = [
   {
     invariant: "owner-writes",
     how: "takes an earlier boot for the later one",
-    module: "membership/merge",
+    module: "membership/core/table/merge",
     replace: ({ mergeRecords }: typeof MergeModule) => ({
       mergeRecords: (a: MemberRecord, b: MemberRecord): MemberRecord => {
         if (a.generation === b.generation) return mergeRecords(a, b);
@@ -237,7 +237,7 @@ const BROKEN: readonly Broken[] = [
   {
     invariant: "owner-writes",
     how: "writes two infos at one version",
-    module: "membership/own-member",
+    module: "membership/core/table/own-member",
     replace: ({ writeInfo, wholeRecord }: typeof OwnMemberModule) => ({
       writeInfo: (own: MemberRecord, info: PeerInfo): OwnMemberModule.OwnWrite => {
         const { record } = writeInfo(own, { ...info, name: `z ${info.name}` });
@@ -250,7 +250,7 @@ const BROKEN: readonly Broken[] = [
   {
     invariant: "returns-by-itself",
     how: "forgets who is dead before its time",
-    module: "membership/membership-table",
+    module: "membership/core/table/membership-table",
     replace: ({ MembershipTable }: typeof TableModule) => ({
       MembershipTable: class extends MembershipTable {
         override forgetExpired(nowMinutes: number): void {
@@ -263,7 +263,7 @@ const BROKEN: readonly Broken[] = [
   {
     invariant: "merge-order",
     how: "leaves the expiry of a declaration to whoever passed it first",
-    module: "membership/merge",
+    module: "membership/core/table/merge",
     replace: ({ mergeRecords }: typeof MergeModule) => ({
       mergeRecords: (a: MemberRecord, b: MemberRecord): MemberRecord => {
         const isOneDeclaration = a.status === b.status && a.incarnation === b.incarnation;
@@ -275,7 +275,7 @@ const BROKEN: readonly Broken[] = [
   {
     invariant: "fingerprint",
     how: "forgets to take out of it what was replaced",
-    module: "replication/table-digest",
+    module: "membership/core/replication/table-digest",
     replace: ({ TableDigest }: typeof DigestModule) => ({
       TableDigest: class extends TableDigest<MemberRecord> {
         override subtract(): void {}
@@ -286,7 +286,7 @@ const BROKEN: readonly Broken[] = [
   {
     invariant: "fingerprint",
     how: "leaves what was replaced in the sketch",
-    module: "replication/sketch",
+    module: "membership/core/replication/sketch",
     replace: ({ Sketch }: typeof SketchModule) => ({
       Sketch: class extends Sketch {
         override subtract(): void {}
@@ -297,7 +297,7 @@ const BROKEN: readonly Broken[] = [
   {
     invariant: "fingerprint",
     how: "leaves the info out of it, so that different lists look equal",
-    module: "membership/record-hash",
+    module: "membership/core/table/record-hash",
     replace: ({ hashOf }: typeof RecordHashModule) => ({
       hashOf: (record: MemberRecord) =>
         hashOf({ ...record, name: "", version: 0, metadata: new Map() }),
@@ -311,7 +311,7 @@ const BROKEN: readonly Broken[] = [
   {
     invariant: "agreement",
     how: "never dials again who is dead",
-    module: "discovery/dial-queue",
+    module: "membership/core/discovery/dial-queue",
     replace: ({ DialQueue }: { DialQueue: new () => { suggest(): void } }) => ({
       DialQueue: class extends DialQueue {
         override suggest(): undefined {}
@@ -323,7 +323,7 @@ const BROKEN: readonly Broken[] = [
   {
     invariant: "agreement",
     how: "does not take in what another wrote",
-    module: "membership/membership-table",
+    module: "membership/core/table/membership-table",
     replace: ({ MembershipTable }: typeof TableModule) => ({
       MembershipTable: class extends MembershipTable {
         override merge(record: MemberRecord): MemberRecord | undefined {
@@ -339,7 +339,7 @@ const BROKEN: readonly Broken[] = [
   {
     invariant: "no-false-removal",
     how: "declares a member failed that another only asks about",
-    module: "detection/detector",
+    module: "membership/core/detection/detector",
     replace: ({ Detector }: typeof DetectorModule) => ({
       Detector: class extends Detector {
         constructor(context: DetectorModule.DetectorContext) {
@@ -358,7 +358,7 @@ const BROKEN: readonly Broken[] = [
   {
     invariant: "no-false-removal",
     how: "takes a broken link for a declaration",
-    module: "detection/detector",
+    module: "membership/core/detection/detector",
     replace: ({ Detector }: typeof DetectorModule) => ({
       Detector: class extends Detector {
         constructor(context: DetectorModule.DetectorContext) {
@@ -372,7 +372,7 @@ const BROKEN: readonly Broken[] = [
   {
     invariant: "no-false-removal",
     how: "forgets whoever it is told to",
-    module: "node",
+    module: "membership/core/node",
     replace: ({ Node }: typeof NativeCoreModule) => ({
       Node: class extends Node {
         override lists(): boolean {
@@ -385,7 +385,7 @@ const BROKEN: readonly Broken[] = [
   {
     invariant: "limits",
     how: "remembers all who ever went",
-    module: "membership/membership-table",
+    module: "membership/core/table/membership-table",
     replace: ({ MembershipTable }: typeof TableModule) => ({
       MembershipTable: class extends MembershipTable {
         override forgetExcess(): void {}
@@ -396,7 +396,7 @@ const BROKEN: readonly Broken[] = [
   {
     invariant: "limits",
     how: "takes as many links as others open",
-    module: "links/link-table",
+    module: "membership/core/links/link-table",
     replace: ({ LinkTable }: typeof LinkTableModule) => ({
       LinkTable: class extends LinkTable {
         override get isFull(): boolean {
@@ -410,7 +410,7 @@ const BROKEN: readonly Broken[] = [
   {
     invariant: "limits",
     how: "holds whatever metadata others write",
-    module: "membership/membership-table",
+    module: "membership/core/table/membership-table",
     replace: ({ MembershipTable }: typeof TableModule) => ({
       MembershipTable: class extends MembershipTable {
         override hasRoomForMetadata(): boolean {
@@ -424,7 +424,7 @@ const BROKEN: readonly Broken[] = [
   {
     invariant: "original-unharmed",
     how: "sends originals what it holds of them",
-    module: "legacy/outgoing-records",
+    module: "legacy/core/outgoing-records",
     replace: (_sound: typeof SendingModule) => {
       type Held = Parameters<typeof SendingModule.answerTo>;
       const all = (own: Held[1], members: Held[2]) => {
@@ -444,7 +444,7 @@ const BROKEN: readonly Broken[] = [
 
 /** The scenario with whatever core is loaded now; the violations by name. */
 async function violationsOf({ options, scenario }: Broken): Promise<string[]> {
-  const { Simulator } = await import("../../src/simulator/simulator.js");
+  const { Simulator } = await import("../../src/simulator/world/simulator.js");
   const { NativeRules } = await import("../../src/simulator/checkers/native-rules.js");
   const limits = { ...LIMITS, ...options?.options?.limits };
   const sim = new Simulator({
@@ -465,7 +465,7 @@ function namesOf(violations: readonly string[]): Set<string> {
 }
 
 afterEach(() => {
-  for (const { module } of BROKEN) vi.doUnmock(`../../src/core/${module}.js`);
+  for (const { module } of BROKEN) vi.doUnmock(`../../src/${module}.js`);
   vi.resetModules();
 });
 
@@ -477,7 +477,7 @@ describe.each(STATE_INVARIANTS)("the native checker of %s", (invariant) => {
   });
 
   test.each(broken)("catches a core that $how", async (one) => {
-    const path = `../../src/core/${one.module}.js`;
+    const path = `../../src/${one.module}.js`;
     vi.resetModules();
     const sound = await vi.importActual<object>(path);
     vi.doMock(path, () => ({ ...sound, ...one.replace(sound as never) }));

@@ -1,7 +1,7 @@
 // Clusters of many originals and a few of ours, in virtual time.
 
 import { expect, test } from "vitest";
-import { Simulator } from "../../src/simulator/simulator.js";
+import { Simulator } from "../../src/simulator/world/simulator.js";
 
 const PING_PERIOD_MS = 1_000;
 

@@ -1,8 +1,8 @@
 // What happens to a cluster while the checkers of promises watch, none of which a sound core minds.
 
 import type { CheckerSet } from "../../src/simulator/checkers/checker-set.js";
-import type { Simulator } from "../../src/simulator/simulator.js";
-import type { SimulatorOptions } from "../../src/simulator/simulator-options.js";
+import type { Simulator } from "../../src/simulator/world/simulator.js";
+import type { SimulatorOptions } from "../../src/simulator/world/simulator-options.js";
 
 /** What a scenario has: a cluster of eight, and what makes it run. */
 export interface Stage {

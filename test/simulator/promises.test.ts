@@ -2,31 +2,31 @@
 // it forbids are caught under exactly its name, and the sound core passes the same scenarios.
 
 import { afterEach, describe, expect, test, vi } from "vitest";
-import type * as TimingModule from "../../src/core/base/native-timing.js";
-import type * as CountersModule from "../../src/core/base/node-counters.js";
-import type { PeerInfo } from "../../src/core/base/record.js";
-import type { Timing } from "../../src/core/base/shared-timing.js";
-import type * as DetectorModule from "../../src/core/detection/detector.js";
-import type * as ChecksModule from "../../src/core/detection/reachability-checks.js";
-import type * as SuspicionTimeModule from "../../src/core/detection/suspicion-timeout.js";
-import type * as CorrectionsModule from "../../src/core/legacy/dead-corrections.js";
-import type * as HelloModule from "../../src/core/links/hello-validation.js";
-import type * as HistoryModule from "../../src/core/membership/history.js";
-import type { MemberEvent } from "../../src/core/membership/member.js";
-import type * as AnnouncerModule from "../../src/core/membership/member-events.js";
-import { deadRecord, type MemberRecord } from "../../src/core/membership/member-record.js";
-import type * as TableModule from "../../src/core/membership/membership-table.js";
-import type * as OwnMemberModule from "../../src/core/membership/own-member.js";
-import type * as WallClockModule from "../../src/core/membership/wall-clock.js";
-import type * as OverlayModule from "../../src/core/overlay/neighbour-links.js";
-import type * as RumorQueueModule from "../../src/core/replication/rumor-queue.js";
-import type * as RefutationModule from "../../src/core/self/refutation.js";
-import type * as BackoffModule from "../../src/core/self/rejoin-backoff.js";
-import type * as EngineModule from "../../src/peer/engine/legacy/bridged-engine.js";
+import type * as TimingModule from "../../src/base/core/native-timing.js";
+import type * as CountersModule from "../../src/base/core/node-counters.js";
+import type { PeerInfo } from "../../src/base/core/record.js";
+import type { Timing } from "../../src/base/core/shared-timing.js";
+import type * as CorrectionsModule from "../../src/legacy/core/dead-corrections.js";
+import type * as DetectorModule from "../../src/membership/core/detection/detector.js";
+import type * as ChecksModule from "../../src/membership/core/detection/reachability-checks.js";
+import type * as SuspicionTimeModule from "../../src/membership/core/detection/suspicion-timeout.js";
+import type * as HelloModule from "../../src/membership/core/links/hello-validation.js";
+import type * as OverlayModule from "../../src/membership/core/overlay/neighbour-links.js";
+import type * as RumorQueueModule from "../../src/membership/core/replication/rumor-queue.js";
+import type * as RefutationModule from "../../src/membership/core/self/refutation.js";
+import type * as BackoffModule from "../../src/membership/core/self/rejoin-backoff.js";
+import type * as HistoryModule from "../../src/membership/core/table/history.js";
+import type { MemberEvent } from "../../src/membership/core/table/member.js";
+import type * as AnnouncerModule from "../../src/membership/core/table/member-events.js";
+import { deadRecord, type MemberRecord } from "../../src/membership/core/table/member-record.js";
+import type * as TableModule from "../../src/membership/core/table/membership-table.js";
+import type * as OwnMemberModule from "../../src/membership/core/table/own-member.js";
+import type * as WallClockModule from "../../src/membership/core/table/wall-clock.js";
+import type * as EngineModule from "../../src/peer/engine/bridged-engine.js";
 import type * as PeerModule from "../../src/peer/peer.js";
 import { type Invariant, PROMISES } from "../../src/simulator/checkers/violation.js";
-import type { SimPeer } from "../../src/simulator/sim-peer.js";
-import type { SimulatorOptions } from "../../src/simulator/simulator-options.js";
+import type { SimPeer } from "../../src/simulator/world/sim-peer.js";
+import type { SimulatorOptions } from "../../src/simulator/world/simulator-options.js";
 import { after } from "../support/after-fact.js";
 import {
   crashing,
@@ -92,7 +92,7 @@ const BROKEN: readonly Broken[] = [
   {
     invariant: "own-words",
     how: "keeps its old name when its application writes another",
-    module: "core/membership/own-member",
+    module: "membership/core/table/own-member",
     replace: ({ writeInfo }: typeof OwnMemberModule) => ({
       writeInfo: (own: MemberRecord, info: PeerInfo) => writeInfo(own, { ...info, name: own.name }),
     }),
@@ -101,7 +101,7 @@ const BROKEN: readonly Broken[] = [
   {
     invariant: "own-words",
     how: "keeps the keys that its application no longer writes",
-    module: "core/membership/own-member",
+    module: "membership/core/table/own-member",
     replace: ({ writeInfo }: typeof OwnMemberModule) => ({
       writeInfo: (own: MemberRecord, info: PeerInfo) => {
         const held = Array.from(own.metadata, ([key, { value }]) => [key, value] as const);
@@ -114,28 +114,28 @@ const BROKEN: readonly Broken[] = [
   {
     invariant: "event-stream",
     how: "does not tell of updates",
-    module: "core/membership/member-events",
+    module: "membership/core/table/member-events",
     replace: announcing((event) => (event.type === "member-updated" ? [] : [event])),
     scenario: writing,
   },
   {
     invariant: "event-stream",
     how: "tells joins twice",
-    module: "core/membership/member-events",
+    module: "membership/core/table/member-events",
     replace: announcing((event) => (event.type === "member-joined" ? [event, event] : [event])),
     scenario: writing,
   },
   {
     invariant: "event-stream",
     how: "tells that a suspicion is over of which it did not tell",
-    module: "core/membership/member-events",
+    module: "membership/core/table/member-events",
     replace: announcing((event) => (event.type === "member-suspected" ? [] : [event])),
     scenario: hanging,
   },
   {
     invariant: "leave-is-a-leave",
     how: "tells a goodbye as a failure",
-    module: "core/membership/member-events",
+    module: "membership/core/table/member-events",
     replace: announcing((event) => [
       event.type === "member-left"
         ? { type: "member-failed", member: event.member, reason: "it said goodbye" }
@@ -146,7 +146,7 @@ const BROKEN: readonly Broken[] = [
   {
     invariant: "leave-is-a-leave",
     how: "holds of those that leave that they failed",
-    module: "core/membership/membership-table",
+    module: "membership/core/table/membership-table",
     replace: ({ MembershipTable }: typeof TableModule) => ({
       MembershipTable: class extends MembershipTable {
         override merge(
@@ -164,7 +164,7 @@ const BROKEN: readonly Broken[] = [
   {
     invariant: "promised-times",
     how: "leaves updates to its exchanges",
-    module: "core/replication/rumor-queue",
+    module: "membership/core/replication/rumor-queue",
     replace: ({ RumorQueue }: typeof RumorQueueModule) => ({
       RumorQueue: class extends RumorQueue<MemberRecord> {
         override get flushAtMs(): undefined {
@@ -177,7 +177,7 @@ const BROKEN: readonly Broken[] = [
   {
     invariant: "promised-times",
     how: "does not look at a member whose link broke",
-    module: "core/detection/reachability-checks",
+    module: "membership/core/detection/reachability-checks",
     replace: ({ ReachabilityChecks }: typeof ChecksModule) => ({
       ReachabilityChecks: class extends ReachabilityChecks {
         override onLinkBroken(): void {}
@@ -188,7 +188,7 @@ const BROKEN: readonly Broken[] = [
   {
     invariant: "declared-by-most",
     how: "takes one watcher for most",
-    module: "core/detection/suspicion-timeout",
+    module: "membership/core/detection/suspicion-timeout",
     replace: (_sound: typeof SuspicionTimeModule) => ({ confirmationsNeeded: () => 1 }),
     options: FEW_NEAR,
     scenario: crashing,
@@ -196,7 +196,7 @@ const BROKEN: readonly Broken[] = [
   {
     invariant: "declared-by-most",
     how: "takes its own probe result for that of most",
-    module: "core/detection/detector",
+    module: "membership/core/detection/detector",
     replace: ({ Detector }: typeof DetectorModule) => ({
       Detector: class extends Detector {
         constructor(context: DetectorModule.DetectorContext) {
@@ -222,7 +222,7 @@ const BROKEN: readonly Broken[] = [
   {
     invariant: "returns-by-itself",
     how: "remembers who is dead until a minute of its own",
-    module: "core/membership/wall-clock",
+    module: "membership/core/table/wall-clock",
     replace: ({ WallClock }: typeof WallClockModule) => ({
       WallClock: class extends WallClock {
         override expiry(now: number): number {
@@ -235,14 +235,14 @@ const BROKEN: readonly Broken[] = [
   {
     invariant: "rest",
     how: "exchanges eight times as often as it was told",
-    module: "core/base/native-timing",
+    module: "base/core/native-timing",
     replace: timed(({ pingPeriodMs }) => ({ pingPeriodMs: pingPeriodMs / 8 })),
     scenario: resting,
   },
   {
     invariant: "rest",
     how: "dials a neighbour over and over",
-    module: "core/overlay/neighbour-links",
+    module: "membership/core/overlay/neighbour-links",
     replace: ({ NeighbourLinks }: typeof OverlayModule) => ({
       NeighbourLinks: class extends NeighbourLinks {
         constructor(context: OverlayModule.NeighbourLinksContext, startMs: number) {
@@ -262,7 +262,7 @@ const BROKEN: readonly Broken[] = [
   {
     invariant: "rest",
     how: "suspects again and again who has just answered",
-    module: "core/detection/detector",
+    module: "membership/core/detection/detector",
     replace: ({ Detector }: typeof DetectorModule) => ({
       Detector: class extends Detector {
         constructor(context: DetectorModule.DetectorContext) {
@@ -280,7 +280,7 @@ const BROKEN: readonly Broken[] = [
   {
     invariant: "rest",
     how: "writes its own record anew in each period",
-    module: "core/self/refutation",
+    module: "membership/core/self/refutation",
     replace: ({ Refutation }: typeof RefutationModule) => ({
       Refutation: class extends Refutation {
         readonly #sound: RefutationModule.RefutationContext;
@@ -300,7 +300,7 @@ const BROKEN: readonly Broken[] = [
   {
     invariant: "truth",
     how: "counts no stalls",
-    module: "core/base/node-counters",
+    module: "base/core/node-counters",
     replace: ({ NodeCounters }: typeof CountersModule) => ({
       NodeCounters: class extends NodeCounters {
         constructor() {
@@ -314,7 +314,7 @@ const BROKEN: readonly Broken[] = [
   {
     invariant: "truth",
     how: "remembers nothing that it could explain",
-    module: "core/membership/history",
+    module: "membership/core/table/history",
     replace: ({ History }: typeof HistoryModule) => ({
       History: class extends History {
         override of(): [] {
@@ -340,7 +340,7 @@ const BROKEN: readonly Broken[] = [
   {
     invariant: "truth",
     how: "counts one member more than it lists",
-    module: "peer/engine/legacy/bridged-engine",
+    module: "peer/engine/bridged-engine",
     replace: ({ BridgedEngine }: typeof EngineModule) => {
       const { stats } = BridgedEngine.prototype;
       BridgedEngine.prototype.stats = function (
@@ -356,7 +356,7 @@ const BROKEN: readonly Broken[] = [
   {
     invariant: "recovery",
     how: "backs off after every failure, even a stall",
-    module: "core/self/rejoin-backoff",
+    module: "membership/core/self/rejoin-backoff",
     replace: ({ RejoinBackoff }: typeof BackoffModule) => ({
       RejoinBackoff: class extends RejoinBackoff {
         override hasFailedLately(): boolean {
@@ -373,7 +373,7 @@ const BROKEN: readonly Broken[] = [
   {
     invariant: "clock",
     how: "goes by the clock that is furthest ahead",
-    module: "core/membership/wall-clock",
+    module: "membership/core/table/wall-clock",
     replace: ({ WallClock }: typeof WallClockModule) => ({
       WallClock: class extends WallClock {
         override confirm(offsetsMs: readonly number[]): boolean {
@@ -387,7 +387,7 @@ const BROKEN: readonly Broken[] = [
   {
     invariant: "one-cluster",
     how: "does not ask of which cluster another is",
-    module: "core/links/hello-validation",
+    module: "membership/core/links/hello-validation",
     replace: ({ helloFault }: typeof HelloModule) => ({
       helloFault: (hello: Parameters<typeof helloFault>[0]) => helloFault(hello, hello.cluster),
     }),
@@ -398,7 +398,7 @@ const BROKEN: readonly Broken[] = [
   {
     invariant: "original-lists",
     how: "tells no original who is dead",
-    module: "core/legacy/dead-corrections",
+    module: "legacy/core/dead-corrections",
     replace: ({ DeadCorrections }: typeof CorrectionsModule) => ({
       DeadCorrections: class extends DeadCorrections {
         override of(): [] {
@@ -413,7 +413,7 @@ const BROKEN: readonly Broken[] = [
 
 /** The scenario with whatever core is loaded now; the violations by name. */
 async function violationsOf({ options, clusterOf, scenario }: Broken): Promise<string[]> {
-  const { Simulator } = await import("../../src/simulator/simulator.js");
+  const { Simulator } = await import("../../src/simulator/world/simulator.js");
   const { CheckerSet } = await import("../../src/simulator/checkers/checker-set.js");
   const sim = new Simulator({
     seed: 1,

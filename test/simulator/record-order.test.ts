@@ -3,11 +3,11 @@
 // is the same without it.
 
 import { afterEach, describe, expect, test, vi } from "vitest";
-import { DEFAULT_LIMITS } from "../../src/core/base/limits.js";
-import type { PeerRecord } from "../../src/core/base/record.js";
-import { RejectionCounter } from "../../src/core/base/rejection.js";
-import { encodeRecord } from "../../src/wire/legacy/legacy-dialect.js";
-import { LegacyRecordCache } from "../../src/wire/legacy/legacy-record-cache.js";
+import { DEFAULT_LIMITS } from "../../src/base/core/limits.js";
+import type { PeerRecord } from "../../src/base/core/record.js";
+import { RejectionCounter } from "../../src/base/core/rejection.js";
+import { encodeRecord } from "../../src/legacy/legacy-dialect.js";
+import { LegacyRecordCache } from "../../src/legacy/legacy-record-cache.js";
 
 function record(index: number, version = 1_000): PeerRecord {
   return { address: `10.0.0.${index}:7946`, version, deleted: false, name: "me" };

@@ -2,7 +2,7 @@
 
 import { Simulator } from "gossip/simulator";
 import { expect, test } from "vitest";
-import type { FrameCounts } from "../../src/peer/monitoring/frame-counters.js";
+import type { FrameCounts } from "../../src/membership/driver/frame-counters.js";
 
 const PEERS = 12;
 const MINUTE_MS = 60_000;

@@ -1,6 +1,6 @@
 // Lets a test break a module of the core on purpose.
 
-import type { FactHandlers, Module } from "../../src/core/links/module.js";
+import type { FactHandlers, Module } from "../../src/membership/core/links/module.js";
 
 /** Runs `more` after the module's own handler of that fact. Call it before the node is wired. */
 export function after<Type extends keyof FactHandlers>(

@@ -1,13 +1,13 @@
 // Several cores against each other, in virtual time and with delayed messages. At every step it
 // checks the rules that hold at any time, and throws where one is broken.
 
-import { DEFAULT_LIMITS, type Limits } from "../../src/core/base/limits.js";
-import { startVersion } from "../../src/core/base/own-record.js";
-import type { Random } from "../../src/core/base/random.js";
-import type { PeerRecord } from "../../src/core/base/record.js";
-import { DEFAULT_TIMING, type Timing } from "../../src/core/base/shared-timing.js";
-import { LegacyCore } from "../../src/core/legacy/legacy-core.js";
-import type { Effect, Input } from "../../src/core/legacy/legacy-io.js";
+import { DEFAULT_LIMITS, type Limits } from "../../src/base/core/limits.js";
+import { startVersion } from "../../src/base/core/own-record.js";
+import type { Random } from "../../src/base/core/random.js";
+import type { PeerRecord } from "../../src/base/core/record.js";
+import { DEFAULT_TIMING, type Timing } from "../../src/base/core/shared-timing.js";
+import { LegacyCore } from "../../src/legacy/core/legacy-core.js";
+import type { Effect, Input } from "../../src/legacy/core/legacy-io.js";
 import { seededRandom } from "./seeded-random.js";
 
 /** The time of day at which every world begins. */

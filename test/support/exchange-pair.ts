@@ -1,16 +1,16 @@
 // Two tables that hold exchanges with each other, without the rest of their peers: each frame goes
 // through `carry` and is then taken in by the other side.
 
-import { DEFAULT_LIMITS } from "../../src/core/base/limits.js";
-import { NodeCounters } from "../../src/core/base/node-counters.js";
-import type { Frame } from "../../src/core/links/frames.js";
-import { type LinkState, LinkTable } from "../../src/core/links/link-table.js";
-import type { MemberRecord } from "../../src/core/membership/member-record.js";
-import { MemberViews } from "../../src/core/membership/member-views.js";
-import { MembershipTable } from "../../src/core/membership/membership-table.js";
-import { PeerStatistics } from "../../src/core/membership/peer-statistics.js";
-import type { SharedMembers } from "../../src/core/membership/shared-members.js";
-import { Exchanges } from "../../src/core/replication/exchanges.js";
+import { DEFAULT_LIMITS } from "../../src/base/core/limits.js";
+import { NodeCounters } from "../../src/base/core/node-counters.js";
+import type { Frame } from "../../src/membership/core/links/frames.js";
+import { type LinkState, LinkTable } from "../../src/membership/core/links/link-table.js";
+import { Exchanges } from "../../src/membership/core/replication/exchanges.js";
+import type { MemberRecord } from "../../src/membership/core/table/member-record.js";
+import { MemberViews } from "../../src/membership/core/table/member-views.js";
+import { MembershipTable } from "../../src/membership/core/table/membership-table.js";
+import { PeerStatistics } from "../../src/membership/core/table/peer-statistics.js";
+import type { SharedMembers } from "../../src/membership/core/table/shared-members.js";
 import { seededRandom } from "./seeded-random.js";
 
 /** One side of a pair. */

@@ -2,9 +2,9 @@
 // other's updates, and notice each other's crashes.
 
 import { expect } from "vitest";
-import { HonestWatch } from "../../src/simulator/honest-watch.js";
-import { HostileMember } from "../../src/simulator/hostile-member.js";
 import { type SimPeer, Simulator } from "../../src/simulator/index.js";
+import { HonestWatch } from "../../src/simulator/world/honest-watch.js";
+import { HostileMember } from "../../src/simulator/world/hostile-member.js";
 
 /** Members of the cluster: more than a full mesh. */
 export const PEERS = 12;

@@ -1,11 +1,11 @@
 // One legacy core in virtual time, for tests of its limits. Its calls wait until the test answers them.
 
-import { DEFAULT_LIMITS, type Limits } from "../../src/core/base/limits.js";
-import type { PeerRecord } from "../../src/core/base/record.js";
-import type { RejectionReason } from "../../src/core/base/rejection.js";
-import { DEFAULT_TIMING } from "../../src/core/base/shared-timing.js";
-import { LegacyCore } from "../../src/core/legacy/legacy-core.js";
-import type { Effect, Input } from "../../src/core/legacy/legacy-io.js";
+import { DEFAULT_LIMITS, type Limits } from "../../src/base/core/limits.js";
+import type { PeerRecord } from "../../src/base/core/record.js";
+import type { RejectionReason } from "../../src/base/core/rejection.js";
+import { DEFAULT_TIMING } from "../../src/base/core/shared-timing.js";
+import { LegacyCore } from "../../src/legacy/core/legacy-core.js";
+import type { Effect, Input } from "../../src/legacy/core/legacy-io.js";
 import { seededRandom } from "./seeded-random.js";
 
 /** A live record. */

@@ -1,19 +1,19 @@
 // A messages core by itself, told of a few members, with what it says to them.
 
-import { OWN_CAPABILITIES } from "../../src/core/base/capabilities.js";
-import { DEFAULT_LIMITS, type Limits } from "../../src/core/base/limits.js";
-import type { ReadFrom } from "../../src/core/messages/local-subscribers.js";
-import type { PeerStatus } from "../../src/core/messages/member-lookup.js";
-import { type Message, NO_PAYLOAD, type Request } from "../../src/core/messages/message.js";
-import { BatchWriter, type MessageContent } from "../../src/core/messages/message-batch.js";
+import { OWN_CAPABILITIES } from "../../src/base/core/capabilities.js";
+import { DEFAULT_LIMITS, type Limits } from "../../src/base/core/limits.js";
+import type { PeerStatus } from "../../src/mesh/core/member-lookup.js";
 import {
   MessagesCore,
   type MessagesEffect,
   type MessagesInput,
-} from "../../src/core/messages/messages-core.js";
-import type { Question } from "../../src/core/messages/question-target.js";
-import type { Retention, TopicRun } from "../../src/core/messages/topic-frames.js";
-import { DEFAULT_RETENTION } from "../../src/core/messages/topic-log.js";
+} from "../../src/mesh/core/messages-core.js";
+import { type Message, NO_PAYLOAD, type Request } from "../../src/requests/core/message.js";
+import type { Question } from "../../src/requests/core/question-target.js";
+import type { ReadFrom } from "../../src/topics/core/local-subscribers.js";
+import { BatchWriter, type MessageContent } from "../../src/topics/core/message-batch.js";
+import type { Retention, TopicRun } from "../../src/topics/core/topic-frames.js";
+import { DEFAULT_RETENTION } from "../../src/topics/core/topic-log.js";
 import { seededRandom } from "./seeded-random.js";
 
 /** When all of them began. */

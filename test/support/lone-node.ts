@@ -1,16 +1,20 @@
 // One core of the native protocol with made-up time and seeded chance, and forged peers at the other
 // ends of its links: frames are handed in, and what the core does is taken out.
 
-import { DEFAULT_LIMITS, type Limits } from "../../src/core/base/limits.js";
-import type { Rejection, RejectionReason } from "../../src/core/base/rejection.js";
-import { DEFAULT_TIMING, type Timing } from "../../src/core/base/shared-timing.js";
-import type { Frame } from "../../src/core/links/frames.js";
-import type { LinkInquiryEnded, NodeEffect, NodeInput } from "../../src/core/links/node-io.js";
-import type { MemberEvent } from "../../src/core/membership/member.js";
-import type { MemberRecord } from "../../src/core/membership/member-record.js";
-import type { TableChange } from "../../src/core/membership/membership-table.js";
-import { wholeRecord } from "../../src/core/membership/own-member.js";
-import { Node } from "../../src/core/node.js";
+import { DEFAULT_LIMITS, type Limits } from "../../src/base/core/limits.js";
+import type { Rejection, RejectionReason } from "../../src/base/core/rejection.js";
+import { DEFAULT_TIMING, type Timing } from "../../src/base/core/shared-timing.js";
+import type { Frame } from "../../src/membership/core/links/frames.js";
+import type {
+  LinkInquiryEnded,
+  NodeEffect,
+  NodeInput,
+} from "../../src/membership/core/links/node-io.js";
+import { Node } from "../../src/membership/core/node.js";
+import type { MemberEvent } from "../../src/membership/core/table/member.js";
+import type { MemberRecord } from "../../src/membership/core/table/member-record.js";
+import type { TableChange } from "../../src/membership/core/table/membership-table.js";
+import { wholeRecord } from "../../src/membership/core/table/own-member.js";
 import { olderHello } from "./older-hello.js";
 import { seededRandom } from "./seeded-random.js";
 

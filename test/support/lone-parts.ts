@@ -1,13 +1,13 @@
 // The modules of one core, wired as in a node but without its timers: a test sets up links and members
 // by hand, delivers a frame or a fact, and sees what the modules make of it.
 
-import { DEFAULT_LIMITS, type Limits } from "../../src/core/base/limits.js";
-import { DEFAULT_TIMING } from "../../src/core/base/shared-timing.js";
-import { Dispatcher } from "../../src/core/dispatcher.js";
-import type { Frame } from "../../src/core/links/frames.js";
-import type { LinkState } from "../../src/core/links/link-table.js";
-import { NodeView } from "../../src/core/node-view.js";
-import { wire } from "../../src/core/wiring.js";
+import { DEFAULT_LIMITS, type Limits } from "../../src/base/core/limits.js";
+import { DEFAULT_TIMING } from "../../src/base/core/shared-timing.js";
+import { Dispatcher } from "../../src/membership/core/dispatcher.js";
+import type { Frame } from "../../src/membership/core/links/frames.js";
+import type { LinkState } from "../../src/membership/core/links/link-table.js";
+import { NodeView } from "../../src/membership/core/node-view.js";
+import { wire } from "../../src/membership/core/wiring.js";
 import { forged, GENERATION } from "./lone-node.js";
 import { seededRandom } from "./seeded-random.js";
 

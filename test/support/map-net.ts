@@ -1,10 +1,10 @@
 // The maps of several peers without membership, joined by links that carry encoded frames in order.
 
-import { DEFAULT_LIMITS } from "../../src/core/base/limits.js";
-import { RejectionCounter } from "../../src/core/base/rejection.js";
-import { Maps } from "../../src/core/state/maps.js";
+import { DEFAULT_LIMITS } from "../../src/base/core/limits.js";
+import { RejectionCounter } from "../../src/base/core/rejection.js";
+import { Maps } from "../../src/maps/core/maps.js";
+import { MessageCodec } from "../../src/mesh/message-codec.js";
 import { MapAccount } from "../../src/simulator/checkers/map-writes.js";
-import { MessageCodec } from "../../src/wire/messages/message-codec.js";
 import { seededRandom } from "./seeded-random.js";
 
 const CODEC = new MessageCodec({ ...DEFAULT_LIMITS, isAllowed: undefined });

@@ -1,6 +1,6 @@
 // A member as lists for people have it.
 
-import type { MemberDetail } from "../../src/core/membership/member.js";
+import type { MemberDetail } from "../../src/membership/core/table/member.js";
 
 /** A live one, but for what is said to be different. */
 export function memberDetail(different: Partial<MemberDetail> = {}): MemberDetail {

@@ -1,9 +1,9 @@
 // A link on the network in memory: two halves, each of which hands what it sends to the other on a
 // turn of its own.
 
-import { GossipError } from "../../src/core/base/errors.js";
+import { GossipError } from "../../src/base/core/errors.js";
+import { clearTimeout, setImmediate, setTimeout } from "../../src/base/platform-timers.js";
 import { LINGER_MS } from "../../src/transport/grpc/write-batches.js";
-import { clearTimeout, setImmediate, setTimeout } from "../../src/transport/platform-timers.js";
 import type {
   Link,
   LinkEnd,

@@ -6,15 +6,15 @@ import {
   formatAddress,
   parseAddress,
   parseListenAddress,
-} from "../../src/core/base/address.js";
-import { GossipError, type GossipErrorCode } from "../../src/core/base/errors.js";
-import { CallInbox } from "../../src/transport/grpc/call-inbox.js";
+} from "../../src/base/core/address.js";
+import { GossipError, type GossipErrorCode } from "../../src/base/core/errors.js";
 import {
   clearTimeout,
   queueMicrotask,
   setImmediate,
   setTimeout,
-} from "../../src/transport/platform-timers.js";
+} from "../../src/base/platform-timers.js";
+import { CallInbox } from "../../src/transport/grpc/call-inbox.js";
 import {
   type CallOutcome,
   type CallRequest,

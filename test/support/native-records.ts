@@ -2,12 +2,12 @@
 // are common.
 
 import fc from "fast-check";
-import type { Random } from "../../src/core/base/random.js";
+import type { Random } from "../../src/base/core/random.js";
 import {
   deadRecord,
   type MemberRecord,
   type RecordStatus,
-} from "../../src/core/membership/member-record.js";
+} from "../../src/membership/core/table/member-record.js";
 
 /** The address of the member of that number. */
 export function addressOf(index: number): string {

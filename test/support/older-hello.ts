@@ -1,6 +1,6 @@
 // The hello of a version that knows no cluster ids: such a peer is taken for one of the cluster.
 
-import type { Hello } from "../../src/core/links/frames.js";
+import type { Hello } from "../../src/membership/core/links/frames.js";
 
 /** That of a peer at that address, which tells no time. */
 export function olderHello(address: string, generation: number): Hello {

@@ -1,7 +1,7 @@
 // Tests of random runs, by their seeds.
 
 import { expect, test } from "vitest";
-import type { PlannedKind } from "../../src/simulator/fault-plan.js";
+import type { PlannedKind } from "../../src/simulator/faults/fault-plan.js";
 import { type RandomRunResult, runRandom } from "../../src/simulator/random-run.js";
 import { replayCommand, shrink } from "../../src/simulator/shrink.js";
 

@@ -1,10 +1,10 @@
 // Registries joined by links with a delay of 1 ms. Every frame goes through the codec.
 
-import { DEFAULT_LIMITS } from "../../src/core/base/limits.js";
-import { RejectionCounter } from "../../src/core/base/rejection.js";
-import { Registry } from "../../src/core/registry/registry.js";
-import { RegistryMembers } from "../../src/core/registry/registry-members.js";
-import { MessageCodec } from "../../src/wire/messages/message-codec.js";
+import { DEFAULT_LIMITS } from "../../src/base/core/limits.js";
+import { RejectionCounter } from "../../src/base/core/rejection.js";
+import { RegistryMembers } from "../../src/mesh/core/registry-members.js";
+import { MessageCodec } from "../../src/mesh/message-codec.js";
+import { Registry } from "../../src/registry/core/registry.js";
 
 const CODEC = new MessageCodec(DEFAULT_LIMITS);
 

@@ -1,7 +1,7 @@
 // A generator whose numbers are the same at every run, for tests of what depends on chance. The
 // core takes it in place of the real one.
 
-import type { Random } from "../../src/core/base/random.js";
+import type { Random } from "../../src/base/core/random.js";
 
 /** The generator "mulberry32": small, and good enough for tests. */
 export function seededRandom(seed: number): Random {

@@ -1,15 +1,15 @@
 // Messages cores that talk to each other in virtual time. Each node's neighbours are those that it has a link to.
 
-import { CAPABILITIES as BITS, OWN_CAPABILITIES } from "../../src/core/base/capabilities.js";
-import { DEFAULT_LIMITS, type Limits } from "../../src/core/base/limits.js";
-import type { RejectionReason } from "../../src/core/base/rejection.js";
-import type { ReadFrom } from "../../src/core/messages/local-subscribers.js";
-import type { Message } from "../../src/core/messages/message.js";
-import { MessagesCore } from "../../src/core/messages/messages-core.js";
-import type { ReaderItem, SubscriberQueue } from "../../src/core/messages/subscriber-queue.js";
-import type { Retention, TopicFrame } from "../../src/core/messages/topic-frames.js";
-import { DEFAULT_RETENTION } from "../../src/core/messages/topic-log.js";
-import { Schedule, type Scheduled } from "../../src/simulator/schedule.js";
+import { CAPABILITIES as BITS, OWN_CAPABILITIES } from "../../src/base/core/capabilities.js";
+import { DEFAULT_LIMITS, type Limits } from "../../src/base/core/limits.js";
+import type { RejectionReason } from "../../src/base/core/rejection.js";
+import { MessagesCore } from "../../src/mesh/core/messages-core.js";
+import type { Message } from "../../src/requests/core/message.js";
+import { Schedule, type Scheduled } from "../../src/simulator/world/schedule.js";
+import type { ReadFrom } from "../../src/topics/core/local-subscribers.js";
+import type { ReaderItem, SubscriberQueue } from "../../src/topics/core/subscriber-queue.js";
+import type { Retention, TopicFrame } from "../../src/topics/core/topic-frames.js";
+import { DEFAULT_RETENTION } from "../../src/topics/core/topic-log.js";
 import { CAPABILITY_TESTS } from "./lone-messages-core.js";
 import { seededRandom } from "./seeded-random.js";
 

@@ -1,7 +1,7 @@
 // How a caller is identified for its share of this peer's resources: by its certificate, wherever it calls from.
 
 import { expect, test } from "vitest";
-import { DEFAULT_LIMITS } from "../../src/core/base/limits.js";
+import { DEFAULT_LIMITS } from "../../src/base/core/limits.js";
 import { GrpcTransport } from "../../src/transport/grpc/grpc-transport.js";
 import { type TlsMaterial, TransportTls } from "../../src/transport/tls/transport-tls.js";
 import { TestAuthority } from "../support/certificates.js";

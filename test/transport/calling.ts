@@ -1,7 +1,7 @@
 // What the tests of transports share: a transport that listens, a call as a promise, and messages.
 
 import { expect, onTestFinished } from "vitest";
-import type { GossipError } from "../../src/core/base/errors.js";
+import type { GossipError } from "../../src/base/core/errors.js";
 import type {
   CallHandler,
   CallOutcome,

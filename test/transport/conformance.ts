@@ -3,7 +3,7 @@
 
 import { setTimeout as sleep } from "node:timers/promises";
 import { describe, expect, test } from "vitest";
-import type { GossipErrorCode } from "../../src/core/base/errors.js";
+import type { GossipErrorCode } from "../../src/base/core/errors.js";
 import type {
   CallOutcome,
   IncomingCall,

@@ -1,7 +1,7 @@
 // Time as a test says, for what gRPC or we do after a long while.
 
 import { onTestFinished, vi } from "vitest";
-import { renewTimers } from "../../src/transport/platform-timers.js";
+import { renewTimers } from "../../src/base/platform-timers.js";
 
 /** Timers made from now on run when the test says so; those of gRPC and of ours among them. */
 export function useFakeTimers(): void {

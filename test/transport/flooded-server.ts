@@ -1,7 +1,7 @@
 // Run as a process of its own, with little memory: a server that says how many messages of a call
 // it kept, and how many it dropped.
 
-import { DEFAULT_LIMITS } from "../../src/core/base/limits.js";
+import { DEFAULT_LIMITS } from "../../src/base/core/limits.js";
 import { GrpcTransport } from "../../src/transport/grpc/grpc-transport.js";
 
 const transport = new GrpcTransport(DEFAULT_LIMITS);

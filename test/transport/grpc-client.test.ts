@@ -5,7 +5,7 @@ import type { ServerHttp2Stream } from "node:http2";
 import { connect } from "node:net";
 import { Server, ServerCredentials } from "@grpc/grpc-js";
 import { describe, expect, onTestFinished, test, vi } from "vitest";
-import { DEFAULT_LIMITS } from "../../src/core/base/limits.js";
+import { DEFAULT_LIMITS } from "../../src/base/core/limits.js";
 import { GrpcTransport, type TransportLimits } from "../../src/transport/grpc/grpc-transport.js";
 import { eventually } from "../support/eventually.js";
 import { portOf, unusedAddress } from "../support/hosts.js";

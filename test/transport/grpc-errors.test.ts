@@ -1,8 +1,8 @@
 // The error message of a failed call is short, and names the address once.
 
 import { expect, test } from "vitest";
-import { callError, listenError } from "../../src/transport/grpc/grpc-errors.js";
-import { STATUS } from "../../src/transport/grpc/grpc-status.js";
+import { callError, listenError } from "../../src/transport/grpc-errors.js";
+import { STATUS } from "../../src/transport/grpc-status.js";
 
 test.each([
   [

@@ -4,7 +4,7 @@
 import { once } from "node:events";
 import { fileURLToPath } from "node:url";
 import { expect, onTestFinished, test } from "vitest";
-import { DEFAULT_LIMITS } from "../../src/core/base/limits.js";
+import { DEFAULT_LIMITS } from "../../src/base/core/limits.js";
 import { GrpcTransport } from "../../src/transport/grpc/grpc-transport.js";
 import { fork } from "../support/child.js";
 import { callBy, closedAtEnd, message, textsOf } from "./calling.js";

@@ -10,7 +10,7 @@ import {
   status,
 } from "@grpc/grpc-js";
 import { expect, onTestFinished, test } from "vitest";
-import { DEFAULT_LIMITS } from "../../src/core/base/limits.js";
+import { DEFAULT_LIMITS } from "../../src/base/core/limits.js";
 import { GrpcTransport } from "../../src/transport/grpc/grpc-transport.js";
 import { eventually } from "../support/eventually.js";
 import { callBy, closedAtEnd, errorOf, message, STREAM, textsOf } from "./calling.js";

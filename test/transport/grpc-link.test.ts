@@ -3,7 +3,7 @@
 
 import type { ServerHttp2Stream } from "node:http2";
 import { beforeEach, describe, expect, test, vi } from "vitest";
-import { DEFAULT_LIMITS } from "../../src/core/base/limits.js";
+import { DEFAULT_LIMITS } from "../../src/base/core/limits.js";
 import { GrpcTransport, type TransportLimits } from "../../src/transport/grpc/grpc-transport.js";
 import { eventually } from "../support/eventually.js";
 import { portOf, Road, startSlowHost, unusedAddress } from "../support/hosts.js";

@@ -3,7 +3,7 @@
 
 import { networkInterfaces } from "node:os";
 import { beforeEach, expect, test } from "vitest";
-import { DEFAULT_LIMITS } from "../../src/core/base/limits.js";
+import { DEFAULT_LIMITS } from "../../src/base/core/limits.js";
 import { GrpcTransport } from "../../src/transport/grpc/grpc-transport.js";
 import { eventually } from "../support/eventually.js";
 import { hasIpv6Loopback, portOf } from "../support/hosts.js";

@@ -2,7 +2,7 @@
 
 import type { ServerHttp2Stream } from "node:http2";
 import { expect, test } from "vitest";
-import { DEFAULT_LIMITS } from "../../src/core/base/limits.js";
+import { DEFAULT_LIMITS } from "../../src/base/core/limits.js";
 import { GrpcTransport } from "../../src/transport/grpc/grpc-transport.js";
 import type { CallOutcome } from "../../src/transport/transport.js";
 import { eventually } from "../support/eventually.js";

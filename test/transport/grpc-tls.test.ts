@@ -1,6 +1,6 @@
 // The transport on gRPC over TLS conforms as it does without.
 
-import { DEFAULT_LIMITS } from "../../src/core/base/limits.js";
+import { DEFAULT_LIMITS } from "../../src/base/core/limits.js";
 import { GrpcTransport } from "../../src/transport/grpc/grpc-transport.js";
 import { TransportTls } from "../../src/transport/tls/transport-tls.js";
 import { TestAuthority } from "../support/certificates.js";

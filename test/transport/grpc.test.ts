@@ -1,6 +1,6 @@
 // The transport on gRPC conforms.
 
-import { DEFAULT_LIMITS } from "../../src/core/base/limits.js";
+import { DEFAULT_LIMITS } from "../../src/base/core/limits.js";
 import { GrpcTransport } from "../../src/transport/grpc/grpc-transport.js";
 import {
   hasIpv6Loopback,

@@ -5,7 +5,7 @@ import { once } from "node:events";
 import { connect } from "node:tls";
 import { fileURLToPath } from "node:url";
 import { expect, test } from "vitest";
-import { DEFAULT_LIMITS } from "../../src/core/base/limits.js";
+import { DEFAULT_LIMITS } from "../../src/base/core/limits.js";
 import { GrpcTransport } from "../../src/transport/grpc/grpc-transport.js";
 import { TransportTls } from "../../src/transport/tls/transport-tls.js";
 import { TestAuthority } from "../support/certificates.js";

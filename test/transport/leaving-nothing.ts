@@ -3,7 +3,7 @@
 
 import { once } from "node:events";
 import { setImmediate as nextTurn } from "node:timers/promises";
-import { DEFAULT_LIMITS } from "../../src/core/base/limits.js";
+import { DEFAULT_LIMITS } from "../../src/base/core/limits.js";
 import { GrpcTransport } from "../../src/transport/grpc/grpc-transport.js";
 import { type TlsMaterial, TransportTls } from "../../src/transport/tls/transport-tls.js";
 import type { CallHandler, Link, Transport } from "../../src/transport/transport.js";

@@ -4,7 +4,7 @@
 import type { ServerHttp2Session } from "node:http2";
 import { Server, Socket } from "node:net";
 import { afterEach, describe, expect, test, vi } from "vitest";
-import { DEFAULT_LIMITS } from "../../src/core/base/limits.js";
+import { DEFAULT_LIMITS } from "../../src/base/core/limits.js";
 import { GrpcTransport } from "../../src/transport/grpc/grpc-transport.js";
 import { startAgent } from "../admin/clients.js";
 import { eventually } from "../support/eventually.js";

@@ -3,7 +3,7 @@
 import { connect as connectHttp2 } from "node:http2";
 import { queryObjects } from "node:v8";
 import { expect, test } from "vitest";
-import { DEFAULT_LIMITS } from "../../src/core/base/limits.js";
+import { DEFAULT_LIMITS } from "../../src/base/core/limits.js";
 import { GrpcTransport } from "../../src/transport/grpc/grpc-transport.js";
 import { eventually } from "../support/eventually.js";
 import { closedAtEnd, echo, listenWith } from "./calling.js";

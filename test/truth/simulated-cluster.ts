@@ -1,7 +1,7 @@
 // The scenario in virtual time.
 
-import type { SimPeer } from "../../src/simulator/sim-peer.js";
-import { Simulator } from "../../src/simulator/simulator.js";
+import type { SimPeer } from "../../src/simulator/world/sim-peer.js";
+import { Simulator } from "../../src/simulator/world/simulator.js";
 import {
   CRASHED,
   gather,

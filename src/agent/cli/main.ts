@@ -4,9 +4,9 @@
 import { CommanderError } from "commander";
 import { GossipError } from "gossip/internal/peer.js";
 import { agentCommand } from "./agent/agent.js";
-import { CommandFailed } from "./command-failed.js";
-import { EXIT_FAILURE, EXIT_OK, EXIT_USAGE, type ExitCode } from "./exit-codes.js";
-import { rootCommand } from "./root-command.js";
+import { CommandFailed } from "./common/command-failed.js";
+import { EXIT_FAILURE, EXIT_OK, EXIT_USAGE, type ExitCode } from "./common/exit-codes.js";
+import { rootCommand } from "./common/root-command.js";
 
 // Metadata and filter keys are user input and may be `__proto__`, and the message decoder puts them
 // in plain objects. Node's flag --disable-proto=delete does the same.

@@ -25,9 +25,9 @@ import { statsCommand } from "./commands/stats.js";
 import { subscribeCommand } from "./commands/subscribe.js";
 import { topCommand } from "./commands/top.js";
 import { versionCommand } from "./commands/version.js";
+import { teach } from "./common/help.js";
+import { rootCommand } from "./common/root-command.js";
 import { demoCommand } from "./demo/demo.js";
-import { teach } from "./help.js";
-import { rootCommand } from "./root-command.js";
 import { simulateCommand } from "./simulate/simulate.js";
 
 /** The program, ready to parse. */

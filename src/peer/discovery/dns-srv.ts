@@ -1,11 +1,11 @@
 // The seed source of DNS SRV records.
 
 import type { SrvRecord } from "node:dns";
-import { formatAddress, parseAddress } from "../../core/base/address.js";
-import { GossipError } from "../../core/base/errors.js";
+import { knownOptions } from "../../base/call-options.js";
+import { formatAddress, parseAddress } from "../../base/core/address.js";
+import { GossipError } from "../../base/core/errors.js";
 import { NameFiles } from "../../transport/dns/hosts-and-resolv-conf.js";
 import { DnsQueries } from "../../transport/dns/name-resolver.js";
-import { knownOptions } from "../options/call-options.js";
 import { namedSource, type SeedSource } from "./seed-source.js";
 
 /** Options of {@link dnsSrv}. */

@@ -1,9 +1,9 @@
 // The seed source that lists pods through the Kubernetes API.
 
 import { isIPv6 } from "node:net";
-import { GossipError } from "../../core/base/errors.js";
+import { knownOptions } from "../../base/call-options.js";
+import { GossipError } from "../../base/core/errors.js";
 import type { KubernetesClient, KubernetesOptions } from "../../transport/kubernetes-client.js";
-import { knownOptions } from "../options/call-options.js";
 import { namedSource, type SeedSource } from "./seed-source.js";
 
 /** Options of {@link kubernetesPods}. */

@@ -1,9 +1,9 @@
 // Seed sources: functions that suggest addresses to join through.
 
-import { parseAddress } from "../../core/base/address.js";
-import { thrownText } from "../../core/base/thrown.js";
-import type { Environment } from "../environment.js";
-import { typedAddress } from "../settings/typed-text.js";
+import { parseAddress } from "../../base/core/address.js";
+import { thrownText } from "../../base/core/thrown.js";
+import { typedAddress } from "../../base/typed-text.js";
+import type { Environment } from "../../transport/host/environment.js";
 
 /**
  * Returns addresses to join through, as `host:port`; a bare host gets this peer's port. The peer polls it for as

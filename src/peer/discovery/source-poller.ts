@@ -1,8 +1,8 @@
 // Polls one seed source, and hands each answer to the peer. A source only suggests addresses: it removes nobody.
 
-import { formatAddress, parseAddress } from "../../core/base/address.js";
-import { backoffMs } from "../../core/base/random.js";
-import type { Environment } from "../environment.js";
+import { formatAddress, parseAddress } from "../../base/core/address.js";
+import { backoffMs } from "../../base/core/random.js";
+import type { Environment } from "../../transport/host/environment.js";
 import { askSource, type SeedSource, type SourceState } from "./seed-source.js";
 
 const TIMEOUT_MS = 10_000;

@@ -1,17 +1,17 @@
 // The settings and callbacks of an engine.
 
-import type { CallerAccounts } from "../../core/base/caller-accounts.js";
-import type { SeedOutcome } from "../../core/discovery/seed-schedule.js";
-import type { Beginning } from "../../core/discovery/snapshot.js";
-import type { SharedPeers } from "../../core/legacy/shared-peers.js";
-import type { LinkInquiryEnded } from "../../core/links/node-io.js";
-import type { MemberEvent } from "../../core/membership/member.js";
-import type { SharedMembers } from "../../core/membership/shared-members.js";
-import type { LegacyRecordCache } from "../../wire/legacy/legacy-record-cache.js";
-import type { NativeCodec } from "../../wire/native/native-dialect.js";
-import type { Environment } from "../environment.js";
+import type { CallerAccounts } from "../../base/core/caller-accounts.js";
+import type { SharedPeers } from "../../legacy/core/shared-peers.js";
+import type { LegacyRecordCache } from "../../legacy/legacy-record-cache.js";
+import type { NativeCodec } from "../../membership/codec/native-dialect.js";
+import type { SeedOutcome } from "../../membership/core/discovery/seed-schedule.js";
+import type { Beginning } from "../../membership/core/discovery/snapshot.js";
+import type { LinkInquiryEnded } from "../../membership/core/links/node-io.js";
+import type { MemberEvent } from "../../membership/core/table/member.js";
+import type { SharedMembers } from "../../membership/core/table/shared-members.js";
+import type { Environment } from "../../transport/host/environment.js";
 import type { ResolvedOptions } from "../options/options.js";
-import type { PeerObserver } from "../peer-observer.js";
+import type { PeerObserver } from "./peer-observer.js";
 
 /** Receives what a protocol reports. */
 export interface EngineListener {

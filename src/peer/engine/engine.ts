@@ -1,24 +1,28 @@
 // The operations that a peer can ask of its membership protocol, and the table that lets them cross threads.
 
-import type { Fingerprint } from "../../core/base/fingerprint.js";
-import { Histogram } from "../../core/base/histogram.js";
-import { NodeCounters } from "../../core/base/node-counters.js";
-import type { PeerInfo } from "../../core/base/record.js";
-import type { RejectionReason } from "../../core/base/rejection.js";
-import { newExchangeOutcomes } from "../../core/detection/pending-probes.js";
-import { type KeptMember, keptMembers, type Snapshot } from "../../core/discovery/snapshot.js";
-import type { LinkDetail } from "../../core/links/link-details.js";
-import type { TimedStep } from "../../core/membership/history.js";
-import type { Member, MemberDetail } from "../../core/membership/member.js";
-import type { Node } from "../../core/node.js";
+import type { Fingerprint } from "../../base/core/fingerprint.js";
+import { Histogram } from "../../base/core/histogram.js";
+import { NodeCounters } from "../../base/core/node-counters.js";
+import type { PeerInfo } from "../../base/core/record.js";
+import type { RejectionReason } from "../../base/core/rejection.js";
+import { newExchangeOutcomes } from "../../membership/core/detection/pending-probes.js";
+import {
+  type KeptMember,
+  keptMembers,
+  type Snapshot,
+} from "../../membership/core/discovery/snapshot.js";
+import type { LinkDetail } from "../../membership/core/links/link-details.js";
+import type { Node } from "../../membership/core/node.js";
+import type { TimedStep } from "../../membership/core/table/history.js";
+import type { Member, MemberDetail } from "../../membership/core/table/member.js";
+import { ClockOffset } from "../../membership/driver/clock-offset.js";
+import { FrameCounters } from "../../membership/driver/frame-counters.js";
+import type { NativeDriver } from "../../membership/driver/native-driver.js";
+import type { MessagesDriver, MessagesSide } from "../../mesh/messages-driver.js";
 import type { CallHandler, LinkService } from "../../transport/transport.js";
-import type { ExplainedStep } from "../members/explained-step.js";
-import type { MessagesDriver, MessagesSide } from "../messages/messages-driver.js";
-import { FrameCounters } from "../monitoring/frame-counters.js";
-import { type EngineStats, newRejectedCounts, queuesOf } from "../monitoring/stats.js";
-import { ClockOffset } from "./clock-offset.js";
 import type { EngineSetup } from "./engine-setup.js";
-import type { NativeDriver } from "./native-driver.js";
+import type { ExplainedStep } from "./explained-step.js";
+import { type EngineStats, newRejectedCounts, queuesOf } from "./stats.js";
 
 /**
  * How a worker's proxy performs an operation. A `read` asks the worker each time, a `cached` answer holds until the

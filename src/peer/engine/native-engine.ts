@@ -1,16 +1,16 @@
 // The engine of the native protocol.
 
-import { startGeneration } from "../../core/base/own-record.js";
-import type { PeerInfo } from "../../core/base/record.js";
-import type { RejectionReason } from "../../core/base/rejection.js";
-import type { MemberDetail, MemberEvent } from "../../core/membership/member.js";
-import type { Membership } from "../../core/messages/member-lookup.js";
-import { Node } from "../../core/node.js";
-import type { MessagesBase, MessagesSide } from "../messages/messages-driver.js";
-import { LinkAdmission } from "../security/link-admission.js";
+import { startGeneration } from "../../base/core/own-record.js";
+import type { PeerInfo } from "../../base/core/record.js";
+import type { RejectionReason } from "../../base/core/rejection.js";
+import { Node } from "../../membership/core/node.js";
+import type { MemberDetail, MemberEvent } from "../../membership/core/table/member.js";
+import { LinkAdmission } from "../../membership/driver/link-admission.js";
+import { type BridgeHooks, NativeDriver } from "../../membership/driver/native-driver.js";
+import type { Membership } from "../../mesh/core/member-lookup.js";
+import type { MessagesBase, MessagesSide } from "../../mesh/messages-driver.js";
 import { Engine } from "./engine.js";
 import type { EngineSetup } from "./engine-setup.js";
-import { type BridgeHooks, NativeDriver } from "./native-driver.js";
 
 /** All that the native engine knows of the bridge to legacy peers. */
 export interface NativeBridge extends BridgeHooks {

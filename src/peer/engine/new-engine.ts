@@ -1,10 +1,10 @@
 // Chooses the engine. No other file of a peer imports from legacy/.
 
-import type { MessagesBase, MessagesSide } from "../messages/messages-driver.js";
+import type { MessagesBase, MessagesSide } from "../../mesh/messages-driver.js";
+import { BridgedEngine } from "./bridged-engine.js";
 import type { Engine } from "./engine.js";
 import type { EngineSetup } from "./engine-setup.js";
-import { BridgedEngine } from "./legacy/bridged-engine.js";
-import { LegacyEngine } from "./legacy/legacy-engine.js";
+import { LegacyEngine } from "./legacy-engine.js";
 
 export function newEngine<Messages extends MessagesSide>(
   setup: EngineSetup,

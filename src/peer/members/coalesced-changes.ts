@@ -1,6 +1,6 @@
 // Coalesces changes for a slow reader: keeps the first unseen state and the newest state of each item.
 
-import type { AsyncItems } from "../async-items.js";
+import type { AsyncItems } from "../../base/async-items.js";
 /** How one item changed since the reader last saw it. */
 export interface Change<Value> {
   /** The state that the reader knows; undefined if the item is new to it. */

@@ -1,8 +1,8 @@
 // The bounded queues of the readers of `peer.events()`. A queue reports how many events it dropped.
 
-import type { MemberEvent } from "../../core/membership/member.js";
-import { onAbort } from "../abort-listeners.js";
-import type { AsyncItems } from "../async-items.js";
+import { onAbort } from "../../base/abort-listeners.js";
+import type { AsyncItems } from "../../base/async-items.js";
+import type { MemberEvent } from "../../membership/core/table/member.js";
 
 /** Some events were dropped, since their reader was too far behind. */
 export interface EventsDropped {

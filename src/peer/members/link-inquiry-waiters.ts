@@ -1,9 +1,9 @@
 // Tracks pending requests for another member's links.
 
-import { GossipError } from "../../core/base/errors.js";
-import type { LinkDetail } from "../../core/links/link-details.js";
-import type { LinkInquiryEnded } from "../../core/links/node-io.js";
-import type { MemberDetail } from "../../core/membership/member.js";
+import { GossipError } from "../../base/core/errors.js";
+import type { LinkDetail } from "../../membership/core/links/link-details.js";
+import type { LinkInquiryEnded } from "../../membership/core/links/node-io.js";
+import type { MemberDetail } from "../../membership/core/table/member.js";
 import type { EngineApi } from "../engine/engine.js";
 import type { MemberList } from "./member-list.js";
 

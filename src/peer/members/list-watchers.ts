@@ -1,16 +1,21 @@
 // Notifies everything that waits on the member list: readers of members, readers of key owners, and conditions.
 
 import { isMap } from "node:util/types";
-import { GossipError } from "../../core/base/errors.js";
-import type { Member } from "../../core/membership/member.js";
-import { OwnerSet } from "../../core/ownership/owner-set.js";
-import { onAbort } from "../abort-listeners.js";
-import type { AsyncItems } from "../async-items.js";
-import type { Environment } from "../environment.js";
-import { type KeyMove, type OwnerOptions, type Ownership, ownersOf } from "../routing/ownership.js";
-import { type WaitOptions, Waits } from "../waits.js";
+import { onAbort } from "../../base/abort-listeners.js";
+import type { AsyncItems } from "../../base/async-items.js";
+import { GossipError } from "../../base/core/errors.js";
+import { type WaitOptions, Waits } from "../../base/waits.js";
+import type { Member } from "../../membership/core/table/member.js";
+import { type MemberFilter, memberPredicateOf, withWhere } from "../../membership/member-filter.js";
+import { OwnerSet } from "../../routing/core/owner-set.js";
+import {
+  type KeyMove,
+  type OwnerOptions,
+  type Ownership,
+  ownersOf,
+} from "../../routing/ownership.js";
+import type { Environment } from "../../transport/host/environment.js";
 import { type Change, CoalescedChanges } from "./coalesced-changes.js";
-import { type MemberFilter, memberPredicateOf, withWhere } from "./member-filter.js";
 import type { MemberMap } from "./member-list.js";
 
 /** How one member changed since the reader last saw it. A reader first gets one change for each current member. */

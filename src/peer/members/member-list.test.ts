@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import type { Member } from "../../core/membership/member.js";
+import type { Member } from "../../membership/core/table/member.js";
 import { memberMap } from "./member-list.js";
 
 test("a member list is a map, and shows its members as JSON", () => {

@@ -1,11 +1,11 @@
 // The member list that applications see.
 
-import { bracketsHint } from "../../core/base/address.js";
-import { GossipError } from "../../core/base/errors.js";
-import type { Member, MemberDetail, MemberEvent } from "../../core/membership/member.js";
+import { bracketsHint } from "../../base/core/address.js";
+import { GossipError } from "../../base/core/errors.js";
+import type { Member, MemberDetail, MemberEvent } from "../../membership/core/table/member.js";
+import { type MemberFilter, predicateOf, withDetail } from "../../membership/member-filter.js";
+import type { CallReports } from "../../routing/call-reports.js";
 import type { EngineApi } from "../engine/engine.js";
-import type { CallReports } from "../routing/call-reports.js";
-import { type MemberFilter, predicateOf, withDetail } from "./member-filter.js";
 
 /** An immutable map of members by address. */
 export interface MemberMap extends ReadonlyMap<string, Member> {

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import type { Requests } from "../messages/requests.js";
+import type { Requests } from "../../requests/requests.js";
 import { memberMap } from "./member-list.js";
 import { UpdateAcks } from "./update-acks.js";
 

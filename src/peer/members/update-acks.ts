@@ -1,12 +1,12 @@
 // Finds out which members have an update. The peer asks them, and each answers once it has the update.
 
-import { GossipError } from "../../core/base/errors.js";
-import { SEEN_QUESTION } from "../../core/messages/message.js";
-import { REQUEST_TIMEOUT_MS } from "../../core/messages/message-timing.js";
-import type { Environment } from "../environment.js";
-import { Question } from "../messages/question.js";
-import type { RequestOptions, Requests } from "../messages/requests.js";
-import { Waits } from "../waits.js";
+import { GossipError } from "../../base/core/errors.js";
+import { Waits } from "../../base/waits.js";
+import { SEEN_QUESTION } from "../../requests/core/message.js";
+import { REQUEST_TIMEOUT_MS } from "../../requests/core/message-timing.js";
+import { Question } from "../../requests/question.js";
+import type { RequestOptions, Requests } from "../../requests/requests.js";
+import type { Environment } from "../../transport/host/environment.js";
 import type { MemberMap } from "./member-list.js";
 
 /** Options of {@link Peer.update}, to wait until other members have the update. */

@@ -1,7 +1,7 @@
 // The address that a peer goes by. Apart from the check of options, which a worker is not to load.
 
-import { formatAddress, parseListenAddress } from "../../core/base/address.js";
-import { GossipError } from "../../core/base/errors.js";
+import { formatAddress, parseListenAddress } from "../../base/core/address.js";
+import { GossipError } from "../../base/core/errors.js";
 import type { ResolvedOptions } from "./options.js";
 
 /** What others dial, once the port is known. */

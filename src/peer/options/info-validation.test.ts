@@ -1,8 +1,8 @@
 // The validation of an info: what is accepted, copied and refused.
 
 import { describe, expect, test } from "vitest";
-import { DEFAULT_LIMITS, type Limits } from "../../core/base/limits.js";
-import type { PeerInfo } from "../../core/base/record.js";
+import { DEFAULT_LIMITS, type Limits } from "../../base/core/limits.js";
+import type { PeerInfo } from "../../base/core/record.js";
 import { changedInfo, checkInfo, type InfoChange } from "./info-validation.js";
 
 const HALF_A_PAIR = "\ud800";

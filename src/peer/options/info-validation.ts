@@ -1,12 +1,12 @@
 // Validates the info that an application gives.
 
 import { isUint8Array } from "node:util/types";
-import { GossipError } from "../../core/base/errors.js";
-import type { Limits } from "../../core/base/limits.js";
-import type { MetadataValue, PeerInfo, PeerMetadata } from "../../core/base/record.js";
-import { OWN_KEYS } from "../../core/membership/availability.js";
-import { utf8Length } from "../../wire/protobuf/utf8.js";
-import { readGiven } from "./read-given.js";
+import { GossipError } from "../../base/core/errors.js";
+import type { Limits } from "../../base/core/limits.js";
+import type { MetadataValue, PeerInfo, PeerMetadata } from "../../base/core/record.js";
+import { utf8Length } from "../../base/protobuf/utf8.js";
+import { readGiven } from "../../base/read-given.js";
+import { OWN_KEYS } from "../../membership/core/table/availability.js";
 
 /** The change that {@link Peer.update} applies. */
 export interface InfoChange {

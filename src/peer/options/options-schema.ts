@@ -2,19 +2,19 @@
 
 import { resolve } from "node:path";
 import * as v from "valibot";
-import { MAX_PAYLOAD_BYTES } from "../../core/base/limits.js";
-import type { PeerInfo } from "../../core/base/record.js";
+import { MAX_PAYLOAD_BYTES } from "../../base/core/limits.js";
+import type { PeerInfo } from "../../base/core/record.js";
+import type { Logger } from "../../base/logger.js";
+import { MAX_TIMER_MS } from "../../base/platform-timers.js";
+import { hasMethods } from "../../base/read-once.js";
+import type { LinkCandidate } from "../../membership/driver/link-admission.js";
+import type { HealthCheckOptions } from "../../routing/application-check.js";
 import { networkOf } from "../../transport/connections/address-filter.js";
-import { MAX_TIMER_MS } from "../../transport/platform-timers.js";
+import type { Lookup } from "../../transport/dns/custom-lookup.js";
 import { DEFAULT_LIMITS, RENAMED_LIMITS } from "../deprecated.js";
 import type { SeedSource } from "../discovery/seed-source.js";
-import type { Logger } from "../monitoring/logger.js";
-import type { HealthCheckOptions } from "../routing/application-check.js";
-import type { LinkCandidate } from "../security/link-admission.js";
 import type { SharedKeys } from "../security/shared-keys.js";
 import { isSource, type TlsSource } from "../security/tls-files.js";
-import type { Lookup } from "./custom-lookup.js";
-import { hasMethods } from "./read-once.js";
 
 const milliseconds = (minMs: number, maxMs: number) => {
   const message = `must be a whole number of milliseconds from ${minMs} to ${maxMs}`;

@@ -2,9 +2,9 @@
 // tested through Peer.start, in test/scenarios/options.test.ts.
 
 import { describe, expect, test } from "vitest";
-import { DEFAULT_LIMITS } from "../../core/base/limits.js";
-import { DEFAULT_TIMING } from "../../core/base/shared-timing.js";
-import { SILENT_LOGGER } from "../monitoring/logger.js";
+import { DEFAULT_LIMITS } from "../../base/core/limits.js";
+import { DEFAULT_TIMING } from "../../base/core/shared-timing.js";
+import { SILENT_LOGGER } from "../../base/logger.js";
 import { advertisedAddress } from "./advertised-address.js";
 import { checkDialAddress, type PeerOptions, resolveOptions } from "./options.js";
 

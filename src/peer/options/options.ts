@@ -3,12 +3,17 @@
 import { resolve } from "node:path";
 import { inspect } from "node:util";
 import * as v from "valibot";
-import { addressHint, bareIp, parseAddress, parseListenAddress } from "../../core/base/address.js";
-import { GossipError } from "../../core/base/errors.js";
-import type { Limits as ResolvedLimits } from "../../core/base/limits.js";
-import type { PeerInfo } from "../../core/base/record.js";
-import { DEFAULT_TIMING, type Timing } from "../../core/base/shared-timing.js";
-import type { OwnsKeys } from "../../core/membership/availability.js";
+import { addressHint, bareIp, parseAddress, parseListenAddress } from "../../base/core/address.js";
+import { GossipError } from "../../base/core/errors.js";
+import type { Limits as ResolvedLimits } from "../../base/core/limits.js";
+import type { PeerInfo } from "../../base/core/record.js";
+import { DEFAULT_TIMING, type Timing } from "../../base/core/shared-timing.js";
+import { type KindLogger, type Logger, SILENT_LOGGER } from "../../base/logger.js";
+import { checkedOptions } from "../../base/read-once.js";
+import type { OwnsKeys } from "../../membership/core/table/availability.js";
+import type { LinkCandidate } from "../../membership/driver/link-admission.js";
+import type { HealthCheckOptions } from "../../routing/application-check.js";
+import type { Lookup } from "../../transport/dns/custom-lookup.js";
 import {
   type DeprecatedOptions,
   type Limits,
@@ -17,18 +22,13 @@ import {
   withCurrentNames,
 } from "../deprecated.js";
 import type { SeedSource } from "../discovery/seed-source.js";
-import { type KindLogger, type Logger, SILENT_LOGGER } from "../monitoring/logger.js";
-import type { HealthCheckOptions } from "../routing/application-check.js";
-import type { ReadyMode } from "../routing/readiness.js";
-import type { LinkCandidate } from "../security/link-admission.js";
+import type { ReadyMode } from "../readiness.js";
 import { shownValue } from "../security/secrets.js";
 import { checkedKeys, type SharedKeys } from "../security/shared-keys.js";
 import type { TlsOptions } from "../security/tls-files.js";
-import type { Lookup } from "./custom-lookup.js";
 import { checkInfo } from "./info-validation.js";
 import { OPTIONS_SCHEMA } from "./options-schema.js";
 import { PROFILES, type Profile } from "./profiles.js";
-import { checkedOptions } from "./read-once.js";
 
 /** How a silent member is declared failed; see {@link PeerOptions.failureDetection}. */
 export type FailureDetection = "immediate" | "suspicion";

@@ -1,5 +1,5 @@
 import { afterEach, beforeEach, expect, test, vi } from "vitest";
-import { renewTimers } from "../../transport/platform-timers.js";
+import { renewTimers } from "../../base/platform-timers.js";
 import { CertificateExpiry, endedText } from "./certificate-expiry.js";
 
 const START_MS = Date.UTC(2030, 0, 1);

@@ -1,6 +1,6 @@
 // Reports the expiry of this peer's certificate, since others refuse the peer from then on.
 
-import { setAlarm } from "../../transport/alarm.js";
+import { setAlarm } from "../../base/alarm.js";
 
 /** The message for an expired certificate; undefined if it has not expired. */
 export function endedText(expiresAtMs: number, nowMs: number): string | undefined {

@@ -1,14 +1,14 @@
 // Counts and logs failed TLS handshakes, with certificates or with shared keys.
 
-import { RateLimit } from "../../core/base/rate-limit.js";
-import { monotonicMs } from "../../transport/platform-timers.js";
+import { RateLimit } from "../../base/core/rate-limit.js";
+import type { KindLogger } from "../../base/logger.js";
+import { monotonicMs } from "../../base/platform-timers.js";
+import { hostOf } from "../../base/repeated-log-lines.js";
 import {
   TLS_REFUSAL_CAUSES,
   type TlsFailure,
   type TlsRefusalCause,
 } from "../../transport/tls/tls-refusal.js";
-import type { KindLogger } from "../monitoring/logger.js";
-import { hostOf } from "../monitoring/repeated-log-lines.js";
 
 /** The rate limit on lines about handshakes. A failure that is not logged is still counted. */
 const MAX_LINES_PER_SECOND = 10;

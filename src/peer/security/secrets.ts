@@ -2,8 +2,8 @@
 // and errors end up in logs. So every error and report that repeats an option asks here first.
 
 import { existsSync } from "node:fs";
-import { thrownCode, thrownText } from "../../core/base/thrown.js";
-import { readRegularFile } from "../storage/regular-file.js";
+import { thrownCode, thrownText } from "../../base/core/thrown.js";
+import { readRegularFile } from "../../base/regular-file.js";
 
 const HIDDEN = "[hidden]";
 /** Options and settings that hold a secret, or can be given one by mistake. `options` is the whole object. */

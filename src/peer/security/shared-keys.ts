@@ -2,12 +2,12 @@
 
 import { stat } from "node:fs/promises";
 import { isUint8Array } from "node:util/types";
-import { GossipError } from "../../core/base/errors.js";
-import { thrownText } from "../../core/base/thrown.js";
+import { GossipError } from "../../base/core/errors.js";
+import { thrownText } from "../../base/core/thrown.js";
+import type { KindLogger } from "../../base/logger.js";
+import { readGiven } from "../../base/read-given.js";
+import { itemsOf, savedText } from "../../base/typed-text.js";
 import { TransportKeys } from "../../transport/tls/transport-keys.js";
-import type { KindLogger } from "../monitoring/logger.js";
-import { readGiven } from "../options/read-given.js";
-import { itemsOf, savedText } from "../settings/typed-text.js";
 import { HandshakeLog } from "./handshake-log.js";
 import { readSecretFile } from "./secrets.js";
 

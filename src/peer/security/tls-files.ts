@@ -3,12 +3,12 @@
 import { createPrivateKey, X509Certificate } from "node:crypto";
 import { createSecureContext } from "node:tls";
 import { isUint8Array } from "node:util/types";
-import { GossipError } from "../../core/base/errors.js";
-import { thrownText } from "../../core/base/thrown.js";
+import { GossipError } from "../../base/core/errors.js";
+import { thrownText } from "../../base/core/thrown.js";
+import { readGiven } from "../../base/read-given.js";
+import { savedText, strictPem } from "../../base/typed-text.js";
 import { isSignedBy } from "../../transport/tls/tls-identity.js";
 import { certificatesOf, type TlsMaterial } from "../../transport/tls/transport-tls.js";
-import { readGiven } from "../options/read-given.js";
-import { savedText, strictPem } from "../settings/typed-text.js";
 import { endedText } from "./certificate-expiry.js";
 import { readSecretFile } from "./secrets.js";
 

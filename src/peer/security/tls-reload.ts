@@ -1,9 +1,9 @@
 // A peer's TLS: reloads its certificates on request, and counts and logs each failed handshake.
 
-import { GossipError } from "../../core/base/errors.js";
-import { thrownText } from "../../core/base/thrown.js";
+import { GossipError } from "../../base/core/errors.js";
+import { thrownText } from "../../base/core/thrown.js";
+import type { KindLogger } from "../../base/logger.js";
 import { type TlsMaterial, TransportTls } from "../../transport/tls/transport-tls.js";
-import type { KindLogger } from "../monitoring/logger.js";
 import { CertificateExpiry, endedText } from "./certificate-expiry.js";
 import { HandshakeLog, type TlsFigures } from "./handshake-log.js";
 import { readTls, type TlsOptions, tlsWarning } from "./tls-files.js";

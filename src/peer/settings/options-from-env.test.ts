@@ -1,7 +1,7 @@
 import { hostname } from "node:os";
 import { describe, expect, onTestFinished, test, vi } from "vitest";
+import { durationMsOf, durationText } from "../../base/typed-text.js";
 import { optionsFromEnv } from "./options-from-env.js";
-import { durationMsOf, durationText } from "./typed-text.js";
 
 const KEY = Buffer.alloc(32, 7).toString("base64");
 const BOTH = { info: { metadata: { zone: "eu", role: "web" } } };

@@ -1,9 +1,9 @@
 // A peer's options from the environment.
 
+import { metadataHints } from "../../base/typed-text.js";
 import type { PeerOptions } from "../options/options.js";
 import { givenVariable, optionsOfSettings, PEER_SETTINGS } from "./peer-settings.js";
 import { parseSetting, type Setting, variableOf } from "./setting-types.js";
-import { metadataHints } from "./typed-text.js";
 
 /** Slips that would leave a peer unencrypted or alone. Other unknown variables may be the agent's, or Kubernetes'. */
 const SLIPS = [

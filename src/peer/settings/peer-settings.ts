@@ -1,14 +1,15 @@
 // The settings that describe a peer. The agent and `optionsFromEnv` both read them from this table.
 
 import { hostname } from "node:os";
-import { bracketsHint, parseAddress, parseListenAddress } from "../../core/base/address.js";
-import { GossipError } from "../../core/base/errors.js";
+import { bracketsHint, parseAddress, parseListenAddress } from "../../base/core/address.js";
+import { GossipError } from "../../base/core/errors.js";
+import { DEFAULT_PORT, itemsOf, typedAddress } from "../../base/typed-text.js";
 import { networkOf } from "../../transport/connections/address-filter.js";
-import { DEPRECATED_SETTINGS } from "../deprecated-settings.js";
 import { sourceAt } from "../discovery/source-urls.js";
 import type { PeerOptions } from "../options/options.js";
 import { KEY_RULE, keyBytesOf } from "../security/shared-keys.js";
 import type { TlsOptions } from "../security/tls-files.js";
+import { DEPRECATED_SETTINGS } from "./deprecated-settings.js";
 import {
   choice,
   count,
@@ -24,7 +25,6 @@ import {
   variableOf,
   wholeNumber,
 } from "./setting-types.js";
-import { DEFAULT_PORT, itemsOf, typedAddress } from "./typed-text.js";
 
 const TO_LISTEN_ON: TextCheck = {
   clean: (address) => typedAddress(address, DEFAULT_PORT).replace(/^(?=:\d+$)/, "0.0.0.0"),

@@ -1,9 +1,8 @@
 // The types of settings. Flags, variables and config files all give text, and one schema reads it.
 
 import * as v from "valibot";
-import { GossipError } from "../../core/base/errors.js";
-import { printable } from "../monitoring/printable-text.js";
-import { shownValue } from "../security/secrets.js";
+import { GossipError } from "../../base/core/errors.js";
+import { printable } from "../../base/printable-text.js";
 import {
   DURATION_RULE,
   durationMsOf,
@@ -12,7 +11,8 @@ import {
   pairOf,
   pairTextsOf,
   unquoted,
-} from "./typed-text.js";
+} from "../../base/typed-text.js";
+import { shownValue } from "../security/secrets.js";
 
 /** One setting: its flag, its purpose and its type. */
 export interface Setting<T> {

@@ -2,9 +2,9 @@
 
 import { unlink } from "node:fs/promises";
 import { join } from "node:path";
-import { thrownCode, thrownText } from "../../core/base/thrown.js";
-import type { Logger } from "../monitoring/logger.js";
-import { readRegularFile, replaceRegularFile } from "./regular-file.js";
+import { thrownCode, thrownText } from "../../base/core/thrown.js";
+import type { Logger } from "../../base/logger.js";
+import { readRegularFile, replaceRegularFile } from "../../base/regular-file.js";
 
 const FILE_MODE = 0o600;
 const MAX_BYTES = 4_096;

@@ -4,8 +4,8 @@
 import { lstat, rm } from "node:fs/promises";
 import { connect, createServer, type Server } from "node:net";
 import { join } from "node:path";
-import { thrownCode } from "../../core/base/thrown.js";
-import { pause } from "../../transport/platform-timers.js";
+import { thrownCode } from "../../base/core/thrown.js";
+import { pause } from "../../base/platform-timers.js";
 
 const LOCK_NAME = "lock";
 /** A second lock, held while a peer checks whether the first is stale and removes it. */

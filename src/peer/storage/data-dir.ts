@@ -3,10 +3,10 @@
 
 import { lstat, mkdir, readdir, rename, unlink } from "node:fs/promises";
 import { join } from "node:path";
-import { GossipError } from "../../core/base/errors.js";
-import { thrownCode } from "../../core/base/thrown.js";
+import { GossipError } from "../../base/core/errors.js";
+import { thrownCode } from "../../base/core/thrown.js";
+import { readRegularFile, replaceRegularFile } from "../../base/regular-file.js";
 import { type DataDirLock, lockDataDir } from "./data-dir-lock.js";
-import { readRegularFile, replaceRegularFile } from "./regular-file.js";
 
 const SNAPSHOT_NAME = "snapshot.json";
 const ASIDE_PREFIX = `${SNAPSHOT_NAME}.aside-`;

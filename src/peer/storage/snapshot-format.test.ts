@@ -1,6 +1,6 @@
 import { describe, expect, test } from "vitest";
-import { parseAddress } from "../../core/base/address.js";
-import type { Snapshot } from "../../core/discovery/snapshot.js";
+import { parseAddress } from "../../base/core/address.js";
+import type { Snapshot } from "../../membership/core/discovery/snapshot.js";
 import { maxSnapshotBytes, readSnapshot, writeSnapshot } from "./snapshot-format.js";
 
 const OWNER = { cluster: "blue", address: "10.0.0.1:7946" };

@@ -3,10 +3,10 @@
 
 import { createHash } from "node:crypto";
 import * as v from "valibot";
-import { parseAddress } from "../../core/base/address.js";
-import type { Limits } from "../../core/base/limits.js";
-import { MAX_FORMER_IDS } from "../../core/discovery/cluster-ids.js";
-import type { KeptMember, Snapshot } from "../../core/discovery/snapshot.js";
+import { parseAddress } from "../../base/core/address.js";
+import type { Limits } from "../../base/core/limits.js";
+import { MAX_FORMER_IDS } from "../../membership/core/discovery/cluster-ids.js";
+import type { KeptMember, Snapshot } from "../../membership/core/discovery/snapshot.js";
 
 const FORMAT = "gossip-snapshot";
 /** Raised when an older version could not make sense of the content. */

@@ -7,7 +7,7 @@ import { eventually } from "../../../test/support/eventually.js";
 import { testFolder } from "../../../test/support/folder.js";
 import { RecordingLogger } from "../../../test/support/recording-logger.js";
 import { takeSharedThreads } from "../../../test/support/shared-threads.js";
-import { DEFAULT_LIMITS } from "../../core/base/limits.js";
+import { DEFAULT_LIMITS } from "../../base/core/limits.js";
 import { DataDir } from "./data-dir.js";
 import { SnapshotKeeper } from "./snapshot-saving.js";
 

@@ -1,13 +1,17 @@
 // Keeps a peer's snapshot up to date: reads it at the start, and writes it soon after a change, periodically,
 // and at the stop. Errors are logged and counted, and do not stop the peer.
 
-import { GossipError } from "../../core/base/errors.js";
-import type { Limits } from "../../core/base/limits.js";
-import { thrownText } from "../../core/base/thrown.js";
-import { type Beginning, beginningOf, type Snapshot } from "../../core/discovery/snapshot.js";
-import { WakeUpTimer } from "../engine/wake-up-timer.js";
-import type { Environment } from "../environment.js";
-import type { Logger } from "../monitoring/logger.js";
+import { GossipError } from "../../base/core/errors.js";
+import type { Limits } from "../../base/core/limits.js";
+import { thrownText } from "../../base/core/thrown.js";
+import type { Logger } from "../../base/logger.js";
+import { WakeUpTimer } from "../../base/wake-up-timer.js";
+import {
+  type Beginning,
+  beginningOf,
+  type Snapshot,
+} from "../../membership/core/discovery/snapshot.js";
+import type { Environment } from "../../transport/host/environment.js";
 import { DataDir } from "./data-dir.js";
 import {
   maxSnapshotBytes,

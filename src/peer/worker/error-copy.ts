@@ -1,7 +1,7 @@
 // Copies errors across threads. A structured clone would lose an error's class, its code and those of its causes.
 
-import { GossipError, type GossipErrorCode } from "../../core/base/errors.js";
-import { thrownCause, thrownText } from "../../core/base/thrown.js";
+import { GossipError, type GossipErrorCode } from "../../base/core/errors.js";
+import { thrownCause, thrownText } from "../../base/core/thrown.js";
 
 /** Causes may form a cycle. */
 const MOST_CAUSES = 8;

@@ -2,9 +2,9 @@
 // which answers at once. The worker waits for the application only when its backlog is too large.
 
 import { MessageChannel, type MessagePort, receiveMessageOnPort } from "node:worker_threads";
-import { GossipError } from "../../core/base/errors.js";
-import { thrownText } from "../../core/base/thrown.js";
-import { queueMicrotask } from "../../transport/platform-timers.js";
+import { GossipError } from "../../base/core/errors.js";
+import { thrownText } from "../../base/core/thrown.js";
+import { queueMicrotask } from "../../base/platform-timers.js";
 import {
   copyOf,
   type ErrorCopy,

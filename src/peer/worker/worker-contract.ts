@@ -1,8 +1,8 @@
 // The worker's setup, and its notices to the application's thread. `WorkerHost` has the calls in the other direction.
 
+import type { Logger } from "../../base/logger.js";
+import type { MessagesSide } from "../../mesh/messages-driver.js";
 import type { EngineListener } from "../engine/engine-setup.js";
-import type { MessagesSide } from "../messages/messages-driver.js";
-import type { Logger } from "../monitoring/logger.js";
 import type { ResolvedOptions } from "../options/options.js";
 import type { ChannelHandles } from "./thread-channel.js";
 

@@ -1,11 +1,11 @@
 // Stands in for the worker's engine in the application's thread. Topics and requests run here, beside their handlers.
 
-import { OWN_CAPABILITIES } from "../../core/base/capabilities.js";
-import { setLatest } from "../../core/base/latest-entries.js";
-import type { Membership } from "../../core/messages/member-lookup.js";
+import { OWN_CAPABILITIES } from "../../base/core/capabilities.js";
+import { setLatest } from "../../base/core/latest-entries.js";
+import type { Membership } from "../../mesh/core/member-lookup.js";
+import type { MessageLinks, MessagesBase, MessagesDriver } from "../../mesh/messages-driver.js";
 import type { EngineApi } from "../engine/engine.js";
 import type { EngineOrder } from "../engine/engine-setup.js";
-import type { MessageLinks, MessagesBase, MessagesDriver } from "../messages/messages-driver.js";
 import { engineProxy } from "./engine-proxy.js";
 import type { ApplicationEnd } from "./thread-channel.js";
 import type { WorkerNotices } from "./worker-contract.js";

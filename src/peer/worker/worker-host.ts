@@ -1,16 +1,16 @@
 // In the worker: the network and the engine of a peer. The application's thread calls the public methods.
 
-import type { PeerInfo } from "../../core/base/record.js";
-import type { Beginning } from "../../core/discovery/snapshot.js";
-import { availabilityEntries } from "../../core/membership/availability.js";
-import type { Membership } from "../../core/messages/member-lookup.js";
-import { BLOCKED_REASON } from "../../core/routing/working-members.js";
-import { monotonicMs, queueMicrotask, setInterval } from "../../transport/platform-timers.js";
+import type { PeerInfo } from "../../base/core/record.js";
+import { type Logger, SILENT_LOGGER } from "../../base/logger.js";
+import { monotonicMs, queueMicrotask, setInterval } from "../../base/platform-timers.js";
+import type { Beginning } from "../../membership/core/discovery/snapshot.js";
+import { availabilityEntries } from "../../membership/core/table/availability.js";
+import type { Membership } from "../../mesh/core/member-lookup.js";
+import type { MessageLinks, MessagesBase, MessagesSide } from "../../mesh/messages-driver.js";
+import { BLOCKED_REASON } from "../../routing/core/working-members.js";
 import type { Engine, OperationName } from "../engine/engine.js";
 import type { EngineListener } from "../engine/engine-setup.js";
-import { InThreadNetwork } from "../in-thread-network.js";
-import type { MessageLinks, MessagesBase, MessagesSide } from "../messages/messages-driver.js";
-import { type Logger, SILENT_LOGGER } from "../monitoring/logger.js";
+import { InThreadNetwork } from "../network/in-thread-network.js";
 import type { ResolvedOptions } from "../options/options.js";
 import type { TlsOptions } from "../security/tls-files.js";
 import { BlockedThread, HEARTBEAT_MS } from "./blocked-thread.js";

@@ -1,9 +1,9 @@
 // Tracks how long a simulation has been free of faults. Promises that assume a sound network and sound processes are
 // checked only then.
 
-import type { FaultKind } from "../observers.js";
-import type { SimProcess } from "../processes.js";
-import type { Simulator } from "../simulator.js";
+import type { FaultKind } from "../world/observers.js";
+import type { SimProcess } from "../world/processes.js";
+import type { Simulator } from "../world/simulator.js";
 
 /** Faults after which nothing has to settle. */
 const HARMLESS: ReadonlySet<FaultKind> = new Set(["jump-clock"]);

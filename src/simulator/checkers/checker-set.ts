@@ -1,18 +1,18 @@
 // All checkers of a simulation except those of application messaging: the ones that watch each step, and the final
 // checks.
 
-import type { PeerInfo } from "../../core/base/record.js";
-import type { MemberEvent } from "../../core/membership/member.js";
-import type { TableChange } from "../../core/membership/membership-table.js";
+import { knownOptions } from "../../base/call-options.js";
+import type { PeerInfo } from "../../base/core/record.js";
+import type { MemberEvent } from "../../membership/core/table/member.js";
+import type { TableChange } from "../../membership/core/table/membership-table.js";
 import { type HistoryStep, type Limits, resolveLimits } from "../../peer/deprecated.js";
-import { knownOptions } from "../../peer/options/call-options.js";
-import type { RecordChange } from "../deprecated.js";
-import type { FaultKind, StepObserver } from "../observers.js";
-import type { SimOriginal } from "../original.js";
-import type { SimProcess } from "../processes.js";
-import type { SimPeer } from "../sim-peer.js";
-import type { StepKind } from "../sim-transport.js";
-import type { Simulator } from "../simulator.js";
+import type { RecordChange } from "../world/deprecated.js";
+import type { FaultKind, StepObserver } from "../world/observers.js";
+import type { SimOriginal } from "../world/original.js";
+import type { SimProcess } from "../world/processes.js";
+import type { SimPeer } from "../world/sim-peer.js";
+import type { StepKind } from "../world/sim-transport.js";
+import type { Simulator } from "../world/simulator.js";
 import { Calm } from "./calm.js";
 import { ClockChecker } from "./clock.js";
 import { DialChecker } from "./dials.js";

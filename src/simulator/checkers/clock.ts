@@ -2,9 +2,9 @@
 // never that of the clock furthest ahead or behind. It may jump ahead as far as its machine's clock did, which may have
 // slept.
 
-import type { StepObserver } from "../observers.js";
-import type { SimPeer } from "../sim-peer.js";
-import type { Simulator } from "../simulator.js";
+import type { StepObserver } from "../world/observers.js";
+import type { SimPeer } from "../world/sim-peer.js";
+import type { Simulator } from "../world/simulator.js";
 import type { Violate } from "./violation.js";
 
 /** Clocks that differ by less count as equal, since a reported time is as old as its link. */

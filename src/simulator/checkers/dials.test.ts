@@ -1,13 +1,13 @@
 // A peer that dials without backoff is caught, and one with backoff is not.
 
 import { expect, test, vi } from "vitest";
-import type * as RandomModule from "../../core/base/random.js";
-import { Simulator } from "../simulator.js";
+import type * as RandomModule from "../../base/core/random.js";
+import { Simulator } from "../world/simulator.js";
 import { DialChecker } from "./dials.js";
 
 const core = vi.hoisted(() => ({ rests: true }));
 
-vi.mock("../../core/base/random.js", async (importOriginal) => {
+vi.mock("../../base/core/random.js", async (importOriginal) => {
   const sound = await importOriginal<typeof RandomModule>();
   return {
     ...sound,

@@ -1,10 +1,10 @@
 // Checks a peer's dial rate. Every failed attempt is followed by a backoff, so each other process gets only a few dials
 // a second, whatever is wrong with it.
 
-import type { FaultKind, StepObserver } from "../observers.js";
-import type { SimProcess } from "../processes.js";
-import type { SimPeer } from "../sim-peer.js";
-import type { Simulator } from "../simulator.js";
+import type { FaultKind, StepObserver } from "../world/observers.js";
+import type { SimProcess } from "../world/processes.js";
+import type { SimPeer } from "../world/sim-peer.js";
+import type { Simulator } from "../world/simulator.js";
 import type { Violate } from "./violation.js";
 
 const SECOND_MS = 1_000;

@@ -1,7 +1,7 @@
 // Removing a member that some peers still reach is not a violation, but is counted.
 
 import { expect, test } from "vitest";
-import { Simulator } from "../simulator.js";
+import { Simulator } from "../world/simulator.js";
 import { CheckerSet } from "./checker-set.js";
 
 const PING_PERIOD_MS = 200;

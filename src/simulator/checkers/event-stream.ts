@@ -1,11 +1,11 @@
 // Checks that a peer's events match its list: folded into a list, they equal `members()` at every step, and each event
 // can follow the earlier ones.
 
-import type { PeerInfo } from "../../core/base/record.js";
-import type { Member, MemberEvent } from "../../core/membership/member.js";
-import type { StepObserver } from "../observers.js";
-import type { SimPeer } from "../sim-peer.js";
-import type { Simulator } from "../simulator.js";
+import type { PeerInfo } from "../../base/core/record.js";
+import type { Member, MemberEvent } from "../../membership/core/table/member.js";
+import type { StepObserver } from "../world/observers.js";
+import type { SimPeer } from "../world/sim-peer.js";
+import type { Simulator } from "../world/simulator.js";
 import type { Violate } from "./violation.js";
 import { sameInfo } from "./written-info.js";
 

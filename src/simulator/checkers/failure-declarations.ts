@@ -1,11 +1,11 @@
 // Checks declarations of failure: an immediate one needs the results of most watchers, and each needs an expiry that
 // all peers share.
 
-import type { HistoryStep } from "../../core/membership/history.js";
-import type { MemberRecord } from "../../core/membership/member-record.js";
-import type { TableChange } from "../../core/membership/membership-table.js";
-import type { StepObserver } from "../observers.js";
-import type { SimPeer } from "../sim-peer.js";
+import type { HistoryStep } from "../../membership/core/table/history.js";
+import type { MemberRecord } from "../../membership/core/table/member-record.js";
+import type { TableChange } from "../../membership/core/table/membership-table.js";
+import type { StepObserver } from "../world/observers.js";
+import type { SimPeer } from "../world/sim-peer.js";
 import { EXPIRY_STEP_MINUTES, mostOf } from "./promises.js";
 import type { Violate } from "./violation.js";
 

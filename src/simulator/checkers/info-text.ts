@@ -1,7 +1,7 @@
 // A member's info as one string, for checkers. It is independent of the core's hashes and ordering.
 
-import type { MetadataValue } from "../../core/base/record.js";
-import type { MemberRecord, MetadataEntry } from "../../core/membership/member-record.js";
+import type { MetadataValue } from "../../base/core/record.js";
+import type { MemberRecord, MetadataEntry } from "../../membership/core/table/member-record.js";
 
 /** Records are immutable, and each is compared many times. */
 const TEXTS = new WeakMap<MemberRecord, string>();

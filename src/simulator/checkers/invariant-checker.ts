@@ -1,10 +1,10 @@
 // What the invariants of both protocols share. native-rules.ts and legacy-rules.ts add the rules of each.
 
-import { DEFAULT_LIMITS, type Limits } from "../../core/base/limits.js";
-import type { StepObserver } from "../observers.js";
-import type { SimOriginal } from "../original.js";
-import type { SimPeer } from "../sim-peer.js";
-import type { Simulator } from "../simulator.js";
+import { DEFAULT_LIMITS, type Limits } from "../../base/core/limits.js";
+import type { StepObserver } from "../world/observers.js";
+import type { SimOriginal } from "../world/original.js";
+import type { SimPeer } from "../world/sim-peer.js";
+import type { Simulator } from "../world/simulator.js";
 import { harmDone } from "./original-check.js";
 import type { Concerned, Invariant, Violate, Violation } from "./violation.js";
 

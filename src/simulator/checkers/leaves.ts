@@ -1,10 +1,10 @@
 // Checks that a peer whose leave was heard by those around it is reported as left, and never as failed.
 
-import type { MemberEvent } from "../../core/membership/member.js";
-import type { FaultKind, StepObserver } from "../observers.js";
-import type { SimProcess } from "../processes.js";
-import type { SimPeer } from "../sim-peer.js";
-import type { Simulator } from "../simulator.js";
+import type { MemberEvent } from "../../membership/core/table/member.js";
+import type { FaultKind, StepObserver } from "../world/observers.js";
+import type { SimProcess } from "../world/processes.js";
+import type { SimPeer } from "../world/sim-peer.js";
+import type { Simulator } from "../world/simulator.js";
 import type { Reach } from "./reach.js";
 import type { Violate } from "./violation.js";
 

@@ -1,16 +1,16 @@
 // What must hold after every step of a simulation of peers that follow the legacy rule. Cheap enough to be always
 // on: each check looks only at what the step changed.
 
-import { RecordSum, sameFingerprint } from "../../core/base/fingerprint.js";
-import { type PeerRecord, sameRecord } from "../../core/base/record.js";
-import { DEFAULT_TIMING } from "../../core/base/shared-timing.js";
-import type { RecordChange } from "../../core/legacy/legacy-table.js";
-import { mergeClaims } from "../../core/legacy/precedence.js";
-import type { Member } from "../../core/membership/member.js";
-import type { FaultKind } from "../observers.js";
-import type { SimProcess } from "../processes.js";
-import { SimPeer } from "../sim-peer.js";
-import type { StepKind } from "../sim-transport.js";
+import { RecordSum, sameFingerprint } from "../../base/core/fingerprint.js";
+import { type PeerRecord, sameRecord } from "../../base/core/record.js";
+import { DEFAULT_TIMING } from "../../base/core/shared-timing.js";
+import type { RecordChange } from "../../legacy/core/legacy-table.js";
+import { mergeClaims } from "../../legacy/core/precedence.js";
+import type { Member } from "../../membership/core/table/member.js";
+import type { FaultKind } from "../world/observers.js";
+import type { SimProcess } from "../world/processes.js";
+import { SimPeer } from "../world/sim-peer.js";
+import type { StepKind } from "../world/sim-transport.js";
 import { InvariantChecker } from "./invariant-checker.js";
 
 /** The versions that an owner has given itself. */

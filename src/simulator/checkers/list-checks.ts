@@ -1,13 +1,13 @@
 // Checks of whole native lists: the state that is maintained beside a list matches it, and equal fingerprints mean
 // equal lists.
 
-import { sameFingerprint } from "../../core/base/fingerprint.js";
-import type { MemberRecord } from "../../core/membership/member-record.js";
-import { MEMBER_KIND } from "../../core/membership/member-replication.js";
-import { hashOf } from "../../core/membership/record-hash.js";
-import type { Node } from "../../core/node.js";
-import { KEPT_SYMBOLS, TableDigest } from "../../core/replication/table-digest.js";
-import type { SimPeer } from "../sim-peer.js";
+import { sameFingerprint } from "../../base/core/fingerprint.js";
+import type { Node } from "../../membership/core/node.js";
+import { KEPT_SYMBOLS, TableDigest } from "../../membership/core/replication/table-digest.js";
+import type { MemberRecord } from "../../membership/core/table/member-record.js";
+import { MEMBER_KIND } from "../../membership/core/table/member-replication.js";
+import { hashOf } from "../../membership/core/table/record-hash.js";
+import type { SimPeer } from "../world/sim-peer.js";
 import { infoText } from "./info-text.js";
 
 /** Names each derived value of a core that does not match its list. */

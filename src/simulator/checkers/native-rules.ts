@@ -6,17 +6,17 @@ import {
   QUALITY_CHECK_PROBES,
   QUALITY_CHECK_STEP_MS,
   REJOIN_BACKOFF_BASE_MS,
-} from "../../core/base/native-timing.js";
-import { MAX_GENERATION_LEAD_MS } from "../../core/base/own-record.js";
-import { QUALITY_CHECK_REASON } from "../../core/detection/detector.js";
-import type { MemberRecord } from "../../core/membership/member-record.js";
-import type { TableChange } from "../../core/membership/membership-table.js";
-import { mergeRecords } from "../../core/membership/merge.js";
-import type { FaultKind } from "../observers.js";
-import type { SimProcess } from "../processes.js";
-import type { SimPeer } from "../sim-peer.js";
-import type { StepKind } from "../sim-transport.js";
-import type { Simulator } from "../simulator.js";
+} from "../../base/core/native-timing.js";
+import { MAX_GENERATION_LEAD_MS } from "../../base/core/own-record.js";
+import { QUALITY_CHECK_REASON } from "../../membership/core/detection/detector.js";
+import type { MemberRecord } from "../../membership/core/table/member-record.js";
+import type { TableChange } from "../../membership/core/table/membership-table.js";
+import { mergeRecords } from "../../membership/core/table/merge.js";
+import type { FaultKind } from "../world/observers.js";
+import type { SimProcess } from "../world/processes.js";
+import type { SimPeer } from "../world/sim-peer.js";
+import type { StepKind } from "../world/sim-transport.js";
+import type { Simulator } from "../world/simulator.js";
 import { InvariantChecker, type InvariantOptions } from "./invariant-checker.js";
 import { falseTwin, keptWrongly, othersMetadataBytes, sameInAll } from "./list-checks.js";
 import { fallenBetween, OwnerWords, ownInfoText } from "./owner-records.js";

@@ -1,9 +1,9 @@
 // Two clusters that no seed connects stay separate: no peer lists a member of the other.
 
-import type { MemberEvent } from "../../core/membership/member.js";
-import type { StepObserver } from "../observers.js";
-import type { SimPeer } from "../sim-peer.js";
-import type { Simulator } from "../simulator.js";
+import type { MemberEvent } from "../../membership/core/table/member.js";
+import type { StepObserver } from "../world/observers.js";
+import type { SimPeer } from "../world/sim-peer.js";
+import type { Simulator } from "../world/simulator.js";
 import type { Violate } from "./violation.js";
 
 /** Assigns peers to clusters by the seeds that their processes were started with. */

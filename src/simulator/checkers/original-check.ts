@@ -1,7 +1,7 @@
 // Checks that our peers have not harmed a simulated original, whichever protocol they speak.
 
-import type { SimOriginal } from "../original.js";
-import type { Simulator } from "../simulator.js";
+import type { SimOriginal } from "../world/original.js";
+import type { Simulator } from "../world/simulator.js";
 
 /** The harm done to an original: it adopted a foreign record as its own, or lists an address that never ran. */
 export function* harmDone(sim: Simulator, original: SimOriginal): Generator<string> {

@@ -1,10 +1,10 @@
 // Checks the originals' lists of our peers: some time after the last fault they hold each running peer by its name, and
 // no dead one. What originals do to each other is not checked.
 
-import type { FaultKind, StepObserver } from "../observers.js";
-import type { SimOriginal } from "../original.js";
-import type { SimPeer } from "../sim-peer.js";
-import type { Simulator } from "../simulator.js";
+import type { FaultKind, StepObserver } from "../world/observers.js";
+import type { SimOriginal } from "../world/original.js";
+import type { SimPeer } from "../world/sim-peer.js";
+import type { Simulator } from "../world/simulator.js";
 import type { Calm } from "./calm.js";
 import type { Violate } from "./violation.js";
 import type { OwnWordsChecker } from "./written-info.js";

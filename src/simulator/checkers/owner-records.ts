@@ -1,6 +1,6 @@
 // The records that each simulated peer has written about itself. Others may hold these, and nothing else.
 
-import type { MemberRecord } from "../../core/membership/member-record.js";
+import type { MemberRecord } from "../../membership/core/table/member-record.js";
 import { infoText } from "./info-text.js";
 
 /** The records of one generation. */

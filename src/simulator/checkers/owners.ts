@@ -2,7 +2,7 @@
 // at a member that owns the key then, and in the epoch that it was sent with.
 
 import type { Peer } from "../../peer/peer.js";
-import type { SimPeer } from "../sim-peer.js";
+import type { SimPeer } from "../world/sim-peer.js";
 
 const KEY_COUNT = 16;
 const KEYS = Array.from({ length: KEY_COUNT }, (_, index) => keyOf(index));

@@ -1,10 +1,10 @@
 // Checks the promised times: without faults, all peers see an update, a crash, a vanished host, a leave or a join in
 // time.
 
-import type { FaultKind, StepObserver } from "../observers.js";
-import type { SimProcess } from "../processes.js";
-import { SimPeer } from "../sim-peer.js";
-import type { Simulator } from "../simulator.js";
+import type { FaultKind, StepObserver } from "../world/observers.js";
+import type { SimProcess } from "../world/processes.js";
+import { SimPeer } from "../world/sim-peer.js";
+import type { Simulator } from "../world/simulator.js";
 import type { Calm } from "./calm.js";
 import { type PromiseBasis, type PromisedAct, promisedMs } from "./promises.js";
 import type { Violate } from "./violation.js";

@@ -1,8 +1,8 @@
 // The question account accepts the valid outcomes of a question, and reports the rest.
 
 import { expect, test } from "vitest";
-import type { FailureReason } from "../../core/base/errors.js";
-import type { QuestionReply } from "../../peer/messages/requests.js";
+import type { FailureReason } from "../../base/core/errors.js";
+import type { QuestionReply } from "../../requests/requests.js";
 import { QuestionAccount } from "./questions.js";
 
 const ASKER = "10.0.0.1:7946";

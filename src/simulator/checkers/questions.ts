@@ -1,8 +1,8 @@
 // Checks questions: each asked member replies once, an answer is its handler's, a question runs at most once at each
 // member, and one that is reported as not run never runs.
 
-import type { FailureReason } from "../../core/base/errors.js";
-import type { QuestionReply } from "../../peer/messages/requests.js";
+import type { FailureReason } from "../../base/core/errors.js";
+import type { QuestionReply } from "../../requests/requests.js";
 
 /** The failure reasons which promise that nothing ran. */
 export const NOT_RUN: ReadonlySet<FailureReason> = new Set([

@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
-import { forkRandom } from "../random.js";
-import { Simulator } from "../simulator.js";
+import { forkRandom } from "../world/random.js";
+import { Simulator } from "../world/simulator.js";
 import { Reach } from "./reach.js";
 
 test("a process is not sound while what it sends waits for its line", () => {

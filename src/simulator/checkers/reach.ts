@@ -1,9 +1,9 @@
 // Tracks which processes could reach each other, and which stalled, now and in the recent past. That separates a false
 // removal from a justified one.
 
-import type { SimProcess } from "../processes.js";
-import type { SimPeer } from "../sim-peer.js";
-import type { Simulator } from "../simulator.js";
+import type { SimProcess } from "../world/processes.js";
+import type { SimPeer } from "../world/sim-peer.js";
+import type { Simulator } from "../world/simulator.js";
 
 /** A backlog that counts as a stall: of work, or of bytes on a narrow line. */
 const STALL_MS = 100;

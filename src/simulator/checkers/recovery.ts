@@ -1,11 +1,11 @@
 // Checks the time to recover: once all faults have ended, every running member is listed by all within a bound. Only a
 // member whose own network was bad may add a rejoin back-off.
 
-import type { TableChange } from "../../core/membership/membership-table.js";
-import type { FaultKind, StepObserver } from "../observers.js";
-import type { SimProcess } from "../processes.js";
-import type { SimPeer } from "../sim-peer.js";
-import type { Simulator } from "../simulator.js";
+import type { TableChange } from "../../membership/core/table/membership-table.js";
+import type { FaultKind, StepObserver } from "../world/observers.js";
+import type { SimProcess } from "../world/processes.js";
+import type { SimPeer } from "../world/sim-peer.js";
+import type { Simulator } from "../world/simulator.js";
 import { recoveryMs, rejoinBackoffMs, SEED_REDIAL_MS } from "./promises.js";
 import type { Reach } from "./reach.js";
 import type { Violate } from "./violation.js";

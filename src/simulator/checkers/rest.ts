@@ -1,8 +1,8 @@
 // Checks that some time after the last fault, a cluster has as few messages, dials and suspicions as one that never had
 // any. Permanent differences, flapping and endless redials all show in that cost.
 
-import type { SimPeer } from "../sim-peer.js";
-import type { Simulator } from "../simulator.js";
+import type { SimPeer } from "../world/sim-peer.js";
+import type { Simulator } from "../world/simulator.js";
 import type { Violate } from "./violation.js";
 
 /** A cluster is watched for this many ping periods, and for at least this time. */

@@ -1,7 +1,7 @@
 // A subscriber's account: which events may follow which.
 
 import { expect, test } from "vitest";
-import type { TopicEvent } from "../../peer/messages/subscription.js";
+import type { TopicEvent } from "../../topics/subscription.js";
 import { SubscriberAccount } from "./subscribers.js";
 
 const FROM = "10.0.0.1:7946";

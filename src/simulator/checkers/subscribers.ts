@@ -1,6 +1,6 @@
 // Checks what a subscriber gets from each publisher: every message once and in order, or a gap with the number missed.
 
-import type { TopicEvent } from "../../peer/messages/subscription.js";
+import type { TopicEvent } from "../../topics/subscription.js";
 
 /** One subscriber's account of what it was given. */
 export class SubscriberAccount {

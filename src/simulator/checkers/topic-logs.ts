@@ -1,9 +1,9 @@
 // Invariants 3, 4 and 5 for topics: in a calm cluster, all peers hold the same of each log.
 
-import { type HeldLog, hashOfLogs, keyOf } from "../../core/messages/log-table.js";
-import { BatchReader } from "../../core/messages/message-batch.js";
-import type { TopicLog } from "../../core/messages/topic-log.js";
-import type { SimPeer } from "../sim-peer.js";
+import { type HeldLog, hashOfLogs, keyOf } from "../../topics/core/log-table.js";
+import { BatchReader } from "../../topics/core/message-batch.js";
+import type { TopicLog } from "../../topics/core/topic-log.js";
+import type { SimPeer } from "../world/sim-peer.js";
 
 /** A peer, and its logs by their keys. */
 interface Holder {

@@ -1,9 +1,9 @@
 // False reports of a peer about itself: a sound peer is made to give each, and the checker must catch it.
 
 import { expect, test, vi } from "vitest";
-import type { PeerHealth } from "../../peer/monitoring/peer-health.js";
-import type { QueueName } from "../../peer/monitoring/stats.js";
-import { Simulator } from "../simulator.js";
+import type { QueueName } from "../../peer/engine/stats.js";
+import type { PeerHealth } from "../../peer/peer-health.js";
+import { Simulator } from "../world/simulator.js";
 import { TruthChecker } from "./truth.js";
 
 /** A small converged cluster, and the checker's violations for one of its peers. */

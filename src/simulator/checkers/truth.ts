@@ -1,12 +1,12 @@
 // Checks that `health`, `stats` and `explain` are true, against the peer's list and the simulation's own knowledge.
 
-import type { Member, MemberEvent } from "../../core/membership/member.js";
-import type { ExplainedStep } from "../../peer/members/explained-step.js";
-import type { QueueName } from "../../peer/monitoring/stats.js";
-import type { FaultKind, StepObserver } from "../observers.js";
-import type { SimProcess } from "../processes.js";
-import type { SimPeer } from "../sim-peer.js";
-import type { Simulator } from "../simulator.js";
+import type { Member, MemberEvent } from "../../membership/core/table/member.js";
+import type { ExplainedStep } from "../../peer/engine/explained-step.js";
+import type { QueueName } from "../../peer/engine/stats.js";
+import type { FaultKind, StepObserver } from "../world/observers.js";
+import type { SimProcess } from "../world/processes.js";
+import type { SimPeer } from "../world/sim-peer.js";
+import type { Simulator } from "../world/simulator.js";
 import { NOTICED_STALL_MS } from "./promises.js";
 import type { Violate } from "./violation.js";
 

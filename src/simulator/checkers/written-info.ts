@@ -1,10 +1,10 @@
 // Checks that the info which an application writes is its peer's own at once, and eventually in every other list. It
 // compares with what the application wrote, never with a core's copy.
 
-import type { PeerInfo } from "../../core/base/record.js";
-import type { StepObserver } from "../observers.js";
-import type { SimPeer } from "../sim-peer.js";
-import type { Simulator } from "../simulator.js";
+import type { PeerInfo } from "../../base/core/record.js";
+import type { StepObserver } from "../world/observers.js";
+import type { SimPeer } from "../world/sim-peer.js";
+import type { Simulator } from "../world/simulator.js";
 import type { Violate } from "./violation.js";
 
 /** The latest info that each application wrote. */

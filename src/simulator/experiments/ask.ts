@@ -1,7 +1,7 @@
 // An application asks all members at once: how long until each has answered, also with loss, and if one crashes at that
 // moment.
 
-import type { SimPeer } from "../sim-peer.js";
+import type { SimPeer } from "../world/sim-peer.js";
 import type { Budget } from "./budget.js";
 import { Cluster } from "./cluster.js";
 import type {

@@ -1,9 +1,9 @@
 // A cluster in which every peer subscribes to one topic, and what each of them got, when, and over how many hops.
 
-import type { Retention } from "../../core/messages/topic-frames.js";
+import type { Retention } from "../../topics/core/topic-frames.js";
 import { SubscriberAccount } from "../checkers/subscribers.js";
-import type { SimProcess } from "../processes.js";
-import type { SimPeer } from "../sim-peer.js";
+import type { SimProcess } from "../world/processes.js";
+import type { SimPeer } from "../world/sim-peer.js";
 import type { Budget } from "./budget.js";
 import { Cluster } from "./cluster.js";
 

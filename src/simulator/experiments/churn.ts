@@ -1,7 +1,7 @@
 // Constant churn: one peer in a hundred goes and comes back each minute. Is any running member removed, and do the
 // queues stay short?
 
-import type { SimPeer } from "../sim-peer.js";
+import type { SimPeer } from "../world/sim-peer.js";
 import type { Budget } from "./budget.js";
 import { Cluster, type Waited } from "./cluster.js";
 import type {

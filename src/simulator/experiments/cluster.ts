@@ -1,11 +1,11 @@
 // A simulated cluster under an experiment: it is run within a budget, and its numbers are taken.
 
-import { randomIndex } from "../../core/base/random.js";
-import type { RecordChange } from "../../core/legacy/legacy-table.js";
-import { forkRandom } from "../random.js";
-import type { SimPeer } from "../sim-peer.js";
-import { Simulator } from "../simulator.js";
-import type { SimulatorOptions } from "../simulator-options.js";
+import { randomIndex } from "../../base/core/random.js";
+import type { RecordChange } from "../../legacy/core/legacy-table.js";
+import { forkRandom } from "../world/random.js";
+import type { SimPeer } from "../world/sim-peer.js";
+import { Simulator } from "../world/simulator.js";
+import type { SimulatorOptions } from "../world/simulator-options.js";
 import type { Budget } from "./budget.js";
 import type { RunNumbers } from "./experiment.js";
 

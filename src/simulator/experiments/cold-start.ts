@@ -1,8 +1,8 @@
 // Cold starts: peers start in any order, each with a few of the others as seeds, while the network may be split. They
 // must become one cluster, whichever of them meet first.
 
-import { type Random, randomIndex } from "../../core/base/random.js";
-import { forkRandom } from "../random.js";
+import { type Random, randomIndex } from "../../base/core/random.js";
+import { forkRandom } from "../world/random.js";
 import type { Budget } from "./budget.js";
 import { Cluster } from "./cluster.js";
 import type { Experiment, ExperimentContext, ExperimentResult, Row, Scale } from "./experiment.js";

@@ -1,8 +1,8 @@
 // A random sample of a grid of runs, stratified by the number of members in trouble. The counts vary a hundredfold with
 // that number, so an unstratified sample would scatter.
 
-import { randomIndex } from "../../core/base/random.js";
-import { forkRandom } from "../random.js";
+import { randomIndex } from "../../base/core/random.js";
+import { forkRandom } from "../world/random.js";
 import type { Scale } from "./experiment.js";
 
 /** Draws `perStratum` items from each stratum, in an order in which every prefix is a fair sample. */

@@ -1,11 +1,11 @@
 // One member lies in every way that the wire allows, one at a time. Measures for how much of the time honest members
 // are missing from each other's lists, and whether they still see each other's updates and crashes.
 
-import { DECEIT_NAMES, type DeceitName, deceive } from "../deceits.js";
-import { HonestWatch } from "../honest-watch.js";
-import { HostileMember } from "../hostile-member.js";
-import { forkRandom } from "../random.js";
-import type { SimPeer } from "../sim-peer.js";
+import { DECEIT_NAMES, type DeceitName, deceive } from "../world/deceits.js";
+import { HonestWatch } from "../world/honest-watch.js";
+import { HostileMember } from "../world/hostile-member.js";
+import { forkRandom } from "../world/random.js";
+import type { SimPeer } from "../world/sim-peer.js";
 import type { Budget } from "./budget.js";
 import { Cluster, type Waited } from "./cluster.js";
 import type {

@@ -1,15 +1,15 @@
 // A cluster at rest: what a peer sends in a period, and what it costs two peers to find out that ten
 // records changed.
 
-import { DEFAULT_LIMITS } from "../../core/base/limits.js";
-import { startGeneration } from "../../core/base/own-record.js";
-import { DEFAULT_TIMING } from "../../core/base/shared-timing.js";
-import type { SentRecord } from "../../core/membership/member-record.js";
-import { firstRecord, wholeRecord } from "../../core/membership/own-member.js";
-import { SharedMembers } from "../../core/membership/shared-members.js";
-import { NativeCodec } from "../../wire/native/native-dialect.js";
-import { EPOCH_MS } from "../sim-peer.js";
-import { Simulator } from "../simulator.js";
+import { DEFAULT_LIMITS } from "../../base/core/limits.js";
+import { startGeneration } from "../../base/core/own-record.js";
+import { DEFAULT_TIMING } from "../../base/core/shared-timing.js";
+import { NativeCodec } from "../../membership/codec/native-dialect.js";
+import type { SentRecord } from "../../membership/core/table/member-record.js";
+import { firstRecord, wholeRecord } from "../../membership/core/table/own-member.js";
+import { SharedMembers } from "../../membership/core/table/shared-members.js";
+import { EPOCH_MS } from "../world/sim-peer.js";
+import { Simulator } from "../world/simulator.js";
 import type { Budget } from "./budget.js";
 import { Cluster } from "./cluster.js";
 import type {

@@ -1,7 +1,7 @@
 // One peer goes, or most of them at once, by a crash or with their machines: how long until the rest
 // agree, and whether what they say afterwards still reaches all of them.
 
-import type { SimPeer } from "../sim-peer.js";
+import type { SimPeer } from "../world/sim-peer.js";
 import type { Budget } from "./budget.js";
 import { Cluster, Removals, type Waited } from "./cluster.js";
 import type {

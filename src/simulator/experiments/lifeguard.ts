@@ -1,6 +1,6 @@
 // What the two grids of the Lifeguard paper share: their parameters, and members that block.
 
-import type { SimPeer } from "../sim-peer.js";
+import type { SimPeer } from "../world/sim-peer.js";
 import { Cluster } from "./cluster.js";
 
 /** Members of the cluster. */

@@ -1,7 +1,7 @@
 // Ownership while the list changes: for how long, and for how many keys, members name different owners.
 
-import { keyHashOf, OwnerSet } from "../../core/ownership/owner-set.js";
-import type { SimPeer } from "../sim-peer.js";
+import { keyHashOf, OwnerSet } from "../../routing/core/owner-set.js";
+import type { SimPeer } from "../world/sim-peer.js";
 import type { Budget } from "./budget.js";
 import { Cluster } from "./cluster.js";
 import type { Experiment, ExperimentContext, ExperimentResult, Row } from "./experiment.js";

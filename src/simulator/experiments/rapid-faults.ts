@@ -1,7 +1,7 @@
 // The three faults of the Rapid paper at 1,000 members: ten crash, ten hear nothing every other 20
 // seconds, ten lose most of what they send.
 
-import type { SimPeer } from "../sim-peer.js";
+import type { SimPeer } from "../world/sim-peer.js";
 import type { Budget } from "./budget.js";
 import { Cluster, Removals, type Waited } from "./cluster.js";
 import type {

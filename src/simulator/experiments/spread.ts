@@ -1,6 +1,6 @@
 // Tracks the spread of an update: which peers have it, and when each got it.
 
-import type { SimPeer } from "../sim-peer.js";
+import type { SimPeer } from "../world/sim-peer.js";
 import type { Cluster } from "./cluster.js";
 
 /** One update of one peer's info. */

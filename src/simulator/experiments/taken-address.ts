@@ -1,9 +1,9 @@
 // The address of a peer that has ended goes to a peer of another cluster, as happens with containers. Nobody named it
 // as a seed, so the clusters stay separate, and each peer that meets the other cluster warns once.
 
-import { randomIndex } from "../../core/base/random.js";
-import { forkRandom } from "../random.js";
-import type { SimPeer } from "../sim-peer.js";
+import { randomIndex } from "../../base/core/random.js";
+import { forkRandom } from "../world/random.js";
+import type { SimPeer } from "../world/sim-peer.js";
 import type { Budget } from "./budget.js";
 import { Cluster } from "./cluster.js";
 import type { Experiment, ExperimentContext, ExperimentResult, Row, Scale } from "./experiment.js";

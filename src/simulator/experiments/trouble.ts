@@ -1,7 +1,7 @@
 // What must remove nobody, or must not last: every link of a live peer reset at once, a firewall that
 // refuses dials to it on one side, and a network that is split for an hour.
 
-import type { SimPeer } from "../sim-peer.js";
+import type { SimPeer } from "../world/sim-peer.js";
 import type { Budget } from "./budget.js";
 import { Cluster } from "./cluster.js";
 import type { Experiment, ExperimentContext, ExperimentResult, Row } from "./experiment.js";

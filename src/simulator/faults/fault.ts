@@ -1,8 +1,8 @@
 // A planned fault, and what a kind of fault is: how often it is drawn, and how it happens.
 
-import type { SimProcess } from "../processes.js";
-import type { SimPeer } from "../sim-peer.js";
-import type { Simulator } from "../simulator.js";
+import type { SimProcess } from "../world/processes.js";
+import type { SimPeer } from "../world/sim-peer.js";
+import type { Simulator } from "../world/simulator.js";
 
 /** One fault of a plan. Its peers are given as fractions, so that a plan fits any cluster size. */
 export interface PlannedFault {

@@ -1,9 +1,9 @@
 // A member that lies: it says whatever the wire allows, until its process starts anew as an honest one.
 
-import { randomIndex } from "../../core/base/random.js";
-import { deceive, drawDeceits } from "../deceits.js";
-import { HostileMember } from "../hostile-member.js";
-import { forkRandom } from "../random.js";
+import { randomIndex } from "../../base/core/random.js";
+import { deceive, drawDeceits } from "../world/deceits.js";
+import { HostileMember } from "../world/hostile-member.js";
+import { forkRandom } from "../world/random.js";
 import { type FaultKindSpec, firstOf, type PlannedFault, type Stage } from "./fault.js";
 
 /** The range of the interval between its lies, in milliseconds. */

@@ -1,7 +1,7 @@
 // What applications and operators do, sometimes all at once: updates, leaves, rolling restarts, shutdowns, cold starts,
 // and reused addresses.
 
-import type { SimPeer } from "../sim-peer.js";
+import type { SimPeer } from "../world/sim-peer.js";
 import {
   type FaultKindSpec,
   firstOf,

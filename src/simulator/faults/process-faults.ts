@@ -1,6 +1,6 @@
 // Faults of processes and machines: crashes, restarts, pauses, sleep, slowness and wrong clocks.
 
-import type { SimPeer } from "../sim-peer.js";
+import type { SimPeer } from "../world/sim-peer.js";
 import { type FaultKindSpec, firstOf, groupOf, type PlannedFault, type Stage } from "./fault.js";
 
 const HOUR_MS = 3_600_000;

@@ -1,7 +1,7 @@
 // The IP addresses that a peer may talk to: only those may connect, and only those are dialled.
 
 import { BlockList, isIP, isIPv6 } from "node:net";
-import { bareIp, parseAddress } from "../../core/base/address.js";
+import { bareIp, parseAddress } from "../../base/core/address.js";
 
 /** A list of addresses and networks. */
 export class AddressFilter {

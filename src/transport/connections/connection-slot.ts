@@ -1,8 +1,8 @@
 // The slot that an inbound connection takes within the limit on connections.
 
 import type { Socket } from "node:net";
-import { callerAt } from "../../core/base/caller-accounts.js";
-import type { CallerShares, Holder } from "../../core/base/caller-shares.js";
+import { callerAt } from "../../base/core/caller-accounts.js";
+import type { CallerShares, Holder } from "../../base/core/caller-shares.js";
 import type { InboundConnection } from "./inbound-connection.js";
 
 /** One connection's slot, held from before its handshake until it closes. */

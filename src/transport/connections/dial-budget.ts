@@ -1,10 +1,10 @@
 // Limits dials that no peer answers: their rate, in total and per IP address, and how soon a port is retried. Peers
 // dial the addresses that they hear of, so without this a malicious member could aim them at a third party.
 
-import type { HostAndPort } from "../../core/base/address.js";
-import { callerAt } from "../../core/base/caller-accounts.js";
-import { setLatest } from "../../core/base/latest-entries.js";
-import { RateLimit } from "../../core/base/rate-limit.js";
+import type { HostAndPort } from "../../base/core/address.js";
+import { callerAt } from "../../base/core/caller-accounts.js";
+import { setLatest } from "../../base/core/latest-entries.js";
+import { RateLimit } from "../../base/core/rate-limit.js";
 
 type Endpoint = Pick<HostAndPort, "host" | "port">;
 

@@ -3,9 +3,9 @@
 // never returns to it.
 
 import { connect, isIP, type Socket } from "node:net";
-import type { HostAndPort } from "../../core/base/address.js";
+import type { HostAndPort } from "../../base/core/address.js";
+import { clearTimeout, queueMicrotask, setTimeout } from "../../base/platform-timers.js";
 import type { NameResolver } from "../dns/name-resolver.js";
-import { clearTimeout, queueMicrotask, setTimeout } from "../platform-timers.js";
 import { type AddressFilter, NOT_ALLOWED } from "./address-filter.js";
 import { type DialBudget, TOO_OFTEN } from "./dial-budget.js";
 

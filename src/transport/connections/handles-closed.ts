@@ -1,6 +1,6 @@
 // Waits until handles are closed: Node closes a socket or a server a little after it is told to.
 
-import { nextTurn } from "../platform-timers.js";
+import { nextTurn } from "../../base/platform-timers.js";
 
 /**
  * Resolves once the event loop has released the handles closed so far. It does that at the end of a turn, after the

@@ -2,8 +2,8 @@
 // at any stage leaves no socket behind.
 
 import type { ClientHttp2Stream, OutgoingHttpHeaders } from "node:http2";
-import { parseAddress } from "../../core/base/address.js";
-import { queueMicrotask } from "../platform-timers.js";
+import { parseAddress } from "../../base/core/address.js";
+import { queueMicrotask } from "../../base/platform-timers.js";
 import { KeyRefusedError } from "../tls/key-dial.js";
 import type { TlsTarget } from "../tls/tls-dial.js";
 import type { TlsIdentity } from "../tls/tls-identity.js";

@@ -1,10 +1,10 @@
 // Listens on an address that may be a name, using the first of its IP addresses that this machine has.
 
 import type { AddressInfo, Server } from "node:net";
-import { addressHint, parseListenAddress } from "../../core/base/address.js";
-import { GossipError } from "../../core/base/errors.js";
+import { addressHint, parseListenAddress } from "../../base/core/address.js";
+import { GossipError } from "../../base/core/errors.js";
 import type { NameResolver } from "../dns/name-resolver.js";
-import { listenError } from "../grpc/grpc-errors.js";
+import { listenError } from "../grpc-errors.js";
 import { stoppedError } from "../transport.js";
 
 /**

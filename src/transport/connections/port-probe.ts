@@ -1,9 +1,14 @@
 // A port probe: a TCP connection that is closed as soon as it is made, to learn whether a port is open.
 
 import type { Socket } from "node:net";
-import { parseAddress } from "../../core/base/address.js";
-import { thrownCode } from "../../core/base/thrown.js";
-import { clearTimeout, queueMicrotask, setImmediate, setTimeout } from "../platform-timers.js";
+import { parseAddress } from "../../base/core/address.js";
+import { thrownCode } from "../../base/core/thrown.js";
+import {
+  clearTimeout,
+  queueMicrotask,
+  setImmediate,
+  setTimeout,
+} from "../../base/platform-timers.js";
 import type { PortProbeOutcome } from "../transport.js";
 import { connectSocket, Dial, type DialEnd, type DialSetup } from "./dial.js";
 

@@ -4,7 +4,7 @@
 import { readFileSync, statSync } from "node:fs";
 import { isIP } from "node:net";
 import { hostname } from "node:os";
-import { thrownCode } from "../../core/base/thrown.js";
+import { thrownCode } from "../../base/core/thrown.js";
 
 /** Larger than any realistic file of this kind. */
 const MAX_FILE_BYTES = 16 * 1_024 * 1_024;

@@ -3,7 +3,7 @@
 // other sources (mDNS, NIS) are not consulted.
 
 import { Resolver } from "node:dns";
-import { clearTimeout, queueMicrotask, setTimeout } from "../platform-timers.js";
+import { clearTimeout, queueMicrotask, setTimeout } from "../../base/platform-timers.js";
 import { NameFiles } from "./hosts-and-resolv-conf.js";
 
 /** Maximum number of concurrent look-ups. Further ones wait. */

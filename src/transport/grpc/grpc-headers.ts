@@ -1,7 +1,7 @@
 // gRPC's HTTP/2 headers: statuses, their details, and call timeouts.
 
-import { MAX_TIMER_MS } from "../platform-timers.js";
-import { type GrpcStatus, isStatusCode, STATUS, type StatusCode } from "./grpc-status.js";
+import { MAX_TIMER_MS } from "../../base/platform-timers.js";
+import { type GrpcStatus, isStatusCode, STATUS, type StatusCode } from "../grpc-status.js";
 
 const UNIT_MS: Readonly<Record<string, number>> = {
   H: 3_600_000,

@@ -1,8 +1,8 @@
 import { gzipSync } from "node:zlib";
 import fc from "fast-check";
 import { expect, test } from "vitest";
+import { STATUS } from "../grpc-status.js";
 import { framed, isKnownEncoding, MessageReader } from "./grpc-message.js";
-import { STATUS } from "./grpc-status.js";
 
 const MAX_BYTES = 1_000;
 

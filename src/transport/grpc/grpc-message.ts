@@ -2,9 +2,9 @@
 // chunks.
 
 import { gunzipSync, inflateSync } from "node:zlib";
-import { ANY_INFLATION, type Inflation } from "../../core/base/caller-accounts.js";
-import { thrownCode } from "../../core/base/thrown.js";
-import { type GrpcStatus, STATUS } from "./grpc-status.js";
+import { ANY_INFLATION, type Inflation } from "../../base/core/caller-accounts.js";
+import { thrownCode } from "../../base/core/thrown.js";
+import { type GrpcStatus, STATUS } from "../grpc-status.js";
 
 const HEADER_BYTES = 5;
 const NOTHING: Buffer = Buffer.alloc(0);

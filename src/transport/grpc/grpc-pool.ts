@@ -1,7 +1,7 @@
 // A bounded pool of gRPC connections, one for each address: the least recently used idle one makes
 // room for a new one, and a call that finds all of them busy waits.
 
-import type { Limits } from "../../core/base/limits.js";
+import type { Limits } from "../../base/core/limits.js";
 import { type ConnectionSetup, Http2Connection } from "../connections/http2-connection.js";
 
 /** A connection, lent to a call until it is given back. */

@@ -10,15 +10,16 @@ import {
   type ServerHttp2Stream,
 } from "node:http2";
 import { createServer, type Server as NetServer, type Socket } from "node:net";
-import { type CallerAccounts, callerAt } from "../../core/base/caller-accounts.js";
-import type { CallerShares } from "../../core/base/caller-shares.js";
+import { type CallerAccounts, callerAt } from "../../base/core/caller-accounts.js";
+import type { CallerShares } from "../../base/core/caller-shares.js";
+import { monotonicMs } from "../../base/platform-timers.js";
 import type { AddressFilter } from "../connections/address-filter.js";
 import { ConnectionSlot } from "../connections/connection-slot.js";
 import { WINDOW_BYTES } from "../connections/flow-control.js";
 import { InboundConnection, type InboundPatience } from "../connections/inbound-connection.js";
 import { listenAt } from "../connections/listening.js";
 import type { NameResolver } from "../dns/name-resolver.js";
-import { monotonicMs } from "../platform-timers.js";
+import { STATUS } from "../grpc-status.js";
 import { TlsAcceptor } from "../tls/tls-acceptor.js";
 import type { TlsIdentity } from "../tls/tls-identity.js";
 import { endedByOther } from "../tls/tls-refusal.js";
@@ -26,7 +27,6 @@ import type { TransportKeys } from "../tls/transport-keys.js";
 import type { TransportTls } from "../tls/transport-tls.js";
 import type { LinkService, ListenOptions } from "../transport.js";
 import { MAX_HELLO_BYTES } from "./grpc-message.js";
-import { STATUS } from "./grpc-status.js";
 import { InboundCall } from "./inbound-call.js";
 import { InboundLink } from "./inbound-link.js";
 import {

@@ -1,14 +1,14 @@
 // The transport that peers use: gRPC, on node:http2.
 
-import { CallerAccounts, type SharedLimits } from "../../core/base/caller-accounts.js";
-import { GossipError } from "../../core/base/errors.js";
-import type { Limits } from "../../core/base/limits.js";
+import { CallerAccounts, type SharedLimits } from "../../base/core/caller-accounts.js";
+import { GossipError } from "../../base/core/errors.js";
+import type { Limits } from "../../base/core/limits.js";
+import { monotonicMs } from "../../base/platform-timers.js";
 import { DialBudget } from "../connections/dial-budget.js";
 import { handlesClosed } from "../connections/handles-closed.js";
 import { PortProbe } from "../connections/port-probe.js";
+import type { TransportSecurity } from "../connections/transport-security.js";
 import { NameResolver } from "../dns/name-resolver.js";
-import { monotonicMs } from "../platform-timers.js";
-import type { TransportSecurity } from "../tls/transport-security.js";
 import {
   type CallOutcome,
   type CallRequest,

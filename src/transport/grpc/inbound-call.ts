@@ -1,8 +1,8 @@
 // An inbound call: reads its messages, gets the answer, and sends it no faster than the caller reads. Reading
 // and sending each have a time limit.
 
+import { clearTimeout, monotonicMs, setTimeout } from "../../base/platform-timers.js";
 import type { InboundConnection } from "../connections/inbound-connection.js";
-import { clearTimeout, monotonicMs, setTimeout } from "../platform-timers.js";
 import type { ListenOptions } from "../transport.js";
 import { CallInbox } from "./call-inbox.js";
 import type { InboundStream, InboundStreamListener } from "./inbound-stream.js";

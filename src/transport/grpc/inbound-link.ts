@@ -1,11 +1,11 @@
 // An inbound link: one stream of frames that lasts until either side closes it.
 
-import { GossipError } from "../../core/base/errors.js";
+import { GossipError } from "../../base/core/errors.js";
+import { clearTimeout, nextTurn, setTimeout } from "../../base/platform-timers.js";
 import type { InboundConnection } from "../connections/inbound-connection.js";
-import { clearTimeout, nextTurn, setTimeout } from "../platform-timers.js";
+import { STATUS } from "../grpc-status.js";
 import type { TlsIdentity } from "../tls/tls-identity.js";
 import type { Link, LinkEnd, LinkListener, LinkService } from "../transport.js";
-import { STATUS } from "./grpc-status.js";
 import type { InboundStream, InboundStreamListener } from "./inbound-stream.js";
 import { LINGER_MS, WriteBatches } from "./write-batches.js";
 

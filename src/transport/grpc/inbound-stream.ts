@@ -2,9 +2,10 @@
 // directly, since links run on it and the cost per frame is the cost of an idle peer.
 
 import type { IncomingHttpHeaders, ServerHttp2Stream } from "node:http2";
-import type { CallerShares, Holder } from "../../core/base/caller-shares.js";
+import type { CallerShares, Holder } from "../../base/core/caller-shares.js";
+import { clearTimeout, queueMicrotask, setTimeout } from "../../base/platform-timers.js";
 import type { InboundConnection } from "../connections/inbound-connection.js";
-import { clearTimeout, queueMicrotask, setTimeout } from "../platform-timers.js";
+import { type GrpcStatus, STATUS } from "../grpc-status.js";
 import { deadlineMs, encodeDetails } from "./grpc-headers.js";
 import {
   ACCEPTED_ENCODINGS,
@@ -13,7 +14,6 @@ import {
   MessageReader,
   type MessageReaderOptions,
 } from "./grpc-message.js";
-import { type GrpcStatus, STATUS } from "./grpc-status.js";
 import type { ReadingTurns } from "./reading-turns.js";
 
 const RESPONSE = {

@@ -1,12 +1,17 @@
 // An outbound gRPC call, from the wait for a connection to its end.
 
-import { GossipError } from "../../core/base/errors.js";
-import { clearTimeout, queueMicrotask, setImmediate, setTimeout } from "../platform-timers.js";
+import { GossipError } from "../../base/core/errors.js";
+import {
+  clearTimeout,
+  queueMicrotask,
+  setImmediate,
+  setTimeout,
+} from "../../base/platform-timers.js";
+import { callError } from "../grpc-errors.js";
+import { type GrpcStatus, STATUS } from "../grpc-status.js";
 import type { CallOutcome, CallRequest } from "../transport.js";
 import { CallInbox } from "./call-inbox.js";
-import { callError } from "./grpc-errors.js";
 import type { GrpcPool, PooledConnection } from "./grpc-pool.js";
-import { type GrpcStatus, STATUS } from "./grpc-status.js";
 import { OutboundStream } from "./outbound-stream.js";
 import { WriteBatches } from "./write-batches.js";
 

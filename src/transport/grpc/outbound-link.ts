@@ -1,17 +1,17 @@
 // An outbound gRPC link: one stream of frames on a dedicated connection.
 
-import { parseAddress } from "../../core/base/address.js";
-import { type CallerAccounts, callerAt } from "../../core/base/caller-accounts.js";
-import type { CallerShares, Holder } from "../../core/base/caller-shares.js";
-import { GossipError } from "../../core/base/errors.js";
+import { parseAddress } from "../../base/core/address.js";
+import { type CallerAccounts, callerAt } from "../../base/core/caller-accounts.js";
+import type { CallerShares, Holder } from "../../base/core/caller-shares.js";
+import { GossipError } from "../../base/core/errors.js";
+import { clearTimeout, monotonicMs, setImmediate, setTimeout } from "../../base/platform-timers.js";
 import { type ConnectionSetup, Http2Connection } from "../connections/http2-connection.js";
-import { clearTimeout, monotonicMs, setImmediate, setTimeout } from "../platform-timers.js";
+import { expiredError, linkEnd } from "../grpc-errors.js";
+import { type GrpcStatus, STATUS } from "../grpc-status.js";
 import type { TlsIdentity } from "../tls/tls-identity.js";
 import type { TransportTls } from "../tls/transport-tls.js";
 import type { Link, LinkEnd, LinkListener, LinkRequest } from "../transport.js";
-import { expiredError, linkEnd } from "./grpc-errors.js";
 import { MAX_HELLO_BYTES } from "./grpc-message.js";
-import { type GrpcStatus, STATUS } from "./grpc-status.js";
 import { OutboundStream } from "./outbound-stream.js";
 import { LINGER_MS, WriteBatches } from "./write-batches.js";
 

@@ -2,9 +2,9 @@
 
 import { type ClientHttp2Stream, constants } from "node:http2";
 import type { Http2Connection } from "../connections/http2-connection.js";
+import { type GrpcStatus, STATUS, type StatusCode } from "../grpc-status.js";
 import { deadlineHeader, statusOf } from "./grpc-headers.js";
 import { framed, MessageReader } from "./grpc-message.js";
-import { type GrpcStatus, STATUS, type StatusCode } from "./grpc-status.js";
 
 const REQUEST = {
   ":method": "POST",

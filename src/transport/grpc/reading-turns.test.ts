@@ -1,6 +1,6 @@
 import * as timers from "node:timers";
 import { expect, onTestFinished, test, vi } from "vitest";
-import { monotonicMs, nextTurn } from "../platform-timers.js";
+import { monotonicMs, nextTurn } from "../../base/platform-timers.js";
 import { ReadingTurns } from "./reading-turns.js";
 
 class Stream {

@@ -1,7 +1,7 @@
 // Limits how long one turn of the event loop reads input and answers calls. The rest waits for the next turn,
 // so that timers, acks and other links run in between.
 
-import { monotonicMs, nextTurn } from "../platform-timers.js";
+import { monotonicMs, nextTurn } from "../../base/platform-timers.js";
 
 /** The time budget of one turn, shared by all streams. */
 const READING_TURN_MS = 10;

@@ -3,8 +3,8 @@
 
 import { Readable } from "node:stream";
 import type { InboundConnection } from "../connections/inbound-connection.js";
+import { STATUS, type StatusCode } from "../grpc-status.js";
 import type { StreamRefusal, StreamService } from "../transport.js";
-import { STATUS, type StatusCode } from "./grpc-status.js";
 import type { InboundStream } from "./inbound-stream.js";
 
 /** Concurrent calls across all connections. Tools are few, but some keep their calls open. */

@@ -1,7 +1,7 @@
 // The sending half of a gRPC link. It batches frames that are sent together, writes no more at once than the
 // network can take soon, and counts the bytes that wait.
 
-import { queueMicrotask } from "../platform-timers.js";
+import { queueMicrotask } from "../../base/platform-timers.js";
 /** How long a link may take to finish once one side has closed it. */
 export const LINGER_MS = 1_000;
 /**

@@ -6,11 +6,8 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { setTimeout as pause } from "node:timers/promises";
 import { expect, vi } from "vitest";
-import {
-  type EventType,
-  type Member,
-  MemberStatus,
-} from "../../../src/agent/gen/gossip/admin/v1/admin_pb.js";
+import type { EventType, Member } from "../../../src/agent/gen/gossip/admin/v1/admin_pb.js";
+import { MemberStatus } from "../../../src/agent/gen/gossip/admin/v1/admin_pb.js";
 import { FaultAgent } from "./fault-agent.js";
 import { type Host, Network } from "./network.js";
 import { NETWORK_PREFIX } from "./prerequisites.js";

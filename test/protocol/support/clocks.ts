@@ -1,6 +1,6 @@
 // Compares a peer's own time with its machine's clock.
 
-import type { SimPeer } from "../../../src/simulator/sim-peer.js";
+import type { SimPeer } from "../../../src/simulator/world/sim-peer.js";
 
 const HOUR_MS = 3_600_000;
 

@@ -1,13 +1,14 @@
 // Peers made by hand: a process of a simulation that speaks the native protocol frame by frame, under any
 // number of addresses, so that a single peer can be told what no honest cluster would say.
 
-import { startGeneration } from "../../../src/core/base/own-record.js";
-import type { Frame, Hello, ProbeResult } from "../../../src/core/links/frames.js";
-import type { NodeEffect, NodeInput } from "../../../src/core/links/node-io.js";
-import type { MemberRecord, SentRecord } from "../../../src/core/membership/member-record.js";
-import { wholeRecord } from "../../../src/core/membership/own-member.js";
-import type { Node } from "../../../src/core/node.js";
-import { EPOCH_MS, type SimPeer } from "../../../src/simulator/sim-peer.js";
+import { startGeneration } from "../../../src/base/core/own-record.js";
+import type { Frame, Hello } from "../../../src/membership/core/links/frames.js";
+import type { NodeEffect, NodeInput } from "../../../src/membership/core/links/node-io.js";
+import type { Node } from "../../../src/membership/core/node.js";
+import type { ProbeResult } from "../../../src/membership/core/table/history.js";
+import type { MemberRecord, SentRecord } from "../../../src/membership/core/table/member-record.js";
+import { wholeRecord } from "../../../src/membership/core/table/own-member.js";
+import { EPOCH_MS, type SimPeer } from "../../../src/simulator/world/sim-peer.js";
 import { olderHello } from "../../support/older-hello.js";
 
 /** When the forged boots begin, in milliseconds since 2024: with virtual time. */

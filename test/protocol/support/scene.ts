@@ -1,9 +1,9 @@
 // One peer among others that are made by hand: what a scenario with a single honest peer is built of.
 
-import type { Limits } from "../../../src/core/base/limits.js";
-import type { NodeEffect } from "../../../src/core/links/node-io.js";
+import type { Limits } from "../../../src/base/core/limits.js";
+import type { NodeEffect } from "../../../src/membership/core/links/node-io.js";
 import type { PeerOptions } from "../../../src/peer/options/options.js";
-import type { SimPeer } from "../../../src/simulator/sim-peer.js";
+import type { SimPeer } from "../../../src/simulator/world/sim-peer.js";
 import { Forger } from "./forger.js";
 import { type Stage, scenario } from "./stage.js";
 

@@ -2,8 +2,8 @@
 
 import { expect, test } from "vitest";
 import { CheckerSet } from "../../../src/simulator/checkers/checker-set.js";
-import { Simulator } from "../../../src/simulator/simulator.js";
-import type { SimulatorOptions } from "../../../src/simulator/simulator-options.js";
+import { Simulator } from "../../../src/simulator/world/simulator.js";
+import type { SimulatorOptions } from "../../../src/simulator/world/simulator-options.js";
 
 /** Some bounds are close to what the core does with this seed, and do not hold for every seed. */
 export const SEED = 1;

@@ -1,17 +1,17 @@
 // Peers of the legacy protocol that are made by hand: what they answer is written down, and what they are
 // sent can be read.
 
-import { DEFAULT_LIMITS } from "../../../src/core/base/limits.js";
-import type { PeerRecord } from "../../../src/core/base/record.js";
-import { RejectionCounter } from "../../../src/core/base/rejection.js";
-import type { SimPeer } from "../../../src/simulator/sim-peer.js";
-import type { IncomingCall, Respond } from "../../../src/transport/transport.js";
+import { DEFAULT_LIMITS } from "../../../src/base/core/limits.js";
+import type { PeerRecord } from "../../../src/base/core/record.js";
+import { RejectionCounter } from "../../../src/base/core/rejection.js";
 import {
   EMPTY_MESSAGE,
   PING_METHOD,
   SHARE_DATA_METHOD,
-} from "../../../src/wire/legacy/legacy-dialect.js";
-import { LegacyRecordCache } from "../../../src/wire/legacy/legacy-record-cache.js";
+} from "../../../src/legacy/legacy-dialect.js";
+import { LegacyRecordCache } from "../../../src/legacy/legacy-record-cache.js";
+import type { SimPeer } from "../../../src/simulator/world/sim-peer.js";
+import type { IncomingCall, Respond } from "../../../src/transport/transport.js";
 
 const CODEC = new LegacyRecordCache(DEFAULT_LIMITS);
 /** A version as peers of our kind have them; those of originals are far below. */

@@ -1,8 +1,8 @@
 // Counts who no longer lists whom.
 
-import type { TableChange } from "../../../src/core/membership/membership-table.js";
-import type { SimPeer } from "../../../src/simulator/sim-peer.js";
-import type { Simulator } from "../../../src/simulator/simulator.js";
+import type { TableChange } from "../../../src/membership/core/table/membership-table.js";
+import type { SimPeer } from "../../../src/simulator/world/sim-peer.js";
+import type { Simulator } from "../../../src/simulator/world/simulator.js";
 
 /** The removals from the lists of running peers, from one moment on. */
 export interface Removals {

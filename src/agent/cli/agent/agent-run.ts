@@ -14,8 +14,8 @@ import {
 import type { Logger as PinoLogger } from "pino";
 import { Admin } from "../../admin/admin.js";
 import { type AdminOptions, resolveAdminOptions } from "../../admin/options.js";
-import { readToken } from "../admin-token.js";
-import { EXIT_FAILURE, EXIT_OK, type ExitCode } from "../exit-codes.js";
+import { readToken } from "../common/admin-token.js";
+import { EXIT_FAILURE, EXIT_OK, type ExitCode } from "../common/exit-codes.js";
 import { formatDuration } from "../output/output.js";
 import { AgentCheck } from "./agent-check.js";
 import { AgentReload, type ConfigSource } from "./agent-reload.js";

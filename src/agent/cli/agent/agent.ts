@@ -2,7 +2,7 @@
 
 import { Command } from "commander";
 import { metadataHints } from "gossip/internal/peer.js";
-import { teach } from "../help.js";
+import { teach } from "../common/help.js";
 import type { FlagTexts, GivenSettings } from "./settings-precedence.js";
 import {
   addSettingFlags,

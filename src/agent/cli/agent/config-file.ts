@@ -13,8 +13,8 @@ import {
   parseDocument,
   visit,
 } from "yaml";
-import { fileText } from "../file-text.js";
-import { usage } from "../usage.js";
+import { fileText } from "../common/file-text.js";
+import { usage } from "../common/usage.js";
 import { type AgentSettings, SETTING_KEYS, type SettingKey, settingOf } from "./agent-settings.js";
 
 /** A word, a sign, a space or the end of a line: enough for 25,000 list items. */

@@ -8,7 +8,7 @@ import {
   Health,
   HealthCheckResponse_ServingStatus as Status,
 } from "../../gen/grpc/health/v1/health_pb.js";
-import { directConnection } from "../direct-connection.js";
+import { directConnection } from "../common/direct-connection.js";
 import type { CheckResult } from "./service-health.js";
 
 const MAX_ANSWER_BYTES = 4_096;

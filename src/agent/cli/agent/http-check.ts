@@ -2,7 +2,7 @@
 
 import { createRequire } from "node:module";
 import { MAX_TIMER_MS, thrownCause, thrownCode, thrownText } from "gossip/internal/peer.js";
-import { directConnection } from "../direct-connection.js";
+import { directConnection } from "../common/direct-connection.js";
 import type { Check, CheckResult } from "./service-health.js";
 
 /** No connect timeout: the check has its own, which aborts the signal. */

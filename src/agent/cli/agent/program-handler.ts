@@ -8,7 +8,7 @@ import {
   type Subscription,
   thrownText,
 } from "gossip/internal/peer.js";
-import { jsonOrBytes } from "../json-or-bytes.js";
+import { jsonOrBytes } from "../common/json-or-bytes.js";
 import { formatDuration } from "../output/output.js";
 import { failureText } from "./command-check.js";
 import { programEnd } from "./program-run.js";

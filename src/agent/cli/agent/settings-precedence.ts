@@ -12,8 +12,8 @@ import {
   type Variables,
   variableOf,
 } from "gossip/internal/peer.js";
-import { collect } from "../arguments.js";
-import { usage } from "../usage.js";
+import { collect } from "../common/arguments.js";
+import { usage } from "../common/usage.js";
 import {
   DEFAULT_SETTINGS,
   type FullSettings,

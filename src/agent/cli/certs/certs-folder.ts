@@ -4,9 +4,9 @@ import { existsSync, mkdirSync } from "node:fs";
 import { join } from "node:path";
 import { Command, InvalidArgumentError } from "commander";
 import { replaceRegularFile, thrownText } from "gossip/internal/peer.js";
-import { parseCount } from "../arguments.js";
-import { CommandFailed } from "../command-failed.js";
-import { readText } from "../file-text.js";
+import { parseCount } from "../common/arguments.js";
+import { CommandFailed } from "../common/command-failed.js";
+import { readText } from "../common/file-text.js";
 import type { CertificateAndKey, Validity } from "./certificates.js";
 
 const DEFAULT_FOLDER = "certs";

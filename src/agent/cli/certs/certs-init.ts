@@ -1,7 +1,7 @@
 // `gossip certs init`: makes the authority.
 
 import type { Command } from "commander";
-import { teach } from "../help.js";
+import { teach } from "../common/help.js";
 import { type CertsFlags, CertsFolder, certsWriter, validityOf } from "./certs-folder.js";
 import { printCertificate } from "./certs-show.js";
 

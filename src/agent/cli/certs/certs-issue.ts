@@ -2,9 +2,9 @@
 
 import { type Command, InvalidArgumentError } from "commander";
 import { parseAddress, thrownText } from "gossip/internal/peer.js";
-import { collect, parsePeerAddress } from "../arguments.js";
-import { teach } from "../help.js";
-import { usage } from "../usage.js";
+import { collect, parsePeerAddress } from "../common/arguments.js";
+import { teach } from "../common/help.js";
+import { usage } from "../common/usage.js";
 import {
   type CertsFlags,
   CertsFolder,

@@ -3,8 +3,8 @@
 import { X509Certificate } from "node:crypto";
 import type { Command } from "commander";
 import { TlsIdentity } from "gossip/internal/peer.js";
-import { readText } from "../file-text.js";
-import { teach } from "../help.js";
+import { readText } from "../common/file-text.js";
+import { teach } from "../common/help.js";
 import {
   type CertsFlags,
   CertsFolder,

@@ -3,9 +3,9 @@
 import { X509Certificate } from "node:crypto";
 import { Command } from "commander";
 import { printable, TlsIdentity, thrownText } from "gossip/internal/peer.js";
-import { CommandFailed } from "../command-failed.js";
-import { readText } from "../file-text.js";
-import { teach } from "../help.js";
+import { CommandFailed } from "../common/command-failed.js";
+import { readText } from "../common/file-text.js";
+import { teach } from "../common/help.js";
 import { formatDuration } from "../output/output.js";
 import type { CertsFiles } from "./certs-folder.js";
 

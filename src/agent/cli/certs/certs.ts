@@ -1,7 +1,7 @@
 // `gossip certs`: a development CA, and the certificates that it signs.
 
 import { Command } from "commander";
-import { teach } from "../help.js";
+import { teach } from "../common/help.js";
 import { certsInitCommand } from "./certs-init.js";
 import { certsIssueCommand } from "./certs-issue.js";
 import { certsRenewCommand } from "./certs-renew.js";

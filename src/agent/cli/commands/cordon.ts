@@ -2,8 +2,8 @@
 
 import type { Command } from "commander";
 import { durationOf } from "../../admin/messages.js";
-import { AGENT_GRACE_MS, ask, type ClientFlags, clientCommand } from "../admin-client.js";
-import { teach } from "../help.js";
+import { AGENT_GRACE_MS, ask, type ClientFlags, clientCommand } from "../common/admin-client.js";
+import { teach } from "../common/help.js";
 import { printAnswer } from "../output/answer-output.js";
 
 /** Other members may still be starting. */

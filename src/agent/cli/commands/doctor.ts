@@ -3,10 +3,10 @@
 import type { Command } from "commander";
 import { printable } from "gossip/internal/peer.js";
 import type { DiagnoseResponse } from "../../gen/gossip/admin/v1/admin_pb.js";
-import { ask, type ClientFlags, clientCommand } from "../admin-client.js";
-import { CommandFailed } from "../command-failed.js";
-import { EXIT_CRITICAL, EXIT_FAILURE } from "../exit-codes.js";
-import { teach } from "../help.js";
+import { ask, type ClientFlags, clientCommand } from "../common/admin-client.js";
+import { CommandFailed } from "../common/command-failed.js";
+import { EXIT_CRITICAL, EXIT_FAILURE } from "../common/exit-codes.js";
+import { teach } from "../common/help.js";
 import { printAnswer } from "../output/answer-output.js";
 
 /** The command, to be added to the program. */

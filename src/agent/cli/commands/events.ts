@@ -3,10 +3,10 @@
 import { timestampMs } from "@bufbuild/protobuf/wkt";
 import { type Command, InvalidArgumentError } from "commander";
 import { durationMsOf } from "gossip/internal/peer.js";
-import { agentNowMs, type ClientFlags, clientCommand, follow } from "../admin-client.js";
-import { parseCount } from "../arguments.js";
-import { teach } from "../help.js";
-import { endOnSignal } from "../interrupt.js";
+import { agentNowMs, type ClientFlags, clientCommand, follow } from "../common/admin-client.js";
+import { parseCount } from "../common/arguments.js";
+import { teach } from "../common/help.js";
+import { endOnSignal } from "../common/interrupt.js";
 import { StreamPrinter } from "../output/answer-output.js";
 import { eventLine } from "../output/member-table.js";
 import { formatTime } from "../output/output.js";

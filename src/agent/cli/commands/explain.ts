@@ -3,15 +3,11 @@
 import { timestampMs } from "@bufbuild/protobuf/wkt";
 import type { Command } from "commander";
 import { printable } from "gossip/internal/peer.js";
-import {
-  Dialect,
-  type ExplainResponse,
-  type Member,
-  MemberStatus,
-} from "../../gen/gossip/admin/v1/admin_pb.js";
-import { agentNowMs, ask, type ClientFlags, clientCommand } from "../admin-client.js";
-import { teach } from "../help.js";
-import { addressOf } from "../member-argument.js";
+import type { ExplainResponse, Member } from "../../gen/gossip/admin/v1/admin_pb.js";
+import { Dialect, MemberStatus } from "../../gen/gossip/admin/v1/admin_pb.js";
+import { agentNowMs, ask, type ClientFlags, clientCommand } from "../common/admin-client.js";
+import { teach } from "../common/help.js";
+import { addressOf } from "../common/member-argument.js";
 import { printAnswer } from "../output/answer-output.js";
 import { metadataText, statusText } from "../output/member-table.js";
 import { formatDuration, formatTime, spanMs } from "../output/output.js";

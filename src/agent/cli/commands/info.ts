@@ -3,13 +3,13 @@
 import { Command, InvalidArgumentError } from "commander";
 import { metadataHints, pairOf, printable } from "gossip/internal/peer.js";
 import type { Info } from "../../gen/gossip/admin/v1/admin_pb.js";
-import { ask, type ClientFlags, clientCommand } from "../admin-client.js";
-import { CommandFailed } from "../command-failed.js";
-import { teach } from "../help.js";
+import { ask, type ClientFlags, clientCommand } from "../common/admin-client.js";
+import { CommandFailed } from "../common/command-failed.js";
+import { teach } from "../common/help.js";
+import { usage } from "../common/usage.js";
 import { printAnswer } from "../output/answer-output.js";
 import { valueText } from "../output/member-table.js";
 import { plainTable } from "../output/table.js";
-import { usage } from "../usage.js";
 
 interface SetFlags extends ClientFlags {
   readonly name?: string;

@@ -2,10 +2,10 @@
 
 import type { Command } from "commander";
 import { printable } from "gossip/internal/peer.js";
-import { ask, type ClientFlags, clientCommand } from "../admin-client.js";
-import { parsePeerAddress } from "../arguments.js";
-import { CommandFailed } from "../command-failed.js";
-import { teach } from "../help.js";
+import { ask, type ClientFlags, clientCommand } from "../common/admin-client.js";
+import { parsePeerAddress } from "../common/arguments.js";
+import { CommandFailed } from "../common/command-failed.js";
+import { teach } from "../common/help.js";
 import { printAnswer } from "../output/answer-output.js";
 import { plainTable } from "../output/table.js";
 

@@ -3,7 +3,7 @@
 import { randomBytes } from "node:crypto";
 import { Command } from "commander";
 import { KEY_BYTES } from "gossip/internal/peer.js";
-import { teach } from "../help.js";
+import { teach } from "../common/help.js";
 
 const EXAMPLES = [
   ["export GOSSIP_KEYS=$(gossip keys generate)", "give every member the same value"],

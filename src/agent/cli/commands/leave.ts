@@ -1,8 +1,8 @@
 // `gossip leave`: makes an agent leave the cluster and exit.
 
 import type { Command } from "commander";
-import { ask, type ClientFlags, clientCommand } from "../admin-client.js";
-import { teach } from "../help.js";
+import { ask, type ClientFlags, clientCommand } from "../common/admin-client.js";
+import { teach } from "../common/help.js";
 import { printAnswer } from "../output/answer-output.js";
 
 /** The agent's leave timeout, plus a margin. */

@@ -3,17 +3,21 @@
 import { styleText } from "node:util";
 import { type Command, Option } from "commander";
 import { printable } from "gossip/internal/peer.js";
+import type { Member, WatchMembersResponse } from "../../gen/gossip/admin/v1/admin_pb.js";
+import { MemberStatus } from "../../gen/gossip/admin/v1/admin_pb.js";
 import {
-  type Member,
-  MemberStatus,
-  type WatchMembersResponse,
-} from "../../gen/gossip/admin/v1/admin_pb.js";
-import { agentNowMs, ask, type ClientFlags, clientCommand, follow } from "../admin-client.js";
-import { parseFilter } from "../arguments.js";
-import { CommandFailed } from "../command-failed.js";
-import { teach } from "../help.js";
-import { endOnSignal } from "../interrupt.js";
-import { listAll } from "../member-list.js";
+  agentNowMs,
+  ask,
+  type ClientFlags,
+  clientCommand,
+  follow,
+} from "../common/admin-client.js";
+import { parseFilter } from "../common/arguments.js";
+import { CommandFailed } from "../common/command-failed.js";
+import { teach } from "../common/help.js";
+import { endOnSignal } from "../common/interrupt.js";
+import { listAll } from "../common/member-list.js";
+import { usage } from "../common/usage.js";
 import { printAnswer, StreamPrinter } from "../output/answer-output.js";
 import {
   countsText,
@@ -24,7 +28,6 @@ import {
   statusText,
 } from "../output/member-table.js";
 import { fitted, formatTime, hasColors } from "../output/output.js";
-import { usage } from "../usage.js";
 
 interface MembersFlags extends ClientFlags {
   readonly status?: readonly (typeof STATUS_NAMES)[number][];

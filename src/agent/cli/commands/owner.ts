@@ -2,10 +2,10 @@
 
 import type { Command } from "commander";
 import { printable } from "gossip/internal/peer.js";
-import { ask, type ClientFlags, clientCommand } from "../admin-client.js";
-import { AdminRefusal } from "../admin-failure.js";
-import { parseCount, parseFilter } from "../arguments.js";
-import { teach } from "../help.js";
+import { ask, type ClientFlags, clientCommand } from "../common/admin-client.js";
+import { AdminRefusal } from "../common/admin-failure.js";
+import { parseCount, parseFilter } from "../common/arguments.js";
+import { teach } from "../common/help.js";
 import { printAnswer } from "../output/answer-output.js";
 
 interface OwnerFlags extends ClientFlags {

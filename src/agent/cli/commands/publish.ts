@@ -2,10 +2,10 @@
 
 import type { Command } from "commander";
 import { printable } from "gossip/internal/peer.js";
-import { ask, type ClientFlags, clientCommand } from "../admin-client.js";
-import { givenValue, takingValue, type ValueFlags } from "../given-value.js";
-import { type HeaderFlags, headerOption } from "../header-flag.js";
-import { teach } from "../help.js";
+import { ask, type ClientFlags, clientCommand } from "../common/admin-client.js";
+import { givenValue, takingValue, type ValueFlags } from "../common/given-value.js";
+import { type HeaderFlags, headerOption } from "../common/header-flag.js";
+import { teach } from "../common/help.js";
 import { printAnswer } from "../output/answer-output.js";
 
 interface PublishFlags extends ClientFlags, ValueFlags, HeaderFlags {

@@ -4,15 +4,15 @@ import { durationFromMs } from "@bufbuild/protobuf/wkt";
 import { Command } from "commander";
 import { printable } from "gossip/internal/peer.js";
 import type { StateEntry, Value } from "../../gen/gossip/admin/v1/admin_pb.js";
-import { ask, type ClientFlags, clientCommand, follow } from "../admin-client.js";
-import { parseCount, parseDuration } from "../arguments.js";
-import { givenValue, takingValue, type ValueFlags } from "../given-value.js";
-import { teach } from "../help.js";
-import { endOnSignal } from "../interrupt.js";
+import { ask, type ClientFlags, clientCommand, follow } from "../common/admin-client.js";
+import { parseCount, parseDuration } from "../common/arguments.js";
+import { givenValue, takingValue, type ValueFlags } from "../common/given-value.js";
+import { teach } from "../common/help.js";
+import { endOnSignal } from "../common/interrupt.js";
+import { usage } from "../common/usage.js";
 import { printAnswer, StreamPrinter } from "../output/answer-output.js";
 import { formatDuration, spanMs } from "../output/output.js";
 import { plainTable } from "../output/table.js";
-import { usage } from "../usage.js";
 import { valueText } from "./request.js";
 
 interface StateFlags extends ClientFlags, ValueFlags {

@@ -3,10 +3,10 @@
 import type { Command } from "commander";
 import { printable } from "gossip/internal/peer.js";
 import type { SubscribeResponse } from "../../gen/gossip/admin/v1/admin_pb.js";
-import { type ClientFlags, clientCommand, follow } from "../admin-client.js";
-import { parseCount } from "../arguments.js";
-import { teach } from "../help.js";
-import { endOnSignal } from "../interrupt.js";
+import { type ClientFlags, clientCommand, follow } from "../common/admin-client.js";
+import { parseCount } from "../common/arguments.js";
+import { teach } from "../common/help.js";
+import { endOnSignal } from "../common/interrupt.js";
 import { StreamPrinter } from "../output/answer-output.js";
 import { valueText } from "./request.js";
 

@@ -7,15 +7,21 @@ import {
   GetHealthResponseSchema,
   ListMembersResponseSchema,
 } from "../../gen/gossip/admin/v1/admin_pb.js";
-import { agentNowMs, ask, type ClientFlags, clientCommand, follow } from "../admin-client.js";
-import { parseDuration } from "../arguments.js";
-import { CommandFailed } from "../command-failed.js";
-import { teach } from "../help.js";
-import { endOnSignal } from "../interrupt.js";
-import { listAll } from "../member-list.js";
+import {
+  agentNowMs,
+  ask,
+  type ClientFlags,
+  clientCommand,
+  follow,
+} from "../common/admin-client.js";
+import { parseDuration } from "../common/arguments.js";
+import { CommandFailed } from "../common/command-failed.js";
+import { teach } from "../common/help.js";
+import { endOnSignal } from "../common/interrupt.js";
+import { listAll } from "../common/member-list.js";
+import { usage } from "../common/usage.js";
 import { plainJson } from "../output/plain-json.js";
 import { type TopView, topFrame } from "../output/top-frame.js";
-import { usage } from "../usage.js";
 
 interface TopFlags extends ClientFlags {
   readonly interval: number;

@@ -2,7 +2,7 @@
 
 import { Command } from "commander";
 import { packageVersion } from "../../admin/package-version.js";
-import { teach } from "../help.js";
+import { teach } from "../common/help.js";
 
 /** The command, to be added to the program. */
 export function versionCommand(): Command {

@@ -5,8 +5,9 @@ import { createInterface } from "node:readline";
 import type { Readable } from "node:stream";
 import { fileURLToPath } from "node:url";
 import { GossipError } from "gossip/internal/peer.js";
-import { type Member, MemberStatus } from "../../gen/gossip/admin/v1/admin_pb.js";
-import { follow } from "../admin-client.js";
+import type { Member } from "../../gen/gossip/admin/v1/admin_pb.js";
+import { MemberStatus } from "../../gen/gossip/admin/v1/admin_pb.js";
+import { follow } from "../common/admin-client.js";
 import { valueText } from "../output/member-table.js";
 import { startAnswering } from "./demo-messages.js";
 

@@ -1,7 +1,7 @@
 // The agents of the demo, all of which end with it.
 
 import { DEFAULT_ADMIN_ADDRESS } from "../../admin/options.js";
-import { CommandFailed } from "../command-failed.js";
+import { CommandFailed } from "../common/command-failed.js";
 import { DemoAgent } from "./demo-agent.js";
 
 const ANY_FREE_PORT = "127.0.0.1:0";

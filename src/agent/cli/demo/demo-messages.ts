@@ -1,7 +1,7 @@
 // The messages of the demo. It plays the application beside each agent, through that agent's admin service.
 
 import { sentValue, valueMessage } from "../../admin/values.js";
-import { ask, type ConnectionFlags } from "../admin-client.js";
+import { ask, type ConnectionFlags } from "../common/admin-client.js";
 
 /** The topic of the story. */
 export const TOPIC = "deploys";

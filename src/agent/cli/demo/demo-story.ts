@@ -3,8 +3,8 @@
 
 import { setTimeout as sleep } from "node:timers/promises";
 import { GossipError } from "gossip/internal/peer.js";
-import { ask } from "../admin-client.js";
-import { CommandFailed } from "../command-failed.js";
+import { ask } from "../common/admin-client.js";
+import { CommandFailed } from "../common/command-failed.js";
 import { formatDuration } from "../output/output.js";
 import type { DemoAgent, DemoMember } from "./demo-agent.js";
 import { type DemoCast, NAMES, type Name } from "./demo-cluster.js";

@@ -2,8 +2,8 @@
 // the agents report, and fails if that is not the expected outcome.
 
 import { Command } from "commander";
-import { CommandFailed } from "../command-failed.js";
-import { teach } from "../help.js";
+import { CommandFailed } from "../common/command-failed.js";
+import { teach } from "../common/help.js";
 import { DemoCast, NAMES } from "./demo-cluster.js";
 import { tellPeople, tellPrograms } from "./demo-output.js";
 import { pause, playRound, type Stage } from "./demo-story.js";

@@ -2,13 +2,13 @@
 
 import { timestampMs } from "@bufbuild/protobuf/wkt";
 import { printable } from "gossip/internal/peer.js";
-import {
-  type Event,
-  type GetHealthResponse,
-  type ListMembersResponse,
-  type Member,
-  MemberStatus,
+import type {
+  Event,
+  GetHealthResponse,
+  ListMembersResponse,
+  Member,
 } from "../../gen/gossip/admin/v1/admin_pb.js";
+import { MemberStatus } from "../../gen/gossip/admin/v1/admin_pb.js";
 import { countsText, eventLine, memberTable } from "./member-table.js";
 import { formatDuration, formatTime, shortened, spanMs } from "./output.js";
 

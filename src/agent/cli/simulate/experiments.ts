@@ -8,8 +8,8 @@ import {
   makeReport,
   type Report,
 } from "gossip/internal/experiments.js";
+import { usage } from "../common/usage.js";
 import { startProgress } from "../output/progress.js";
-import { usage } from "../usage.js";
 import { drawSvg } from "./chart.js";
 import { checkPlot, writePlot } from "./plot-file.js";
 import { rowTable } from "./row-table.js";

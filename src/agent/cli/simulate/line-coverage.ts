@@ -4,7 +4,7 @@ import { readFileSync } from "node:fs";
 import { SourceMap, type SourceMapPayload, type SourceMapping } from "node:module";
 import { fileURLToPath } from "node:url";
 import { brotliDecompressSync } from "node:zlib";
-import { COVERED_FOLDERS, LIBRARY, type ScriptCoverage } from "./run-coverage.js";
+import { LIBRARY, type ScriptCoverage } from "./run-coverage.js";
 
 /** A line that can be reached, and was not. */
 interface UnreachedLine {
@@ -20,7 +20,7 @@ interface UnreachedLine {
 
 /** The coverage of one file. */
 export interface FileCoverage {
-  /** The path in the library, such as `src/core/legacy/legacy-core.ts`. */
+  /** The path in the library, such as `src/legacy/core/legacy-core.ts`. */
   readonly file: string;
   /** How many lines hold code that can be reached. */
   readonly lines: number;
@@ -105,17 +105,13 @@ class CoveredScript {
     for (const [index, isReached] of here.entries()) if (isReached) this.#reached[index] = 1;
   }
 
-  /** The coverage of each of this file's sources that is in a covered folder. */
+  /** The coverage of each of this file's sources whose text the build has kept. */
   coverage(): FileCoverage[] {
     const map = this.#map;
     return [...this.#lineStates(new SourceMap(map))].flatMap(([source, states]) => {
       const file = new URL(source, this.#url).href.slice(ROOT.href.length);
-      if (!COVERED_FOLDERS.some((folder) => file.startsWith(`src/${folder}/`))) return [];
-      return this.#fileCoverage(
-        file,
-        map.sourcesContent[map.sources.indexOf(source)] ?? "",
-        states,
-      );
+      const text = map.sourcesContent[map.sources.indexOf(source)];
+      return text ? this.#fileCoverage(file, text, states) : [];
     });
   }
 

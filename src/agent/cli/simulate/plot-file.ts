@@ -4,7 +4,7 @@ import { constants } from "node:fs";
 import { access } from "node:fs/promises";
 import { dirname } from "node:path";
 import { replaceRegularFile, thrownText } from "gossip/internal/peer.js";
-import { usage } from "../usage.js";
+import { usage } from "../common/usage.js";
 import { checkPlots } from "./chart.js";
 
 /** The user's umask narrows this. */

@@ -14,9 +14,9 @@ import {
   storyOf,
   tryRandom,
 } from "gossip/internal/simulator.js";
-import { CommandFailed } from "../command-failed.js";
+import { CommandFailed } from "../common/command-failed.js";
+import { usage } from "../common/usage.js";
 import { startProgress } from "../output/progress.js";
-import { usage } from "../usage.js";
 import { drawSvg } from "./chart.js";
 import { type CoverageReport, coverageReport, coverageText } from "./coverage-report.js";
 import { LineCoverage } from "./line-coverage.js";

@@ -14,8 +14,6 @@ export interface Coverage {
 
 /** The folder of the built library. */
 export const LIBRARY = new URL("./", import.meta.resolve("gossip"));
-/** The source folders that coverage includes. */
-export const COVERED_FOLDERS = ["core", "wire"] as const;
 
 /** Starts collecting coverage. */
 export function takeCoverage(): Coverage {

@@ -3,7 +3,7 @@
 
 import { type ChildProcess, fork } from "node:child_process";
 import { fileURLToPath } from "node:url";
-import { CommandFailed } from "../command-failed.js";
+import { CommandFailed } from "../common/command-failed.js";
 import type { ScriptCoverage } from "./run-coverage.js";
 import { brokenRun, type RunOrder, type RunOutcome, type RunReport } from "./run-messages.js";
 

@@ -1,7 +1,7 @@
 // The flags of `gossip simulate`: their values, and which of them go together.
 
-import { parseDuration } from "../arguments.js";
-import { usage } from "../usage.js";
+import { parseDuration } from "../common/arguments.js";
+import { usage } from "../common/usage.js";
 
 /** The flags as commander parses them. */
 export interface SimulateFlags {

@@ -1,7 +1,7 @@
 // `gossip simulate`: clusters in virtual time. One random run, many of them, or a named experiment.
 
 import { Command } from "commander";
-import { teach } from "../help.js";
+import { teach } from "../common/help.js";
 import {
   checkFlags,
   DEFAULT_SEED,

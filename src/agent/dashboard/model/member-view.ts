@@ -1,12 +1,8 @@
 // A member for display: plain values, with times in milliseconds.
 
 import { type Duration, type Timestamp, timestampMs } from "@bufbuild/protobuf/wkt";
-import {
-  Dialect,
-  type Info,
-  type Member,
-  type MetadataValue,
-} from "../../gen/gossip/admin/v1/admin_pb.js";
+import type { Info, Member, MetadataValue } from "../../gen/gossip/admin/v1/admin_pb.js";
+import { Dialect } from "../../gen/gossip/admin/v1/admin_pb.js";
 import { isPresent, type Phase, phaseFrom, type Status, statusFrom } from "./status.js";
 
 /** One value of a member's metadata. Only text can be edited here. */

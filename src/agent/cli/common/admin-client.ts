@@ -1,0 +1,184 @@
+// The commands' client for an agent's admin service. A call has one deadline, and each failure
+// becomes one line that says what to do.
+
+import type { SecureContextOptions } from "node:tls";
+import { type CallOptions, type Client, createClient, type Interceptor } from "@connectrpc/connect";
+import { createConnectTransport } from "@connectrpc/connect-node";
+import { Command, Option } from "commander";
+import { parseAddress } from "gossip/internal/peer.js";
+import { DEFAULT_ADMIN_ADDRESS } from "../../admin/options.js";
+import { AdminService } from "../../gen/gossip/admin/v1/admin_pb.js";
+import { type OutputFlags, withOutputFlags } from "../output/answer-output.js";
+import { adminFailure } from "./admin-failure.js";
+import { readToken } from "./admin-token.js";
+import { parseAdminAddress, parseDuration } from "./arguments.js";
+import { directConnection } from "./direct-connection.js";
+import { readText } from "./file-text.js";
+import { usage } from "./usage.js";
+
+/** Extra time for the agent to report which member did not answer. */
+export const AGENT_GRACE_MS = 2_000;
+
+/** The default of `--timeout`. */
+const DEFAULT_TIMEOUT_MS = 5_000;
+
+/** The flags that select an agent and say how to connect to it. */
+export interface ConnectionFlags {
+  readonly admin: string;
+  readonly timeout: number;
+  readonly tlsCa?: string;
+  readonly tlsCert?: string;
+  readonly tlsKey?: string;
+  readonly adminTokenFile?: string;
+}
+
+/** The flags of every command that asks an agent. */
+export interface ClientFlags extends ConnectionFlags, OutputFlags {}
+
+/** A client of the admin service. */
+export type AdminClient = Client<typeof AdminService>;
+
+/** Creates a command that calls an agent, with the flags that such commands share. */
+export function clientCommand(name: string, { timeoutMs = DEFAULT_TIMEOUT_MS } = {}): Command {
+  const command = new Command(name)
+    .addOption(
+      new Option("--admin <host:port>", "the admin address of the agent to ask")
+        .env("GOSSIP_ADMIN")
+        .default(DEFAULT_ADMIN_ADDRESS)
+        .argParser(parseAdminAddress),
+    )
+    .addOption(
+      new Option("--timeout <duration>", "how long the agent may take to answer")
+        .env("GOSSIP_TIMEOUT")
+        .default(timeoutMs, `${timeoutMs / 1_000}s`)
+        .argParser(parseDuration),
+    )
+    .addOption(fileFlag("--tls-ca <file>", "the trusted authorities, as PEM; connects with TLS"))
+    .addOption(fileFlag("--tls-cert <file>", "a certificate to show the agent, as PEM"))
+    .addOption(fileFlag("--tls-key <file>", "the key of that certificate"))
+    .addOption(
+      fileFlag("--admin-token-file <file>", "a file with the token that actions of the agent need"),
+    );
+  return withOutputFlags(command);
+}
+
+function fileFlag(flags: string, description: string): Option {
+  const option = new Option(flags, description);
+  const name = option.name().replaceAll("-", "_").toUpperCase();
+  return option.env(`GOSSIP_${name}`);
+}
+
+/** Makes one call to the agent. */
+export async function ask<T>(
+  flags: ConnectionFlags,
+  call: (client: AdminClient, options: CallOptions) => Promise<T>,
+): Promise<T> {
+  try {
+    return await call(await clientFor(flags), { timeoutMs: flags.timeout });
+  } catch (error) {
+    throw adminFailure(error, flags);
+  }
+}
+
+/**
+ * Reads a stream from the agent until it ends, the reader stops, or `quit` aborts. Checks the
+ * agent's health first, because a quiet stream does not show whether an agent is there.
+ */
+export async function* follow<T>(
+  flags: ConnectionFlags,
+  open: (client: AdminClient, options: CallOptions) => AsyncIterable<T>,
+  quit?: AbortSignal,
+): AsyncGenerator<T, void, undefined> {
+  await ask(flags, (client, options) => client.getHealth({}, options));
+  const aborter = new AbortController();
+  const abort = (): void => aborter.abort();
+  quit?.addEventListener("abort", abort);
+  try {
+    yield* open(await clientFor(flags), { signal: aborter.signal });
+  } catch (error) {
+    throw adminFailure(error, flags);
+  } finally {
+    quit?.removeEventListener("abort", abort);
+    abort();
+  }
+}
+
+async function clientFor(flags: ConnectionFlags): Promise<AdminClient> {
+  const { admin, adminTokenFile } = flags;
+  const tls = await tlsOf(flags);
+  const token = adminTokenFile === undefined ? undefined : await readToken(adminTokenFile);
+  // HTTP/1.1, since its sockets end with their call: an idle HTTP/2 session would hold the process.
+  const transport = createConnectTransport({
+    baseUrl: `${tls === undefined ? "http" : "https"}://${admin}`,
+    httpVersion: "1.1",
+    nodeOptions: { createConnection: directConnection({ timeoutMs: flags.timeout, tls }) },
+    interceptors: [clocked(admin), ...(token === undefined ? [] : [bearing(token)])],
+  });
+  return createClient(AdminService, transport);
+}
+
+async function tlsOf({
+  tlsCa,
+  tlsCert,
+  tlsKey,
+}: ConnectionFlags): Promise<SecureContextOptions | undefined> {
+  if ((tlsCert === undefined) !== (tlsKey === undefined)) {
+    throw usage("--tls-cert and --tls-key go together: give both, or none");
+  }
+  if (tlsCa === undefined && tlsCert !== undefined) {
+    throw usage("--tls-cert is for an agent that is asked by TLS: give --tls-ca as well");
+  }
+  if (tlsCa === undefined) return undefined;
+  return {
+    ca: await readPem(tlsCa, "--tls-ca"),
+    // Sets both bounds, so that NODE_OPTIONS cannot change them.
+    minVersion: "TLSv1.3",
+    maxVersion: "TLSv1.3",
+    ...(tlsCert !== undefined && { cert: await readPem(tlsCert, "--tls-cert") }),
+    ...(tlsKey !== undefined && { key: await readPem(tlsKey, "--tls-key") }),
+  };
+}
+
+/** An agent takes PEM text in the same variables. */
+async function readPem(source: string, flag: string): Promise<string> {
+  if (source.includes("-----BEGIN ")) return source;
+  return await readText(source, `name a file as PEM with ${flag}`);
+}
+
+function bearing(token: string): Interceptor {
+  // The error of `Headers` would repeat the value.
+  if (!/^[\x20-\x7e]*$/.test(token)) {
+    throw usage(
+      "--admin-token-file names no token, which is one line of ASCII: name the right file",
+    );
+  }
+  return (next) => (request) => {
+    request.header.set("Authorization", `Bearer ${token}`);
+    return next(request);
+  };
+}
+
+/** Smaller offsets are ignored: the Date header has whole seconds, and takes time to arrive. */
+const NEAR_MS = 3_000;
+/** How far each agent's clock is ahead of ours, according to its last response. */
+const clockLeadsMs = new Map<string, number>();
+
+/** The current time by the agent's clock, which all its timestamps use. */
+export function agentNowMs({ admin }: Pick<ConnectionFlags, "admin">): number {
+  return Date.now() + (clockLeadsMs.get(admin) ?? 0);
+}
+
+function clocked(admin: string): Interceptor {
+  return (next) => async (request) => {
+    const response = await next(request);
+    const leadMs = Date.parse(response.header.get("date") ?? "") - Date.now();
+    // Without a Date header, assume that the clocks agree.
+    clockLeadsMs.set(admin, Math.abs(leadMs) > NEAR_MS ? leadMs : 0);
+    return response;
+  };
+}
+
+/** Whether the text looks like an address rather than a name. */
+export function isAddress(text: string): boolean {
+  return parseAddress(text) !== undefined;
+}

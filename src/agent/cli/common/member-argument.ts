@@ -1,0 +1,36 @@
+// The `<member>` argument of a command: an address, or a unique name. A command prefers either live or dead
+// members, because a member that came back at a new address is still listed as dead at the old one.
+
+import { bracketsHint, printable } from "gossip/internal/peer.js";
+import type { Member } from "../../gen/gossip/admin/v1/admin_pb.js";
+import { MemberStatus } from "../../gen/gossip/admin/v1/admin_pb.js";
+import { type ClientFlags, isAddress } from "./admin-client.js";
+import { AdminRefusal } from "./admin-failure.js";
+import { listAll } from "./member-list.js";
+
+/** Resolves the argument to an address, preferring live or dead members according to `meant`. */
+export async function addressOf(
+  member: string,
+  flags: ClientFlags,
+  meant: "live" | "dead" = "live",
+): Promise<string> {
+  if (isAddress(member)) return member;
+  const { members } = await listAll({ contains: member }, flags);
+  const named = members.filter(({ info }) => info?.name === member);
+  const likely = named.filter((each) => isDead(each) === (meant === "dead"));
+  const [found, ...others] = likely.length > 0 ? likely : named;
+  if (found === undefined) {
+    const advice = bracketsHint(member) ?? "gossip members lists them";
+    throw new AdminRefusal(
+      `no member has the name or address ${JSON.stringify(member)}: ${advice}`,
+    );
+  }
+  if (others.length === 0) return found.address;
+  const addresses = [found, ...others].map(({ address }) => printable(address)).join(", ");
+  const message = `${others.length + 1} members have the name ${JSON.stringify(member)}: give the address, one of ${addresses}`;
+  throw new AdminRefusal(message);
+}
+
+function isDead({ status }: Member): boolean {
+  return status === MemberStatus.FAILED || status === MemberStatus.LEFT;
+}

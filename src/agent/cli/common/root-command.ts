@@ -1,0 +1,34 @@
+// The root command `gossip`, and the error format that all commands share.
+
+import { Command } from "commander";
+import { withoutPrivateKey } from "gossip/internal/peer.js";
+import { packageVersion } from "../../admin/package-version.js";
+import { withDeprecatedFlags } from "./deprecated.js";
+
+/** The root, with these commands. */
+export function rootCommand(commands: readonly Command[]): Command {
+  const root = new Command("gossip")
+    .description("Cluster membership, messages and key ownership over gRPC, without a server.")
+    .version(packageVersion())
+    .exitOverride()
+    .configureOutput({ outputError: (text, write) => write(oneLine(text)) });
+  for (const command of commands) root.addCommand(inheriting(withDeprecatedFlags(command), root));
+  return root;
+}
+
+/** Applies the root's settings to the command and its subcommands. */
+function inheriting(command: Command, root: Command): Command {
+  for (const child of command.commands) inheriting(child, root);
+  return command.copyInheritedSettings(root);
+}
+
+/** Formats Commander's errors like every other failure: one line that says what to do. */
+function oneLine(text: string): string {
+  const words = withoutPrivateKey(text)
+    // The value of a mistyped flag may be a secret.
+    .replace(/(?<=unknown option '[^=']*)=[\s\S]*'/, "'")
+    .replace(/^error: /, "")
+    .trim()
+    .replaceAll(/\s*\n\s*/g, " ");
+  return `gossip: ${words} (run it with --help for what can be given)\n`;
+}

@@ -1,0 +1,105 @@
+// Calls the application's functions. It catches and counts what they throw or reject with.
+
+import type { LinkCandidate } from "../membership/driver/link-admission.js";
+import { thrownText } from "./core/thrown.js";
+import { type KindLogger, type Logger, SILENT_LOGGER } from "./logger.js";
+import { printable } from "./printable-text.js";
+
+const LEVELS = ["debug", "info", "warn", "error"] as const;
+
+/** Calls the application's callbacks. */
+export class Callbacks {
+  #failed = 0;
+
+  /** The number of failed callbacks. */
+  get failed(): number {
+    return this.#failed;
+  }
+
+  /**
+   * Wraps a logger so that it never throws. Lost lines are reported once it works again. Messages may contain text from
+   * other peers, so line breaks and terminal controls are escaped.
+   */
+  logger(logger: Logger): Logger {
+    // Keep its identity, so that callers can skip building messages for it.
+    if (logger === SILENT_LOGGER) return logger;
+    let lost = 0;
+    let reason = "";
+    const onFailed = (error: unknown): void => {
+      lost += 1;
+      reason = thrownText(error);
+    };
+    const write = (level: (typeof LEVELS)[number], fields: object, message: string): void => {
+      const text = printable(message);
+      if (!this.#call(() => logger[level](fields, text), onFailed).isDone || lost === 0) return;
+      const told = lost;
+      lost = 0;
+      const lostText = printable(
+        `${told} lines of the log were lost: the logger failed (${reason})`,
+      );
+      this.#call(() => logger.warn({ lost: told, reason }, lostText), onFailed);
+    };
+    return {
+      debug: (fields, message) => write("debug", fields, message),
+      info: (fields, message) => write("info", fields, message),
+      warn: (fields, message) => write("warn", fields, message),
+      error: (fields, message) => write("error", fields, message),
+    };
+  }
+
+  /** Calls an adapter's callback. If it throws or rejects, logs the error and returns undefined. */
+  async run<T>(
+    what: string,
+    call: () => T | Promise<T>,
+    logger: KindLogger,
+  ): Promise<T | undefined> {
+    try {
+      return await call();
+    } catch (error) {
+      this.#failed += 1;
+      const reason = thrownText(error);
+      logger.warn({ reason }, `${what} failed: ${reason}`, what);
+      return undefined;
+    }
+  }
+
+  /** Wraps an allow rule so that it never throws. A rule that fails denies the link, since its answer is unknown. */
+  rule(allow: (candidate: LinkCandidate) => boolean): (candidate: LinkCandidate) => boolean {
+    return (candidate) =>
+      this.#call(
+        () => allow(candidate),
+        () => {},
+      ).value === true;
+  }
+
+  /** `isDone` is false if the function threw. A rejection is reported only to `onFailed`. */
+  #call<T>(
+    call: () => T,
+    onFailed: (error: unknown) => void,
+  ): { readonly isDone: boolean; readonly value?: T } {
+    const fail = (error: unknown): void => {
+      this.#failed += 1;
+      onFailed(error);
+    };
+    try {
+      const value = call();
+      // We do not await the application's promise, but an unhandled rejection would end the process.
+      if (typeof value === "object" && value !== null) {
+        Promise.resolve(value).then(undefined, fail);
+      }
+      return { isDone: true, value };
+    } catch (error) {
+      fail(error);
+      return { isDone: false };
+    }
+  }
+}
+
+/** Marks a promise as handled: awaiting it still throws, but ignoring it does not end the process. */
+export function kept<T>(
+  promise: Promise<T>,
+  onRejected: (error: unknown) => void = () => {},
+): Promise<T> {
+  promise.catch(onRejected);
+  return promise;
+}

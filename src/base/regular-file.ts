@@ -1,0 +1,132 @@
+// Reads files up to a size limit, and replaces them whole. It accepts only regular files: a pipe may block for
+// ever, and a device may never end or may act when it is opened.
+
+import { randomBytes } from "node:crypto";
+import { constants, type Stats } from "node:fs";
+import { type FileHandle, lstat, open, rename, stat, unlink, writeFile } from "node:fs/promises";
+import { thrownCode } from "./core/thrown.js";
+
+const MIB = 1_048_576;
+const CHUNK_BYTES = 65_536;
+/** The error codes that mean flushing is not possible: Node's under `--permission`, and some file systems'. */
+const CANNOT_FLUSH: ReadonlySet<string | undefined> = new Set([
+  "ERR_ACCESS_DENIED",
+  "EINVAL",
+  "ENOSYS",
+  "ENOTSUP",
+  "EOPNOTSUPP",
+]);
+
+/** How a file is read. */
+export interface ReadRule {
+  readonly maxBytes: number;
+  /** Whether a symbolic link is followed: yes for a path that the user names, no where others can plant one. */
+  readonly followsLinks: boolean;
+}
+
+/** The result of reading a file. */
+export type FileReading =
+  | { readonly type: "read"; readonly bytes: Buffer }
+  /** `fault` is a phrase that follows the file's name. */
+  | { readonly type: "unfit"; readonly fault: string };
+
+/** Reads a file, checking its type before opening it. Rejects with the system's error. */
+export async function readRegularFile(path: string, rule: ReadRule): Promise<FileReading> {
+  const fault = kindFault(await (rule.followsLinks ? stat(path) : lstat(path)));
+  if (fault !== undefined) return { type: "unfit", fault };
+  // The file may have been replaced since the check, so the open must not block or follow a forbidden link.
+  const flags = constants.O_RDONLY | constants.O_NONBLOCK | constants.O_NOCTTY;
+  const file = await open(path, rule.followsLinks ? flags : flags | constants.O_NOFOLLOW);
+  try {
+    return await readUpTo(file, rule.maxBytes);
+  } finally {
+    await file.close();
+  }
+}
+
+/** Does not trust the reported size, because the file may grow meanwhile. */
+async function readUpTo(file: FileHandle, maxBytes: number): Promise<FileReading> {
+  const stats = await file.stat();
+  const fault = kindFault(stats) ?? sizeFault(stats.size, maxBytes);
+  if (fault !== undefined) return { type: "unfit", fault };
+  const chunks: Buffer[] = [];
+  for (let read = 0; ; ) {
+    const { bytesRead, buffer } = await file.read(Buffer.alloc(CHUNK_BYTES), 0, CHUNK_BYTES);
+    if (bytesRead === 0) return { type: "read", bytes: Buffer.concat(chunks) };
+    read += bytesRead;
+    const tooLarge = sizeFault(read, maxBytes);
+    if (tooLarge !== undefined) return { type: "unfit", fault: tooLarge };
+    chunks.push(buffer.subarray(0, bytesRead));
+  }
+}
+
+/**
+ * Replaces a file atomically, by a rename. Anything but a regular file is left alone, and never written through.
+ * Returns false if the system does not allow flushing to disk first. If `beforeReplacing` throws, the old file stays.
+ */
+export async function replaceRegularFile(
+  path: string,
+  content: string | Iterable<Uint8Array>,
+  mode: number,
+  beforeReplacing: () => void = () => {},
+): Promise<boolean> {
+  await checkReplaceable(path);
+  const temporary = `${path}.${randomBytes(6).toString("hex")}`;
+  const flags = constants.O_WRONLY | constants.O_CREAT | constants.O_EXCL | constants.O_NOFOLLOW;
+  const file = await open(temporary, flags, mode);
+  try {
+    const isFlushed = await written(file, content);
+    beforeReplacing();
+    await rename(temporary, path);
+    return isFlushed;
+  } catch (error) {
+    await unlink(temporary).catch(() => {});
+    throw error;
+  }
+}
+
+async function written(file: FileHandle, content: string | Iterable<Uint8Array>): Promise<boolean> {
+  try {
+    await writeFile(file, content);
+    return await flushed(file);
+  } finally {
+    await file.close();
+  }
+}
+
+async function flushed(file: FileHandle): Promise<boolean> {
+  try {
+    await file.sync();
+    return true;
+  } catch (error) {
+    if (CANNOT_FLUSH.has(thrownCode(error))) return false;
+    throw error;
+  }
+}
+
+async function checkReplaceable(path: string): Promise<void> {
+  const fault = await lstat(path).then(kindFault, (error: unknown) => {
+    if (thrownCode(error) === "ENOENT") return undefined;
+    throw error;
+  });
+  if (fault !== undefined) throw new Error(`${path} ${fault}: it is left as it is`);
+}
+
+/** Why the file is not read; undefined for a regular file. */
+function kindFault(stats: Stats): string | undefined {
+  if (stats.isFile()) return undefined;
+  return `is ${kindOf(stats)}, and no regular file`;
+}
+
+function kindOf(stats: Stats): string {
+  if (stats.isDirectory()) return "a directory";
+  if (stats.isSymbolicLink()) return "a symbolic link";
+  if (stats.isFIFO()) return "a pipe";
+  return stats.isSocket() ? "a socket" : "a device";
+}
+
+function sizeFault(bytes: number, maxBytes: number): string | undefined {
+  if (bytes <= maxBytes) return undefined;
+  const isRound = maxBytes % MIB === 0;
+  return `is larger than ${isRound ? `${maxBytes / MIB} MiB` : `${maxBytes} bytes`}`;
+}

@@ -1,0 +1,16 @@
+import { expect, test } from "vitest";
+import { resolveOptions } from "../peer/options/options.js";
+
+const [address, unknown] = ["127.0.0.1:0", "look up how it is written"];
+
+test.each<[object, string]>([
+  [{ adress: address }, "adress is no option of a peer: is it address?"],
+  [{ address, pingPeriod: 5 }, "is it pingPeriodMs?"],
+  [
+    { address, limits: { maxMember: 5 } },
+    "limits.maxMember is no option of a peer: is it maxMembers?",
+  ],
+  [{ address, zebra: 1 }, unknown],
+])("the error for %j suggests the intended option", (options, advice) => {
+  expect(() => resolveOptions(options as { address: string })).toThrow(advice);
+});

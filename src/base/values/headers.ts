@@ -1,0 +1,60 @@
+// Headers of messages and requests. They travel as a JSON object, which the core carries as opaque bytes.
+
+import { MAX_HEADER_BYTES } from "../../requests/core/message.js";
+import { GossipError } from "../core/errors.js";
+
+/** Text that travels beside a value, such as a trace id. Names are case-sensitive. At most 8 KiB as JSON. */
+export type MessageHeaders = Readonly<Record<string, string>>;
+
+const NO_HEADERS: MessageHeaders = Object.freeze({});
+const TO_UTF8 = new TextEncoder();
+const FROM_UTF8 = new TextDecoder();
+
+/**
+ * Checks and encodes headers; undefined if there are none. A header whose value is undefined is left out.
+ *
+ * @throws GossipError INVALID_OPTION
+ */
+export function encodeHeaders(headers: MessageHeaders | undefined): Uint8Array | undefined {
+  if (headers === undefined) return undefined;
+  if (Object.prototype.toString.call(headers) !== "[object Object]") {
+    throw invalid("headers must be a plain object of strings: for a Map, use Object.fromEntries");
+  }
+  const entries = Object.entries(headers).filter(([, value]) => value !== undefined);
+  if (entries.length === 0) return undefined;
+  for (const [name, value] of entries) {
+    if (name === "") throw invalid("the name of a header must not be empty");
+    if (typeof value !== "string") throw invalid(`the header "${name}" must be a string`);
+  }
+  const bytes = TO_UTF8.encode(JSON.stringify(Object.fromEntries(entries)));
+  if (bytes.length <= MAX_HEADER_BYTES) return bytes;
+  throw invalid(
+    `the headers have ${bytes.length} bytes, and ${MAX_HEADER_BYTES} can be sent: move large data into the value`,
+  );
+}
+
+/**
+ * Decodes headers that a member sent. The result is frozen, so several readers can share it.
+ *
+ * @throws GossipError INVALID_VALUE if the bytes are not a JSON object of strings.
+ */
+export function decodeHeaders(bytes: Uint8Array | undefined): MessageHeaders {
+  if (bytes === undefined || bytes.length === 0) return NO_HEADERS;
+  let headers: unknown;
+  try {
+    headers = JSON.parse(FROM_UTF8.decode(bytes));
+  } catch {
+    // Reported below.
+  }
+  if (isHeaders(headers)) return Object.freeze(headers);
+  throw new GossipError("INVALID_VALUE", "the headers are not a JSON object of strings");
+}
+
+function isHeaders(value: unknown): value is MessageHeaders {
+  if (typeof value !== "object" || value === null || Array.isArray(value)) return false;
+  return Object.values(value).every((each) => typeof each === "string");
+}
+
+function invalid(message: string): GossipError {
+  return new GossipError("INVALID_OPTION", message);
+}

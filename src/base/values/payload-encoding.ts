@@ -1,0 +1,104 @@
+// Converts application values to payloads and back: with the application's codec if it has one, otherwise
+// bytes as they are and everything else as JSON.
+
+import { isUint8Array } from "node:util/types";
+import { NO_PAYLOAD, type Payload } from "../../requests/core/message.js";
+import { GossipError } from "../core/errors.js";
+import { thrownText } from "../core/thrown.js";
+import { losslessJson } from "./lossless-json.js";
+import { issuesText, type StandardSchema } from "./standard-schema.js";
+
+/** Replaces JSON on a topic or a request. Both ends need the same codec. */
+export interface Codec<Value = unknown> {
+  /** Converts a value to bytes. It is not called for `undefined`, which is sent as "no value". */
+  encode(value: Value): Uint8Array;
+  /** Converts bytes to a value. A schema, if there is one, validates the result. */
+  decode(bytes: Uint8Array): Value;
+}
+
+const FROM_UTF8 = new TextDecoder("utf-8", { fatal: true, ignoreBOM: true });
+
+/** @throws GossipError INVALID_OPTION unless the option is a codec or undefined. */
+export function checkCodec(codec: Codec | undefined, option = "codec"): void {
+  if (codec === undefined) return;
+  if (typeof codec?.encode === "function" && typeof codec.decode === "function") return;
+  const message = `${option} must be an object with the functions encode and decode`;
+  throw new GossipError("INVALID_OPTION", message);
+}
+
+/**
+ * Encodes a value. The payload never shares memory with the value.
+ *
+ * @throws GossipError INVALID_VALUE if the value cannot be encoded, or is too long.
+ */
+export function payloadOf(value: unknown, maxPayloadBytes: number, codec?: Codec): Payload {
+  const { encoding, data } = borrowedPayloadOf(value, maxPayloadBytes, codec);
+  return encoding === "none" ? NO_PAYLOAD : { encoding, data: new Uint8Array(data) };
+}
+
+/** A payload with the JSON that it holds, which is quicker to parse than the bytes. */
+export interface BorrowedPayload extends Payload {
+  readonly json?: string;
+}
+
+/** The same for a caller that copies the bytes at once: they may be the value's, or part of Node's buffer pool. */
+export function borrowedPayloadOf(
+  value: unknown,
+  maxPayloadBytes: number,
+  codec?: Codec,
+): BorrowedPayload {
+  if (value === undefined) return NO_PAYLOAD;
+  const bytes = codec === undefined ? value : encoded(value, codec);
+  const payload: BorrowedPayload = isUint8Array(bytes)
+    ? { encoding: "bytes", data: bytes }
+    : jsonPayloadOf(losslessJson(value));
+  if (payload.data.length <= maxPayloadBytes) return payload;
+  const message = `the value has ${payload.data.length} bytes, and ${maxPayloadBytes} can be sent: send less, or raise limits.maxPayloadBytes of all peers`;
+  throw new GossipError("INVALID_VALUE", message);
+}
+
+/** Decodes a payload. Throws if it is malformed. */
+export function sentValue({ encoding, data, json }: BorrowedPayload, codec?: Codec): unknown {
+  if (encoding === "none") return undefined;
+  if (codec !== undefined) return decoded(data, codec);
+  return encoding === "bytes" ? data : JSON.parse(json ?? FROM_UTF8.decode(data));
+}
+
+/** Decodes a payload and returns the schema's output. Rejects with the schema's issues. */
+export async function checkedValue(
+  payload: Payload,
+  schema: StandardSchema,
+  codec?: Codec,
+): Promise<unknown> {
+  const result = await schema["~standard"].validate(sentValue(payload, codec));
+  if (result.issues === undefined) return result.value;
+  throw new GossipError("INVALID_VALUE", issuesText(result.issues));
+}
+
+function jsonPayloadOf(json: string): BorrowedPayload {
+  return { encoding: "json", data: Buffer.from(json), json };
+}
+
+function encoded(value: unknown, codec: Codec): Uint8Array {
+  let bytes: unknown;
+  try {
+    bytes = codec.encode(value);
+  } catch (error) {
+    throw codecFailure("encode", error);
+  }
+  if (isUint8Array(bytes)) return bytes;
+  throw new GossipError("INVALID_VALUE", "the codec's encode must return a Uint8Array");
+}
+
+function decoded(data: Uint8Array, codec: Codec): unknown {
+  try {
+    return codec.decode(data);
+  } catch (error) {
+    throw codecFailure("decode", error);
+  }
+}
+
+function codecFailure(step: keyof Codec, cause: unknown): GossipError {
+  const message = `the codec cannot ${step} the value: ${thrownText(cause)}`;
+  return new GossipError("INVALID_VALUE", message, { cause });
+}

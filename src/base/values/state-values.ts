@@ -1,0 +1,120 @@
+// Converts the values of presence and maps to stored bytes and back. The first byte names the encoding.
+
+import { isUint8Array } from "node:util/types";
+import { MAX_KEY_BYTES } from "../../maps/core/map-frames.js";
+import type { Payload } from "../../requests/core/message.js";
+import { ENCODINGS } from "../../requests/message-tags.js";
+import { checkName } from "../../topics/topic.js";
+import { knownOptions } from "../call-options.js";
+import { kept } from "../callbacks.js";
+import { GossipError } from "../core/errors.js";
+import { thrownText } from "../core/thrown.js";
+import { borrowedPayloadOf, type Codec, checkCodec, sentValue } from "./payload-encoding.js";
+import { issuesText, type StandardSchema } from "./standard-schema.js";
+
+/** Selects keys. */
+export interface KeyFilter {
+  /** Only the keys that begin with this text. Default: all. */
+  readonly prefix?: string | undefined;
+}
+
+/** A stored value, or the reason why this peer cannot use it. */
+export type Decoded<Value> =
+  | { readonly type: "set"; readonly value: Value }
+  | { readonly type: "invalid"; readonly error: GossipError };
+
+/** What values need from their peer. */
+export interface ValuesContext {
+  readonly maxPayloadBytes: number;
+  onInvalid(what: string, key: string, error: GossipError): void;
+}
+
+/** The values of one presence set or map. */
+export class StateValues<Value> {
+  readonly #context: ValuesContext;
+  readonly #what: string;
+  readonly #schema: StandardSchema | undefined;
+  readonly #codec: Codec | undefined;
+
+  /** `what` names the set or map in messages. */
+  constructor(
+    context: ValuesContext,
+    what: string,
+    { schema, codec }: { schema?: StandardSchema | undefined; codec?: Codec | undefined },
+  ) {
+    checkCodec(codec);
+    if (schema !== undefined && typeof schema?.["~standard"]?.validate !== "function") {
+      const message = "schema must be a Standard Schema, such as one of zod or valibot";
+      throw new GossipError("INVALID_OPTION", message);
+    }
+    this.#context = context;
+    this.#what = what;
+    this.#schema = schema;
+    this.#codec = codec;
+  }
+
+  get #isBytes(): boolean {
+    return this.#schema === undefined && this.#codec === undefined;
+  }
+
+  /** @throws GossipError INVALID_VALUE */
+  encode(value: unknown): Uint8Array {
+    if (value === undefined) throw invalid(`${this.#what} cannot hold undefined: delete the key`);
+    if (this.#isBytes && !isUint8Array(value)) {
+      throw invalid(`${this.#what} has no schema, so it takes a Uint8Array: give it a schema`);
+    }
+    const payload = borrowedPayloadOf(value, this.#context.maxPayloadBytes, this.#codec);
+    // The schema checks what readers will get: JSON turns a date into a string.
+    this.#read(payload);
+    const stored = new Uint8Array(1 + payload.data.length);
+    stored[0] = ENCODINGS.indexOf(payload.encoding);
+    stored.set(payload.data, 1);
+    return stored;
+  }
+
+  /** Reports a value that does not match. The result never shares memory with `stored`. */
+  decode(key: string, stored: Uint8Array): Decoded<Value> {
+    try {
+      const encoding = ENCODINGS[stored[0] ?? 0];
+      if (encoding === undefined || encoding === "none") throw invalid("its encoding is unknown");
+      const data = stored.subarray(1);
+      const isParsed = encoding === "json" && this.#schema && this.#codec === undefined;
+      const value = this.#read({ encoding, data: isParsed ? data : new Uint8Array(data) });
+      return { type: "set", value: value as Value };
+    } catch (cause) {
+      const error = new GossipError("INVALID_VALUE", thrownText(cause), { cause });
+      this.#context.onInvalid(this.#what, key, error);
+      return { type: "invalid", error };
+    }
+  }
+
+  #read(payload: Payload): unknown {
+    if (this.#isBytes) return payload.data;
+    const value = sentValue(payload, this.#codec);
+    const result = this.#schema?.["~standard"].validate(value) ?? { value };
+    if ("then" in result) {
+      void kept(result);
+      throw invalid(`the schema of ${this.#what} must be synchronous`);
+    }
+    if (result.issues === undefined) return result.value;
+    throw invalid(`the value does not match the schema: ${issuesText(result.issues)}`);
+  }
+}
+
+/** @throws GossipError INVALID_OPTION */
+export function checkKey(key: string): void {
+  checkName(key, "a key", MAX_KEY_BYTES);
+}
+
+/** @throws GossipError INVALID_OPTION */
+export function prefixOf(options: KeyFilter, ...others: string[]): string {
+  if (typeof options === "object" && options !== null) {
+    const { prefix = "" } = knownOptions(options, ["prefix", ...others]);
+    if (typeof prefix === "string") return prefix;
+  }
+  throw new GossipError("INVALID_OPTION", 'select keys with an object like { prefix: "user-" }');
+}
+
+function invalid(message: string): GossipError {
+  return new GossipError("INVALID_VALUE", message);
+}

@@ -1,0 +1,102 @@
+// The reader of `watch`. It queues the ids of changed entries and reads their values only when it yields them,
+// so a slow reader gets the newest state, and its queue is bounded by the entries that it knows or that exist.
+
+import { onAbort } from "../abort-listeners.js";
+import type { AsyncItems } from "../async-items.js";
+import { queueMicrotask } from "../platform-timers.js";
+import type { KeyFilter } from "./state-values.js";
+
+/** Options of {@link SharedMap.watch} and {@link Presence.watch}. */
+export interface StateWatchOptions extends KeyFilter {
+  /** Ends the iteration when it is aborted. */
+  readonly signal?: AbortSignal | undefined;
+}
+
+/** What a watcher reads. */
+export interface WatchSource<Event> {
+  readonly signal: AbortSignal | undefined;
+  /** The watchers that the peer ends when it stops; undefined once it has. */
+  readonly open: Set<{ close(): void }> | undefined;
+  /** Reports the present entries, and then each change. Returns a function that ends that. */
+  observe(onChange: (id: string, exists: boolean) => void): () => void;
+  eventOf(id: string): Event;
+}
+
+const DONE = { done: true, value: undefined } as const;
+
+/** One call of `watch`. */
+export class StateWatcher<Event> implements AsyncItems<Event> {
+  readonly #source: WatchSource<Event>;
+  /** By id: whether the entry exists now. */
+  readonly #pending = new Map<string, boolean>();
+  /** The ids that the reader believes to exist. */
+  readonly #known = new Set<string>();
+  readonly #readers: ((result: IteratorResult<Event, undefined>) => void)[] = [];
+  /** Kept between reads: a new iterator would step over all deleted slots again. */
+  #cursor: Iterator<[string, boolean], undefined> | undefined;
+  #stopObserving: (() => void) | undefined;
+  readonly #stopListening: () => void;
+  #isDue = false;
+
+  constructor(source: WatchSource<Event>) {
+    this.#source = source;
+    this.#stopListening = onAbort(source.signal, () => void this.return());
+    this.#stopObserving = source.observe((id, exists) => this.#onChange(id, exists));
+    source.open?.add(this);
+    if (source.signal?.aborted === true) void this.return();
+    else if (source.open === undefined) this.close();
+  }
+
+  [Symbol.asyncIterator](): this {
+    return this;
+  }
+
+  next(): Promise<IteratorResult<Event, undefined>> {
+    return new Promise((resolve) => {
+      this.#readers.push(resolve);
+      this.#deliver();
+    });
+  }
+
+  return(): Promise<IteratorResult<Event, undefined>> {
+    this.#pending.clear();
+    this.close();
+    return Promise.resolve(DONE);
+  }
+
+  /** Ends the watch. Pending changes can still be read. */
+  close(): void {
+    this.#stopObserving?.();
+    this.#stopObserving = undefined;
+    this.#stopListening();
+    this.#source.open?.delete(this);
+    this.#deliver();
+  }
+
+  #onChange(id: string, exists: boolean): void {
+    if (exists || this.#known.has(id)) this.#pending.set(id, exists);
+    else this.#pending.delete(id);
+    // An idle iterator would keep every table that the map has outgrown.
+    this.#cursor = undefined;
+    if (this.#isDue || this.#readers.length === 0) return;
+    // The core is in the middle of a step, and a schema is the application's code.
+    this.#isDue = true;
+    queueMicrotask(() => {
+      this.#isDue = false;
+      this.#deliver();
+    });
+  }
+
+  #deliver(): void {
+    while (this.#readers.length > 0 && this.#pending.size > 0) {
+      this.#cursor ??= this.#pending.entries();
+      const [id = "", exists] = this.#cursor.next().value ?? [];
+      this.#pending.delete(id);
+      if (exists) this.#known.add(id);
+      else this.#known.delete(id);
+      const value = this.#source.eventOf(id);
+      this.#readers.shift()?.({ done: false, value });
+    }
+    if (this.#stopObserving === undefined) for (const end of this.#readers.splice(0)) end(DONE);
+  }
+}

@@ -1,0 +1,107 @@
+// Waits for a condition, until a timeout, an abort signal or the stop of the peer.
+
+import type { Environment } from "../transport/host/environment.js";
+import { onAbort } from "./abort-listeners.js";
+import { knownOptions } from "./call-options.js";
+import { GossipError } from "./core/errors.js";
+import { MAX_TIMER_MS } from "./platform-timers.js";
+
+declare global {
+  /** Merges with that of Node or the DOM, and lets our types compile in a project that has neither. */
+  interface AbortSignal {
+    readonly aborted: boolean;
+  }
+}
+
+/** How long to wait. */
+export interface WaitOptions {
+  /** Cancels the wait: the promise rejects with the signal's reason. */
+  readonly signal?: AbortSignal | undefined;
+  /** How long to wait at most, in milliseconds. Default: for ever. */
+  readonly timeoutMs?: number | undefined;
+}
+
+export const WAIT_OPTIONS: readonly string[] = ["signal", "timeoutMs"];
+
+interface Wait {
+  readonly isReached: () => boolean;
+  end(fault?: unknown): void;
+}
+
+/** All pending waits of one peer. */
+export class Waits {
+  readonly #environment: Pick<Environment, "setTimer">;
+  readonly #waits = new Set<Wait>();
+  #isOver = false;
+
+  constructor(environment: Pick<Environment, "setTimer">) {
+    this.#environment = environment;
+  }
+
+  get size(): number {
+    return this.#waits.size;
+  }
+
+  /** Resolves once the condition holds. On a timeout, `whyNot` describes what is still missing. */
+  until(isReached: () => boolean, options: WaitOptions, whyNot: () => string): Promise<void> {
+    const { signal, timeoutMs } = knownOptions(options, WAIT_OPTIONS);
+    if (typeof isReached !== "function") {
+      const message = "what is waited for is a function that says whether it is so";
+      throw new GossipError("INVALID_OPTION", message);
+    }
+    return new Promise((resolve, reject) => {
+      signal?.throwIfAborted();
+      const wait: Wait = {
+        isReached,
+        end: (fault) => {
+          cancelTimer();
+          this.#waits.delete(wait);
+          stopListening();
+          if (fault === undefined) resolve();
+          else reject(fault);
+        },
+      };
+      const cancelTimer = this.#timer(timeoutMs, () => {
+        const message = `not within ${timeoutMs} ms: ${whyNot()}`;
+        wait.end(new GossipError("NOT_READY", message));
+      });
+      const stopListening = onAbort(signal, () =>
+        wait.end(signal?.reason ?? new Error("it was given up")),
+      );
+      this.#waits.add(wait);
+      if (this.#isOver) wait.end(stopped());
+      else look(wait);
+    });
+  }
+
+  /** Checks all conditions after a change. */
+  look(): void {
+    for (const wait of [...this.#waits]) look(wait);
+  }
+
+  /** Rejects all waits because the peer has stopped. */
+  stop(): void {
+    this.#isOver = true;
+    for (const wait of [...this.#waits]) wait.end(stopped());
+  }
+
+  #timer(timeoutMs: number | undefined, onTimeout: () => void): () => void {
+    if (timeoutMs === undefined || timeoutMs > MAX_TIMER_MS) return () => {};
+    if (timeoutMs >= 0) return this.#environment.setTimer(onTimeout, timeoutMs);
+    const message = `timeoutMs is ${timeoutMs}: give a number of milliseconds from 0 on`;
+    throw new GossipError("INVALID_OPTION", message);
+  }
+}
+
+/** If the application's condition throws, its wait rejects. */
+function look(wait: Wait): void {
+  try {
+    if (wait.isReached()) wait.end();
+  } catch (error) {
+    wait.end(error);
+  }
+}
+
+function stopped(): GossipError {
+  return new GossipError("STOPPED", "the peer was stopped before that");
+}

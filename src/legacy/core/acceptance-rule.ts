@@ -1,0 +1,23 @@
+// Classifies a relayed record about a live member: an update, a reason to ask the member itself, or nothing.
+
+import { mayHaveReplaced } from "../../base/core/legacy-versions.js";
+import type { Limits } from "../../base/core/limits.js";
+import type { PeerRecord } from "../../base/core/record.js";
+import type { MemberEntry } from "./legacy-entry.js";
+import { comparePrecedence } from "./precedence.js";
+
+/** `accept`: store the newer record. `check`: dial the member and ask. `ignore`: nothing is new. */
+export type Acceptance = "accept" | "check" | "ignore";
+
+/** A relayed record is only a claim. If the member itself may have said otherwise, the member is asked. */
+export function judgeRelayed(entry: MemberEntry, record: PeerRecord, limits: Limits): Acceptance {
+  const held = entry.claim.record;
+  if (mayHaveReplaced(record, held)) return "check";
+  if (record.version < held.version) return "ignore";
+  if (record.version === held.version && record.name === held.name) return "ignore";
+  if (record.version <= entry.ceiling) return "check";
+  if (record.version > limits.maxVersion) return "check";
+  if (record.version > held.version + limits.maxVersionJump) return "check";
+  const wins = comparePrecedence({ record, source: "relayed" }, entry.claim) > 0;
+  return wins ? "accept" : "check";
+}

@@ -1,0 +1,83 @@
+// Schedules exchanges: one member each period, and extra ones with legacy peers that have deleted us or that list dead
+// peers of this library.
+
+import { mayBeLegacy } from "../../base/core/legacy-versions.js";
+import type { PeerRecord } from "../../base/core/record.js";
+import type { Calls, PendingCall } from "./calls.js";
+import type { ExchangeAnswer } from "./legacy-io.js";
+import type { LegacyState } from "./legacy-state.js";
+
+/** The expected number of peers that report a death to each legacy peer. */
+const REPORTERS = 4;
+
+export class ExchangeRounds {
+  readonly #state: LegacyState;
+  readonly #calls: Calls;
+  /** Members to exchange with ahead of their turn. */
+  readonly #urgent = new Set<string>();
+  #nextAtMs: number;
+
+  constructor(state: LegacyState, calls: Calls, now: number) {
+    this.#state = state;
+    this.#calls = calls;
+    // A random phase keeps peers that start together from acting in lockstep.
+    this.#nextAtMs = now + state.random() * state.timing.pingPeriodMs;
+  }
+
+  get nextAtMs(): number {
+    return this.#nextAtMs;
+  }
+
+  /** Each period, exchanges with the least recently contacted member. */
+  onTimeout(now: number): void {
+    if (now < this.#nextAtMs) return;
+    const { members, limits, timing } = this.#state;
+    members.onAway(now - this.#nextAtMs, this.#nextAtMs);
+    const missedPeriods = Math.floor((now - this.#nextAtMs) / timing.pingPeriodMs);
+    this.#nextAtMs += (missedPeriods + 1) * timing.pingPeriodMs;
+    if (this.#calls.rotationCount >= limits.maxExchanges) return;
+    const address = members.rotation.next((member) => this.#calls.isInRotation(member));
+    if (address !== undefined) this.#calls.exchange(address, { type: "rotation" }, now);
+  }
+
+  /** Starts the urgent exchanges, up to `maxExchanges`. */
+  exchangeUrgent(now: number): void {
+    const { members, limits } = this.#state;
+    for (const address of this.#urgent) {
+      if (this.#calls.rotationCount >= limits.maxExchanges) break;
+      this.#urgent.delete(address);
+      // A pending exchange gives the same information.
+      if (members.live(address) === undefined || this.#calls.isInRotation(address)) continue;
+      this.#calls.exchange(address, { type: "rotation" }, now);
+    }
+  }
+
+  /** A peer of this library died. A few members check at once whether legacy peers still list it. */
+  onDead(now: number): void {
+    const { members, natives, random } = this.#state;
+    const share = REPORTERS / (natives?.count() ?? members.liveCount + 1);
+    const legacyPeers: PeerRecord[] = [];
+    members.appendRecords(legacyPeers, (record) => !mayBeLegacy(record));
+    for (const { address } of legacyPeers) if (random() < share) this.#urgent.add(address);
+    this.exchangeUrgent(now);
+  }
+
+  /** A legacy peer whose answer omits us has deleted us, and gets another exchange at once. */
+  onLegacyAnswer(call: PendingCall, { records, complete }: ExchangeAnswer, now: number): void {
+    const { own } = this.#state;
+    const { address, sentVersion } = call;
+    if (records.some((record) => record.address === own.record.address)) own.onListed(address);
+    else if (complete && own.onUnlisted(address, sentVersion, now)) this.#urgent.add(address);
+    this.#correct(call, records, now);
+  }
+
+  /** Sends a legacy peer the deletions of the dead peers that it lists. */
+  #correct({ address, purpose }: PendingCall, listed: readonly PeerRecord[], now: number): void {
+    const { corrections, limits } = this.#state;
+    if (purpose.type === "correction" || this.#calls.isInRotation(address)) return;
+    const records = corrections.of(listed, address);
+    const hasRoom = this.#calls.rotationCount < limits.maxExchanges;
+    if (records.length === 0 || !hasRoom) return;
+    this.#calls.exchange(address, { type: "correction", records }, now);
+  }
+}

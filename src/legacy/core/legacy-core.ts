@@ -1,0 +1,347 @@
+// The legacy protocol as a pure state machine: it takes inputs and the time, and returns effects. docs/LEGACY.md states
+// the rules.
+
+import { ECHO } from "../../base/core/errors.js";
+import { mayBeLegacy } from "../../base/core/legacy-versions.js";
+import type { PeerInfo, PeerRecord } from "../../base/core/record.js";
+import { CANDIDATE_BACKOFF, CHECK_BACKOFF, DEAD_BACKOFF } from "../../base/core/shared-timing.js";
+import { type DialFailure, SeedDials } from "../../membership/core/discovery/seed-dials.js";
+import { Calls, type PendingCall } from "./calls.js";
+import { ExchangeRounds } from "./exchange-rounds.js";
+import { FirstHandRecords } from "./first-hand-records.js";
+import { LeaveCalls } from "./leave-calls.js";
+import type { Effect, ExchangeAnswer, Input } from "./legacy-io.js";
+import { type LegacyOptions, LegacyState } from "./legacy-state.js";
+import { LegacyView } from "./legacy-view.js";
+import { answerTo } from "./outgoing-records.js";
+import { ThirdPartyRecords } from "./third-party-records.js";
+
+export class LegacyCore extends LegacyView {
+  readonly #calls: Calls;
+  readonly #rounds: ExchangeRounds;
+  readonly #seeds: SeedDials;
+  readonly #leave: LeaveCalls;
+  readonly #thirdParty: ThirdPartyRecords;
+  readonly #firstHand: FirstHandRecords;
+  /** Addresses with a pending {@link tryDial}. */
+  readonly #tried = new Set<string>();
+  #reconnectAtMs: number;
+  /** The time of the last inbound exchange that held no record but ours: we called ourselves under an alias. */
+  #calledSelfAtMs = Number.NEGATIVE_INFINITY;
+
+  constructor(options: LegacyOptions, now: number) {
+    super(new LegacyState(options, now));
+    const { state } = this;
+    this.#calls = new Calls(state);
+    this.#rounds = new ExchangeRounds(state, this.#calls, now);
+    this.#seeds = new SeedDials({
+      address: options.address,
+      limits: options.limits,
+      schedule: state.seeds,
+      // Seeds are dialled even if they are members, so that split clusters merge.
+      isKnown: () => false,
+      isAlone: () => state.natives === undefined && state.members.liveCount === 0,
+      hasYielded: () => false,
+      dialSeed: (address, seed, atMs) =>
+        this.#calls.exchange(address, { type: "seed", seed }, atMs),
+      emit: (effect) => state.effects.push(effect),
+    });
+    this.#leave = new LeaveCalls({
+      maxUnderWay: options.limits.maxDials,
+      call: (address, atMs) => this.#calls.exchange(address, { type: "leave" }, atMs),
+      onEnded: (told, untold) => state.effects.push({ type: "leave-ended", told, untold }),
+    });
+    this.#thirdParty = new ThirdPartyRecords(state);
+    this.#firstHand = new FirstHandRecords(state, this.#thirdParty, this.#leave);
+    this.#reconnectAtMs = now + options.timing.reconnectPeriodMs;
+    this.#dialFormerMembers(now);
+  }
+
+  /** True once every leave call has ended, or the leave has timed out. */
+  get hasLeft(): boolean {
+    return this.#leave.hasEnded;
+  }
+
+  /** The sizes of the bounded collections. */
+  get sizes() {
+    return {
+      live: this.liveCount,
+      dead: this.state.members.deadCount,
+      candidates: this.state.dials.waiting,
+      seeds: this.#seeds.size,
+      calls: this.#calls.size,
+    };
+  }
+
+  /** When {@link onTimeout} is next due; undefined for never. An earlier call does nothing. */
+  nextTimeoutMs(now: number): number | undefined {
+    if (this.hasLeft) return undefined;
+    if (this.#leave.isBegun) return this.#leave.deadlineMs;
+    const nextAtMs = Math.min(
+      this.#isAlone ? Number.POSITIVE_INFINITY : this.#rounds.nextAtMs,
+      this.#isAlone ? Number.POSITIVE_INFINITY : this.#reconnectAtMs,
+      this.state.dials.nextAtMs(now) ?? Number.POSITIVE_INFINITY,
+      this.#seeds.nextAtMs() ?? Number.POSITIVE_INFINITY,
+    );
+    return Number.isFinite(nextAtMs) ? nextAtMs : undefined;
+  }
+
+  /** Most native clusters have no legacy peer. The periodic timers then stay off. */
+  get #isAlone(): boolean {
+    const { liveCount, deadCount } = this.state.members;
+    return this.state.natives !== undefined && liveCount === 0 && deadCount === 0;
+  }
+
+  /** Returns the effects since the last call, in order. */
+  takeEffects(): readonly Effect[] {
+    const effects = this.state.effects;
+    if (effects.length > 0) this.state.effects = [];
+    return effects;
+  }
+
+  /** The next exchanges carry the new info. */
+  updateInfo(info: PeerInfo): void {
+    const { own, effects } = this.state;
+    own.updateInfo(info);
+    effects.push({ type: "event", event: { type: "member-updated", member: this.self } });
+  }
+
+  /** Adds a seed and dials it at once. Returns false when there are too many. */
+  addSeed(seed: string, now: number): boolean {
+    return this.#seeds.add(seed, now);
+  }
+
+  /** Announces our leave to the live members. Ends with a `leave-ended` effect. */
+  leave(now: number): void {
+    if (this.#leave.isBegun) return;
+    const { own, members, timing } = this.state;
+    own.leave();
+    this.#seeds.end();
+    this.#leave.begin(members.liveAddresses(), now + timing.leaveTimeoutMs, now);
+  }
+
+  /** Queues a dial to an address that may have a peer. */
+  suggestDial(address: string, now: number): void {
+    if (address !== this.address) this.#thirdParty.suggestDial(address, now);
+  }
+
+  /** Checks at once whether a peer is at the address. Ends with a `tried` effect. */
+  tryDial(address: string, now: number): void {
+    this.#tried.add(address);
+    if (this.#isLive(address)) this.#onTried(address, undefined);
+    else this.#calls.exchange(address, { type: "dial" }, now);
+  }
+
+  #onTried(address: string, failure: string | undefined): void {
+    if (this.#tried.delete(address)) this.state.effects.push({ type: "tried", address, failure });
+  }
+
+  /** Pings a member that did not answer another peer. */
+  check(address: string, now: number): void {
+    const isBusy = this.#calls.rotationCount >= this.state.limits.maxExchanges;
+    if (isBusy || this.#leave.isBegun || !this.#isLive(address)) return;
+    if (!this.#calls.isInRotation(address)) this.#calls.ping(address, now);
+  }
+
+  /** Removes a dead member from our list only: the legacy protocol cannot tell the others. */
+  forget(address: string): void {
+    this.state.members.forget(address);
+  }
+
+  /** This machine slept for `forMs`. */
+  onAway(forMs: number): void {
+    this.state.members.onAway(forMs, Number.POSITIVE_INFINITY);
+  }
+
+  /** Raises our version to that of our native record. */
+  raiseVersion(version: number): void {
+    this.state.own.raiseTo(version);
+  }
+
+  /** A peer of this library died, and legacy peers may need a correction. */
+  onDead(now: number): void {
+    if (!this.#leave.isBegun) this.#rounds.onDead(now);
+  }
+
+  /** The address now speaks the native protocol. */
+  onNative(address: string, now: number): void {
+    this.state.now = now;
+    this.state.members.remove(address, "it speaks the native protocol now", now);
+  }
+
+  handle(input: Input, now: number): void {
+    this.state.now = now;
+    switch (input.type) {
+      case "exchange-request":
+        this.#onExchangeRequest(input.requestId, input.records, now);
+        break;
+      case "exchange-answer":
+        this.#onExchangeAnswer(input, now);
+        break;
+      case "pong":
+        this.#onPong(input.callId, now);
+        break;
+      case "call-failed":
+        this.#onCallFailed(input, now);
+        break;
+      case "seed-resolved":
+        this.#seeds.onResolved(input, now);
+        break;
+      default:
+        input satisfies never;
+    }
+    if (!this.#leave.isBegun) {
+      this.#rounds.exchangeUrgent(now);
+      this.#startDials(now);
+    }
+    for (const rejection of this.state.rejections.take()) {
+      this.state.effects.push({ type: "rejected", rejection });
+    }
+  }
+
+  onTimeout(now: number): void {
+    if (this.hasLeft) return;
+    this.state.now = now;
+    if (this.#leave.isBegun) return this.#leave.onTimeout(now);
+    this.#rounds.onTimeout(now);
+    if (now >= this.#reconnectAtMs) this.#onReconnectTimeout(now);
+    this.#seeds.onTimeout(now);
+    this.#startDials(now);
+  }
+
+  /** Forgets members that have long been dead, and dials one of the other dead ones in case it is back. */
+  #onReconnectTimeout(now: number): void {
+    const { members, peerStatistics, timing, random } = this.state;
+    this.#reconnectAtMs = now + timing.reconnectPeriodMs;
+    members.forgetDeadBefore(now - timing.deadRetentionMs);
+    peerStatistics.prune((address) => this.remembers(address));
+    const address = members.pickDead(random);
+    if (address !== undefined) this.#thirdParty.suggestDial(address, now);
+    this.#dialFormerMembers(now);
+  }
+
+  #dialFormerMembers(now: number): void {
+    const { members, former, random } = this.state;
+    for (const address of former.take(members.liveCount === 0, random, now)) {
+      this.suggestDial(address, now);
+    }
+  }
+
+  /** Starts as many queued dials as the limits allow. */
+  #startDials(now: number): void {
+    const { dials, counters } = this.state;
+    for (;;) {
+      const address = dials.take(now);
+      if (address === undefined) return;
+      counters.dialsStarted += 1;
+      this.#calls.exchange(address, { type: "dial" }, now);
+    }
+  }
+
+  /** The caller is anonymous, so none of its records is first-hand. */
+  #onExchangeRequest(requestId: number, records: readonly PeerRecord[], now: number): void {
+    const { members, natives, counters, effects } = this.state;
+    counters.exchangesServed += 1;
+    counters.recordsReceived += records.length;
+    if (records.every(({ address }) => address === this.address)) this.#calledSelfAtMs = now;
+    for (const record of records) this.#thirdParty.learn(record, now);
+    const answer = members.withoutUnheard(answerTo(records, this.own, members, natives));
+    effects.push({ type: "answer", requestId, records: answer });
+  }
+
+  #onExchangeAnswer(input: ExchangeAnswer, now: number): void {
+    const call = this.#calls.end(input.callId);
+    if (call === undefined) return;
+    this.state.counters.exchangesAnswered += 1;
+    if (call.purpose.type === "leave") return this.#leave.onCallEnded(true, now);
+    if (this.#isEcho(call, input)) return this.#onUnreachable(call, { reason: ECHO }, now);
+    this.state.counters.recordsReceived += input.records.length;
+    const wasLive = this.#isLive(call.address);
+    let firstHand: PeerRecord | undefined;
+    for (const record of input.records) {
+      if (record.address === call.address) firstHand = record;
+      else this.#thirdParty.learn(record, now);
+    }
+    if (firstHand === undefined) this.#firstHand.onUnnamed(call, now);
+    else this.#firstHand.onRecord(call, firstHand, now);
+    if (firstHand !== undefined && mayBeLegacy(firstHand)) {
+      this.#rounds.onLegacyAnswer(call, input, now);
+    }
+    this.#onReached(call, wasLive, now);
+  }
+
+  /** An echo service returns our record or nothing, whereas a peer adds its own. A call to ourselves is no echo. */
+  #isEcho({ address, begunAtMs }: PendingCall, { records, complete }: ExchangeAnswer): boolean {
+    const hasOnlyOurRecord = records.every((each) => each.address === this.address);
+    return (
+      complete && hasOnlyOurRecord && !this.#isLive(address) && this.#calledSelfAtMs < begunAtMs
+    );
+  }
+
+  /** A peer may answer a ping although its exchange failed: a legacy peer may be waiting for a silent address. */
+  #onPong(callId: number, now: number): void {
+    const call = this.#calls.end(callId);
+    if (call === undefined) return;
+    this.state.counters.pingsAnswered += 1;
+    if (call.purpose.type === "leave") return this.#leave.onCallEnded(false, now);
+    const wasLive = this.#isLive(call.address);
+    this.#firstHand.onPong(call, now);
+    this.#onReached(call, wasLive, now);
+  }
+
+  #onCallFailed(input: Extract<Input, { type: "call-failed" }>, now: number): void {
+    const call = this.#calls.end(input.callId);
+    if (call === undefined) return;
+    if (this.#isLive(call.address)) this.state.peerStatistics.onMissed(call.address);
+    if (call.isPing) this.state.counters.pingsFailed += 1;
+    else this.state.counters.exchangesFailed += 1;
+    if (call.purpose.type === "leave") return this.#leave.onCallEnded(false, now);
+    // A live member gets a ping after any failure. Another address gets one only after a timeout, as it may be busy.
+    const mayBeThere = input.timedOut || this.#isLive(call.address);
+    if (!call.isPing && mayBeThere && !this.#leave.isBegun) {
+      this.#calls.pingAfter(call, now);
+      return;
+    }
+    this.#onUnreachable(call, input, now);
+  }
+
+  #isLive(address: string): boolean {
+    return this.state.members.live(address) !== undefined;
+  }
+
+  #onReached(call: PendingCall, wasLive: boolean, now: number): void {
+    const { address, purpose, isPing, begunAtMs } = call;
+    const { peerStatistics, dials } = this.state;
+    if (this.#isLive(address)) peerStatistics.onAnswered(address, now - begunAtMs, true);
+    this.#thirdParty.forgetCandidate(address);
+    if (purpose.type === "seed") {
+      if (isPing) this.#seeds.onPong(purpose.seed, now);
+      else this.#seeds.onDialEnded(purpose.seed, undefined, now);
+    } else if (purpose.type === "dial") {
+      this.#onTried(address, undefined);
+      dials.end(address);
+      if (wasLive) dials.rest(address, CHECK_BACKOFF, now);
+      else if (!this.#isLive(address)) dials.rest(address, CANDIDATE_BACKOFF, now);
+    }
+  }
+
+  #onUnreachable(call: PendingCall, failure: DialFailure, now: number): void {
+    const { address, purpose, begunAtMs, heldVersion } = call;
+    const { members, former, dials, corrections } = this.state;
+    // A member that has answered another call since this one began is alive.
+    const lastContactMs = members.rotation.lastContactMs(address);
+    const isOvertaken = lastContactMs !== undefined && lastContactMs > begunAtMs;
+    if (!this.#leave.isBegun && !isOvertaken) members.remove(address, failure.reason, now);
+    if (purpose.type === "seed") {
+      this.#seeds.onDialEnded(purpose.seed, failure, now);
+    } else if (purpose.type === "dial") {
+      this.#onTried(address, failure.reason);
+      const version = this.#thirdParty.candidate(address)?.version ?? heldVersion;
+      if (corrections.onAbsent(address, version)) this.onDead(now);
+      this.#thirdParty.forgetCandidate(address);
+      dials.end(address);
+      const isDead = this.remembers(address) || former.has(address);
+      dials.rest(address, isDead ? DEAD_BACKOFF : CANDIDATE_BACKOFF, now);
+    }
+  }
+}

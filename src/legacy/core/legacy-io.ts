@@ -1,0 +1,77 @@
+// The inputs and effects of the legacy core. The core does no I/O: its driver makes the calls, keeps the time
+// and tells the application.
+
+import type { PeerRecord } from "../../base/core/record.js";
+import type { Rejection } from "../../base/core/rejection.js";
+import type { SeedEffect, SeedResolved } from "../../membership/core/discovery/seed-dials.js";
+import type { MemberEvent } from "../../membership/core/table/member.js";
+
+export type CallPurpose =
+  /** The member's turn in the rotation. */
+  | { readonly type: "rotation" }
+  /** An address from the dial queue. */
+  | { readonly type: "dial" }
+  /** One of a seed's addresses. */
+  | { readonly type: "seed"; readonly seed: string }
+  /** Sends a legacy peer the deletions of dead peers that it lists. */
+  | { readonly type: "correction"; readonly records: readonly PeerRecord[] }
+  /** Announces our leave. */
+  | { readonly type: "leave" };
+
+export interface ExchangeAnswer {
+  readonly type: "exchange-answer";
+  readonly callId: number;
+  readonly records: readonly PeerRecord[];
+  /** False if some records were dropped. */
+  readonly complete: boolean;
+}
+
+export type Input =
+  /** Another peer began an exchange with us; the core answers with an `answer` effect. */
+  | {
+      readonly type: "exchange-request";
+      readonly requestId: number;
+      readonly records: readonly PeerRecord[];
+    }
+  | ExchangeAnswer
+  | { readonly type: "pong"; readonly callId: number }
+  | {
+      readonly type: "call-failed";
+      readonly callId: number;
+      /** True for a timeout; false if the peer or the network refused the call. */
+      readonly timedOut: boolean;
+      readonly reason: string;
+      /** The underlying error. The core only passes it on. */
+      readonly cause?: unknown;
+    }
+  | SeedResolved;
+
+export type Effect =
+  /** Send the records to the address, and report its answer. */
+  | {
+      readonly type: "call-exchange";
+      readonly callId: number;
+      readonly address: string;
+      readonly purpose: CallPurpose;
+      readonly records: readonly PeerRecord[];
+      readonly timeoutMs: number;
+    }
+  | {
+      readonly type: "call-ping";
+      readonly callId: number;
+      readonly address: string;
+      readonly timeoutMs: number;
+    }
+  /** Answer another peer's exchange with these records. */
+  | {
+      readonly type: "answer";
+      readonly requestId: number;
+      readonly records: readonly PeerRecord[];
+    }
+  | { readonly type: "event"; readonly event: MemberEvent }
+  | { readonly type: "rejected"; readonly rejection: Rejection }
+  /** Every leave call has ended, or the leave has timed out. */
+  | { readonly type: "leave-ended"; readonly told: number; readonly untold: number }
+  /** The result of `tryDial`; `failure` is undefined if a peer answered. */
+  | { readonly type: "tried"; readonly address: string; readonly failure: string | undefined }
+  | SeedEffect;

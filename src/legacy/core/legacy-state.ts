@@ -1,0 +1,91 @@
+// The state that the parts of the legacy core share: the own record, the members, the addresses to dial, and
+// the pending output.
+
+import type { Limits } from "../../base/core/limits.js";
+import { OwnRecord } from "../../base/core/own-record.js";
+import type { Random } from "../../base/core/random.js";
+import type { PeerInfo } from "../../base/core/record.js";
+import { RejectionCounter } from "../../base/core/rejection.js";
+import type { Timing } from "../../base/core/shared-timing.js";
+import { DialQueue } from "../../membership/core/discovery/dial-queue.js";
+import { FormerMembers } from "../../membership/core/discovery/former-members.js";
+import { SeedSchedule } from "../../membership/core/discovery/seed-schedule.js";
+import type { KeptMember } from "../../membership/core/discovery/snapshot.js";
+import { PeerStatistics } from "../../membership/core/table/peer-statistics.js";
+import { DeadCorrections } from "./dead-corrections.js";
+import { LegacyCounters } from "./legacy-counters.js";
+import type { Effect } from "./legacy-io.js";
+import { LegacyTable, type RecordChange } from "./legacy-table.js";
+import type { Natives } from "./natives.js";
+import type { SharedPeers } from "./shared-peers.js";
+
+export interface LegacyOptions {
+  /** Our advertised address. */
+  readonly address: string;
+  readonly info: PeerInfo;
+  /** The initial version of our record; see `startVersion`. */
+  readonly version: number;
+  readonly limits: Limits;
+  readonly timing: Timing;
+  readonly random: Random;
+  /** Initial members, shared with other cores, so that a simulated cluster can start joined. */
+  readonly base?: SharedPeers | undefined;
+  /** The native members. This core advertises them, but does not dial them. */
+  readonly natives?: Natives | undefined;
+  /** Members that an earlier boot knew, to be dialled again. */
+  readonly formerMembers?: readonly KeptMember[] | undefined;
+  /** Receives each change of a held record, for the simulator's checkers. */
+  readonly onRecordChange?: ((change: RecordChange) => void) | undefined;
+}
+
+export class LegacyState {
+  readonly limits: Limits;
+  readonly timing: Timing;
+  readonly random: Random;
+  readonly natives: Natives | undefined;
+  readonly own: OwnRecord;
+  readonly members: LegacyTable;
+  readonly former: FormerMembers;
+  readonly peerStatistics: PeerStatistics;
+  readonly corrections: DeadCorrections;
+  readonly dials: DialQueue;
+  readonly seeds: SeedSchedule;
+  readonly rejections = new RejectionCounter();
+  readonly counters = new LegacyCounters();
+  /** The pending effects, in order. */
+  effects: Effect[] = [];
+  now: number;
+
+  constructor(options: LegacyOptions, now: number) {
+    const { address, info, version, limits, timing, random, natives } = options;
+    this.limits = limits;
+    this.timing = timing;
+    this.random = random;
+    this.natives = natives;
+    this.now = now;
+    this.own = new OwnRecord(address, info, version, limits, now);
+    this.members = new LegacyTable({
+      own: address,
+      limits,
+      base: options.base,
+      onRecordChange: (change) => {
+        this.#onRecordChange(change);
+        options.onRecordChange?.(change);
+      },
+      onEvent: (event) => this.effects.push({ type: "event", event }),
+    });
+    this.former = new FormerMembers(options.formerMembers ?? [], limits, now);
+    this.peerStatistics = new PeerStatistics(now);
+    this.corrections = new DeadCorrections(this);
+    this.dials = new DialQueue(limits, random, now);
+    this.seeds = new SeedSchedule(limits, timing, random);
+  }
+
+  #onRecordChange({ address, before, after, wasDead }: RecordChange): void {
+    this.peerStatistics.onChange(address, before !== undefined || wasDead, true, this.now);
+    this.former.delete(address);
+    if (after !== undefined) return this.corrections.onPresent(address);
+    this.own.onListed(address);
+    this.seeds.hurry(this.now);
+  }
+}

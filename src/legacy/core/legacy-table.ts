@@ -1,0 +1,269 @@
+// The legacy members other than this peer: live ones, which have all answered it, and dead ones, which it remembers for
+// a while. Every change goes through this table, which emits the events.
+
+import { type Fingerprint, RecordSum } from "../../base/core/fingerprint.js";
+import type { Limits } from "../../base/core/limits.js";
+import { type Random, randomIndex } from "../../base/core/random.js";
+import type { PeerRecord } from "../../base/core/record.js";
+import { AWAY_MS } from "../../base/core/shared-timing.js";
+import type { Member, MemberEvent } from "../../membership/core/table/member.js";
+import { legacyMemberOf, type MemberEntry, newEntry } from "./legacy-entry.js";
+import { type Claim, comparePrecedence } from "./precedence.js";
+import { Rotation } from "./rotation.js";
+import type { SharedPeers } from "./shared-peers.js";
+
+/** A change of one member's record, for checkers. */
+export interface RecordChange {
+  /** The member's address. */
+  readonly address: string;
+  /** The previous record; undefined if the member was not live. */
+  readonly before: PeerRecord | undefined;
+  /** The new record; undefined if the member is no longer live. */
+  readonly after: PeerRecord | undefined;
+  /** Whether the member was remembered as dead before. */
+  readonly wasDead: boolean;
+}
+
+export interface LegacyTableOptions {
+  /** Our own address, which is never in the table. */
+  readonly own: string;
+  readonly limits: Limits;
+  readonly onEvent: (event: MemberEvent) => void;
+  /** Receives every change, including those without an event. */
+  readonly onRecordChange?: ((change: RecordChange) => void) | undefined;
+  /** Initial members, shared with other tables. */
+  readonly base?: SharedPeers | undefined;
+}
+
+export class LegacyTable {
+  readonly rotation: Rotation;
+  readonly #own: string;
+  readonly #limits: Limits;
+  readonly #onEvent: (event: MemberEvent) => void;
+  readonly #onRecordChange: ((change: RecordChange) => void) | undefined;
+  readonly #base: SharedPeers | undefined;
+  /** Members of the base that this table has changed or removed, and this peer itself. */
+  readonly #overridden = new Set<string>();
+  /** Live members that are not in the base, or differ from it. */
+  readonly #live = new Map<string, MemberEntry>();
+  /** In order of death. */
+  readonly #dead = new Map<string, MemberEntry>();
+  /** Live members that have not answered since this machine slept. Other peers may have forgotten them. */
+  readonly #unheard = new Set<string>();
+  readonly #sum = new RecordSum();
+
+  constructor({ own, limits, onEvent, onRecordChange, base }: LegacyTableOptions) {
+    this.#own = own;
+    this.#limits = limits;
+    this.#onEvent = onEvent;
+    this.#onRecordChange = onRecordChange;
+    this.#base = base;
+    this.rotation = new Rotation(base, own);
+    if (base === undefined) return;
+    this.#sum.addSum(base.sum);
+    const ownInBase = base.entries.get(own);
+    if (ownInBase === undefined) return;
+    this.#overridden.add(own);
+    this.#sum.subtract(ownInBase.claim.record);
+  }
+
+  get liveCount(): number {
+    const inBase = this.#base === undefined ? 0 : this.#base.entries.size - this.#overridden.size;
+    return inBase + this.#live.size;
+  }
+
+  /** This peer counts against `maxMembers` too. */
+  get isFull(): boolean {
+    return this.liveCount + 1 >= this.#limits.maxMembers;
+  }
+
+  get deadCount(): number {
+    return this.#dead.size;
+  }
+
+  /** The fingerprint of the live members' records together with our own. */
+  fingerprint(own: PeerRecord): Fingerprint {
+    return this.#sum.fingerprintWith(own);
+  }
+
+  get(address: string): MemberEntry | undefined {
+    return this.live(address) ?? this.#dead.get(address);
+  }
+
+  live(address: string): MemberEntry | undefined {
+    const shared = this.#base?.entries.get(address);
+    if (shared !== undefined && !this.#overridden.has(address)) return shared;
+    return this.#live.get(address);
+  }
+
+  liveAddresses(): string[] {
+    return Array.from(this.#liveEntries(), (entry) => entry.address);
+  }
+
+  /** Snapshots of the live members; with "all", of the dead ones too. */
+  *snapshots(include: "live" | "all"): Generator<Member> {
+    for (const entry of this.#liveEntries()) yield legacyMemberOf(entry);
+    if (include === "all") for (const entry of this.#dead.values()) yield legacyMemberOf(entry);
+  }
+
+  /** Appends the live members' records, except the withheld ones. */
+  appendRecords(records: PeerRecord[], isWithheld: (record: PeerRecord) => boolean): void {
+    for (const record of this.#base?.records ?? []) {
+      if (!this.#overridden.has(record.address) && !isWithheld(record)) records.push(record);
+    }
+    for (const { claim } of this.#live.values()) {
+      if (!isWithheld(claim.record)) records.push(claim.record);
+    }
+  }
+
+  /** Notes that the member answered us. */
+  touch(address: string, now: number): void {
+    if (this.live(address) === undefined) return;
+    this.#unheard.delete(address);
+    this.rotation.touch(address, now);
+  }
+
+  /**
+   * This machine slept or stalled for `forMs`. A legacy peer that is told of a dead member lists it for ever, so a
+   * member that has not answered since `sinceMs` is not advertised until it does.
+   */
+  onAway(forMs: number, sinceMs: number): void {
+    if (forMs < AWAY_MS) return;
+    for (const address of this.liveAddresses()) {
+      const heardAtMs = this.rotation.lastContactMs(address) ?? Number.NEGATIVE_INFINITY;
+      if (heardAtMs < sinceMs) this.#unheard.add(address);
+    }
+  }
+
+  withoutUnheard(records: readonly PeerRecord[]): readonly PeerRecord[] {
+    if (this.#unheard.size === 0) return records;
+    return records.filter(({ address }) => !this.#unheard.has(address));
+  }
+
+  /** Picks a dead member uniformly at random. */
+  pickDead(random: Random): string | undefined {
+    if (this.#dead.size === 0) return undefined;
+    const index = randomIndex(this.#dead.size, random);
+    return Array.from(this.#dead.keys())[index];
+  }
+
+  /** Lists a new or returning member that has answered. Returns false if the list is full, or for our own address. */
+  join(address: string, claim: Claim): boolean {
+    if (this.isFull || address === this.#own) return false;
+    const dead = this.#dead.get(address);
+    this.#dead.delete(address);
+    const entry = newEntry(address, claim);
+    if (dead !== undefined) entry.ceiling = raisedCeiling(dead, claim.record);
+    this.#live.set(address, entry);
+    this.#sum.add(claim.record);
+    const wasDead = dead !== undefined;
+    this.#onRecordChange?.({ address, before: undefined, after: claim.record, wasDead });
+    this.rotation.addUntouched(address);
+    this.#onEvent({ type: "member-joined", member: legacyMemberOf(entry) });
+    return true;
+  }
+
+  /**
+   * Stores the record that a live member sent about itself, even at a lower version; the old version then becomes the
+   * ceiling. The exception is an answer that a later update overtook: a record that arrived during the call, which
+   * began at `askedVersion`, stays.
+   */
+  adoptFirstHand(held: MemberEntry, record: PeerRecord, askedVersion: number): void {
+    const claim: Claim = { record, source: "first-hand" };
+    if (comparePrecedence(claim, held.claim) === 0) return;
+    const isOvertaken =
+      record.version < held.claim.record.version && record.version >= askedVersion;
+    if (isOvertaken) return;
+    const entry = this.#writable(held);
+    entry.ceiling = raisedCeiling(entry, record);
+    this.#setClaim(entry, claim);
+  }
+
+  /** Stores a relayed record that `judgeRelayed` accepted. */
+  acceptRelayed(held: MemberEntry, record: PeerRecord): void {
+    this.#setClaim(this.#writable(held), { record, source: "relayed" });
+  }
+
+  /** A member with this mark counts as left, not failed, when it stops answering. */
+  setSaidToLeave(held: MemberEntry, saidToLeave: boolean): void {
+    if (held.saidToLeave !== saidToLeave) this.#writable(held).saidToLeave = saidToLeave;
+  }
+
+  /** Marks a live member as failed, or as left if its leave was announced. */
+  remove(address: string, reason: string, now: number): void {
+    const held = this.live(address);
+    if (held === undefined) return;
+    const entry = this.#writable(held);
+    const before = entry.claim.record;
+    this.#live.delete(address);
+    this.#sum.subtract(before);
+    this.#onRecordChange?.({ address, before, after: undefined, wasDead: false });
+    this.rotation.remove(address);
+    this.#unheard.delete(address);
+    entry.status = entry.saidToLeave ? "left" : "failed";
+    entry.deadAtMs = now;
+    this.#dead.set(address, entry);
+    const member = legacyMemberOf(entry);
+    this.#onEvent(
+      entry.status === "left"
+        ? { type: "member-left", member }
+        : { type: "member-failed", member, reason },
+    );
+    this.#forgetDead((_, count) => count > this.#limits.maxDeadMembers);
+  }
+
+  /** Forgets the members that died before `beforeMs`. */
+  forgetDeadBefore(beforeMs: number): void {
+    this.#forgetDead((entry) => entry.deadAtMs < beforeMs);
+  }
+
+  *failed(): Generator<Readonly<MemberEntry>> {
+    for (const entry of this.#dead.values()) if (entry.status === "failed") yield entry;
+  }
+
+  forget(address: string): void {
+    this.#dead.delete(address);
+  }
+
+  *#liveEntries(): Generator<MemberEntry> {
+    for (const entry of this.#base?.entries.values() ?? []) {
+      if (!this.#overridden.has(entry.address)) yield entry;
+    }
+    yield* this.#live.values();
+  }
+
+  /** Copy on write: an entry of the shared base is replaced by a copy. */
+  #writable(entry: MemberEntry): MemberEntry {
+    if (this.#base?.entries.get(entry.address) !== entry) return entry;
+    const copy = { ...entry };
+    this.#overridden.add(entry.address);
+    this.#live.set(entry.address, copy);
+    return copy;
+  }
+
+  #setClaim(entry: MemberEntry, claim: Claim): void {
+    const [before, after] = [entry.claim.record, claim.record];
+    const isUpdate = before.name !== after.name;
+    this.#sum.subtract(before);
+    this.#sum.add(after);
+    this.#onRecordChange?.({ address: entry.address, before, after, wasDead: false });
+    entry.claim = claim;
+    if (isUpdate) this.#onEvent({ type: "member-updated", member: legacyMemberOf(entry) });
+  }
+
+  #forgetDead(isExpired: (oldest: MemberEntry, count: number) => boolean): void {
+    for (const entry of this.#dead.values()) {
+      if (!isExpired(entry, this.#dead.size)) return;
+      this.#dead.delete(entry.address);
+    }
+  }
+}
+
+/** The ceiling after a first-hand record. It rises if the record is older than the held one, or conflicts with it. */
+function raisedCeiling(entry: MemberEntry, record: PeerRecord): number {
+  const held = entry.claim.record;
+  const fell =
+    record.version < held.version || (record.version === held.version && record.name !== held.name);
+  const ceiling = fell ? Math.max(entry.ceiling, held.version) : entry.ceiling;
+  return record.version > ceiling ? -1 : ceiling;
+}

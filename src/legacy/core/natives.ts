@@ -1,0 +1,19 @@
+// What the legacy core needs to know about native members.
+
+import type { PeerRecord } from "../../base/core/record.js";
+
+export interface Natives {
+  /** Whether the address is a live native member. */
+  lists(address: string): boolean;
+  /** A live member's record, in the legacy format. */
+  recordOf(address: string): PeerRecord | undefined;
+  /** The records to advertise to legacy peers. */
+  records(): Iterable<PeerRecord>;
+  /** The number of live native members, this peer included. */
+  count(): number;
+  /**
+   * The highest outdated version of a member that left or was declared failed; -1 for a member that only we cannot
+   * reach; undefined for any other address.
+   */
+  deadVersion(address: string): number | undefined;
+}

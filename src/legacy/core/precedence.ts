@@ -1,0 +1,29 @@
+// Which of two claims about one peer wins. This is the only place that decides it, and the order
+// is total, so merging is commutative, associative and idempotent (see the property tests).
+
+import type { PeerRecord } from "../../base/core/record.js";
+
+/** A record is `first-hand` if its owner sent it in answer to our call. Every other record is `relayed`. */
+type ClaimSource = "relayed" | "first-hand";
+
+export interface Claim {
+  readonly record: PeerRecord;
+  readonly source: ClaimSource;
+}
+
+/**
+ * Orders two claims about one address: positive if `a` wins, negative if `b` wins, and zero if they are equal. The
+ * higher version wins. The original program breaks ties by arrival order. Here first-hand beats relayed, deleted beats
+ * live, and then the name that sorts last in code units wins.
+ */
+export function comparePrecedence(a: Claim, b: Claim): number {
+  if (a.record.version !== b.record.version) return a.record.version - b.record.version;
+  if (a.source !== b.source) return a.source === "first-hand" ? 1 : -1;
+  if (a.record.deleted !== b.record.deleted) return a.record.deleted ? 1 : -1;
+  if (a.record.name === b.record.name) return 0;
+  return a.record.name > b.record.name ? 1 : -1;
+}
+
+export function mergeClaims(a: Claim, b: Claim): Claim {
+  return comparePrecedence(a, b) >= 0 ? a : b;
+}

@@ -1,0 +1,25 @@
+// A member list that many tables share, each storing only its differences, so that a large simulated cluster fits into
+// memory.
+
+import { RecordSum } from "../../base/core/fingerprint.js";
+import type { PeerRecord } from "../../base/core/record.js";
+import { type MemberEntry, newEntry } from "./legacy-entry.js";
+
+/** An immutable list of live members, known first-hand. */
+export class SharedPeers {
+  readonly records: readonly PeerRecord[];
+  /** Shared: a table copies an entry before it changes it. */
+  readonly entries: ReadonlyMap<string, MemberEntry>;
+  readonly sum = new RecordSum();
+
+  constructor(records: readonly PeerRecord[]) {
+    this.records = records;
+    this.entries = new Map(
+      records.map((record) => {
+        const { address } = record;
+        return [address, newEntry(address, { record, source: "first-hand" })];
+      }),
+    );
+    for (const record of records) this.sum.add(record);
+  }
+}

@@ -1,0 +1,92 @@
+// Handles what others say about peers, this one included. Such a record is only a claim: it can update a live
+// member or trigger a dial, and nothing else.
+
+import type { PeerRecord } from "../../base/core/record.js";
+import { judgeRelayed } from "./acceptance-rule.js";
+import type { MemberEntry } from "./legacy-entry.js";
+import type { LegacyState } from "./legacy-state.js";
+import { mergeClaims } from "./precedence.js";
+
+export class ThirdPartyRecords {
+  readonly #state: LegacyState;
+  /** The newest relayed record of each queued address that is not a live member. */
+  readonly #candidates = new Map<string, PeerRecord>();
+
+  constructor(state: LegacyState) {
+    this.#state = state;
+  }
+
+  candidate(address: string): PeerRecord | undefined {
+    return this.#candidates.get(address);
+  }
+
+  forgetCandidate(address: string): void {
+    this.#candidates.delete(address);
+  }
+
+  learn(record: PeerRecord, now: number): void {
+    const { own, members, natives, rejections } = this.#state;
+    if (record.address === own.record.address) return this.#onOwnRecord(record);
+    // The native protocol has better information about its members.
+    if (natives?.lists(record.address)) return;
+    const entry = members.get(record.address);
+    if (entry?.status === "live") this.#onLive(entry, record, now);
+    else if (record.deleted) return;
+    else if (entry === undefined && members.isFull) rejections.add("members-full", record.address);
+    // Dead members are dialled too: if the dial fails, the record is outdated and its holders are corrected.
+    else this.#addCandidate(record, now);
+  }
+
+  suggestDial(address: string, now: number): void {
+    const evicted = this.#state.dials.suggest(address, now);
+    if (evicted === undefined) return;
+    this.#candidates.delete(evicted);
+    this.#state.rejections.add("candidates-full", evicted);
+  }
+
+  /** Refutes a record about this peer by raising our version. */
+  #onOwnRecord(record: PeerRecord): void {
+    const { own, counters } = this.#state;
+    this.#rejectIfOutOfRange(record);
+    if (own.refute(record)) counters.refutations += 1;
+  }
+
+  /** An address is listed only after it has answered us. */
+  #addCandidate(record: PeerRecord, now: number): void {
+    const { dials } = this.#state;
+    const isOutOfRange = this.#rejectIfOutOfRange(record);
+    this.suggestDial(record.address, now);
+    // An out-of-range record is not stored, because an address that answers only a ping joins with the stored record.
+    if (isOutOfRange || !dials.has(record.address)) return;
+    const held = this.#candidates.get(record.address);
+    this.#candidates.set(record.address, held === undefined ? record : newer(held, record));
+  }
+
+  #onLive(entry: MemberEntry, record: PeerRecord, now: number): void {
+    const { limits, members, rejections } = this.#state;
+    const heldVersion = entry.claim.record.version;
+    if (record.deleted) {
+      if (record.version <= heldVersion) return;
+      if (!this.#rejectIfOutOfRange(record)) members.setSaidToLeave(entry, true);
+      this.suggestDial(record.address, now);
+      return;
+    }
+    const acceptance = judgeRelayed(entry, record, limits);
+    if (acceptance === "ignore") return;
+    if (acceptance === "accept") return members.acceptRelayed(entry, record);
+    const isOutOfRange = this.#rejectIfOutOfRange(record);
+    const isJump = record.version > heldVersion + limits.maxVersionJump;
+    if (isJump && !isOutOfRange) rejections.add("version-jump", record.address);
+    this.suggestDial(record.address, now);
+  }
+
+  #rejectIfOutOfRange(record: PeerRecord): boolean {
+    const isOutOfRange = record.version > this.#state.limits.maxVersion;
+    if (isOutOfRange) this.#state.rejections.add("version-out-of-range", record.address);
+    return isOutOfRange;
+  }
+}
+
+function newer(a: PeerRecord, b: PeerRecord): PeerRecord {
+  return mergeClaims({ record: a, source: "relayed" }, { record: b, source: "relayed" }).record;
+}

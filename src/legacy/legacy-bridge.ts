@@ -1,0 +1,190 @@
+// Connects legacy peers to a native cluster: runs a legacy core for them, and passes information between the
+// two protocols.
+
+import type { PeerInfo, PeerRecord } from "../base/core/record.js";
+import type { Dialect } from "../membership/core/links/node-io.js";
+import type { Node } from "../membership/core/node.js";
+import type { Member, MemberEvent } from "../membership/core/table/member.js";
+import type { MemberRecord } from "../membership/core/table/member-record.js";
+import type { EngineListener, EngineSetup } from "../peer/engine/engine-setup.js";
+import type { NativeBridge } from "../peer/engine/native-engine.js";
+import type { Environment } from "../transport/host/environment.js";
+import { LegacyCore } from "./core/legacy-core.js";
+import type { Natives } from "./core/natives.js";
+import { LegacyDriver } from "./legacy-driver.js";
+import { LegacyTransport } from "./legacy-transport.js";
+
+/** Maximum number of legacy peers that a hello names. */
+const MAX_HELLO_PEERS = 64;
+
+export class LegacyBridge implements NativeBridge {
+  readonly core: LegacyCore;
+  readonly driver: LegacyDriver;
+  readonly #native: Node;
+  readonly #drainNative: () => void;
+  readonly #environment: Environment;
+  readonly #transport: LegacyTransport;
+  readonly #isSeedDialectOff: boolean;
+
+  /** `drainNative` carries out the native core's effects, and is called after each input to that core. */
+  constructor(setup: EngineSetup, native: Node, drainNative: () => void) {
+    const { address, options, environment } = setup;
+    const { info, limits, timing } = options;
+    const { random, transport } = environment;
+    const { version } = setup.beginning;
+    this.#native = native;
+    this.#drainNative = drainNative;
+    this.#environment = environment;
+    this.#isSeedDialectOff = options.isSeedDialectOff;
+    const natives = this.#natives();
+    this.core = new LegacyCore(
+      { address, info, version, limits, timing, random, natives },
+      environment.now(),
+    );
+    this.#transport = new LegacyTransport(transport, (to) => this.#findDialect(to), native);
+    const listener = this.#listener(setup.listener);
+    this.driver = new LegacyDriver(this.core, { ...setup, listener }, this.#transport);
+  }
+
+  shown<Listed extends Member>(members: Iterable<Listed>): Listed[] {
+    return [...members].filter((member) => this.isShown(member));
+  }
+
+  /** The native protocol's entry wins, unless it is dead and the legacy one is live. */
+  isShown({ address, status }: Member): boolean {
+    if (address === this.core.address || this.#native.lists(address)) return false;
+    return status === "live" || !this.#native.remembers(address);
+  }
+
+  addressesForHello(): string[] {
+    const live = Array.from(this.core.members("live"), ({ address }) => address);
+    return live.filter((address) => address !== this.core.address).slice(0, MAX_HELLO_PEERS);
+  }
+
+  onInfo(info: PeerInfo): void {
+    this.core.updateInfo(info);
+    this.core.takeEffects();
+    this.onNativeStep();
+  }
+
+  onNativeStep(): void {
+    this.core.raiseVersion(this.#native.own.version);
+  }
+
+  onLegacyPeers(addresses: readonly string[]): void {
+    if (this.#isSeedDialectOff) return;
+    const now = this.#environment.now();
+    for (const address of addresses.slice(0, MAX_HELLO_PEERS)) {
+      if (!this.core.remembers(address)) this.core.suggestDial(address, now);
+    }
+    this.core.onTimeout(now);
+    this.driver.drain();
+  }
+
+  onSilentLegacyPeer(address: string): void {
+    this.core.check(address, this.#environment.now());
+    this.driver.drain();
+  }
+
+  /** Legacy peers may list a dead native member for ever unless we correct them. */
+  onNativeDead(): void {
+    if (this.core.liveCount === 1) return;
+    this.core.onDead(this.#environment.now());
+    this.driver.drain();
+  }
+
+  onDialect(address: string, dialect: Dialect): void {
+    const now = this.#environment.now();
+    if (dialect === "native") this.core.onNative(address, now);
+    this.#transport.onDialect(address, dialect);
+    if (this.#native.isUntriedSeed(address)) this.core.tryDial(address, now);
+    else if (dialect === "seed") this.core.suggestDial(address, now);
+    this.core.onTimeout(now);
+    this.driver.drain();
+  }
+
+  #listener(listener: EngineListener): EngineListener {
+    return {
+      onCoreChanged: () => {
+        // Our version rose because a legacy peer deleted us. The native members need the new version too.
+        const { version } = this.core.own;
+        if (version > this.#native.own.version) {
+          this.#native.raiseVersion(version, this.#environment.now());
+          this.#drainNative();
+        }
+        listener.onCoreChanged();
+      },
+      onMemberEvent: (event) => {
+        if (event.member.address !== this.core.address) this.#onMemberEvent(event, listener);
+      },
+      onSeedOutcome: () => {},
+      onTried: (to, failure) => {
+        this.#native.onSeedTried(to, failure, this.#environment.now());
+        this.#drainNative();
+      },
+      onLinkInquiryEnded: () => {},
+      onLeaveEnded: () => {
+        if (this.core.hasLeft && this.#native.hasLeft) listener.onLeaveEnded();
+      },
+    };
+  }
+
+  /** The member that finds a legacy peer dead asks the other members to check it at once. */
+  #onMemberEvent(event: MemberEvent, listener: EngineListener): void {
+    listener.onMemberEvent(event);
+    if (event.type !== "member-failed" || this.#native.lists(event.member.address)) return;
+    this.#native.tellSilentLegacyPeer(event.member.address);
+    this.#drainNative();
+  }
+
+  #findDialect(address: string): void {
+    const { now, setTimer } = this.#environment;
+    // A peer that yielded its address is silent in both protocols. Otherwise legacy peers would make it and the
+    // address's owner outbid each other's versions.
+    if (this.#native.hasYielded || this.#native.lists(address)) {
+      const dialect = this.#native.hasYielded ? "unreachable" : "native";
+      setTimer(() => this.#transport.onDialect(address, dialect), 0);
+      return;
+    }
+    const isRemembered = this.core.remembers(address) || this.core.isFormer(address);
+    this.#native.findDialect(address, isRemembered, now());
+    this.#drainNative();
+  }
+
+  #natives(): Natives {
+    const native = this.#native;
+    return {
+      lists: (address) => native.lists(address),
+      recordOf: (address) => {
+        const record = native.recordOf(address);
+        return record === undefined ? undefined : legacyRecordOf(record);
+      },
+      records: () => this.#nativeRecords(),
+      count: () => native.liveCount,
+      deadVersion: (address) => native.deadVersion(address),
+    };
+  }
+
+  /** The native members that legacy peers may learn of: only live, reachable ones. */
+  *#nativeRecords(): Generator<PeerRecord> {
+    // Our list may be stale, and legacy peers would keep a dead member for ever.
+    if (this.#native.isOutOfDate(this.#environment.now())) return;
+    for (const { address, record, isUnreachable } of this.#native.entries()) {
+      if (record.status !== "live" || isUnreachable || address === this.#native.address) continue;
+      yield legacyRecordOf(record);
+    }
+  }
+}
+
+/** The codec caches encodings by object, so each immutable record is converted only once. */
+const LEGACY_RECORDS = new WeakMap<MemberRecord, PeerRecord>();
+
+function legacyRecordOf(record: MemberRecord): PeerRecord {
+  let legacyRecord = LEGACY_RECORDS.get(record);
+  if (legacyRecord === undefined) {
+    const { address, version, name } = record;
+    legacyRecord = { address, version, deleted: false, name };
+    LEGACY_RECORDS.set(record, legacyRecord);
+  }
+  return legacyRecord;
+}

@@ -1,0 +1,56 @@
+// Encodes and decodes records, and caches both results. In a cluster at rest, nearly every outgoing record was sent
+// before, and nearly every incoming one repeats earlier bytes.
+
+import type { PeerRecord } from "../base/core/record.js";
+import type { RejectionCounter } from "../base/core/rejection.js";
+import { DecodeCache, type Remembered } from "../base/protobuf/decode-cache.js";
+import { decodeRecord, encodeRecord, type RecordLimits } from "./legacy-dialect.js";
+
+/** Enough to fill every slot of the cache. */
+const MEMORY_BOUNDS = { maxBytesEach: 256, maxBytes: 2 ** 23 };
+
+/** A codec for one set of limits. Several peers of one process can share it. */
+export class LegacyRecordCache {
+  readonly #limits: RecordLimits;
+  readonly #decoded = new DecodeCache<PeerRecord>(MEMORY_BOUNDS);
+  readonly #encoded = new WeakMap<PeerRecord, Uint8Array>();
+
+  constructor(limits: RecordLimits) {
+    this.#limits = limits;
+  }
+
+  /** One `PeerData` message for each record. */
+  encode(records: readonly PeerRecord[]): Uint8Array[] {
+    return records.map((record) => this.#encodeOne(record));
+  }
+
+  /** Decodes the records in `messages`. Malformed ones are left out and added to `rejections`. */
+  decode(messages: readonly Uint8Array[], rejections: RejectionCounter): PeerRecord[] {
+    const records: PeerRecord[] = [];
+    const memory = this.#decoded;
+    let previous: Remembered<PeerRecord> | undefined;
+    for (const message of messages) {
+      const { length } = message;
+      const remembered = memory.recall(message, 0, length, previous);
+      if (remembered !== undefined) {
+        records.push(remembered.value);
+        previous = remembered;
+        continue;
+      }
+      const record = decodeRecord(message, this.#limits, rejections);
+      if (record === undefined) continue;
+      records.push(record);
+      previous = memory.remember(message, 0, length, record, previous);
+    }
+    return records;
+  }
+
+  #encodeOne(record: PeerRecord): Uint8Array {
+    let message = this.#encoded.get(record);
+    if (message === undefined) {
+      message = encodeRecord(record);
+      this.#encoded.set(record, message);
+    }
+    return message;
+  }
+}

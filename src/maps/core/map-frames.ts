@@ -1,0 +1,76 @@
+// The messages and bounds of shared maps. src/maps/map-codec.ts encodes them.
+
+/** Identifies a map. Maps with one name and different lifetimes are different maps. */
+export interface MapId {
+  readonly name: string;
+  /** 0 if keys never expire. */
+  readonly lifetimeMs: number;
+}
+
+/** One write. Its stamp is (`ms`, `counter`, `writer`). */
+export interface MapEntry {
+  readonly key: string;
+  /** Bytes, one in each character: a typed array costs 200 bytes more. Undefined for a tombstone. */
+  readonly value: string | undefined;
+  /** The time of day, in milliseconds since 2024. */
+  readonly ms: number;
+  readonly counter: number;
+  readonly writer: number;
+  /** The number of this write among its writer's, from 1. */
+  readonly seq: number;
+}
+
+/** States that each of a writer's writes up to `seq` is held, has been replaced by one that is held, or has expired. */
+export interface MapHead {
+  readonly writer: number;
+  readonly seq: number;
+  /** How much longer the head is kept even without an entry. */
+  readonly keptMs: number;
+}
+
+/** Entries, and the heads that they bring their receiver to. */
+export interface MapDelta {
+  readonly id: MapId;
+  readonly heads: readonly MapHead[];
+  readonly entries: readonly MapEntry[];
+}
+
+/** A message about one map. proto/gossip/v1/gossip.proto explains the types. */
+export interface MapFrame extends MapDelta {
+  readonly type: "map-heads" | "map-push" | "map-fetch" | "map-page" | "map-next";
+  /** In a push: the writer's head before these entries. */
+  readonly from?: number;
+  readonly hasMore?: boolean;
+}
+
+/** Bytes of a key in UTF-8. */
+export const MAX_KEY_BYTES = 1_024;
+/** A page ends with the entry that reaches this size, by {@link sizeOf}. */
+export const PAGE_BYTES = 256 * 1_024;
+/** Heads in one frame. */
+export const MAX_HEADS = 16_384;
+
+const ENTRY_OVERHEAD_BYTES = 128;
+
+/** The size that an entry counts as. */
+export function sizeOf({ key, value }: Pick<MapEntry, "key" | "value">): number {
+  return ENTRY_OVERHEAD_BYTES + key.length + (value?.length ?? 0);
+}
+
+/** A text that is equal for equal ids. */
+export function textOf({ name, lifetimeMs }: MapId): string {
+  return `${lifetimeMs}:${name}`;
+}
+
+/** Splits a delta into at least one page. */
+export function* pagesOf({ id, heads, entries }: MapDelta): Generator<MapFrame, undefined> {
+  for (let page = 0, end = 0, hasMore = true; hasMore; page += 1) {
+    const start = end;
+    for (let bytes = 0, entry = entries[end]; entry && bytes < PAGE_BYTES; entry = entries[++end]) {
+      bytes += sizeOf(entry);
+    }
+    hasMore = end < entries.length || (page + 1) * MAX_HEADS < heads.length;
+    const some = heads.slice(page * MAX_HEADS, (page + 1) * MAX_HEADS);
+    yield { type: "map-page", id, heads: some, entries: entries.slice(start, end), hasMore };
+  }
+}

@@ -1,0 +1,247 @@
+// Maps that every member holds whole. A writer pushes its writes to its neighbours. Neighbours announce their
+// heads on each new link and after each change, and a member that is behind fetches exactly what it lacks.
+// Idle maps send nothing.
+
+import type { RejectionReason } from "../../base/core/rejection.js";
+import type { RegistryMembers } from "../../mesh/core/registry-members.js";
+import {
+  type MapDelta,
+  type MapEntry,
+  type MapFrame,
+  type MapId,
+  PAGE_BYTES,
+  sizeOf,
+  textOf,
+} from "./map-frames.js";
+import { MapLink } from "./map-link.js";
+import { MapStore, type MapStoreContext } from "./map-store.js";
+import type { MapTable } from "./map-table.js";
+
+/** The delay before heads are announced that the neighbours have probably been pushed already. */
+const LAZY_ANNOUNCE_MS = 100;
+const PRUNE_PERIOD_MS = 60_000;
+const NEVER = Number.POSITIVE_INFINITY;
+
+/** The member list and the links, as maps use them. */
+export interface MapsContext extends MapStoreContext {
+  /** The members that have maps. */
+  readonly members: Pick<RegistryMembers, "update" | "generations" | "neighbours">;
+  hasRoom(linkId: number): boolean;
+  send(linkId: number, frame: MapFrame): void;
+  reject(reason: RejectionReason, example: string): void;
+}
+
+/** The maps of one peer. */
+export class Maps {
+  readonly store: MapStore;
+  /** Called after a step in which heads have arrived. It must not call back. */
+  onProgress: () => void = () => {};
+  readonly #context: MapsContext;
+  /** Links to neighbours, and links on which the other end has spoken first. */
+  readonly #links = new Map<number, MapLink>();
+  readonly #unusedLinks = new Map<number, string>();
+  #neighbours: ReadonlySet<string> | undefined;
+  /** This turn's writes. Beyond one page they are only announced, and each neighbour fetches at its own pace. */
+  readonly #unsent = new Map<MapTable, { readonly from: number; readonly entries: MapEntry[] }>();
+  #unsentBytes = 0;
+  #announceAtMs = NEVER;
+  #nextAtMs = NEVER;
+  #pruneAtMs = 0;
+
+  constructor(context: MapsContext) {
+    this.#context = context;
+    this.store = new MapStore(context);
+  }
+
+  /** The generation of each other live member that has maps. */
+  members(now: number): ReadonlyMap<string, number> {
+    this.#context.members.update(now);
+    return this.#context.members.generations;
+  }
+
+  /** Returns a function that names the neighbours which still lack something of what this peer holds now. */
+  handOver(now: number): (now: number) => string[] {
+    const held = Array.from(
+      this.store.tables.values(),
+      (table) => [table, table.heads(now)] as const,
+    );
+    return (at) => {
+      const members = this.members(at);
+      // A worker reports its first neighbours later than it lists them.
+      const { neighbours } = this.#context.members;
+      const lacking = new Set(neighbours.size > 0 ? neighbours : members.keys());
+      for (const link of this.#links.values()) {
+        if (held.every(([table, heads]) => link.hasReached(table, heads)))
+          lacking.delete(link.address);
+      }
+      return [...lacking];
+    };
+  }
+
+  /** Sets a key, or deletes it if `value` is undefined. The next {@link update} sends it. Throws `MAP_FULL`. */
+  write(id: MapId, key: string, value: string | undefined, now: number): void {
+    const entry = this.store.write(id, key, value, now);
+    const table = this.store.get(id);
+    if (entry === undefined || table === undefined) return;
+    const unsent = this.#unsent.get(table) ?? { from: entry.seq - 1, entries: [] };
+    this.#unsent.set(table, unsent);
+    this.#unsentBytes += sizeOf(entry);
+    if (this.#unsentBytes <= PAGE_BYTES) unsent.entries.push(entry);
+  }
+
+  /** Takes a link to a peer that has maps. */
+  onLinkReady(linkId: number, address: string): void {
+    this.#unusedLinks.set(linkId, address);
+    this.#neighbours = undefined;
+  }
+
+  onLinkOver(linkId: number): void {
+    this.#unusedLinks.delete(linkId);
+    this.#links.delete(linkId);
+  }
+
+  onFrame(linkId: number, frame: MapFrame, now: number): void {
+    const link = this.#use(linkId, now);
+    if (link === undefined) return;
+    this.#context.members.update(now);
+    switch (frame.type) {
+      case "map-heads":
+        link.onOffer(frame.id, frame.heads);
+        break;
+      case "map-push":
+        this.#onPush(link, frame, now);
+        break;
+      case "map-fetch":
+        link.onFetch(frame, now);
+        break;
+      case "map-next":
+        link.sendPage();
+        break;
+      case "map-page": {
+        const delta = link.onPage(frame, now);
+        if (delta !== undefined) this.#onFetched(link, delta, now);
+        break;
+      }
+      default:
+        frame.type satisfies never;
+    }
+    this.onProgress();
+  }
+
+  nextAtMs(): number {
+    return this.#nextAtMs;
+  }
+
+  /** To be called after each step and timeout. A peer without maps does not even read the member list. */
+  update(now: number): void {
+    this.#nextAtMs = NEVER;
+    if (this.store.tables.size === 0 && this.#links.size === 0) return;
+    this.#followMembers(now);
+    this.#pushWrites(now);
+    if (now >= this.#pruneAtMs) {
+      this.#pruneAtMs = now + PRUNE_PERIOD_MS;
+      this.store.prune(now);
+      for (const link of this.#links.values()) link.prune();
+    }
+    if (now >= this.#announceAtMs) this.#announce(now);
+    let nextAtMs = Math.min(this.#announceAtMs, this.store.expire(now));
+    const isBusy = (id: MapId): boolean => this.#isFetching(id, now);
+    for (const link of this.#links.values()) {
+      link.fetchNext(isBusy, now);
+      const atMs = link.fetch?.deadlineMs ?? link.pausedUntilMs;
+      if (atMs > now) nextAtMs = Math.min(nextAtMs, atMs);
+    }
+    this.#nextAtMs = nextAtMs;
+  }
+
+  #followMembers(now: number): void {
+    const { members } = this.#context;
+    members.update(now);
+    if (members.neighbours === this.#neighbours) return;
+    this.onProgress();
+    this.#neighbours = members.neighbours;
+    for (const [linkId, address] of this.#unusedLinks) {
+      if (members.neighbours.has(address)) this.#use(linkId, now);
+    }
+  }
+
+  /** Begins to use a link with all heads, so that a write that was lost with an earlier link is noticed. */
+  #use(linkId: number, now: number): MapLink | undefined {
+    const address = this.#unusedLinks.get(linkId);
+    if (address === undefined) return this.#links.get(linkId);
+    const link = new MapLink(address, {
+      store: this.store,
+      send: (frame) => this.#context.send(linkId, frame),
+      onRefused: ({ name }) => this.#context.reject("maps-full", name),
+    });
+    this.#unusedLinks.delete(linkId);
+    this.#links.set(linkId, link);
+    for (const table of this.store.tables.values()) link.announceLater(table, table.heads(now));
+    this.#announceAtMs = now;
+    return link;
+  }
+
+  #pushWrites(now: number): void {
+    if (this.#unsent.size === 0) return;
+    for (const [table, { from, entries }] of this.#unsent) {
+      const heads = table.heads(now, [table.ownWriter]);
+      const push: MapFrame = { type: "map-push", id: table.id, heads, entries, from };
+      const isWhole = this.#unsentBytes <= PAGE_BYTES;
+      this.#spread(table, push, () => isWhole, now);
+    }
+    this.#unsent.clear();
+    this.#unsentBytes = 0;
+  }
+
+  #onPush(source: MapLink, push: MapFrame, now: number): void {
+    const [head] = push.heads;
+    if (head === undefined) return;
+    const seq = this.store.get(push.id)?.seqOf(head.writer) ?? 0;
+    const follows = (push.from ?? 0) <= seq && head.seq > seq;
+    const table = follows ? this.store.apply(push, now) : undefined;
+    // After a gap the offer is ahead, which starts a fetch.
+    source.onOffer(push.id, push.heads);
+    if (table === undefined) return;
+    const { generations, neighbours } = this.#context.members;
+    const isMesh = generations.size <= neighbours.size;
+    this.#spread(table, push, (link) => !isMesh && link !== source, now + LAZY_ANNOUNCE_MS);
+  }
+
+  #onFetched(source: MapLink, delta: MapDelta, now: number): void {
+    if (delta.heads.length === 0) return;
+    const table = this.store.apply(delta, now);
+    if (table === undefined) return source.refuse(delta.id, now);
+    this.#spread(table, { ...delta, type: "map-heads" }, () => false, now);
+  }
+
+  /** Sends a frame on the chosen links that have room. The other links are told its heads by `atMs`. */
+  #spread(
+    table: MapTable,
+    frame: MapFrame,
+    isChosen: (link: MapLink) => boolean,
+    atMs: number,
+  ): void {
+    for (const [linkId, link] of this.#links) {
+      if (isChosen(link) && this.#context.hasRoom(linkId)) this.#context.send(linkId, frame);
+      else {
+        link.announceLater(table, frame.heads);
+        this.#announceAtMs = Math.min(this.#announceAtMs, atMs);
+      }
+    }
+  }
+
+  #announce(now: number): void {
+    this.#announceAtMs = NEVER;
+    for (const [linkId, link] of this.#links) {
+      if (this.#context.hasRoom(linkId)) link.announce(now);
+      if (link.hasUnannounced) this.#announceAtMs = now + LAZY_ANNOUNCE_MS;
+    }
+  }
+
+  #isFetching(id: MapId, now: number): boolean {
+    for (const { fetch } of this.#links.values()) {
+      if (fetch && fetch.deadlineMs > now && textOf(fetch.id) === textOf(id)) return true;
+    }
+    return false;
+  }
+}

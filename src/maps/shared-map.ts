@@ -1,0 +1,207 @@
+// The public class `SharedMap`: one map of the core, typed by a schema.
+
+import type { AsyncItems } from "../base/async-items.js";
+import { knownOptions } from "../base/call-options.js";
+import { kept } from "../base/callbacks.js";
+import { GossipError } from "../base/core/errors.js";
+import type { StandardSchema } from "../base/values/standard-schema.js";
+import {
+  checkKey,
+  type Decoded,
+  type KeyFilter,
+  prefixOf,
+  StateValues,
+} from "../base/values/state-values.js";
+import { StateWatcher, type StateWatchOptions } from "../base/values/state-watcher.js";
+import { WAIT_OPTIONS, type WaitOptions } from "../base/waits.js";
+import { stopped } from "../topics/publisher.js";
+import {
+  checkName,
+  type PublishedValue,
+  type ReceivedValue,
+  type ValueOptions,
+} from "../topics/topic.js";
+import type { MapId } from "./core/map-frames.js";
+import type { StateParts } from "./state-parts.js";
+
+/** Options of {@link Peer.map}. */
+export interface MapOptions<
+  Schema extends StandardSchema | undefined = undefined,
+  Value = Uint8Array,
+> extends ValueOptions<Schema, Value> {
+  /** Each key expires this many milliseconds after its last write. All members must give the same. Default: never. */
+  readonly expireAfterMs?: number | undefined;
+}
+
+/** Options of {@link SharedMap.set} and {@link SharedMap.delete}, to wait until the others have the write. */
+export interface MapWriteOptions {
+  /** Waits for every live member that has maps. It skips members that fail or leave meanwhile. */
+  readonly seenBy: "all";
+  /** How long to wait at most, in milliseconds. Default 10,000. The write stays after a timeout. */
+  readonly timeoutMs?: number | undefined;
+  /** Cancels the wait, not the write. */
+  readonly signal?: AbortSignal | undefined;
+}
+
+/** The newest state of a key. An `invalid` value does not match this peer's schema. */
+export type MapEvent<Value = Uint8Array> = { readonly key: string } & (
+  | { readonly type: "set"; readonly value: Value }
+  | { readonly type: "delete"; readonly value?: undefined }
+  | { readonly type: "invalid"; readonly value?: undefined; readonly error: GossipError }
+);
+
+/** A map that every member holds whole, as {@link Peer.map} returns it. The last writer wins. It need not be closed. */
+export class SharedMap<Schema extends StandardSchema | undefined = undefined, Value = Uint8Array> {
+  /** Its name. */
+  readonly name: string;
+  readonly #parts: StateParts;
+  readonly #id: MapId;
+  readonly #values: StateValues<ReceivedValue<Schema, Value>>;
+
+  /** @internal */
+  constructor(parts: StateParts, name: string, options: MapOptions<Schema, Value>) {
+    const { expireAfterMs } = knownOptions(options, ["schema", "codec", "expireAfterMs"]);
+    checkName(name, "the name of a map");
+    if (
+      expireAfterMs !== undefined &&
+      !(Number.isSafeInteger(expireAfterMs) && expireAfterMs > 0)
+    ) {
+      const message = `expireAfterMs is ${expireAfterMs}: give a whole number of milliseconds above 0`;
+      throw new GossipError("INVALID_OPTION", message);
+    }
+    this.name = name;
+    this.#parts = parts;
+    this.#id = { name, lifetimeMs: expireAfterMs ?? 0 };
+    this.#values = new StateValues(parts, `the map "${name}"`, options);
+  }
+
+  /** The number of keys, those with invalid values included. */
+  get size(): number {
+    const table = this.#table;
+    return table === undefined ? 0 : table.entries.size - table.tombstones;
+  }
+
+  /** A copy of the key's value. An invalid value is reported, and reads as undefined. */
+  get(key: string): ReceivedValue<Schema, Value> | undefined {
+    const decoded = this.#decode(key, this.#table?.entries.get(key)?.value);
+    return decoded?.type === "set" ? decoded.value : undefined;
+  }
+
+  /** Whether the key has a value, valid or not. */
+  has(key: string): boolean {
+    return this.#table?.entries.get(key)?.value !== undefined;
+  }
+
+  /**
+   * Sets a key. This peer reads the value at once. With `seenBy`, it resolves once the others have it.
+   *
+   * @throws {@link GossipError} INVALID_OPTION for a bad key; INVALID_VALUE; MAP_FULL; STOPPED. With `seenBy` it
+   * rejects instead, also with NOT_READY after `timeoutMs`.
+   */
+  set(key: string, value: PublishedValue<Schema, Value>): void;
+  set(key: string, value: PublishedValue<Schema, Value>, options: MapWriteOptions): Promise<void>;
+  set(key: string, value: unknown, options?: MapWriteOptions): Promise<void> | void {
+    return this.#write(key, options, () => {
+      const stored = this.#values.encode(value);
+      return Buffer.from(stored.buffer, stored.byteOffset, stored.length).toString("latin1");
+    });
+  }
+
+  /**
+   * Deletes a key. Its name stays as a tombstone, until it expires or is set again.
+   *
+   * @throws {@link GossipError} INVALID_OPTION for a bad key; STOPPED. With `seenBy` as {@link SharedMap.set}.
+   */
+  delete(key: string): void;
+  delete(key: string, options: MapWriteOptions): Promise<void>;
+  delete(key: string, options?: MapWriteOptions): Promise<void> | void {
+    return this.#write(key, options, () => undefined);
+  }
+
+  /** The keys, sorted. It decodes no values. */
+  keys(filter: KeyFilter = {}): string[] {
+    const prefix = prefixOf(filter);
+    const keys: string[] = [];
+    for (const { key, value } of this.#table?.entries.values() ?? []) {
+      if (value !== undefined && key.startsWith(prefix)) keys.push(key);
+    }
+    return keys.sort();
+  }
+
+  /** The keys and their values, sorted by key. Invalid values are reported and left out. */
+  entries(filter: KeyFilter = {}): [string, ReceivedValue<Schema, Value>][] {
+    return this.keys(filter).flatMap((key) => {
+      const value = this.get(key);
+      return value === undefined ? [] : [[key, value]];
+    });
+  }
+
+  /** Yields the present keys, and then changes. A slow reader gets only the newest state of each key. */
+  watch(options: StateWatchOptions = {}): AsyncItems<MapEvent<ReceivedValue<Schema, Value>>> {
+    const prefix = prefixOf(options, "signal");
+    return new StateWatcher({
+      signal: options.signal,
+      open: this.#parts.watchers(),
+      observe: (onChange) => {
+        for (const key of this.keys({ prefix })) onChange(key, true);
+        return this.#parts.observe(this.#id, (key, exists) => {
+          if (key.startsWith(prefix)) onChange(key, exists);
+        });
+      },
+      eventOf: (key): MapEvent<ReceivedValue<Schema, Value>> => {
+        // Without a check for expiry, which would change the watcher's queue while it is read.
+        const stored = this.#parts.driver.core.maps.store.get(this.#id)?.entries.get(key)?.value;
+        return { ...(this.#decode(key, stored) ?? { type: "delete" }), key };
+      },
+    });
+  }
+
+  /**
+   * Resolves once this peer has joined, and has what the live members held of this map when they were asked.
+   *
+   * @throws {@link GossipError} NOT_READY after `timeoutMs`; STOPPED. Whatever the signal was aborted with.
+   */
+  ready(options: WaitOptions = {}): Promise<void> {
+    return kept(this.#parts.waits.mapArrived(this.#id, options));
+  }
+
+  get #table() {
+    const { driver } = this.#parts;
+    const { store } = driver.core.maps;
+    if (this.#id.lifetimeMs > 0 && !this.#parts.isClosed()) store.expire(driver.now());
+    return store.get(this.#id);
+  }
+
+  #decode(key: string, stored?: string): Decoded<ReceivedValue<Schema, Value>> | undefined {
+    if (stored === undefined) return undefined;
+    return this.#values.decode(key, Buffer.from(stored, "latin1"));
+  }
+
+  #write(
+    key: string,
+    options: MapWriteOptions | undefined,
+    encode: () => string | undefined,
+  ): Promise<void> | void {
+    const { driver, isClosed, waits } = this.#parts;
+    const write = (): void => {
+      if (isClosed()) throw stopped();
+      checkKey(key);
+      driver.core.maps.write(this.#id, key, encode(), driver.now());
+      driver.drainSoon();
+    };
+    if (options === undefined) return write();
+    const writeAndWait = async (): Promise<void> => {
+      const { seenBy, timeoutMs, signal } = knownOptions(options, ["seenBy", ...WAIT_OPTIONS]);
+      if (seenBy !== "all") {
+        throw new GossipError("INVALID_OPTION", `seenBy is ${String(seenBy)}: a map takes "all"`);
+      }
+      if (timeoutMs !== undefined && !(timeoutMs >= 0)) {
+        throw new GossipError("INVALID_OPTION", `timeoutMs is ${timeoutMs}: give 0 or more`);
+      }
+      signal?.throwIfAborted();
+      write();
+      await waits.writesSeen(this.#id, { timeoutMs, signal });
+    };
+    return kept(writeAndWait());
+  }
+}

@@ -1,0 +1,100 @@
+// One key of a record's metadata, to bytes and back.
+
+import type { MetadataValue } from "../../base/core/record.js";
+import type { ByteReader } from "../../base/protobuf/byte-reader.js";
+import type { ByteWriter } from "../../base/protobuf/byte-writer.js";
+import type { MetadataEntry } from "../core/table/member-record.js";
+
+// The tags of MetadataEntry: the field's number times 8, and its wire type.
+const KEY = 0x0a;
+const TEXT = 0x12;
+const DATA = 0x1a;
+const DELETED = 0x20;
+const VERSION = 0x28;
+
+/** One key with its value, as a field with `tag`. */
+export function writeEntry(
+  writer: ByteWriter,
+  tag: number,
+  key: string,
+  { value, version }: MetadataEntry,
+): void {
+  const start = writer.open(tag);
+  writer.text(KEY, key);
+  if (typeof value === "string") writer.presentText(TEXT, value);
+  else writer.bytes(DATA, value);
+  writer.number(VERSION, version);
+  writer.close(start);
+}
+
+/** One key that was deleted, as a field with `tag`. */
+export function writeDeleted(writer: ByteWriter, tag: number, key: string): void {
+  const start = writer.open(tag);
+  writer.text(KEY, key);
+  writer.flag(DELETED, true);
+  writer.close(start);
+}
+
+/** A decoded MetadataEntry. */
+export interface ReadEntry {
+  /** Empty, and therefore invalid, if the key is not UTF-8. */
+  key: string;
+  keyBytes: number;
+  value: MetadataValue | undefined;
+  valueBytes: number;
+  isDeleted: boolean;
+  version: number;
+}
+
+/** The entry up to `end`. */
+export function readEntry(reader: ByteReader, end: number): ReadEntry {
+  const entry: ReadEntry = {
+    key: "",
+    keyBytes: 0,
+    value: undefined,
+    valueBytes: 0,
+    isDeleted: false,
+    version: 0,
+  };
+  while (reader.position < end) readField(reader, entry);
+  reader.expectEnd(end);
+  return entry;
+}
+
+function readField(reader: ByteReader, entry: ReadEntry): void {
+  const tag = reader.number();
+  switch (tag) {
+    case KEY:
+      entry.keyBytes = reader.size();
+      entry.key = readKey(reader, entry.keyBytes);
+      break;
+    case TEXT:
+      entry.valueBytes = reader.size();
+      entry.value = reader.text(entry.valueBytes);
+      entry.isDeleted = false;
+      break;
+    case DATA:
+      entry.valueBytes = reader.size();
+      entry.value = reader.copy(entry.valueBytes);
+      entry.isDeleted = false;
+      break;
+    case DELETED:
+      entry.isDeleted = reader.number() !== 0;
+      entry.value = undefined;
+      break;
+    case VERSION:
+      entry.version = reader.number();
+      break;
+    default:
+      reader.skip(tag);
+  }
+}
+
+/** Returns "" if the key is not UTF-8. */
+function readKey(reader: ByteReader, size: number): string {
+  try {
+    return reader.text(size);
+  } catch {
+    return "";
+  }
+}

@@ -1,0 +1,80 @@
+// Collects and validates the metadata entries of an incoming record.
+
+import type { RejectionReason } from "../../base/core/rejection.js";
+import type { ByteReader } from "../../base/protobuf/byte-reader.js";
+import { MAX_OWN_VALUE_BYTES, OWN_KEYS } from "../core/table/availability.js";
+import type { MetadataEntry } from "../core/table/member-record.js";
+import { type ReadEntry, readEntry } from "./metadata-entry.js";
+import type { NativeLimits } from "./native-limits.js";
+import { packed } from "./packed-metadata.js";
+
+/** Most records have none, and share this one. */
+const NO_METADATA: ReadonlyMap<string, MetadataEntry> = new Map();
+const NO_KEYS: readonly string[] = [];
+
+/** Collects the entries of one record until one of them is bad. */
+export class MetadataReader {
+  readonly #limits: NativeLimits;
+  #entries: Map<string, MetadataEntry> | undefined;
+  #deletedKeys: string[] | undefined;
+  #bytes = 0;
+  #ownKeys = 0;
+  #highestVersion = 0;
+  #rejection: RejectionReason | undefined;
+
+  constructor(limits: NativeLimits) {
+    this.#limits = limits;
+  }
+
+  get entries(): ReadonlyMap<string, MetadataEntry> {
+    return this.#entries === undefined ? NO_METADATA : packed(this.#entries);
+  }
+
+  get deletedKeys(): readonly string[] {
+    return this.#deletedKeys ?? NO_KEYS;
+  }
+
+  /** The highest version of an entry. */
+  get highestVersion(): number {
+    return this.#highestVersion;
+  }
+
+  /** Why the record must be rejected, if it must. */
+  get rejection(): RejectionReason | undefined {
+    return this.#rejection;
+  }
+
+  /** Reads one entry of `size` bytes. */
+  read(reader: ByteReader, size: number): void {
+    const end = reader.position + size;
+    if (this.#rejection === undefined) this.#rejection = this.#add(readEntry(reader, end));
+    else reader.position = end;
+  }
+
+  #add(entry: ReadEntry): RejectionReason | undefined {
+    const { key, keyBytes, value, version } = entry;
+    const isOwn = OWN_KEYS.has(key);
+    if (key === "" || (keyBytes > this.#limits.maxMetadataKeyBytes && !isOwn)) {
+      return "key-malformed";
+    }
+    if (this.#entries?.has(key) || this.#deletedKeys?.includes(key)) return "key-malformed";
+    if (entry.isDeleted) return this.#addDeleted(key);
+    // A value type from a later version.
+    if (value === undefined) return undefined;
+    this.#entries ??= new Map();
+    this.#entries.set(key, { value, version });
+    if (isOwn) this.#ownKeys += 1;
+    // The package's own keys have a small separate allowance.
+    if (!isOwn || entry.valueBytes > MAX_OWN_VALUE_BYTES)
+      this.#bytes += keyBytes + entry.valueBytes;
+    this.#highestVersion = Math.max(this.#highestVersion, version);
+    if (this.#entries.size - this.#ownKeys > this.#limits.maxMetadataKeys) return "too-many-keys";
+    return this.#bytes > this.#limits.maxMetadataBytes ? "metadata-too-large" : undefined;
+  }
+
+  #addDeleted(key: string): RejectionReason | undefined {
+    this.#deletedKeys ??= [];
+    this.#deletedKeys.push(key);
+    return this.#deletedKeys.length > this.#limits.maxMetadataKeys ? "too-many-keys" : undefined;
+  }
+}

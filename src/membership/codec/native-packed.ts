@@ -1,0 +1,95 @@
+// Values that the native protocol packs into byte fields, because separate fields would cost more: coded symbols,
+// hashes, and the lanes of a fingerprint.
+
+import type { Fingerprint } from "../../base/core/fingerprint.js";
+import type { ByteReader } from "../../base/protobuf/byte-reader.js";
+import type { ByteWriter } from "../../base/protobuf/byte-writer.js";
+import { MAX_FORMER_IDS } from "../core/discovery/cluster-ids.js";
+import type { RecordHash } from "../core/replication/exchange-frames.js";
+import type { CodedSymbol } from "../core/replication/sketch.js";
+
+/** Symbols as a field with `tag`; nothing when there are none. */
+export function writeSymbols(
+  writer: ByteWriter,
+  tag: number,
+  symbols: readonly CodedSymbol[],
+): void {
+  if (symbols.length === 0) return;
+  const start = writer.open(tag);
+  for (const { high, low, check, count } of symbols) {
+    writer.fixed32(high);
+    writer.fixed32(low);
+    writer.fixed32(check);
+    writer.zigzag(count);
+  }
+  writer.close(start);
+}
+
+/** The symbols up to `end`. */
+export function readSymbols(reader: ByteReader, end: number): CodedSymbol[] {
+  const symbols: CodedSymbol[] = [];
+  while (reader.position < end) {
+    const high = reader.fixed32();
+    const low = reader.fixed32();
+    const check = reader.fixed32();
+    symbols.push({ high, low, check, count: reader.zigzag() });
+  }
+  reader.expectEnd(end);
+  return symbols;
+}
+
+/** Hashes as a field with `tag`; nothing when there are none. */
+export function writeHashes(writer: ByteWriter, tag: number, hashes: readonly RecordHash[]): void {
+  if (hashes.length === 0) return;
+  const start = writer.open(tag);
+  for (const { high, low } of hashes) {
+    writer.fixed32(high);
+    writer.fixed32(low);
+  }
+  writer.close(start);
+}
+
+/** The hashes up to `end`, signed as in a sketch. */
+export function readHashes(reader: ByteReader, end: number): RecordHash[] {
+  const hashes: RecordHash[] = [];
+  while (reader.position < end) {
+    const high = reader.fixed32();
+    hashes.push({ high, low: reader.fixed32() });
+  }
+  reader.expectEnd(end);
+  return hashes;
+}
+
+/** The lanes of a fingerprint as a field with `tag`. */
+export function writeLanes(writer: ByteWriter, tag: number, lanes: Fingerprint["lanes"]): void {
+  const start = writer.open(tag);
+  for (const lane of lanes) writer.fixed32(lane);
+  writer.close(start);
+}
+
+/** The lanes up to `end`. */
+export function readLanes(reader: ByteReader, end: number): Fingerprint["lanes"] {
+  const lane = (): number => reader.fixed32() >>> 0;
+  const lanes: Fingerprint["lanes"] = [lane(), lane(), lane(), lane()];
+  reader.expectEnd(end);
+  return lanes;
+}
+
+/** Ids as a field with `tag`; nothing when there are none. */
+export function writeIds(writer: ByteWriter, tag: number, ids: readonly number[]): void {
+  if (ids.length === 0) return;
+  const start = writer.open(tag);
+  for (const id of ids) writer.varint(id);
+  writer.close(start);
+}
+
+/** Reads the ids up to `end`, or none if it is undefined. Skips invalid ids, and any more than a peer remembers. */
+export function readIds(reader: ByteReader, end: number | undefined): number[] {
+  const ids: number[] = [];
+  if (end === undefined) return ids;
+  while (reader.position < end && ids.length <= MAX_FORMER_IDS) {
+    const id = reader.number();
+    if (Number.isSafeInteger(id) && id > 0) ids.push(id);
+  }
+  return ids;
+}

@@ -1,0 +1,110 @@
+// Encodes and decodes the records in frames, and caches both results: a record is sent to many peers, and the same
+// rumor arrives from many. The same bytes give the same object, along with everything computed from it, such as its
+// hash.
+
+import type { RejectionCounter } from "../../base/core/rejection.js";
+import { thrownText } from "../../base/core/thrown.js";
+import type { ByteReader } from "../../base/protobuf/byte-reader.js";
+import { ByteWriter } from "../../base/protobuf/byte-writer.js";
+import { DecodeCache, type Remembered } from "../../base/protobuf/decode-cache.js";
+import type { MemberRecord, SentRecord } from "../core/table/member-record.js";
+import type { NativeLimits } from "./native-limits.js";
+import { readRecord, writeSent, writeWhole } from "./native-record-codec.js";
+
+/** A record without metadata takes about fifty bytes, so such records can fill every slot. */
+const MEMORY_BOUNDS = { maxBytesEach: 4_096, maxBytes: 2 ** 24 };
+
+/** The records that are read from one frame. */
+export interface ReadRecords {
+  readonly records: SentRecord[];
+  /** All records seen, including malformed ones. */
+  count: number;
+  /** The cache's hint for finding the next record. */
+  previous: Remembered<SentRecord> | undefined;
+}
+
+/** The initial state for reading a frame's records. */
+export function noRecords(): ReadRecords {
+  return { records: [], count: 0, previous: undefined };
+}
+
+/** A codec for one set of limits. */
+export class NativeRecordCache {
+  readonly #limits: NativeLimits;
+  readonly #decoded = new DecodeCache<SentRecord>(MEMORY_BOUNDS);
+  readonly #encoded = new WeakMap<MemberRecord, Uint8Array>();
+  readonly #writer = new ByteWriter();
+
+  constructor(limits: NativeLimits) {
+    this.#limits = limits;
+  }
+
+  /** A whole record as a field with `tag`. */
+  write(writer: ByteWriter, tag: number, record: MemberRecord): void {
+    if (record.metadata.size === 0) {
+      // Writing such a record is as fast as looking it up.
+      const start = writer.open(tag);
+      writeWhole(writer, record);
+      return writer.close(start);
+    }
+    let bytes = this.#encoded.get(record);
+    if (bytes === undefined) {
+      this.#writer.reset();
+      writeWhole(this.#writer, record);
+      bytes = this.#writer.kept();
+      // A long record would be held twice, and is quick to encode again.
+      if (bytes.length <= MEMORY_BOUNDS.maxBytesEach) this.#encoded.set(record, bytes);
+    }
+    writer.bytes(tag, bytes);
+  }
+
+  /** Writes a whole record or a delta as a field with `tag`. */
+  writeSent(writer: ByteWriter, tag: number, record: SentRecord): void {
+    if (record.sinceVersion === 0) {
+      this.write(writer, tag, record);
+      return;
+    }
+    const start = writer.open(tag);
+    writeSent(writer, record);
+    writer.close(start);
+  }
+
+  /**
+   * Reads one record of `size` bytes into `into`. Malformed and excess records are left out and added to `rejections`.
+   */
+  read(reader: ByteReader, size: number, into: ReadRecords, rejections: RejectionCounter): void {
+    const start = reader.position;
+    const end = start + size;
+    into.count += 1;
+    if (into.count > this.#limits.maxRecordsPerFrame) {
+      rejections.add("too-many-records", "");
+    } else {
+      const remembered = this.#decoded.recall(reader.bytes, start, end, into.previous);
+      if (remembered === undefined) this.#readNew(reader, end, into, rejections);
+      else this.#add(remembered, into);
+    }
+    reader.position = end;
+  }
+
+  #add(remembered: Remembered<SentRecord>, into: ReadRecords): void {
+    into.records.push(remembered.value);
+    into.previous = remembered;
+  }
+
+  #readNew(reader: ByteReader, end: number, into: ReadRecords, rejections: RejectionCounter): void {
+    const start = reader.position;
+    const record = this.#readOne(reader, end, rejections);
+    if (record === undefined) return;
+    into.records.push(record);
+    into.previous = this.#decoded.remember(reader.bytes, start, end, record, into.previous);
+  }
+
+  #readOne(reader: ByteReader, end: number, rejections: RejectionCounter): SentRecord | undefined {
+    try {
+      return readRecord(reader, end, this.#limits, rejections);
+    } catch (error) {
+      rejections.add("undecodable", thrownText(error));
+      return undefined;
+    }
+  }
+}

@@ -1,0 +1,193 @@
+// Encodes, decodes and validates records of the native protocol. Code behind this file trusts a record.
+
+import type { RejectionCounter, RejectionReason } from "../../base/core/rejection.js";
+import type { ByteReader } from "../../base/protobuf/byte-reader.js";
+import type { ByteWriter } from "../../base/protobuf/byte-writer.js";
+import { utf8Length } from "../../base/protobuf/utf8.js";
+import { addressRejection } from "../../legacy/legacy-dialect.js";
+import {
+  agreedMetadata,
+  type MemberRecord,
+  NO_METADATA,
+  type RecordStatus,
+  type SentRecord,
+} from "../core/table/member-record.js";
+import { sharedExpiry } from "../core/table/wall-clock.js";
+import { writeDeleted, writeEntry } from "./metadata-entry.js";
+import type { NativeLimits } from "./native-limits.js";
+import { MetadataReader } from "./native-metadata.js";
+
+// The tags of MemberRecord: the field's number times 8, and its wire type.
+const ADDRESS = 0x0a;
+const GENERATION = 0x10;
+const INCARNATION = 0x18;
+const VERSION = 0x20;
+const STATUS = 0x28;
+const NAME = 0x32;
+const METADATA = 0x3a;
+const EXPIRES_AT = 0x40;
+const SINCE_VERSION = 0x48;
+
+const STATUS_NUMBERS: Readonly<Record<RecordStatus, number>> = {
+  live: 1,
+  left: 2,
+  failed: 3,
+  forgotten: 4,
+};
+const STATUSES: readonly (RecordStatus | undefined)[] = [
+  undefined,
+  "live",
+  "left",
+  "failed",
+  "forgotten",
+];
+
+/** The fields of a whole record, without a tag. */
+export function writeWhole(writer: ByteWriter, record: MemberRecord): void {
+  writeFields(writer, record, 0, []);
+}
+
+/** The fields of a whole record or a delta, without a tag. */
+export function writeSent(writer: ByteWriter, record: SentRecord): void {
+  writeFields(writer, record, record.sinceVersion, record.deletedKeys);
+}
+
+function writeFields(
+  writer: ByteWriter,
+  record: MemberRecord,
+  sinceVersion: number,
+  deletedKeys: readonly string[],
+): void {
+  writer.text(ADDRESS, record.address);
+  writer.number(GENERATION, record.generation);
+  writer.number(INCARNATION, record.incarnation);
+  writer.number(VERSION, record.version);
+  writer.number(STATUS, STATUS_NUMBERS[record.status]);
+  writer.text(NAME, record.name);
+  for (const [key, entry] of agreedMetadata(record)) writeEntry(writer, METADATA, key, entry);
+  for (const key of deletedKeys) writeDeleted(writer, METADATA, key);
+  writer.number(EXPIRES_AT, record.expiresAt);
+  writer.number(SINCE_VERSION, sinceVersion);
+}
+
+/** A decoded MemberRecord, before validation. */
+interface ReadRecord {
+  address: string;
+  generation: number;
+  incarnation: number;
+  version: number;
+  status: number;
+  name: string;
+  expiresAt: number;
+  sinceVersion: number;
+  readonly metadata: MetadataReader;
+}
+
+/**
+ * Reads the record that ends at `end`. Returns undefined, and adds a rejection, if it is malformed. Throws if it is not
+ * protobuf.
+ */
+export function readRecord(
+  reader: ByteReader,
+  end: number,
+  limits: NativeLimits,
+  rejections: RejectionCounter,
+): SentRecord | undefined {
+  const read: ReadRecord = {
+    address: "",
+    generation: 0,
+    incarnation: 0,
+    version: 0,
+    status: 0,
+    name: "",
+    expiresAt: 0,
+    sinceVersion: 0,
+    metadata: new MetadataReader(limits),
+  };
+  while (reader.position < end) readField(reader, read);
+  reader.expectEnd(end);
+  const status = STATUSES[read.status];
+  const reason = rejectionOf(read, limits);
+  if (reason === undefined && status !== undefined) return recordOf(read, status);
+  rejections.add(reason ?? "status-unknown", read.address);
+  return undefined;
+}
+
+/** Copies field by field: an object spread takes several times as long, and a join reads many records. */
+function recordOf(read: ReadRecord, status: RecordStatus): SentRecord {
+  const { address, generation, incarnation, version, name, expiresAt, sinceVersion } = read;
+  // Earlier versions also send metadata, or metadata changes, for dead members.
+  const isLive = status === "live";
+  return {
+    address,
+    generation,
+    incarnation,
+    version,
+    status,
+    name,
+    metadata: isLive ? read.metadata.entries : NO_METADATA,
+    // Round to the shared expiry, or some peers would drop the record before the rest and then learn it again.
+    expiresAt: isLive ? 0 : sharedExpiry(expiresAt),
+    sinceVersion: isLive ? sinceVersion : 0,
+    deletedKeys: isLive ? read.metadata.deletedKeys : [],
+  };
+}
+
+function readField(reader: ByteReader, read: ReadRecord): void {
+  const tag = reader.number();
+  switch (tag) {
+    case ADDRESS:
+      read.address = reader.text(reader.size());
+      break;
+    case GENERATION:
+      read.generation = reader.number();
+      break;
+    case INCARNATION:
+      read.incarnation = reader.number();
+      break;
+    case VERSION:
+      read.version = reader.number();
+      break;
+    case STATUS:
+      read.status = reader.number();
+      break;
+    case NAME:
+      read.name = reader.text(reader.size());
+      break;
+    case METADATA:
+      read.metadata.read(reader, reader.size());
+      break;
+    case EXPIRES_AT:
+      read.expiresAt = reader.uint32();
+      break;
+    case SINCE_VERSION:
+      read.sinceVersion = reader.number();
+      break;
+    default:
+      reader.skip(tag);
+  }
+}
+
+function rejectionOf(read: ReadRecord, limits: NativeLimits): RejectionReason | undefined {
+  const reason = addressRejection(read.address, limits);
+  if (reason !== undefined) return reason;
+  if (!Number.isSafeInteger(read.generation)) return "generation-out-of-range";
+  if (!areVersionsInRange(read, limits)) return "version-out-of-range";
+  if (isTooLong(read.name, limits.maxNameBytes)) return "name-too-long";
+  if (read.metadata.rejection !== undefined) return read.metadata.rejection;
+  // A whole record expresses a deleted key by omitting it.
+  const isWhole = read.sinceVersion === 0;
+  return isWhole && read.metadata.deletedKeys.length > 0 ? "key-malformed" : undefined;
+}
+
+/** No part of a record may have a higher version than the record. */
+function areVersionsInRange(read: ReadRecord, { maxVersion }: NativeLimits): boolean {
+  const { version, incarnation, sinceVersion, metadata } = read;
+  if (version > maxVersion || incarnation > maxVersion) return false;
+  return sinceVersion <= version && metadata.highestVersion <= version;
+}
+
+function isTooLong(text: string, maxBytes: number): boolean {
+  // A UTF-16 unit takes at most three bytes, so most names need not be measured.
+  return text.length * 3 > maxBytes && utf8Length(text) > maxBytes;
+}

@@ -1,0 +1,73 @@
+// Stores a member's metadata compactly: many keys as bytes, decoded on each access. As objects, 128 keys of a
+// few bytes would take a hundred times as much memory.
+
+import { ByteReader } from "../../base/protobuf/byte-reader.js";
+import { ByteWriter } from "../../base/protobuf/byte-writer.js";
+import { MANY_KEYS, type MetadataEntry } from "../core/table/member-record.js";
+import { readEntry, writeEntry } from "./metadata-entry.js";
+
+/** The tag of each entry; any will do. */
+const ENTRY = 0x0a;
+
+const WRITER = new ByteWriter();
+
+/** Packs metadata that has many keys. A small map is returned as is, because it is compact and faster to read. */
+export function packed(
+  entries: ReadonlyMap<string, MetadataEntry>,
+): ReadonlyMap<string, MetadataEntry> {
+  return entries.size < MANY_KEYS ? entries : new PackedMetadata(entries);
+}
+
+class PackedMetadata implements ReadonlyMap<string, MetadataEntry> {
+  readonly size: number;
+  readonly #bytes: Uint8Array;
+
+  constructor(entries: ReadonlyMap<string, MetadataEntry>) {
+    this.size = entries.size;
+    WRITER.reset();
+    for (const [key, entry] of entries) writeEntry(WRITER, ENTRY, key, entry);
+    this.#bytes = WRITER.kept();
+  }
+
+  get(key: string): MetadataEntry | undefined {
+    return this.#read().get(key);
+  }
+
+  has(key: string): boolean {
+    return this.#read().has(key);
+  }
+
+  forEach(
+    callback: (entry: MetadataEntry, key: string, map: ReadonlyMap<string, MetadataEntry>) => void,
+  ): void {
+    for (const [key, entry] of this.#read()) callback(entry, key, this);
+  }
+
+  entries(): MapIterator<[string, MetadataEntry]> {
+    return this.#read().entries();
+  }
+
+  keys(): MapIterator<string> {
+    return this.#read().keys();
+  }
+
+  values(): MapIterator<MetadataEntry> {
+    return this.#read().values();
+  }
+
+  [Symbol.iterator](): MapIterator<[string, MetadataEntry]> {
+    return this.entries();
+  }
+
+  #read(): Map<string, MetadataEntry> {
+    const entries = new Map<string, MetadataEntry>();
+    const reader = new ByteReader(this.#bytes);
+    while (reader.position < this.#bytes.length) {
+      reader.number();
+      const size = reader.size();
+      const { key, value = "", version } = readEntry(reader, reader.position + size);
+      entries.set(key, { value, version });
+    }
+    return entries;
+  }
+}

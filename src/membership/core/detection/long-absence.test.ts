@@ -1,0 +1,38 @@
+// After a large clock jump, a peer uses its links to decide whether it slept.
+
+import { expect, test } from "vitest";
+import { forged } from "../../../../test/support/lone-node.js";
+import {
+  ALICE,
+  BOB,
+  framesOn,
+  linkedMember,
+  loneParts,
+  readyLink,
+} from "../../../../test/support/lone-parts.js";
+import { addressOf } from "../../../../test/support/native-records.js";
+
+test("a peer slept if its earlier links stay silent for the link timeout", () => {
+  const parts = loneParts();
+  const { absence, timing } = parts;
+  linkedMember(parts, ALICE);
+  absence.onStep(2 * timing.deadRetentionMs, 0);
+  const fresh = readyLink(parts, BOB, 1);
+  expect(absence.onHeard(fresh, undefined, 1)).toBe(false);
+  expect(absence.onHeard(fresh, undefined, timing.linkTimeoutMs + 1)).toBe(true);
+});
+
+test("silent links outvote one that answers, unless their members are dead", () => {
+  for (const status of ["live", undefined, "failed"] as const) {
+    const parts = loneParts();
+    const link = linkedMember(parts, ALICE);
+    for (const address of [BOB, addressOf(4)]) {
+      if (status !== undefined) parts.table.merge(forged(address, { status }));
+      readyLink(parts, address);
+    }
+    parts.absence.onStep(2 * parts.timing.deadRetentionMs, 0);
+    const probe = framesOn(parts, link).find((frame) => frame.type === "probe");
+    parts.absence.onHeard(link, probe?.seq, 1);
+    expect(parts.absence.isLong(1)).toBe(status !== "failed");
+  }
+});

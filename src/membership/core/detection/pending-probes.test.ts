@@ -1,0 +1,186 @@
+// Pending probes: matching answers, missed deadlines, broken links and stalls of the process.
+
+import { describe, expect, test } from "vitest";
+import { addressOf } from "../../../../test/support/native-records.js";
+import { LinkTable } from "../links/link-table.js";
+import { newExchangeOutcomes, PendingProbes } from "./pending-probes.js";
+
+const [OWN, BOB, CAROL] = [addressOf(1), addressOf(2), addressOf(3)];
+const NOW = 1_000;
+const FORGOTTEN_MS = 10_000;
+
+function setup() {
+  const links = new LinkTable(OWN, 16);
+  return {
+    probes: new PendingProbes(),
+    toBob: links.addOutbound(BOB, 0),
+    toCarol: links.addOutbound(CAROL, 0),
+  };
+}
+
+test("an answer ends the probe with its number, once, and only on the link it was sent on", () => {
+  const { probes, toBob, toCarol } = setup();
+  const probe = probes.begin(BOB, toBob, true, 500, NOW);
+  expect(probe).toMatchObject({ address: BOB, linkId: toBob.id, sentAtMs: NOW, deadlineMs: 1_500 });
+  expect(probes.end(probe.seq, toCarol.id)).toBeUndefined();
+  expect(probes.end(probe.seq + 1, toBob.id)).toBeUndefined();
+  expect(probes.end(probe.seq, toBob.id)).toBe(probe);
+  expect(probes.end(probe.seq, toBob.id)).toBeUndefined();
+  expect(probes.size).toBe(0);
+});
+
+test("a link counts as probed until the probe is answered or missed, whichever member is probed", () => {
+  const { probes, toBob, toCarol } = setup();
+  const { seq, isExchange } = probes.begin(BOB, toBob, false, 500, NOW);
+  expect(isExchange).toBe(false);
+  expect([probes.isProbingOn(toBob.id), probes.isProbingOn(toCarol.id)]).toEqual([true, false]);
+  probes.end(seq, toBob.id);
+  expect(probes.isProbingOn(toBob.id)).toBe(false);
+  probes.begin(CAROL, toBob, true, 500, NOW);
+  expect(probes.isProbingOn(toBob.id)).toBe(true);
+  probes.takeMissed(NOW + 500);
+  expect(probes.isProbingOn(toBob.id)).toBe(false);
+});
+
+test("a link counts as comparing lists until the exchange is answered or missed, but not for a plain probe", () => {
+  const { probes, toBob, toCarol } = setup();
+  probes.begin(BOB, toBob, false, 500, NOW);
+  expect(probes.isComparingOn(toBob.id)).toBe(false);
+  const { seq } = probes.begin(BOB, toBob, true, 500, NOW);
+  expect([probes.isComparingOn(toBob.id), probes.isComparingOn(toCarol.id)]).toEqual([true, false]);
+  probes.end(seq, toBob.id);
+  expect(probes.isComparingOn(toBob.id)).toBe(false);
+  probes.begin(BOB, toBob, true, 500, NOW);
+  probes.takeMissed(NOW + 500);
+  expect(probes.isComparingOn(toBob.id)).toBe(false);
+});
+
+test("no sequence number is issued twice", () => {
+  const { probes, toBob } = setup();
+  const numbers = [
+    probes.begin(BOB, toBob, true, 500, NOW).seq,
+    probes.nextSeq(),
+    probes.begin(BOB, toBob, true, 500, NOW).seq,
+    probes.nextSeq(),
+  ];
+  expect(new Set(numbers).size).toBe(4);
+  // 0 is reserved for unrequested records.
+  expect(numbers).not.toContain(0);
+});
+
+describe("a probe that times out", () => {
+  test("is missed at its deadline, once", () => {
+    const { probes, toBob } = setup();
+    const probe = probes.begin(BOB, toBob, true, 500, NOW);
+    expect(probes.nextAtMs()).toBe(1_500);
+    expect(probes.takeMissed(1_499)).toEqual([]);
+    expect(probes.isProbing(BOB)).toBe(true);
+    expect(probes.takeMissed(1_500)).toEqual([probe]);
+    expect(probes.takeMissed(1_501)).toEqual([]);
+    expect(probes.isProbing(BOB)).toBe(false);
+    expect(probes.nextAtMs()).toBe(Number.POSITIVE_INFINITY);
+  });
+
+  test("is still ended by a late answer", () => {
+    const { probes, toBob } = setup();
+    const probe = probes.begin(BOB, toBob, true, 500, NOW);
+    probes.takeMissed(1_500);
+    expect(probes.end(probe.seq, toBob.id)).toMatchObject({ isMissed: true });
+  });
+
+  test("is eventually forgotten", () => {
+    const { probes, toBob } = setup();
+    const { seq } = probes.begin(BOB, toBob, true, 500, NOW);
+    probes.takeMissed(NOW + FORGOTTEN_MS - 1);
+    expect(probes.size).toBe(1);
+    probes.takeMissed(NOW + FORGOTTEN_MS);
+    expect(probes.size).toBe(0);
+    expect(probes.end(seq, toBob.id)).toBeUndefined();
+  });
+
+  test("is reported as missed even if it is first checked when it is due to be forgotten", () => {
+    const { probes, toBob } = setup();
+    const probe = probes.begin(BOB, toBob, true, 500, NOW);
+    expect(probes.takeMissed(NOW + FORGOTTEN_MS)).toEqual([probe]);
+    expect(probes.size).toBe(0);
+  });
+});
+
+test("the next timeout is the earliest deadline", () => {
+  const { probes, toBob, toCarol } = setup();
+  probes.begin(BOB, toBob, true, 900, NOW);
+  const first = probes.begin(CAROL, toCarol, true, 500, NOW);
+  expect(probes.nextAtMs()).toBe(1_500);
+  expect(probes.takeMissed(1_600)).toEqual([first]);
+  expect(probes.nextAtMs()).toBe(1_900);
+  expect([probes.isProbing(BOB), probes.isProbing(CAROL)]).toEqual([true, false]);
+});
+
+test("closing a link ends all its probes, including missed ones", () => {
+  const { probes, toBob, toCarol } = setup();
+  const missed = probes.begin(BOB, toBob, true, 100, NOW);
+  probes.takeMissed(1_200);
+  const pending = probes.begin(BOB, toBob, true, 500, 1_200);
+  const other = probes.begin(CAROL, toCarol, true, 500, 1_200);
+  expect(probes.endAllOn(toBob.id)).toEqual([missed, pending]);
+  expect(probes.size).toBe(1);
+  expect(probes.end(other.seq, toCarol.id)).toBe(other);
+});
+
+test("a probe with a long timeout is not forgotten before it is missed", () => {
+  const { probes, toBob } = setup();
+  const probe = probes.begin(BOB, toBob, true, 2 * FORGOTTEN_MS, NOW);
+  expect(probes.takeMissed(NOW + FORGOTTEN_MS)).toEqual([]);
+  expect(probes.takeMissed(NOW + 2 * FORGOTTEN_MS)).toEqual([probe]);
+});
+
+describe("the outcome of an exchange", () => {
+  test("is taken from the answer if that came in time", () => {
+    const { probes, toBob } = setup();
+    const exchange = probes.begin(BOB, toBob, true, 500, NOW);
+    const probe = probes.begin(BOB, toBob, false, 500, NOW);
+    for (const { seq } of [exchange, probe]) {
+      const ended = probes.end(seq, toBob.id);
+      if (ended !== undefined) probes.noteOutcome(ended, "different");
+    }
+    expect(probes.exchangeOutcomes).toEqual({ ...newExchangeOutcomes(), different: 1 });
+  });
+
+  test("counts once as unanswered, even if the answer comes late or the link closes", () => {
+    const { probes, toBob } = setup();
+    const late = probes.begin(BOB, toBob, true, 500, NOW);
+    probes.begin(BOB, toBob, true, 500, NOW);
+    probes.takeMissed(NOW + 500);
+    probes.end(late.seq, toBob.id);
+    probes.noteOutcome(late, "same");
+    probes.begin(BOB, toBob, true, 500, NOW + 500);
+    probes.begin(BOB, toBob, false, 500, NOW + 500);
+    probes.endAllOn(toBob.id);
+    expect(probes.exchangeOutcomes).toEqual({ ...newExchangeOutcomes(), unanswered: 3 });
+  });
+});
+
+describe("a pause of the process", () => {
+  test("extends the deadlines of pending probes", () => {
+    const { probes, toBob } = setup();
+    const probe = probes.begin(BOB, toBob, true, 500, NOW);
+    probes.onStall(3_000, 0);
+    expect(probes.takeMissed(4_499)).toEqual([]);
+    expect(probes.takeMissed(4_500)).toEqual([probe]);
+  });
+
+  test("adds extra time for the first eight stalls only", () => {
+    const { probes, toBob } = setup();
+    const probe = probes.begin(BOB, toBob, true, 500, NOW);
+    for (let stall = 0; stall < 10; stall += 1) probes.onStall(200, 500);
+    expect(probe.deadlineMs).toBe(NOW + 500 + 10 * 200 + 8 * 500);
+  });
+
+  test("does not lose an answer, even if it outlasts the probe's retention", () => {
+    const { probes, toBob } = setup();
+    const probe = probes.begin(BOB, toBob, true, 500, NOW);
+    probes.onStall(60_000, 0);
+    expect(probes.takeMissed(NOW + 60_000)).toEqual([]);
+    expect(probes.end(probe.seq, toBob.id)).toBe(probe);
+  });
+});

@@ -1,0 +1,41 @@
+// How a missed probe affects the link that it was sent on.
+
+import { expect, test } from "vitest";
+import {
+  ALICE,
+  BOB,
+  linkedMember,
+  loneParts,
+  readyLink,
+} from "../../../../test/support/lone-parts.js";
+
+test("a missed probe counts against a link only if nothing else came on it", () => {
+  const parts = loneParts();
+  const silent = linkedMember(parts, ALICE);
+  const busy = linkedMember(parts, BOB);
+  for (const address of [ALICE, BOB]) parts.prober.probe(address, 0);
+  busy.heardAtMs = 1;
+  parts.prober.onTimeout(1_000);
+  expect([silent.missed, busy.missed]).toEqual([1, 0]);
+});
+
+test("the member through which a peer joins has five periods to answer", () => {
+  const parts = loneParts();
+  const link = readyLink(parts, ALICE);
+  parts.newcomers.onLinked(link, ALICE, 0);
+  parts.prober.probeOver(link, ALICE, false, 0);
+  parts.prober.onTimeout(4_999);
+  expect(link.missed).toBe(0);
+  parts.prober.onTimeout(5_000);
+  expect(link.missed).toBe(1);
+});
+
+test("a probe is missed even if its link was refused meanwhile", () => {
+  const parts = loneParts();
+  const link = parts.links.addInbound(-1, 0);
+  parts.prober.probeOver(link, ALICE, false, 0);
+  parts.control.refuse(link, "another cluster");
+  parts.dispatcher.drain(0);
+  parts.prober.onTimeout(10_000);
+  expect(parts.outbox.facts.first).toMatchObject({ type: "probe-missed", address: ALICE });
+});

@@ -1,0 +1,269 @@
+// A quality check sends ten probes in quick succession. Its result, and the other watchers', decide about a member.
+
+import { beforeEach, describe, expect, test } from "vitest";
+import { addressOf, nativeRecord } from "../../../../test/support/native-records.js";
+import { newEntry } from "../table/table-entry.js";
+import { QualityChecks } from "./quality-checks.js";
+
+const BOB = addressOf(2);
+const START_MS = 1_000;
+const PROBES = 10;
+const STEP_MS = 350;
+const LATE = 5;
+const REST_MS = 30_000;
+const RELAPSE_MS = 60_000;
+const LAST_RESULT_MS = 5_000;
+
+let done: string[];
+let isListed: boolean;
+/** The other watchers, each with the sequence number of its indirect probe. */
+let watchers: Map<string, number>;
+let qualityChecks: QualityChecks;
+
+beforeEach(() => {
+  done = [];
+  isListed = true;
+  watchers = new Map([["a", 100]]);
+  qualityChecks = new QualityChecks({
+    table: {
+      live: (address) => (isListed ? newEntry(nativeRecord(address)) : undefined),
+      otherWatchersOf: () => new Set(watchers.keys()),
+    },
+    probe: (address, now) => void done.push(`probe ${address} at ${now}`),
+    answer: ({ linkId, seq }, result, late) =>
+      void done.push(`answer ${linkId}:${seq} ${result} ${late}`),
+    ask: (watcher, address, probes) => {
+      done.push(`ask ${watcher} about ${address}, ${probes} probes`);
+      return watchers.get(watcher);
+    },
+    declareFailed: (address) => void done.push(`declareFailed ${address}`),
+  });
+});
+
+function doneNow(): string[] {
+  return done.splice(0);
+}
+
+/** Sends all probes of a quality check, `late` of them late. Returns when the last was answered. */
+function hold(late: number, begin = START_MS): number {
+  for (let probe = 0; probe < PROBES; probe += 1) {
+    const now = begin + probe * STEP_MS;
+    qualityChecks.onTimeout(now);
+    qualityChecks.onResult(BOB, probe < PROBES - late, now + 1);
+  }
+  return begin + (PROBES - 1) * STEP_MS + 1;
+}
+
+test("a quality check is ten probes, 350 ms apart", () => {
+  qualityChecks.beginOwn(BOB, START_MS);
+  expect(qualityChecks.nextAtMs()).toBe(START_MS);
+  qualityChecks.onTimeout(START_MS);
+  qualityChecks.onTimeout(START_MS + STEP_MS - 1);
+  expect(doneNow()).toEqual([`probe ${BOB} at ${START_MS}`]);
+  expect(qualityChecks.nextAtMs()).toBe(START_MS + STEP_MS);
+  for (let at = START_MS + STEP_MS; at < START_MS + 20 * STEP_MS; at += 50)
+    qualityChecks.onTimeout(at);
+  const expected = Array.from(
+    { length: PROBES - 1 },
+    (_, index) => START_MS + (index + 1) * STEP_MS,
+  );
+  expect(doneNow().slice(0, PROBES)).toEqual(expected.map((at) => `probe ${BOB} at ${at}`));
+});
+
+test("a quality check ends with its fifth late probe", () => {
+  qualityChecks.beginOwn(BOB, START_MS);
+  hold(PROBES);
+  expect(doneNow().filter((what) => what.startsWith("probe"))).toHaveLength(LATE);
+});
+
+describe("a peer's own quality check", () => {
+  test.each([
+    [
+      "asks the other watchers if half of the probes were late",
+      LATE,
+      [`ask a about ${BOB}, ${PROBES} probes`],
+      2 * PROBES * STEP_MS,
+    ],
+    [
+      "has no effect if fewer than half of the probes were late",
+      LATE - 1,
+      [],
+      Number.POSITIVE_INFINITY,
+    ],
+  ])("%s", (_, late, expected, nextInMs) => {
+    qualityChecks.beginOwn(BOB, START_MS);
+    const endedAt = hold(late);
+    expect(doneNow().filter((what) => !what.startsWith("probe"))).toEqual(expected);
+    expect(qualityChecks.nextAtMs()).toBe(endedAt + nextInMs);
+  });
+
+  test("is not repeated until the rest period ends", () => {
+    qualityChecks.beginOwn(BOB, START_MS);
+    const endedAt = hold(0);
+    doneNow();
+    qualityChecks.beginOwn(BOB, endedAt + REST_MS - 1);
+    qualityChecks.onTimeout(endedAt + REST_MS - 1);
+    expect(doneNow()).toEqual([]);
+    qualityChecks.beginOwn(BOB, endedAt + REST_MS);
+    qualityChecks.onTimeout(endedAt + REST_MS);
+    expect(doneNow()).toEqual([`probe ${BOB} at ${endedAt + REST_MS}`]);
+  });
+
+  test("ends when the member dies, and restarts when it rejoins", () => {
+    qualityChecks.beginOwn(BOB, START_MS);
+    qualityChecks.onTimeout(START_MS);
+    qualityChecks.onResult(BOB, false, START_MS);
+    qualityChecks.onDead(BOB, START_MS);
+    expect(qualityChecks.nextAtMs()).toBe(Number.POSITIVE_INFINITY);
+    qualityChecks.onListed(BOB, START_MS);
+    expect(qualityChecks.nextAtMs()).toBe(START_MS);
+    hold(LATE - 1);
+    expect(doneNow()).not.toContain(`ask a about ${BOB}, ${PROBES} probes`);
+  });
+
+  test("begins at once when a member that was found late rejoins", () => {
+    qualityChecks.beginOwn(BOB, START_MS);
+    const endedAt = hold(LATE);
+    qualityChecks.onDead(BOB, endedAt);
+    expect(qualityChecks.wasFoundLate(BOB)).toBe(false);
+    qualityChecks.onListed(BOB, endedAt + 1);
+    expect(qualityChecks.nextAtMs()).toBe(endedAt + 1);
+  });
+
+  test("does not begin for a member that was never checked, or that rejoins after a minute", () => {
+    qualityChecks.onDead(BOB, START_MS);
+    qualityChecks.onListed(BOB, START_MS);
+    expect(qualityChecks.nextAtMs()).toBe(Number.POSITIVE_INFINITY);
+    qualityChecks.beginOwn(BOB, START_MS);
+    qualityChecks.onDead(BOB, START_MS);
+    qualityChecks.onTimeout(START_MS + RELAPSE_MS);
+    qualityChecks.onListed(BOB, START_MS + RELAPSE_MS);
+    expect(qualityChecks.nextAtMs()).toBe(Number.POSITIVE_INFINITY);
+  });
+});
+
+describe("a quality check for other watchers", () => {
+  test.each([
+    ["silent", LATE],
+    ["reachable", LATE - 1],
+  ])("reports %s to every asker if %i probes were late", (result, late) => {
+    qualityChecks.serve(BOB, { linkId: 1, seq: 7 }, START_MS);
+    qualityChecks.serve(BOB, { linkId: 2, seq: 9 }, START_MS);
+    hold(late);
+    const told = doneNow().filter((what) => !what.startsWith("probe"));
+    expect(told).toEqual([`answer 1:7 ${result} ${late}`, `answer 2:9 ${result} ${late}`]);
+  });
+
+  test("runs even during the rest period of our own check", () => {
+    qualityChecks.beginOwn(BOB, START_MS);
+    const endedAt = hold(0);
+    doneNow();
+    qualityChecks.serve(BOB, { linkId: 1, seq: 7 }, endedAt);
+    hold(PROBES, endedAt);
+    expect(doneNow()).toContain(`answer 1:7 silent ${LATE}`);
+  });
+
+  test("serves at most 32 askers", () => {
+    for (let seq = 0; seq < 1_000; seq += 1) qualityChecks.serve(BOB, { linkId: 1, seq }, START_MS);
+    hold(0);
+    expect(doneNow().filter((what) => what.startsWith("answer")).length).toBe(32);
+  });
+});
+
+describe("results", () => {
+  test("are ignored without a sent probe or a running quality check", () => {
+    qualityChecks.onResult(BOB, false, START_MS);
+    qualityChecks.serve(BOB, { linkId: 1, seq: 7 }, START_MS);
+    for (let extra = 0; extra < 20; extra += 1) qualityChecks.onResult(BOB, false, START_MS);
+    hold(0);
+    expect(doneNow()).toContain("answer 1:7 reachable 0");
+  });
+
+  test("that never arrive time out, and do not count as late", () => {
+    qualityChecks.serve(BOB, { linkId: 1, seq: 7 }, START_MS);
+    for (let probe = 0; probe < PROBES; probe += 1) {
+      qualityChecks.onTimeout(START_MS + probe * STEP_MS);
+      if (probe < 3) qualityChecks.onResult(BOB, false, START_MS + probe * STEP_MS);
+    }
+    const endAt = START_MS + (PROBES - 1) * STEP_MS + LAST_RESULT_MS;
+    expect(qualityChecks.nextAtMs()).toBe(endAt);
+    doneNow();
+    qualityChecks.onTimeout(endAt - 1);
+    expect(doneNow()).toEqual([]);
+    qualityChecks.onTimeout(endAt);
+    expect(doneNow()).toEqual(["answer 1:7 reachable 3"]);
+    expect(qualityChecks.nextAtMs()).toBe(Number.POSITIVE_INFINITY);
+  });
+});
+
+test("a stall of this process postpones the next probe", () => {
+  qualityChecks.beginOwn(BOB, START_MS);
+  qualityChecks.onTimeout(START_MS);
+  qualityChecks.delayBy(60_000);
+  expect(qualityChecks.nextAtMs()).toBe(START_MS + STEP_MS + 60_000);
+});
+
+describe("a joint quality check", () => {
+  beforeEach(() => {
+    watchers = new Map(["a", "b", "c", "d"].map((watcher, index) => [watcher, 100 + index]));
+    qualityChecks.beginJoint(BOB, START_MS);
+  });
+
+  test("declares the member failed once half of the watchers find it late, and not before", () => {
+    const asked = [...watchers.keys()].map((one) => `ask ${one} about ${BOB}, ${PROBES} probes`);
+    expect(doneNow()).toEqual(asked);
+    expect(qualityChecks.onIndirectResult("a", 100, LATE, START_MS)).toBe(true);
+    expect(qualityChecks.onIndirectResult("b", 101, LATE - 1, START_MS)).toBe(true);
+    expect(doneNow()).toEqual([]);
+    expect(qualityChecks.onIndirectResult("c", 102, PROBES, START_MS)).toBe(true);
+    expect(doneNow()).toEqual([`declareFailed ${BOB}`]);
+    expect(qualityChecks.onIndirectResult("d", 103, PROBES, START_MS)).toBe(false);
+  });
+
+  test("counts each watcher once, and only with the right sequence number", () => {
+    doneNow();
+    expect(qualityChecks.onIndirectResult("a", 101, PROBES, START_MS)).toBe(false);
+    expect(qualityChecks.onIndirectResult("stranger", 100, PROBES, START_MS)).toBe(false);
+    expect(qualityChecks.onIndirectResult("a", 100, PROBES, START_MS)).toBe(true);
+    expect(qualityChecks.onIndirectResult("a", 100, PROBES, START_MS)).toBe(false);
+    expect(doneNow()).toEqual([]);
+  });
+
+  test("does not declare a member that is no longer listed", () => {
+    doneNow();
+    isListed = false;
+    qualityChecks.onIndirectResult("a", 100, PROBES, START_MS);
+    qualityChecks.onIndirectResult("b", 101, PROBES, START_MS);
+    expect(doneNow()).toEqual([]);
+  });
+
+  test("lasts twice as long as a single check, and ignores later results", () => {
+    const endAt = START_MS + 2 * PROBES * STEP_MS;
+    expect(qualityChecks.nextAtMs()).toBe(endAt);
+    qualityChecks.onTimeout(endAt - 1);
+    expect(qualityChecks.onIndirectResult("a", 100, PROBES, endAt - 1)).toBe(true);
+    qualityChecks.onTimeout(endAt);
+    expect(qualityChecks.onIndirectResult("b", 101, PROBES, endAt)).toBe(false);
+    expect(doneNow()).not.toContain(`declareFailed ${BOB}`);
+  });
+
+  test("blocks a new check of our own while it runs", () => {
+    doneNow();
+    qualityChecks.beginOwn(BOB, START_MS);
+    qualityChecks.onTimeout(START_MS);
+    expect(doneNow()).toEqual([]);
+    qualityChecks.onDead(BOB, START_MS);
+    qualityChecks.beginOwn(BOB, START_MS);
+    qualityChecks.onTimeout(START_MS);
+    expect(doneNow()).toEqual([`probe ${BOB} at ${START_MS}`]);
+  });
+});
+
+test("a member counts as found late until its rest period ends", () => {
+  qualityChecks.beginOwn(BOB, START_MS);
+  const endMs = hold(LATE);
+  qualityChecks.onTimeout(endMs + 1);
+  expect(qualityChecks.wasFoundLate(BOB)).toBe(true);
+  qualityChecks.onTimeout(endMs + REST_MS);
+  expect(qualityChecks.wasFoundLate(BOB)).toBe(false);
+});

@@ -1,0 +1,193 @@
+// The link-quality check of a member that answers only now and then: a counted series of probes. If most
+// watchers find most of their probes late, the member is declared failed though none finds it silent, as in
+// Rapid.
+
+import {
+  QUALITY_CHECK_END_MS,
+  QUALITY_CHECK_LATE,
+  QUALITY_CHECK_PROBES,
+  QUALITY_CHECK_REST_MS,
+  QUALITY_CHECK_STEP_MS,
+  RELAPSE_MS,
+} from "../../../base/core/native-timing.js";
+import type { ProbeResult } from "../table/history.js";
+import type { MembershipTable } from "../table/membership-table.js";
+import { type Asker, MAX_ASKERS } from "./reachability-checks.js";
+import { confirmationsNeeded } from "./suspicion-timeout.js";
+
+/** A running series of probes. */
+interface QualityCheck {
+  readonly askers: Asker[];
+  /** Whether this peer needs the result itself. */
+  isOwn: boolean;
+  sent: number;
+  results: number;
+  late: number;
+  nextAtMs: number;
+}
+
+/** The other watchers' results, collected after our own quality check. */
+interface JointQualityCheck {
+  readonly questions: Map<string, number>;
+  readonly watchers: number;
+  confirmations: number;
+  endAtMs: number;
+}
+
+/** The dependencies of {@link QualityChecks}. */
+export interface QualityCheckContext {
+  readonly table: Pick<MembershipTable, "live" | "otherWatchersOf">;
+  probe(address: string, now: number): void;
+  answer(asker: Asker, result: ProbeResult, late: number): void;
+  /** Asks a watcher for a quality check of `probes` probes. Returns the sequence number, if there is a link. */
+  ask(watcher: string, address: string, probes: number, now: number): number | undefined;
+  declareFailed(address: string, now: number): void;
+}
+
+/** The quality checks under way. */
+export class QualityChecks {
+  readonly #context: QualityCheckContext;
+  readonly #qualityChecks = new Map<string, QualityCheck>();
+  readonly #joint = new Map<string, JointQualityCheck>();
+  /** Until when a member is exempt from checks, and the result of its latest one. */
+  readonly #rests = new Map<string, { readonly untilMs: number; readonly isLate: boolean }>();
+  /** Members that died while their link quality was in doubt, and until when that matters. */
+  readonly #unsettled = new Map<string, number>();
+
+  constructor(context: QualityCheckContext) {
+    this.#context = context;
+  }
+
+  /** Begins a quality check for this peer itself. */
+  beginOwn(address: string, now: number): void {
+    const rest = this.#rests.get(address);
+    if ((rest !== undefined && rest.untilMs > now) || this.#joint.has(address)) return;
+    this.#qualityCheckOf(address, now).isOwn = true;
+  }
+
+  /** True if the member failed a recent quality check, whoever requested it. */
+  wasFoundLate(address: string): boolean {
+    return this.#rests.get(address)?.isLate === true;
+  }
+
+  /** Runs a quality check for another watcher. */
+  serve(address: string, asker: Asker, now: number): void {
+    const { askers } = this.#qualityCheckOf(address, now);
+    if (askers.length < MAX_ASKERS) askers.push(asker);
+  }
+
+  /** Records the result of one probe. */
+  onResult(address: string, timely: boolean, now: number): void {
+    const qualityCheck = this.#qualityChecks.get(address);
+    if (qualityCheck === undefined || qualityCheck.results >= qualityCheck.sent) return;
+    qualityCheck.results += 1;
+    if (!timely) qualityCheck.late += 1;
+    const isCertain = qualityCheck.late >= QUALITY_CHECK_LATE;
+    if (isCertain || qualityCheck.results >= QUALITY_CHECK_PROBES)
+      this.#end(address, qualityCheck, now);
+  }
+
+  /** Records a watcher's result. Returns false if `seq` belongs to none of our requests. */
+  onIndirectResult(watcher: string, seq: number, late: number, now: number): boolean {
+    for (const [address, joint] of this.#joint) {
+      if (joint.questions.get(watcher) !== seq) continue;
+      joint.questions.delete(watcher);
+      if (late >= QUALITY_CHECK_LATE) joint.confirmations += 1;
+      if (joint.confirmations >= confirmationsNeeded(joint.watchers)) {
+        this.#joint.delete(address);
+        const { table, declareFailed } = this.#context;
+        if (table.live(address) !== undefined) declareFailed(address, now);
+      }
+      return true;
+    }
+    return false;
+  }
+
+  /** The member answers us too rarely, so we ask the other watchers whether they see the same. */
+  beginJoint(address: string, now: number): void {
+    const watchers = this.#context.table.otherWatchersOf(address);
+    const questions = new Map<string, number>();
+    for (const watcher of watchers) {
+      const seq = this.#context.ask(watcher, address, QUALITY_CHECK_PROBES, now);
+      if (seq !== undefined) questions.set(watcher, seq);
+    }
+    const endAtMs = now + 2 * QUALITY_CHECK_PROBES * QUALITY_CHECK_STEP_MS;
+    this.#joint.set(address, { questions, watchers: watchers.size, confirmations: 0, endAtMs });
+  }
+
+  /** The member is dead. If it comes back, its earlier missed probes no longer count. */
+  onDead(address: string, now: number): void {
+    const isInDoubt = this.#qualityChecks.has(address) || this.wasFoundLate(address);
+    if (isInDoubt) this.#unsettled.set(address, now + RELAPSE_MS);
+    this.#joint.delete(address);
+    this.#qualityChecks.delete(address);
+    this.#rests.delete(address);
+  }
+
+  /** A member that died while its link quality was in doubt is checked again at once. */
+  onListed(address: string, now: number): void {
+    if (this.#unsettled.delete(address)) this.beginOwn(address, now);
+  }
+
+  onTimeout(now: number): void {
+    for (const [address, qualityCheck] of this.#qualityChecks) {
+      if (now < qualityCheck.nextAtMs) continue;
+      if (qualityCheck.sent >= QUALITY_CHECK_PROBES) {
+        // Some probes could not be sent. They prove nothing, so the check does not wait for them.
+        this.#end(address, qualityCheck, now);
+        continue;
+      }
+      qualityCheck.sent += 1;
+      qualityCheck.nextAtMs =
+        now +
+        (qualityCheck.sent < QUALITY_CHECK_PROBES ? QUALITY_CHECK_STEP_MS : QUALITY_CHECK_END_MS);
+      this.#context.probe(address, now);
+    }
+    for (const [address, { endAtMs }] of this.#joint)
+      if (now >= endAtMs) this.#joint.delete(address);
+    for (const [address, { untilMs }] of this.#rests) {
+      if (now >= untilMs) this.#rests.delete(address);
+    }
+    for (const [address, untilMs] of this.#unsettled) {
+      if (now >= untilMs) this.#unsettled.delete(address);
+    }
+  }
+
+  nextAtMs(): number {
+    let nextAtMs = Number.POSITIVE_INFINITY;
+    for (const qualityCheck of this.#qualityChecks.values())
+      nextAtMs = Math.min(nextAtMs, qualityCheck.nextAtMs);
+    for (const { endAtMs } of this.#joint.values()) nextAtMs = Math.min(nextAtMs, endAtMs);
+    return nextAtMs;
+  }
+
+  delayBy(durationMs: number): void {
+    for (const qualityCheck of this.#qualityChecks.values()) qualityCheck.nextAtMs += durationMs;
+    for (const joint of this.#joint.values()) joint.endAtMs += durationMs;
+  }
+
+  #qualityCheckOf(address: string, now: number): QualityCheck {
+    const held = this.#qualityChecks.get(address);
+    if (held !== undefined) return held;
+    const qualityCheck: QualityCheck = {
+      askers: [],
+      isOwn: false,
+      sent: 0,
+      results: 0,
+      late: 0,
+      nextAtMs: now,
+    };
+    this.#qualityChecks.set(address, qualityCheck);
+    return qualityCheck;
+  }
+
+  #end(address: string, qualityCheck: QualityCheck, now: number): void {
+    this.#qualityChecks.delete(address);
+    const isLate = qualityCheck.late >= QUALITY_CHECK_LATE;
+    this.#rests.set(address, { untilMs: now + QUALITY_CHECK_REST_MS, isLate });
+    for (const asker of qualityCheck.askers) {
+      this.#context.answer(asker, isLate ? "silent" : "reachable", qualityCheck.late);
+    }
+    if (qualityCheck.isOwn && isLate) this.beginJoint(address, now);
+  }
+}

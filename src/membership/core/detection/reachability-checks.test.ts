@@ -1,0 +1,185 @@
+// Reachability checks: their steps, their results, and the askers that get them.
+
+import { beforeEach, describe, expect, test } from "vitest";
+import { addressOf } from "../../../../test/support/native-records.js";
+import { type Asker, ReachabilityChecks } from "./reachability-checks.js";
+
+const [BOB, CAROL] = [addressOf(2), addressOf(3)];
+const NOW = 1_000;
+const SECOND_PORT_PROBE_MS = 50;
+const MAX_CHECK_MS = 5_000;
+const MAX_ASKERS = 32;
+
+let done: string[];
+let told: (readonly Asker[])[];
+let checks: ReachabilityChecks;
+
+beforeEach(() => {
+  done = [];
+  told = [];
+  checks = new ReachabilityChecks(
+    {
+      probe: (address) => void done.push(`probe ${address}`),
+      probePort: (address) => void done.push(`probePort ${address}`),
+      onResult: (address, result, askers) => {
+        done.push(`${result} ${address}`);
+        told.push(askers);
+      },
+    },
+    500,
+  );
+});
+
+/** What was done since the last call. */
+function doneNow(): string[] {
+  return done.splice(0);
+}
+
+function asker(seq: number): Asker {
+  return { linkId: 1, seq };
+}
+
+test("a check sends a probe, and ends with its answer", () => {
+  checks.begin(BOB, undefined, NOW);
+  expect(doneNow()).toEqual([`probe ${BOB}`]);
+  expect([checks.has(BOB), checks.has(CAROL), checks.size]).toEqual([true, false, 1]);
+  checks.onAnswered(CAROL, NOW);
+  expect(doneNow()).toEqual([]);
+  checks.onAnswered(BOB, NOW);
+  expect(doneNow()).toEqual([`reachable ${BOB}`]);
+  checks.onAnswered(BOB, NOW);
+  checks.onMissed(BOB, NOW);
+  expect(doneNow()).toEqual([]);
+  expect(checks.size).toBe(0);
+});
+
+test("a member that refuses every link is probed again at most twice", () => {
+  checks.begin(BOB, undefined, NOW);
+  for (let count = 0; count < 20; count += 1) checks.onLost(BOB, NOW + count);
+  expect(doneNow()).toEqual([`probe ${BOB}`, `probe ${BOB}`, `probe ${BOB}`]);
+  checks.onTimeout(NOW + MAX_CHECK_MS);
+  expect(doneNow()).toEqual([`silent ${BOB}`]);
+});
+
+test("a check outlasts a long probe timeout", () => {
+  const patient = new ReachabilityChecks({ probe() {}, probePort() {}, onResult() {} }, 10_000);
+  patient.begin(BOB, undefined, NOW);
+  expect(patient.nextAtMs()).toBe(NOW + 20_000);
+});
+
+test("a missed probe ends the check as silent", () => {
+  checks.begin(BOB, undefined, NOW);
+  checks.onMissed(BOB, NOW);
+  expect(doneNow()).toEqual([`probe ${BOB}`, `silent ${BOB}`]);
+});
+
+test("one check serves all concurrent askers, each once", () => {
+  checks.begin(BOB, asker(1), NOW);
+  checks.begin(BOB, undefined, NOW);
+  checks.begin(BOB, asker(2), NOW);
+  expect(doneNow()).toEqual([`probe ${BOB}`]);
+  checks.onAnswered(BOB, NOW);
+  expect(told).toEqual([[asker(1), asker(2)]]);
+  checks.begin(BOB, asker(3), NOW);
+  checks.onMissed(BOB, NOW);
+  expect(told[1]).toEqual([asker(3)]);
+});
+
+test.each([MAX_ASKERS, MAX_ASKERS + 1])("the number of askers is capped when %i ask", (count) => {
+  for (let seq = 0; seq < count; seq += 1) checks.begin(BOB, asker(seq), NOW);
+  checks.onMissed(BOB, NOW);
+  expect(told[0]?.length).toBe(MAX_ASKERS);
+});
+
+describe("a link that breaks", () => {
+  test("starts a check, in which a port counts as closed after two refusals 50 ms apart", () => {
+    checks.onLinkBroken(BOB, NOW);
+    expect(doneNow()).toEqual([`probePort ${BOB}`]);
+    checks.onPortProbe(BOB, "refused", NOW + 1);
+    expect(checks.nextAtMs()).toBe(NOW + 1 + SECOND_PORT_PROBE_MS);
+    checks.onTimeout(NOW + SECOND_PORT_PROBE_MS);
+    expect(doneNow()).toEqual([]);
+    checks.onTimeout(NOW + 1 + SECOND_PORT_PROBE_MS);
+    expect(doneNow()).toEqual([`probePort ${BOB}`]);
+    // The port is not probed again before the result arrives.
+    checks.onTimeout(NOW + 1_000);
+    expect(doneNow()).toEqual([]);
+    checks.onPortProbe(BOB, "refused", NOW + 1_000);
+    expect(doneNow()).toEqual([`refused ${BOB}`]);
+    checks.onPortProbe(BOB, "refused", NOW + 1_000);
+    expect(doneNow()).toEqual([]);
+  });
+
+  test("starts one port probe, however many links break", () => {
+    checks.begin(BOB, asker(1), NOW);
+    checks.onLinkBroken(BOB, NOW);
+    checks.onLinkBroken(BOB, NOW);
+    expect(doneNow()).toEqual([`probe ${BOB}`, `probePort ${BOB}`]);
+    checks.onPortProbe(BOB, "silent", NOW);
+    expect(doneNow()).toEqual([`silent ${BOB}`]);
+    expect(told).toEqual([[asker(1)]]);
+  });
+
+  test("is reopened at most twice while the port is open", () => {
+    for (const _time of [1, 2]) {
+      checks.onLinkBroken(BOB, NOW);
+      checks.onPortProbe(BOB, "accepted", NOW);
+      expect(doneNow()).toEqual([`probePort ${BOB}`, `probe ${BOB}`]);
+    }
+    checks.onLinkBroken(BOB, NOW);
+    expect(doneNow()).toEqual([`silent ${BOB}`]);
+  });
+
+  test("does not count as a closed port if the port reopens after the first refusal", () => {
+    checks.onLinkBroken(BOB, NOW);
+    checks.onPortProbe(BOB, "refused", NOW);
+    checks.onTimeout(NOW + SECOND_PORT_PROBE_MS);
+    checks.onPortProbe(BOB, "accepted", NOW + SECOND_PORT_PROBE_MS);
+    expect(doneNow()).toEqual([`probePort ${BOB}`, `probePort ${BOB}`, `probe ${BOB}`]);
+    checks.onAnswered(BOB, NOW + SECOND_PORT_PROBE_MS);
+    expect(doneNow()).toEqual([`reachable ${BOB}`]);
+  });
+});
+
+describe("a probe that is lost with its link", () => {
+  test("is sent again on another link", () => {
+    checks.begin(BOB, undefined, NOW);
+    checks.onLost(CAROL, NOW);
+    checks.onLost(BOB, NOW);
+    expect(doneNow()).toEqual([`probe ${BOB}`, `probe ${BOB}`]);
+  });
+
+  test("is not sent again while the member's port is being probed", () => {
+    checks.onLinkBroken(BOB, NOW);
+    checks.onLost(BOB, NOW);
+    expect(doneNow()).toEqual([`probePort ${BOB}`]);
+  });
+});
+
+describe("a check without a result", () => {
+  test("times out as silent", () => {
+    checks.begin(BOB, asker(1), NOW);
+    checks.begin(CAROL, undefined, NOW + 1);
+    expect(checks.nextAtMs()).toBe(NOW + MAX_CHECK_MS);
+    doneNow();
+    checks.onTimeout(NOW + MAX_CHECK_MS - 1);
+    expect(doneNow()).toEqual([]);
+    checks.onTimeout(NOW + MAX_CHECK_MS);
+    expect(doneNow()).toEqual([`silent ${BOB}`]);
+    expect(checks.nextAtMs()).toBe(NOW + 1 + MAX_CHECK_MS);
+  });
+
+  test("is extended by a stall of this process", () => {
+    checks.begin(BOB, undefined, NOW);
+    checks.onLinkBroken(CAROL, NOW);
+    checks.onPortProbe(CAROL, "refused", NOW);
+    doneNow();
+    checks.delayBy(60_000);
+    expect(checks.nextAtMs()).toBe(NOW + SECOND_PORT_PROBE_MS + 60_000);
+    checks.onTimeout(NOW + 60_000);
+    expect(doneNow()).toEqual([]);
+    checks.onTimeout(NOW + 60_000 + MAX_CHECK_MS);
+    expect(doneNow()).toEqual([`silent ${BOB}`, `silent ${CAROL}`]);
+    expect(checks.nextAtMs()).toBe(Number.POSITIVE_INFINITY);
+  });
+});

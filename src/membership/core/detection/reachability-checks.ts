@@ -1,0 +1,170 @@
+// Checks whether one member is reachable: a probe over a link and, if the link breaks, a port probe. The result
+// goes to this peer and to those that asked by an indirect probe.
+
+import { MAX_CHECK_MS, SECOND_PORT_PROBE_MS } from "../../../base/core/native-timing.js";
+import type { ProbeResult } from "../table/history.js";
+
+/** Maximum number of askers that wait for one result. No member has this many watchers. */
+export const MAX_ASKERS = 32;
+
+/** Consecutive broken links before the member counts as silent. The first may be a mere reset. */
+const MAX_RELINKS = 2;
+
+/** A peer that waits for the result of a check. */
+export interface Asker {
+  readonly linkId: number;
+  readonly seq: number;
+}
+
+interface Check {
+  readonly address: string;
+  readonly askers: Asker[];
+  /** Consecutive refused dials. */
+  refusals: number;
+  /** How often the link was reopened during this check. */
+  relinks: number;
+  /** When the second port probe is due. */
+  portProbeAtMs: number | undefined;
+  /** The check's overall deadline. */
+  endAtMs: number;
+}
+
+/** The dependencies of {@link ReachabilityChecks}. */
+export interface CheckContext {
+  /** Sends a probe, opening a link if there is none. */
+  probe(address: string, now: number): void;
+  probePort(address: string, now: number): void;
+  onResult(address: string, result: ProbeResult, askers: readonly Asker[], now: number): void;
+}
+
+/** The checks under way, one for each member. */
+export class ReachabilityChecks {
+  readonly #context: CheckContext;
+  readonly #timeoutMs: number;
+  readonly #checks = new Map<string, Check>();
+
+  constructor(context: CheckContext, probeTimeoutMs: number) {
+    this.#timeoutMs = Math.max(MAX_CHECK_MS, 2 * probeTimeoutMs);
+    this.#context = context;
+  }
+
+  get size(): number {
+    return this.#checks.size;
+  }
+
+  has(address: string): boolean {
+    return this.#checks.has(address);
+  }
+
+  /** Checks a member. A check under way also serves peers that ask meanwhile. */
+  begin(address: string, asker: Asker | undefined, now: number): void {
+    const held = this.#checks.get(address);
+    if (held !== undefined) {
+      if (asker !== undefined && held.askers.length < MAX_ASKERS) held.askers.push(asker);
+      return;
+    }
+    this.#start(address, asker, now);
+    this.#context.probe(address, now);
+  }
+
+  /** The link closed with our probe on it. A member that refuses link after link is not redialled for the whole check. */
+  onLost(address: string, now: number): void {
+    const check = this.#checks.get(address);
+    if (check === undefined || check.portProbeAtMs !== undefined) return;
+    if (check.relinks >= MAX_RELINKS) return;
+    check.relinks += 1;
+    this.#context.probe(address, now);
+  }
+
+  /** The member's link broke, so we check at once whether its port is closed. */
+  onLinkBroken(address: string, now: number): void {
+    const check = this.#checks.get(address) ?? this.#start(address, undefined, now);
+    if (check.relinks >= MAX_RELINKS) {
+      this.#end(check, "silent", now);
+      return;
+    }
+    if (check.portProbeAtMs === undefined) this.#probePort(check, now);
+  }
+
+  /** Another program answers at the member's port, so its process has ended. This counts as a closed port. */
+  onReplaced(address: string, now: number): void {
+    this.#end(this.#checks.get(address) ?? this.#start(address, undefined, now), "refused", now);
+  }
+
+  onPortProbe(address: string, outcome: "accepted" | "refused" | "silent", now: number): void {
+    const check = this.#checks.get(address);
+    if (check === undefined) return;
+    check.portProbeAtMs = undefined;
+    if (outcome === "silent") {
+      this.#end(check, "silent", now);
+    } else if (outcome === "accepted") {
+      check.refusals = 0;
+      check.relinks += 1;
+      this.#context.probe(address, now);
+    } else {
+      check.refusals += 1;
+      if (check.refusals >= 2) this.#end(check, "refused", now);
+      else check.portProbeAtMs = now + SECOND_PORT_PROBE_MS;
+    }
+  }
+
+  onAnswered(address: string, now: number): void {
+    const check = this.#checks.get(address);
+    if (check !== undefined) this.#end(check, "reachable", now);
+  }
+
+  /** A probe of that member was not answered in time. */
+  onMissed(address: string, now: number): void {
+    const check = this.#checks.get(address);
+    if (check !== undefined) this.#end(check, "silent", now);
+  }
+
+  onTimeout(now: number): void {
+    for (const check of this.#checks.values()) {
+      if (now >= check.endAtMs) this.#end(check, "silent", now);
+      else if (check.portProbeAtMs !== undefined && now >= check.portProbeAtMs)
+        this.#probePort(check, now);
+    }
+  }
+
+  nextAtMs(): number {
+    let nextAtMs = Number.POSITIVE_INFINITY;
+    for (const { portProbeAtMs, endAtMs } of this.#checks.values()) {
+      nextAtMs = Math.min(nextAtMs, endAtMs);
+      if (portProbeAtMs !== undefined) nextAtMs = Math.min(nextAtMs, portProbeAtMs);
+    }
+    return nextAtMs;
+  }
+
+  /** Extends the deadlines by the length of a stall. */
+  delayBy(durationMs: number): void {
+    for (const check of this.#checks.values()) {
+      check.endAtMs += durationMs;
+      if (check.portProbeAtMs !== undefined) check.portProbeAtMs += durationMs;
+    }
+  }
+
+  #start(address: string, asker: Asker | undefined, now: number): Check {
+    const check: Check = {
+      address,
+      askers: asker === undefined ? [] : [asker],
+      refusals: 0,
+      relinks: 0,
+      portProbeAtMs: undefined,
+      endAtMs: now + this.#timeoutMs,
+    };
+    this.#checks.set(address, check);
+    return check;
+  }
+
+  #probePort(check: Check, now: number): void {
+    // Marks the port probe as running, so that a link that breaks meanwhile does not start another.
+    check.portProbeAtMs = Number.POSITIVE_INFINITY;
+    this.#context.probePort(check.address, now);
+  }
+
+  #end(check: Check, result: ProbeResult, now: number): void {
+    this.#checks.delete(check.address);
+    this.#context.onResult(check.address, result, check.askers, now);
+  }
+}

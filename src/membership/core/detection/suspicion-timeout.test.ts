@@ -1,0 +1,39 @@
+// The suspicion timeout falls from its maximum with no confirmation to its minimum with most watchers confirming.
+
+import { expect, test } from "vitest";
+import { nativeTiming } from "../../../base/core/native-timing.js";
+import { DEFAULT_TIMING } from "../../../base/core/shared-timing.js";
+import { confirmationsNeeded, suspicionMs } from "./suspicion-timeout.js";
+
+const TIMING = nativeTiming({ ...DEFAULT_TIMING, pingPeriodMs: 1_000 }, 500);
+const { minSuspicionMs, maxSuspicionMs } = TIMING;
+
+test.each([
+  [0, 1],
+  [1, 1],
+  [2, 1],
+  [3, 2],
+  [7, 4],
+  [8, 4],
+])("with %i other watchers, the confirmations needed are %i", (watchers, needed) => {
+  expect(confirmationsNeeded(watchers)).toBe(needed);
+});
+
+test("the timeout is longest with no confirmation, and shortest with at least the needed number", () => {
+  expect([minSuspicionMs, maxSuspicionMs]).toEqual([1_000, 8_000]);
+  for (const needed of [1, 2, 4, 100]) {
+    expect(suspicionMs(0, needed, TIMING)).toBe(maxSuspicionMs);
+    expect(suspicionMs(needed, needed, TIMING)).toBe(minSuspicionMs);
+    expect(suspicionMs(needed + 1, needed, TIMING)).toBe(minSuspicionMs);
+    expect(suspicionMs(10 * needed, needed, TIMING)).toBe(minSuspicionMs);
+  }
+});
+
+test("each confirmation shortens the timeout, the first ones most", () => {
+  const times = [0, 1, 2, 3, 4].map((confirmations) => suspicionMs(confirmations, 4, TIMING));
+  const steps = times.slice(1).map((time, index) => (times[index] ?? 0) - time);
+  expect(steps.every((step) => step > 0)).toBe(true);
+  expect(steps).toEqual(steps.toSorted((a, b) => b - a));
+  // Lifeguard's logarithm: log(1 + 1) / log(4 + 1) of the way.
+  expect(times[1]).toBeCloseTo(8_000 - 7_000 * (Math.log(2) / Math.log(5)));
+});

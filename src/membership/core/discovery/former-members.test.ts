@@ -1,0 +1,56 @@
+import { expect, test } from "vitest";
+import { DEFAULT_LIMITS } from "../../../base/core/limits.js";
+import { FormerMembers } from "./former-members.js";
+
+const NOW = 1_000;
+
+function formerMembers(count: number, maxFormerMembers = 1_024): FormerMembers {
+  const members = Array.from({ length: count }, (_, index) => {
+    return { address: `10.0.0.${index}:1`, remainingMs: 500 + index };
+  });
+  return new FormerMembers(members, { ...DEFAULT_LIMITS, maxFormerMembers }, NOW);
+}
+
+test("a peer that is alone dials 16 former members at once, and otherwise one at a time", () => {
+  expect(new Set(formerMembers(16).take(true, Math.random, NOW)).size).toBe(16);
+  expect(new Set(formerMembers(17).take(true, Math.random, NOW)).size).toBe(16);
+  expect(formerMembers(17).take(false, Math.random, NOW)).toHaveLength(1);
+  expect(formerMembers(0).take(true, Math.random, NOW)).toEqual([]);
+});
+
+test("every former member can be picked", () => {
+  const former = formerMembers(20);
+  const taken = new Set<string>();
+  for (let turn = 0; turn < 20; turn += 1) {
+    const random = () => turn / 20;
+    for (const address of former.take(false, random, NOW)) taken.add(address);
+  }
+  expect(taken.size).toBe(20);
+});
+
+test("a deleted former member is no longer dialled", () => {
+  const former = formerMembers(2);
+  former.delete("10.0.0.1:1");
+  expect(former.take(true, Math.random, NOW)).toEqual(["10.0.0.0:1"]);
+  expect(former.has("10.0.0.1:1")).toBe(false);
+});
+
+test("a former member is forgotten when it expires", () => {
+  const former = formerMembers(2);
+  expect(former.take(true, Math.random, NOW + 499)).toHaveLength(2);
+  expect(former.take(true, Math.random, NOW + 500)).toEqual(["10.0.0.1:1"]);
+  expect(former.size).toBe(1);
+});
+
+test("the number of former members is capped", () => {
+  expect(formerMembers(3, 3).size).toBe(3);
+  expect(formerMembers(4, 3).size).toBe(3);
+});
+
+test("the remaining time of each former member is saved for the next boot", () => {
+  const kept = [...formerMembers(2).kept(NOW + 100)];
+  expect(kept).toEqual([
+    { address: "10.0.0.0:1", remainingMs: 400 },
+    { address: "10.0.0.1:1", remainingMs: 401 },
+  ]);
+});

@@ -1,0 +1,185 @@
+// Schedules the dials of seeds, the addresses that a person or discovery gave. The peer dials them for ever,
+// since they reunite a cluster however long it was split.
+
+import type { Limits } from "../../../base/core/limits.js";
+import { backoffMs, type Random } from "../../../base/core/random.js";
+import { SEED_BACKOFF, type Timing } from "../../../base/core/shared-timing.js";
+
+/** A seed and the state of its current attempt. */
+interface SeedEntry {
+  readonly seed: string;
+  dueMs: number;
+  /** The addresses that it last resolved to. */
+  addresses?: readonly string[];
+  /** Consecutive unanswered attempts. */
+  failures: number;
+  /** Steps of the current attempt that have not ended: its look-up, then its dials. */
+  pending: number;
+  /** Whether one of the current attempt's dials was answered. */
+  answered: boolean;
+  /** Whether one of these answers was a whole exchange. */
+  exchanged: boolean;
+}
+
+/** One address of a seed, to be dialled. */
+export interface SeedDial {
+  readonly seed: string;
+  readonly address: string;
+}
+
+/** How an attempt to reach a seed ended. */
+export type SeedOutcome =
+  | {
+      readonly type: "seed-answered";
+      readonly seed: string;
+      /** The seed leads only to this peer. */
+      readonly isSelf?: true;
+    }
+  | {
+      readonly type: "seed-failed";
+      readonly seed: string;
+      readonly reason: string;
+      /** The underlying error, if any. */
+      readonly cause?: unknown;
+    };
+
+/** The seeds with the time at which each is due. */
+export class SeedSchedule {
+  readonly #limits: Limits;
+  readonly #timing: Timing;
+  readonly #random: Random;
+  readonly #seeds = new Map<string, SeedEntry>();
+  /** At most `maxAddressesPerSeed` for each seed, since an attempt ends before the next begins. */
+  readonly #dials: SeedDial[] = [];
+  #dialsUnderWay = 0;
+
+  constructor(limits: Limits, timing: Timing, random: Random) {
+    this.#limits = limits;
+    this.#timing = timing;
+    this.#random = random;
+  }
+
+  get size(): number {
+    return this.#seeds.size;
+  }
+
+  has(seed: string): boolean {
+    return this.#seeds.has(seed);
+  }
+
+  /** True for an address of one of our seeds, which somebody chose on purpose. */
+  leadsTo(address: string): boolean {
+    return [...this.#seeds.values()].some(({ addresses }) => addresses?.includes(address));
+  }
+
+  setAddresses(seed: string, addresses: readonly string[]): void {
+    const held = this.#seeds.get(seed);
+    if (held !== undefined) held.addresses = addresses;
+  }
+
+  /** Adds a seed that is due at once, or makes a known idle seed due. Returns false at the seed limit. */
+  add(seed: string, now: number): boolean {
+    const held = this.#seeds.get(seed);
+    if (held !== undefined) {
+      if (held.pending === 0) held.dueMs = now;
+      return true;
+    }
+    if (this.#seeds.size >= this.#limits.maxSeeds) return false;
+    this.#seeds.set(seed, {
+      seed,
+      dueMs: now,
+      failures: 0,
+      pending: 0,
+      answered: false,
+      exchanged: false,
+    });
+    return true;
+  }
+
+  /** When the next seed is due; undefined when all are under way, or there is none. */
+  nextAtMs(): number | undefined {
+    let next: number | undefined;
+    for (const entry of this.#seeds.values()) {
+      if (entry.pending === 0 && (next === undefined || entry.dueMs < next)) next = entry.dueMs;
+    }
+    return next;
+  }
+
+  /** Begins an attempt for each seed that is due, and returns these seeds. */
+  takeDue(now: number): string[] {
+    const due: string[] = [];
+    for (const entry of this.#seeds.values()) {
+      if (entry.pending > 0 || entry.dueMs > now) continue;
+      entry.pending = 1;
+      entry.answered = false;
+      entry.exchanged = false;
+      due.push(entry.seed);
+    }
+    return due;
+  }
+
+  /** The look-up of a seed gave these addresses, each of which is to be dialled. */
+  onResolved(seed: string, addresses: readonly string[]): void {
+    const entry = this.#seeds.get(seed);
+    if (entry === undefined) return;
+    entry.pending += addresses.length - 1;
+    for (const address of addresses) this.#dials.push({ seed, address });
+  }
+
+  /** An address to dial now; undefined when none is left, or enough dials are under way. */
+  takeDial(): SeedDial | undefined {
+    if (this.#dialsUnderWay >= this.#limits.maxDials) return undefined;
+    const dial = this.#dials.shift();
+    if (dial !== undefined) this.#dialsUnderWay += 1;
+    return dial;
+  }
+
+  /** A dial from {@link takeDial} has ended. */
+  endDial(): void {
+    this.#dialsUnderWay -= 1;
+  }
+
+  /** A member died and the seeds may know more, so each becomes due within the maximum backoff. */
+  hurry(now: number): void {
+    for (const entry of this.#seeds.values()) {
+      const soonMs = now + this.#random() * SEED_BACKOFF.maxMs;
+      entry.dueMs = Math.min(entry.dueMs, soonMs);
+    }
+  }
+
+  /**
+   * Records an answered dial, which gives an outcome at once. If it answered only a ping, with no exchange, we learnt
+   * nothing and the seed is due again soon.
+   */
+  onAnswered(seed: string, exchanged: boolean, now: number): SeedOutcome | undefined {
+    const entry = this.#seeds.get(seed);
+    if (entry === undefined) return undefined;
+    entry.answered = true;
+    entry.exchanged ||= exchanged;
+    this.#onDialEnded(entry, now);
+    return { type: "seed-answered", seed };
+  }
+
+  /** Records a failed dial. Only the attempt's last dial gives an outcome. */
+  onFailed(seed: string, reason: string, now: number): SeedOutcome | undefined {
+    const entry = this.#seeds.get(seed);
+    if (entry === undefined) return undefined;
+    const isLast = this.#onDialEnded(entry, now);
+    if (!isLast) return undefined;
+    return entry.answered ? { type: "seed-answered", seed } : { type: "seed-failed", seed, reason };
+  }
+
+  /** Returns whether this was the attempt's last dial. */
+  #onDialEnded(entry: SeedEntry, now: number): boolean {
+    entry.pending -= 1;
+    if (entry.pending > 0) return false;
+    if (entry.exchanged) {
+      entry.failures = 0;
+      entry.dueMs = now + this.#timing.seedPeriodMs * (0.75 + this.#random() / 2);
+    } else {
+      entry.failures += 1;
+      entry.dueMs = now + backoffMs(entry.failures, SEED_BACKOFF, this.#random);
+    }
+    return true;
+  }
+}

@@ -1,0 +1,89 @@
+import { describe, expect, test } from "vitest";
+import { LEGACY_VERSION_END } from "../../../base/core/legacy-versions.js";
+import { GENERATION_EPOCH_MS, MAX_GENERATION_LEAD_MS } from "../../../base/core/own-record.js";
+import { beginningOf, keptMembers, type Snapshot } from "./snapshot.js";
+
+const CLOCK_MS = GENERATION_EPOCH_MS + 1_000_000;
+/** The first version for a clock this early. */
+const VERSION = LEGACY_VERSION_END;
+const KEPT: Snapshot = {
+  generation: 400_000,
+  version: 450,
+  savedAt: 500_000,
+  members: [{ address: "a:1", remainingMs: 1 }],
+};
+
+describe("beginningOf", () => {
+  test("uses only the clock if there is no snapshot", () => {
+    const beginning = {
+      generation: 1_000_000,
+      wallMs: 1_000_000,
+      version: VERSION,
+      formerMembers: [],
+    };
+    expect(beginningOf(undefined, CLOCK_MS)).toEqual(beginning);
+  });
+
+  test("uses the clock if it is ahead of the snapshot, and restores the members", () => {
+    const formerMembers = KEPT.members;
+    const beginning = { generation: 1_000_000, wallMs: 1_000_000, version: VERSION, formerMembers };
+    expect(beginningOf(KEPT, CLOCK_MS)).toEqual(beginning);
+  });
+
+  test("uses the snapshot's save time if the clock is behind it", () => {
+    const kept = { ...KEPT, savedAt: 1_000_001 };
+    expect(beginningOf(kept, CLOCK_MS).generation).toBe(1_000_001);
+  });
+
+  test("is always above the saved generation", () => {
+    const kept = { ...KEPT, generation: 1_000_000, savedAt: 999_999 };
+    expect(beginningOf(kept, CLOCK_MS).generation).toBe(1_000_001);
+  });
+
+  test("never takes the time of day from a generation, however often one is ahead", () => {
+    let kept: Snapshot = { ...KEPT, savedAt: 1_000_000 };
+    for (let boot = 1; boot <= 5; boot += 1) {
+      const generation = kept.savedAt + MAX_GENERATION_LEAD_MS - 1;
+      const { wallMs, ...beginning } = beginningOf({ ...kept, generation }, CLOCK_MS);
+      expect(wallMs).toBe(1_000_000);
+      expect(beginning.generation).toBe(1_000_000 + MAX_GENERATION_LEAD_MS);
+      kept = { ...kept, savedAt: wallMs };
+    }
+  });
+
+  test("ignores a saved generation that is too far ahead to be accepted", () => {
+    const kept = { ...KEPT, generation: 1_000_000 + MAX_GENERATION_LEAD_MS };
+    expect(beginningOf(kept, CLOCK_MS).generation).toBe(1_000_000);
+  });
+
+  test("is above the saved version, up to the highest version that others accept", () => {
+    expect(beginningOf({ ...KEPT, version: VERSION }, CLOCK_MS).version).toBe(VERSION + 1);
+    const most = 2 ** 30 - 1;
+    expect(beginningOf({ ...KEPT, version: most - 1 }, CLOCK_MS).version).toBe(most);
+    expect(beginningOf({ ...KEPT, version: most }, CLOCK_MS).version).toBe(most);
+    expect(beginningOf({ ...KEPT, version: most + 1 }, CLOCK_MS).version).toBe(most);
+  });
+});
+
+describe("keptMembers", () => {
+  const [a, b, c] = ["a:1", "b:1", "c:1"].map((address, index) => ({
+    address,
+    remainingMs: index + 1,
+  }));
+  const all = [a, b, c].filter((member) => member !== undefined);
+
+  test("keeps the members with the longest remaining time, up to the limit", () => {
+    expect(keptMembers(all, 3)).toEqual([c, b, a]);
+    expect(keptMembers(all, 2)).toEqual([c, b]);
+  });
+
+  test("drops expired members", () => {
+    expect(keptMembers([...all, { address: "d:1", remainingMs: 0 }], 4)).toEqual([c, b, a]);
+  });
+
+  test("keeps each address once, with its longest time", () => {
+    const [first] = keptMembers([{ address: "a:1", remainingMs: 9 }, ...all], 3);
+    expect(first).toEqual({ address: "a:1", remainingMs: 9 });
+    expect(keptMembers([...all, ...all], 9)).toHaveLength(3);
+  });
+});

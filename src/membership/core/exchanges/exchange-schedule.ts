@@ -1,0 +1,96 @@
+// When a peer begins an exchange: at the turns that its neighbours give it, once a ping period while a turn is
+// missing, and four more times in its first period.
+
+import { FAR_EXCHANGE_PERIODS, FIRST_CATCH_UP_PERIODS } from "../../../base/core/native-timing.js";
+import { randomIndex } from "../../../base/core/random.js";
+import type { FactHandlers, FrameHandlers, Module, ModuleContext } from "../links/module.js";
+import type { MassJoin } from "../overlay/mass-join.js";
+import type { ExchangePartner } from "./exchange-partner.js";
+import type { MemberExchanges } from "./member-exchanges.js";
+
+/** The dependencies of {@link ExchangeSchedule}. */
+export interface ExchangeScheduleContext extends ModuleContext {
+  readonly exchangePartner: ExchangePartner;
+  readonly massJoin: MassJoin;
+  readonly exchanges: MemberExchanges;
+}
+
+/** The exchanges that one peer begins. */
+export class ExchangeSchedule implements Module {
+  readonly #context: ExchangeScheduleContext;
+  /** The next extra exchange of a newcomer, and the pause before it. */
+  #catchUp: { atMs: number; waitMs: number };
+  #periods: number;
+
+  readonly frames: FrameHandlers = {
+    probe: (link, probe, now) => {
+      const { exchangePartner, exchanges, massJoin, timing } = this.#context;
+      const isTurnWanted = probe.fingerprint && massJoin.postponedUntilMs(now) === undefined;
+      const turnInMs = isTurnWanted
+        ? exchangePartner.turnInMs(link.address ?? "", timing.pingPeriodMs, now)
+        : undefined;
+      exchanges.onProbe(link, probe, now, turnInMs);
+    },
+  };
+
+  readonly facts: FactHandlers = {
+    period: (_, now) => this.#onPeriod(now),
+    "probe-answered": ({ address, answer, isExchange, isTimely }, now) => {
+      const { exchangePartner, timing } = this.#context;
+      exchangePartner.touch(address, now);
+      if (isExchange && isTimely)
+        exchangePartner.onExchanged(address, answer.turnInMs, timing.pingPeriodMs, now);
+    },
+  };
+
+  constructor(context: ExchangeScheduleContext, now: number) {
+    const { random, timing } = context;
+    const waitMs = timing.pingPeriodMs * FIRST_CATCH_UP_PERIODS;
+    this.#context = context;
+    this.#catchUp = { atMs: now + (1 + random()) * waitMs, waitMs };
+    this.#periods = randomIndex(FAR_EXCHANGE_PERIODS, random);
+  }
+
+  nextAtMs(): number {
+    return Math.min(this.#catchUp.atMs, this.#context.exchangePartner.nextTurnAtMs());
+  }
+
+  /** Exchanges with a neighbour that has given us no turn, and now and then with a member outside the overlay. */
+  #onPeriod(now: number): void {
+    const { exchangePartner, massJoin, exchanges, random } = this.#context;
+    exchangePartner.prune();
+    if (massJoin.postponedUntilMs(now) !== undefined) return;
+    this.#periods += 1;
+    const isFar = this.#periods % FAR_EXCHANGE_PERIODS === 0;
+    const far = isFar ? exchangePartner.untouchedFar(random) : undefined;
+    const address = far ?? exchangePartner.untouchedNeighbour("without-turn", now);
+    if (address === undefined) return;
+    if (far !== undefined) exchangePartner.touch(far, now);
+    exchanges.begin(address, now);
+  }
+
+  onTimeout(now: number): void {
+    const { exchangePartner, massJoin, exchanges } = this.#context;
+    for (const address of exchangePartner.takeTurns(now)) {
+      if (massJoin.postponedUntilMs(now) === undefined) exchanges.begin(address, now);
+    }
+    this.#catchUpIfDue(now);
+  }
+
+  /**
+   * A newcomer's first list lacks the peers that started with it. It is nobody's neighbour yet, so rumors miss it too.
+   * It asks again, with growing pauses.
+   */
+  #catchUpIfDue(now: number): void {
+    if (now < this.#catchUp.atMs) return;
+    const { exchangePartner, massJoin, exchanges, timing } = this.#context;
+    this.#catchUp.atMs = massJoin.postponedUntilMs(now) ?? now;
+    if (now < this.#catchUp.atMs) return;
+    const { waitMs } = this.#catchUp;
+    const isLast = 2 * waitMs >= timing.pingPeriodMs;
+    const atMs = isLast ? Number.POSITIVE_INFINITY : now + 2 * waitMs;
+    this.#catchUp = { atMs, waitMs: 2 * waitMs };
+    const address = exchangePartner.untouchedNeighbour("all", now);
+    if (address !== undefined) exchanges.begin(address, now);
+  }
+}

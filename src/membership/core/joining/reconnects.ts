@@ -1,0 +1,101 @@
+// Heals partitions: a peer dials failed members now and then, and the members that its previous boot knew.
+
+import { RECONNECTING } from "../../../base/core/native-timing.js";
+import { randomIndex } from "../../../base/core/random.js";
+import { CANDIDATE_BACKOFF, DEAD_BACKOFF } from "../../../base/core/shared-timing.js";
+import type { MemberExchanges } from "../exchanges/member-exchanges.js";
+import type { LinkControl } from "../links/link-control.js";
+import type { FactHandlers, Module, ModuleContext } from "../links/module.js";
+import { isMember } from "../table/member-views.js";
+
+/** The most recently lost members are dialled in every period: after a split they are the other side. */
+const RECENTLY_LOST = 4;
+
+/** The dependencies of {@link Reconnects}. */
+export interface ReconnectsContext
+  extends ModuleContext<"table" | "wallClock" | "peerStatistics" | "dials" | "former" | "links"> {
+  readonly control: LinkControl;
+  readonly exchanges: MemberExchanges;
+}
+
+/** Dials members that this peer does not list. */
+export class Reconnects implements Module {
+  readonly #context: ReconnectsContext;
+  #atMs: number;
+
+  readonly facts: FactHandlers = {
+    "dial-ended": ({ address, purpose }, now) => {
+      if (purpose.type !== "dial") return;
+      const { table, dials, former } = this.#context;
+      const isKnown = isMember(table.get(address)?.record) || former.has(address);
+      dials.end(address);
+      dials.rest(address, isKnown ? DEAD_BACKOFF : CANDIDATE_BACKOFF, now);
+    },
+  };
+
+  constructor(context: ReconnectsContext, now: number) {
+    this.#context = context;
+    this.#atMs = now + context.random() * context.timing.reconnectPeriodMs;
+    this.#seekFormer(now);
+  }
+
+  nextAtMs(now: number): number {
+    const { table, former, dials } = this.#context;
+    const dialAtMs = dials.nextAtMs(now) ?? Number.POSITIVE_INFINITY;
+    // When the first member dies, the time may be long past, which must not look like a stall.
+    return table.deadCount + former.size > 0
+      ? Math.min(dialAtMs, Math.max(now, this.#atMs))
+      : dialAtMs;
+  }
+
+  onTimeout(now: number): void {
+    if (now >= this.#atMs) this.#onReconnectPeriod(now);
+    this.#dial(now);
+  }
+
+  /** Drops expired tombstones, and may queue dials of a random failed member and of the latest ones. */
+  #onReconnectPeriod(now: number): void {
+    const { table, wallClock, dials, random, timing } = this.#context;
+    this.#atMs = now + timing.reconnectPeriodMs;
+    table.forgetExpired(wallClock.minutes(now));
+    const failed = table.failed();
+    // A few peers dial each failed member, however many could.
+    const share = (RECONNECTING * failed.length) / table.liveCount;
+    const address = failed[randomIndex(failed.length, random)];
+    if (address !== undefined && random() < share) dials.suggest(address, now);
+    if (failed.length > RECENTLY_LOST && random() < RECONNECTING / table.liveCount) {
+      for (const recent of this.#recentlyLost(failed)) dials.suggest(recent, now);
+    }
+    this.#seekFormer(now);
+  }
+
+  #recentlyLost(failed: readonly string[]): string[] {
+    const { peerStatistics } = this.#context;
+    return failed
+      .map((address) => ({ address, atMs: peerStatistics.of(address).changedAtMs }))
+      .sort((a, b) => b.atMs - a.atMs)
+      .slice(0, RECENTLY_LOST)
+      .map(({ address }) => address);
+  }
+
+  /** Makes the dials that the queue allows now. */
+  #dial(now: number): void {
+    const { control, dials, links, exchanges } = this.#context;
+    for (let address = dials.take(now); address !== undefined; address = dials.take(now)) {
+      if (links.readyTo(address) === undefined) {
+        control.open(address, { type: "dial" }, true, now);
+        continue;
+      }
+      // It reaches us. Its ack tells whether we reach it.
+      dials.end(address);
+      exchanges.begin(address, now);
+    }
+  }
+
+  #seekFormer(now: number): void {
+    const { table, former, dials, random } = this.#context;
+    for (const address of former.take(table.liveCount <= 1, random, now)) {
+      if (address !== table.own.address && !table.live(address)) dials.suggest(address, now);
+    }
+  }
+}

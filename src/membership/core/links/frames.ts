@@ -1,0 +1,104 @@
+// The messages of the native protocol, as the core sees them; src/membership/codec/native-dialect.ts has them as
+// bytes, and proto/gossip/v1/gossip.proto says what each field means.
+
+import type { ExchangeFrame } from "../replication/exchange-frames.js";
+import type { ProbeResult } from "../table/history.js";
+import type { MemberRecord, SentRecord } from "../table/member-record.js";
+import type { LinkDetail } from "./link-details.js";
+
+/** The first frame on a link, which identifies its sender. */
+export interface Hello {
+  readonly type: "hello";
+  readonly cluster: string;
+  readonly address: string;
+  readonly generation: number;
+  readonly minVersion: number;
+  readonly maxVersion: number;
+  /** A sample of the members that speak only the legacy protocol. */
+  readonly originals: readonly string[];
+  /** The sender's time of day, in milliseconds since 2024; 0 if not sent. */
+  readonly clock: number;
+  /** A random number drawn by each process; 0 from versions without cluster ids. */
+  readonly process: number;
+  /** The ids of its cluster, the current one first; empty if it was never part of one. */
+  readonly clusterIds: readonly number[];
+  /** Whether this link merges two clusters. */
+  readonly isMerging: boolean;
+  /** What it supports beside membership: a sum of {@link CAPABILITIES}. */
+  readonly capabilities: number;
+}
+
+/** Changes on their way through the cluster. */
+export interface Rumors {
+  readonly type: "rumors";
+  readonly records: readonly SentRecord[];
+  /** True if the rumors originate at the sender. */
+  readonly first: boolean;
+  /** True if the declarations are unconfirmed, and wait for their subjects to refute them. */
+  readonly unconfirmed: boolean;
+  /** The age of each rumor when it was sent, if known. */
+  readonly agesMs?: readonly (number | undefined)[] | undefined;
+}
+
+/** Asks a watcher what it knows of a member that did not answer the asker. */
+export interface IndirectProbe {
+  readonly type: "indirect-probe";
+  readonly seq: number;
+  readonly address: string;
+  readonly generation: number;
+  /** The number of probes that the watcher must make before it answers; 0 for a single probe. */
+  readonly qualityCheck: number;
+}
+
+/** The answer to an indirect probe. */
+export interface IndirectResult {
+  readonly type: "indirect-result";
+  readonly seq: number;
+  readonly result: ProbeResult;
+  /** For a quality check, the number of probes that were not answered in time. */
+  readonly late: number;
+}
+
+/** Asks the other side for its own links. */
+export interface LinksRequest {
+  readonly type: "links-request";
+  readonly seq: number;
+}
+
+/** The sender's links. */
+export interface Links {
+  readonly type: "links";
+  readonly seq: number;
+  readonly links: readonly LinkDetail[];
+}
+
+/** Reports that a legacy-only member did not answer the sender. */
+export interface SilentLegacyPeer {
+  readonly type: "silent-original";
+  readonly address: string;
+}
+
+/** The last message on a link. */
+interface Goodbye {
+  readonly type: "goodbye";
+  readonly reason: string;
+}
+
+/** A piece of the application message stream; see core/messages. */
+export interface Messages {
+  readonly type: "messages";
+  readonly data: Uint8Array;
+}
+
+/** One message on a link. */
+export type Frame =
+  | Hello
+  | ExchangeFrame<MemberRecord>
+  | Rumors
+  | IndirectProbe
+  | IndirectResult
+  | Goodbye
+  | LinksRequest
+  | Links
+  | SilentLegacyPeer
+  | Messages;

@@ -1,0 +1,57 @@
+// How a hello is answered, and which peers are refused.
+
+import { expect, test } from "vitest";
+import { forged, GENERATION } from "../../../../test/support/lone-node.js";
+import { ALICE, framesOn, loneParts, readyLink } from "../../../../test/support/lone-parts.js";
+import { olderHello } from "../../../../test/support/older-hello.js";
+import { WARNING_SETTLES_MS } from "../../../base/core/native-timing.js";
+
+test("a peer that dials itself as a seed answers, so that the dialling end detects the loop", () => {
+  const parts = loneParts();
+  const link = parts.links.addInbound(-1, 0);
+  parts.dispatcher.onFrame(link, { ...parts.control.hello(link, 0), isMerging: true }, 0);
+  expect(framesOn(parts, link)).toMatchObject([{ type: "hello" }, { type: "goodbye" }]);
+});
+
+test("a peer of no cluster or of another is refused, with a warning that says how to join it", () => {
+  for (const clusterIds of [[], [8]]) {
+    const parts = loneParts();
+    parts.identity.clusterIds.merge([7]);
+    const hello = { ...olderHello(ALICE, GENERATION), process: 2, clusterIds };
+    parts.dispatcher.onFrame(parts.links.addInbound(-1, 0), hello, 0);
+    parts.dispatcher.onFrame(
+      parts.links.addInbound(-2, WARNING_SETTLES_MS),
+      hello,
+      WARNING_SETTLES_MS,
+    );
+    expect(parts.effects).toContainEqual(
+      expect.objectContaining({ type: "refuse-link", linkId: -1 }),
+    );
+    expect(parts.warnings.messages(WARNING_SETTLES_MS).join()).toContain(`gossip join ${ALICE}`);
+  }
+});
+
+test("a peer configured with no legacy peers names none in its hello", () => {
+  const parts = loneParts();
+  expect(parts.control.hello(readyLink(parts, ALICE), 0).originals).toEqual([]);
+});
+
+test("a peer yields its address only to a process that answers at that address", () => {
+  const parts = loneParts();
+  const hello = { ...olderHello(parts.address, GENERATION + 1), process: 2 };
+  parts.dispatcher.onFrame(parts.links.addOutbound(ALICE, 0), hello, 0);
+  expect(parts.state.hasYielded).toBe(false);
+  parts.dispatcher.onFrame(parts.links.addOutbound(parts.address, 0), hello, 0);
+  expect(parts.state.hasYielded).toBe(true);
+});
+
+test("a peer whose members are all out of reach adopts the first clock that it dials", () => {
+  const parts = loneParts();
+  parts.table.merge(forged(ALICE));
+  parts.table.setUnreachable(ALICE, true);
+  parts.dispatcher.drain(0);
+  const clock = GENERATION + 48 * 3_600_000;
+  const hello = { ...olderHello(ALICE, GENERATION), clock };
+  parts.dispatcher.onFrame(parts.links.addOutbound(ALICE, 0), hello, 0);
+  expect(parts.wallClock.wallMs(0)).toBe(clock);
+});

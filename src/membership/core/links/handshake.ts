@@ -1,0 +1,150 @@
+// Handles the other side's hello: decides whether to accept the link, and records what the hello says.
+
+import { ECHO } from "../../../base/core/errors.js";
+import type { Hello } from "./frames.js";
+import { helloFault } from "./hello-validation.js";
+import type { LinkControl } from "./link-control.js";
+import type { LinkState } from "./link-table.js";
+import type { FactHandlers, FrameHandlers, Module, ModuleContext } from "./module.js";
+
+/** The dependencies of {@link Handshake}. */
+export interface HandshakeContext
+  extends ModuleContext<"identity" | "table" | "capabilities" | "warnings" | "links"> {
+  readonly uniqueId: () => number;
+  readonly control: LinkControl;
+}
+
+/** Handles the hello of each link. */
+export class Handshake implements Module {
+  readonly #context: HandshakeContext;
+
+  readonly frames: FrameHandlers = { hello: (link, hello, now) => this.#onHello(link, hello, now) };
+
+  readonly facts: FactHandlers = {
+    period: (_, now) => this.#dialUnclassed(now),
+    // A hello usually arrives before the record.
+    "member-changed": ({ change: { address } }) => {
+      const capabilities = this.#context.links.to(address)?.capabilities;
+      if (capabilities !== undefined) this.#context.capabilities.onHello(address, capabilities);
+    },
+  };
+
+  constructor(context: HandshakeContext) {
+    this.#context = context;
+  }
+
+  #onHello(link: LinkState, hello: Hello, now: number): void {
+    const { identity, links, control, outbox } = this.#context;
+    const fault = helloFault(hello, identity.cluster);
+    if (fault !== undefined) return control.refuse(link, fault);
+    const { address, generation } = hello;
+    const isOurs = hello.process === identity.process;
+    // Our hello to a seed has `isMerging` set and our reply never does, so this is an echo of our own hello.
+    if (isOurs && link.isOutbound && hello.isMerging) return control.refuse(link, ECHO);
+    if (address === this.#context.address) {
+      // It is this process, perhaps through an alias as a seed, or a rival. The dialling end must find out too.
+      this.#reply(link, now);
+      control.serve(link);
+      control.close(link, "linked to itself");
+      return outbox.report({ type: "own-address-claimed", link, hello, isOurs });
+    }
+    const isFirst = !link.isReady;
+    if (!this.#isOfOneCluster(link, hello, now)) return;
+    links.setReady(link, address, generation);
+    control.closeBefore(address, generation);
+    control.backoff.reset(address);
+    outbox.report({ type: "linked", link, hello, isFirst });
+    if (isFirst) this.#onReady(link, hello, now);
+  }
+
+  #reply(link: LinkState, now: number): void {
+    const { control } = this.#context;
+    if (!link.isOutbound) control.send(link, control.hello(link, now));
+  }
+
+  #onReady(link: LinkState, hello: Hello, now: number): void {
+    const { table, links, control, timing, state, outbox } = this.#context;
+    const { address, generation, process, capabilities, originals } = hello;
+    this.#reply(link, now);
+    links.noteBypass(link, now - timing.maxSuspicionMs, now);
+    link.capabilities = capabilities;
+    this.#context.capabilities.onHello(address, capabilities);
+    outbox.emit({ type: "link-ready", linkId: link.id, address, process, capabilities });
+    if (originals.length > 0) outbox.emit({ type: "originals", addresses: originals });
+    const held = table.get(address);
+    if (held !== undefined && held.record.generation !== generation) {
+      // The peer must know of another boot at its address, but does not need that boot's metadata.
+      control.sendRecord(link, { ...held.record, metadata: new Map() });
+    } else if (held !== undefined && held.record.status !== "live") {
+      control.sendRecord(link, held.record, held.isDoubted);
+    }
+    if (state.isLeaving) control.sendRecord(link, table.own);
+    // A seed counts as answered only after the exchange with it.
+    if (link.purpose?.type !== "seed") control.serve(link);
+  }
+
+  /** Whether the other side is in our cluster, or merges into it now. Otherwise it is refused, with the reason. */
+  #isOfOneCluster(link: LinkState, hello: Hello, now: number): boolean {
+    const { clusterIds, isMerging, process } = hello;
+    // A version without cluster ids.
+    if (process === 0) return true;
+    const ids = this.#context.identity.clusterIds;
+    if (!ids.knowsOneOf(clusterIds)) {
+      if (!isMerging && !link.isMerging && !this.#belongsHere(hello)) {
+        this.#onOtherCluster(link, hello, now);
+        return false;
+      }
+      const isFirstOfAll = ids.isEmpty && clusterIds.length === 0 && !link.isOutbound;
+      if (isFirstOfAll) ids.merge([this.#context.uniqueId()]);
+    }
+    this.#context.warnings.clear("other-cluster", hello.address);
+    if (!ids.merge(clusterIds)) return true;
+    // Our linked peers must learn the new ids before they hear of any member of the other cluster.
+    this.#context.control.resendHello(now);
+    return true;
+  }
+
+  /**
+   * True for a peer that shares no id with us and is of our cluster all the same: a process that we list, as when
+   * both joined through members that know no ids; or, in a named cluster, a member that restarted without its ids.
+   */
+  #belongsHere({ address, generation, clusterIds }: Hello): boolean {
+    const { table, identity } = this.#context;
+    const { cluster, clusterIds: ids } = identity;
+    if (table.live(address)?.record.generation === generation) return true;
+    return cluster !== "" && ids.isEmpty !== (clusterIds.length === 0);
+  }
+
+  /** Refuses a peer of another cluster. Both clusters carry on separately. */
+  #onOtherCluster(link: LinkState, { address, clusterIds }: Hello, now: number): void {
+    this.#reply(link, now);
+    if (clusterIds.length === 0 || this.#context.identity.clusterIds.isEmpty) {
+      const reason = "one of the two is not part of a cluster: it joins one by its seeds";
+      const what = `at ${address} is a peer that no seed brings together with this one: run gossip join ${address}, or give one of them a seed`;
+      this.#context.warnings.raise("other-cluster", address, what, now, "may-settle");
+      return this.#refuseOther(link, address, reason);
+    }
+    this.#context.counters.otherClustersMet += 1;
+    const message = `at ${address} is a peer of another cluster, which nobody named as a seed: the two stay apart; to make one of them, run gossip join ${address}, or else give each cluster a name of its own (option cluster)`;
+    this.#context.warnings.raise("other-cluster", address, message, now);
+    this.#refuseOther(link, address, "it is of another cluster");
+  }
+
+  /** If one of our members was at this address, its process has ended. */
+  #refuseOther(link: LinkState, address: string, reason: string): void {
+    const { links, control, outbox } = this.#context;
+    control.refuse(link, reason);
+    if (links.to(address) === undefined)
+      outbox.report({ type: "peer-lost", address, reason, cause: "claimed" });
+  }
+
+  /** Dials the members whose capabilities only a hello can tell. The link closes in the next period. */
+  #dialUnclassed(now: number): void {
+    const { capabilities, control, links } = this.#context;
+    for (const address of capabilities.takeUnclassed()) {
+      const link = links.to(address) ?? control.openOther(address, now);
+      if (link?.capabilities !== undefined) capabilities.onHello(address, link.capabilities);
+      else if (link?.openedAtMs === now) link.usedAtMs = Number.NEGATIVE_INFINITY;
+    }
+  }
+}

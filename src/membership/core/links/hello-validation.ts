@@ -1,0 +1,20 @@
+// Validates a hello, the first frame on a link: decides whether we link with its sender.
+
+import { parseAddress } from "../../../base/core/address.js";
+import type { Hello } from "./frames.js";
+
+/** The protocol version that this peer speaks. */
+export const PROTOCOL_VERSION = 1;
+
+/** Why we refuse a peer with this hello; undefined if we accept it. */
+export function helloFault(hello: Hello, ownCluster: string): string | undefined {
+  const { cluster, minVersion, maxVersion, address } = hello;
+  if (cluster !== ownCluster) {
+    return `this is cluster "${ownCluster}" and not "${cluster}": check the option cluster of both peers`;
+  }
+  if (minVersion > PROTOCOL_VERSION || maxVersion < PROTOCOL_VERSION) {
+    return `this peer speaks version ${PROTOCOL_VERSION} of the protocol, not ${minVersion} to ${maxVersion}: update the older peer`;
+  }
+  if (parseAddress(address) === undefined) return `"${address}" is no address to be dialled`;
+  return undefined;
+}

@@ -1,0 +1,34 @@
+// Spaces out the attempts to link to a member that could not be linked.
+
+import { setLatest } from "../../../base/core/latest-entries.js";
+import { LINK_BACKOFF } from "../../../base/core/native-timing.js";
+import { backoffMs, type Random } from "../../../base/core/random.js";
+
+/** The failed attempts, by member. */
+export class LinkBackoff {
+  readonly #failures = new Map<string, { attempts: number; untilMs: number }>();
+  readonly #limit: number;
+  readonly #random: Random;
+
+  /** Remembers at most `limit` members. */
+  constructor(limit: number, random: Random) {
+    this.#limit = limit;
+    this.#random = random;
+  }
+
+  /** When the member may be tried again. */
+  untilMs(address: string): number {
+    return this.#failures.get(address)?.untilMs ?? Number.NEGATIVE_INFINITY;
+  }
+
+  onFailed(address: string, now: number): void {
+    const attempts = (this.#failures.get(address)?.attempts ?? 0) + 1;
+    const untilMs = now + backoffMs(attempts, LINK_BACKOFF, this.#random);
+    setLatest(this.#failures, address, { attempts, untilMs }, this.#limit);
+  }
+
+  /** Lets the member be tried at once. */
+  reset(address: string): void {
+    this.#failures.delete(address);
+  }
+}

@@ -1,0 +1,262 @@
+// Opens, uses and closes a peer's links. Other modules decide what to send on them.
+
+import { parseAddress } from "../../../base/core/address.js";
+import { OWN_CAPABILITIES } from "../../../base/core/capabilities.js";
+import type { MemberRecord } from "../table/member-record.js";
+import type { TableChange } from "../table/membership-table.js";
+import { wholeRecord } from "../table/own-member.js";
+import type { DialEnded, LinkEnded } from "./facts.js";
+import type { Frame, Hello } from "./frames.js";
+import { PROTOCOL_VERSION } from "./hello-validation.js";
+import { LinkBackoff } from "./link-backoff.js";
+import { lifetimeOf } from "./link-lifetime.js";
+import { isHung, type LinkPurpose, type LinkState } from "./link-table.js";
+import type { FactHandlers, FrameHandlers, Module, ModuleContext } from "./module.js";
+import type { LinkEndType } from "./node-io.js";
+import { RequestRates } from "./request-rates.js";
+
+/** Why a peer that has yielded its address keeps no links. */
+export const YIELDED_REASON = "another process goes by the address of this peer, which keeps still";
+
+/** The dependencies of {@link LinkControl}. */
+export type LinkControlContext = ModuleContext<
+  "identity" | "table" | "links" | "wallClock" | "former" | "seedSchedule"
+>;
+
+/** Opens and closes links. */
+export class LinkControl implements Module {
+  readonly backoff: LinkBackoff;
+  readonly #context: LinkControlContext;
+  readonly #requestRates: RequestRates;
+
+  readonly frames: FrameHandlers = {
+    goodbye: (link, { reason }) => {
+      this.#remove(link, "goodbye", reason);
+      this.#context.outbox.emit({ type: "close-link", linkId: link.id });
+    },
+    messages: (link, { data }, now) => {
+      link.usedAtMs = now;
+      this.#context.outbox.emit({ type: "messages", linkId: link.id, data });
+    },
+    "silent-original": (_, frame) => this.#context.outbox.emit(frame),
+  };
+
+  readonly facts: FactHandlers = {
+    period: (_, now) => this.#closeIdle(now),
+    "member-changed": ({ change }) => this.#onMemberChanged(change),
+  };
+
+  constructor(context: LinkControlContext) {
+    this.#context = context;
+    this.backoff = new LinkBackoff(context.limits.maxLinks, context.random);
+    this.#requestRates = new RequestRates(context.limits.maxRequestsPerSecond);
+  }
+
+  /** Opens a link. With `wantsExchange`, an exchange begins on it. */
+  open(address: string, purpose: LinkPurpose, wantsExchange: boolean, now: number): LinkState {
+    const { links, seedSchedule, counters, timing, outbox } = this.#context;
+    const link = links.addOutbound(address, now);
+    link.isMerging = this.#mergesBy(purpose, address) || seedSchedule.leadsTo(address);
+    link.purpose = purpose;
+    counters.linksOpened += 1;
+    const timeoutMs = purpose.type === "seed" ? timing.seedTimeoutMs : timing.linkTimeoutMs;
+    const foundBy = purpose.type === "seed" ? parseAddress(purpose.seed)?.host : undefined;
+    outbox.emit({ type: "open-link", linkId: link.id, address, timeoutMs, foundBy });
+    this.send(link, this.hello(link, now));
+    if (wantsExchange) outbox.report({ type: "exchange", link, address });
+    return link;
+  }
+
+  /**
+   * Links to seeds merge clusters, and so do links to addresses from legacy peers, which know no clusters. Links to
+   * remembered addresses do not. A peer with members but no id has met only versions without ids.
+   */
+  #mergesBy(purpose: LinkPurpose, address: string): boolean {
+    const { identity, former, table } = this.#context;
+    if (purpose.type === "seed") return true;
+    if (purpose.type === "dialect" && !purpose.isRemembered) return true;
+    // Groups that restart apart from a snapshot without ids each draw one.
+    if (identity.isMemoryWithoutIds && former.has(address)) return true;
+    return identity.clusterIds.isEmpty && (table.liveCount > 1 || identity.isMemoryWithoutIds);
+  }
+
+  hello({ isMerging }: LinkState, now: number): Hello {
+    const { address, identity, table, wallClock } = this.#context;
+    return {
+      type: "hello",
+      cluster: identity.cluster,
+      address,
+      generation: table.own.generation,
+      minVersion: PROTOCOL_VERSION,
+      maxVersion: PROTOCOL_VERSION,
+      originals: identity.legacyPeers(),
+      clock: Math.floor(wallClock.wallMs(now)),
+      process: identity.process,
+      clusterIds: identity.clusterIds.all,
+      isMerging,
+      capabilities: OWN_CAPABILITIES,
+    };
+  }
+
+  /** Resends our hello on every link that already had it, because its content has changed. */
+  resendHello(now: number): void {
+    for (const link of this.#context.links.values()) {
+      if (link.isReady || link.isOutbound) this.send(link, this.hello(link, now));
+    }
+  }
+
+  /** The link to a member, opened if there is none. A suspect is dialled in spite of its backoff. */
+  linkTo(address: string, now: number): LinkState | undefined {
+    const { links, table } = this.#context;
+    const held = links.to(address);
+    if (held !== undefined && !isHung(held)) return held;
+    const isResting = now < this.backoff.untilMs(address);
+    if (isResting && table.get(address)?.isSuspected !== true) return held;
+    return this.openOther(address, now) ?? held;
+  }
+
+  /** A second link to a member whose link brought no answer. */
+  openBeside(address: string, now: number): LinkState | undefined {
+    const { links } = this.#context;
+    const held = links.to(address);
+    const isInDoubt = held?.isReady === true && held.missed > 0 && !links.isOpening(address);
+    return isInDoubt ? this.openOther(address, now) : undefined;
+  }
+
+  /** Opens a new link, unless the link limit is reached. */
+  openOther(address: string, now: number): LinkState | undefined {
+    if (this.#context.links.isFull) return undefined;
+    return this.open(address, { type: "other" }, false, now);
+  }
+
+  send(link: Pick<LinkState, "id">, frame: Frame): void {
+    this.#context.outbox.emit({ type: "send", linkId: link.id, frame });
+  }
+
+  /** Sends one peer a record: its own, so that it can refute it, or another member's. */
+  sendRecord(link: LinkState, record: MemberRecord, unconfirmed = false): void {
+    this.send(link, { type: "rumors", records: [wholeRecord(record)], first: false, unconfirmed });
+  }
+
+  /** Reports that the link has served its purpose. It stays open for other uses. */
+  serve(link: LinkState): void {
+    this.#endDial(link, "served", "");
+  }
+
+  close(link: LinkState, reason: string): void {
+    this.send(link, { type: "goodbye", reason });
+    this.#context.outbox.emit({ type: "close-link", linkId: link.id });
+    this.#remove(link, "goodbye", reason);
+  }
+
+  refuse(link: LinkState, reason: string): void {
+    if (link.isOutbound) return this.close(link, reason);
+    this.#context.outbox.emit({ type: "refuse-link", linkId: link.id, reason });
+    this.#remove(link, "rejected", reason);
+  }
+
+  /** Closes the links to that member if all of them hang. */
+  closeHung(address: string): void {
+    const ready = this.#context.links.readyBefore(address, Number.POSITIVE_INFINITY);
+    if (ready.every(isHung)) for (const link of ready) this.close(link, "nothing comes over it");
+  }
+
+  /** Closes links to earlier boots at this address. A machine that vanishes does not close its links. */
+  closeBefore(address: string, generation: number): void {
+    for (const link of this.#context.links.readyBefore(address, generation)) {
+      this.close(link, "its process has ended");
+    }
+  }
+
+  onAccepted(linkId: number, now: number): void {
+    const { links, limits, state, outbox } = this.#context;
+    if (state.hasYielded || links.isFull) {
+      const full = `this peer has ${limits.maxLinks} links already (limits.maxLinks): try another`;
+      outbox.emit({
+        type: "refuse-link",
+        linkId,
+        reason: state.hasYielded ? YIELDED_REASON : full,
+      });
+    } else links.addInbound(linkId, now);
+  }
+
+  /** Whether a frame may be handled. Drops a request beyond the link's rate. */
+  admits(link: LinkState, { type }: Frame, now: number): boolean {
+    if (type === "hello") return true;
+    if (!link.isReady) {
+      this.refuse(link, "the first frame has to be a hello");
+      return false;
+    }
+    const isPass = type === "symbols-request" || type === "records-request";
+    const isQuestion = type === "indirect-probe" || type === "probe" || type === "silent-original";
+    if (!isPass && !isQuestion) return true;
+    const records = isPass ? this.#context.table.fingerprint.count : 0;
+    if (this.#requestRates.take(link.id, records, now)) return true;
+    this.#context.rejections.add("frame-too-often", link.address ?? "");
+    return false;
+  }
+
+  /** The transport reports the end of a link. */
+  onEnded(linkId: number, end: LinkEndType, reason: string, now: number): void {
+    const { links, former, state, outbox } = this.#context;
+    const link = links.get(linkId);
+    if (link === undefined) return;
+    this.#remove(link, end, reason);
+    const { address } = link;
+    if (address === undefined || state.isLeaving) return;
+    if (!link.isReady) this.backoff.onFailed(address, now);
+    const isReplaced = end === "unserved";
+    if (isReplaced) {
+      // From now on the legacy protocol looks for this member.
+      former.delete(address);
+      outbox.emit({ type: "dialect", address, dialect: "seed" });
+    }
+    if (links.to(address) !== undefined || end === "timed-out" || end === "refused") return;
+    outbox.report({
+      type: "peer-lost",
+      address,
+      reason,
+      cause: isReplaced ? "replaced" : "broken",
+    });
+  }
+
+  #remove(link: LinkState, end: LinkEnded["end"], reason: string): void {
+    const { links, outbox } = this.#context;
+    links.delete(link.id);
+    this.#requestRates.delete(link.id);
+    if (link.isReady) outbox.emit({ type: "link-over", linkId: link.id });
+    const isLast = links.to(link.address ?? "") === undefined;
+    outbox.report({ type: "link-ended", link, end, reason, isLast });
+    this.#endDial(link, end === "unserved" ? "legacy" : "failed", reason);
+  }
+
+  #endDial(link: LinkState, outcome: DialEnded["outcome"], reason: string): void {
+    const { address, purpose } = link;
+    link.purpose = undefined;
+    if (address === undefined || purpose === undefined || purpose.type === "other") return;
+    this.#context.outbox.report({ type: "dial-ended", address, purpose, outcome, reason });
+  }
+
+  #closeIdle(now: number): void {
+    const { links, table, timing } = this.#context;
+    const context = { links, neighbours: table.neighbours(), pingPeriodMs: timing.pingPeriodMs };
+    for (const link of links.values()) {
+      const lifetime = lifetimeOf(link, context, now);
+      if (lifetime.type === "close") this.close(link, lifetime.reason);
+      else if (lifetime.type === "refuse") this.refuse(link, lifetime.reason);
+    }
+  }
+
+  /**
+   * Tells a member that is no longer listed, and then stops using its link: if the member comes back, a fresh link
+   * will not wait behind this one's backlog. A member that leaves closes its own links.
+   */
+  #onMemberChanged({ address, after, wasListed, isListed }: TableChange): void {
+    if (after === undefined || !wasListed || isListed || after.status === "left") return;
+    const { links, table } = this.#context;
+    const link = links.to(address);
+    if (link === undefined) return;
+    this.sendRecord(link, after, table.get(address)?.isDoubted);
+    if (link.isOutbound) this.close(link, after.status);
+  }
+}

@@ -1,0 +1,45 @@
+// Describes a peer's links: where each leads, and how well it answers.
+
+import type { MembershipTable } from "../table/membership-table.js";
+import type { PeerStatistics } from "../table/peer-statistics.js";
+import type { LinkTable } from "./link-table.js";
+
+/** An open link, as the peer at one end reports it. */
+export interface LinkDetail {
+  /** The address of the peer at the other end. */
+  readonly address: string;
+  /** Whether the reporting peer opened the link. */
+  readonly isOutbound: boolean;
+  /** Whether the two are neighbours in the overlay, and watch each other. */
+  readonly isNeighbour: boolean;
+  /** The latest round-trip time to the other end; undefined before the first answer. */
+  readonly roundTripMs: number | undefined;
+  /** The time since the link last received anything. */
+  readonly silentForMs: number;
+  /** Whether the latest probe was answered in time; undefined before the first. */
+  readonly isLatestProbeTimely: boolean | undefined;
+}
+
+/** The links that are ready, by address. */
+export function linkDetails(
+  links: LinkTable,
+  table: MembershipTable,
+  peerStatistics: PeerStatistics,
+  now: number,
+): readonly LinkDetail[] {
+  const neighbours = table.neighbours();
+  const details: LinkDetail[] = [];
+  for (const { address, isOutbound, isReady, heardAtMs } of links.values()) {
+    if (!isReady || address === undefined) continue;
+    const { roundTripMs, isLatestTimely } = peerStatistics.of(address);
+    details.push({
+      address,
+      isOutbound,
+      isNeighbour: neighbours.has(address),
+      roundTripMs,
+      silentForMs: now - heardAtMs,
+      isLatestProbeTimely: isLatestTimely,
+    });
+  }
+  return details.sort((a, b) => (a.address < b.address ? -1 : 1));
+}

@@ -1,0 +1,193 @@
+// Asks other peers for their links, and reports ours. Inquiries run only on demand, a few at a time; a link
+// that was opened only for an inquiry is closed afterwards.
+
+import { LINKS_ASKED_PERIOD_MS, LINKS_TOLD_PERIOD_MS } from "../../../base/core/native-timing.js";
+import { RateLimit } from "../../../base/core/rate-limit.js";
+import type { Links, LinksRequest } from "./frames.js";
+import type { LinkControl } from "./link-control.js";
+import { linkDetails } from "./link-details.js";
+import type { LinkState } from "./link-table.js";
+import type { FactHandlers, FrameHandlers, Module, ModuleContext } from "./module.js";
+
+/** Maximum number of concurrent inquiries. Further ones wait. */
+export const MAX_LINK_INQUIRIES = 16;
+/** The rate and burst of links opened for inquiries. */
+export const INQUIRY_LINKS_PER_SECOND = 20;
+/** Maximum number of links in one answer. Links to neighbours come first. */
+export const MAX_LINKS_TOLD = 256;
+
+/** The dependencies of {@link LinkInquiries}. */
+export interface LinkInquiriesContext extends ModuleContext<"table" | "links" | "peerStatistics"> {
+  readonly control: LinkControl;
+}
+
+/** A pending inquiry to one peer, shared by all callers that asked about it. */
+interface Inquiry {
+  readonly address: string;
+  /** Each caller's deadline, by id. */
+  readonly deadlines: Map<number, number>;
+  /** What was sent; undefined while it waits for its turn. */
+  sent: SentInquiry | undefined;
+}
+
+interface SentInquiry {
+  readonly seq: number;
+  readonly link: LinkState;
+  /** Whether the link was opened for this inquiry. */
+  readonly isTemporary: boolean;
+  readonly atMs: number;
+}
+
+/** Asks others for their links, and answers them. */
+export class LinkInquiries implements Module {
+  readonly #context: LinkInquiriesContext;
+  readonly #rate: RateLimit;
+  /** At most one for each member. */
+  readonly #inquiries = new Map<string, Inquiry>();
+  #turnAtMs = Number.POSITIVE_INFINITY;
+  #lastSeq = 0;
+
+  readonly frames: FrameHandlers = {
+    "links-request": (link, request, now) => this.#onRequest(link, request, now),
+    links: (link, answer, now) => this.#onLinks(link, answer, now),
+  };
+
+  readonly facts: FactHandlers = {
+    "link-ended": ({ link, reason }, now) => this.#onLinkEnded(link, reason, now),
+  };
+
+  constructor(context: LinkInquiriesContext, now: number) {
+    this.#context = context;
+    this.#rate = new RateLimit(INQUIRY_LINKS_PER_SECOND, now);
+  }
+
+  /** Asks a member for its links. The outcome is reported under `id`. */
+  ask(id: number, address: string, timeoutMs: number, now: number): void {
+    const inquiry = this.#inquiries.get(address) ?? {
+      address,
+      deadlines: new Map(),
+      sent: undefined,
+    };
+    inquiry.deadlines.set(id, now + timeoutMs);
+    this.#inquiries.set(address, inquiry);
+    this.#takeTurns(now);
+  }
+
+  /** Answers another peer's inquiry. */
+  #onRequest(link: LinkState, { seq }: LinksRequest, now: number): void {
+    const { table, links, peerStatistics, rejections, control } = this.#context;
+    if (now - link.linksToldAtMs < LINKS_TOLD_PERIOD_MS) {
+      rejections.add("frame-too-often", link.address ?? "");
+      return;
+    }
+    link.linksToldAtMs = now;
+    const details = linkDetails(links, table, peerStatistics, now);
+    const told = details.toSorted((a, b) => Number(b.isNeighbour) - Number(a.isNeighbour));
+    control.send(link, { type: "links", seq, links: told.slice(0, MAX_LINKS_TOLD) });
+  }
+
+  /** Handles the answer to our inquiry. */
+  #onLinks(link: LinkState, { seq, links }: Links, now: number): void {
+    const inquiry = this.#inquiryOn(link, seq);
+    if (inquiry === undefined) return;
+    for (const id of inquiry.deadlines.keys())
+      this.#context.outbox.emit({ type: "links-told", id, links });
+    this.#end(inquiry);
+    this.#takeTurns(now);
+  }
+
+  /** Fails the inquiries on a link that has ended. */
+  #onLinkEnded({ id: linkId }: LinkState, reason: string, now: number): void {
+    for (const inquiry of this.#inquiries.values()) {
+      if (inquiry.sent?.link.id !== linkId) continue;
+      this.#inquiries.delete(inquiry.address);
+      this.#fail(inquiry, reason);
+    }
+    this.#turnAtMs = Math.min(this.#turnAtMs, now);
+  }
+
+  onTimeout(now: number): void {
+    for (const inquiry of this.#inquiries.values()) {
+      for (const [id, deadlineMs] of inquiry.deadlines) {
+        if (now < deadlineMs) continue;
+        inquiry.deadlines.delete(id);
+        this.#context.outbox.emit({ type: "links-untold", id, isTimeout: true, reason: "" });
+      }
+      if (inquiry.deadlines.size === 0) this.#end(inquiry);
+    }
+    if (this.#inquiries.size > 0) this.#takeTurns(now);
+  }
+
+  nextAtMs(): number {
+    if (this.#inquiries.size === 0) return Number.POSITIVE_INFINITY;
+    let nextAtMs = this.#turnAtMs;
+    for (const { deadlines } of this.#inquiries.values()) {
+      for (const deadlineMs of deadlines.values()) nextAtMs = Math.min(nextAtMs, deadlineMs);
+    }
+    return nextAtMs;
+  }
+
+  /** Sends the inquiries that may go now. */
+  #takeTurns(now: number): void {
+    this.#turnAtMs = Number.POSITIVE_INFINITY;
+    let asked = 0;
+    for (const { sent } of this.#inquiries.values()) if (sent !== undefined) asked += 1;
+    for (const inquiry of this.#inquiries.values()) {
+      if (asked >= MAX_LINK_INQUIRIES) return;
+      if (inquiry.sent !== undefined || !this.#mayAsk(inquiry.address, now)) continue;
+      asked += 1;
+      this.#send(inquiry, now);
+    }
+  }
+
+  /** Whether a member can be asked now. If not, schedules the next try. */
+  #mayAsk(address: string, now: number): boolean {
+    const link = this.#context.links.to(address);
+    if (link === undefined) {
+      if (this.#rate.take(now)) return true;
+      this.#turnAtMs = Math.min(this.#turnAtMs, this.#rate.nextAtMs(now));
+      return false;
+    }
+    const askAtMs = link.linksAskedAtMs + LINKS_ASKED_PERIOD_MS;
+    if (now >= askAtMs) return true;
+    this.#turnAtMs = Math.min(this.#turnAtMs, askAtMs);
+    return false;
+  }
+
+  #send(inquiry: Inquiry, now: number): void {
+    const { links, control } = this.#context;
+    const isTemporary = links.to(inquiry.address) === undefined;
+    const link = control.linkTo(inquiry.address, now);
+    if (link === undefined) {
+      this.#inquiries.delete(inquiry.address);
+      return this.#fail(inquiry, "no link to it can be opened at present");
+    }
+    this.#lastSeq += 1;
+    const seq = this.#lastSeq;
+    link.usedAtMs = now;
+    link.linksAskedAtMs = now;
+    inquiry.sent = { seq, link, isTemporary, atMs: now };
+    control.send(link, { type: "links-request", seq });
+  }
+
+  #inquiryOn(link: LinkState, seq: number): Inquiry | undefined {
+    const inquiry = this.#inquiries.get(link.address ?? "");
+    const sent = inquiry?.sent;
+    return sent?.seq === seq && sent.link === link ? inquiry : undefined;
+  }
+
+  /** Ends an inquiry, and closes its temporary link unless something else has used it. */
+  #end({ address, sent }: Inquiry): void {
+    this.#inquiries.delete(address);
+    if (sent === undefined) return;
+    const { link, isTemporary, atMs } = sent;
+    const isNeeded = link.usedAtMs > atMs || this.#context.table.neighbours().has(address);
+    if (isTemporary && !isNeeded) this.#context.control.close(link, "no longer needed");
+  }
+
+  #fail({ deadlines }: Inquiry, reason: string): void {
+    for (const id of deadlines.keys()) {
+      this.#context.outbox.emit({ type: "links-untold", id, isTimeout: false, reason });
+    }
+  }
+}

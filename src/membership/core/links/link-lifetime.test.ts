@@ -1,0 +1,80 @@
+// Which links are closed, and by which side: at each time limit, and one millisecond past it.
+
+import { describe, expect, test } from "vitest";
+import { addressOf } from "../../../../test/support/native-records.js";
+import { IDLE_LINK_MS, LINK_PATIENCE_MS, STALE_LINK_MS } from "../../../base/core/native-timing.js";
+import { lifetimeOf } from "./link-lifetime.js";
+import { type LinkState, LinkTable } from "./link-table.js";
+
+const [OWN, BOB] = [addressOf(1), addressOf(2)];
+/** An address that sorts before ours: of two links between us, the one that it opened is kept. */
+const ABEL = addressOf(0);
+const KEEP = { type: "keep" };
+
+function tableWith(address: string, isOutbound: boolean): { links: LinkTable; link: LinkState } {
+  const links = new LinkTable(OWN, 16);
+  const link = isOutbound ? links.addOutbound(address, 0) : links.addInbound(-1, 0);
+  links.setReady(link, address, 1);
+  return { links, link };
+}
+
+function context(links: LinkTable, neighbours: readonly string[] = []) {
+  return {
+    links,
+    neighbours: new Set(neighbours),
+    pingPeriodMs: 1_000,
+  };
+}
+
+describe("a link", () => {
+  test("that we opened to a non-neighbour is closed after the idle timeout", () => {
+    const { links, link } = tableWith(BOB, true);
+    expect(lifetimeOf(link, context(links), IDLE_LINK_MS)).toEqual(KEEP);
+    expect(lifetimeOf(link, context(links), IDLE_LINK_MS + 1)).toEqual({
+      type: "close",
+      reason: "no longer needed",
+    });
+    expect(lifetimeOf(link, context(links, [BOB]), IDLE_LINK_MS + 1)).toEqual(KEEP);
+  });
+
+  test("that the other side opened is left for that side to close", () => {
+    const { links, link } = tableWith(BOB, false);
+    expect(lifetimeOf(link, context(links), IDLE_LINK_MS + 1)).toEqual(KEEP);
+  });
+
+  test("that stays silent for too long is closed by either side", () => {
+    for (const isOutbound of [true, false]) {
+      const { links, link } = tableWith(BOB, isOutbound);
+      const at = context(links, [BOB]);
+      expect(lifetimeOf(link, at, STALE_LINK_MS)).toEqual(KEEP);
+      expect(lifetimeOf(link, at, STALE_LINK_MS + 1).type).toBe("close");
+    }
+  });
+
+  test("without a hello is refused after the timeout", () => {
+    const links = new LinkTable(OWN, 16);
+    const link = links.addInbound(-1, 0);
+    expect(lifetimeOf(link, context(links), IDLE_LINK_MS)).toEqual(KEEP);
+    expect(lifetimeOf(link, context(links), IDLE_LINK_MS + 1).type).toBe("refuse");
+  });
+
+  test("that is a duplicate is closed, unless a seed has yet to answer on it", () => {
+    const { links, link } = tableWith(ABEL, true);
+    links.setReady(links.addInbound(-1, 0), ABEL, 1);
+    const at = context(links, [ABEL]);
+    expect(links.isSuperfluous(link)).toBe(true);
+    expect(lifetimeOf(link, at, LINK_PATIENCE_MS)).toEqual(KEEP);
+    expect(lifetimeOf(link, at, LINK_PATIENCE_MS + 1).type).toBe("close");
+    link.purpose = { type: "seed", seed: ABEL };
+    expect(lifetimeOf(link, at, LINK_PATIENCE_MS + 1)).toEqual(KEEP);
+  });
+
+  test("that was replaced is closed once it is silent, even if the other side opened it", () => {
+    const { links, link } = tableWith(BOB, false);
+    links.setReady(links.addInbound(-2, 1), BOB, 1);
+    const at = context(links, [BOB]);
+    expect(links.isSuperfluous(link)).toBe(true);
+    expect(lifetimeOf(link, at, IDLE_LINK_MS)).toEqual(KEEP);
+    expect(lifetimeOf(link, at, IDLE_LINK_MS + 1).type).toBe("close");
+  });
+});

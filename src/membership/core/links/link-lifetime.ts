@@ -1,0 +1,52 @@
+// Decides when to close links. The opener closes a link that it no longer needs. Either side closes a link that
+// hangs or is silent, since the other end may be dead.
+
+import {
+  IDLE_LINK_MS,
+  LINK_PATIENCE_MS,
+  STALE_LINK_MS,
+  STALE_LINK_PERIODS,
+} from "../../../base/core/native-timing.js";
+import { isHung, type LinkState, type LinkTable } from "./link-table.js";
+
+/** The decision about a link. */
+export type LinkLifetime =
+  | { readonly type: "keep" }
+  | { readonly type: "close"; readonly reason: string }
+  | { readonly type: "refuse"; readonly reason: string };
+
+/** The other inputs of the decision. */
+export interface LinkLifetimeContext {
+  readonly links: LinkTable;
+  readonly neighbours: ReadonlySet<string>;
+  readonly pingPeriodMs: number;
+}
+
+const KEEP: LinkLifetime = { type: "keep" };
+
+/** Decides whether to keep, close or refuse a link now. */
+export function lifetimeOf(
+  link: LinkState,
+  context: LinkLifetimeContext,
+  now: number,
+): LinkLifetime {
+  const { links, neighbours, pingPeriodMs } = context;
+  const staleMs = Math.max(STALE_LINK_MS, STALE_LINK_PERIODS * pingPeriodMs);
+  const silentMs = now - link.heardAtMs;
+  // The opener of a second link soon closes it. If we missed that close, the dead link would hide a break of the other
+  // one.
+  const isReplaced = (isHung(link) || silentMs > IDLE_LINK_MS) && links.isSuperfluous(link);
+  if (isReplaced || silentMs > staleMs) {
+    return { type: "close", reason: "nothing comes over it" };
+  }
+  if (!link.isOutbound && !link.isReady && now - link.openedAtMs > IDLE_LINK_MS) {
+    return { type: "refuse", reason: "no hello came in time" };
+  }
+  if (!link.isOutbound || !link.isReady || link.address === undefined) return KEEP;
+  const isUnneeded = !neighbours.has(link.address) && now - link.usedAtMs > IDLE_LINK_MS;
+  const isSecond =
+    links.isSuperfluous(link) &&
+    now - link.openedAtMs > LINK_PATIENCE_MS &&
+    link.purpose?.type !== "seed";
+  return isUnneeded || isSecond ? { type: "close", reason: "no longer needed" } : KEEP;
+}

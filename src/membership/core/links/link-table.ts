@@ -1,0 +1,252 @@
+// A peer's inbound and outbound links, by remote peer. One link between two peers is enough; if there are two, they use
+// the one that the smaller address opened.
+
+import { bareIp, parseAddress } from "../../../base/core/address.js";
+
+/** Why a link was opened. */
+export type LinkPurpose =
+  | { readonly type: "seed"; readonly seed: string }
+  | { readonly type: "dial" }
+  /** To find out which dialect is spoken there. */
+  | { readonly type: "dialect"; readonly isRemembered: boolean }
+  /** To find out whether our own address is ours. */
+  | { readonly type: "own-address" }
+  | { readonly type: "other" };
+
+/** A link, as the core knows it. */
+export interface LinkState {
+  readonly id: number;
+  readonly isOutbound: boolean;
+  /** Why we opened it; undefined once that is served, and for an inbound link. */
+  purpose: LinkPurpose | undefined;
+  /** The remote peer: the address that we dialled, or the one in its hello. */
+  address: string | undefined;
+  /** The remote host: its IP address if known, or else the host of the dialled or announced address. */
+  host: string | undefined;
+  /** The other side has said hello. */
+  isReady: boolean;
+  /** We dialled the address that the other side announces, which proves that the address is real. */
+  isReached: boolean;
+  /** The remote process's start time, from its hello; 0 before that. */
+  generation: number;
+  /** The capabilities in its hello; undefined before that. */
+  capabilities: number | undefined;
+  readonly openedAtMs: number;
+  /** For an outbound link, whether it merges two clusters. */
+  isMerging: boolean;
+  /** When it was last used for real work. */
+  usedAtMs: number;
+  /** When it last received a frame. */
+  heardAtMs: number;
+  /** Consecutive probes that went unanswered, with nothing received since they were sent. */
+  missed: number;
+  /** When a new link to the same process became ready while this one brought no answer. */
+  bypassedAtMs: number;
+  /** When we last answered a link inquiry on it. */
+  linksToldAtMs: number;
+  /** When we last sent a link inquiry on it. */
+  linksAskedAtMs: number;
+  /** The time of day in the other side's hello, minus the core's time; undefined if it sent none. */
+  clockOffsetMs: number | undefined;
+}
+
+/** A link hangs after this many missed probes: TCP is backing off, or the other end is gone. */
+const HUNG_PROBES = 2;
+
+/** True if opening a fresh link is better than waiting for this one. */
+export function isHung({ missed }: LinkState): boolean {
+  return missed >= HUNG_PROBES;
+}
+
+/** All links, those still being opened included. */
+export class LinkTable {
+  readonly #own: string;
+  readonly #limit: number;
+  readonly #links = new Map<number, LinkState>();
+  readonly #byAddress = new Map<string, LinkState[]>();
+  #lastId = 0;
+
+  constructor(own: string, limit = Number.POSITIVE_INFINITY) {
+    this.#own = own;
+    this.#limit = limit;
+  }
+
+  /** True at the link limit. */
+  get isFull(): boolean {
+    return this.#links.size >= this.#limit;
+  }
+
+  get size(): number {
+    return this.#links.size;
+  }
+
+  get(id: number): LinkState | undefined {
+    return this.#links.get(id);
+  }
+
+  values(): IterableIterator<LinkState> {
+    return this.#links.values();
+  }
+
+  /** Adds a link that we open. */
+  addOutbound(address: string, now: number): LinkState {
+    this.#lastId += 1;
+    return this.#add(this.#lastId, true, address, now);
+  }
+
+  /** Adds an inbound link, which has a negative id. */
+  addInbound(id: number, now: number): LinkState {
+    return this.#add(id, false, undefined, now);
+  }
+
+  /** Records the IP address that a hello came from. */
+  setRemoteIp(id: number, ip: string): void {
+    const link = this.#links.get(id);
+    if (link !== undefined) link.host = bareIp(ip);
+  }
+
+  /** Records the address and generation in the other side's hello. */
+  setReady(link: LinkState, address: string, generation: number): void {
+    // One port could claim many addresses.
+    link.isReached = link.isOutbound && link.address === address;
+    if (link.address !== address) {
+      this.#unindex(link);
+      link.address = address;
+      this.#index(link, address);
+    }
+    link.host ??= parseAddress(address)?.host;
+    link.isReady = true;
+    link.generation = generation;
+  }
+
+  /** The remote peer raised its generation to refute a claim about its address. Updates all its links. */
+  noteGeneration({ address = "", generation: former }: LinkState, generation: number): void {
+    if (generation <= former) return;
+    for (const link of this.#byAddress.get(address) ?? []) {
+      if (link.generation === former) link.generation = generation;
+    }
+  }
+
+  /** Marks the member's links that have stalled since `sinceMs`, now that a new one is ready. */
+  noteBypass({ address = "" }: LinkState, sinceMs: number, now: number): void {
+    for (const link of this.#byAddress.get(address) ?? []) {
+      if (link.isReady && link.missed > 0 && link.heardAtMs > sinceMs) link.bypassedAtMs = now;
+    }
+  }
+
+  /** The ready links to boots at this address that are older than `generation`. */
+  readyBefore(address: string, generation: number): LinkState[] {
+    const links = this.#byAddress.get(address) ?? [];
+    return links.filter((link) => link.isReady && link.generation < generation);
+  }
+
+  delete(id: number): LinkState | undefined {
+    const link = this.#links.get(id);
+    if (link === undefined) return undefined;
+    this.#links.delete(id);
+    this.#unindex(link);
+    return link;
+  }
+
+  /** The best link to a member, ready or still opening; undefined if there is none. */
+  to(address: string): LinkState | undefined {
+    const links = this.#byAddress.get(address);
+    if (links === undefined) return undefined;
+    let best: LinkState | undefined;
+    for (const link of links) if (best === undefined || this.#isBetter(link, best)) best = link;
+    return best;
+  }
+
+  /** True while a link to that member is being opened. */
+  isOpening(address: string): boolean {
+    return this.#byAddress.get(address)?.some((link) => link.isOutbound && !link.isReady) ?? false;
+  }
+
+  /** True while we have an outbound link to this address, and the peer there announced the same address. */
+  isReached(address: string): boolean {
+    return this.#byAddress.get(address)?.some((link) => link.isReached) ?? false;
+  }
+
+  /** The ready link to a member, unless it hangs. */
+  readyTo(address: string): LinkState | undefined {
+    const link = this.to(address);
+    return link?.isReady === true && !isHung(link) ? link : undefined;
+  }
+
+  /** The addresses with a ready link. */
+  readyAddresses(): string[] {
+    const addresses = new Set<string>();
+    for (const { address, isReady } of this.#links.values()) {
+      if (isReady && address !== undefined) addresses.add(address);
+    }
+    return [...addresses];
+  }
+
+  /** True if a link to any other member is ready. */
+  hasReadyBeside(address: string): boolean {
+    for (const link of this.#links.values()) {
+      if (link.isReady && link.address !== address) return true;
+    }
+    return false;
+  }
+
+  /** True when another link to the same member makes this one superfluous. */
+  isSuperfluous(link: LinkState): boolean {
+    if (link.address === undefined || !link.isReady) return false;
+    const best = this.to(link.address);
+    return best !== undefined && best !== link && best.isReady && !isHung(best);
+  }
+
+  #isBetter(link: LinkState, than: LinkState): boolean {
+    if (isHung(link) !== isHung(than)) return !isHung(link);
+    if (link.isReady !== than.isReady) return link.isReady;
+    // A link that missed an answer may have been dropped by a middlebox.
+    if (link.missed > 0 !== than.missed > 0) return link.missed === 0;
+    const isPreferred = this.#isBySmallerId(link);
+    if (isPreferred !== this.#isBySmallerId(than)) return isPreferred;
+    return link.openedAtMs > than.openedAtMs;
+  }
+
+  #isBySmallerId(link: LinkState): boolean {
+    return link.isOutbound === this.#own < (link.address ?? "");
+  }
+
+  #add(id: number, isOutbound: boolean, address: string | undefined, now: number): LinkState {
+    const link: LinkState = {
+      id,
+      isOutbound,
+      purpose: undefined,
+      address,
+      host: address === undefined ? undefined : parseAddress(address)?.host,
+      isReady: false,
+      isReached: false,
+      generation: 0,
+      capabilities: undefined,
+      openedAtMs: now,
+      isMerging: false,
+      usedAtMs: now,
+      heardAtMs: now,
+      missed: 0,
+      bypassedAtMs: Number.NEGATIVE_INFINITY,
+      linksToldAtMs: Number.NEGATIVE_INFINITY,
+      linksAskedAtMs: Number.NEGATIVE_INFINITY,
+      clockOffsetMs: undefined,
+    };
+    this.#links.set(id, link);
+    if (address !== undefined) this.#index(link, address);
+    return link;
+  }
+
+  #index(link: LinkState, address: string): void {
+    const links = this.#byAddress.get(address);
+    if (links === undefined) this.#byAddress.set(address, [link]);
+    else links.push(link);
+  }
+
+  #unindex(link: LinkState): void {
+    if (link.address === undefined) return;
+    const links = this.#byAddress.get(link.address)?.filter((other) => other !== link);
+    if (links === undefined || links.length === 0) this.#byAddress.delete(link.address);
+    else this.#byAddress.set(link.address, links);
+  }
+}

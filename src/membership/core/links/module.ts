@@ -1,0 +1,114 @@
+// What a module of the core is. A module calls the lower modules that it is given. It never calls upward: it
+// reports a fact, which waits in one queue and then reaches every module that handles it.
+
+import type { Limits } from "../../../base/core/limits.js";
+import { LinkedQueue } from "../../../base/core/linked-queue.js";
+import type { NativeTiming } from "../../../base/core/native-timing.js";
+import type { NodeCounters } from "../../../base/core/node-counters.js";
+import type { Random } from "../../../base/core/random.js";
+import type { RejectionCounter } from "../../../base/core/rejection.js";
+import type { ClusterIds } from "../discovery/cluster-ids.js";
+import type { DialQueue } from "../discovery/dial-queue.js";
+import type { FormerMembers } from "../discovery/former-members.js";
+import type { SeedSchedule } from "../discovery/seed-schedule.js";
+import type { RumorQueue } from "../replication/rumor-queue.js";
+import type { History } from "../table/history.js";
+import type { MemberCapabilities } from "../table/member-capabilities.js";
+import type { MemberEvents } from "../table/member-events.js";
+import type { SentRecord } from "../table/member-record.js";
+import type { MemberViews } from "../table/member-views.js";
+import type { MembershipTable } from "../table/membership-table.js";
+import type { PeerStatistics } from "../table/peer-statistics.js";
+import type { WallClock } from "../table/wall-clock.js";
+import type { Warnings } from "../table/warnings.js";
+import type { Fact } from "./facts.js";
+import type { Frame } from "./frames.js";
+import type { LinkState, LinkTable } from "./link-table.js";
+import type { NodeEffect } from "./node-io.js";
+
+/** Handlers by type of frame. */
+export type FrameHandlers = {
+  readonly [Each in Frame as Each["type"]]?: (link: LinkState, frame: Each, now: number) => void;
+};
+
+/** Handlers by type of fact. */
+export type FactHandlers = {
+  readonly [Each in Fact as Each["type"]]?: (fact: Each, now: number) => void;
+};
+
+/** One entry in a node's list of modules. */
+export interface Module {
+  readonly frames?: FrameHandlers;
+  readonly facts?: FactHandlers;
+  /** When {@link onTimeout} has something to do; Infinity for never. */
+  nextAtMs?(now: number): number;
+  /** Does what is due, if anything. */
+  onTimeout?(now: number): void;
+}
+
+/** This peer's own condition. The modules in `self/` set it. */
+export interface OwnState {
+  isLeaving: boolean;
+  /** We stay quiet because another process uses our address. */
+  hasYielded: boolean;
+  /** We are declared failed and have not refuted that, so we declare no failures. */
+  isDeclaredFailed: boolean;
+}
+
+/** What this peer says of itself in each hello. */
+export interface Identity {
+  readonly cluster: string;
+  readonly process: number;
+  readonly clusterIds: ClusterIds;
+  /** Former members were saved without their cluster's ids, as an earlier version did. */
+  readonly isMemoryWithoutIds: boolean;
+  /** A sample of the members that speak only the legacy protocol. */
+  readonly legacyPeers: () => readonly string[];
+}
+
+/** The data that modules share. None of it calls a module. */
+interface Tables {
+  readonly identity: Identity;
+  readonly table: MembershipTable;
+  readonly wallClock: WallClock;
+  readonly peerStatistics: PeerStatistics;
+  readonly capabilities: MemberCapabilities;
+  readonly views: MemberViews;
+  readonly memberEvents: MemberEvents;
+  readonly history: History;
+  readonly warnings: Warnings;
+  readonly former: FormerMembers;
+  readonly seedSchedule: SeedSchedule;
+  readonly dials: DialQueue;
+  readonly rumors: RumorQueue<SentRecord>;
+  readonly links: LinkTable;
+}
+
+/** What a module gets beside its lower modules: the tables that it names, and what all get. */
+export type ModuleContext<Used extends keyof Tables = never> = Pick<Tables, Used> & Common;
+
+interface Common {
+  /** Our advertised address. */
+  readonly address: string;
+  readonly limits: Limits;
+  readonly timing: NativeTiming;
+  readonly random: Random;
+  readonly counters: NodeCounters;
+  readonly rejections: RejectionCounter;
+  readonly state: OwnState;
+  readonly outbox: Outbox;
+}
+
+/** What modules hand up: facts for other modules, and effects for the driver. */
+export class Outbox {
+  readonly facts = new LinkedQueue<Fact>();
+  effects: NodeEffect[] = [];
+
+  report(fact: Fact): void {
+    this.facts.push(fact);
+  }
+
+  emit(effect: NodeEffect): void {
+    this.effects.push(effect);
+  }
+}

@@ -1,0 +1,103 @@
+// The inputs and effects of the native core.
+
+import type { Rejection } from "../../../base/core/rejection.js";
+import type { SeedLookup, SeedResolved } from "../discovery/seed-dials.js";
+import type { SeedOutcome } from "../discovery/seed-schedule.js";
+import type { MemberEvent } from "../table/member.js";
+import type { Frame } from "./frames.js";
+import type { LinkDetail } from "./link-details.js";
+
+/** How a link ended. `unserved` means that the other side does not speak the native protocol. */
+export type LinkEndType = "closed" | "refused" | "unserved" | "broken" | "timed-out";
+
+/** Which dialect an address speaks; `unreachable` when nobody could be asked. */
+export type Dialect = "native" | "seed" | "unreachable";
+
+/** The native core's inputs. */
+export type NodeInput =
+  /** Another peer opened a link to us. The driver gives it a negative id. */
+  | { readonly type: "link-accepted"; readonly linkId: number }
+  | {
+      readonly type: "frame";
+      readonly linkId: number;
+      readonly frame: Frame;
+      /** The IP address that a hello came from. Set only on a real network. */
+      readonly remoteIp?: string | undefined;
+    }
+  | {
+      readonly type: "link-ended";
+      readonly linkId: number;
+      readonly end: LinkEndType;
+      readonly reason: string;
+    }
+  /** The result of a port probe. */
+  | {
+      readonly type: "port-probe-ended";
+      readonly address: string;
+      readonly outcome: "accepted" | "refused" | "silent";
+    }
+  | { readonly type: "input-read" }
+  | SeedResolved;
+
+/** A link is ready for the layers above membership. */
+interface LinkReady {
+  readonly type: "link-ready";
+  readonly linkId: number;
+  /** The remote peer. */
+  readonly address: string;
+  /** The random number of the remote process. A different one at the same address means a restart. */
+  readonly process: number;
+  readonly capabilities: number;
+}
+
+/** The outcome of asking a member for its links. */
+export type LinkInquiryEnded =
+  | { readonly type: "links-told"; readonly id: number; readonly links: readonly LinkDetail[] }
+  | {
+      readonly type: "links-untold";
+      readonly id: number;
+      /** True for a timeout; false if the member could not be asked. */
+      readonly isTimeout: boolean;
+      readonly reason: string;
+    };
+
+/** The native core's commands and reports. */
+export type NodeEffect =
+  | {
+      readonly type: "open-link";
+      readonly linkId: number;
+      readonly address: string;
+      readonly timeoutMs: number;
+      /** The host of the seed that resolved to this address. */
+      readonly foundBy?: string | undefined;
+    }
+  | { readonly type: "send"; readonly linkId: number; readonly frame: Frame }
+  /** Close a link once everything is sent. Its end is not reported back. */
+  | { readonly type: "close-link"; readonly linkId: number }
+  /** Refuse an inbound link. Its end is not reported back. */
+  | { readonly type: "refuse-link"; readonly linkId: number; readonly reason: string }
+  /** Find out whether a port is open. */
+  | { readonly type: "port-probe"; readonly address: string; readonly timeoutMs: number }
+  /** Read the pending input, and then answer with `input-read`. */
+  | { readonly type: "await-input" }
+  | SeedLookup
+  | NodeNotice;
+
+/** The core's reports. */
+type NodeNotice =
+  /** The dialect of an address is now known. */
+  | { readonly type: "dialect"; readonly address: string; readonly dialect: Dialect }
+  /** Another peer reported members that speak only the legacy protocol. */
+  | { readonly type: "originals"; readonly addresses: readonly string[] }
+  /** Another peer reported that one of them did not answer it. */
+  | { readonly type: "silent-original"; readonly address: string }
+  | LinkReady
+  /** A link has ended. Reported only for links that were ready. */
+  | { readonly type: "link-over"; readonly linkId: number }
+  /** A piece of a member's application message stream arrived on a ready link. */
+  | { readonly type: "messages"; readonly linkId: number; readonly data: Uint8Array }
+  | { readonly type: "event"; readonly event: MemberEvent }
+  | { readonly type: "rejected"; readonly rejection: Rejection }
+  | { readonly type: "leave-ended"; readonly told: number; readonly untold: number }
+  | LinkInquiryEnded
+  | SeedOutcome;

@@ -1,0 +1,31 @@
+// Limits the requests per second on one link. A request costs its sender a few bytes, but costs us a check of a
+// member or a pass over the whole table.
+
+import { RateLimit } from "../../../base/core/rate-limit.js";
+
+/** A pass over this many records costs as much as one check of a member. */
+const RECORDS_EACH = 100;
+
+/** The rates of all links. */
+export class RequestRates {
+  readonly #perSecond: number;
+  readonly #rates = new Map<number, RateLimit>();
+
+  constructor(perSecond: number) {
+    this.#perSecond = perSecond;
+  }
+
+  /** Charges a link for a request that needs a pass over `records` records. Returns false if it is over its rate. */
+  take(linkId: number, records: number, now: number): boolean {
+    let rate = this.#rates.get(linkId);
+    if (rate === undefined) {
+      rate = new RateLimit(this.#perSecond, now);
+      this.#rates.set(linkId, rate);
+    }
+    return rate.take(now, Math.max(1, records / RECORDS_EACH));
+  }
+
+  delete(linkId: number): void {
+    this.#rates.delete(linkId);
+  }
+}

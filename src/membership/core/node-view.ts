@@ -1,0 +1,230 @@
+// Read-only queries of a node: its members, its links and its health.
+
+import type { Fingerprint } from "../../base/core/fingerprint.js";
+import type { HistogramFigures } from "../../base/core/histogram.js";
+import type { NodeCounters } from "../../base/core/node-counters.js";
+import type { ExchangeOutcomes } from "./detection/pending-probes.js";
+import type { KeptMember } from "./discovery/snapshot.js";
+import { type LinkDetail, linkDetails } from "./links/link-details.js";
+import type { CodedSymbol } from "./replication/sketch.js";
+import type { TimedStep } from "./table/history.js";
+import { keptOf } from "./table/kept-members.js";
+import type { Member, MemberDetail } from "./table/member.js";
+import type { MemberCapabilities } from "./table/member-capabilities.js";
+import type { MemberRecord } from "./table/member-record.js";
+import { isMember } from "./table/member-views.js";
+import type { TableEntry } from "./table/table-entry.js";
+import type { Wiring } from "./wiring.js";
+
+/** The read-only side of a node. */
+export class NodeView {
+  readonly #parts: Wiring;
+
+  constructor(parts: Wiring) {
+    this.#parts = parts;
+  }
+
+  /** The node's counters. */
+  get counters(): Readonly<NodeCounters> {
+    return this.#parts.counters;
+  }
+
+  get address(): string {
+    return this.#parts.address;
+  }
+
+  /** This peer as its own member list shows it. */
+  get self(): Member {
+    return this.#parts.views.self;
+  }
+
+  get own(): MemberRecord {
+    return this.#parts.table.own;
+  }
+
+  /** The live members with this peer itself first; with "all", those failed and left too. */
+  members(include: "live" | "all"): Generator<Member> {
+    return this.#parts.views.members(include);
+  }
+
+  /** The details of every member. `wallOffsetMs` converts the core's times to wall-clock times. */
+  details(wallOffsetMs: number): MemberDetail[] {
+    return this.#parts.views.details(wallOffsetMs);
+  }
+
+  /** The details of one member. */
+  detail(address: string, wallOffsetMs: number): MemberDetail | undefined {
+    return this.#parts.views.detail(address, wallOffsetMs);
+  }
+
+  /** The addresses of a member's watchers. */
+  watchersOf(address: string): readonly string[] {
+    return this.#parts.views.watchersOf(address);
+  }
+
+  /** The round-trip times of answered probes. */
+  get roundTrips(): HistogramFigures {
+    return this.#parts.peerStatistics.roundTrips.figures;
+  }
+
+  /** The age of updates when they arrived as rumors. */
+  get arrivals(): HistogramFigures {
+    return this.#parts.updates.arrivals.figures;
+  }
+
+  /** The outcomes of the exchanges that we began. */
+  get exchangeOutcomes(): ExchangeOutcomes {
+    return this.#parts.prober.pending.exchangeOutcomes;
+  }
+
+  /** Our links that are ready. */
+  links(now: number): readonly LinkDetail[] {
+    return linkDetails(this.#parts.links, this.#parts.table, this.#parts.peerStatistics, now);
+  }
+
+  /** The node's time of day, in milliseconds since 2024. */
+  wallMs(now: number): number {
+    return this.#parts.wallClock.wallMs(now);
+  }
+
+  /** The time of day by which the node judges other peers' records. */
+  commonMs(now: number): number {
+    return this.#parts.wallClock.commonMs(now);
+  }
+
+  /** The number of this process, as sent in its hellos. */
+  get process(): number {
+    return this.#parts.identity.process;
+  }
+
+  /** What each member supports beside membership. */
+  get capabilities(): MemberCapabilities {
+    return this.#parts.capabilities;
+  }
+
+  /** The ids of our cluster, the current one first; empty until we are part of one. */
+  get clusterIds(): readonly number[] {
+    return this.#parts.identity.clusterIds.all;
+  }
+
+  /** The cluster ids to save; undefined if we remember an earlier boot's members but not their cluster. */
+  get keptClusterIds(): readonly number[] | undefined {
+    const { clusterIds, isMemoryWithoutIds } = this.#parts.identity;
+    return clusterIds.isEmpty && isMemoryWithoutIds ? undefined : clusterIds.all;
+  }
+
+  /** The fingerprint of all that peers have to agree on. */
+  get fingerprint(): Fingerprint {
+    return this.#parts.table.fingerprint;
+  }
+
+  /** The first coded symbols of all records; for checkers. */
+  symbols(length: number): readonly CodedSymbol[] {
+    return this.#parts.table.symbols(length);
+  }
+
+  /** The table entry of each member. */
+  entries(): Iterable<TableEntry> {
+    return this.#parts.table.entries();
+  }
+
+  /** The record of a live member. */
+  recordOf(address: string): MemberRecord | undefined {
+    return this.#parts.table.live(address)?.record;
+  }
+
+  /**
+   * The last version of a member that left or was declared failed; -1 for one that we cannot reach, which
+   * may be our own fault; undefined for all others.
+   */
+  deadVersion(address: string): number | undefined {
+    const entry = this.#parts.table.get(address);
+    if (entry === undefined) return undefined;
+    if (entry.record.status !== "live") return entry.record.version;
+    return entry.isUnreachable ? -1 : undefined;
+  }
+
+  /** All records held, tombstones included. */
+  records(): MemberRecord[] {
+    return this.#parts.table.records();
+  }
+
+  /** True when that address is a member, live or dead. */
+  remembers(address: string): boolean {
+    return isMember(this.#parts.table.get(address)?.record);
+  }
+
+  /** How many native members are listed, this peer included. */
+  get liveCount(): number {
+    return this.#parts.table.liveCount;
+  }
+
+  /** True when that address is listed as a live member. */
+  lists(address: string): boolean {
+    return this.#parts.table.live(address) !== undefined;
+  }
+
+  /** What happened between us and that member, step by step. */
+  explain(address: string): readonly TimedStep[] {
+    return this.#parts.history.of(address);
+  }
+
+  /** True while we must not share our list: its members may have died long ago, and been forgotten. */
+  isOutOfDate(now: number): boolean {
+    return this.#parts.absence.isLong(now);
+  }
+
+  /** The members to save for the next boot. */
+  *keptMembers(now: number): Generator<KeptMember> {
+    yield* keptOf(this.#parts.table, this.#parts.wallClock, now);
+    yield* this.#parts.former.kept(now);
+  }
+
+  /** True once all peers have heard of our leave, or it has timed out. */
+  get hasLeft(): boolean {
+    return this.#parts.leave.hasEnded;
+  }
+
+  get isLeaving(): boolean {
+    return this.#parts.state.isLeaving;
+  }
+
+  /** The current sizes of the bounded collections. */
+  get sizes() {
+    return {
+      live: this.#parts.table.liveCount,
+      dead: this.#parts.table.deadCount,
+      candidates: this.#parts.dials.waiting,
+      seeds: this.#parts.seedSchedule.size,
+      links: this.#parts.links.size,
+      rumors: this.#parts.rumors.size,
+      probes: this.#parts.prober.pending.size,
+      suspected: this.#parts.detector.suspected,
+    };
+  }
+
+  /** True while this peer stays quiet because another process uses its address. */
+  get hasYielded(): boolean {
+    return this.#parts.state.hasYielded;
+  }
+
+  /** Our neighbours in the overlay, and whether a link to each is there. */
+  get neighbours(): ReadonlyMap<string, boolean> {
+    return new Map(
+      Array.from(this.#parts.table.neighbours(), (address) => [
+        address,
+        this.#parts.links.readyTo(address) !== undefined,
+      ]),
+    );
+  }
+
+  /** The problems that need an operator, with what to do. */
+  warnings(now: number): string[] {
+    return this.#parts.warnings.messages(now);
+  }
+
+  /** Lifeguard's score of our own health: 0 is good, 8 is worst. */
+  get healthScore(): number {
+    return this.#parts.health.score;
+  }
+}

@@ -1,0 +1,212 @@
+// The protocol as a pure state machine. It gets an input and the time, and returns effects. `wiring.ts` lists the
+// modules that do the work, and docs/PROTOCOL.md states the rules.
+
+import type { PeerInfo } from "../../base/core/record.js";
+import { Dispatcher } from "./dispatcher.js";
+import type { Fact } from "./links/facts.js";
+import type { Frame } from "./links/frames.js";
+import type { Module } from "./links/module.js";
+import type { NodeEffect, NodeInput } from "./links/node-io.js";
+import type { NodeOptions } from "./node-options.js";
+import { NodeView } from "./node-view.js";
+import { withCapabilities } from "./table/member-capabilities.js";
+import { deadRecord } from "./table/member-record.js";
+import { wholeRecord, writeInfo } from "./table/own-member.js";
+import { type Wiring, wire } from "./wiring.js";
+
+const SETTLED: Fact = { type: "settled" };
+
+/** One peer's knowledge of its cluster, and what it does next. */
+export class Node extends NodeView {
+  readonly #parts: Wiring;
+  readonly #dispatcher: Dispatcher;
+  /** The modules that have timers. */
+  readonly #timed: readonly Module[];
+
+  constructor(options: NodeOptions, now: number) {
+    const parts = wire(options, now);
+    super(parts);
+    this.#parts = parts;
+    this.#dispatcher = new Dispatcher(parts.modules, parts.outbox);
+    this.#timed = parts.modules.filter((module) => module.nextAtMs !== undefined);
+  }
+
+  // Inputs from the application.
+
+  /** Writes our info, and sends it as a rumor. */
+  updateInfo(info: PeerInfo, now: number): void {
+    const { address, table, rumors, limits, outbox } = this.#parts;
+    this.#enter(now);
+    const waiting = rumors.waiting(address);
+    const { record, sent } = writeInfo(table.own, withCapabilities(info, limits));
+    table.merge(record);
+    rumors.add(waiting === undefined ? sent : wholeRecord(record), undefined, false, now);
+    outbox.emit({ type: "event", event: { type: "member-updated", member: this.self } });
+  }
+
+  /** Adds a seed and dials it at once. Returns false when there are too many. */
+  addSeed(seed: string, now: number): boolean {
+    this.#enter(now);
+    const isAdded = this.#parts.seeds.dials.add(seed, now);
+    this.#dispatcher.drain(now);
+    return isAdded;
+  }
+
+  /** Removes a dead member from our list and, by a rumor, from all others. */
+  forget(address: string, now: number): void {
+    const record = this.#parts.table.get(address)?.record;
+    if (record === undefined || address === this.#parts.address || this.lists(address)) return;
+    this.#enter(now);
+    // The tombstone outlasts those of others, so that nobody learns the member again from them.
+    const expiresAt = Math.max(record.expiresAt, this.#parts.wallClock.expiry(now));
+    this.#parts.rumorSender.announce(deadRecord(record, "forgotten", expiresAt), now);
+    this.#dispatcher.drain(now);
+  }
+
+  /** Asks a member for its links; ends with a `links-told` or `links-untold` effect of that id. */
+  askLinks(id: number, address: string, timeoutMs: number, now: number): void {
+    this.#enter(now);
+    this.#parts.inquiries.ask(id, address, timeoutMs, now);
+  }
+
+  /**
+   * Opens a link to that member for requests, or keeps the present one from closing as idle. Each link has one `link-ready`
+   * effect.
+   */
+  useLink(address: string, now: number): void {
+    this.#enter(now);
+    const link = this.#parts.control.linkTo(address, now);
+    if (link !== undefined) link.usedAtMs = now;
+  }
+
+  /** True until we know whether a legacy peer listens at a seed's address. */
+  isUntriedSeed(address: string): boolean {
+    return this.#parts.seeds.dials.isUntried(address);
+  }
+
+  /** A legacy peer answered at a seed's address, or `failure` says why none did. */
+  onSeedTried(address: string, failure: string | undefined, now: number): void {
+    this.#parts.seeds.dials.onTried(address, failure, now);
+    this.#dispatcher.drain(now);
+  }
+
+  /** Tells all linked peers that a legacy peer does not answer us. Each then probes it itself. */
+  tellSilentLegacyPeer(address: string): void {
+    for (const to of this.#parts.links.readyAddresses()) {
+      const link = this.#parts.links.readyTo(to);
+      if (link !== undefined) this.#parts.control.send(link, { type: "silent-original", address });
+    }
+  }
+
+  /** Raises our version, because a legacy peer deleted us. It knows no incarnations. */
+  raiseVersion(version: number, now: number): void {
+    this.#parts.selfCorrection.raiseVersion(version, now);
+  }
+
+  /**
+   * Finds out which dialect an address speaks; ends with a `dialect` effect. `isRemembered`: the address comes from
+   * memory, so its present owner may belong to another cluster.
+   */
+  findDialect(address: string, isRemembered: boolean, now: number): void {
+    this.#parts.control.open(address, { type: "dialect", isRemembered }, true, now);
+    this.#dispatcher.drain(now);
+  }
+
+  /** Announces our leave; ends with a `leave-ended` effect. */
+  leave(now: number): void {
+    if (this.isLeaving) return;
+    this.#enter(now);
+    this.#parts.seeds.dials.end();
+    this.#parts.leave.begin(now);
+    this.#dispatcher.onFact(SETTLED, now);
+  }
+
+  /** The wall clock jumped by `byMs` against the monotonic clock. Somebody set it, or the machine slept. */
+  onClockStep(byMs: number, now: number): void {
+    this.#dispatcher.onFact({ type: "clock-stepped", byMs }, now);
+  }
+
+  // Inputs from the network.
+
+  /** Takes a frame, the start or end of a link, or the result of an effect. */
+  handle(input: NodeInput, now: number): void {
+    const { links, control, seeds, rejections, outbox } = this.#parts;
+    this.#enter(now);
+    switch (input.type) {
+      case "link-accepted":
+        control.onAccepted(input.linkId, now);
+        break;
+      case "frame":
+        if (input.remoteIp !== undefined) links.setRemoteIp(input.linkId, input.remoteIp);
+        this.#onFrame(input.linkId, input.frame, now);
+        break;
+      case "link-ended":
+        control.onEnded(input.linkId, input.end, input.reason, now);
+        break;
+      case "port-probe-ended":
+      case "input-read":
+        outbox.report(input);
+        break;
+      case "seed-resolved":
+        seeds.dials.onResolved(input, now);
+        break;
+      default:
+        input satisfies never;
+    }
+    this.#dispatcher.onFact(SETTLED, now);
+    for (const rejection of rejections.take()) outbox.emit({ type: "rejected", rejection });
+  }
+
+  #onFrame(linkId: number, frame: Frame, now: number): void {
+    const link = this.#parts.links.get(linkId);
+    if (link === undefined) return;
+    link.heardAtMs = now;
+    link.missed = 0;
+    this.#dispatcher.onFact({ type: "heard", link, frame }, now);
+    if (this.#parts.control.admits(link, frame, now)) this.#dispatcher.onFrame(link, frame, now);
+  }
+
+  // Timers.
+
+  /** When {@link onTimeout} has something to do; undefined for never. A call before is a no-op. */
+  nextTimeoutMs(now: number): number | undefined {
+    let dueAtMs = Number.POSITIVE_INFINITY;
+    for (const module of this.#running())
+      dueAtMs = Math.min(dueAtMs, module.nextAtMs?.(now) ?? dueAtMs);
+    this.#parts.stalls.dueAtMs = dueAtMs;
+    return this.hasLeft ? undefined : dueAtMs;
+  }
+
+  /** Does what has become due. */
+  onTimeout(now: number): void {
+    if (this.hasLeft) return;
+    this.#enter(now);
+    for (const module of this.#running()) {
+      module.onTimeout?.(now);
+      this.#dispatcher.drain(now);
+    }
+    this.#dispatcher.onFact(SETTLED, now);
+  }
+
+  /** Returns the effects since the last call, in order. */
+  takeEffects(): readonly NodeEffect[] {
+    const { outbox } = this.#parts;
+    const { effects } = outbox;
+    if (effects.length > 0) outbox.effects = [];
+    return effects;
+  }
+
+  /** The modules whose timers run. */
+  #running(): readonly Module[] {
+    const { state, rumorSender, leave, selfCorrection } = this.#parts;
+    if (state.isLeaving) return this.hasLeft ? [] : [rumorSender, leave];
+    return state.hasYielded ? [selfCorrection] : this.#timed;
+  }
+
+  /** Every input passes here, so that the peer notices its own stalls. */
+  #enter(now: number): void {
+    this.#parts.input.now = now;
+    this.#parts.stalls.onInput(now);
+    this.#dispatcher.drain(now);
+  }
+}

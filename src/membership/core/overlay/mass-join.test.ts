@@ -1,0 +1,74 @@
+// When a peer sees a mass join, and what it does then.
+
+import { expect, test } from "vitest";
+import { forged, GENERATION } from "../../../../test/support/lone-node.js";
+import { ALICE, BOB, loneParts, readyLink } from "../../../../test/support/lone-parts.js";
+import { MASS_JOIN_MS, NEWCOMER_MS, RUMOR_FLUSH_MS } from "../../../base/core/native-timing.js";
+import { mostBytesOf } from "../table/record-size.js";
+import { MASS_JOIN_BYTES_PER_SECOND } from "./mass-join.js";
+
+/** A peer whose seed reports `young` members that have just started, and `old` long-running ones. */
+function told(young: number, old = 0, now = 0) {
+  const parts = loneParts();
+  const link = readyLink(parts, ALICE);
+  for (let index = 0; index < young + old; index += 1) {
+    const generation = GENERATION + now - (index < young ? 0 : MASS_JOIN_MS + 1);
+    const record = forged(`127.0.0.1:${index + 1}`, { generation });
+    parts.table.merge(record);
+    parts.massJoin.onNewMember(record, ALICE, now);
+  }
+  return { ...parts, link };
+}
+
+test.each([
+  ["a full mesh", 8, 0, RUMOR_FLUSH_MS, undefined],
+  ["fewer than half", 49, 50, RUMOR_FLUSH_MS, undefined],
+  ["half of a hundred", 50, 49, 250, 750],
+  ["a thousand", 999, 0, 500, 1_500],
+])(
+  "the pause and the postponement depend on how many members start: %s",
+  (_, young, old, pauseMs, untilMs) => {
+    const { massJoin } = told(young, old);
+    expect([massJoin.pauseMs(0), massJoin.postponedUntilMs(0)]).toEqual([pauseMs, untilMs]);
+  },
+);
+
+test("a postponement ends when the link to the seed is lost or the peer is no longer new", () => {
+  const { massJoin, links, link } = told(99);
+  links.delete(link.id);
+  expect(massJoin.postponedUntilMs(0)).toBeUndefined();
+  const now = MASS_JOIN_MS - 1;
+  expect(told(99, 0, now).massJoin.postponedUntilMs(now)).toBe(MASS_JOIN_MS);
+});
+
+test("a peer leaves about half of the dials to others, for a while", () => {
+  const { massJoin, table } = told(999);
+  const awaited = (now: number) =>
+    table.records().filter(({ address }) => massJoin.awaitsDial(address, now)).length;
+  expect(awaited(NEWCOMER_MS) / 1_000).toBeCloseTo(0.5, 1);
+  expect(awaited(NEWCOMER_MS + 1)).toBe(0);
+});
+
+test("rumors also go to non-neighbours, within a byte budget", () => {
+  const { massJoin } = told(99);
+  const record = forged(ALICE, { name: "x".repeat(1_000) });
+  const half = Array(Math.ceil(MASS_JOIN_BYTES_PER_SECOND / mostBytesOf(record) / 2)).fill(record);
+  const receivers = [0, 0, 0, 1_000].map((now) => massJoin.extraReceivers(half, now));
+  expect(receivers).toEqual([[ALICE], [ALICE], [], [ALICE]]);
+});
+
+test("a stall extends the postponement, but a report from a member other than the seed does not", () => {
+  const { massJoin } = told(99);
+  massJoin.onNewMember(forged(BOB), BOB, 100);
+  expect(massJoin.postponedUntilMs(100)).toBe(750);
+  massJoin.delayBy(9_000, 9_100);
+  expect(massJoin.postponedUntilMs(9_100)).toBe(9_750);
+});
+
+test("one join per second never counts as a mass join in a cluster of a hundred", () => {
+  const { massJoin } = told(0, 99);
+  for (let now = 0; now < 200_000; now += 1_000) {
+    massJoin.onNewMember(forged(BOB, { generation: GENERATION + now }), ALICE, now);
+    expect(massJoin.pauseMs(now)).toBe(RUMOR_FLUSH_MS);
+  }
+});

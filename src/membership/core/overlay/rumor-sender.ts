@@ -1,0 +1,93 @@
+// Sends the queued rumors over the overlay, and starts those that originate here. A lone rumor goes ahead to two
+// neighbours, which is enough to reach all members. Its other copies guard against loss: they wait until the pending
+// input is read, which may show that a neighbour has it.
+
+import type { LinkControl } from "../links/link-control.js";
+import type { LinkState } from "../links/link-table.js";
+import type { FactHandlers, Module, ModuleContext } from "../links/module.js";
+import { frameBatches } from "../replication/frame-batches.js";
+import type { RumorBatch } from "../replication/rumor-queue.js";
+import type { MemberRecord, SentRecord } from "../table/member-record.js";
+import { MEMBER_KIND } from "../table/member-replication.js";
+import { wholeRecord } from "../table/own-member.js";
+import type { MassJoin } from "./mass-join.js";
+
+/** The dependencies of {@link RumorSender}. */
+export interface RumorSenderContext extends ModuleContext<"table" | "rumors" | "links"> {
+  readonly control: LinkControl;
+  readonly massJoin: MassJoin;
+}
+
+/** Sends rumors. */
+export class RumorSender implements Module {
+  readonly #context: RumorSenderContext;
+
+  readonly facts: FactHandlers = {
+    settled: (_, now) => {
+      const { rumors, state, outbox } = this.#context;
+      if (!rumors.isLone(now) || state.isLeaving || state.hasYielded) return;
+      this.#sendEach(rumors.takeAhead(this.#linked(), now));
+      outbox.emit({ type: "await-input" });
+    },
+    "input-read": (_, now) => {
+      if (this.#context.rumors.size > 0) this.flush(now);
+    },
+  };
+
+  constructor(context: RumorSenderContext) {
+    this.#context = context;
+  }
+
+  /** Merges a record that originates here, and tells the others. */
+  announce(record: MemberRecord, now: number, reason = ""): void {
+    const { table, rumors } = this.#context;
+    const merged = table.merge(record, reason);
+    if (merged !== undefined) rumors.add(wholeRecord(merged), undefined, false, now);
+  }
+
+  nextAtMs(): number {
+    return this.#context.rumors.flushAtMs ?? Number.POSITIVE_INFINITY;
+  }
+
+  onTimeout(now: number): void {
+    if (now >= this.nextAtMs()) this.flush(now);
+  }
+
+  /** Sends the queued rumors. */
+  flush(now: number): void {
+    const { rumors, massJoin } = this.#context;
+    this.flushTo([...this.#linked(), ...massJoin.extraReceivers(rumors.records(), now)], now);
+  }
+
+  /** Sends the queued rumors to these linked peers. */
+  flushTo(addresses: readonly string[], now: number): void {
+    this.#sendEach(this.#context.rumors.take(addresses, now));
+  }
+
+  #linked(): string[] {
+    const { table, links } = this.#context;
+    return [...table.neighbours()].filter((address) => links.to(address) !== undefined);
+  }
+
+  #sendEach(batches: Iterable<[string, RumorBatch<SentRecord>]>): void {
+    for (const [address, batch] of batches) {
+      const link = this.#context.links.to(address);
+      if (link !== undefined) this.#send(link, batch);
+    }
+  }
+
+  #send(link: LinkState, batch: RumorBatch<SentRecord>): void {
+    const { counters, limits, control } = this.#context;
+    const { first, unconfirmed } = batch;
+    counters.rumorsSent += batch.records.length;
+    for (const { begin, end } of frameBatches(
+      MEMBER_KIND,
+      batch.records,
+      limits.maxRecordsPerFrame,
+    )) {
+      const records = batch.records.slice(begin, end);
+      const agesMs = batch.agesMs.slice(begin, end);
+      control.send(link, { type: "rumors", records, agesMs, first, unconfirmed });
+    }
+  }
+}

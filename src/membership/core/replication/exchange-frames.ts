@@ -1,0 +1,78 @@
+// The messages of an exchange, for any kind of entry.
+
+import type { Fingerprint } from "../../../base/core/fingerprint.js";
+import type { CodedSymbol } from "./sketch.js";
+
+/** Identifies a record in an exchange: 64 bits of its hash. */
+export interface RecordHash {
+  readonly high: number;
+  readonly low: number;
+}
+
+/** The start of an exchange, which also probes the other side. */
+export interface Probe {
+  readonly type: "probe";
+  readonly seq: number;
+  /** Absent in a probe that only checks liveness. */
+  readonly fingerprint: Fingerprint | undefined;
+}
+
+/** How an answerer's list compares to the prober's. */
+export type Comparison =
+  | { readonly type: "same" }
+  | { readonly type: "different"; readonly symbols: readonly CodedSymbol[] }
+  /** The whole list follows. */
+  | { readonly type: "whole-list" }
+  /** The answerer is too busy, and suggests other members. */
+  | { readonly type: "busy"; readonly addresses: readonly string[] };
+
+/** The answer to a probe. */
+export interface ProbeAnswer {
+  readonly type: "probe-answer";
+  readonly seq: number;
+  readonly comparison: Comparison;
+  /** The time until the prober's next turn, if it is one of the sender's watchers. */
+  readonly turnInMs?: number | undefined;
+}
+
+/** Asks for more coded symbols. */
+export interface SymbolsRequest {
+  readonly type: "symbols-request";
+  readonly seq: number;
+  readonly from: number;
+  readonly count: number;
+}
+
+/** More coded symbols. */
+export interface Symbols {
+  readonly type: "symbols";
+  readonly seq: number;
+  readonly from: number;
+  readonly symbols: readonly CodedSymbol[];
+}
+
+/** Asks for the records with these hashes, or for all. */
+export interface RecordsRequest {
+  readonly type: "records-request";
+  readonly seq: number;
+  readonly hashes: readonly RecordHash[];
+  readonly all: boolean;
+}
+
+/** Records that answer a request, or that the other side lacks. */
+export interface Records<Entry> {
+  readonly type: "records";
+  readonly seq: number;
+  readonly records: readonly Entry[];
+  /** True in the last message of this seq. */
+  readonly last: boolean;
+}
+
+/** Any frame of an exchange. */
+export type ExchangeFrame<Entry> =
+  | Probe
+  | ProbeAnswer
+  | SymbolsRequest
+  | Symbols
+  | RecordsRequest
+  | Records<Entry>;

@@ -1,0 +1,307 @@
+// Anti-entropy: two peers compare fingerprints, find their difference at a cost that grows only with its size, and send
+// each other the missing records.
+
+import { parseAddress } from "../../../base/core/address.js";
+import { type Fingerprint, sameFingerprint } from "../../../base/core/fingerprint.js";
+import type { Limits } from "../../../base/core/limits.js";
+import { DIFFERENCE_TIMEOUT_MS } from "../../../base/core/native-timing.js";
+import type { NodeCounters } from "../../../base/core/node-counters.js";
+import { type Random, randomIndex } from "../../../base/core/random.js";
+import { RateLimit } from "../../../base/core/rate-limit.js";
+import type {
+  Comparison,
+  ExchangeFrame,
+  Probe,
+  ProbeAnswer,
+  RecordHash,
+  Records,
+  RecordsRequest,
+  Symbols,
+  SymbolsRequest,
+} from "./exchange-frames.js";
+import { frameBatches } from "./frame-batches.js";
+import type { ReplicatedTable } from "./replicated-table.js";
+import { type CodedSymbol, type Difference, differenceOf } from "./sketch.js";
+import { KEPT_SYMBOLS } from "./table-digest.js";
+
+/** The length of a second sketch, for when the first is too short. */
+const MORE_SYMBOLS = 512;
+/** Maximum number of records per frame. */
+const RECORDS_PER_FRAME = 256;
+/** If the record counts differ by more than this, the whole list is sent instead of a sketch. */
+const MAX_COUNT_DIFFERENCE = 64;
+/** The rate limit on records sent in whole lists. Beyond it we suggest other members. */
+const LIST_RECORDS_PER_SECOND = 50_000;
+/** The same for their metadata bytes, which are compressed at about ten megabytes per second. */
+const LIST_BYTES_PER_SECOND = 2_097_152;
+/** The number of other members that a busy peer suggests. */
+const NAMED_OTHERS = 8;
+
+/** The link that an exchange runs on. */
+export interface ExchangeLink {
+  readonly id: number;
+}
+
+/** What the owner of a table gives its {@link Exchanges}. */
+export interface ExchangeContext<Entry> {
+  readonly table: ReplicatedTable<Entry>;
+  readonly counters: NodeCounters;
+  readonly random: Random;
+  readonly limits: Pick<Limits, "maxRecordsPerFrame">;
+  /** While our table is out of date, we send it to nobody. */
+  isOutOfDate(now: number): boolean;
+  /** The members that a busy peer can suggest. */
+  liveOthers(): readonly string[];
+  send(link: ExchangeLink, frame: ExchangeFrame<Entry>): void;
+  suggestDial(address: string, now: number): void;
+}
+
+/** The initiator's state while it resolves a difference. */
+interface Session {
+  readonly seq: number;
+  readonly begunAtMs: number;
+  /** The records received from the other side, by hash and by key. */
+  readonly received: Set<number>;
+  readonly receivedOf: Set<string>;
+  /** The records that only we hold, once that is known. */
+  ours: readonly RecordHash[] | undefined;
+  /** The number of records that we requested from the other side. */
+  asked: number;
+  hasAskedForMore: boolean;
+}
+
+/** The exchanges of one peer. */
+export class Exchanges<Entry> {
+  readonly #context: ExchangeContext<Entry>;
+  /** By link: one at a time. */
+  readonly #sessions = new Map<number, Session>();
+  readonly #listRate: RateLimit;
+  readonly #listByteRate: RateLimit;
+  #difference: { readonly fingerprint: Fingerprint; readonly comparison: Comparison } | undefined;
+
+  constructor(context: ExchangeContext<Entry>, now: number) {
+    this.#context = context;
+    this.#listRate = new RateLimit(LIST_RECORDS_PER_SECOND, now);
+    this.#listByteRate = new RateLimit(LIST_BYTES_PER_SECOND, now);
+  }
+
+  /** Answers a probe. */
+  onProbe(link: ExchangeLink, probe: Probe, now: number, turnInMs?: number): void {
+    const { table, counters, send } = this.#context;
+    counters.probesServed += 1;
+    const { seq, fingerprint } = probe;
+    const comparison: Comparison =
+      fingerprint === undefined || sameFingerprint(fingerprint, table.fingerprint)
+        ? { type: "same" }
+        : this.#compare(fingerprint.count, now);
+    send(link, { type: "probe-answer", seq, comparison, turnInMs });
+    if (comparison.type === "whole-list") this.#sendWholeList(link, seq);
+  }
+
+  /** Goes on with an exchange of ours whose probe was answered. */
+  onProbeAnswer(link: ExchangeLink, { seq, comparison }: ProbeAnswer, now: number): void {
+    if (this.#context.isOutOfDate(now)) return;
+    switch (comparison.type) {
+      case "same":
+        break;
+      case "busy":
+        this.#onBusy(comparison.addresses, now);
+        break;
+      case "whole-list":
+        this.#begin(link, seq, now);
+        break;
+      case "different": {
+        this.#begin(link, seq, now);
+        this.#onDifference(link, this.#differenceTo(comparison.symbols));
+        break;
+      }
+      default:
+        comparison satisfies never;
+    }
+  }
+
+  onSymbolsRequest(link: ExchangeLink, { seq }: SymbolsRequest): void {
+    const symbols = this.#context.table.symbols(MORE_SYMBOLS);
+    this.#context.send(link, { type: "symbols", seq, from: 0, symbols });
+  }
+
+  onSymbols(link: ExchangeLink, { seq, symbols }: Symbols): void {
+    if (this.#sessions.get(link.id)?.seq !== seq) return;
+    this.#onDifference(link, this.#differenceTo(symbols));
+  }
+
+  onRecordsRequest(link: ExchangeLink, { seq, hashes, all }: RecordsRequest, now: number): void {
+    if (all) {
+      // A peer that is refused now asks again in its next exchange.
+      if (this.#takeListRate(now)) this.#sendWholeList(link, seq);
+      else this.#sendRecords(link, seq, []);
+      return;
+    }
+    this.#sendRecords(link, seq, this.#find(hashes));
+  }
+
+  /** Notes records that arrived. The caller must have merged them. */
+  onRecords(link: ExchangeLink, { seq, records, last }: Records<Entry>): void {
+    const session = this.#sessions.get(link.id);
+    if (session?.seq !== seq) return;
+    for (const record of records) {
+      session.received.add(this.#nameOf(record));
+      session.receivedOf.add(this.#context.table.kind.keyOf(record));
+    }
+    if (last) this.#finish(link, session);
+  }
+
+  /** Drops the exchange on a link that has ended. */
+  onLinkEnded(link: ExchangeLink): void {
+    this.#sessions.delete(link.id);
+  }
+
+  /** True while a difference is being settled on that link. */
+  isBusy(link: ExchangeLink, now: number): boolean {
+    const session = this.#sessions.get(link.id);
+    if (session === undefined) return false;
+    if (now - session.begunAtMs < DIFFERENCE_TIMEOUT_MS) return true;
+    this.#sessions.delete(link.id);
+    return false;
+  }
+
+  /** Dials one of the members that a busy peer suggested. */
+  #onBusy(addresses: readonly string[], now: number): void {
+    const usable = addresses.filter((address) => parseAddress(address) !== undefined);
+    const address = usable[randomIndex(usable.length, this.#context.random)];
+    if (address !== undefined) this.#context.suggestDial(address, now);
+  }
+
+  #compare(theirCount: number, now: number): Comparison {
+    const { table, counters, random, isOutOfDate } = this.#context;
+    if (isOutOfDate(now)) return { type: "busy", addresses: [] };
+    counters.differencesFound += 1;
+    const { count } = table.fingerprint;
+    const apart = Math.abs(theirCount - count);
+    if (apart <= Math.max(1, Math.min(MAX_COUNT_DIFFERENCE, count / 4))) {
+      return this.#differenceFrom(table.fingerprint);
+    }
+    if (this.#takeListRate(now)) return { type: "whole-list" };
+    const others = this.#context.liveOthers();
+    const start = randomIndex(others.length, random);
+    const end = start + NAMED_OTHERS;
+    const wrapped = others.slice(0, Math.min(start, Math.max(0, end - others.length)));
+    const addresses = [...others.slice(start, end), ...wrapped];
+    return { type: "busy", addresses };
+  }
+
+  /** Whether a whole list may be sent now. If so, charges for it. */
+  #takeListRate(now: number): boolean {
+    const { fingerprint, payloadBytes } = this.#context.table;
+    if (this.#listRate.left(now) < 1 || this.#listByteRate.left(now) < 1) return false;
+    this.#listRate.use(fingerprint.count, now);
+    this.#listByteRate.use(payloadBytes, now);
+    return true;
+  }
+
+  /** The answer is the same for every peer that differs, so it is cached until our table changes. */
+  #differenceFrom(fingerprint: Fingerprint): Comparison {
+    if (this.#difference?.fingerprint !== fingerprint) {
+      const symbols = this.#context.table.symbols(KEPT_SYMBOLS);
+      this.#difference = { fingerprint, comparison: { type: "different", symbols } };
+    }
+    return this.#difference.comparison;
+  }
+
+  #begin(link: ExchangeLink, seq: number, now: number): void {
+    this.#context.counters.differencesFound += 1;
+    this.#sessions.set(link.id, {
+      seq,
+      begunAtMs: now,
+      received: new Set(),
+      receivedOf: new Set(),
+      ours: undefined,
+      asked: 0,
+      hasAskedForMore: false,
+    });
+  }
+
+  #differenceTo(symbols: readonly CodedSymbol[]): Difference | undefined {
+    // Use no more symbols than we asked for, because each costs a pass over all records.
+    const length = Math.min(symbols.length, MORE_SYMBOLS);
+    return differenceOf(this.#context.table.symbols(length), symbols);
+  }
+
+  #onDifference(link: ExchangeLink, difference: Difference | undefined): void {
+    const session = this.#sessions.get(link.id);
+    if (session === undefined) return;
+    const { seq } = session;
+    const { send } = this.#context;
+    if (difference !== undefined) {
+      session.ours = difference.ours;
+      session.asked = difference.theirs.length;
+      if (difference.theirs.length === 0) this.#finish(link, session);
+      else send(link, { type: "records-request", seq, hashes: difference.theirs, all: false });
+    } else if (!session.hasAskedForMore) {
+      session.hasAskedForMore = true;
+      send(link, { type: "symbols-request", seq, from: 0, count: MORE_SYMBOLS });
+    } else {
+      send(link, { type: "records-request", seq, hashes: [], all: true });
+    }
+  }
+
+  /** Sends the other side the records that it lacks, now that we have all of its own. */
+  #finish(link: ExchangeLink, session: Session): void {
+    this.#sessions.delete(link.id);
+    const { ours, asked, received, receivedOf } = session;
+    // All the records that we requested have changed since it answered, so it has probably also learnt what it lacked.
+    // On a slow connection, sending that would delay our answers to others. The next exchange will tell.
+    if (asked > 0 && received.size === 0) return;
+    const wanted = ours === undefined ? undefined : namesOf(ours);
+    const lacking = this.#context.table.records().filter((record) => {
+      const name = this.#nameOf(record);
+      if (received.has(name)) return false;
+      // For a key that it sent, each side may be newer in one respect, and then it lacks the merged record.
+      return (
+        wanted === undefined ||
+        wanted.has(name) ||
+        receivedOf.has(this.#context.table.kind.keyOf(record))
+      );
+    });
+    if (lacking.length > 0) this.#sendRecords(link, 0, lacking);
+  }
+
+  /** Our current records that have these hashes. */
+  #find(hashes: readonly RecordHash[]): Entry[] {
+    const wanted = namesOf(hashes);
+    if (wanted.size === 0) return [];
+    return this.#context.table.records().filter((record) => wanted.has(this.#nameOf(record)));
+  }
+
+  #nameOf(record: Entry): number {
+    return nameOfHash(this.#context.table.kind.hashOf(record).item);
+  }
+
+  #sendWholeList(link: ExchangeLink, seq: number): void {
+    this.#context.counters.wholeListsSent += 1;
+    const { table, random } = this.#context;
+    const records = table.records();
+    // Start at a random record, so that a receiver without room for all of them gets different ones next time.
+    const first = randomIndex(records.length, random);
+    this.#sendRecords(link, seq, [...records.slice(first), ...records.slice(0, first)]);
+  }
+
+  #sendRecords(link: ExchangeLink, seq: number, records: readonly Entry[]): void {
+    const { maxRecordsPerFrame } = this.#context.limits;
+    const mostRecords = Math.min(RECORDS_PER_FRAME, maxRecordsPerFrame);
+    for (const { begin, end } of frameBatches(this.#context.table.kind, records, mostRecords)) {
+      const batch = records.slice(begin, end);
+      const last = end === records.length;
+      this.#context.send(link, { type: "records", seq, records: batch, last });
+    }
+  }
+}
+
+function namesOf(hashes: readonly RecordHash[]): Set<number> {
+  return new Set(hashes.map(nameOfHash));
+}
+
+/** The 53 bits of a hash that fit in a number. Strings for all records would cost milliseconds. */
+function nameOfHash({ high, low }: RecordHash): number {
+  return (high >>> 0) * 2 ** 21 + (low >>> 11);
+}

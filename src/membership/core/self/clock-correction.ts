@@ -1,0 +1,102 @@
+// What a peer does when its clock turns out to be wrong.
+
+import { parseAddress } from "../../../base/core/address.js";
+import type { LinkControl } from "../links/link-control.js";
+import type { FactHandlers, Module, ModuleContext } from "../links/module.js";
+import type { MemberRecord } from "../table/member-record.js";
+import { wholeRecord } from "../table/own-member.js";
+import { type ClockActions, ClockComparison } from "./clock-comparison.js";
+
+/** The dependencies of {@link ClockCorrection}. */
+export interface ClockCorrectionContext
+  extends ModuleContext<"table" | "wallClock" | "warnings" | "former" | "rumors" | "links"> {
+  readonly control: LinkControl;
+}
+
+/** Compares this peer's clock with the others', and corrects what a wrong one wrote. */
+export class ClockCorrection implements Module, ClockActions {
+  readonly #context: ClockCorrectionContext;
+  readonly #comparison: ClockComparison;
+
+  readonly facts: FactHandlers = {
+    period: (_, now) => this.#comparison.onPeriod(now),
+    linked: ({ link, hello }, now) => this.#comparison.onTold(link, hello.clock, now),
+    "clock-stepped": ({ byMs }, now) => {
+      this.#comparison.onStep(byMs, now);
+      this.#warnOfClock(now);
+    },
+  };
+
+  constructor(context: ClockCorrectionContext) {
+    const { address, table, wallClock, links, timing } = context;
+    const ownHost = parseAddress(address)?.host;
+    const isAlone = () => table.liveCount === 1;
+    this.#context = context;
+    this.#comparison = new ClockComparison({
+      ownHost,
+      wallClock,
+      links,
+      timing,
+      isAlone,
+      actions: this,
+    });
+  }
+
+  /**
+   * Our wall clock changed. If our generation now lies in the far future, no peer accepts it, so we begin a new
+   * one in the present. So do the peers that accepted it, since their clocks were equally wrong.
+   */
+  onClockChanged(now: number): void {
+    this.#warnOfClock(now);
+    const reason = "its clock is far ahead";
+    // No peer would accept the times that the old clock wrote, such as a tombstone's expiry.
+    const isRefused = (record: MemberRecord) =>
+      this.#context.wallClock.faultOf(record, now) !== undefined;
+    const { table, former, timing } = this.#context;
+    former.addAll(table.forgetWhere(isRefused, reason), timing.deadRetentionMs, now);
+    this.#beginInPresent(now);
+    // Peers that rely on the time in our earlier hello may follow the change.
+    this.#context.control.resendHello(now);
+  }
+
+  #beginInPresent(now: number): void {
+    const { own } = this.#context.table;
+    if (!this.#context.wallClock.isAhead(own.generation, now)) return;
+    const generation = Math.max(1, Math.floor(this.#context.wallClock.wallMs(now)));
+    this.#context.table.restate({ ...own, generation, incarnation: 0 });
+    this.#context.rumors.add(wholeRecord(this.#context.table.own), undefined, false, now);
+  }
+
+  /**
+   * Dials neighbours that we have no outbound link to, because only the clocks of peers that we dialled are trusted.
+   */
+  dialForClocks(count: number, now: number): void {
+    const dialled = new Set(
+      Array.from(this.#context.links.values(), (link) =>
+        link.isOutbound ? link.address : undefined,
+      ),
+    );
+    const others = [...this.#context.table.neighbours()].filter((address) => !dialled.has(address));
+    for (const address of others.slice(0, count)) this.#context.control.openOther(address, now);
+  }
+
+  /**
+   * Called once a period with how far most linked peers' time is from ours; undefined if it is not. Inbound
+   * peers can claim anything, so we do not believe them, but an operator who reads the warning can check.
+   */
+  onClocksCompared(leadMs: number | undefined, now: number): void {
+    // Clocks that are hours apart may agree on a time by which our own start lies in the far future.
+    this.#beginInPresent(now);
+    if (leadMs === undefined) return this.#context.warnings.clear("clock-wrong", "doubted");
+    const hours = Math.abs(leadMs / 3_600_000).toFixed(1);
+    const message = `those that are linked to this peer go by a time that is ${hours} h ${leadMs > 0 ? "ahead of" : "behind"} its own, and do not list it, or it not them: set the clock that is wrong`;
+    this.#context.warnings.raise("clock-wrong", "doubted", message, now, "stays");
+  }
+
+  #warnOfClock(now: number): void {
+    const { systemFault } = this.#context.wallClock;
+    if (systemFault === undefined) return this.#context.warnings.clear("clock-wrong", "");
+    const message = `this machine's clock is ${systemFault} the clocks of most others, and this peer uses theirs: set it`;
+    this.#context.warnings.raise("clock-wrong", "", message, now, "stays");
+  }
+}

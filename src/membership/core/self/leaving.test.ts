@@ -1,0 +1,139 @@
+// A leave ends at its timeout, or when all notified peers have acknowledged it, including one that stays.
+
+import { describe, expect, test } from "vitest";
+import { forged, LoneNode } from "../../../../test/support/lone-node.js";
+import { addressOf, nativeRecord } from "../../../../test/support/native-records.js";
+import { deadRecord } from "../table/member-record.js";
+import {
+  Leaving,
+  type LeavingEnd,
+  leftLately,
+  MAX_TOLD_LATE,
+  MOST_LEFT_LATELY,
+} from "./leaving.js";
+
+const [ONE, TWO, THREE] = ["10.0.0.1:7946", "10.0.0.2:7946", "10.0.0.3:7946"];
+
+function newLeave(listed: readonly string[] = []) {
+  const ends: LeavingEnd[] = [];
+  const toldLate: (readonly string[])[] = [];
+  const leaving = new Leaving({
+    tell: (addresses) => void toldLate.push(addresses),
+    listed: () => listed,
+    onEnded: (end) => void ends.push(end),
+  });
+  return { leaving, ends, toldLate };
+}
+
+describe("a leave", () => {
+  test("ends once every member has answered a probe sent after the notice", () => {
+    const { leaving, ends } = newLeave();
+    leaving.begin([ONE, TWO], 7, 5_000);
+    leaving.onAnswered(ONE, 8);
+    leaving.endIfTold();
+    expect(leaving.hasEnded).toBe(false);
+    leaving.onAnswered(TWO, 9);
+    expect(leaving.hasEnded).toBe(false);
+    leaving.endIfTold();
+    expect(ends).toEqual([{ told: 2, untold: 0 }]);
+  });
+
+  test("does not take the answer to an earlier probe as an acknowledgement", () => {
+    const { leaving, ends } = newLeave();
+    leaving.begin([ONE], 7, 5_000);
+    leaving.onAnswered(ONE, 7);
+    leaving.endIfTold();
+    expect(ends).toEqual([]);
+    leaving.onTimeout(5_000);
+    expect(ends).toEqual([{ told: 0, untold: 1 }]);
+  });
+
+  test("neither waits for a member that also leaves nor counts it as notified", () => {
+    const { leaving, ends } = newLeave();
+    leaving.begin([ONE, TWO], 7, 5_000);
+    leaving.onDead(ONE);
+    leaving.onAnswered(TWO, 9);
+    leaving.endIfTold();
+    expect(ends).toEqual([{ told: 1, untold: 0 }]);
+    leaving.onDead(TWO);
+    leaving.endIfTold();
+    expect(ends).toHaveLength(1);
+  });
+
+  test("notifies a member again if its link ends, and gives up if the second link ends too", () => {
+    const { leaving, ends, toldLate } = newLeave();
+    leaving.begin([ONE, TWO], 7, 5_000);
+    leaving.onLost(ONE);
+    leaving.onAnswered(TWO, 9);
+    leaving.endIfTold();
+    expect(toldLate).toEqual([[ONE]]);
+    expect(ends).toEqual([]);
+    leaving.onLost(ONE);
+    leaving.endIfTold();
+    expect(ends).toEqual([{ told: 1, untold: 1 }]);
+  });
+
+  test("ends at once if there is no member to notify, and only once", () => {
+    const { leaving, ends } = newLeave();
+    leaving.endIfTold();
+    expect(ends).toEqual([]);
+    leaving.begin([], 7, 5_000);
+    leaving.endIfTold();
+    leaving.onTimeout(5_000);
+    expect(ends).toEqual([{ told: 0, untold: 0 }]);
+  });
+});
+
+describe("if all notified members leave too", () => {
+  test("other listed members are notified until one that stays acknowledges", () => {
+    const { leaving, ends, toldLate } = newLeave([ONE, TWO, THREE]);
+    leaving.begin([ONE], 7, 5_000);
+    leaving.onAnswered(ONE, 8);
+    leaving.onDead(ONE);
+    leaving.endIfTold();
+    expect(toldLate).toEqual([[TWO, THREE]]);
+    leaving.onLost(TWO);
+    leaving.onAnswered(THREE, 9);
+    leaving.endIfTold();
+    expect(ends).toEqual([{ told: 2, untold: 1 }]);
+  });
+
+  test("the leave ends when no member is left to notify, or at the limit", () => {
+    const many = Array.from({ length: MAX_TOLD_LATE + 5 }, (_, index) => `10.0.1.${index}:7946`);
+    const { leaving, ends, toldLate } = newLeave(many);
+    leaving.begin([], 7, 5_000);
+    leaving.endIfTold();
+    expect(toldLate.flat()).toEqual(many.slice(0, MAX_TOLD_LATE));
+    for (const address of many) leaving.onLost(address);
+    leaving.endIfTold();
+    expect(toldLate).toHaveLength(1);
+    expect(ends).toEqual([{ told: 0, untold: MAX_TOLD_LATE }]);
+  });
+});
+
+test("a leave also announces the members that left most recently", () => {
+  const live = nativeRecord(addressOf(900));
+  const failed = deadRecord(nativeRecord(addressOf(901)), "failed", 100);
+  const left = Array.from({ length: MOST_LEFT_LATELY + 2 }, (_, index) =>
+    deadRecord(nativeRecord(addressOf(index)), "left", 100),
+  );
+  const records = [live, failed, ...left];
+  const changedAtMs = (address: string) => left.findIndex((record) => record.address === address);
+  expect(leftLately(records, changedAtMs, 1_000)).toEqual(left.slice(2));
+  // The earliest of these left five seconds ago.
+  expect(leftLately(records, changedAtMs, 5_000 + MOST_LEFT_LATELY)).toEqual(left.slice(-1));
+  expect(leftLately(records, changedAtMs, 60_000)).toEqual([]);
+});
+
+test("a leaving peer also notifies and waits for a linked member that was declared failed", () => {
+  const lone = new LoneNode();
+  const peer = lone.meets("10.0.0.2:7946");
+  peer.tells(forged(peer.address));
+  peer.tells(forged(peer.address, { status: "failed" }));
+  // The report takes effect once the member has not refuted it in time.
+  lone.advance(9_000);
+  expect(lone.core.lists(peer.address)).toBe(false);
+  peer.received.length = 0;
+  lone.act((core, now) => core.leave(now));
+  expect(peer.received.map(({ type }) => type)).toEqual(["rumors", "probe"]);
+});

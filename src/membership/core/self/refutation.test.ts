@@ -1,0 +1,239 @@
+// When a peer refutes a declaration about itself at once, and when it must wait.
+
+import { expect, test } from "vitest";
+import { addressOf, nativeRecord } from "../../../../test/support/native-records.js";
+import { DEFAULT_LIMITS } from "../../../base/core/limits.js";
+import { NodeCounters } from "../../../base/core/node-counters.js";
+import { History } from "../table/history.js";
+import { MemberEvents } from "../table/member-events.js";
+import { MembershipTable } from "../table/membership-table.js";
+import { type ClaimKind, Refutation } from "./refutation.js";
+
+const ME = "10.0.0.1:7946";
+const WATCHERS = ["10.0.0.2:7946", "10.0.0.3:7946", "10.0.0.4:7946", "10.0.0.5:7946"] as const;
+const [FIRST, SECOND] = WATCHERS;
+const STRANGER = "10.0.9.9:7946";
+const PERIOD_MS = 1_000;
+
+/** A peer with four watchers, which answer it by default. */
+class Subject {
+  readonly table = new MembershipTable({
+    own: nativeRecord(ME),
+    limits: DEFAULT_LIMITS,
+    onChange: () => {},
+  });
+  readonly refutation = new Refutation({
+    table: this.table,
+    history: new History(() => {}),
+    counters: new NodeCounters(),
+    timing: { probeTimeoutMs: 500 },
+    state: { isDeclaredFailed: false },
+    peerStatistics: {
+      of: (address) => ({ roundTripMs: WATCHERS.includes(address) ? 1 : undefined }),
+    },
+    memberEvents: new MemberEvents(() => {}),
+    prober: { probe: () => {} },
+    rumorSender: { announce: (record) => void this.table.merge(record) },
+  });
+  #now = 123_456;
+
+  constructor() {
+    for (const watcher of WATCHERS) this.table.merge(nativeRecord(watcher));
+    this.#pass();
+  }
+
+  get isOut(): boolean {
+    return this.table.own.status !== "live";
+  }
+
+  /** Each of these members misses `count` probes. */
+  misses(count: number, ...of: readonly string[]): void {
+    for (let index = 0; index < count; index += 1) {
+      for (const address of of) this.refutation.onMissed(address, this.#now);
+    }
+  }
+
+  /** Each of these members answers `count` probes in time. */
+  isAnswered(count: number, ...by: readonly string[]): void {
+    for (let index = 0; index < count; index += 1) {
+      for (const address of by) this.refutation.onTimely(address, this.#now);
+    }
+  }
+
+  /** These members declare our current incarnation failed. */
+  hears(claimKind: ClaimKind, ...from: readonly string[]): void {
+    const claim = { ...this.table.own, status: "failed" as const, expiresAt: 1_000_000 };
+    for (const address of from) this.refutation.onClaim(claim, claimKind, address, this.#now);
+  }
+
+  /** The number of periods until the peer rejoins, if all further probes are answered in time. */
+  periodsOut(): number {
+    let periods = 0;
+    for (; this.isOut && periods < 1_000; periods += 1) this.#pass();
+    return periods;
+  }
+
+  #pass(): void {
+    this.#now += PERIOD_MS;
+    for (const watcher of WATCHERS) this.refutation.onTimely(watcher, this.#now);
+    this.refutation.onPeriod(this.#now);
+  }
+}
+
+test("an unconfirmed failure report is refuted at once", () => {
+  const subject = new Subject();
+  subject.hears("reported", FIRST, SECOND);
+  expect(subject.isOut).toBe(false);
+  expect(subject.table.own.incarnation).toBe(1);
+});
+
+test.each(["passed", "exchanged"] as const)(
+  "a declaration that two watchers hold (%s) after missed acks delays the next rejoins by 10 s, then 20 s",
+  (claimKind) => {
+    const subject = new Subject();
+    subject.misses(1, ...WATCHERS);
+    subject.hears(claimKind, FIRST, SECOND);
+    expect(subject.periodsOut()).toBeLessThanOrEqual(1);
+    subject.misses(1, ...WATCHERS);
+    subject.hears("passed", FIRST, SECOND);
+    expect(subject.periodsOut()).toBe(11);
+    subject.misses(1, ...WATCHERS);
+    subject.hears("passed", FIRST, SECOND);
+    expect(subject.periodsOut()).toBe(21);
+  },
+);
+
+test.each([
+  ["the peer missed no ack, as after a stall", []],
+  ["the silent members failed too, as in a split", WATCHERS.slice(1)],
+] as const)("declarations cause no back-off: %s", (_, silent) => {
+  const subject = new Subject();
+  for (let count = 0; count < 5; count += 1) {
+    subject.isAnswered(2, FIRST);
+    subject.misses(4, ...silent);
+    for (const address of silent) {
+      subject.table.merge({ ...nativeRecord(address), incarnation: count + 1 });
+    }
+    subject.hears("passed", FIRST, SECOND);
+    expect(subject.periodsOut()).toBeLessThanOrEqual(1);
+  }
+});
+
+test.each([
+  ["one watcher", [FIRST, FIRST]],
+  ["one watcher and a stranger", [FIRST, STRANGER]],
+] as const)("declarations by %s cause no back-off, however often they come", (_, from) => {
+  const subject = new Subject();
+  for (let count = 0; count < 5; count += 1) {
+    subject.isAnswered(2, ...WATCHERS);
+    subject.misses(1, ...WATCHERS);
+    subject.hears("passed", ...from);
+    expect(subject.isOut).toBe(true);
+    expect(subject.periodsOut()).toBeLessThanOrEqual(1);
+  }
+});
+
+test("a peer that saw most members go silent needs no second watcher", () => {
+  const subject = new Subject();
+  subject.misses(2, ...WATCHERS);
+  subject.hears("reported", FIRST);
+  // It rejoins at once, but the failure counts, as the next one shows.
+  expect(subject.isOut).toBe(false);
+  subject.hears("passed", FIRST, SECOND);
+  expect(subject.periodsOut()).toBe(11);
+});
+
+test.each([
+  ["three of four are silent", 3, 3, 11],
+  ["two of four are silent", 2, 3, 1],
+  ["one of four is silent, however often it is asked", 1, 32, 1],
+] as const)(
+  "a peer blames itself only if most members are silent: %s",
+  (_, silent, times, periods) => {
+    const subject = new Subject();
+    subject.misses(times, ...WATCHERS.slice(0, silent));
+    subject.hears("reported", FIRST);
+    subject.hears("passed", FIRST, SECOND);
+    expect(subject.periodsOut()).toBe(periods);
+  },
+);
+
+test("a member counts as silent if it misses most of its probes", () => {
+  for (const [missed, periods] of [
+    [4, 11],
+    [3, 1],
+  ] as const) {
+    const subject = new Subject();
+    subject.isAnswered(2, ...WATCHERS);
+    subject.misses(missed, ...WATCHERS);
+    subject.hears("reported", FIRST);
+    subject.hears("passed", FIRST, SECOND);
+    expect(subject.periodsOut()).toBe(periods);
+  }
+});
+
+test("only the latest 32 probes decide whether a peer blames itself", () => {
+  for (const [answered, periods] of [
+    [5, 1],
+    [3, 11],
+  ] as const) {
+    const subject = new Subject();
+    subject.misses(8, ...WATCHERS);
+    subject.isAnswered(answered, ...WATCHERS);
+    subject.hears("reported", FIRST);
+    subject.hears("passed", FIRST, SECOND);
+    expect(subject.periodsOut()).toBe(periods);
+  }
+});
+
+test.each([
+  ["a peer with intermittent answers rejoins after three healthy seconds", 3, 4],
+  ["a peer that recovers from a single outage rejoins at once", 1, 1],
+])("%s", (_, turns, periods) => {
+  const subject = new Subject();
+  for (let turn = 0; turn < turns; turn += 1) {
+    subject.misses(6 / turns, ...WATCHERS);
+    subject.isAnswered(1, FIRST);
+  }
+  subject.hears("passed", FIRST, SECOND);
+  expect(subject.periodsOut()).toBe(periods);
+});
+
+test("only answers from the probed watchers let a peer rejoin", () => {
+  const subject = new Subject();
+  subject.hears("passed", FIRST, SECOND);
+  subject.isAnswered(10, FIRST);
+  for (let index = 10; index < 20; index += 1) subject.isAnswered(1, addressOf(index));
+  expect(subject.isOut).toBe(true);
+  subject.isAnswered(1, SECOND);
+  subject.isAnswered(1, WATCHERS[2]);
+  expect(subject.isOut).toBe(false);
+});
+
+test("members that never answered do not delay a rejoin, however many are listed", () => {
+  const subject = new Subject();
+  for (let index = 0; index < 60; index += 1) subject.table.merge(nativeRecord(addressOf(index)));
+  subject.hears("passed", FIRST, SECOND);
+  expect(subject.isOut).toBe(true);
+  expect(subject.periodsOut()).toBeLessThanOrEqual(1);
+});
+
+test.each([
+  ["a few probes", 2, [FIRST]],
+  ["many probes of unlisted members", 10, [STRANGER, "10.0.9.8:7946", "10.0.9.7:7946"]],
+] as const)("a peer does not blame itself when %s go unanswered", (_, count, of) => {
+  const subject = new Subject();
+  subject.misses(count, ...of);
+  subject.hears("reported", FIRST);
+  subject.hears("passed", FIRST, SECOND);
+  expect(subject.periodsOut()).toBeLessThanOrEqual(1);
+});
+
+test("watchers that hold us as live do not confirm a report of our failure", () => {
+  const subject = new Subject();
+  const { own } = subject.table;
+  subject.hears("reported", FIRST);
+  for (const watcher of WATCHERS) subject.refutation.onClaim(own, "exchanged", watcher, 124_456);
+  subject.hears("passed", FIRST, SECOND);
+  expect(subject.periodsOut()).toBeLessThanOrEqual(1);
+});

@@ -1,0 +1,132 @@
+// A member's phase and health, which say whether it takes work. They travel as metadata, under keys that no
+// application can write, so that older versions pass them on.
+
+import type { MetadataValue } from "../../../base/core/record.js";
+
+/**
+ * - `joining`: its member list has not converged yet, or its application is not ready;
+ * - `ready`: it takes work;
+ * - `cordoned`: somebody wants it to take no new work.
+ */
+export type MemberPhase = "joining" | "ready" | "cordoned";
+
+/**
+ * - `serving`: no check or report finds a fault;
+ * - `not-serving`: its application's own check fails;
+ * - `degraded`: most of its callers find it failing; see {@link Peer.report}.
+ */
+export type MemberHealth = "serving" | "not-serving" | "degraded";
+
+/** The outcome of a call to a member, as far as the member is responsible for it. */
+export type CallOutcome = "ok" | "failed";
+
+/** A caller's reports on the members that it calls, by address. */
+export type CallReports = Readonly<Record<string, CallOutcome>>;
+
+/** Whether a member takes work, as it announces that itself. */
+export interface Availability {
+  readonly phase: MemberPhase;
+  readonly health: MemberHealth;
+  /** Why it is cordoned, does not serve, or is degraded. */
+  readonly reason?: string;
+  /** Its reports on up to 16 members that it or others find failing. Undefined if there are none. */
+  readonly reports?: CallReports;
+  /** Its {@link PeerOptions.ownerId}, if it has one. */
+  readonly ownerId?: string;
+  /** Its {@link PeerOptions.ownsKeys}; undefined if it takes keys as applications do. */
+  readonly ownsKeys?: "auto" | "never";
+}
+
+const PHASE_KEY = "gossip.phase";
+const HEALTH_KEY = "gossip.health";
+const REPORTS_KEY = "gossip.reports";
+/** The value of `ownsKeys`, then a space and the `ownerId`. */
+const OWNER_KEY = "gossip.owner";
+/** Holds the sum of a member's capabilities, in decimal. */
+export const CAPABILITIES_KEY = "gossip.caps";
+/** Members that one caller reports on at once. */
+const MAX_REPORTS = 16;
+
+/** The reserved keys: applications can neither write nor see them, and they count against no limit. */
+export const OWN_KEYS: ReadonlySet<string> = new Set([
+  PHASE_KEY,
+  HEALTH_KEY,
+  REPORTS_KEY,
+  OWNER_KEY,
+  CAPABILITIES_KEY,
+]);
+/** The size limit of a reserved key's value: enough for a word and a 200-character reason. */
+export const MAX_OWN_VALUE_BYTES = 1_024;
+
+/** The availability of a member that announces none. */
+export const AVAILABLE: Availability = { phase: "ready", health: "serving" };
+
+/** Reads a member's availability from its metadata; `get` returns the value of a key. */
+export function readAvailability(get: (key: string) => MetadataValue | undefined): Availability {
+  const [phase, phaseReason] = wordAndReason(get(PHASE_KEY));
+  const [health, healthReason] = wordAndReason(get(HEALTH_KEY));
+  const reports = get(REPORTS_KEY);
+  const [ownsKeys, ownerId] = wordAndReason(get(OWNER_KEY));
+  if ((phase ?? health ?? reports ?? ownsKeys) === undefined) return AVAILABLE;
+  const reason = healthReason ?? phaseReason;
+  return {
+    phase: phase === "joining" || phase === "cordoned" ? phase : "ready",
+    health: health === "not-serving" ? health : "serving",
+    ...(reason === undefined ? {} : { reason }),
+    ...(typeof reports === "string" ? { reports: readReports(reports) } : {}),
+    ...(ownsKeys === "auto" || ownsKeys === "never" ? { ownsKeys } : {}),
+    ...(ownerId === undefined ? {} : { ownerId }),
+  };
+}
+
+/** Writes the availability as metadata; nothing for a member that takes work. */
+export function availabilityEntries(
+  { phase, health }: Availability,
+  reasons: { readonly phase?: string | undefined; readonly health?: string | undefined },
+): Readonly<Record<string, string>> {
+  return {
+    ...(phase === "ready" ? {} : { [PHASE_KEY]: withReason(phase, reasons.phase) }),
+    ...(health === "serving" ? {} : { [HEALTH_KEY]: withReason(health, reasons.health) }),
+  };
+}
+
+/** Whether a peer takes keys; see {@link PeerOptions.ownsKeys}. */
+export type OwnsKeys = "always" | "auto" | "never";
+
+/** Writes the owner settings as metadata; nothing for the defaults. */
+export function ownerEntries(
+  ownsKeys: OwnsKeys,
+  ownerId: string | undefined,
+): Readonly<Record<string, string>> {
+  return ownsKeys === "always" && ownerId === undefined
+    ? {}
+    : { [OWNER_KEY]: withReason(ownsKeys, ownerId) };
+}
+
+/** Writes reports as metadata, as many as fit: `-address` for failed, `+address` for ok. */
+export function reportEntries(
+  reports: readonly (readonly [string, CallOutcome])[],
+): Readonly<Record<string, string>> {
+  // `+` sorts first, so a caller that finds many members failing still reports the healthy ones.
+  const words = reports.map(([address, outcome]) => (outcome === "ok" ? "+" : "-") + address);
+  words.sort().splice(MAX_REPORTS);
+  while (words.join(" ").length > MAX_OWN_VALUE_BYTES) words.pop();
+  return words.length === 0 ? {} : { [REPORTS_KEY]: words.join(" ") };
+}
+
+function readReports(text: string): CallReports {
+  const words = text.slice(0, MAX_OWN_VALUE_BYTES).split(" ", MAX_REPORTS);
+  return Object.fromEntries(
+    words.map((word) => [word.slice(1), word.startsWith("-") ? "failed" : "ok"] as const),
+  );
+}
+
+function withReason(word: string, reason: string | undefined): string {
+  return reason === undefined || reason === "" ? word : `${word} ${reason}`;
+}
+
+function wordAndReason(value: MetadataValue | undefined): [string?, string?] {
+  if (typeof value !== "string") return [];
+  const space = value.indexOf(" ");
+  return space < 0 ? [value] : [value.slice(0, space), value.slice(space + 1)];
+}

@@ -1,0 +1,60 @@
+// How members with and without the capabilities key are classed.
+
+import { expect, test } from "vitest";
+import { addressOf, nativeRecord } from "../../../../test/support/native-records.js";
+import { DEFAULT_LIMITS } from "../../../base/core/limits.js";
+import { CAPABILITIES_KEY } from "./availability.js";
+import { MemberCapabilities, withCapabilities } from "./member-capabilities.js";
+import { MembershipTable } from "./membership-table.js";
+
+/** Members 1 to `count` without the key. */
+function among(count: number) {
+  const own = nativeRecord(addressOf(0));
+  const table = new MembershipTable({
+    own,
+    limits: DEFAULT_LIMITS,
+    onChange: (change) => change.address === own.address || capabilities.onChange(change),
+  });
+  const capabilities: MemberCapabilities = new MemberCapabilities(table);
+  for (let index = 1; index <= count; index += 1) table.merge(nativeRecord(addressOf(index)));
+  return { table, capabilities };
+}
+
+test("classes a member by its key, or else by its hello, and dials it until then", () => {
+  const { table, capabilities } = among(1);
+  const metadata = new Map([[CAPABILITIES_KEY, { value: "7", version: 1 }]]);
+  table.merge({ ...nativeRecord(addressOf(2)), metadata });
+  expect([1, 2, 3].map((index) => capabilities.of(addressOf(index)))).toEqual([3, 7, 0]);
+  expect(capabilities.takeUnclassed()).toEqual([addressOf(1)]);
+  expect(capabilities.live().size).toBe(2);
+  capabilities.onHello(addressOf(1), 0);
+  expect(capabilities.live().get(addressOf(1))?.capabilities).toBe(0);
+  expect(capabilities.takeUnclassed()).toEqual([]);
+});
+
+test("a member without requests owns keys only while a member of 070bc21 is live", () => {
+  const { table, capabilities } = among(2);
+  capabilities.onHello(addressOf(1), 0);
+  capabilities.onHello(addressOf(2), 3);
+  expect(capabilities.mayOwn(addressOf(1))).toBe(true);
+  table.merge({ ...nativeRecord(addressOf(2)), status: "left", expiresAt: 1 });
+  expect(capabilities.mayOwn(addressOf(1))).toBe(false);
+});
+
+test("topics and questions skip members without the capability", () => {
+  const { table, capabilities } = among(40);
+  const others = [...capabilities.live().keys()];
+  const far = others.find((address) => !table.neighbours().has(address));
+  for (const address of others) capabilities.onHello(address, address === far ? 3 : 0);
+  expect([...capabilities.topicNeighbours()]).toEqual([far]);
+  expect([...capabilities.requestOverlay().keys()]).toEqual([addressOf(0), far]);
+});
+
+test.each([{ maxMetadataKeys: 1 }, { maxMetadataBytes: 10 }])(
+  "leaves the key out where older releases would drop the record: %o",
+  (limits) => {
+    const info = { name: "", metadata: { a: "b" } };
+    expect(withCapabilities(info, { ...DEFAULT_LIMITS, ...limits })).toEqual(info);
+    expect(withCapabilities(info, DEFAULT_LIMITS).metadata).toHaveProperty([CAPABILITIES_KEY]);
+  },
+);

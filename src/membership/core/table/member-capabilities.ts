@@ -1,0 +1,171 @@
+// What each member supports beside membership. A peer announces its capabilities under a reserved metadata key,
+// which older releases pass on. A member without the key is classed by its hello.
+
+import { CAPABILITIES, OWN_CAPABILITIES } from "../../../base/core/capabilities.js";
+import type { Limits } from "../../../base/core/limits.js";
+import type { MetadataValue, PeerInfo } from "../../../base/core/record.js";
+import { CAPABILITIES_KEY } from "./availability.js";
+import type { MemberRecord } from "./member-record.js";
+import type { MembershipTable, TableChange } from "./membership-table.js";
+import { NeighbourSearch } from "./rings.js";
+
+/**
+ * Assumed for a member without the key until its hello arrives: the capabilities of the last release without
+ * the key. Assuming less would take keys and messages from members that serve them.
+ */
+const ASSUMED = CAPABILITIES.requests | CAPABILITIES.topics;
+
+const DIALS_PER_PERIOD = 16;
+
+/** A live member, as the layers above membership see it. */
+export interface LiveMember {
+  /** Start time of its process; a restart raises it. */
+  readonly generation: number;
+  /** A sum of {@link CAPABILITIES}. */
+  readonly capabilities: number;
+}
+
+/**
+ * Adds this release's capabilities to an info. Older releases count the key against the metadata limits and would
+ * drop the record, so an info without room for it stays as it is.
+ */
+export function withCapabilities(info: PeerInfo, limits: Limits): PeerInfo {
+  const metadata = { ...info.metadata, [CAPABILITIES_KEY]: `${OWN_CAPABILITIES}` };
+  const entries = Object.entries<MetadataValue>(metadata);
+  let bytes = 0;
+  for (const [key, value] of entries) bytes += bytesOf(key) + bytesOf(value);
+  const fits = entries.length <= limits.maxMetadataKeys && bytes <= limits.maxMetadataBytes;
+  return fits ? { ...info, metadata } : info;
+}
+
+/** The length in UTF-8. The core has no TextEncoder. */
+function bytesOf(value: MetadataValue): number {
+  if (typeof value !== "string") return value.length;
+  let bytes = 0;
+  for (const character of value) {
+    const code = character.codePointAt(0) ?? 0;
+    bytes += 1 + Number(code > 0x7f) + Number(code > 0x7ff) + Number(code > 0xffff);
+  }
+  return bytes;
+}
+
+/** The capabilities of the members of one table. */
+export class MemberCapabilities {
+  readonly #table: MembershipTable;
+  /** Live members without the key, and the capabilities in their hello once it has arrived. */
+  readonly #unannounced = new Map<string, number | undefined>();
+  #live: ReadonlyMap<string, LiveMember> | undefined;
+  #neighbours: { readonly of: unknown; readonly addresses: ReadonlySet<string> } | undefined;
+  #hasKeylessOwner: boolean | undefined;
+
+  constructor(table: MembershipTable) {
+    this.#table = table;
+  }
+
+  /** 0 for an address that is not a live member. */
+  of(address: string): number {
+    if (address === this.#table.own.address) return OWN_CAPABILITIES;
+    const record = this.#table.live(address)?.record;
+    if (record === undefined) return 0;
+    return announcedIn(record) ?? this.#unannounced.get(address) ?? ASSUMED;
+  }
+
+  /** The other live members. The map is replaced when one joins, goes, restarts or is classed anew. */
+  live(): ReadonlyMap<string, LiveMember> {
+    if (this.#live !== undefined) return this.#live;
+    const live = new Map<string, LiveMember>();
+    for (const { address, record } of this.#table.entries()) {
+      if (address === this.#table.own.address || this.#table.live(address) === undefined) continue;
+      live.set(address, { generation: record.generation, capabilities: this.of(address) });
+    }
+    this.#live = live;
+    return live;
+  }
+
+  /**
+   * Whether a live member may own keys. Members without requests own none, unless a member of the release
+   * that counted them is live: all peers must compute the same owners.
+   */
+  mayOwn(address: string): boolean {
+    if (this.#table.live(address) === undefined) return false;
+    if (this.#has(address, CAPABILITIES.requests)) return true;
+    this.#hasKeylessOwner ??= [...this.#unannounced.keys()].some(
+      (other) => this.of(other) === ASSUMED,
+    );
+    return this.#hasKeylessOwner;
+  }
+
+  /** The overlay without the members that cannot relay a question. */
+  requestOverlay(): ReadonlyMap<string, Iterable<string>> {
+    const overlay = this.#table.overlay();
+    if (this.#unannounced.size === 0) return overlay;
+    const relays = (address: string) => this.#has(address, CAPABILITIES.requests);
+    const capable = [...overlay].filter(([address]) => relays(address));
+    return new Map(capable.map(([address, next]) => [address, [...next].filter(relays)]));
+  }
+
+  /** Our ring neighbours among the members with topics. The set is replaced after any change of class. */
+  topicNeighbours(): ReadonlySet<string> {
+    const all = this.#table.neighbours();
+    if (this.#neighbours?.of === all) return this.#neighbours.addresses;
+    const hasTopics = (address: string) => this.#has(address, CAPABILITIES.topics);
+    const addresses = new Set([...all].filter(hasTopics));
+    const own = this.#table.get(this.#table.own.address);
+    if (own !== undefined && addresses.size < all.size) {
+      const search = new NeighbourSearch(own);
+      for (const entry of this.#table.entries()) {
+        if (this.#table.isEligible(entry.address) && hasTopics(entry.address)) search.offer(entry);
+      }
+      for (const address of search.addresses) addresses.add(address);
+    }
+    this.#neighbours = { of: all, addresses };
+    return addresses;
+  }
+
+  /** The next members to dial for their hello, in rotation. Without a dial, peers would class them differently. */
+  takeUnclassed(): string[] {
+    const taken: string[] = [];
+    for (const [address, heard] of this.#unannounced) {
+      if (heard === undefined && taken.push(address) === DIALS_PER_PERIOD) break;
+    }
+    for (const address of taken) {
+      this.#unannounced.delete(address);
+      this.#unannounced.set(address, undefined);
+    }
+    return taken;
+  }
+
+  onHello(address: string, capabilities: number): void {
+    if (!this.#unannounced.has(address)) return;
+    const before = this.of(address);
+    this.#unannounced.set(address, capabilities);
+    if (capabilities === before) return;
+    this.#onChanged();
+    this.#neighbours = undefined;
+  }
+
+  onChange({ address, before, after, wasListed, isListed }: TableChange): void {
+    const announced = after && announcedIn(after);
+    const isSameBoot = wasListed === isListed && before?.generation === after?.generation;
+    if (isSameBoot && announced === (before && announcedIn(before))) return;
+    // In a mixed cluster a topic neighbour may be far away on the rings.
+    if (this.#unannounced.size > 0) this.#neighbours = undefined;
+    if (isListed && announced === undefined) this.#unannounced.set(address, undefined);
+    else this.#unannounced.delete(address);
+    this.#onChanged();
+  }
+
+  #onChanged(): void {
+    this.#live = undefined;
+    this.#hasKeylessOwner = undefined;
+  }
+
+  #has(address: string, capability: number): boolean {
+    return (this.of(address) & capability) !== 0;
+  }
+}
+
+function announcedIn({ metadata }: MemberRecord): number | undefined {
+  const value = metadata.get(CAPABILITIES_KEY)?.value;
+  return typeof value === "string" && /^\d{1,9}$/.test(value) ? Number(value) : undefined;
+}

@@ -1,0 +1,439 @@
+// The members a peer knows, itself among them: live ones, and tombstones of those that failed or
+// left. Every record that comes in is merged here, and every change comes out as one.
+
+import type { Limits } from "../../../base/core/limits.js";
+import { ReplicatedTable } from "../replication/replicated-table.js";
+import type { MemberRecord } from "./member-record.js";
+import { MEMBER_KIND } from "./member-replication.js";
+import { sameMemberRecord } from "./merge.js";
+import { hashOf } from "./record-hash.js";
+import { FULL_MESH_MEMBERS, NeighbourSearch, overlayOf } from "./rings.js";
+import type { SharedMembers } from "./shared-members.js";
+import { newEntry, type TableEntry } from "./table-entry.js";
+import { Tombstones } from "./tombstones.js";
+
+/** Larger metadata is dropped when its member dies: tombstones are kept for a day, outside the metadata budget. */
+const MAX_LAST_METADATA_BYTES = 16_384;
+
+/** A change of one member's entry. */
+export interface TableChange {
+  /** The member's address. */
+  readonly address: string;
+  /** The previous record; undefined for an unknown member. */
+  readonly before: MemberRecord | undefined;
+  /** The new record; undefined if the member was forgotten. */
+  readonly after: MemberRecord | undefined;
+  /** Whether the member was listed before. */
+  readonly wasListed: boolean;
+  /** Whether the member is listed now. */
+  readonly isListed: boolean;
+  /** A readable reason why the member is no longer listed. */
+  readonly reason: string;
+}
+
+/** The options of a {@link MembershipTable}. */
+export interface MembershipTableOptions {
+  readonly own: MemberRecord;
+  readonly limits: Limits;
+  /** Initial members, shared with other tables. They include our own record. */
+  readonly base?: SharedMembers | undefined;
+  readonly onChange: (change: TableChange) => void;
+}
+
+/** Everything that a peer knows of its cluster. */
+export class MembershipTable extends ReplicatedTable<MemberRecord> {
+  readonly #own: string;
+  readonly #limits: Limits;
+  readonly #base: SharedMembers | undefined;
+  readonly #onChange: (change: TableChange) => void;
+  /** Members of the base whose entry this table has replaced or removed. */
+  readonly #overridden = new Set<string>();
+  readonly #entries = new Map<string, TableEntry>();
+  readonly #dead = new Tombstones();
+  readonly #unreachable = new Set<string>();
+  #liveCount = 0;
+  #neighbours: Set<string> | undefined;
+  /** Whether a neighbour is known only from third-party records. */
+  #isNeighbourUnproven = false;
+  /** Counts changes to the sets of listed and suspected members. */
+  #listVersion = 0;
+
+  constructor({ own, limits, base, onChange }: MembershipTableOptions) {
+    super(MEMBER_KIND);
+    this.#own = own.address;
+    this.#limits = limits;
+    this.#base = base;
+    this.#onChange = onChange;
+    if (base !== undefined) {
+      this.digest.addSum(base.sum);
+      this.#liveCount = base.entries.size;
+    }
+    this.#replace(this.get(own.address), own, false);
+  }
+
+  /** Members that are neither dead nor unreachable, ourselves included. */
+  get liveCount(): number {
+    return this.own.status === "live" ? this.#liveCount : this.#liveCount + 1;
+  }
+
+  get deadCount(): number {
+    return this.#dead.size;
+  }
+
+  /** Changes whenever {@link neighbours} may have. */
+  get listVersion(): number {
+    return this.#listVersion;
+  }
+
+  /** Our own record. */
+  get own(): MemberRecord {
+    const entry = this.get(this.#own);
+    if (entry === undefined) throw new Error("a table always holds its owner");
+    return entry.record;
+  }
+
+  get(address: string): TableEntry | undefined {
+    const held = this.#entries.get(address);
+    if (held !== undefined) return held;
+    return this.#overridden.has(address) ? undefined : this.#base?.entries.get(address);
+  }
+
+  /**
+   * True if we list no member at this address. A member that is reported to be there, or back there, may be invented.
+   */
+  isNew(address: string): boolean {
+    const entry = this.get(address);
+    return entry === undefined || entry.record.status !== "live";
+  }
+
+  /** The entry of a member that is listed. */
+  live(address: string): TableEntry | undefined {
+    const entry = this.get(address);
+    return entry !== undefined && isListed(entry) ? entry : undefined;
+  }
+
+  /** All entries. Without a base it avoids a generator, since every exchange calls this. */
+  entries(): Iterable<TableEntry> {
+    return this.#base === undefined ? this.#entries.values() : this.#withBase(this.#base);
+  }
+
+  *#withBase(base: SharedMembers): Generator<TableEntry> {
+    for (const entry of base.entries.values()) {
+      if (!this.#overridden.has(entry.address)) yield entry;
+    }
+    yield* this.#entries.values();
+  }
+
+  /** All records, tombstones included. */
+  records(): MemberRecord[] {
+    const records: MemberRecord[] = [];
+    for (const { record } of this.entries()) records.push(record);
+    return records;
+  }
+
+  /** The addresses of failed and unreachable members, which may come back. */
+  failed(): string[] {
+    const failed = [...this.#unreachable];
+    for (const address of this.#dead.addresses) {
+      if (this.get(address)?.record.status === "failed") failed.push(address);
+    }
+    return failed;
+  }
+
+  /**
+   * Merges a record, and returns the new record if the table changed. Returns undefined if the record had nothing
+   * newer, or if there is no room for it. `isDoubted` marks a declaration that the watchers did not agree on.
+   */
+  merge(record: MemberRecord, reason = "", isDoubted = false): MemberRecord | undefined {
+    const entry = this.get(record.address);
+    if (entry === undefined) {
+      if (record.status === "live" && this.isFull) return undefined;
+      if (record.status !== "live" && this.#isExcess(record)) return undefined;
+      this.#replace(undefined, record, isDoubted, reason);
+      return record;
+    }
+    const merged = this.kind.merge(entry.record, record);
+    if (sameMemberRecord(merged, entry.record)) return undefined;
+    const isBack = merged.status === "live" && entry.record.status !== "live";
+    if (isBack && this.isFull && record.address !== this.#own) return undefined;
+    this.#replace(entry, merged, isDoubted, reason);
+    return merged;
+  }
+
+  /** True when no more live members can be listed. */
+  get isFull(): boolean {
+    return this.#liveCount >= this.#limits.maxMembers;
+  }
+
+  /**
+   * Whether there is room for the metadata of a record that would replace the held one. Half of the room is first come,
+   * first served. Each member has an equal share of the other half.
+   */
+  hasRoomForMetadata(record: MemberRecord): boolean {
+    if (record.metadata.size === 0) return true;
+    const held = this.get(record.address)?.record;
+    // Many peers send a copy of the held record, and it need not be hashed again.
+    if (held !== undefined && this.kind.merge(held, record) === held) return true;
+    const { maxMembers, maxMetadataOfAllBytes } = this.#limits;
+    const { payloadBytes: metadataBytes } = hashOf(record);
+    const shared = maxMetadataOfAllBytes / 2;
+    if (metadataBytes <= shared / maxMembers) return true;
+    const growth = metadataBytes - (held === undefined ? 0 : hashOf(held).payloadBytes);
+    return growth <= 0 || this.payloadBytes + growth <= shared;
+  }
+
+  /** Unlists or relists a member locally, without telling others. */
+  setUnreachable(address: string, isUnreachable: boolean, reason = ""): void {
+    const entry = this.get(address);
+    if (entry === undefined || entry.isUnreachable === isUnreachable) return;
+    // A dead member is not listed anyway, and is dialled like other dead members.
+    if (entry.record.status !== "live") return;
+    const wasListed = isListed(entry);
+    const own = this.#changeable(entry);
+    own.isUnreachable = isUnreachable;
+    if (isUnreachable) this.#unreachable.add(address);
+    else this.#unreachable.delete(address);
+    this.#onListed(own, wasListed, own.record, reason);
+  }
+
+  /** Relists all unreachable members. */
+  setAllReachable(): void {
+    for (const address of this.#unreachable) this.setUnreachable(address, false);
+  }
+
+  setSuspected(address: string, isSuspected: boolean): void {
+    const entry = this.get(address);
+    if (entry === undefined || entry.isSuspected === isSuspected) return;
+    this.#changeable(entry).isSuspected = isSuspected;
+    this.#neighbours = undefined;
+    this.#listVersion += 1;
+  }
+
+  /** Sets whether a member is known only from third-party records; see `newcomers.ts`. */
+  setUnproven(address: string, isUnproven: boolean): void {
+    const entry = this.get(address);
+    if (entry === undefined || entry.isUnproven === isUnproven) return;
+    this.#changeable(entry).isUnproven = isUnproven;
+    const isMatter = isUnproven ? this.#neighbours?.has(address) : this.#isNeighbourUnproven;
+    if (isMatter !== true) return;
+    this.#neighbours = undefined;
+    this.#listVersion += 1;
+  }
+
+  /** Forgets the tombstones that have expired by then. */
+  forgetExpired(nowMinutes: number): void {
+    for (const { address } of this.#dead.expiredBy(nowMinutes)) {
+      const entry = this.get(address);
+      if (entry !== undefined) this.#forget(entry);
+    }
+  }
+
+  /** Forgets all other members whose record matches, and returns their addresses. */
+  forgetWhere(isForgotten: (record: MemberRecord) => boolean, reason: string): string[] {
+    const addresses = Array.from(this.entries())
+      .filter(({ address, record }) => address !== this.#own && isForgotten(record))
+      .map(({ address }) => address);
+    for (const address of addresses) {
+      this.setUnreachable(address, true, reason);
+      const entry = this.get(address);
+      if (entry !== undefined) this.#forget(entry);
+    }
+    return addresses;
+  }
+
+  /** Replaces our own record with an older one, since no peer accepted the one that we held. */
+  restate(record: MemberRecord): void {
+    this.#replace(this.get(this.#own), record, false);
+  }
+
+  /** Forgets the tombstones beyond the limit, earliest expiry first. */
+  forgetExcess(): void {
+    while (this.#dead.size > this.#limits.maxDeadMembers) {
+      const entry = this.get(this.#dead.first?.address ?? "");
+      if (entry === undefined) return;
+      this.#forget(entry);
+    }
+  }
+
+  /**
+   * We do not relearn a tombstone beyond the limit from peers that still hold it. What we evicted earlier must
+   * not matter: peers with different histories would then hold different tombstones for ever.
+   */
+  #isExcess(record: MemberRecord): boolean {
+    return this.#dead.size >= this.#limits.maxDeadMembers && this.#dead.isBeforeAll(record);
+  }
+
+  /** True when it is listed and not suspected, so that it may be a neighbour. */
+  isEligible(address: string): boolean {
+    const entry = this.get(address);
+    return entry !== undefined && isEligible(entry);
+  }
+
+  /**
+   * The members that we link to: our ring neighbours among the unsuspected members. Until each has answered, we
+   * also keep the neighbours that we would have without the unproven ones.
+   */
+  neighbours(): ReadonlySet<string> {
+    const own = this.get(this.#own);
+    if (own === undefined) return new Set();
+    this.#neighbours ??= this.#neighboursOfOurs(own);
+    return this.#neighbours;
+  }
+
+  /** The links among all unsuspected members, as far as we know. */
+  overlay(): ReadonlyMap<string, Iterable<string>> {
+    return overlayOf(Array.from(this.entries()).filter(isEligible));
+  }
+
+  #neighboursOfOurs(own: TableEntry): Set<string> {
+    const neighbours = this.neighboursOf(own);
+    const isUnproven = (address: string) => this.get(address)?.isUnproven === true;
+    this.#isNeighbourUnproven = [...neighbours].some(isUnproven);
+    if (!this.#isNeighbourUnproven) return neighbours;
+    for (const address of this.#provenNeighbours(own)) neighbours.add(address);
+    return neighbours;
+  }
+
+  /** The neighbours that we would have if only proven members counted. */
+  #provenNeighbours(own: TableEntry): Iterable<string> {
+    const isProven = (entry: TableEntry) => isEligible(entry) && !entry.isUnproven;
+    const few: string[] = [];
+    for (const entry of this.entries()) {
+      if (isProven(entry) && entry !== own) few.push(entry.address);
+      if (few.length >= FULL_MESH_MEMBERS) return this.#nearest(own, isProven);
+    }
+    return few;
+  }
+
+  /** The ring neighbours of a member, listed or not. They are its watchers. */
+  neighboursOf(around: TableEntry): Set<string> {
+    if (this.#liveCount <= FULL_MESH_MEMBERS) return this.#allBut(around.address);
+    return this.#nearest(around, isEligible);
+  }
+
+  /** A member's watchers, except this peer and suspected ones. */
+  otherWatchersOf(address: string): Set<string> {
+    const entry = this.get(address);
+    const watchers = entry === undefined ? new Set<string>() : this.neighboursOf(entry);
+    watchers.delete(this.#own);
+    return watchers;
+  }
+
+  #nearest(around: TableEntry, isOffered: (entry: TableEntry) => boolean): Set<string> {
+    const search = new NeighbourSearch(around);
+    this.#base?.offerNearest(search, around, (entry) => {
+      return !this.#overridden.has(entry.address) && isOffered(entry);
+    });
+    for (const entry of this.#entries.values()) if (isOffered(entry)) search.offer(entry);
+    return search.addresses;
+  }
+
+  #allBut(address: string): Set<string> {
+    const addresses = new Set<string>();
+    for (const entry of this.entries()) if (isEligible(entry)) addresses.add(entry.address);
+    addresses.delete(address);
+    return addresses;
+  }
+
+  #replace(
+    held: TableEntry | undefined,
+    record: MemberRecord,
+    isDoubted: boolean,
+    reason = "",
+  ): void {
+    const before = held?.record;
+    const wasListed = held !== undefined && isListed(held);
+    const entry = held === undefined ? newEntry(record) : this.#changeable(held);
+    if (held === undefined) this.#entries.set(record.address, entry);
+    if (record.status === "live") entry.lastMetadata = undefined;
+    else if (before?.status === "live" && hashOf(before).payloadBytes <= MAX_LAST_METADATA_BYTES) {
+      entry.lastMetadata = before.metadata;
+    }
+    entry.record = record;
+    entry.isDoubted = isDoubted;
+    // A newer record comes from a peer that reached the member.
+    entry.isUnreachable = false;
+    this.#unreachable.delete(record.address);
+    if (before !== undefined) this.digest.subtract(before);
+    this.digest.add(record);
+    // Our own record is never a tombstone: a peer does not forget itself.
+    const isOwn = record.address === this.#own;
+    if (record.status === "live" || isOwn) this.#dead.delete(record.address);
+    else this.#dead.set(record);
+    this.#onListed(entry, wasListed, before, reason);
+  }
+
+  #forget(entry: TableEntry): void {
+    this.#changeable(entry);
+    this.#entries.delete(entry.address);
+    this.#dead.delete(entry.address);
+    this.#unreachable.delete(entry.address);
+    this.digest.subtract(entry.record);
+    const { address, record: before } = entry;
+    this.#onChange({
+      address,
+      before,
+      after: undefined,
+      wasListed: false,
+      isListed: false,
+      reason: "",
+    });
+  }
+
+  #onListed(
+    entry: TableEntry,
+    wasListed: boolean,
+    before: MemberRecord | undefined,
+    reason: string,
+  ): void {
+    const listed = isListed(entry);
+    if (listed !== wasListed) {
+      this.#liveCount += listed ? 1 : -1;
+      this.#updateNeighbours(entry, listed);
+    }
+    const { address, record: after } = entry;
+    this.#onChange({ address, before, after, wasListed, isListed: listed, reason });
+  }
+
+  /** A new member matters if it is nearer than a current neighbour. A departed one matters if it was a neighbour. */
+  #updateNeighbours(entry: TableEntry, listed: boolean): void {
+    const neighbours = this.#neighbours;
+    if (neighbours === undefined) return;
+    const isMatter = listed
+      ? this.#comesBetween(entry, neighbours)
+      : // At this size all members are neighbours, whichever one went.
+        this.#liveCount <= FULL_MESH_MEMBERS || neighbours.has(entry.address);
+    if (!isMatter) return;
+    this.#neighbours = undefined;
+    this.#listVersion += 1;
+  }
+
+  #comesBetween(entry: TableEntry, neighbours: ReadonlySet<string>): boolean {
+    if (this.#liveCount <= FULL_MESH_MEMBERS + 1) return true;
+    const own = this.get(this.#own);
+    if (own === undefined) return false;
+    const search = new NeighbourSearch(own);
+    for (const address of neighbours) {
+      const neighbour = this.get(address);
+      if (neighbour !== undefined) search.offer(neighbour);
+    }
+    return search.offer(entry);
+  }
+
+  /** Returns an entry that may be modified: a shared entry of the base is copied first. */
+  #changeable(entry: TableEntry): TableEntry {
+    if (this.#base?.entries.get(entry.address) !== entry) return entry;
+    const copy = { ...entry };
+    this.#overridden.add(entry.address);
+    this.#entries.set(entry.address, copy);
+    return copy;
+  }
+}
+
+function isListed(entry: TableEntry): boolean {
+  return entry.record.status === "live" && !entry.isUnreachable;
+}
+
+function isEligible(entry: TableEntry): boolean {
+  return isListed(entry) && !entry.isSuspected;
+}

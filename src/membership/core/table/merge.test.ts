@@ -1,0 +1,233 @@
+// Which record wins: each case against every other, and the algebra that makes the order in which
+// records arrive irrelevant.
+
+import fc from "fast-check";
+import { describe, expect, test } from "vitest";
+import { addressOf, nativeRecord, recordsOfOne } from "../../../../test/support/native-records.js";
+import type { MemberRecord, RecordStatus } from "./member-record.js";
+import { compareLife, mergeRecords, sameMemberRecord } from "./merge.js";
+
+type Life = readonly [incarnation: number, status: RecordStatus, expiresAt: number];
+type Info = readonly [version: number, name: string, metadata: Record<string, string | Uint8Array>];
+
+const ADDRESS = addressOf(1);
+const MAX_COUNTER = 2 ** 30;
+
+/** In ascending order of precedence. */
+const LIVES: readonly Life[] = [
+  [0, "live", 0],
+  [0, "failed", 100],
+  [0, "failed", 110],
+  [0, "left", 100],
+  [0, "left", 110],
+  [0, "forgotten", 90],
+  [1, "live", 0],
+  [1, "failed", 90],
+  [1, "left", 90],
+  [MAX_COUNTER, "live", 0],
+  [MAX_COUNTER, "forgotten", 100],
+];
+
+/** The same for the owner's info. */
+const INFOS: readonly Info[] = [
+  [0, "", {}],
+  [0, "b", {}],
+  [1, "", {}],
+  [1, "", { k: Uint8Array.of(2) }],
+  [1, "", { k: Uint8Array.of(1, 1) }],
+  [1, "", { k: "" }],
+  [1, "", { k: "1" }],
+  [1, "", { l: "0" }],
+  [1, "", { k: "1", l: "0" }],
+  // The name is compared before the metadata, by code units: capitals first, and no locale.
+  [1, "B", {}],
+  [1, "a", {}],
+  [1, "a", { k: "1" }],
+  [1, "ä", {}],
+  [2, "", {}],
+  [MAX_COUNTER, "", {}],
+];
+
+const GENERATIONS = [0, 1, 2 ** 40] as const;
+
+function recordOf(generation: number, life: Life, info: Info): MemberRecord {
+  const [incarnation, status, expiresAt] = life;
+  const [version, name, metadata] = info;
+  return nativeRecord(ADDRESS, {
+    generation,
+    incarnation,
+    status,
+    expiresAt,
+    version,
+    name,
+    metadata: status === "live" ? metadata : {},
+  });
+}
+
+/** The owner's info, in a form that is independent of the code under test. */
+function infoOf({ name, metadata }: MemberRecord): string {
+  const values = Array.from(metadata, ([key, { value }]) => `${key}:${typeof value}:${value}`);
+  return JSON.stringify({ name, values: values.sort() });
+}
+
+function* pairs<Item>(items: readonly Item[]): Generator<readonly [lower: Item, higher: Item]> {
+  for (const [index, lower] of items.entries()) {
+    for (const higher of items.slice(index)) yield [lower, higher];
+  }
+}
+
+describe("each case against every other", () => {
+  test("lives are ordered by incarnation, then status, then expiry", () => {
+    for (const [index, life] of LIVES.entries()) {
+      const record = recordOf(0, life, [0, "", {}]);
+      const signs = LIVES.map((other) =>
+        Math.sign(compareLife(record, recordOf(0, other, [9, "z", {}]))),
+      );
+      expect(signs).toEqual(LIVES.map((_, place) => Math.sign(index - place)));
+    }
+  });
+
+  test("within one incarnation, the newer life and the newer info win independently", () => {
+    for (const [life, newerLife] of pairs(LIVES)) {
+      if (life[0] !== newerLife[0]) continue;
+      for (const [info, newerInfo] of pairs(INFOS)) {
+        const merged = recordOf(0, newerLife, newerInfo);
+        const all: readonly (readonly [MemberRecord, MemberRecord])[] = [
+          [recordOf(0, life, info), recordOf(0, newerLife, newerInfo)],
+          [recordOf(0, newerLife, info), recordOf(0, life, newerInfo)],
+        ];
+        for (const [a, b] of all) {
+          expect(mergeRecords(a, b)).toEqual(merged);
+          expect(mergeRecords(b, a)).toEqual(merged);
+        }
+      }
+    }
+  });
+
+  test("a later incarnation replaces an earlier one entirely", () => {
+    for (const [life, newerLife] of pairs(LIVES)) {
+      if (life[0] === newerLife[0]) continue;
+      for (const [info, newerInfo] of pairs(INFOS)) {
+        const [old, young] = [recordOf(0, life, newerInfo), recordOf(0, newerLife, info)];
+        expect(mergeRecords(old, young)).toBe(young);
+        expect(mergeRecords(young, old)).toBe(young);
+      }
+    }
+  });
+
+  test("a later boot replaces an earlier one entirely, including its declaration and higher counters", () => {
+    for (const [earlier, later] of pairs(GENERATIONS)) {
+      if (earlier === later) continue;
+      for (const [life, higherLife] of pairs(LIVES)) {
+        const [old, young] = [
+          recordOf(earlier, higherLife, [7, "z", {}]),
+          recordOf(later, life, [0, "", {}]),
+        ];
+        expect(mergeRecords(old, young)).toBe(young);
+        expect(mergeRecords(young, old)).toBe(young);
+      }
+    }
+  });
+});
+
+test("two records are the same exactly when all their fields are equal", () => {
+  fc.assert(
+    fc.property(recordsOfOne, recordsOfOne, (a, b) => {
+      const copy = { ...a, metadata: new Map([...a.metadata].reverse()) };
+      expect(sameMemberRecord(a, copy)).toBe(true);
+      let isEqual = true;
+      try {
+        expect(a).toEqual(b);
+      } catch {
+        isEqual = false;
+      }
+      expect(sameMemberRecord(a, b)).toBe(isEqual);
+    }),
+    { numRuns: 1_000 },
+  );
+  // Most of the records above differ in their counters. Here only the info may differ.
+  fc.assert(
+    fc.property(recordsOfOne, recordsOfOne, (a, other) => {
+      const metadata = a.status === "live" ? other.metadata : a.metadata;
+      const b = { ...a, name: other.name, metadata };
+      const isEqual = infoOf(a) === infoOf(b);
+      expect(sameMemberRecord(a, b)).toBe(isEqual);
+    }),
+    { numRuns: 2_000 },
+  );
+});
+
+test("records of two members are never the same", () => {
+  expect(sameMemberRecord(nativeRecord(addressOf(1)), nativeRecord(addressOf(2)))).toBe(false);
+});
+
+describe("merging", () => {
+  test("is commutative", () => {
+    fc.assert(
+      fc.property(recordsOfOne, recordsOfOne, (a, b) => {
+        expect(mergeRecords(a, b)).toEqual(mergeRecords(b, a));
+      }),
+      { numRuns: 2_000 },
+    );
+  });
+
+  test("is associative", () => {
+    fc.assert(
+      fc.property(recordsOfOne, recordsOfOne, recordsOfOne, (a, b, c) => {
+        const fromLeft = mergeRecords(mergeRecords(a, b), c);
+        const fromRight = mergeRecords(a, mergeRecords(b, c));
+        expect(fromLeft).toEqual(fromRight);
+      }),
+      { numRuns: 5_000 },
+    );
+  });
+
+  test("is idempotent, and returns the same object if nothing is new", () => {
+    fc.assert(
+      fc.property(recordsOfOne, recordsOfOne, (a, b) => {
+        expect(mergeRecords(a, { ...a })).toBe(a);
+        const merged = mergeRecords(a, b);
+        expect(mergeRecords(merged, b)).toBe(merged);
+        expect(mergeRecords(merged, a)).toBe(merged);
+      }),
+      { numRuns: 2_000 },
+    );
+  });
+
+  test("never moves a record backwards", () => {
+    fc.assert(
+      fc.property(recordsOfOne, recordsOfOne, (a, b) => {
+        const merged = mergeRecords(a, b);
+        expect(merged.generation).toBe(Math.max(a.generation, b.generation));
+        if (merged.generation !== a.generation) return;
+        expect(compareLife(merged, a)).toBeGreaterThanOrEqual(0);
+        if (merged.incarnation !== a.incarnation) return;
+        expect(merged.version).toBeGreaterThanOrEqual(a.version);
+      }),
+    );
+  });
+
+  test("keeps no metadata for a dead member", () => {
+    fc.assert(
+      fc.property(recordsOfOne, recordsOfOne, (a, b) => {
+        const merged = mergeRecords(a, b);
+        if (merged.status !== "live") expect(merged.metadata.size).toBe(0);
+      }),
+      { numRuns: 1_000 },
+    );
+  });
+
+  test("gives the same result in any order of arrival", () => {
+    const shuffled = fc
+      .array(recordsOfOne, { minLength: 1, maxLength: 8 })
+      .chain((list) =>
+        fc.tuple(fc.constant(list), fc.shuffledSubarray(list, { minLength: list.length })),
+      );
+    fc.assert(
+      fc.property(shuffled, ([list, reordered]) => {
+        expect(reordered.reduce(mergeRecords)).toEqual(list.reduce(mergeRecords));
+      }),
+      { numRuns: 1_000 },
+    );
+  });
+});

@@ -1,0 +1,63 @@
+// The metadata of all members is bounded: half is first come, first served, and the rest is shared equally.
+
+import { expect, test } from "vitest";
+import { forged, LoneNode } from "../../../../test/support/lone-node.js";
+import { addressOf } from "../../../../test/support/native-records.js";
+import type { MetadataEntry } from "./member-record.js";
+import { hashOf, KEY_COST_BYTES } from "./record-hash.js";
+
+const SHARE_BYTES = 1_000;
+const limits = { maxMembers: 10, maxMetadataOfAllBytes: 20 * SHARE_BYTES };
+
+/** Metadata that is charged as `bytes` bytes. */
+function metadataOf(bytes: number): ReadonlyMap<string, MetadataEntry> {
+  return new Map([["k", { value: "v".repeat(bytes - KEY_COST_BYTES - 1), version: 1 }]]);
+}
+
+/** A core whose first-come half of the metadata budget is used up. */
+function full(): { lone: LoneNode; liar: ReturnType<LoneNode["meets"]> } {
+  const lone = new LoneNode({ limits });
+  const liar = lone.meets("10.9.9.9:7946");
+  const ownBytes = hashOf(lone.core.own).payloadBytes;
+  liar.tells(
+    forged(addressOf(11), { metadata: metadataOf(6 * SHARE_BYTES) }),
+    forged(addressOf(12), { metadata: metadataOf(4 * SHARE_BYTES - ownBytes) }),
+  );
+  return { lone, liar };
+}
+
+test("once the first-come half is used up, a new member is listed only if it fits its share", () => {
+  const { lone, liar } = full();
+  liar.tells(forged(addressOf(13), { metadata: metadataOf(SHARE_BYTES + 1) }));
+  expect(lone.core.lists(addressOf(13))).toBe(false);
+  expect(lone.rejected("metadata-full")).toBe(1);
+  liar.tells(forged(addressOf(14), { metadata: metadataOf(SHARE_BYTES) }), forged(addressOf(15)));
+  expect(lone.core.lists(addressOf(14))).toBe(true);
+  expect(lone.core.lists(addressOf(15))).toBe(true);
+});
+
+test("a full budget is reported once, as an event and as a health warning", () => {
+  const { lone, liar } = full();
+  for (const index of [13, 14]) {
+    liar.tells(forged(addressOf(index), { metadata: metadataOf(2 * SHARE_BYTES) }));
+  }
+  const warnings = lone.events.filter((event) => event.type === "peer-warned");
+  expect(warnings).toEqual([expect.objectContaining({ warning: "metadata-full" })]);
+  expect(lone.core.warnings(lone.now)).toEqual([expect.stringContaining("maxMetadataOfAllBytes")]);
+});
+
+test("a member can still change and rejoin if its metadata does not grow", () => {
+  const { lone, liar } = full();
+  const metadata = metadataOf(6 * SHARE_BYTES);
+  liar.tells(forged(addressOf(11), { metadata, version: 2, name: "changed", incarnation: 1 }));
+  expect(lone.record(addressOf(11))).toMatchObject({ name: "changed", incarnation: 1 });
+  liar.tells(forged(addressOf(11), { metadata: metadataOf(7 * SHARE_BYTES), version: 3 }));
+  expect(lone.record(addressOf(11))?.version).toBe(2);
+});
+
+test("space that a member frees is available to others", () => {
+  const { lone, liar } = full();
+  liar.tells(forged(addressOf(11), { version: 2 }));
+  liar.tells(forged(addressOf(13), { metadata: metadataOf(6 * SHARE_BYTES) }));
+  expect(lone.core.lists(addressOf(13))).toBe(true);
+});

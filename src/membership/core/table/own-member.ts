@@ -1,0 +1,134 @@
+// This peer's own record. Only this peer writes it, and raises it above any claim that others make about it.
+
+import type { MetadataValue, PeerInfo } from "../../../base/core/record.js";
+import type { MemberRecord, MetadataEntry, SentRecord } from "./member-record.js";
+import { compareInfo, compareLife } from "./merge.js";
+
+/** The highest version and incarnation; a new generation begins where one would pass it. */
+export const MAX_COUNTER = 2 ** 30;
+
+/** How far above its last version legacy peers may hold a peer as deleted: each one that finds it dead adds one. */
+const DELETED_ABOVE = 2;
+/** We do not follow a version that would leave less than half of the range for our writes. */
+const MAX_FORMER_VERSION = MAX_COUNTER / 2;
+
+/** A record and the delta to send for it. */
+export interface OwnWrite {
+  readonly record: MemberRecord;
+  readonly sent: SentRecord;
+}
+
+/** Whole records, so that one is encoded and hashed once however often it is sent. */
+const WHOLE = new WeakMap<MemberRecord, SentRecord>();
+const NO_KEYS: readonly string[] = [];
+
+/** A whole record, as it is sent. */
+export function wholeRecord(record: MemberRecord): SentRecord {
+  if ("sinceVersion" in record) return record as SentRecord;
+  let whole = WHOLE.get(record);
+  if (whole === undefined) {
+    whole = { ...record, sinceVersion: 0, deletedKeys: NO_KEYS };
+    WHOLE.set(record, whole);
+  }
+  return whole;
+}
+
+/** The first record of a boot. */
+export function firstRecord(
+  address: string,
+  info: PeerInfo,
+  generation: number,
+  version: number,
+): MemberRecord {
+  return {
+    address,
+    generation,
+    incarnation: 0,
+    version,
+    status: "live",
+    name: info.name,
+    metadata: new Map(
+      Object.entries(info.metadata ?? {}).map(([key, value]) => [key, { value, version }]),
+    ),
+    expiresAt: 0,
+  };
+}
+
+/** Our record with the new info, and the delta to send. */
+export function writeInfo(own: MemberRecord, info: PeerInfo): OwnWrite {
+  const version = own.version + 1;
+  if (version > MAX_COUNTER) {
+    const record = firstRecord(own.address, info, own.generation + 1, 0);
+    return { record, sent: wholeRecord(record) };
+  }
+  const metadata = new Map<string, MetadataEntry>();
+  const changed = new Map<string, MetadataEntry>();
+  for (const [key, value] of Object.entries(info.metadata ?? {})) {
+    const held = own.metadata.get(key);
+    const isSame = held !== undefined && sameValue(held.value, value);
+    const entry = isSame ? held : { value, version };
+    metadata.set(key, entry);
+    if (!isSame) changed.set(key, entry);
+  }
+  const deletedKeys = Array.from(own.metadata.keys()).filter((key) => !metadata.has(key));
+  const record = { ...own, name: info.name, version, metadata };
+  // Send it whole: a `sinceVersion` of 0 already means "whole", and others cannot apply a delta to a tombstone.
+  if (own.version === 0 || own.status !== "live") return { record, sent: wholeRecord(record) };
+  const sent = { ...record, metadata: changed, sinceVersion: own.version, deletedKeys };
+  return { record, sent };
+}
+
+/**
+ * Our record, raised above another peer's `claim` about us in every respect. Undefined if the claim has nothing newer
+ * than our record.
+ */
+export function risenAbove(own: MemberRecord, claim: MemberRecord): MemberRecord | undefined {
+  if (claim.generation < own.generation) return undefined;
+  if (claim.generation > own.generation) {
+    // An earlier boot of ours whose clock was ahead, or another peer at our address.
+    return { ...own, generation: claim.generation + 1, incarnation: 0 };
+  }
+  // This includes other content at the same version: if that won the tie, every peer but us would hold it.
+  const isNewerInfo = compareInfo(claim, own) > 0;
+  const isNewerLife = compareLife(claim, own) > 0;
+  if (!isNewerInfo && !isNewerLife) return undefined;
+  const version = isNewerInfo ? claim.version + 1 : own.version;
+  const incarnation = isNewerLife ? claim.incarnation + 1 : own.incarnation;
+  if (version > MAX_COUNTER || incarnation > MAX_COUNTER) {
+    return { ...own, generation: own.generation + 1, incarnation: 0 };
+  }
+  return { ...own, version, incarnation };
+}
+
+/**
+ * The version that legacy peers will accept from us if they hold an earlier boot as deleted. `former` is that boot's
+ * last record. Undefined if our version is already high enough.
+ */
+export function versionAboveFormer(own: MemberRecord, former: MemberRecord): number | undefined {
+  if (former.generation === own.generation || former.version > MAX_FORMER_VERSION) return undefined;
+  const version = former.version + DELETED_ABOVE + 1;
+  return version > own.version ? version : undefined;
+}
+
+/** Applies a delta to the held record. Returns undefined if the delta builds on a version that we do not have. */
+export function completedRecord(
+  sent: SentRecord,
+  held: MemberRecord | undefined,
+): MemberRecord | undefined {
+  if (sent.sinceVersion === 0) return sent;
+  const { sinceVersion, deletedKeys, ...record } = sent;
+  if (held === undefined || held.generation !== sent.generation) return undefined;
+  // A tombstone has no metadata to build on, but a record that loses to it need not be complete.
+  if (held.status !== "live") return sent.incarnation > held.incarnation ? undefined : record;
+  if (held.version < sinceVersion) return undefined;
+  if (held.version >= sent.version) return { ...held, incarnation: sent.incarnation };
+  const metadata = new Map(held.metadata);
+  for (const key of deletedKeys) metadata.delete(key);
+  for (const [key, entry] of sent.metadata) metadata.set(key, entry);
+  return { ...record, metadata };
+}
+
+function sameValue(a: MetadataValue, b: MetadataValue): boolean {
+  if (typeof a === "string" || typeof b === "string") return a === b;
+  return a.length === b.length && a.every((byte, index) => byte === b[index]);
+}

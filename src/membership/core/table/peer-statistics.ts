@@ -1,0 +1,76 @@
+// Local statistics of each member: when this peer first knew it, when it last changed, and how quickly it
+// answered. The peer shares none of them.
+
+import { Histogram } from "../../../base/core/histogram.js";
+
+/** The statistics of one member. */
+export interface PeerStatistic {
+  /** When this peer first learnt of the member. */
+  readonly knownSinceMs: number;
+  /** When this peer last learnt something new about it. */
+  readonly changedAtMs: number;
+  /** The latest measured round-trip time. */
+  readonly roundTripMs: number | undefined;
+  /** Whether the latest probe was answered in time; undefined where there was none. */
+  readonly isLatestTimely: boolean | undefined;
+}
+
+/** One entry per member. */
+export class PeerStatistics {
+  /** All round trips that were measured. */
+  readonly roundTrips = new Histogram();
+  readonly #stranger: PeerStatistic;
+  /** Most members have not changed since they became known, so a single time replaces their four fields. */
+  readonly #known = new Map<string, PeerStatistic | number>();
+
+  /** A member without an entry counts as known since `now`. */
+  constructor(now: number) {
+    this.#stranger = {
+      knownSinceMs: now,
+      changedAtMs: now,
+      roundTripMs: undefined,
+      isLatestTimely: undefined,
+    };
+  }
+
+  of(address: string): PeerStatistic {
+    const known = this.#known.get(address) ?? this.#stranger;
+    if (typeof known !== "number") return known;
+    return { ...this.#stranger, knownSinceMs: known, changedAtMs: known };
+  }
+
+  /** The record of an address changed. The flags say whether it was a member before, and is one now. */
+  onChange(address: string, wasMember: boolean, isMember: boolean, now: number): void {
+    if (!isMember) {
+      this.#known.delete(address);
+      return;
+    }
+    if (wasMember) this.#known.set(address, { ...this.of(address), changedAtMs: now });
+    else this.#known.set(address, now);
+  }
+
+  /** Records an answer. `roundTripMs` is undefined if the time included more than the round trip. */
+  onAnswered(address: string, roundTripMs: number | undefined, isTimely: boolean): void {
+    const held = this.of(address);
+    if (roundTripMs !== undefined) this.roundTrips.add(roundTripMs);
+    // Field by field: this runs for every answer, and a spread costs several times as much.
+    this.#known.set(address, {
+      knownSinceMs: held.knownSinceMs,
+      changedAtMs: held.changedAtMs,
+      roundTripMs: roundTripMs ?? held.roundTripMs,
+      isLatestTimely: isTimely,
+    });
+  }
+
+  /** Records a missed probe. */
+  onMissed(address: string): void {
+    this.#known.set(address, { ...this.of(address), isLatestTimely: false });
+  }
+
+  /** Forgets addresses that are no longer members. */
+  prune(isMember: (address: string) => boolean): void {
+    for (const address of this.#known.keys()) {
+      if (!isMember(address)) this.#known.delete(address);
+    }
+  }
+}

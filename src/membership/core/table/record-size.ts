@@ -1,0 +1,46 @@
+// Upper bounds on the wire size of a member record, and so of a frame.
+
+import type { Limits } from "../../../base/core/limits.js";
+import { FRAME_BYTES } from "../replication/frame-batches.js";
+import { MAX_OWN_VALUE_BYTES, OWN_KEYS } from "./availability.js";
+import type { MemberRecord } from "./member-record.js";
+
+/** Upper bounds on the overhead of a record, and of each metadata key. */
+const RECORD_BYTES = 64;
+const KEY_BYTES = 16;
+/** The size of a record with the longest address and the package's reserved keys, but no name or other metadata. */
+const LONGEST_HEAD_BYTES = 512 + OWN_KEYS.size * MAX_OWN_VALUE_BYTES;
+/** The most UTF-8 bytes per UTF-16 unit. */
+const MOST_UNIT_BYTES = 3;
+
+/** An upper bound on a record's size on the wire. */
+export function mostBytesOf(
+  record: MemberRecord & { readonly deletedKeys?: readonly string[] },
+): number {
+  const { address, name, metadata, deletedKeys = [] } = record;
+  let bytes = RECORD_BYTES + address.length + MOST_UNIT_BYTES * name.length;
+  for (const [key, { value }] of metadata) {
+    const valueBytes = typeof value === "string" ? MOST_UNIT_BYTES * value.length : value.length;
+    bytes += KEY_BYTES + MOST_UNIT_BYTES * key.length + valueBytes;
+  }
+  for (const key of deletedKeys) bytes += KEY_BYTES + MOST_UNIT_BYTES * key.length;
+  return bytes;
+}
+
+/**
+ * The size limit of a frame on a link. It has a floor however low `maxMessageBytes` is, because senders do not know our
+ * setting.
+ */
+export function linkMessageBytes(
+  limits: Pick<Limits, "maxMessageBytes" | "maxMetadataBytes" | "maxMetadataKeys" | "maxNameBytes">,
+): number {
+  return Math.max(limits.maxMessageBytes, FRAME_BYTES + longestRecordBytes(limits));
+}
+
+/** An upper bound on the size of the longest record that these limits allow. */
+export function longestRecordBytes(
+  limits: Pick<Limits, "maxMetadataBytes" | "maxMetadataKeys" | "maxNameBytes">,
+): number {
+  const { maxMetadataBytes, maxMetadataKeys, maxNameBytes } = limits;
+  return LONGEST_HEAD_BYTES + maxNameBytes + maxMetadataBytes + KEY_BYTES * maxMetadataKeys;
+}

@@ -1,0 +1,60 @@
+// Problems in this peer's surroundings that need an operator. The peer reports each once, and shows it in its
+// health while it lasts.
+
+import { setLatest } from "../../../base/core/latest-entries.js";
+import { WARNING_LASTS_MS, WARNING_SETTLES_MS } from "../../../base/core/native-timing.js";
+import type { PeerWarning } from "./member.js";
+
+/** Maximum number of warnings kept. The oldest is evicted first. */
+export const MAX_WARNINGS = 64;
+
+interface Warning {
+  readonly message: string;
+  readonly sinceMs: number;
+  readonly untilMs: number;
+  readonly isTold: boolean;
+}
+
+/** Whether a warning lasts until it is cleared, expires unless it recurs, or is reported only if it persists. */
+type Course = "stays" | "passes" | "may-settle";
+
+/** The warnings of one peer. */
+export class Warnings {
+  readonly #onWarning: (warning: PeerWarning, message: string) => void;
+  readonly #warnings = new Map<string, Warning>();
+
+  constructor(onWarning: (warning: PeerWarning, message: string) => void) {
+    this.#onWarning = onWarning;
+  }
+
+  /** Raises a warning about `subject`, and reports it unless it is already active. */
+  raise(
+    warning: PeerWarning,
+    subject: string,
+    message: string,
+    now: number,
+    course: Course = "passes",
+  ): void {
+    const key = `${warning} ${subject}`;
+    const last = this.#warnings.get(key);
+    const held = last !== undefined && now < last.untilMs ? last : undefined;
+    const sinceMs = held?.sinceMs ?? now;
+    const isTold = course !== "may-settle" || now - sinceMs >= WARNING_SETTLES_MS;
+    const untilMs = course === "stays" ? Number.POSITIVE_INFINITY : now + WARNING_LASTS_MS;
+    setLatest(this.#warnings, key, { message, sinceMs, untilMs, isTold }, MAX_WARNINGS);
+    if (isTold && held?.isTold !== true) this.#onWarning(warning, message);
+  }
+
+  /** Ends a warning. */
+  clear(warning: PeerWarning, subject: string): void {
+    if (this.#warnings.size > 0) this.#warnings.delete(`${warning} ${subject}`);
+  }
+
+  /** The messages of the active warnings. */
+  messages(now: number): string[] {
+    const lasting = [...this.#warnings.values()].filter(
+      ({ isTold, untilMs }) => isTold && untilMs > now,
+    );
+    return lasting.map(({ message }) => message);
+  }
+}

@@ -1,0 +1,98 @@
+// Builds the data that the modules of a node share.
+
+import { nativeTiming } from "../../base/core/native-timing.js";
+import { NodeCounters } from "../../base/core/node-counters.js";
+import { RejectionCounter } from "../../base/core/rejection.js";
+import { LocalHealth } from "./detection/local-health.js";
+import { ClusterIds } from "./discovery/cluster-ids.js";
+import { DialQueue } from "./discovery/dial-queue.js";
+import { FormerMembers } from "./discovery/former-members.js";
+import { SeedSchedule } from "./discovery/seed-schedule.js";
+import { LinkTable } from "./links/link-table.js";
+import { type Identity, type ModuleContext, Outbox } from "./links/module.js";
+import type { NodeOptions } from "./node-options.js";
+import { RumorQueue } from "./replication/rumor-queue.js";
+import { History } from "./table/history.js";
+import { MemberCapabilities, withCapabilities } from "./table/member-capabilities.js";
+import { MemberEvents } from "./table/member-events.js";
+import type { SentRecord } from "./table/member-record.js";
+import { MEMBER_KIND } from "./table/member-replication.js";
+import { MemberViews } from "./table/member-views.js";
+import { MembershipTable } from "./table/membership-table.js";
+import { firstRecord } from "./table/own-member.js";
+import { PeerStatistics } from "./table/peer-statistics.js";
+import { noteChange } from "./table/table-changes.js";
+import { WallClock } from "./table/wall-clock.js";
+import { Warnings } from "./table/warnings.js";
+
+/** Nodes that start from one base share a cluster id. */
+const BASE_IDS: readonly number[] = [1];
+
+/** Builds the tables of a node. */
+export function newTables(options: NodeOptions, now: number) {
+  const { address, limits, random, base, observer, generation } = options;
+  const { wallMs = generation, systemMs = wallMs, formerMembers = [] } = options;
+  const outbox = new Outbox();
+  const common: ModuleContext = {
+    address,
+    limits,
+    random,
+    outbox,
+    timing: nativeTiming(options.timing, options.probeTimeoutMs),
+    counters: new NodeCounters(),
+    rejections: new RejectionCounter(),
+    state: { isLeaving: false, hasYielded: false, isDeclaredFailed: false },
+  };
+  const identity: Identity = {
+    cluster: options.cluster,
+    process: options.uniqueId(),
+    clusterIds: new ClusterIds(options.clusterIds ?? (base ? BASE_IDS : [])),
+    isMemoryWithoutIds: options.clusterIds === undefined && formerMembers.length > 0,
+    legacyPeers: options.legacyPeers ?? (() => []),
+  };
+  /** The time of the current input. */
+  const input = { now };
+  const notes = {
+    wallClock: new WallClock(wallMs, systemMs, options.timing.deadRetentionMs, now),
+    peerStatistics: new PeerStatistics(now),
+    former: new FormerMembers(formerMembers, limits, now),
+  };
+  const memberEvents = new MemberEvents((event) => outbox.emit({ type: "event", event }));
+  const info = withCapabilities(options.info, limits);
+  const table = new MembershipTable({
+    own:
+      base?.entries.get(address)?.record ?? firstRecord(address, info, generation, options.version),
+    limits,
+    base,
+    onChange: (change) => {
+      observer?.onTableChange?.(change);
+      noteChange(notes, change, input.now);
+      if (change.address === address) return;
+      capabilities.onChange(change);
+      memberEvents.onChange(change);
+      outbox.report({ type: "member-changed", change });
+    },
+  });
+  const capabilities: MemberCapabilities = new MemberCapabilities(table);
+  const views = new MemberViews(table, notes.peerStatistics);
+  return {
+    ...common,
+    ...notes,
+    input,
+    identity,
+    table,
+    capabilities,
+    views,
+    memberEvents,
+    history: new History((member, step) => observer?.onHistoryStep?.(member, step)),
+    warnings: new Warnings((warning, message) => {
+      const event = { type: "peer-warned", member: views.self, warning, message } as const;
+      outbox.emit({ type: "event", event });
+    }),
+    links: new LinkTable(address, limits.maxLinks),
+    rumors: new RumorQueue<SentRecord>(MEMBER_KIND, limits.maxMembers),
+    seedSchedule: new SeedSchedule(limits, options.timing, random),
+    dials: new DialQueue(limits, random, now),
+    health: new LocalHealth(),
+  };
+}

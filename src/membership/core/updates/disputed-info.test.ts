@@ -1,0 +1,78 @@
+// When a member's name or metadata counts as disputed.
+
+import { expect, test } from "vitest";
+import { nativeRecord } from "../../../../test/support/native-records.js";
+import { DISPUTE_MS } from "../../../base/core/native-timing.js";
+import { DisputedInfo } from "./disputed-info.js";
+
+const MEMBER = "10.0.0.2:7946";
+const NOW = 123_456;
+const TRUE = { ...nativeRecord(MEMBER), name: "true" };
+const FALSE = { ...nativeRecord(MEMBER), name: "false" };
+
+/** Another name is claimed `times` times from `NOW` on, and refuted after `afterMs` each time. */
+function takenBack(times: number, afterMs: number): DisputedInfo {
+  const disputed = new DisputedInfo();
+  for (let turn = 0; turn < times; turn += 1) {
+    const atMs = NOW + turn * 3_000;
+    disputed.onChanged(TRUE, FALSE, atMs);
+    disputed.onChanged(FALSE, TRUE, atMs + afterMs);
+  }
+  return disputed;
+}
+
+test.each([
+  ["reverted three times, each within two seconds, is disputed", 3, 1_999, true],
+  ["reverted only twice is not disputed", 2, 10, false],
+  ["reverted only after two seconds is not disputed", 3, 2_000, false],
+])("a name %s", (_, times, afterMs, isDisputed) => {
+  const end = NOW + 3_000 * times;
+  expect(takenBack(times, afterMs).has(MEMBER, end)).toBe(isDisputed);
+});
+
+test("a name that never reverts is not disputed", () => {
+  const disputed = new DisputedInfo();
+  let before = TRUE;
+  for (let turn = 0; turn < 10; turn += 1) {
+    const after = { ...TRUE, name: `name ${turn}` };
+    disputed.onChanged(before, after, NOW + turn);
+    before = after;
+  }
+  expect(disputed.has(MEMBER, NOW + 10)).toBe(false);
+});
+
+test("a dispute expires", () => {
+  const disputed = takenBack(3, 10);
+  expect(disputed.has(MEMBER, NOW + 10 + DISPUTE_MS - 1)).toBe(true);
+  expect(disputed.has(MEMBER, NOW + 10 + DISPUTE_MS)).toBe(false);
+});
+
+test("the number of remembered disputes is capped", () => {
+  const disputed = takenBack(3, 10);
+  for (let index = 0; index < 300; index += 1) {
+    const other = { ...TRUE, address: `10.1.0.${index}:7946` };
+    for (let turn = 0; turn < 3; turn += 1) {
+      disputed.onChanged(other, { ...other, name: "false" }, NOW);
+      disputed.onChanged({ ...other, name: "false" }, other, NOW);
+    }
+  }
+  expect(disputed.has(MEMBER, NOW + 9_000)).toBe(false);
+});
+
+test.each([
+  [255, true],
+  [256, false],
+])(
+  "after changes of %i other members, a change is still remembered: %s",
+  (others, isRemembered) => {
+    const disputed = takenBack(2, 10);
+    const atMs = NOW + 6_000;
+    disputed.onChanged(TRUE, FALSE, atMs);
+    for (let index = 0; index < others; index += 1) {
+      const address = `10.1.0.${index}:7946`;
+      disputed.onChanged({ ...TRUE, address }, { ...FALSE, address }, atMs);
+    }
+    disputed.onChanged(FALSE, TRUE, atMs);
+    expect(disputed.has(MEMBER, atMs)).toBe(isRemembered);
+  },
+);

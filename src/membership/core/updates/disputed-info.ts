@@ -1,0 +1,48 @@
+// Detects disputes over a member's name and metadata: another peer keeps claiming other values, and the member
+// keeps refuting them. Records are unsigned, so this pattern is how a lie shows.
+
+import { setLatest } from "../../../base/core/latest-entries.js";
+import { DISPUTE_MS, TAKEN_BACK_MS } from "../../../base/core/native-timing.js";
+import { RecentCounts } from "../../../base/core/recent-counts.js";
+import { compareContent } from "../table/info-order.js";
+import type { MemberRecord } from "../table/member-record.js";
+
+/** Info that is reverted this often within `DISPUTE_MS` is disputed. An application may revert it now and then. */
+const OFTEN = 3;
+/** Maximum number of members whose last change, and whose reverts, are remembered. */
+const MAX_REMEMBERED = 256;
+
+interface Change {
+  readonly before: MemberRecord;
+  readonly atMs: number;
+}
+
+/** The members whose info is in dispute. */
+export class DisputedInfo {
+  /** Each member's last change. */
+  readonly #changes = new Map<string, Change>();
+  readonly #takenBack = new RecentCounts({
+    often: OFTEN,
+    withinMs: DISPUTE_MS,
+    maxSubjects: MAX_REMEMBERED,
+  });
+
+  /** A member's record changed, perhaps with other info. */
+  onChanged(before: MemberRecord, after: MemberRecord, now: number): void {
+    const { address } = after;
+    if (compareContent(before, after) === 0) return;
+    const last = this.#changes.get(address);
+    setLatest(this.#changes, address, { before, atMs: now }, MAX_REMEMBERED);
+    if (last === undefined || now - last.atMs >= TAKEN_BACK_MS) return;
+    if (compareContent(last.before, after) === 0) this.onTakenBack(address, now);
+  }
+
+  /** The member contradicted another peer's claim about its info. */
+  onTakenBack(address: string, now: number): void {
+    this.#takenBack.add(address, now);
+  }
+
+  has(address: string, now: number): boolean {
+    return this.#takenBack.isOften(address, now);
+  }
+}

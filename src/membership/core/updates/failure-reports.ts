@@ -1,0 +1,117 @@
+// Holds claims that their subject may still refute: declarations that most watchers have not confirmed or that
+// came by an exchange, and disputed names and metadata. A claim takes effect only after a grace period, in
+// which the member, which hears of it first, can answer. So one peer with a bad network removes nobody, and two
+// halves of a split keep their members when they meet again.
+
+import type { MemberRecord } from "../table/member-record.js";
+import { compareInfo, compareLife } from "../table/merge.js";
+
+/** A record in its grace period. */
+export interface FailureReport {
+  readonly record: MemberRecord;
+  /** The reporter; undefined for our own declaration. */
+  readonly from: string | undefined;
+  /** Whether it is a declaration that even its reporter calls unconfirmed by most watchers. */
+  readonly isDoubted: boolean;
+  /** A readable reason. */
+  readonly reason: string;
+  dueAtMs: number;
+}
+
+const NONE: readonly FailureReport[] = [];
+
+/** The pending failure reports, one per member. */
+export class FailureReports {
+  readonly #graceMs: number;
+  readonly #limit: number;
+  readonly #waiting = new Map<string, FailureReport>();
+  /** The number of pending reports from each reporter. */
+  readonly #counts = new Map<string, number>();
+
+  /** At most `limit` reports from one reporter may be pending. */
+  constructor(graceMs: number, limit: number) {
+    this.#graceMs = graceMs;
+    this.#limit = limit;
+  }
+
+  get size(): number {
+    return this.#waiting.size;
+  }
+
+  /**
+   * Holds a record, unless an equal or newer one is pending, or its reporter has too many. An equal report that is not
+   * doubted can shorten the pending one's grace period.
+   */
+  hold(
+    failureReport: Omit<FailureReport, "dueAtMs">,
+    now: number,
+    graceMs: number = this.#graceMs,
+  ): "held" | "known" | "too-many" {
+    const { record, from } = failureReport;
+    const held = this.#waiting.get(record.address);
+    if (held !== undefined && !isNewer(record, held.record)) {
+      const isSame = !isNewer(held.record, record);
+      if (isSame && !failureReport.isDoubted) this.hasten(held, now + graceMs);
+      return "known";
+    }
+    if (from !== undefined && (this.#counts.get(from) ?? 0) >= this.#limit) return "too-many";
+    if (held !== undefined) this.#end(held);
+    // Info that changes all the time is applied once per grace period.
+    const isWord = record.status === "live" && held?.record.status === "live";
+    const dueAtMs = isWord ? held.dueAtMs : now + graceMs;
+    this.#waiting.set(record.address, { ...failureReport, dueAtMs });
+    if (from !== undefined) this.#counts.set(from, (this.#counts.get(from) ?? 0) + 1);
+    return "held";
+  }
+
+  /** Removes and returns the reports whose grace period is over. */
+  takeDue(now: number): readonly FailureReport[] {
+    if (this.#waiting.size === 0) return NONE;
+    const due = Array.from(this.#waiting.values()).filter(({ dueAtMs }) => dueAtMs <= now);
+    for (const failureReport of due) this.#end(failureReport);
+    return due;
+  }
+
+  /** The table now holds `record`. Removes and returns the pending record, unless that is newer. */
+  settle(record: MemberRecord): MemberRecord | undefined {
+    const waiting = this.#waiting.get(record.address);
+    if (waiting === undefined || isNewer(waiting.record, record)) return undefined;
+    this.#end(waiting);
+    return waiting.record;
+  }
+
+  of(address: string): FailureReport | undefined {
+    return this.#waiting.get(address);
+  }
+
+  /** Ends the report's grace period at `atMs`, unless it ends earlier. */
+  hasten(failureReport: FailureReport, atMs: number): void {
+    failureReport.dueAtMs = Math.min(failureReport.dueAtMs, atMs);
+  }
+
+  nextAtMs(): number {
+    let nextAtMs = Number.POSITIVE_INFINITY;
+    for (const { dueAtMs } of this.#waiting.values()) nextAtMs = Math.min(nextAtMs, dueAtMs);
+    return nextAtMs;
+  }
+
+  /** Extends the grace periods by the length of a stall. */
+  delayBy(durationMs: number): void {
+    for (const failureReport of this.#waiting.values()) failureReport.dueAtMs += durationMs;
+  }
+
+  #end({ record, from }: FailureReport): void {
+    this.#waiting.delete(record.address);
+    if (from === undefined) return;
+    const count = (this.#counts.get(from) ?? 1) - 1;
+    if (count > 0) this.#counts.set(from, count);
+    else this.#counts.delete(from);
+  }
+}
+
+/** A different tombstone expiry alone does not restart the grace period. */
+function isNewer(record: MemberRecord, held: MemberRecord): boolean {
+  if (record.generation !== held.generation) return record.generation > held.generation;
+  const life = compareLife(record, { ...held, expiresAt: record.expiresAt });
+  return life > 0 || (life === 0 && record.status === "live" && compareInfo(record, held) > 0);
+}

@@ -1,0 +1,78 @@
+// Whether a record of another member may be merged: its times have to be plausible, and the table needs room for it.
+
+import { OWN_WORD_SLACK_MS } from "../../../base/core/native-timing.js";
+import type { RejectionReason } from "../../../base/core/rejection.js";
+import type { ModuleContext } from "../links/module.js";
+import type { Newcomers } from "../overlay/newcomers.js";
+import type { MemberRecord } from "../table/member-record.js";
+
+/** The dependencies of {@link RecordAdmission}. */
+export interface RecordAdmissionContext
+  extends ModuleContext<"table" | "wallClock" | "history" | "warnings"> {
+  readonly newcomers: Newcomers;
+}
+
+/** Checks each record that another peer sends. */
+export class RecordAdmission {
+  readonly #context: RecordAdmissionContext;
+
+  constructor(context: RecordAdmissionContext) {
+    this.#context = context;
+  }
+
+  admits(record: MemberRecord, from: string, now: number): boolean {
+    const { table, newcomers, rejections, wallClock } = this.#context;
+    const { address } = record;
+    // Be a little more lenient with a member's own record, so that we accept any generation that it rises to.
+    let fault = wallClock.faultOf(record, now + (from === address ? OWN_WORD_SLACK_MS : 0));
+    if (fault === undefined) {
+      if (record.status !== "live" && record.expiresAt <= wallClock.minutes(now)) return false;
+      const isNew = record.status === "live" && table.isNew(address);
+      if (isNew && table.isFull) fault = "members-full";
+      else if (!table.hasRoomForMetadata(record)) fault = "metadata-full";
+      else return !isNew || newcomers.admits(record, from, now);
+    }
+    rejections.add(fault, address);
+    this.#onRefused(record, fault, from, now);
+    return false;
+  }
+
+  /** We rejected a record of a member. `explain` shows why, and we warn if only an operator can help. */
+  #onRefused(record: MemberRecord, fault: RejectionReason, from: string, now: number): void {
+    const { address, status } = record;
+    if (status !== "live") return;
+    const reason = this.#rejectionOf(record, fault, now);
+    const isFirstHand = from === address;
+    // A third-party record may be invented, but its size is a fact.
+    const isKept =
+      isFirstHand || (fault === "metadata-full" && this.#context.table.live(address) !== undefined);
+    if (isKept && this.#context.history.of(address).at(-1)?.type !== "rejected") {
+      this.#context.history.add(address, { type: "rejected", reason, by: from }, now);
+    }
+    if (fault === "metadata-full") {
+      const message = `${reason}: members with more than their share of it are not listed, and changes that need more are rejected`;
+      this.#context.warnings.raise("metadata-full", "", message, now);
+    }
+    // Warn only of a member's own record. If a third party relayed it, that peer gets the warning.
+    if (fault !== "generation-out-of-range" || !isFirstHand) return;
+    const message = `${address} is not listed, since ${reason}`;
+    this.#context.warnings.raise("clock-wrong", address, message, now);
+  }
+
+  #rejectionOf({ generation }: MemberRecord, fault: RejectionReason, now: number): string {
+    const { maxMetadataOfAllBytes, maxMembers } = this.#context.limits;
+    switch (fault) {
+      case "generation-out-of-range": {
+        const leadMs = generation - this.#context.wallClock.wallMs(now);
+        const hours = (leadMs / 3_600_000).toFixed(1);
+        return `it says that it was started ${hours} h from now: set the clock of its machine, and start it again`;
+      }
+      case "metadata-full":
+        return `the metadata of all members has reached its limit (limits.maxMetadataOfAllBytes, ${maxMetadataOfAllBytes})`;
+      case "members-full":
+        return `there are as many members as there may be (limits.maxMembers, ${maxMembers})`;
+      default:
+        return `it breaks a rule (${fault})`;
+    }
+  }
+}

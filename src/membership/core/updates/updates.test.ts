@@ -1,0 +1,68 @@
+// Which updates are merged at once, which wait, and which are refused.
+
+import { expect, test } from "vitest";
+import { forged, GENERATION_MINUTES, LoneNode } from "../../../../test/support/lone-node.js";
+import {
+  ALICE,
+  BOB,
+  framesOn,
+  linkedMember,
+  loneParts,
+} from "../../../../test/support/lone-parts.js";
+import { addressOf } from "../../../../test/support/native-records.js";
+import type { Rumors } from "../links/frames.js";
+import type { MemberRecord } from "../table/member-record.js";
+import { wholeRecord } from "../table/own-member.js";
+import { FULL_MESH_MEMBERS } from "../table/rings.js";
+
+function rumorOf(told: MemberRecord, unconfirmed = false): Rumors {
+  return { type: "rumors", records: [wholeRecord(told)], first: false, unconfirmed };
+}
+
+test("a peer confirms its own record only to one that asks about it", () => {
+  const parts = loneParts();
+  const link = linkedMember(parts, ALICE);
+  parts.dispatcher.onFrame(link, rumorOf(parts.table.own), 0);
+  expect(framesOn(parts, link)).toEqual([]);
+  parts.dispatcher.onFrame(link, rumorOf(parts.table.own, true), 0);
+  expect(framesOn(parts, link)).toMatchObject([{ records: [{ address: parts.address }] }]);
+});
+
+test("a reported leave takes effect as soon as the member's link ends", () => {
+  const parts = loneParts();
+  const link = linkedMember(parts, BOB);
+  parts.dispatcher.onFrame(linkedMember(parts, ALICE), rumorOf(forged(BOB, { status: "left" })), 0);
+  expect(parts.view.lists(BOB)).toBe(true);
+  parts.control.onEnded(link.id, "closed", "closed", 1);
+  parts.dispatcher.drain(1);
+  expect(parts.table.get(BOB)?.record.status).toBe("left");
+});
+
+test("in the largest full mesh, a name from a third party is held back, and its member is asked once", () => {
+  const parts = loneParts();
+  const alice = linkedMember(parts, ALICE);
+  const bob = linkedMember(parts, BOB);
+  for (let index = 4; index <= FULL_MESH_MEMBERS; index += 1) linkedMember(parts, addressOf(index));
+  for (const now of [0, 1])
+    parts.dispatcher.onFrame(alice, rumorOf(forged(BOB, { version: 2, name: "new" })), now);
+  expect(parts.view.recordOf(BOB)?.version).toBe(1);
+  expect(framesOn(parts, bob)).toMatchObject([
+    { type: "rumors", unconfirmed: true, records: [{ name: "new" }] },
+  ]);
+});
+
+test("a member over the limit is refused and counted", () => {
+  const lone = new LoneNode({ limits: { maxMembers: 2 } });
+  lone.knows(ALICE, BOB, addressOf(4));
+  expect(lone.core.lists(addressOf(4))).toBe(false);
+  expect(lone.rejected("members-full")).toBeGreaterThan(0);
+});
+
+test("a tombstone is learnt only until it expires", () => {
+  const lone = new LoneNode();
+  const alice = lone.meets(ALICE);
+  alice.tells(forged(ALICE), forged(BOB, { status: "left", expiresAt: GENERATION_MINUTES }));
+  expect(lone.record(BOB)).toBeUndefined();
+  alice.tells(forged(BOB, { status: "left" }));
+  expect(lone.record(BOB)?.status).toBe("left");
+});

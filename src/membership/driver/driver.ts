@@ -1,0 +1,139 @@
+// The loop that runs a core: it hands the core its inputs and the time, carries out its effects, and sets its timer.
+// It uses no promises, so that the simulator can run it step by step.
+
+import type { Rejection, RejectionReason } from "../../base/core/rejection.js";
+import type { Logger } from "../../base/logger.js";
+import { WakeUpTimer } from "../../base/wake-up-timer.js";
+import type { EngineListener } from "../../peer/engine/engine-setup.js";
+import { newRejectedCounts } from "../../peer/engine/stats.js";
+import { type Environment, lookUpSeed } from "../../transport/host/environment.js";
+import type { SeedEffect, SeedResolved } from "../core/discovery/seed-dials.js";
+import type { NodeEffect } from "../core/links/node-io.js";
+import { ClockSteps } from "./clock-offset.js";
+import { EngineLog } from "./engine-log.js";
+
+/** A protocol as a state machine. */
+interface DrivenCore<Input, Effect> {
+  readonly address: string;
+  handle(input: Input | SeedResolved, now: number): void;
+  onTimeout(now: number): void;
+  takeEffects(): readonly Effect[];
+  nextTimeoutMs(now: number): number | undefined;
+}
+
+/** The effects that both protocols have. */
+type SharedEffect =
+  | SeedEffect
+  | Extract<NodeEffect, { type: "event" | "rejected" | "leave-ended" }>;
+
+export interface DriverOptions {
+  readonly environment: Environment;
+  readonly logger: Logger;
+  readonly listener: EngineListener;
+}
+
+/** Runs one core. A subclass connects it to the network. */
+export abstract class Driver<Input, Effect> {
+  readonly rejected: Record<RejectionReason, number> = newRejectedCounts();
+  protected readonly environment: Environment;
+  protected readonly listener: EngineListener;
+  protected readonly log: EngineLog;
+  protected isStopped = false;
+  readonly #core: DrivenCore<Input, Effect>;
+  readonly #clockSteps: ClockSteps;
+  readonly #wakeUp: WakeUpTimer;
+
+  constructor(core: DrivenCore<Input, Effect>, { environment, logger, listener }: DriverOptions) {
+    this.#core = core;
+    this.environment = environment;
+    this.listener = listener;
+    this.#clockSteps = new ClockSteps(environment);
+    this.#wakeUp = new WakeUpTimer(environment, () => this.#onWake());
+    this.log = new EngineLog(logger, core.address, this.now());
+  }
+
+  now(): number {
+    return this.environment.now();
+  }
+
+  /** Carries out what the core asks for, and sets the timer for its next wake-up. */
+  drain(): void {
+    this.listener.onCoreChanged();
+    while (!this.isStopped) {
+      const effects = this.#core.takeEffects();
+      for (const effect of effects) this.carryOut(effect);
+      if (this.stepBeside?.() !== true && effects.length === 0) break;
+    }
+    if (!this.isStopped) this.onSettled?.();
+    this.#wakeUp.set(this.isStopped ? undefined : this.#core.nextTimeoutMs(this.now()));
+  }
+
+  /** Recovers from a lost timer. Call it on activity that does not reach the core. */
+  checkWake(): void {
+    this.#wakeUp.check();
+  }
+
+  /** Counts and logs rejected input. */
+  reject(reason: RejectionReason, source: string): void {
+    this.onRejected({ reason, count: 1, example: source }, source);
+  }
+
+  stop(): void {
+    this.isStopped = true;
+    this.#wakeUp.cancel();
+  }
+
+  protected abstract carryOut(effect: Effect): void;
+  /** The wall clock jumped by `stepMs`: it was set, or the machine slept. */
+  protected abstract onClockStep(stepMs: number): void;
+  /** Steps the messages layer. Returns false if it had nothing to do. */
+  protected stepBeside?(): boolean;
+  /** Called when no effect is left. */
+  protected onSettled?(): void;
+
+  protected handle(input: Input | SeedResolved): void {
+    if (this.isStopped) return;
+    this.checkClock();
+    this.#core.handle(input, this.now());
+    this.drain();
+  }
+
+  /** Runs before each input: a peer that slept must not advertise members that it has not heard from since. */
+  protected checkClock(): void {
+    const stepMs = this.#clockSteps.take();
+    if (stepMs !== undefined) this.onClockStep(stepMs);
+  }
+
+  protected carryOutShared(effect: SharedEffect): void {
+    switch (effect.type) {
+      case "lookup-seed":
+        return lookUpSeed(this.environment, effect.seed, (resolved) => this.handle(resolved));
+      case "event":
+        this.log.event(effect.event);
+        return this.listener.onMemberEvent(effect.event);
+      case "rejected":
+        return this.onRejected(effect.rejection, "what another told us");
+      case "seed-answered":
+      case "seed-failed":
+        this.log.seedOutcome(effect);
+        return this.listener.onSeedOutcome(effect);
+      case "leave-ended":
+        this.log.left(effect);
+        return this.listener.onLeaveEnded();
+      default:
+        effect satisfies never;
+    }
+  }
+
+  protected onRejected(rejection: Rejection, source: string): void {
+    this.rejected[rejection.reason] += rejection.count;
+    this.log.rejection(rejection, source, this.now());
+  }
+
+  #onWake(): void {
+    if (this.isStopped) return;
+    this.checkClock();
+    this.#core.onTimeout(this.now());
+    this.drain();
+  }
+}

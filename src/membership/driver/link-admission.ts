@@ -1,0 +1,76 @@
+// Decides which peers may link with this one: checks the other side's claimed identity against its certificate and
+// against the user's rule.
+
+import { networkInterfaces } from "node:os";
+import { bareIp, isLoopback, parseAddress } from "../../base/core/address.js";
+import type { RejectionReason } from "../../base/core/rejection.js";
+import type { CertificateHolder } from "../../transport/transport.js";
+
+/** Another peer that links with this one, for {@link PeerOptions.allow}. */
+export interface LinkCandidate {
+  /** The address that it advertises. */
+  readonly address: string;
+  /** The IP address that it called from; undefined where this peer dialled it. */
+  readonly ip: string | undefined;
+  /** The addresses that its certificate names in full; none without TLS. */
+  readonly peerIds: readonly string[];
+}
+
+/** What is known of a link when its hello arrives. */
+export interface LinkSource {
+  readonly holder?: CertificateHolder | undefined;
+  readonly remoteIp?: string | undefined;
+}
+
+/** Why a link is refused. */
+export interface AdmissionRefusal {
+  readonly reason: Extract<RejectionReason, "identity-mismatch" | "not-allowed">;
+  /** A readable reason, also sent to the other side. */
+  readonly text: string;
+}
+
+/** The rules of admission. */
+export interface LinkAdmissionOptions {
+  /** Whether every peer must have a certificate. */
+  readonly isSecure: boolean;
+  /** Whether a member may be at that address, by `allowedAddresses`. */
+  readonly isAllowed?: ((address: string) => boolean) | undefined;
+  /** Never throws. */
+  readonly allow: ((candidate: LinkCandidate) => boolean) | undefined;
+}
+
+/** Admits or refuses links. */
+export class LinkAdmission {
+  readonly #options: LinkAdmissionOptions;
+
+  constructor(options: LinkAdmissionOptions) {
+    this.#options = options;
+  }
+
+  /** Why the other side of a link may not be the peer at this address; undefined if it may. */
+  refusal({ holder, remoteIp }: LinkSource, address: string): AdmissionRefusal | undefined {
+    const { isSecure, isAllowed, allow } = this.#options;
+    const fault = isSecure && holder === undefined ? "no certificate" : holder?.claimFault(address);
+    if (fault !== undefined) return { reason: "identity-mismatch", text: fault };
+    if (isAllowed?.(address) === false) {
+      const text = `${address} is outside of the allowedAddresses of this peer`;
+      return { reason: "not-allowed", text };
+    }
+    if (remoteIp !== undefined && leadsAstray(address, remoteIp)) {
+      const text = `${address} cannot be dialled from another machine: give the peer at ${remoteIp} an address by which others reach it (advertiseAddress; --advertise of gossip agent)`;
+      return { reason: "not-allowed", text };
+    }
+    if (allow === undefined) return undefined;
+    const candidate = { address, ip: remoteIp, peerIds: holder?.peerIds ?? [] };
+    if (allow(candidate)) return undefined;
+    return { reason: "not-allowed", text: `this peer does not allow ${address} (option allow)` };
+  }
+}
+
+/** True if another machine claims a loopback address. */
+function leadsAstray(address: string, from: string): boolean {
+  const remoteIp = bareIp(from);
+  if (!isLoopback(parseAddress(address)?.host ?? "") || isLoopback(remoteIp)) return false;
+  const own = Object.values(networkInterfaces()).flatMap((interfaces) => interfaces ?? []);
+  return own.every((each) => bareIp(each.address) !== remoteIp);
+}

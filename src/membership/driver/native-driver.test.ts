@@ -1,0 +1,147 @@
+import { expect, test } from "vitest";
+import { LoneMessagesCore } from "../../../test/support/lone-messages-core.js";
+import { forged, LoneNode } from "../../../test/support/lone-node.js";
+import { MemoryNetwork, MemoryTransport } from "../../../test/support/memory-transport.js";
+import { addressOf } from "../../../test/support/native-records.js";
+import { olderHello } from "../../../test/support/older-hello.js";
+import { CallerAccounts } from "../../base/core/caller-accounts.js";
+import { DEFAULT_LIMITS } from "../../base/core/limits.js";
+import { SILENT_LOGGER } from "../../base/logger.js";
+import { MessageCodec } from "../../mesh/message-codec.js";
+import { MessagesDriver } from "../../mesh/messages-driver.js";
+import { realEnvironment } from "../../transport/host/environment.js";
+import type { Link } from "../../transport/transport.js";
+import { NativeCodec } from "../codec/native-dialect.js";
+import type { Hello } from "../core/links/frames.js";
+import { LinkAdmission } from "./link-admission.js";
+import { NativeDriver } from "./native-driver.js";
+
+const NOTHING = (): void => {};
+const HELLO: Hello = { ...olderHello("10.0.0.9:7946", 1), clock: 1 };
+
+/** A driver whose time stands still. */
+function driverAt(nowMs: number, limits = DEFAULT_LIMITS): NativeDriver<MessagesDriver> {
+  const transport = new MemoryTransport(new MemoryNetwork());
+  const environment = { ...realEnvironment(transport), now: () => nowMs, setTimer: () => NOTHING };
+  return new NativeDriver({
+    core: new LoneNode().core,
+    environment,
+    codec: new NativeCodec(DEFAULT_LIMITS),
+    limits,
+    logger: SILENT_LOGGER,
+    admission: new LinkAdmission({ isSecure: false, allow: undefined }),
+    accounts: new CallerAccounts(limits, nowMs),
+    isSeedDialectOff: false,
+    newMessages: (links) =>
+      new MessagesDriver({
+        links,
+        limits,
+        environment,
+        core: new LoneMessagesCore().core,
+        codec: new MessageCodec(DEFAULT_LIMITS),
+        listener: { onServe: NOTHING, onAbort: NOTHING, onReply: NOTHING },
+      }),
+    listener: {
+      onCoreChanged: NOTHING,
+      onMemberEvent: NOTHING,
+      onSeedOutcome: NOTHING,
+      onLeaveEnded: NOTHING,
+      onLinkInquiryEnded: NOTHING,
+    },
+    legacy: {
+      onDialect: NOTHING,
+      onLegacyPeers: NOTHING,
+      onSilentLegacyPeer: NOTHING,
+      onNativeStep: NOTHING,
+    },
+  });
+}
+
+test("a burst of maxFramesPerSecond frames is accepted, and one more closes the link", () => {
+  const driver = driverAt(200_000);
+  let isClosed = false;
+  const link: Link = {
+    unsentBytes: 0,
+    send: NOTHING,
+    refuse: NOTHING,
+    close: () => {
+      isClosed = true;
+    },
+  };
+  const { onFrame } = driver.service.onLink(link);
+  const empty = new Uint8Array();
+  for (let frame = 0; frame < DEFAULT_LIMITS.maxFramesPerSecond; frame += 1) onFrame(empty);
+  expect(isClosed).toBe(false);
+  expect(driver.rejected["caller-too-fast"]).toBe(0);
+  onFrame(empty);
+  expect(isClosed).toBe(true);
+  expect(driver.rejected["caller-too-fast"]).toBe(1);
+  // Later frames are ignored.
+  onFrame(empty);
+  expect(driver.rejected["caller-too-fast"]).toBe(1);
+});
+
+test("up to maxUnsentBytes may wait on a link, and one more byte closes it", () => {
+  const driver = driverAt(200_000);
+  let unsentBytes = DEFAULT_LIMITS.maxUnsentBytes;
+  let isClosed = false;
+  const link: Link = {
+    get unsentBytes() {
+      return unsentBytes;
+    },
+    send: NOTHING,
+    refuse: NOTHING,
+    close: () => {
+      isClosed = true;
+    },
+  };
+  const { onFrame } = driver.service.onLink(link);
+  const codec = new NativeCodec(DEFAULT_LIMITS);
+  onFrame(codec.encode(HELLO));
+  expect(isClosed).toBe(false);
+  unsentBytes += 1;
+  onFrame(codec.encode({ type: "probe", seq: 1, fingerprint: undefined }));
+  expect(isClosed).toBe(true);
+  expect(driver.rejected["reader-too-slow"]).toBe(1);
+});
+
+test("the caller with the most links loses one to make room for another caller", () => {
+  const limits = { ...DEFAULT_LIMITS, maxLinks: 32 };
+  const driver = driverAt(200_000, limits);
+  const refused: string[] = [];
+  const open = (caller: string) => {
+    const refuse = (): void => void refused.push(caller);
+    driver.service.onLink({ caller, unsentBytes: 0, send: NOTHING, close: NOTHING, refuse });
+  };
+  // An eighth is reserved for outbound links.
+  for (let count = 0; count < 28; count += 1) open("greedy");
+  expect(refused).toEqual([]);
+  open("modest");
+  expect(refused).toEqual(["greedy"]);
+});
+
+test("questions and compressed records beyond the share of their sender are not served", () => {
+  const limits = { ...DEFAULT_LIMITS, maxRequestsOfAllPerSecond: 4, maxInflatedBytesPerSecond: 4 };
+  const driver = driverAt(200_000, limits);
+  const link: Link = {
+    caller: "greedy",
+    unsentBytes: 0,
+    send: NOTHING,
+    refuse: NOTHING,
+    close: NOTHING,
+  };
+  const { onFrame } = driver.service.onLink(link);
+  const codec = new NativeCodec(DEFAULT_LIMITS);
+  onFrame(codec.encode(HELLO));
+  const probe = codec.encode({ type: "probe", seq: 1, fingerprint: undefined });
+  for (let count = 0; count < 3; count += 1) onFrame(probe);
+  expect(driver.rejected["over-share"]).toBe(0);
+  onFrame(probe);
+  expect(driver.rejected["over-share"]).toBe(1);
+  const names = Array.from({ length: 100 }, (_, index) => forged(addressOf(index + 2)));
+  const records = codec.encode({ type: "records", seq: 1, records: names, last: true });
+  onFrame(records);
+  expect(driver.rejected["over-share"]).toBe(1);
+  onFrame(records);
+  expect(driver.rejected["over-share"]).toBe(2);
+});

@@ -1,0 +1,328 @@
+// Connects the native core to the network: links, frames and port probes.
+
+import type { CallerAccounts } from "../../base/core/caller-accounts.js";
+import type { Limits } from "../../base/core/limits.js";
+import { RateLimit } from "../../base/core/rate-limit.js";
+import { RejectionCounter } from "../../base/core/rejection.js";
+import {
+  MESSAGE_FRAMES_FACTOR,
+  type MessageLinks,
+  type MessagesSide,
+} from "../../mesh/messages-driver.js";
+import { afterInput } from "../../transport/host/environment.js";
+import type { Link, LinkEnd, LinkListener, LinkService } from "../../transport/transport.js";
+import { LINK_METHOD, type NativeCodec } from "../codec/native-dialect.js";
+import type { Frame } from "../core/links/frames.js";
+import type { Dialect, NodeEffect, NodeInput } from "../core/links/node-io.js";
+import type { Node } from "../core/node.js";
+import { Driver, type DriverOptions } from "./driver.js";
+import { FrameCounters } from "./frame-counters.js";
+import type { LinkAdmission } from "./link-admission.js";
+import { type OpenLink, OpenLinks } from "./open-links.js";
+
+/** Scanning or sending this number of records costs as much as one probe. */
+const RECORDS_PASSED = 100;
+const RECORDS_SENT = 10;
+
+/** What the driver reports to the bridge to legacy peers. */
+export interface BridgeHooks {
+  onDialect(address: string, dialect: Dialect): void;
+  /** Another member named these legacy peers. */
+  onLegacyPeers(addresses: readonly string[]): void;
+  /** Another member got no answer from this legacy peer. */
+  onSilentLegacyPeer(address: string): void;
+  onNativeStep(): void;
+}
+
+export interface NativeDriverOptions<Messages> extends DriverOptions {
+  readonly core: Node;
+  readonly codec: NativeCodec;
+  readonly limits: Limits;
+  readonly legacy: BridgeHooks;
+  readonly admission: LinkAdmission;
+  readonly accounts: CallerAccounts;
+  /** Whether peers that lack the native protocol are refused. */
+  readonly isSeedDialectOff: boolean;
+  /** Builds the layer that carries application messages over the links. */
+  newMessages(links: MessageLinks, maxUnsentBytes: number): Messages;
+}
+
+const SEED_DIALECT_ONLY =
+  "it does not speak the native protocol, and a cluster name, TLS or allow turns the legacy protocol off";
+
+export class NativeDriver<Messages extends MessagesSide> extends Driver<NodeInput, NodeEffect> {
+  readonly traffic = new FrameCounters();
+  readonly service: LinkService;
+  readonly links: OpenLinks;
+  readonly messages: Messages;
+  readonly #core: Node;
+  readonly #options: NativeDriverOptions<Messages>;
+  #lastInboundId = 0;
+
+  constructor(options: NativeDriverOptions<Messages>) {
+    super(options.core, options);
+    const { limits } = options;
+    this.#options = options;
+    this.#core = options.core;
+    this.links = new OpenLinks({
+      limits,
+      accounts: options.accounts,
+      encode: (frame, to) => this.#encode(frame, to),
+      onTooSlow: (linkId) => this.#onTooSlow(linkId),
+    });
+    this.messages = options.newMessages(this.#messageLinks(), this.links.maxUnsentBytes);
+    this.service = { method: LINK_METHOD, onLink: (link) => this.#onLink(link) };
+  }
+
+  #messageLinks(): MessageLinks {
+    return {
+      isOpen: (linkId) => this.links.get(linkId) !== undefined,
+      unsentBytes: (linkId) => this.links.get(linkId)?.link.unsentBytes ?? 0,
+      send: (linkId, data) => this.links.send(linkId, { type: "messages", data }),
+      onHeld: (linkId, bytes) => this.links.onMessagesHeld(linkId, bytes),
+      checkClock: () => this.checkClock(),
+      use: (address) => this.#core.useLink(address, this.now()),
+      onRejected: (linkId, rejection) =>
+        this.onRejected(rejection, this.links.get(linkId ?? 0)?.partner ?? "a peer"),
+      close: (linkId, reason) => this.#refuseLink(linkId, reason),
+      drain: () => this.drain(),
+    };
+  }
+
+  override stop(): void {
+    super.stop();
+    this.messages.stop();
+    this.links.stop();
+  }
+
+  protected override stepBeside(): boolean {
+    return this.messages.step();
+  }
+
+  protected override onSettled(): void {
+    this.messages.settle();
+    this.#options.legacy.onNativeStep();
+  }
+
+  protected onClockStep(stepMs: number): void {
+    this.#core.onClockStep(stepMs, this.now());
+    this.messages.onClockStep(stepMs);
+  }
+
+  protected carryOut(effect: NodeEffect): void {
+    switch (effect.type) {
+      case "open-link":
+        this.#openLink(effect);
+        break;
+      case "send":
+        this.links.send(effect.linkId, effect.frame);
+        break;
+      case "close-link":
+        this.links.release(effect.linkId)?.close();
+        break;
+      case "refuse-link":
+        this.links.release(effect.linkId)?.refuse(effect.reason);
+        break;
+      case "port-probe":
+        this.#probePort(effect);
+        break;
+      case "await-input":
+        afterInput(this.environment, () => this.handle({ type: "input-read" }));
+        break;
+      case "dialect":
+        this.#options.legacy.onDialect(effect.address, effect.dialect);
+        break;
+      case "originals":
+        this.#options.legacy.onLegacyPeers(effect.addresses);
+        break;
+      case "silent-original":
+        this.#options.legacy.onSilentLegacyPeer(effect.address);
+        break;
+      case "link-ready":
+        this.messages.onLinkReady(effect);
+        break;
+      case "link-over":
+        this.messages.onLinkOver(effect.linkId);
+        break;
+      case "messages":
+        this.messages.onData(effect.linkId, effect.data);
+        break;
+      case "links-told":
+      case "links-untold":
+        this.listener.onLinkInquiryEnded(effect);
+        break;
+      default:
+        this.carryOutShared(effect);
+    }
+  }
+
+  #openLink(effect: Extract<NodeEffect, { type: "open-link" }>): void {
+    const { linkId, address, timeoutMs, foundBy } = effect;
+    const request = { address, method: LINK_METHOD, timeoutMs, foundBy };
+    const link = this.environment.transport.openLink(request, this.#listenerOf(linkId));
+    this.links.add(linkId, link, address);
+  }
+
+  #onLink(link: Link): LinkListener {
+    this.#lastInboundId -= 1;
+    const linkId = this.#lastInboundId;
+    const makeRoom = (): void => this.#refuseLink(linkId, "others need its place");
+    if (!this.links.takePlace(linkId, link, makeRoom)) {
+      link.refuse("this peer has too many links already (limits.maxLinks): try another");
+      return this.#listenerOf(linkId);
+    }
+    this.links.add(linkId, link, "a peer that linked to us");
+    this.handle({ type: "link-accepted", linkId });
+    return this.#listenerOf(linkId);
+  }
+
+  #refuseLink(linkId: number, reason: string): void {
+    const link = this.links.release(linkId);
+    if (link === undefined) return;
+    link.refuse(reason);
+    this.#core.handle({ type: "link-ended", linkId, end: "refused", reason }, this.now());
+  }
+
+  #listenerOf(linkId: number): LinkListener {
+    const { maxFramesPerSecond } = this.#options.limits;
+    const rate = new RateLimit(maxFramesPerSecond, this.now());
+    const messageRate = new RateLimit(MESSAGE_FRAMES_FACTOR * maxFramesPerSecond, this.now());
+    const isWithinRate = (frame: Frame | undefined): boolean =>
+      (frame?.type === "messages" ? messageRate : rate).take(this.now());
+    const caller = this.links.get(linkId)?.caller ?? "";
+    const inflation = this.#options.accounts.inflationOf(caller, () => this.now());
+    return {
+      onFrame: (bytes) => {
+        const held = this.links.get(linkId);
+        if (this.isStopped || held === undefined) return;
+        const rejections = new RejectionCounter();
+        const frame = this.#options.codec.decode(bytes, rejections, inflation);
+        if (!isWithinRate(frame)) return this.#onTooFast(linkId, held.partner);
+        for (const rejection of rejections.take()) this.onRejected(rejection, held.partner);
+        if (frame === undefined) return;
+        if (frame.type === "hello") {
+          held.partner = frame.address;
+          held.hasSaidHello = true;
+        }
+        this.traffic.onReceived(frame.type, bytes.length);
+        this.#logReceived(frame, held.partner);
+        if (frame.type === "hello" && this.#isRefused(linkId, frame.address)) return;
+        if (!this.#isAffordable(frame, held)) return;
+        const remoteIp = frame.type === "hello" ? held.link.remoteIp : undefined;
+        this.handle({ type: "frame", linkId, frame, remoteIp });
+      },
+      onDrained: () => {
+        this.links.sendWaiting(linkId);
+        this.messages.onDrained(linkId);
+      },
+      onEnd: (end) => {
+        if (this.links.release(linkId) === undefined) return;
+        this.#onLinkEnd(linkId, end);
+      },
+    };
+  }
+
+  /** Charges a request to its caller's share. Returns false if the share is used up. */
+  #isAffordable(frame: Frame, { caller, partner }: OpenLink): boolean {
+    const cost = costOf(frame, this.#core.fingerprint.count);
+    if (cost === 0 || this.#options.accounts.takeRequest(caller, cost, this.now())) return true;
+    this.reject("over-share", partner);
+    return false;
+  }
+
+  /** Checks whether the link's partner may claim this address, and ends the link if not. */
+  #isRefused(linkId: number, address: string): boolean {
+    const link = this.links.get(linkId)?.link;
+    if (link === undefined) return false;
+    const remoteIp = linkId < 0 ? link.remoteIp : undefined;
+    const refusal = this.#options.admission.refusal({ holder: link.holder, remoteIp }, address);
+    if (refusal === undefined) return false;
+    const { reason, text } = refusal;
+    this.onRejected({ reason, count: 1, example: text }, address);
+    this.links.release(linkId);
+    if (linkId > 0) link.send(this.#options.codec.encode({ type: "goodbye", reason: text }));
+    if (linkId > 0) link.close();
+    else link.refuse(text);
+    this.handle({ type: "link-ended", linkId, end: "refused", reason: text });
+    return true;
+  }
+
+  #onLinkEnd(linkId: number, end: LinkEnd): void {
+    if (end.type === "unserved" && this.#options.isSeedDialectOff) {
+      this.handle({ type: "link-ended", linkId, end: "refused", reason: SEED_DIALECT_ONLY });
+      return;
+    }
+    this.handle({ type: "link-ended", linkId, end: end.type, reason: reasonOf(end) });
+  }
+
+  #onTooFast(linkId: number, source: string): void {
+    this.reject("caller-too-fast", source);
+    this.links.release(linkId)?.close();
+    const reason = "it sends more than there is any reason for";
+    this.handle({ type: "link-ended", linkId, end: "closed", reason });
+  }
+
+  #onTooSlow(linkId: number): void {
+    this.rejected["reader-too-slow"] += 1;
+    const reason = "it does not read what we send";
+    this.#core.handle({ type: "link-ended", linkId, end: "timed-out", reason }, this.now());
+  }
+
+  /** Logs with the legacy protocol's wording, although most native exchanges carry no records. */
+  #encode(frame: Frame, to: string): Uint8Array {
+    if (frame.type === "probe" && frame.fingerprint !== undefined) {
+      this.log.debug(`chose ${to} to send info`, { to, purpose: "exchange" });
+      this.log.debug("sent self data", { to, records: 0 });
+    } else if (frame.type === "records" || frame.type === "rumors") {
+      this.log.debug("sent self data", { to, records: frame.records.length });
+    }
+    const bytes = this.#options.codec.encode(frame);
+    this.traffic.onSent(frame.type, bytes.length);
+    return bytes;
+  }
+
+  #logReceived(frame: Frame, from: string): void {
+    if (frame.type === "probe-answer") {
+      this.log.debug("received other data", { from, records: 0, outcome: frame.comparison.type });
+    } else if (frame.type === "records" || frame.type === "rumors") {
+      this.log.debug("received other data", { from, records: frame.records.length });
+    }
+  }
+
+  #probePort({ address, timeoutMs }: Extract<NodeEffect, { type: "port-probe" }>): void {
+    this.environment.transport.probePort(address, timeoutMs, (outcome) => {
+      this.handle({ type: "port-probe-ended", address, outcome });
+    });
+  }
+}
+
+/** The cost of answering a frame, given the number of records held; 0 if the frame is not a request. */
+function costOf(frame: Frame, records: number): number {
+  switch (frame.type) {
+    case "probe":
+    case "indirect-probe":
+      return 1;
+    case "symbols-request":
+      return Math.max(1, records / RECORDS_PASSED);
+    case "records-request":
+      return Math.max(1, records / (frame.all ? RECORDS_SENT : RECORDS_PASSED));
+    default:
+      return 0;
+  }
+}
+
+function reasonOf(end: LinkEnd): string {
+  switch (end.type) {
+    case "closed":
+      return "the other side closed the link";
+    case "refused":
+      return end.reason;
+    case "unserved":
+      return "it does not speak the native protocol";
+    case "broken":
+    case "timed-out":
+      return end.error.message;
+    default:
+      return end satisfies never;
+  }
+}

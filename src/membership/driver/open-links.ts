@@ -1,0 +1,185 @@
+// A peer's open links. Decides which frames are sent at once and which wait for the reader, and
+// charges the waiting bytes to the remote caller.
+
+import type { CallerAccounts } from "../../base/core/caller-accounts.js";
+import type { Holder } from "../../base/core/caller-shares.js";
+import type { Limits } from "../../base/core/limits.js";
+import type { Link } from "../../transport/transport.js";
+import type { Frame } from "../core/links/frames.js";
+import { longestRecordBytes } from "../core/table/record-size.js";
+import { SendQueue } from "./send-queue.js";
+
+/** The bytes of records in flight on one link: what a fast network carries in a round trip. */
+const WINDOW_BYTES = 262_144;
+
+/** A link with fewer waiting bytes is not charged to the account that all links share. */
+const COUNTED_BYTES = 4_096;
+
+/** The dependencies of {@link OpenLinks}. */
+export interface OpenLinksOptions {
+  readonly limits: Limits;
+  readonly accounts: CallerAccounts;
+  /** Encodes a frame that is sent now. */
+  encode(frame: Frame, to: string): Uint8Array;
+  /** Called after a link was closed because its reader is too slow. */
+  onTooSlow(linkId: number): void;
+}
+
+/** A link that is open. */
+export interface OpenLink extends Holder {
+  readonly id: number;
+  readonly link: Link;
+  /** The caller that is charged for the link. */
+  readonly caller: string;
+  /** The address of the remote peer, as far as it has declared one. */
+  partner: string;
+  hasSaidHello: boolean;
+  /** Records that wait until the link has drained. */
+  readonly waiting: SendQueue;
+  /** The bytes of application messages that are held elsewhere for this link. */
+  messageBytes: number;
+}
+
+/** Sends on links, and closes those that are not read. */
+export class OpenLinks {
+  /** The unsent bytes allowed per link: at least two of the longest records, or their member could not spread. */
+  readonly maxUnsentBytes: number;
+  /** Records wait while more than this is in flight. */
+  readonly #windowBytes: number;
+  readonly #options: OpenLinksOptions;
+  readonly #links = new Map<number, OpenLink>();
+  /** The slots that inbound links hold in the shared limit. */
+  readonly #places = new Map<number, Holder>();
+  #isStopped = false;
+
+  constructor(options: OpenLinksOptions) {
+    const { limits } = options;
+    this.#options = options;
+    this.maxUnsentBytes = Math.max(limits.maxUnsentBytes, 2 * longestRecordBytes(limits));
+    this.#windowBytes = Math.min(WINDOW_BYTES, this.maxUnsentBytes / 4);
+  }
+
+  get(id: number): OpenLink | undefined {
+    return this.#links.get(id);
+  }
+
+  /** The largest number of unsent bytes on any link. */
+  get unsentBytes(): number {
+    let most = 0;
+    for (const { link } of this.#links.values()) most = Math.max(most, link.unsentBytes);
+    return most;
+  }
+
+  /** Takes a slot for an inbound link; false if there is no room. The link keeps it until `release` or `letGo`. */
+  takePlace(id: number, { caller }: Link, letGo: () => void): boolean {
+    // Without addresses, callers cannot be distinguished, and only the core's limit applies.
+    if (caller === undefined) return true;
+    const { inboundLinks } = this.#options.accounts;
+    if (inboundLinks.makeRoomFor(caller) === "none") return false;
+    const links = this.#links;
+    const place: Holder = {
+      get isSpare() {
+        return links.get(id)?.hasSaidHello !== true;
+      },
+      letGo,
+    };
+    this.#places.set(id, place);
+    inboundLinks.hold(place, caller, 1);
+    return true;
+  }
+
+  add(id: number, link: Link, partner: string): void {
+    const { caller = partner } = link;
+    const letGo = (): void => this.#letGo(id);
+    const waiting = new SendQueue();
+    const open = {
+      id,
+      link,
+      partner,
+      caller,
+      hasSaidHello: false,
+      waiting,
+      messageBytes: 0,
+      letGo,
+    };
+    this.#links.set(id, open);
+  }
+
+  /** Releases the accounts of a link that has ended or is about to, and returns the link. */
+  release(id: number): Link | undefined {
+    const open = this.#links.get(id);
+    if (open === undefined) return undefined;
+    const { accounts } = this.#options;
+    this.#links.delete(id);
+    accounts.unsentBytesOfAll.hold(open, open.caller, 0);
+    const place = this.#places.get(id);
+    if (place !== undefined) accounts.inboundLinks.hold(place, open.caller, 0);
+    this.#places.delete(id);
+    return open.link;
+  }
+
+  /** Sends a frame. Records are numerous, so they queue and let all other frames pass. */
+  send(id: number, frame: Frame): void {
+    const open = this.#links.get(id);
+    if (open === undefined) return;
+    const { link, waiting } = open;
+    const isFree = waiting.length === 0 && link.unsentBytes <= this.#windowBytes;
+    if (isFree || (frame.type !== "records" && frame.type !== "rumors")) {
+      return this.#sendNow(open, frame);
+    }
+    waiting.add(frame);
+    this.#countUnsent(open);
+    const { maxMembers, maxDeadMembers } = this.#options.limits;
+    if (waiting.length > maxMembers + maxDeadMembers) this.#letGo(id);
+  }
+
+  /** Sends the waiting records after the link has drained. */
+  sendWaiting(id: number): void {
+    const open = this.#links.get(id);
+    if (open === undefined) return;
+    while (open.link.unsentBytes <= this.#windowBytes) {
+      const frame = open.waiting.take();
+      if (frame === undefined || this.#isStopped) break;
+      this.#sendNow(open, frame);
+    }
+    this.#countUnsent(open);
+  }
+
+  /** Records the bytes of messages that wait for this link, or have arrived on it incomplete. */
+  onMessagesHeld(id: number, bytes: number): void {
+    const open = this.#links.get(id);
+    if (open === undefined || open.messageBytes === bytes) return;
+    open.messageBytes = bytes;
+    this.#countUnsent(open);
+  }
+
+  /** Stops sending, and forgets all links. */
+  stop(): void {
+    this.#isStopped = true;
+    this.#links.clear();
+  }
+
+  #sendNow(open: OpenLink, frame: Frame): void {
+    const { id, link, partner } = open;
+    link.send(this.#options.encode(frame, partner));
+    if (link.unsentBytes > this.maxUnsentBytes) this.#letGo(id);
+    else if (link.unsentBytes >= COUNTED_BYTES) this.#countUnsent(open);
+  }
+
+  #countUnsent(open: OpenLink): void {
+    // A link that was closed during the send holds nothing any more.
+    if (this.#links.get(open.id) !== open) return;
+    const bytes = open.link.unsentBytes + open.waiting.byteLength + open.messageBytes;
+    // Small amounts drain at once, and are not worth counting.
+    const counted = bytes < COUNTED_BYTES ? 0 : bytes;
+    this.#options.accounts.unsentBytesOfAll.hold(open, open.caller, counted);
+  }
+
+  /** Closes a link whose reader is too slow, so that it cannot use up this peer's memory. */
+  #letGo(id: number): void {
+    const link = this.release(id);
+    if (link === undefined) return;
+    link.close();
+    this.#options.onTooSlow(id);
+  }
+}

@@ -1,0 +1,395 @@
+// Member filters: a function, or a line of text such as `role=api and zone in (a, b) and not cordoned`.
+
+import { knownOptions } from "../base/call-options.js";
+import { GossipError } from "../base/core/errors.js";
+import type { PeerInfo, PeerMetadata } from "../base/core/record.js";
+import type { Member, MemberDetail } from "./core/table/member.js";
+
+/** The fields that each peer knows only locally. */
+type LocalDetail = Partial<Pick<MemberDetail, "roundTripMs" | "isSuspected" | "dialect">>;
+
+/** A member, with its local fields if they are known. */
+export type FilteredMember = Member & LocalDetail;
+
+/**
+ * Selects members: a function, or text. Text compares fields with `=`, `!=`, `<`, `<=`, `>`, `>=` and `in (…)`, and
+ * joins that with `and` (or a comma), `or`, `not` and brackets. The fields are `name`, `address`, `status`, `phase`,
+ * `health`, `version` (the metadata key where a member has one), `rtt` (as `5ms`) and `dialect` (`native`, or `seed` for a
+ * legacy peer, which gets no messages). Any other field is a key of metadata, which `metadata.key` names too. A word alone
+ * is a state (`live`, `suspected`, `failed`, `left`, `joining`, `ready`, `cordoned`, `serving`, `not-serving`, `degraded`),
+ * or a key that is there.
+ */
+export type MemberFilter = string | ((member: AskedMember) => boolean);
+
+/** A member as a filter sees it: its metadata is always defined, though it may be empty. */
+export interface AskedMember extends Member {
+  readonly info: PeerInfo & { readonly metadata: PeerMetadata };
+}
+
+type Predicate = (member: FilteredMember) => boolean;
+
+const MAX_LENGTH = 4_096;
+/** The number of parsed filters to cache. */
+const MAX_KNOWN = 64;
+const KNOWN = new Map<string, ReadFilter>();
+
+interface ReadFilter {
+  readonly isPicked: Predicate;
+  /** Whether the filter uses local fields. */
+  readonly usesDetail: boolean;
+}
+
+const ALL: Predicate = () => true;
+
+/**
+ * Compiles a filter to a function.
+ *
+ * @throws GossipError INVALID_OPTION for a syntax error, with its position.
+ */
+export function predicateOf(filter: MemberFilter | undefined): Predicate {
+  if (filter === undefined) return ALL;
+  if (typeof filter === "function") return (member) => filter(withMetadata(member));
+  if (typeof filter !== "string") {
+    throw new GossipError("INVALID_OPTION", "where has to be a function, or text like role=api");
+  }
+  return readFilter(filter).isPicked;
+}
+
+/**
+ * The same for filters that must agree on all peers, so without the local fields `rtt`, `suspected` and `dialect`.
+ *
+ * @throws GossipError INVALID_OPTION, as above, and for those three.
+ */
+export function memberPredicateOf(filter: MemberFilter | undefined): (member: Member) => boolean {
+  const isPicked = predicateOf(filter);
+  if (typeof filter !== "string" || !readFilter(filter).usesDetail) return isPicked;
+  const message =
+    "where: rtt, suspected and dialect can be asked for in peer.members() and peer.ask() alone";
+  throw new GossipError("INVALID_OPTION", message);
+}
+
+/**
+ * Validates options that may contain a filter.
+ *
+ * @throws GossipError INVALID_OPTION for an unknown option, or if the filter was passed in place of the options.
+ */
+export function withWhere<Options extends object>(
+  options: Options,
+  names: readonly string[],
+): Options {
+  if (typeof options === "object") return knownOptions(options, names);
+  throw new GossipError("INVALID_OPTION", 'a filter is passed as { where: "role=api" }');
+}
+
+function withMetadata(member: Member): AskedMember {
+  if (hasMetadata(member)) return member;
+  return { ...member, info: { ...member.info, metadata: {} } };
+}
+
+/** Avoids reading the metadata, which may have to be decoded. */
+function hasMetadata(member: Member): member is AskedMember {
+  return "metadata" in member.info;
+}
+
+function readFilter(text: string): ReadFilter {
+  const known = KNOWN.get(text);
+  if (known !== undefined) return known;
+  const reader = new FilterReader(text);
+  const read = { isPicked: reader.read(), usesDetail: reader.usesDetail };
+  if (KNOWN.size === MAX_KNOWN) KNOWN.clear();
+  KNOWN.set(text, read);
+  return read;
+}
+
+/** A member for text filters. Its local fields are looked up only if the filter uses them. */
+export function withDetail(
+  member: Member,
+  detailOf: (address: string) => LocalDetail | undefined,
+): FilteredMember {
+  return Object.create(member, {
+    roundTripMs: { get: () => detailOf(member.address)?.roundTripMs },
+    isSuspected: { get: () => detailOf(member.address)?.isSuspected },
+    dialect: { get: () => detailOf(member.address)?.dialect },
+  });
+}
+
+type Kind = "word" | "text" | "mark" | "end";
+
+interface Token {
+  readonly kind: Kind;
+  readonly text: string;
+  readonly at: number;
+}
+
+const TOKEN =
+  /\s*(?:(<=|>=|!=|[=<>(),])|"((?:[^"\\]|\\.)*)"|'((?:[^'\\]|\\.)*)'|([^\s=<>!(),"']+))/uy;
+const COMPARISONS: ReadonlySet<string> = new Set(["=", "!=", "<", "<=", ">", ">="]);
+/** A live member that does not answer us. This state is local to each peer. */
+const SUSPECTED = "suspected";
+const STATES = ["live", "failed", "left"];
+const PHASES = ["joining", "ready", "cordoned"];
+const HEALTH = ["serving", "not-serving", "degraded"];
+/** The allowed values of these fields. */
+const VALUES: Readonly<Record<string, readonly string[] | undefined>> = Object.assign(
+  Object.create(null),
+  { status: [...STATES, SUSPECTED], phase: PHASES, health: HEALTH, dialect: ["native", "seed"] },
+);
+const UNITS_MS: Readonly<Record<string, number>> = {
+  us: 0.001,
+  ms: 1,
+  s: 1_000,
+  m: 60_000,
+  h: 3_600_000,
+};
+const MAX_DEPTH = 64;
+/** A version, as `1.10.0`. */
+const DOTTED = /^\d+(?:\.\d+)*$/u;
+
+/** Parses one text filter, from left to right. */
+class FilterReader {
+  usesDetail = false;
+  readonly #text: string;
+  readonly #tokens: readonly Token[];
+  #next = 0;
+  #depth = 0;
+
+  constructor(text: string) {
+    this.#text = text;
+    if (text.length > MAX_LENGTH)
+      throw this.#fault(`it is longer than ${MAX_LENGTH} characters`, 0);
+    this.#tokens = this.#split();
+  }
+
+  read(): Predicate {
+    if (this.#peek().kind === "end") return ALL;
+    const predicate = this.#either();
+    const { kind, text, at } = this.#peek();
+    if (kind !== "end") throw this.#fault(`"${text}" is not expected`, at);
+    return predicate;
+  }
+
+  #either(): Predicate {
+    this.#depth += 1;
+    if (this.#depth > MAX_DEPTH) throw this.#fault("too many brackets", this.#peek().at);
+    let left = this.#all();
+    while (this.#takes("or")) {
+      const [first, second] = [left, this.#all()];
+      left = (member) => first(member) || second(member);
+    }
+    this.#depth -= 1;
+    return left;
+  }
+
+  #all(): Predicate {
+    let left = this.#one();
+    while (this.#takes("and") || this.#takes(",")) {
+      const [first, second] = [left, this.#one()];
+      left = (member) => first(member) && second(member);
+    }
+    return left;
+  }
+
+  #one(): Predicate {
+    let isNegated = false;
+    while (this.#takes("not")) isNegated = !isNegated;
+    const predicate = this.#takes("(") ? this.#bracket() : this.#comparison();
+    return isNegated ? (member) => !predicate(member) : predicate;
+  }
+
+  #bracket(): Predicate {
+    const predicate = this.#either();
+    this.#expect(")");
+    return predicate;
+  }
+
+  #comparison(): Predicate {
+    const field = this.#value("a field").replace(/^info\.(?=name$|metadata\.)/u, "");
+    this.usesDetail ||= field === "rtt" || field === "dialect" || field === SUSPECTED;
+    const read = readerOf(field);
+    if (this.#takes("in")) {
+      this.#expect("(");
+      const tests = [this.#equality(field)];
+      while (this.#takes(",")) tests.push(this.#equality(field));
+      this.#expect(")");
+      return (member) => tests.some((isEqual) => isEqual(member));
+    }
+    const { kind, text, at } = this.#peek();
+    if (kind !== "mark" || !COMPARISONS.has(text)) return this.#alone(field);
+    this.#next += 1;
+    if (text === "=") this.#takes("=");
+    if (text === "=" || text === "!=") {
+      const isEqual = this.#equality(field);
+      return text === "=" ? isEqual : (member) => !isEqual(member);
+    }
+    const wanted = this.#value("a value");
+    const limit = numberOf(wanted);
+    if (Number.isNaN(limit) && !DOTTED.test(wanted))
+      throw this.#fault(`"${wanted}" is no number`, at + text.length);
+    return (member) => {
+      const value = read(member);
+      const difference = numberOf(value) - limit;
+      return isOrdered(text, Number.isNaN(difference) ? compareDotted(value, wanted) : difference);
+    };
+  }
+
+  /** The last word stands alone. Two common mistakes look like that, and would silently match no member. */
+  #alone(word: string): Predicate {
+    const [before, own] = [this.#tokens[this.#next - 2], this.#tokens[this.#next - 1]];
+    const isState = [SUSPECTED, ...STATES, ...PHASES, ...HEALTH].includes(word);
+    if (own?.kind !== "word" || isState) return stateOf(word);
+    if (word.includes(":"))
+      throw this.#fault('a field is compared by "=", and not by ":",', own.at);
+    if (before?.text === ",")
+      throw this.#fault('several values go into in (…): a comma means "and",', own.at);
+    return stateOf(word);
+  }
+
+  #equality(field: string): Predicate {
+    const { kind, at } = this.#peek();
+    const wanted = this.#value("a value");
+    if (kind === "word" && wanted.includes("*"))
+      throw this.#fault("there are no wildcards, and a value with * needs quotes,", at);
+    const values = VALUES[field];
+    if (values !== undefined && !values.includes(wanted))
+      throw this.#fault(`${field} is one of ${values.join(", ")}, and not "${wanted}",`, at);
+    if (field === "status" && wanted === SUSPECTED) {
+      this.usesDetail = true;
+      return stateOf(SUSPECTED);
+    }
+    const read = readerOf(field);
+    const number = numberOf(wanted);
+    return (member) => {
+      const value = read(member);
+      return typeof value === "number" ? value === number : textOf(value) === wanted;
+    };
+  }
+
+  #value(what: string): string {
+    const { kind, text, at } = this.#peek();
+    if (kind !== "word" && kind !== "text") throw this.#fault(`${what} is missing`, at);
+    this.#next += 1;
+    return text;
+  }
+
+  #takes(word: string): boolean {
+    const { kind, text } = this.#peek();
+    if (kind === "text" || kind === "end" || text !== word) return false;
+    this.#next += 1;
+    return true;
+  }
+
+  #expect(mark: string): void {
+    if (!this.#takes(mark)) throw this.#fault(`"${mark}" is missing`, this.#peek().at);
+  }
+
+  #peek(): Token {
+    return this.#tokens[this.#next] ?? { kind: "end", text: "", at: this.#text.length };
+  }
+
+  #split(): readonly Token[] {
+    const tokens: Token[] = [];
+    let at = 0;
+    while (this.#text.slice(at).trim() !== "") {
+      TOKEN.lastIndex = at;
+      const match = TOKEN.exec(this.#text);
+      if (match === null) throw this.#fault("it cannot be read from here on", at);
+      const [all, mark, double, single, word = ""] = match;
+      const quoted = double ?? single;
+      const text = mark ?? quoted?.replace(/\\(.)/gu, "$1") ?? word;
+      tokens.push({
+        kind: kindOf(mark, quoted),
+        text,
+        at: at + all.length - all.trimStart().length,
+      });
+      at = TOKEN.lastIndex;
+    }
+    return tokens;
+  }
+
+  #fault(what: string, at: number): GossipError {
+    const text = this.#text.length > 80 ? `${this.#text.slice(0, 80)}…` : this.#text;
+    const message = `where: ${what} at character ${at + 1} of "${text}"; write it like role=api and zone in (a, b)`;
+    return new GossipError("INVALID_OPTION", message);
+  }
+}
+
+function kindOf(mark: string | undefined, quoted: string | undefined): Kind {
+  if (mark !== undefined) return "mark";
+  return quoted === undefined ? "word" : "text";
+}
+
+type Value = string | number | Uint8Array | undefined;
+
+function readerOf(field: string): (member: FilteredMember) => Value {
+  switch (field) {
+    case "name":
+      return ({ info }) => info.name;
+    case "address":
+      return ({ address }) => address;
+    case "status":
+      return ({ status }) => status;
+    case "phase":
+      return ({ phase }) => phase;
+    case "health":
+      return ({ health }) => health;
+    case "version":
+      // A metadata key of this name takes precedence over the record's version.
+      return ({ info, version }) => info.metadata?.["version"] ?? version;
+    case "dialect":
+      return ({ dialect }) => dialect;
+    case "rtt":
+      return ({ roundTripMs }) => roundTripMs;
+    default: {
+      const key = field.startsWith("metadata.") ? field.slice("metadata.".length) : field;
+      return ({ info: { metadata } }) =>
+        metadata !== undefined && Object.hasOwn(metadata, key) ? metadata[key] : undefined;
+    }
+  }
+}
+
+/** A word that stands alone. */
+function stateOf(word: string): Predicate {
+  if (word === SUSPECTED) return ({ isSuspected }) => isSuspected === true;
+  if (STATES.includes(word)) return ({ status }) => status === word;
+  if (PHASES.includes(word)) return ({ phase }) => phase === word;
+  if (HEALTH.includes(word)) return ({ health }) => health === word;
+  const read = readerOf(word);
+  return (member) => read(member) !== undefined;
+}
+
+function textOf(value: Value): string | undefined {
+  if (value === undefined || typeof value === "string") return value;
+  return typeof value === "number" ? String(value) : Buffer.from(value).toString();
+}
+
+/** Converts a duration to milliseconds. */
+function numberOf(value: Value): number {
+  if (typeof value === "number") return value;
+  const match = /^(-?\d+(?:\.\d+)?)(us|ms|s|m|h)?$/u.exec(textOf(value) ?? "");
+  return match === null ? Number.NaN : Number(match[1]) * (UNITS_MS[match[2] ?? "ms"] ?? 1);
+}
+
+/** Compares versions part by part. Returns NaN if either is not a version. */
+function compareDotted(value: Value, wanted: string): number {
+  if (typeof value !== "string" || !DOTTED.test(value) || !DOTTED.test(wanted)) return Number.NaN;
+  const [left, right] = [value.split("."), wanted.split(".")];
+  const length = Math.max(left.length, right.length);
+  const differences = Array.from(
+    { length },
+    (_, at) => Number(left[at] ?? 0) - Number(right[at] ?? 0),
+  );
+  return differences.find((difference) => difference !== 0) ?? 0;
+}
+
+function isOrdered(comparison: string, difference: number): boolean {
+  switch (comparison) {
+    case "<":
+      return difference < 0;
+    case "<=":
+      return difference <= 0;
+    case ">":
+      return difference > 0;
+    default:
+      return difference >= 0;
+  }
+}

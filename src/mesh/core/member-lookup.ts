@@ -1,0 +1,31 @@
+// The queries that the messages core makes about members, on demand.
+
+import type { LiveMember } from "../../membership/core/table/member-capabilities.js";
+import type { Overlay } from "../../requests/core/routes.js";
+
+/** A member's status. `legacy` means that it speaks the legacy protocol, which has no messages. */
+export type PeerStatus = "live" | "legacy" | "failed" | "left" | "unknown";
+
+/** The member list, as messages see it. */
+export interface Membership {
+  /** Our advertised address. */
+  readonly address: string;
+  statusOf(address: string): PeerStatus;
+  /** When our boot began, in milliseconds since 2024. It changes if our clock is corrected. */
+  generation(): number;
+  /** A member's generation, or 0 if it is unknown. */
+  generationOf(address: string): number;
+  /**
+   * A sum of `CAPABILITIES`; 0 for an address that is not a live native member. A member of an older release
+   * counts as having requests and topics until its hello arrives.
+   */
+  capabilitiesOf(address: string): number;
+  /** The other live native members. The map is replaced when one joins, goes, restarts or is reclassified. */
+  liveMembers(): ReadonlyMap<string, LiveMember>;
+  /** The links among the members that support requests. Each call builds a new map. */
+  overlay(): Overlay;
+  /** The time of day, in milliseconds since 2024. */
+  wallMs(now: number): number;
+  /** Our neighbours among the members with topics. The set is replaced when they change. */
+  neighbours(): ReadonlySet<string>;
+}

@@ -1,0 +1,60 @@
+import { expect, test } from "vitest";
+import { LINK_REFRESH_MS, LINK_RETRY_MS } from "../../requests/core/message-timing.js";
+import { MAX_LINKS_WANTED, ReadyLinks } from "./ready-links.js";
+
+function link(linkId: number, address: string) {
+  return { linkId, address, process: 1, capabilities: 1 };
+}
+
+/** Also returns the links that were requested since the last call. */
+function newLinks() {
+  let used: string[] = [];
+  const links = new ReadyLinks((address) => used.push(address));
+  const usedBy = (now: number): string[] => {
+    links.onTimeout(now);
+    const result = used;
+    used = [];
+    return result;
+  };
+  return { links, usedBy };
+}
+
+test("a wanted link is requested until it is ready, and then kept alive", () => {
+  const { links, usedBy } = newLinks();
+  links.want("a", 0);
+  expect(usedBy(0)).toEqual(["a"]);
+  expect(usedBy(LINK_RETRY_MS - 1)).toEqual([]);
+  expect(usedBy(LINK_RETRY_MS)).toEqual(["a"]);
+  links.add(link(1, "a"), LINK_RETRY_MS);
+  expect(usedBy(2 * LINK_RETRY_MS)).toEqual(["a"]);
+  expect(usedBy(2 * LINK_RETRY_MS + LINK_REFRESH_MS - 1)).toEqual([]);
+  expect(usedBy(2 * LINK_RETRY_MS + LINK_REFRESH_MS)).toEqual(["a"]);
+});
+
+test("a link is no longer requested after its last user releases it", () => {
+  const { links, usedBy } = newLinks();
+  links.want("a", 0);
+  links.want("a", 0);
+  links.release("a");
+  expect(usedBy(0)).toEqual(["a"]);
+  links.release("a");
+  expect(usedBy(links.nextAtMs())).toEqual([]);
+  expect(links.nextAtMs()).toBe(Number.POSITIVE_INFINITY);
+});
+
+test("only a limited number of links open at once, and the next opens when one is ready", () => {
+  const { links, usedBy } = newLinks();
+  for (let index = 0; index <= MAX_LINKS_WANTED; index += 1) links.want(`${index}`, 0);
+  expect(usedBy(0)).toHaveLength(MAX_LINKS_WANTED);
+  links.add(link(1, "0"), 1);
+  expect(usedBy(1)).toEqual([`${MAX_LINKS_WANTED}`]);
+});
+
+test("the newer of two links to a member is used, and the older one after it ends", () => {
+  const { links } = newLinks();
+  links.add(link(1, "a"), 0);
+  links.add(link(2, "a"), 0);
+  expect(links.to("a")?.linkId).toBe(2);
+  links.delete(2, 0);
+  expect(links.to("a")?.linkId).toBe(1);
+});

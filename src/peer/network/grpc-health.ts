@@ -1,0 +1,56 @@
+// A peer's status for gRPC's health check, on its own port and on that of its admin service.
+
+import { onAbort } from "../../base/abort-listeners.js";
+import { pause } from "../../base/platform-timers.js";
+import type { ServingStatus } from "../../transport/services/health-check.js";
+import type { PeerHealth } from "../peer-health.js";
+
+/** The polling interval of a watched status. No watcher needs it more often. */
+const LOOK_PERIOD_MS = 250;
+
+/** Reports a peer as serving from the time it is part of a cluster until it leaves. */
+export class HealthChecks {
+  /** The number of running watches. */
+  watchers = 0;
+  readonly #services: ReadonlySet<string>;
+  readonly #health: () => PeerHealth;
+  readonly #shutdown: AbortSignal;
+
+  /** Serves these services, and the empty name for the whole server. */
+  constructor(services: readonly string[], health: () => PeerHealth, shutdown: AbortSignal) {
+    this.#shutdown = shutdown;
+    this.#services = new Set(["", ...services]);
+    this.#health = health;
+  }
+
+  /** The present status. */
+  status(service: string): ServingStatus {
+    if (!this.#services.has(service)) return "unknown-service";
+    return !this.#shutdown.aborted && this.#health().isJoined ? "serving" : "not-serving";
+  }
+
+  /** Yields the current status, and then each change, until the signal is aborted. */
+  async *watch(service: string, signal: AbortSignal): AsyncGenerator<ServingStatus> {
+    let told: ServingStatus | undefined;
+    this.watchers += 1;
+    try {
+      while (!signal.aborted) {
+        const status = this.status(service);
+        if (status === told) await this.#pause(signal);
+        else yield status;
+        told = status;
+      }
+    } finally {
+      this.watchers -= 1;
+    }
+  }
+
+  /** A shutdown ends the pause, because the port may close before the next look. */
+  async #pause(signal: AbortSignal): Promise<void> {
+    const wake = new AbortController();
+    const sources = this.#shutdown.aborted ? [signal] : [signal, this.#shutdown];
+    const removals = sources.map((source) => onAbort(source, () => wake.abort()));
+    await pause(LOOK_PERIOD_MS, wake.signal);
+    for (const remove of removals) remove();
+  }
+}

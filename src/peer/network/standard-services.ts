@@ -1,0 +1,95 @@
+// The services for gRPC tools on a peer's own port: the health check and reflection.
+
+import { CONTRACTS } from "../../gen/contracts.js";
+import { SEED_SERVICE } from "../../legacy/legacy-dialect.js";
+import { NATIVE_SERVICE } from "../../membership/codec/native-dialect.js";
+import {
+  HEALTH_CHECK_METHOD,
+  HEALTH_WATCH_METHOD,
+  readHealthRequest,
+  writeHealthResponse,
+} from "../../transport/services/health-check.js";
+import {
+  REFLECTION_METHODS,
+  ServerReflection,
+} from "../../transport/services/server-reflection.js";
+import type { StreamRefusal, StreamService } from "../../transport/transport.js";
+import type { PeerHealth } from "../peer-health.js";
+import { HealthChecks } from "./grpc-health.js";
+
+const MALFORMED: StreamRefusal = { type: "malformed", reason: "the request cannot be read" };
+
+/** The health checks of a peer's own port. */
+export function healthChecksOf(health: () => PeerHealth, shutdown: AbortSignal): HealthChecks {
+  return new HealthChecks([SEED_SERVICE, NATIVE_SERVICE], health, shutdown);
+}
+
+/** The health check and reflection. */
+export function standardServices(checks: HealthChecks): readonly StreamService[] {
+  return [checkService(checks), watchService(checks), ...reflectionServices()];
+}
+
+function checkService(checks: HealthChecks): StreamService {
+  return {
+    method: HEALTH_CHECK_METHOD,
+    async *serve(requests) {
+      const service = await firstService(requests);
+      if (service === undefined) return MALFORMED;
+      const status = checks.status(service);
+      if (status === "unknown-service") {
+        return { type: "not-found", reason: `${service} is not served here` };
+      }
+      yield writeHealthResponse(status);
+      return undefined;
+    },
+  };
+}
+
+function watchService(checks: HealthChecks): StreamService {
+  return {
+    method: HEALTH_WATCH_METHOD,
+    async *serve(requests, signal) {
+      const service = await firstService(requests);
+      if (service === undefined) return MALFORMED;
+      for await (const status of checks.watch(service, signal)) yield writeHealthResponse(status);
+      return undefined;
+    },
+  };
+}
+
+/** A method that refuses every call with a reason. */
+export function refusedService(
+  method: string,
+  reason: string,
+  onRefused: () => void,
+): StreamService {
+  return {
+    method,
+    // biome-ignore lint/correctness/useYield: it has nothing to answer but why.
+    async *serve() {
+      onRefused();
+      return { type: "refused", reason };
+    },
+  };
+}
+
+/** The service that the one request of a call names. */
+async function firstService(requests: AsyncIterable<Uint8Array>): Promise<string | undefined> {
+  for await (const request of requests) return readHealthRequest(request);
+  return undefined;
+}
+
+function reflectionServices(): readonly StreamService[] {
+  const reflection = new ServerReflection(CONTRACTS);
+  return REFLECTION_METHODS.map((method) => ({
+    method,
+    async *serve(requests) {
+      for await (const request of requests) {
+        const answer = reflection.answer(request);
+        if (answer === undefined) return MALFORMED;
+        yield answer;
+      }
+      return undefined;
+    },
+  }));
+}

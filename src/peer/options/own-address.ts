@@ -1,0 +1,140 @@
+// Finds the address to advertise for a peer that listens on all interfaces.
+
+import { createSocket } from "node:dgram";
+import { once } from "node:events";
+import { isIPv6 } from "node:net";
+import { networkInterfaces } from "node:os";
+import { formatAddress, isLoopback, parseListenAddress } from "../../base/core/address.js";
+import { GossipError } from "../../base/core/errors.js";
+import { clearTimeout, setTimeout } from "../../base/platform-timers.js";
+import { DEFAULT_PORT } from "../../base/typed-text.js";
+import { AddressFilter } from "../../transport/connections/address-filter.js";
+import { sourcesOf } from "../../transport/dns/custom-lookup.js";
+import { NameResolver } from "../../transport/dns/name-resolver.js";
+import { askSource } from "../discovery/seed-source.js";
+import type { ResolvedOptions } from "./options.js";
+
+/** How long sources, and then names, may delay the start. */
+const TIMEOUT_MS = 3_000;
+/** How many addresses of each seed are examined. */
+const MAX_TARGETS = 16;
+const PRIVATE_NETWORKS = [
+  "10.0.0.0/8",
+  "172.16.0.0/12",
+  "192.168.0.0/16",
+  "100.64.0.0/10",
+  "fc00::/7",
+];
+const LINK_LOCAL = /^(169\.254\.|fe[89ab].:)/i;
+
+/** An address of this machine. */
+export interface OwnIp {
+  readonly ip: string;
+  readonly interfaceName: string;
+}
+
+/** Whether an IP address is not routed on the internet. */
+export function isPrivateIp(ip: string): boolean {
+  const isInNetwork = new AddressFilter(PRIVATE_NETWORKS, () => {}).allows(ip);
+  return isInNetwork || isLoopback(ip) || LINK_LOCAL.test(ip);
+}
+
+/** The address to advertise, with port 0 for the port that the peer listens on. */
+export async function findOwnAddress(options: ResolvedOptions): Promise<string> {
+  const { address, allowedAddresses } = options;
+  const takesIpv6 = parseListenAddress(address)?.hostType === "ipv6";
+  const filter = allowedAddresses && new AddressFilter(allowedAddresses, () => {});
+  const candidates = ownIps().filter(({ ip }) => {
+    const isUsable = !isLoopback(ip) && !LINK_LOCAL.test(ip) && (takesIpv6 || !isIPv6(ip));
+    return isUsable && filter?.allows(ip) !== false;
+  });
+  // The usual container has nothing to choose from, and need not wait for its seeds.
+  const isPlain = candidates.length === 1 && isPrivateIp(candidates[0]?.ip ?? "");
+  const routes = isPlain ? [] : await routesToSeeds(options);
+  return formatAddress(chooseOwnIp(address, candidates, routes), 0);
+}
+
+/** Chooses among the candidates. `routes` has the source address of the route to each seed, or undefined without a route. */
+export function chooseOwnIp(
+  listenAddress: string,
+  candidates: readonly OwnIp[],
+  routes: readonly (string | undefined)[],
+): string {
+  const routed = candidates.filter(({ ip }) => routes.includes(ip));
+  const likely = routed.length > 0 ? routed : candidates.filter(({ ip }) => isPrivateIp(ip));
+  // An interface with both families is one way to reach this machine.
+  const ipv4 = likely.filter(({ ip }) => !isIPv6(ip));
+  const [chosen, ...others] = ipv4.length > 0 ? ipv4 : likely;
+  if (chosen !== undefined && others.length === 0) return chosen.ip;
+  const isLocal = routes.every((ip) => ip !== undefined && isLoopback(ip));
+  if (candidates.length === 0 && isLocal) return "127.0.0.1";
+  const listed = candidates.map(({ ip, interfaceName }) => `${ip} (${interfaceName})`).join(", ");
+  const why =
+    candidates.length === 0
+      ? "this machine has no address that other machines can reach"
+      : `neither the routes to the seeds nor a single private address decide among ${listed}`;
+  const message = `advertiseAddress is needed when listening on ${listenAddress}, because ${why}: set it (GOSSIP_ADVERTISE, --advertise) to the address that other peers dial`;
+  throw new GossipError("INVALID_OPTION", message);
+}
+
+function ownIps(): OwnIp[] {
+  try {
+    return Object.entries(networkInterfaces()).flatMap(([interfaceName, addresses = []]) =>
+      addresses.map(({ address }) => ({ ip: address, interfaceName })),
+    );
+  } catch (cause) {
+    const message = "advertiseAddress is needed, because this process may not list its interfaces";
+    const error = new GossipError("INVALID_OPTION", message, { cause });
+    throw error;
+  }
+}
+
+async function routesToSeeds(options: ResolvedOptions): Promise<(string | undefined)[]> {
+  const { seeds, seedSources, lookup } = options;
+  const answers = seedSources.map(async (source) => {
+    const wait = { timeoutMs: TIMEOUT_MS, polling: new AbortController() };
+    const { addresses = [] } = await askSource(source, DEFAULT_PORT, wait, { setTimer });
+    return addresses.slice(0, MAX_TARGETS);
+  });
+  const targets = [...seeds, ...(await Promise.all(answers)).flat()];
+  const names = new NameResolver(lookup && sourcesOf(lookup));
+  try {
+    const ips = (await Promise.all(targets.map((target) => ipsOf(target, names)))).flat();
+    return await Promise.all([...new Set(ips)].map(routeTo));
+  } finally {
+    names.close();
+  }
+}
+
+function ipsOf(address: string, names: NameResolver): Promise<readonly string[]> {
+  const { host = "", hostType } = parseListenAddress(address) ?? {};
+  if (hostType !== "name") return Promise.resolve([host]);
+  return new Promise((resolve) => {
+    const cancel = setTimer(() => resolve([]), TIMEOUT_MS);
+    names.lookup(host, (answer) => {
+      cancel();
+      resolve(answer.type === "found" ? answer.addresses.slice(0, MAX_TARGETS) : []);
+    });
+  });
+}
+
+/** Connecting a UDP socket selects a route, and sends nothing. */
+async function routeTo(ip: string): Promise<string | undefined> {
+  const socket = createSocket(isIPv6(ip) ? "udp6" : "udp4");
+  try {
+    // Exclusive, or a worker of node:cluster would share one socket with its siblings.
+    await once(socket.bind({ exclusive: true }), "listening");
+    socket.connect(DEFAULT_PORT, ip);
+    await once(socket, "connect");
+    return socket.address().address;
+  } catch {
+    return undefined;
+  } finally {
+    socket.close();
+  }
+}
+
+function setTimer(onTimeout: () => void, delayMs: number): () => void {
+  const timer = setTimeout(onTimeout, delayMs);
+  return () => clearTimeout(timer);
+}

@@ -1,0 +1,298 @@
+// Whether this peer takes work: the phase and the health that it announces to all others.
+
+import { knownOptions } from "../base/call-options.js";
+import { GossipError } from "../base/core/errors.js";
+import type { PeerInfo } from "../base/core/record.js";
+import { type WaitOptions, Waits } from "../base/waits.js";
+import { type WakeUpEnvironment, WakeUpTimer } from "../base/wake-up-timer.js";
+import {
+  availabilityEntries,
+  type MemberPhase,
+  type OwnsKeys,
+  ownerEntries,
+} from "../membership/core/table/availability.js";
+import { ApplicationCheck, type HealthCheckOptions } from "../routing/application-check.js";
+import type { CordonFile } from "./storage/cordon-file.js";
+
+/** When a peer becomes ready; see {@link PeerOptions.ready}. */
+export type ReadyMode = "auto" | "manual";
+
+/** Options of {@link Peer.cordon}. */
+export interface CordonOptions {
+  /** Whether the next process with this `dataDir` takes work again. Default false. */
+  readonly untilRestart?: boolean | undefined;
+}
+
+/** The dependencies of {@link Readiness}. */
+export interface ReadinessContext {
+  readonly environment: WakeUpEnvironment;
+  readonly mode: ReadyMode | undefined;
+  readonly ownsKeys: OwnsKeys;
+  readonly ownerId: string | undefined;
+  /** The application's own check. */
+  readonly health: HealthCheckOptions | undefined;
+  /** Whether phase and health can be announced. The legacy protocol has no fields for them. */
+  readonly isTelling: boolean;
+  /** The cordon that the peer starts with, and the file that keeps it for the next process. */
+  readonly cordonFile: CordonFile | undefined;
+  /** Why this peer is not part of a cluster; undefined if it is. */
+  whyNotJoined(): string | undefined;
+  /** The errors of the seeds that did not answer; empty if all did. */
+  seedFaults(): string;
+  /** The number of exchanges that ended with equal lists; undefined if there is no member to compare with. */
+  agreements(): number | undefined;
+  /** The number of joining members whose address sorts before ours. */
+  joiningBefore(): number;
+  /** The entries that this peer announces have changed. */
+  onChanged(): void;
+  /** From now on this peer names owners. */
+  onAgreed(): void;
+}
+
+/** Until it is ready, a peer checks at this interval whether its list agrees with the others'. */
+const LOOK_PERIOD_MS = 20;
+/**
+ * Each peer that becomes ready moves keys, and members disagree on those until all have heard of it. So peers that join
+ * at once take turns, in address order. A peer waits this long for each earlier one that does not become ready.
+ */
+const TURN_MS = 100;
+/** The maximum length of an announced reason. */
+const MAX_REASON_LENGTH = 200;
+
+/** The readiness of one peer. */
+export class Readiness {
+  readonly #context: ReadinessContext;
+  readonly #waits: Waits;
+  #isApplicationReady: boolean;
+  #cordonReason: string | undefined;
+  #healthFault: string | undefined;
+  #reports: Readonly<Record<string, string>> = {};
+  #ownsKeys: OwnsKeys;
+  #hasChecked = false;
+  #hasAgreed = false;
+  #isAgreementNeeded = false;
+  /** The number of exchanges with equal lists at the time when the latest member was listed. */
+  #agreementsBefore = 0;
+  /** When this peer stops waiting for the earlier ones; undefined if there were none. */
+  #turnAtMs: number | undefined;
+  /** No peer was ahead of this one at the latest check. */
+  #isNext = false;
+  #written = "{}";
+  readonly #nextLook: WakeUpTimer;
+  readonly #healthCheck: ApplicationCheck | undefined;
+  #isOver = false;
+
+  constructor(context: ReadinessContext) {
+    this.#context = context;
+    this.#ownsKeys = context.ownsKeys;
+    this.#waits = new Waits(context.environment);
+    this.#nextLook = new WakeUpTimer(context.environment, () => this.#look());
+    this.#isApplicationReady = context.mode !== "manual";
+    const reason = context.cordonFile?.reason;
+    this.#cordonReason = reason && shortened(reason);
+    const { health, environment } = context;
+    if (health === undefined) return;
+    this.#healthFault = "its health was not checked yet";
+    this.#healthCheck = new ApplicationCheck(health, environment, (fault) => this.onChecked(fault));
+  }
+
+  /** Adds this peer's reserved keys to the application's info. By default a peer that takes work has none. */
+  addedTo(info: PeerInfo): PeerInfo {
+    const entries = this.#entries;
+    if (!this.#context.isTelling || Object.keys(entries).length === 0) return info;
+    return { ...info, metadata: { ...info.metadata, ...entries } };
+  }
+
+  /** Whether the peer must first agree with the others, and does not yet. */
+  get isJoining(): boolean {
+    return this.#context.mode !== undefined && !this.#hasAgreed;
+  }
+
+  /** Whether its member list has been complete once. */
+  get hasAgreed(): boolean {
+    return this.#hasAgreed;
+  }
+
+  get isTakingWork(): boolean {
+    return this.#phase === "ready" && this.#healthFault === undefined;
+  }
+
+  /** Looks for agreement also without the option `ready`, and calls `onAgreed` then. */
+  needAgreement(): void {
+    this.#isAgreementNeeded = true;
+    this.#look();
+  }
+
+  begin(): void {
+    this.#written = JSON.stringify(this.#entries);
+    if (this.#context.mode !== undefined) this.#look();
+    this.#healthCheck?.begin();
+  }
+
+  /** Marks the application as ready. */
+  setReady(): void {
+    this.#isApplicationReady = true;
+    this.#tell();
+  }
+
+  /** A peer with a handler is more than an observer, so it owns keys. */
+  onHandlerAdded(): void {
+    if (this.#ownsKeys !== "auto") return;
+    this.#ownsKeys = "always";
+    this.#tell();
+  }
+
+  cordon(reason: string, options: CordonOptions): void {
+    const { untilRestart = false } = knownOptions(options, ["untilRestart"]);
+    this.#checkIsTelling("that a peer is cordoned");
+    this.#cordonReason = shortened(reason);
+    if (!untilRestart) this.#context.cordonFile?.write(this.#cordonReason);
+    this.#tell();
+  }
+
+  uncordon(): void {
+    this.#cordonReason = undefined;
+    this.#context.cordonFile?.write(undefined);
+    this.#tell();
+  }
+
+  /** A list that is still growing is not complete. */
+  onMemberJoined(): void {
+    if (!this.#hasAgreed) this.#agreementsBefore = this.#context.agreements() ?? 0;
+  }
+
+  /** Resolves once this peer is part of its cluster, agrees with the others, and takes work. */
+  ready(options: WaitOptions): Promise<void> {
+    const isReached = (): boolean => {
+      const isReady = this.#agrees() && this.#phase === "ready";
+      const { whyNotJoined } = this.#context;
+      return isReady && this.#healthFault === undefined && whyNotJoined() === undefined;
+    };
+    const ready = this.#waits.until(isReached, options, () => this.#whyNot());
+    this.#look();
+    return ready;
+  }
+
+  /** Call on any activity, because a wake-up may have been lost. */
+  checkWake(): void {
+    this.#nextLook.check();
+    this.#healthCheck?.checkWake();
+  }
+
+  stop(): void {
+    this.#isOver = true;
+    this.#nextLook.cancel();
+    this.#waits.stop();
+    this.#healthCheck?.stop();
+  }
+
+  get #entries(): Readonly<Record<string, string>> {
+    const health = this.#healthFault === undefined ? "serving" : "not-serving";
+    const reasons = { phase: this.#cordonReason, health: this.#healthFault };
+    return {
+      ...availabilityEntries({ phase: this.#phase, health }, reasons),
+      ...ownerEntries(this.#ownsKeys, this.#context.ownerId),
+      ...this.#reports,
+    };
+  }
+
+  get #phase(): MemberPhase {
+    if (this.#cordonReason !== undefined) return "cordoned";
+    if (this.#context.mode === undefined) return "ready";
+    return this.#hasAgreed && this.#isApplicationReady ? "ready" : "joining";
+  }
+
+  /** This peer's reports on the members that it calls travel with its own phase and health. */
+  setReports(entries: Readonly<Record<string, string>>): void {
+    if (!this.#context.isTelling) return;
+    this.#reports = entries;
+    this.#tell();
+  }
+
+  /** Sets the health that the application reports itself. */
+  setHealth(fault: string | undefined): void {
+    this.#checkIsTelling("how a peer is");
+    this.onChecked(fault);
+  }
+
+  /**
+   * Records the result of a health check; undefined means healthy. The first reason stays until the fault clears, since
+   * each change goes to every member.
+   */
+  onChecked(fault: string | undefined): void {
+    const isKnown = this.#healthFault !== undefined && this.#hasChecked;
+    this.#hasChecked = true;
+    if (fault !== undefined && isKnown) return;
+    this.#healthFault = fault === undefined ? undefined : shortened(fault);
+    this.#tell();
+    this.#waits.look();
+  }
+
+  /** The list is complete once it has matched another after its last growth. From then on this stays true. */
+  #agrees(): boolean {
+    if (this.#hasAgreed) return true;
+    if (this.#context.whyNotJoined() !== undefined) return false;
+    const agreements = this.#context.agreements();
+    const isWhole = agreements === undefined || agreements > this.#agreementsBefore;
+    if (!isWhole || !this.#hasTurn()) return false;
+    this.#hasAgreed = true;
+    this.#tell();
+    this.#context.onAgreed();
+    return true;
+  }
+
+  #hasTurn(): boolean {
+    if (this.#context.mode === undefined) return true;
+    const { now } = this.#context.environment;
+    const before = this.#context.joiningBefore();
+    if (before > 0) {
+      this.#turnAtMs ??= now() + TURN_MS * before;
+      return now() >= this.#turnAtMs;
+    }
+    // Wait for one more check, so that all members have heard of the previous peer too.
+    const isHeard = this.#isNext || this.#turnAtMs === undefined;
+    this.#isNext = true;
+    return isHeard;
+  }
+
+  #checkIsTelling(what: string): void {
+    if (this.#context.isTelling) return;
+    const message = `failureDetection "immediate" speaks the legacy protocol, which cannot announce ${what}: leave it out`;
+    throw new GossipError("INVALID_OPTION", message);
+  }
+
+  /** Checks now, and again later for as long as something is awaited. */
+  #look(): void {
+    this.#nextLook.cancel();
+    if (this.#isOver) return;
+    this.#agrees();
+    this.#waits.look();
+    const isAwaited = this.isJoining || (this.#isAgreementNeeded && !this.#hasAgreed);
+    if (this.#waits.size === 0 && !isAwaited) return;
+    this.#nextLook.set(this.#context.environment.now() + LOOK_PERIOD_MS);
+  }
+
+  #tell(): void {
+    const text = JSON.stringify(this.#entries);
+    if (this.#isOver || text === this.#written) return;
+    this.#written = text;
+    this.#context.onChanged();
+  }
+
+  #whyNot(): string {
+    const reason = this.#context.whyNotJoined();
+    if (reason !== undefined) {
+      const seedFaults = this.#context.seedFaults();
+      return seedFaults === "" ? reason : `${reason} (${seedFaults})`;
+    }
+    if (!this.#hasAgreed) return "its list does not agree with that of another member yet";
+    if (this.#cordonReason !== undefined) return "it is cordoned";
+    if (this.#healthFault !== undefined) return `it does not serve: ${this.#healthFault}`;
+    return "its application has not called setReady()";
+  }
+}
+
+/** Half a surrogate pair at the end would reach other members as different text. */
+function shortened(reason: string): string {
+  return reason.slice(0, MAX_REASON_LENGTH).toWellFormed();
+}

@@ -1,0 +1,171 @@
+// What a member tells `gossip doctor` about itself. It measures only while it is asked.
+
+import { networkInterfaces } from "node:os";
+import { onAbort } from "../base/abort-listeners.js";
+import { parseAddress, parseListenAddress } from "../base/core/address.js";
+import { monotonicMs, pause } from "../base/platform-timers.js";
+import { VERSION } from "../gen/version.js";
+import { DIAGNOSIS_QUESTION } from "../requests/core/message.js";
+import type { Requests } from "../requests/requests.js";
+import { AddressFilter } from "../transport/connections/address-filter.js";
+import { PortProbe } from "../transport/connections/port-probe.js";
+import { sourcesOf } from "../transport/dns/custom-lookup.js";
+import { NameResolver } from "../transport/dns/name-resolver.js";
+import type { EngineApi } from "./engine/engine.js";
+import type { PeerStats } from "./engine/stats.js";
+import type { MemberList } from "./members/member-list.js";
+import type { PeerSetup } from "./network/peer-setup.js";
+import { isUnspecified } from "./options/options.js";
+import { isPrivateIp } from "./options/own-address.js";
+import type { Seeds } from "./seeds.js";
+
+const WATCH_MS = 3_000;
+const TICK_MS = 50;
+/** In address order, a member dials this many members on each side, so that both ends of a pair try. */
+const DIALLED_PER_SIDE = 32;
+const MAX_TEXT_LENGTH = 1_000;
+const DIAL_SPACING_MS = 30;
+const DIAL_TIMEOUT_MS = 1_500;
+
+/** A member's answer. Times are in milliseconds since 1970, by its own clock. */
+export interface SelfReport {
+  readonly version: string;
+  readonly askedAt: number;
+  readonly answeredAt: number;
+  /** The longest block of its event loop while it watched. */
+  readonly blockedMs: number;
+  /** The members whose port it could not open. */
+  readonly unreachable: readonly string[];
+  /** A public IP address at which it accepts plain text. */
+  readonly exposedAt?: string | undefined;
+  readonly certificateExpiresAt?: number | undefined;
+  /** The public names of its shared keys. */
+  readonly keyIds?: readonly string[] | undefined;
+  /** The seed sources whose latest poll failed, each with its error. */
+  readonly sourceFaults?: readonly string[] | undefined;
+  readonly queues: Readonly<Record<string, { readonly length: number; readonly limit: number }>>;
+  readonly warnings: readonly string[];
+}
+
+interface Reporter {
+  readonly setup: PeerSetup;
+  readonly requests: Requests;
+  readonly engine: EngineApi;
+  readonly members: MemberList;
+  readonly seeds: Seeds;
+  stats(): PeerStats;
+}
+
+/** Answers the question. Measurements run one at a time, which bounds the dials that members can cause. */
+export function serveSelfReport(peer: Reporter): void {
+  peer.requests.handlers.add(
+    DIAGNOSIS_QUESTION,
+    { concurrency: 1, maxWaiting: 2 },
+    (_, { signal }) => selfReport(peer, signal),
+  );
+}
+
+async function selfReport(peer: Reporter, signal: AbortSignal): Promise<SelfReport> {
+  const { options, environment } = peer.setup;
+  const askedAt = environment.wallClockMs();
+  const names = new NameResolver(options.lookup && sourcesOf(options.lookup));
+  const [blockedMs, unreachable, exposedAt] = await Promise.all([
+    longestBlockMs(signal),
+    unreachableMembers(peer, names, signal),
+    exposedIp(peer, names, signal),
+  ]).finally(() => names.close());
+  const { certificateExpiresAt, queues } = peer.stats();
+  const { warnings } = peer.engine;
+  const measured = { blockedMs, unreachable, exposedAt, certificateExpiresAt, queues, warnings };
+  const keyIds = await peer.setup.network.keys?.ids();
+  const sourceFaults = peer.seeds.latest.flatMap(({ seed, source }) =>
+    source?.error === undefined ? [] : [`${seed}: ${source.error}`.slice(0, MAX_TEXT_LENGTH)],
+  );
+  return {
+    keyIds,
+    sourceFaults,
+    version: VERSION,
+    askedAt,
+    answeredAt: environment.wallClockMs(),
+    ...measured,
+  };
+}
+
+async function longestBlockMs(signal: AbortSignal): Promise<number> {
+  const endMs = monotonicMs() + WATCH_MS;
+  let longestMs = 0;
+  for (let lastMs = monotonicMs(); lastMs < endMs && !signal.aborted; lastMs = monotonicMs()) {
+    await pause(TICK_MS, signal);
+    longestMs = Math.max(longestMs, monotonicMs() - lastMs - TICK_MS);
+  }
+  return Math.round(longestMs);
+}
+
+async function unreachableMembers(
+  { engine, members, setup }: Reporter,
+  names: NameResolver,
+  signal: AbortSignal,
+): Promise<string[]> {
+  const { allowedAddresses } = setup.options;
+  // The transport's dial budget would take these probes for failed dials, and delay real ones.
+  const dial = { names, filter: allowedAddresses && new AddressFilter(allowedAddresses, () => {}) };
+  const accepts = (address: string): Promise<boolean> =>
+    untilAborted(signal, true, (resolve) => {
+      const probe = new PortProbe({ address, timeoutMs: DIAL_TIMEOUT_MS }, dial, (outcome) =>
+        resolve(outcome === "accepted"),
+      );
+      return () => probe.cancel();
+    });
+  const all = [...members.live().keys()].sort();
+  const own = all.indexOf(engine.address);
+  const near = all.filter((_, index) => {
+    const distance = Math.abs(index - own);
+    return distance > 0 && Math.min(distance, all.length - distance) <= DIALLED_PER_SIDE;
+  });
+  const results = near.map(async (address, index) => {
+    await untilAborted<void>(signal, undefined, (resolve) =>
+      setup.environment.setTimer(resolve, index * DIAL_SPACING_MS),
+    );
+    return (await accepts(address)) || (await accepts(address)) ? [] : [address];
+  });
+  return (await Promise.all(results)).flat();
+}
+
+async function exposedIp(
+  { engine, setup: { options } }: Reporter,
+  names: NameResolver,
+  signal: AbortSignal,
+): Promise<string | undefined> {
+  if ((options.tls ?? options.keys) !== undefined) return undefined;
+  const { host = "", hostType } = parseAddress(engine.address) ?? {};
+  const advertised =
+    hostType === "name"
+      ? await untilAborted<readonly string[]>(signal, [], (resolve) =>
+          names.lookup(host, (answer) => resolve(answer.type === "found" ? answer.addresses : [])),
+        )
+      : [host];
+  const listen = parseListenAddress(options.address);
+  const listening = isUnspecified(options.address)
+    ? Object.values(networkInterfaces())
+        .flatMap((addresses) => addresses ?? [])
+        .filter(({ family }) => family === "IPv4" || listen?.hostType === "ipv6")
+        .map(({ address }) => address)
+    : [];
+  return [...advertised, ...listening].find((ip) => !isPrivateIp(ip));
+}
+
+/** Runs a cancellable operation; resolves with `fallback` once the signal aborts. */
+function untilAborted<T>(
+  signal: AbortSignal,
+  fallback: T,
+  start: (resolve: (value: T) => void) => () => void,
+): Promise<T> {
+  if (signal.aborted) return Promise.resolve(fallback);
+  return new Promise((resolve) => {
+    const cancel = start(resolve);
+    onAbort(signal, () => {
+      cancel();
+      resolve(fallback);
+    });
+  });
+}

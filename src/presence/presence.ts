@@ -1,0 +1,165 @@
+// The public class `Presence`: one table of the registry, typed by a schema.
+
+import type { AsyncItems } from "../base/async-items.js";
+import { knownOptions } from "../base/call-options.js";
+import { kept } from "../base/callbacks.js";
+import { GossipError } from "../base/core/errors.js";
+import type { StandardSchema } from "../base/values/standard-schema.js";
+import { checkKey, type KeyFilter, prefixOf, StateValues } from "../base/values/state-values.js";
+import { StateWatcher, type StateWatchOptions } from "../base/values/state-watcher.js";
+import type { WaitOptions } from "../base/waits.js";
+import type { StateParts } from "../maps/state-parts.js";
+import { stopped } from "../topics/publisher.js";
+import {
+  checkName,
+  type PublishedValue,
+  type ReceivedValue,
+  type ValueOptions,
+} from "../topics/topic.js";
+
+/** Precedes the name of a presence set in the registry. */
+export const PRESENCE_PREFIX = "presence/";
+
+/** The value that one member has set for a key. */
+export interface PresenceEntry<Value = Uint8Array> {
+  /** The member's address. */
+  readonly member: string;
+  /** Its value. */
+  readonly value: Value;
+}
+
+/** The newest state of one member's entry for a key. An `invalid` value does not match this peer's schema. */
+export type PresenceEvent<Value = Uint8Array> = {
+  readonly key: string;
+  readonly member: string;
+} & (
+  | { readonly type: "set"; readonly value: Value }
+  | { readonly type: "delete"; readonly value?: undefined }
+  | { readonly type: "invalid"; readonly value?: undefined; readonly error: GossipError }
+);
+
+/** Entries that vanish with the member that set them, as {@link Peer.presence} returns them. It need not be closed. */
+export class Presence<Schema extends StandardSchema | undefined = undefined, Value = Uint8Array> {
+  /** Its name. */
+  readonly name: string;
+  readonly #parts: StateParts;
+  readonly #table: string;
+  readonly #values: StateValues<ReceivedValue<Schema, Value>>;
+
+  /** @internal */
+  constructor(parts: StateParts, name: string, options: ValueOptions<Schema, Value>) {
+    checkName(name, "the name of a presence set");
+    knownOptions(options, ["schema", "codec"]);
+    this.name = name;
+    this.#parts = parts;
+    this.#table = PRESENCE_PREFIX + name;
+    this.#values = new StateValues(parts, `the presence set "${name}"`, options);
+  }
+
+  /** The number of keys that at least one member has set. */
+  get size(): number {
+    return this.#registry.entries(this.#table).size;
+  }
+
+  /**
+   * Sets this member's entry for a key. The entries of other members for that key stay.
+   *
+   * @throws {@link GossipError} INVALID_OPTION for a bad key; INVALID_VALUE; REGISTRY_FULL; STOPPED.
+   */
+  set(key: string, value: PublishedValue<Schema, Value>): void;
+  set(key: string, value: unknown, options?: unknown): void {
+    refuseOptions(options);
+    const { driver, isClosed } = this.#parts;
+    if (isClosed()) throw stopped();
+    checkKey(key);
+    this.#registry.set(this.#table, key, this.#values.encode(value), driver.now());
+    driver.drainSoon();
+  }
+
+  /** Deletes this member's entry for a key. It does nothing once the peer has stopped. */
+  delete(key: string): void;
+  delete(key: string, options?: unknown): void {
+    refuseOptions(options);
+    const { driver, isClosed } = this.#parts;
+    checkKey(key);
+    if (isClosed()) return;
+    this.#registry.delete(this.#table, key, driver.now());
+    driver.drainSoon();
+  }
+
+  /** One entry for each member that has set the key, sorted by address. Invalid values are reported and left out. */
+  get(key: string): PresenceEntry<ReceivedValue<Schema, Value>>[] {
+    const entries: PresenceEntry<ReceivedValue<Schema, Value>>[] = [];
+    for (const [member, stored] of this.#registry.ownersOf(this.#table, key)) {
+      const decoded = this.#values.decode(key, stored);
+      if (decoded.type === "set") entries.push({ member, value: decoded.value });
+    }
+    return entries.sort((a, b) => (a.member < b.member ? -1 : 1));
+  }
+
+  /** Whether any member has set the key. */
+  has(key: string): boolean {
+    return this.#registry.ownersOf(this.#table, key).size > 0;
+  }
+
+  /** The keys, sorted. It decodes no values. */
+  keys(filter: KeyFilter = {}): string[] {
+    const prefix = prefixOf(filter);
+    const keys = [...this.#registry.entries(this.#table).keys()];
+    return keys.filter((key) => key.startsWith(prefix)).sort();
+  }
+
+  /** Each key with the result of {@link Presence.get}, sorted by key. */
+  entries(filter: KeyFilter = {}): [string, PresenceEntry<ReceivedValue<Schema, Value>>[]][] {
+    return this.keys(filter).flatMap((key) => {
+      const entries = this.get(key);
+      return entries.length === 0 ? [] : [[key, entries]];
+    });
+  }
+
+  /** Yields the present entries, and then changes. A slow reader gets only the newest state of each entry. */
+  watch(options: StateWatchOptions = {}): AsyncItems<PresenceEvent<ReceivedValue<Schema, Value>>> {
+    const prefix = prefixOf(options, "signal");
+    return new StateWatcher({
+      signal: options.signal,
+      open: this.#parts.watchers(),
+      observe: (onChange) => {
+        // An address has no space.
+        const report = (key: string, member: string, stored: Uint8Array | undefined): void => {
+          if (key.startsWith(prefix)) onChange(`${member} ${key}`, stored !== undefined);
+        };
+        for (const [key, owners] of this.#registry.entries(this.#table)) {
+          for (const [member, stored] of owners) report(key, member, stored);
+        }
+        return this.#registry.observe(this.#table, report);
+      },
+      eventOf: (id): PresenceEvent<ReceivedValue<Schema, Value>> => {
+        const space = id.indexOf(" ");
+        const [member, key] = [id.slice(0, space), id.slice(space + 1)];
+        const stored = this.#registry.ownersOf(this.#table, key).get(member);
+        if (stored === undefined) return { type: "delete", key, member };
+        return { ...this.#values.decode(key, stored), key, member };
+      },
+    });
+  }
+
+  /**
+   * Resolves once this peer has joined, has the entries of all live members, and they have its entries.
+   *
+   * @throws {@link GossipError} NOT_READY after `timeoutMs`; STOPPED. Whatever the signal was aborted with.
+   */
+  ready(options: WaitOptions = {}): Promise<void> {
+    return kept(this.#parts.waits.presenceArrived(options));
+  }
+
+  get #registry() {
+    return this.#parts.driver.core.registry;
+  }
+}
+
+/** Ignoring `seenBy` would let a caller believe that the others have the entry. */
+function refuseOptions(options: unknown): void {
+  if (typeof options !== "object" || options === null) return;
+  const message = `presence takes no options here (${Object.keys(options)}): await ready() after the call, to wait until all members have it`;
+  throw new GossipError("INVALID_OPTION", message);
+}

@@ -1,0 +1,78 @@
+// The registry's messages and bounds. src/registry/registry-codec.ts encodes them.
+
+/** How far a copy of one member's entries has got. Sequence number 0 means that there is no copy. */
+export interface Head {
+  readonly owner: string;
+  readonly generation: number;
+  readonly seq: number;
+}
+
+/** Sets an entry, or deletes it if `value` is undefined. */
+export interface Change {
+  readonly table: string;
+  readonly key: string;
+  readonly value: Uint8Array | undefined;
+}
+
+/** One page of the changes that bring a copy from `from` to `head`. From 0 they replace the copy. */
+export interface ChangesFrame {
+  readonly type: "registry-changes";
+  readonly head: Head;
+  readonly from: number;
+  /** The number of changes on earlier pages. */
+  readonly offset: number;
+  readonly changes: readonly Change[];
+  readonly hasMore: boolean;
+}
+
+/** Asks every member to acknowledge once its copy of the asker's entries has reached `head`. */
+export interface ConfirmFrame {
+  readonly type: "registry-confirm";
+  readonly head: Head;
+  readonly round: number;
+  /** False if the asker sent it to every member itself. */
+  readonly isRelayed: boolean;
+}
+
+/** Acknowledgements on their way back to the asker. Each is the member's own head at that moment. */
+export interface AcksFrame {
+  readonly type: "registry-acks";
+  readonly asker: string;
+  readonly round: number;
+  readonly heads: readonly Head[];
+}
+
+/** A message of the registry. */
+export type RegistryFrame =
+  /** The copies that the sender holds, or those of them that have changed. */
+  | { readonly type: "registry-heads"; readonly heads: readonly Head[] }
+  /** Asks for the changes after `head`, or for their next page. */
+  | { readonly type: "registry-fetch"; readonly head: Head; readonly offset: number }
+  | ChangesFrame
+  | ConfirmFrame
+  | AcksFrame;
+
+/** The entries of one member, by {@link sizeOf}. It is fixed, so that no reader refuses what a writer accepted. */
+export const MAX_OWNER_BYTES = 32 * 1_024 * 1_024;
+/** The entries of all other members together. */
+export const MAX_REGISTRY_BYTES = 16 * MAX_OWNER_BYTES;
+/** One entry, by {@link sizeOf}. */
+export const MAX_ENTRY_BYTES = 256 * 1_024;
+/** A page ends with the change that reaches this size. */
+export const PAGE_BYTES = 64 * 1_024;
+/** Heads in one frame. */
+export const MAX_HEADS = 1_024;
+
+const ENTRY_OVERHEAD_BYTES = 64;
+
+/** The size that an entry counts as. */
+export function sizeOf({ table, key, value }: Change): number {
+  return ENTRY_OVERHEAD_BYTES + table.length + key.length + (value?.length ?? 0);
+}
+
+/** Splits heads into lists that each fit a frame. */
+export function headLists(heads: readonly Head[]): (readonly Head[])[] {
+  return Array.from({ length: Math.ceil(heads.length / MAX_HEADS) }, (_, index) =>
+    heads.slice(index * MAX_HEADS, (index + 1) * MAX_HEADS),
+  );
+}

@@ -1,0 +1,220 @@
+// Entries that one member writes, that all members read, and that vanish when that member dies.
+// Only the owner writes, so there are no conflicts and no tombstones. An idle or empty registry sends nothing.
+
+import { GossipError } from "../../base/core/errors.js";
+import { Confirmations, type OnConfirmed } from "./confirmations.js";
+import { latestOf, OwnerEntries } from "./owner-entries.js";
+import type { RegistryContext } from "./registry-context.js";
+import { RegistryCopies } from "./registry-copies.js";
+import {
+  type Change,
+  type Head,
+  MAX_ENTRY_BYTES,
+  MAX_OWNER_BYTES,
+  type RegistryFrame,
+  sizeOf,
+} from "./registry-frames.js";
+import { type Owners, RegistryIndex, type RegistryObserver } from "./registry-index.js";
+import { RegistryLinks } from "./registry-links.js";
+
+/** Valid sequence numbers are below this plus the time of day, so an owner can always pass a forged one. */
+const SEQ_HEADROOM = 2 ** 40;
+/** Changes of one turn travel together, up to this count. */
+const MAX_UNSENT = 4_096;
+
+/** The registry of one peer. */
+export class Registry {
+  readonly #context: RegistryContext;
+  readonly #index = new RegistryIndex();
+  readonly #own: OwnerEntries;
+  readonly #links: RegistryLinks;
+  readonly #copies: RegistryCopies;
+  readonly #confirmations: Confirmations;
+  #unsent: Change[] = [];
+  #writtenAtMs = 0;
+  /** Until the first entry or frame, the registry does not even read the member list. */
+  #isActive = false;
+
+  constructor(context: RegistryContext) {
+    this.#context = context;
+    this.#own = new OwnerEntries(context.address, 0);
+    const copies = new Map([[context.address, this.#own]]);
+    const links = new RegistryLinks(context, copies);
+    this.#links = links;
+    this.#copies = new RegistryCopies({ context, copies, links, index: this.#index });
+    this.#confirmations = new Confirmations({
+      context,
+      links,
+      hasReached: (head) => this.#copies.hasReached(head),
+      commit: () => this.#commit(),
+    });
+  }
+
+  /** The members that have set a key, this one included. The map is live: copy it to keep it. */
+  ownersOf(table: string, key: string): Owners {
+    return this.#index.ownersOf(table, key);
+  }
+
+  /** The names of the tables that have entries. */
+  tables(): Iterable<string> {
+    return this.#index.tables();
+  }
+
+  /** All keys of a table. The map is live: copy it to keep it. */
+  entries(table: string): ReadonlyMap<string, Owners> {
+    return this.#index.entries(table);
+  }
+
+  /** Reports each later change of a table, our own included. Returns a function that ends that. */
+  observe(table: string, observer: RegistryObserver): () => void {
+    return this.#index.observe(table, observer);
+  }
+
+  /** Sets an entry of our own. Throws `REGISTRY_FULL` beyond a limit, and then changes nothing. */
+  set(table: string, key: string, value: Uint8Array, now: number): void {
+    const change = { table, key, value };
+    if (sizeOf(change) > MAX_ENTRY_BYTES) {
+      const message = `An entry of ${sizeOf(change)} bytes is above the limit of ${MAX_ENTRY_BYTES}. Use a shorter key or value.`;
+      throw new GossipError("REGISTRY_FULL", message);
+    }
+    if (this.#own.byteLength + this.#own.growthBy(change) > MAX_OWNER_BYTES) {
+      const message = `This peer's subscriptions, handlers, shards and presence entries have reached their limit of ${MAX_OWNER_BYTES} bytes. Close or delete some, or subscribe to a pattern instead of many names.`;
+      throw new GossipError("REGISTRY_FULL", message);
+    }
+    this.#write(change, now);
+  }
+
+  delete(table: string, key: string, now: number): void {
+    this.#write({ table, key, value: undefined }, now);
+  }
+
+  /**
+   * Calls back once every live member with a registry has applied our changes so far, and we have applied
+   * those that it had made by then. So of two members that each write and confirm, at least one sees the
+   * other's entry. Returns a function that cancels the call.
+   */
+  confirm(onDone: OnConfirmed, now: number): () => void {
+    this.#activate(now);
+    return this.#confirmations.add(onDone, now);
+  }
+
+  /** The members that {@link confirm} is waiting for. */
+  get awaited(): readonly string[] {
+    return this.#confirmations.awaited;
+  }
+
+  /** Takes a link to a peer that has a registry. */
+  onLinkReady(linkId: number, address: string): void {
+    this.#links.add(linkId, address);
+  }
+
+  onLinkOver(linkId: number): void {
+    this.#links.delete(linkId);
+    this.#copies.onLinkOver(linkId);
+  }
+
+  onFrame(linkId: number, frame: RegistryFrame, now: number): void {
+    this.#activate(now);
+    const link = this.#links.use(linkId);
+    if (link === undefined) return;
+    this.#confirmations.recheck();
+    switch (frame.type) {
+      case "registry-heads":
+        for (const head of frame.heads)
+          if (this.#admits(head, now)) this.#copies.onOffer(link, head);
+        break;
+      case "registry-changes":
+        if (this.#admits(frame.head, now)) this.#copies.onChanges(link, frame, now);
+        break;
+      case "registry-fetch":
+        this.#commit();
+        this.#links.onFetch(link, frame.head, frame.offset);
+        break;
+      case "registry-confirm":
+        this.#confirmations.onConfirm(linkId, frame);
+        break;
+      case "registry-acks":
+        this.#confirmations.onAcks(frame);
+        break;
+      default:
+        frame satisfies never;
+    }
+  }
+
+  nextAtMs(): number {
+    if (this.#unsent.length > 0) return this.#writtenAtMs;
+    return Math.min(
+      this.#links.nextAtMs(),
+      this.#copies.nextAtMs(),
+      this.#confirmations.nextAtMs(),
+    );
+  }
+
+  onTimeout(now: number): void {
+    if (!this.#isActive) return;
+    this.#followMembers(now);
+    this.#commit();
+    this.#confirmations.onTimeout(now);
+  }
+
+  /** To be called after each step: members may have changed. */
+  update(now: number): void {
+    if (!this.#isActive) return;
+    this.#followMembers(now);
+    this.#copies.update(now);
+    this.#links.update(now);
+    this.#confirmations.update(now);
+  }
+
+  #activate(now: number): void {
+    const wasActive = this.#isActive;
+    this.#isActive = true;
+    this.#followMembers(now);
+    if (!wasActive) this.#links.update(now);
+  }
+
+  #followMembers(now: number): void {
+    const hasChanged = this.#context.members.update(now);
+    const generation = this.#context.generation();
+    // A corrected clock gives this peer a new generation, and the others then drop their copies.
+    if (generation !== this.#own.head.generation) {
+      this.#own.head = { ...this.#own.head, generation };
+      if (this.#own.head.seq > 0) this.#links.announce(this.#context.address, true, now);
+    }
+    if (!hasChanged) return;
+    this.#confirmations.recheck();
+    this.#copies.onMembersChanged(now);
+  }
+
+  #write(change: Change, now: number): void {
+    if (!this.#own.write(change)) return;
+    if (!this.#isActive) this.#activate(now);
+    if (this.#unsent.push(change) === 1) this.#writtenAtMs = now;
+    if (this.#unsent.length >= MAX_UNSENT) this.#commit();
+    this.#index.apply(this.#context.address, [change], now);
+  }
+
+  #commit(): Head {
+    if (this.#unsent.length === 0) return this.#own.head;
+    const from = this.#own.head.seq;
+    const changes = latestOf(this.#unsent);
+    this.#unsent = [];
+    this.#own.advance(from + 1, changes);
+    this.#links.push({ head: this.#own.head, from, changes });
+    return this.#own.head;
+  }
+
+  /** Whether a head is about another member. A forged head about us is overtaken by a snapshot. */
+  #admits({ owner, generation, seq }: Head, now: number): boolean {
+    const { address, wallMs, reject } = this.#context;
+    if (seq > SEQ_HEADROOM && seq > SEQ_HEADROOM + wallMs(now)) {
+      reject("sequence-out-of-range", owner);
+      return false;
+    }
+    if (owner === address && generation === this.#own.head.generation && seq > this.#own.head.seq) {
+      this.#own.advance(seq + 1);
+      this.#links.announce(address, true, now);
+    }
+    return owner !== address;
+  }
+}

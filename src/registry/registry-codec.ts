@@ -1,0 +1,164 @@
+// Encodes, decodes and validates the registry's messages: `Registry` in proto/gossip/v1/gossip.proto.
+
+import type { RejectionCounter } from "../base/core/rejection.js";
+import type { ByteReader } from "../base/protobuf/byte-reader.js";
+import type { ByteWriter } from "../base/protobuf/byte-writer.js";
+import { NativeFields } from "../base/protobuf/native-fields.js";
+import { addressRejection, type RecordLimits } from "../legacy/legacy-dialect.js";
+import {
+  type Change,
+  type Head,
+  MAX_ENTRY_BYTES,
+  MAX_HEADS,
+  PAGE_BYTES,
+  type RegistryFrame,
+  sizeOf,
+} from "./core/registry-frames.js";
+
+/** The tag of `Message.registry`. */
+export const REGISTRY_TAG = 0x22;
+
+const KINDS = [
+  undefined,
+  "registry-heads",
+  "registry-fetch",
+  "registry-changes",
+  "registry-confirm",
+  "registry-acks",
+] as const;
+const REGISTRY = {
+  kind: 0x08,
+  heads: 0x12,
+  changes: 0x1a,
+  from: 0x20,
+  offset: 0x28,
+  hasMore: 0x30,
+  asker: 0x3a,
+  round: 0x40,
+  isRelayed: 0x48,
+} as const;
+const HEAD = { owner: 0x0a, generation: 0x10, seq: 0x18 } as const;
+const CHANGE = { table: 0x0a, key: 0x12, value: 0x1a } as const;
+
+/** Shared by all entries without a value, such as subscriptions. */
+const EMPTY = new Uint8Array(0);
+
+/** Writes a frame as the field `Message.registry`. */
+export function writeRegistryFrame(writer: ByteWriter, frame: RegistryFrame): void {
+  const start = writer.open(REGISTRY_TAG);
+  writer.number(REGISTRY.kind, KINDS.indexOf(frame.type));
+  for (const { owner, generation, seq } of "heads" in frame ? frame.heads : [frame.head]) {
+    const head = writer.open(REGISTRY.heads);
+    writer.text(HEAD.owner, owner);
+    writer.number(HEAD.generation, generation);
+    writer.number(HEAD.seq, seq);
+    writer.close(head);
+  }
+  if (frame.type === "registry-changes") {
+    writeChanges(writer, frame.changes);
+    writer.number(REGISTRY.from, frame.from);
+  }
+  if ("offset" in frame) writer.number(REGISTRY.offset, frame.offset);
+  if ("hasMore" in frame) writer.flag(REGISTRY.hasMore, frame.hasMore);
+  if ("asker" in frame) writer.text(REGISTRY.asker, frame.asker);
+  if ("round" in frame) writer.number(REGISTRY.round, frame.round);
+  if ("isRelayed" in frame) writer.flag(REGISTRY.isRelayed, frame.isRelayed);
+  writer.close(start);
+}
+
+function writeChanges(writer: ByteWriter, changes: readonly Change[]): void {
+  let lastTable = "";
+  for (const { table, key, value } of changes) {
+    const start = writer.open(REGISTRY.changes);
+    if (table !== lastTable) writer.presentText(CHANGE.table, table);
+    lastTable = table;
+    writer.text(CHANGE.key, key);
+    if (value !== undefined) writer.bytes(CHANGE.value, value);
+    writer.close(start);
+  }
+}
+
+/** Reads a frame that ends at `end`. Throws if it is malformed. */
+export function readRegistryFrame(
+  reader: ByteReader,
+  end: number,
+  limits: RecordLimits,
+  rejections: RejectionCounter,
+): RegistryFrame | undefined {
+  const start = reader.position;
+  const fields = new NativeFields(reader, end);
+  const { heads: all, changes } = readLists(reader, start, end);
+  const heads = all.filter(({ owner }) => {
+    const reason = addressRejection(owner, limits);
+    if (reason !== undefined) rejections.add(reason, owner);
+    return reason === undefined;
+  });
+  const type = KINDS[fields.number(REGISTRY.kind)];
+  const round = safeNumber(fields, REGISTRY.round);
+  const offset = fields.uint32(REGISTRY.offset);
+  if (type === "registry-heads") return { type, heads };
+  if (type === "registry-acks") return { type, asker: fields.text(REGISTRY.asker), round, heads };
+  const [head] = heads;
+  if (type === undefined || head === undefined) {
+    rejections.add("frame-unknown", "a message of the registry");
+    return undefined;
+  }
+  if (type === "registry-fetch") return { type, head, offset };
+  if (type === "registry-confirm") {
+    return { type, head, round, isRelayed: fields.flag(REGISTRY.isRelayed) };
+  }
+  const from = safeNumber(fields, REGISTRY.from);
+  return { type, head, from, offset, changes, hasMore: fields.flag(REGISTRY.hasMore) };
+}
+
+function readLists(
+  reader: ByteReader,
+  start: number,
+  end: number,
+): { heads: Head[]; changes: Change[] } {
+  const heads: Head[] = [];
+  const changes: Change[] = [];
+  let bytes = 0;
+  reader.position = start;
+  while (reader.position < end) {
+    const tag = reader.number();
+    if (tag !== REGISTRY.heads && tag !== REGISTRY.changes) {
+      reader.skip(tag);
+      continue;
+    }
+    const partEnd = reader.size() + reader.position;
+    const part = new NativeFields(reader, partEnd);
+    if (tag === REGISTRY.heads) {
+      if (heads.length === MAX_HEADS) throw new Error("A message has too many heads.");
+      const [generation, seq] = [safeNumber(part, HEAD.generation), safeNumber(part, HEAD.seq)];
+      heads.push({ owner: part.text(HEAD.owner), generation, seq });
+    } else {
+      const change = readChange(reader, part, changes.at(-1)?.table ?? "");
+      if (bytes >= PAGE_BYTES) throw new Error("A page of the registry is too large.");
+      if (sizeOf(change) > MAX_ENTRY_BYTES)
+        throw new Error("An entry of the registry is too large.");
+      bytes += sizeOf(change);
+      changes.push(change);
+    }
+    reader.position = partEnd;
+  }
+  return { heads, changes };
+}
+
+function readChange(reader: ByteReader, fields: NativeFields, lastTable: string): Change {
+  const table = fields.begin(CHANGE.table) === undefined ? lastTable : fields.text(CHANGE.table);
+  const key = fields.text(CHANGE.key);
+  const end = fields.begin(CHANGE.value);
+  if (end === undefined) return { table, key, value: undefined };
+  return {
+    table,
+    key,
+    value: end === reader.position ? EMPTY : reader.copy(end - reader.position),
+  };
+}
+
+function safeNumber(fields: NativeFields, tag: number): number {
+  const value = fields.number(tag);
+  if (!Number.isSafeInteger(value)) throw new Error("A number of the registry is above 2^53.");
+  return value;
+}

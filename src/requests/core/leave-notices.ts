@@ -1,0 +1,86 @@
+// The handshake that lets a peer leave without losing a request. The leaver sends a notice on every link. A member
+// that gets it sends no new requests, and acknowledges once it has the answers to those that it did send.
+// The notice is a request with a reserved name, so an older release acknowledges at once, with "no-handler".
+
+import type { Random } from "../../base/core/random.js";
+import type { ReadyLink } from "../../mesh/core/ready-links.js";
+import {
+  drawQuestionId,
+  emptyRequest,
+  NO_PAYLOAD,
+  type QuestionId,
+  type RequestMessage,
+} from "./message.js";
+
+/** The request name of a notice. */
+export const LEAVE_NOTICE = "gossip/leaving";
+
+/** The dependencies of {@link LeaveNotices}. */
+export interface LeaveNoticesContext {
+  readonly process: number;
+  readonly random: Random;
+  send(linkId: number, message: RequestMessage): void;
+}
+
+interface Notice extends QuestionId {
+  readonly address: string;
+  isAcknowledged: boolean;
+}
+
+/** Both sides of the handshake. */
+export class LeaveNotices {
+  readonly #context: LeaveNoticesContext;
+  /** The ids of our unacknowledged notices, by link. */
+  readonly #sent = new Map<number, number>();
+  /** The notices of others, by link. */
+  readonly #received = new Map<number, Notice>();
+
+  constructor(context: LeaveNoticesContext) {
+    this.#context = context;
+  }
+
+  get isAcknowledged(): boolean {
+    return this.#sent.size === 0;
+  }
+
+  send({ linkId, address }: ReadyLink): void {
+    const { process, random } = this.#context;
+    const id = drawQuestionId(random);
+    this.#sent.set(linkId, id);
+    const route = [{ address, below: 0, relaysOnly: false, generation: 0 }];
+    this.#context.send(linkId, emptyRequest({ process, id }, LEAVE_NOTICE, route));
+  }
+
+  /** The acknowledgement may come over another link to the same member. */
+  onAnswers({ id }: QuestionId): void {
+    for (const [linkId, sentId] of this.#sent) if (sentId === id) this.#sent.delete(linkId);
+  }
+
+  onNotice({ linkId, address }: ReadyLink, { process, id }: QuestionId): void {
+    this.#received.set(linkId, { process, id, address, isAcknowledged: false });
+  }
+
+  /** Whether the member at the other end of a link is leaving. */
+  isLeaving(linkId: number): boolean {
+    return this.#received.has(linkId);
+  }
+
+  /** None of our requests to the member is under way. */
+  acknowledge(address: string): void {
+    if (this.#received.size === 0) return;
+    for (const [linkId, notice] of this.#received) {
+      if (notice.address !== address || notice.isAcknowledged) continue;
+      notice.isAcknowledged = true;
+      const answers = [
+        { address: "", outcome: { type: "answered", payload: NO_PAYLOAD } } as const,
+      ];
+      const { process, id } = notice;
+      this.#context.send(linkId, { type: "answers", process, id, answers });
+    }
+  }
+
+  onLinkOver(linkId: number): void {
+    this.#sent.delete(linkId);
+    this.#received.delete(linkId);
+  }
+}

@@ -1,0 +1,377 @@
+import { describe, expect, test } from "vitest";
+import { LoneMessagesCore, OTHER, OWN } from "../../../test/support/lone-messages-core.js";
+import { OWN_CAPABILITIES } from "../../base/core/capabilities.js";
+import type { MessagesEffect } from "../../mesh/core/messages-core.js";
+import { type Answer, NO_PAYLOAD, type Outcome, type Request } from "./message.js";
+import { ANSWER_KEPT_MS, DETOUR_AFTER_MS } from "./message-timing.js";
+import {
+  MAX_ASKED_BY_OWN_LINK,
+  MAX_ASKED_BYTES,
+  OLDER_RELEASE_WINDOW,
+} from "./outgoing-requests.js";
+
+const ANSWERED: Outcome = { type: "answered", payload: NO_PAYLOAD };
+const LOST: Outcome = { type: "lost" };
+
+/** The outcome of a question, by member. */
+function replies(effects: readonly MessagesEffect[]): Record<string, string> {
+  return Object.fromEntries(
+    effects.flatMap((effect) => {
+      if (effect.type !== "reply") return [];
+      const { reply } = effect;
+      return [[reply.from, reply.type === "failed" ? reply.reason : reply.type]];
+    }),
+  );
+}
+
+/** The requests that were sent, by link. */
+function requests(effects: readonly MessagesEffect[]): Map<number, Request> {
+  return new Map(
+    effects.flatMap((effect) => {
+      if (effect.type !== "send" || effect.message.type !== "request") return [];
+      return [[effect.linkId, effect.message] as const];
+    }),
+  );
+}
+
+function answers(id: number, ...given: readonly Answer[]) {
+  return { type: "answers" as const, process: 1, id, answers: given };
+}
+
+function addressOf(number: number): string {
+  return `10.0.1.${number}:7946`;
+}
+
+test("the next request tells the receiver that it may forget a cancelled one", () => {
+  const lone = new LoneMessagesCore();
+  lone.link();
+  const { id } = lone.ask([OTHER]);
+  lone.core.requests.cancel(id, lone.now);
+  lone.core.takeEffects();
+  expect(requests(lone.ask([OTHER]).effects).get(1)?.ended).toEqual([id]);
+});
+
+test("a peer releases the requests that it answered itself", () => {
+  const lone = new LoneMessagesCore();
+  lone.core.requests.addHandler("task", { concurrency: 1, maxWaiting: 1 });
+  for (let count = 0; count < 5; count += 1) {
+    for (const effect of lone.ask([OWN]).effects) {
+      if (effect.type === "serve")
+        lone.core.requests.answer(effect.served.serveId, ANSWERED, lone.now);
+    }
+    expect(replies(lone.core.takeEffects())).toEqual({ [OWN]: "answered" });
+  }
+  expect(lone.core.sizes.heldRequests).toBe(1);
+});
+
+test("a local handler that mutates the payload does not change what other members receive", () => {
+  const lone = new LoneMessagesCore();
+  lone.core.requests.addHandler("task", { concurrency: 1, maxWaiting: 1 });
+  const data = Uint8Array.of(1);
+  const { effects } = lone.ask([OWN, OTHER], { payload: { encoding: "bytes", data } });
+  for (const effect of effects)
+    if (effect.type === "serve") effect.served.request.payload.data.fill(9);
+  expect(requests(lone.link()).get(1)?.payload.data).toEqual(Uint8Array.of(1));
+});
+
+test("a request that timed out during a stall is not sent again", () => {
+  const lone = new LoneMessagesCore();
+  lone.link();
+  lone.ask([OTHER]);
+  lone.now += 10_000;
+  const late = [...lone.handle({ type: "link-over", linkId: 1 }), ...lone.link(2)];
+  expect(requests(late).size).toBe(0);
+  expect(replies(lone.wait(0))).toEqual({ [OTHER]: "timed-out" });
+});
+
+test("a request from before a sleep is not sent again, because the receiver has forgotten its answer", () => {
+  const lone = new LoneMessagesCore();
+  lone.link();
+  lone.ask([OTHER]);
+  lone.core.onClockStep(ANSWER_KEPT_MS, 0);
+  const late = [...lone.handle({ type: "link-over", linkId: 1 }), ...lone.link(2)];
+  expect(requests(late).size).toBe(0);
+  expect(requests(lone.ask([OTHER]).effects).size).toBe(1);
+  expect(replies(lone.wait(10_000))).toEqual({ [OTHER]: "timed-out" });
+});
+
+describe("a question to one member", () => {
+  test("requests a link if there is none, and is sent once the link is ready", () => {
+    const lone = new LoneMessagesCore();
+    expect(lone.ask([OTHER]).effects).toEqual([]);
+    expect(lone.wait(0)).toEqual([{ type: "use-link", address: OTHER }]);
+    expect(requests(lone.link())).toHaveLength(1);
+  });
+
+  test("is sent again over the next link, naming the generation that may have received it", () => {
+    const lone = new LoneMessagesCore();
+    lone.link();
+    expect(requests(lone.ask([OTHER]).effects).get(1)?.route[0]?.generation).toBe(0);
+    lone.handle({ type: "link-over", linkId: 1 });
+    const again = requests(lone.link(2)).get(2);
+    expect(again?.route[0]?.generation).toBe(lone.generations.get(OTHER));
+  });
+
+  test("gets one reply, and only from the member that was asked", () => {
+    const lone = new LoneMessagesCore();
+    lone.link();
+    lone.link(3, addressOf(3));
+    const { id } = lone.ask([OTHER]);
+    const forged = answers(id, { address: OTHER, outcome: ANSWERED });
+    expect(lone.hear(forged, 3)).toEqual([]);
+    expect(lone.hear({ ...answers(id, { address: "", outcome: ANSWERED }), process: 9 })).toEqual(
+      [],
+    );
+    expect(lone.hear(answers(id + 1, { address: "", outcome: ANSWERED }))).toEqual([]);
+    const answered = answers(id, { address: "", outcome: ANSWERED });
+    expect(replies(lone.hear(answered))).toEqual({ [OTHER]: "answered" });
+    expect(lone.hear(answered)).toEqual([]);
+    expect(lone.core.sizes.ownRequests).toBe(0);
+  });
+
+  test("reports whether it was sent when it times out or the member dies", () => {
+    const failure = (
+      isLinked: boolean,
+      end: (lone: LoneMessagesCore) => readonly MessagesEffect[],
+    ) => {
+      const lone = new LoneMessagesCore();
+      if (isLinked) lone.link();
+      lone.ask([OTHER], { timeoutMs: 100 });
+      return replies(end(lone))[OTHER];
+    };
+    const dead = (status: "failed" | "left") => (lone: LoneMessagesCore) =>
+      lone.handle({ type: "member-dead", address: OTHER, status });
+    const timeOut = (lone: LoneMessagesCore) => lone.wait(100);
+    expect([failure(false, timeOut), failure(true, timeOut)]).toEqual(["not-sent", "timed-out"]);
+    expect([failure(false, dead("left")), failure(true, dead("left"))]).toEqual([
+      "not-sent",
+      "member-left",
+    ]);
+    expect(failure(true, dead("failed"))).toBe("member-failed");
+  });
+
+  test("fails at once if it cannot be answered", () => {
+    const lone = new LoneMessagesCore();
+    lone.statuses.set(addressOf(3), "legacy");
+    lone.statuses.set(addressOf(4), "failed");
+    lone.statuses.set(addressOf(5), "live");
+    lone.link(5, addressOf(5), 0);
+    const { effects } = lone.ask([3, 4, 5, 6].map(addressOf).concat(OWN));
+    expect(replies(effects)).toEqual({
+      [addressOf(3)]: "unsupported",
+      [addressOf(4)]: "not-sent",
+      [addressOf(5)]: "unsupported",
+      [addressOf(6)]: "not-sent",
+      [OWN]: "no-handler",
+    });
+  });
+
+  test("is not sent if maxRequests are already pending", () => {
+    const lone = new LoneMessagesCore({ maxRequests: 2 });
+    lone.link();
+    for (let count = 0; count < 2; count += 1)
+      expect(replies(lone.ask([OTHER]).effects)).toEqual({});
+    expect(replies(lone.ask([OTHER]).effects)).toEqual({ [OTHER]: "not-sent" });
+  });
+
+  test("is cancelled at the member that it was sent to", () => {
+    const lone = new LoneMessagesCore();
+    lone.link();
+    const { id } = lone.ask([OTHER]);
+    lone.core.requests.cancel(id, lone.now);
+    const message = { type: "cancel", process: 1, id };
+    expect(lone.core.takeEffects()).toEqual([{ type: "send", linkId: 1, message }]);
+    expect(lone.hear(answers(id, { address: "", outcome: ANSWERED }))).toEqual([]);
+  });
+
+  test("is cancelled at every receiver when it times out, including the local handler", () => {
+    const lone = new LoneMessagesCore();
+    lone.core.requests.addHandler("task", { concurrency: 1, maxWaiting: 1 });
+    lone.link();
+    const { id, effects } = lone.ask([OWN, OTHER], { timeoutMs: 100 });
+    const serveId = effects.flatMap((effect) =>
+      effect.type === "serve" ? effect.served.serveId : [],
+    )[0];
+    const after = lone.wait(100);
+    const message = { type: "cancel", process: 1, id };
+    expect(after).toContainEqual({ type: "send", linkId: 1, message });
+    expect(after).toContainEqual({ type: "abort", serveId, reason: expect.any(String) });
+    expect(replies(after)).toEqual({ [OWN]: "timed-out", [OTHER]: "timed-out" });
+  });
+});
+
+test("the id of a relayed question cannot be predicted from the previous id", () => {
+  const lone = new LoneMessagesCore();
+  const all = Array.from({ length: MAX_ASKED_BY_OWN_LINK + 1 }, (_, index) => addressOf(index));
+  const ids = Array.from({ length: 100 }, () => lone.ask(all).id);
+  const steps = new Set(ids.slice(1).map((id, index) => id - (ids[index] ?? 0)));
+  expect(steps.size).toBe(ids.length - 1);
+});
+
+describe("a question to many", () => {
+  /** Two members are linked to us. Each is linked to half of the others, and those to the other half. */
+  function overlay() {
+    const lone = new LoneMessagesCore();
+    const all = Array.from({ length: 2 * MAX_ASKED_BY_OWN_LINK + 4 }, (_, index) =>
+      addressOf(index),
+    );
+    const [first = "", second = "", ...others] = all;
+    const half = others.length / 2;
+    lone.overlay = {
+      [first]: others.slice(0, half),
+      [second]: others.slice(half),
+      ...Object.fromEntries(
+        others.map((address, index) => [address, [others[(index + half) % others.length] ?? ""]]),
+      ),
+    };
+    for (const address of all) lone.statuses.set(address, "live");
+    lone.link(1, first);
+    lone.link(2, second);
+    return { lone, all, first, second, others, half };
+  }
+
+  test("is relayed as a tree over existing links, and opens no link", () => {
+    const { lone, all, first, others, half } = overlay();
+    const sent = requests(lone.ask(all).effects);
+    expect([...sent.keys()]).toEqual([2, 1]);
+    expect(sent.get(1)?.route.map(({ address, below }) => [address, below])).toEqual([
+      [first, half],
+      ...others
+        .slice(0, half)
+        .map((address) => [address, 0])
+        .reverse(),
+    ]);
+    expect(lone.wait(1_000)).toEqual([]);
+  });
+
+  test("uses direct links for a few members, and relays for more", () => {
+    const { lone, others } = overlay();
+    const few = others.slice(0, MAX_ASKED_BY_OWN_LINK);
+    expect(requests(lone.ask(few).effects)).toEqual(new Map());
+    expect(lone.wait(0)).toHaveLength(few.length);
+    expect(requests(lone.ask(others.slice(0, few.length + 1)).effects)).not.toEqual(new Map());
+  });
+
+  test("is not routed through the asker", () => {
+    const { lone, others, first } = overlay();
+    const far = Array.from({ length: MAX_ASKED_BY_OWN_LINK + 1 }, (_, index) =>
+      addressOf(100 + index),
+    );
+    for (const address of far) lone.statuses.set(address, "live");
+    lone.overlay = { ...lone.overlay, [first]: [OWN, ...others], [OWN]: far };
+    expect(requests(lone.ask(far).effects)).toEqual(new Map());
+  });
+
+  test("marks members that are not asked as relays only", () => {
+    const { lone, others, first } = overlay();
+    const route = requests(lone.ask(others).effects).get(1)?.route;
+    const relays = route?.filter(({ relaysOnly }) => relaysOnly).map(({ address }) => address);
+    expect(relays).toEqual([first]);
+  });
+
+  test("is rerouted only to the members below a lost hop", () => {
+    const { lone, all, first, others, half } = overlay();
+    const { id, effects } = lone.ask(all);
+    expect(requests(effects)).toHaveLength(2);
+    lone.hear(answers(id, { address: "", outcome: ANSWERED }), 2);
+    const again = requests(lone.handle({ type: "link-over", linkId: 1 }));
+    const asked = [...again.values()].flatMap(({ route }) =>
+      route.filter((hop) => !hop.relaysOnly),
+    );
+    expect(asked.map(({ address }) => address).sort()).toEqual(others.slice(0, half).sort());
+    expect(asked.every(({ generation }) => generation !== 0)).toBe(true);
+    // A member that may have crashed is asked over its own link.
+    expect(lone.wait(0)).toEqual([{ type: "use-link", address: first }]);
+  });
+
+  test("uses direct links for members without a route", () => {
+    const { lone, all, others } = overlay();
+    const { id } = lone.ask(all);
+    const [lost = ""] = others;
+    lone.hear(answers(id, { address: lost, outcome: LOST }), 1);
+    expect(lone.wait(0)).toEqual([{ type: "use-link", address: lost }]);
+  });
+
+  test("accepts a member's answer only from the relay on its route", () => {
+    const { lone, all, others, half } = overlay();
+    const { id } = lone.ask(all);
+    const forged = answers(id, { address: others[half] ?? "", outcome: ANSWERED });
+    expect(replies(lone.hear(forged, 1))).toEqual({});
+    expect(Object.keys(replies(lone.hear(forged, 2)))).toEqual([others[half]]);
+  });
+
+  test("collects all answers through the relays", () => {
+    const { lone, all, first, second, others, half } = overlay();
+    const { id } = lone.ask(all);
+    const of = (addresses: readonly string[]) =>
+      answers(id, ...addresses.map((address) => ({ address, outcome: ANSWERED })));
+    const one = replies(lone.hear(of([first, ...others.slice(0, half)]), 1));
+    const other = replies(lone.hear(of([second, ...others.slice(half)]), 2));
+    expect(Object.keys({ ...one, ...other }).sort()).toEqual(all.toSorted());
+    expect(lone.core.sizes.ownRequests).toBe(0);
+  });
+});
+
+describe("a burst", () => {
+  test("to an older release is held back once it exceeds that release's handler queue", () => {
+    const lone = new LoneMessagesCore();
+    lone.link(1, OTHER, 3);
+    const asked = Array.from({ length: OLDER_RELEASE_WINDOW + 1 }, () => lone.ask([OTHER]));
+    expect(asked.filter(({ effects }) => effects.length === 0)).toEqual(asked.slice(-1));
+    const effects = lone.hear(answers(asked[0]?.id ?? 0, { address: "", outcome: ANSWERED }));
+    expect(requests(effects).get(1)?.id).toBe(asked.at(-1)?.id);
+  });
+
+  test("is bounded in bytes", () => {
+    const lone = new LoneMessagesCore();
+    const payload = { encoding: "bytes", data: new Uint8Array(MAX_ASKED_BYTES / 512) } as const;
+    for (let count = 0; count < 512; count++)
+      expect(lone.ask([OTHER], { payload }).effects).toEqual([]);
+    expect(replies(lone.ask([OTHER], { payload }).effects)).toEqual({ [OTHER]: "not-sent" });
+  });
+});
+
+test("headers are not sent to a release that would drop them", () => {
+  const lone = new LoneMessagesCore();
+  lone.link(1, OTHER, 3);
+  const { effects } = lone.ask([OTHER], { headers: Buffer.from('{"a":"b"}') });
+  expect(replies(effects)).toEqual({ [OTHER]: "unsupported" });
+});
+
+test("an unanswered request is repeated on a fresh link while the old one is still open", () => {
+  const lone = new LoneMessagesCore();
+  lone.link(1, OTHER, OWN_CAPABILITIES);
+  const { id } = lone.ask([OTHER]);
+  expect(requests(lone.link(2, OTHER, OWN_CAPABILITIES)).get(2)?.id).toBe(id);
+});
+
+describe("a request to a member without a link", () => {
+  const relay = addressOf(3);
+
+  function searching() {
+    const lone = new LoneMessagesCore();
+    lone.overlay = { [relay]: [OTHER], [OTHER]: [relay] };
+    lone.link(3, relay, OWN_CAPABILITIES);
+    const { id } = lone.ask([OTHER]);
+    const trial = requests(lone.wait(DETOUR_AFTER_MS)).get(3);
+    expect(trial?.name).toBe("");
+    return { lone, id, trialId: trial?.id ?? 0 };
+  }
+
+  test("goes through a third member once a trial on that route is answered", () => {
+    const { lone, id, trialId } = searching();
+    const outcome: Outcome = { type: "no-handler", code: "", reason: "" };
+    const sent = requests(lone.hear(answers(trialId, { address: OTHER, outcome }), 3)).get(3);
+    expect(sent?.route.map(({ address }) => address)).toEqual([relay, OTHER]);
+    const effects = lone.hear(answers(id, { address: OTHER, outcome: ANSWERED }), 3);
+    expect(replies(effects)).toEqual({ [OTHER]: "answered" });
+    expect(requests(lone.ask([OTHER]).effects).has(3)).toBe(true);
+  });
+
+  test("counts as not sent if the member has crashed", () => {
+    const { lone, trialId } = searching();
+    lone.hear(answers(trialId, { address: OTHER, outcome: LOST }), 3);
+    const effects = lone.handle({ type: "member-dead", address: OTHER, status: "failed" });
+    expect(replies(effects)).toEqual({ [OTHER]: "not-sent" });
+  });
+});

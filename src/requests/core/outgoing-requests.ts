@@ -1,0 +1,451 @@
+// The asking side of requests. Tracks each question until every recipient has answered, failed or left, or
+// until it times out.
+
+import { CAPABILITIES } from "../../base/core/capabilities.js";
+import type { Limits } from "../../base/core/limits.js";
+import type { Random } from "../../base/core/random.js";
+import type { Membership } from "../../mesh/core/member-lookup.js";
+import type { ReadyLink, ReadyLinks } from "../../mesh/core/ready-links.js";
+import { AnswerAcks } from "./answer-acks.js";
+import { Detours, routeOver, type Way } from "./detours.js";
+import { type Answers, drawQuestionId, type RequestMessage } from "./message.js";
+import {
+  type Asked,
+  bytesOf,
+  hopTo,
+  including,
+  isOver,
+  markForwarded,
+  markSent,
+  NOBODY,
+  newAsked,
+  type Question,
+  type Reply,
+  replyOf,
+  requestOf,
+  type Target,
+  targetsOf,
+} from "./question-target.js";
+import { dead, excess, type Failure, late, leaving, noMember, tooOld } from "./request-failures.js";
+import { RequestWindows } from "./request-windows.js";
+import { routesTo } from "./routes.js";
+
+/** The dependencies of {@link OutgoingRequests}. */
+export interface OutgoingContext {
+  readonly membership: Membership;
+  readonly limits: Pick<Limits, "maxRequests" | "maxRequestsPerMember" | "maxUnsentBytesOfAll">;
+  readonly links: ReadyLinks;
+  /** The number of this process. */
+  readonly process: number;
+  readonly random: Random;
+  /** Whether the member at the other end of a link knows requests. */
+  isCapable(link: ReadyLink): boolean;
+  /** Whether the member at the other end of a link takes no new requests, because it leaves. */
+  isLeaving(link: ReadyLink): boolean;
+  send(linkId: number, message: RequestMessage): void;
+  /** Asks our own handlers. */
+  sendToSelf(message: RequestMessage, now: number): void;
+  onReply(id: number, reply: Reply): void;
+  /** No request to the member is under way any more. */
+  onIdle(address: string): void;
+}
+
+/** Up to this many recipients without a link get one. More are asked through other members. */
+export const MAX_ASKED_BY_OWN_LINK = 8;
+/** The values of all questions under way, queued ones included. */
+export const MAX_ASKED_BYTES = 512 * 1_024 * 1_024;
+/** A handler of an older release queues this many requests by default, and refuses more. */
+export const OLDER_RELEASE_WINDOW = 1_024;
+
+/** The questions of this peer that are under way. */
+export class OutgoingRequests {
+  readonly #context: OutgoingContext;
+  readonly #asked = new Map<number, Asked>();
+  readonly #windows: RequestWindows<Target>;
+  readonly #detours: Detours;
+  readonly #acks = new AnswerAcks();
+  /** Recipients that this peer may still learn of while it joins. */
+  readonly #unknown = new Set<Target>();
+  #checkedMembers: unknown;
+  #bytes = 0;
+  #dueAtMs = Number.POSITIVE_INFINITY;
+
+  constructor(context: OutgoingContext) {
+    const { limits, links, membership } = context;
+    this.#context = context;
+    this.#windows = new RequestWindows({
+      limits,
+      sizeOf: (address) =>
+        Math.min(
+          limits.maxRequestsPerMember,
+          this.#isCurrent(address) ? Infinity : OLDER_RELEASE_WINDOW,
+        ),
+      onAdmitted: (target, now) => this.#send(target, now),
+      onBusy: (address, now) => {
+        if (address !== membership.address) links.want(address, now);
+      },
+      onIdle: (address) => {
+        links.release(address);
+        context.onIdle(address);
+      },
+    });
+    this.#detours = new Detours({
+      ...context,
+      canRelay: (address) => this.#isCurrent(address),
+      isNeeded: (address) => this.loadOf(address) > 0,
+    });
+  }
+
+  /** The number of questions under way. */
+  get size(): number {
+    return this.#asked.size;
+  }
+
+  /** The number of requests that are queued for a member, or that it has not answered. */
+  loadOf(address: string): number {
+    return this.#windows.loadOf(address);
+  }
+
+  /** Each target ends with one reply, which is reported under the returned id. */
+  ask(question: Question, now: number): number {
+    const asked = newAsked(drawQuestionId(this.#context.random), question, now);
+    this.#asked.set(asked.id, asked);
+    this.#bytes += bytesOf(question);
+    this.#dueAtMs = Math.min(this.#dueAtMs, asked.deadlineMs);
+    const refusal = this.#excess();
+    const live: Target[] = [];
+    for (const target of asked.targets.values()) {
+      if (refusal !== undefined) this.#fail(target, refusal);
+      else if (this.#checkMember(target)) live.push(target);
+    }
+    this.#askAll(asked, live, now);
+    this.#windows.admit(now);
+    return asked.id;
+  }
+
+  /** Nobody waits for the answers any longer. */
+  cancel(id: number, now: number): void {
+    const asked = this.#asked.get(id);
+    if (asked === undefined) return;
+    this.#sendCancels(asked, now);
+    for (const target of asked.targets.values()) this.#remove(target);
+    this.#windows.admit(now);
+  }
+
+  /** The process slept until others forgot their answers, so no request may be repeated. */
+  onSlept(): void {
+    for (const target of targetsOf(this.#asked.values())) {
+      if (target.generation !== undefined) target.asked.isForgotten = true;
+    }
+  }
+
+  /**
+   * Unanswered requests are repeated on a fresh link, because the older link may be silently dead. Older releases
+   * are left out: they do not remember a refusal, and might run the second copy after refusing the first.
+   */
+  onLinkReady({ address }: ReadyLink, now: number): void {
+    this.#detours.forget(address);
+    this.#sendAdmitted(address, this.#isCurrent(address), now);
+    this.#windows.onResized(address);
+    this.#windows.admit(now);
+  }
+
+  /** Requests that used the link are repeated. So are those whose answer may have used it. */
+  onLinkOver({ linkId, address }: ReadyLink, now: number): void {
+    const isCurrent = this.#isCurrent(address);
+    this.#detours.avoid(address);
+    const isConcerned = (target: Target): boolean =>
+      target.linkId === linkId ||
+      (isCurrent && target.linkId !== undefined && target.address === address);
+    for (const asked of this.#asked.values()) this.#askAgain(asked, [address], now, isConcerned);
+    this.#windows.admit(now);
+  }
+
+  /** The member leaves, so requests that were not sent yet fail and can go elsewhere. */
+  onMemberLeaving(address: string, now: number): void {
+    for (const target of targetsOf(this.#asked.values())) {
+      if (target.address !== address || target.generation !== undefined) continue;
+      this.#fail(target, leaving(address));
+    }
+    this.#windows.admit(now);
+  }
+
+  onMemberDead(address: string, status: "failed" | "left", now: number): void {
+    this.#detours.forget(address);
+    this.#detours.avoid(address);
+    for (const asked of this.#asked.values()) {
+      const target = asked.targets.get(address);
+      if (target !== undefined) this.#fail(target, dead(target, status));
+      this.#askAgain(asked, [address], now, ({ way }) => way.includes(address));
+    }
+    this.#acks.forget(address);
+    this.#windows.admit(now);
+  }
+
+  /** Answers that came from a member: its own, and those of the members to which it forwarded the question. */
+  onAnswers(from: string, message: Answers, now: number): void {
+    if (message.process !== this.#context.process) return;
+    const asked = this.#asked.get(message.id);
+    if (asked === undefined) {
+      const reached = this.#detours.onAnswers(from, message);
+      if (reached !== undefined) this.#sendAdmitted(reached, false, now);
+    } else this.#takeAnswers(from, asked, message, now);
+    this.#windows.admit(now);
+  }
+
+  /** The member list may have changed. */
+  update(now: number): void {
+    if (this.#unknown.size === 0) return;
+    const { membership } = this.#context;
+    const members = membership.liveMembers();
+    if (members === this.#checkedMembers) return;
+    this.#checkedMembers = members;
+    for (const target of this.#unknown) {
+      if (!members.has(target.address)) continue;
+      this.#unknown.delete(target);
+      this.#askAll(target.asked, [target], now);
+    }
+    this.#windows.admit(now);
+  }
+
+  onTimeout(now: number): void {
+    this.#detours.onTimeout(now);
+    if (now < this.#dueAtMs) return;
+    this.#dueAtMs = Number.POSITIVE_INFINITY;
+    for (const asked of this.#asked.values()) {
+      if (now >= asked.deadlineMs) this.#timeOut(asked, now);
+      else this.#dueAtMs = Math.min(this.#dueAtMs, asked.deadlineMs);
+    }
+    this.#windows.admit(now);
+  }
+
+  /** The deadline of an ended question stays: one idle wake-up costs less than a timer for each request. */
+  nextAtMs(): number {
+    return Math.min(this.#dueAtMs, this.#detours.nextAtMs());
+  }
+
+  /** Whether a member knows headers and remembers its refusals. */
+  #isCurrent(address: string): boolean {
+    const { membership, links } = this.#context;
+    if (address === membership.address) return true;
+    const capabilities = links.to(address)?.capabilities ?? membership.capabilitiesOf(address);
+    return (capabilities & CAPABILITIES.requestHeaders) !== 0;
+  }
+
+  #excess(): Failure | undefined {
+    const { maxRequests } = this.#context.limits;
+    if (this.#asked.size <= maxRequests && this.#bytes <= MAX_ASKED_BYTES) return undefined;
+    return excess(this.#asked.size > maxRequests ? "limits.maxRequests" : "512 MiB");
+  }
+
+  /** Whether the target can be asked now. Otherwise it fails, or waits until it is a member. */
+  #checkMember(target: Target): boolean {
+    const { membership } = this.#context;
+    const { address } = target;
+    const status = address === membership.address ? "live" : membership.statusOf(address);
+    if (status === "live") return true;
+    if (status === "unknown" && target.asked.question.awaitsMembers === true)
+      this.#unknown.add(target);
+    else this.#fail(target, noMember(address, status));
+    return false;
+  }
+
+  /** Asks each target directly, or through other members if that would take too many new links. */
+  #askAll(asked: Asked, targets: readonly Target[], now: number): void {
+    if (isOver(asked, now)) return;
+    const routed =
+      targets.length > MAX_ASKED_BY_OWN_LINK ? this.#askAsTree(asked, targets, now) : undefined;
+    for (const target of targets) {
+      if (routed?.has(target.address) === true) continue;
+      target.way = NOBODY;
+      if (target.slot !== undefined) this.#send(target, now);
+      else target.slot = this.#windows.add(target.address, target, bytesOf(asked.question), now);
+    }
+  }
+
+  /** Returns the targets that were asked. */
+  #askAsTree(
+    asked: Asked,
+    targets: readonly Target[],
+    now: number,
+  ): ReadonlyMap<string, Way> | undefined {
+    const { links, membership, isCapable, isLeaving } = this.#context;
+    const others = targets.map(({ address }) => address).filter((to) => to !== membership.address);
+    const unlinked = others.filter((address) => links.to(address) === undefined);
+    if (unlinked.length <= MAX_ASKED_BY_OWN_LINK) return undefined;
+    const overlay = membership.overlay();
+    // An older release would drop the headers.
+    const hasHeaders = asked.question.headers !== undefined;
+    const older = hasHeaders ? [...overlay.keys()].filter((each) => !this.#isCurrent(each)) : [];
+    const { trees, ways } = routesTo({
+      targets: new Set(others),
+      linked: links.addressesWhere((link) => isCapable(link) && !isLeaving(link)),
+      overlay,
+      avoided: new Set([...asked.avoided, ...older, membership.address]),
+    });
+    for (const tree of trees) {
+      const link = links.to(tree[0]?.address ?? "");
+      if (link === undefined) continue;
+      const route = tree.map((hop) => {
+        return { ...hop, generation: asked.targets.get(hop.address)?.generation ?? 0 };
+      });
+      for (const { address } of tree) {
+        const [target, way] = [asked.targets.get(address), ways.get(address)];
+        if (target !== undefined && way !== undefined) markForwarded(target, link, way, membership);
+      }
+      this.#context.send(
+        link.linkId,
+        requestOf(this.#context.process, asked, route, this.#acks.forwarded, now),
+      );
+    }
+    return ways;
+  }
+
+  /** Sends the requests in a member's window that wait for a link, and optionally those that were sent before. */
+  #sendAdmitted(address: string, isRepeating: boolean, now: number): void {
+    if (this.loadOf(address) === 0) return;
+    for (const asked of this.#asked.values()) {
+      const target = asked.targets.get(address);
+      if (target?.slot === undefined || target.slot.node !== undefined) continue;
+      if (isRepeating || target.linkId === undefined) this.#send(target, now);
+    }
+  }
+
+  /** Sends over the link to the target or over a detour. Without either, the target waits. */
+  #send(target: Target, now: number): void {
+    const { asked, address } = target;
+    const { links, membership } = this.#context;
+    if (isOver(asked, now)) return;
+    if (address === membership.address) return this.#sendToSelf(target, now);
+    const direct = links.to(address);
+    const way = direct === undefined ? this.#detours.wayTo(address, now) : NOBODY;
+    const link = direct ?? links.to(way?.[0] ?? "");
+    if (link === undefined || way === undefined) return;
+    if (target.generation === undefined && !this.#checkFit(target, direct)) return;
+    const route = direct === undefined ? routeOver(way, hopTo(target)) : [hopTo(target)];
+    if (direct === undefined) markForwarded(target, link, way, membership);
+    else markSent(target, link, way, membership);
+    this.#context.send(
+      link.linkId,
+      requestOf(this.#context.process, asked, route, this.#acks.take(address), now),
+    );
+  }
+
+  /** Whether a member takes a new request. Otherwise the target fails. */
+  #checkFit(target: Target, link: ReadyLink | undefined): boolean {
+    const { asked, address } = target;
+    if (link !== undefined && !this.#context.isCapable(link)) {
+      this.#fail(target, tooOld(address, "requests"));
+    } else if (asked.question.headers !== undefined && !this.#isCurrent(address)) {
+      this.#fail(target, tooOld(address, "headers"));
+    } else if (link !== undefined && this.#context.isLeaving(link)) {
+      this.#fail(target, leaving(address));
+    } else return true;
+    return false;
+  }
+
+  #sendToSelf(target: Target, now: number): void {
+    const { asked, address } = target;
+    const request = requestOf(
+      this.#context.process,
+      asked,
+      [hopTo(target)],
+      this.#acks.take(address),
+      now,
+    );
+    target.generation = this.#context.membership.generation();
+    // Our handler may change its bytes, and the other recipients must not see that.
+    const payload = { encoding: request.payload.encoding, data: request.payload.data.slice() };
+    this.#context.sendToSelf({ ...request, payload }, now);
+  }
+
+  #takeAnswers(from: string, asked: Asked, { answers }: Answers, now: number): void {
+    let lost: Set<string> | undefined;
+    for (const { address, outcome } of answers) {
+      const subject = address === "" ? from : address;
+      const target = asked.targets.get(subject);
+      if (outcome.type === "lost") lost = (lost ?? new Set<string>()).add(subject);
+      else if (target !== undefined && (subject === from || target.bearers.includes(from))) {
+        this.#end(target, replyOf(subject, outcome));
+      }
+    }
+    if (lost === undefined) return;
+    const hops = lost;
+    this.#askAgain(asked, hops, now, ({ address, way }) => {
+      return way[0] === from && [...way, address].some((hop) => hops.has(hop));
+    });
+  }
+
+  /** The question did not get through some members, so the concerned targets are asked another way. */
+  #askAgain(
+    asked: Asked,
+    lost: Iterable<string>,
+    now: number,
+    isConcerned: (target: Target) => boolean,
+  ): void {
+    const concerned = [...asked.targets.values()].filter(isConcerned);
+    if (concerned.length === 0) return;
+    const hops = new Set(lost);
+    asked.isRepeated = true;
+    for (const target of concerned) {
+      target.linkId = undefined;
+      if (target.way.length > 0) this.#detours.forget(target.address);
+      for (const hop of [...target.way, target.address]) {
+        if (hops.has(hop)) asked.avoided = including(asked.avoided, hop);
+      }
+    }
+    this.#askAll(asked, concerned, now);
+  }
+
+  /** Tells the members that run or forward a question to stop. */
+  #sendCancels({ id, firstHops, targets }: Asked, now: number): void {
+    const { membership, process } = this.#context;
+    const sent = [...targets.values()].filter(({ linkId }) => linkId !== undefined);
+    this.#cancelAt(id, new Set([...firstHops, ...sent.map(({ address }) => address)]));
+    if (targets.has(membership.address)) {
+      this.#context.sendToSelf({ type: "cancel", process, id }, now);
+    }
+  }
+
+  #cancelAt(id: number, addresses: Iterable<string>): void {
+    const { links, process } = this.#context;
+    for (const address of addresses) {
+      const link = links.to(address);
+      if (link !== undefined) this.#context.send(link.linkId, { type: "cancel", process, id });
+    }
+  }
+
+  #timeOut(asked: Asked, now: number): void {
+    this.#sendCancels(asked, now);
+    for (const target of asked.targets.values()) {
+      const isUnknown = this.#unknown.has(target);
+      this.#fail(target, isUnknown ? noMember(target.address, "unknown") : late(target));
+    }
+  }
+
+  #fail(target: Target, [reason, message]: Failure): void {
+    this.#end(target, { type: "failed", from: target.address, reason, code: "", message });
+  }
+
+  #end(target: Target, reply: Reply): void {
+    this.#remove(target);
+    this.#context.onReply(target.asked.id, reply);
+  }
+
+  #remove(target: Target): void {
+    const { asked, address, slot, generation } = target;
+    asked.targets.delete(address);
+    this.#unknown.delete(target);
+    if (slot !== undefined) {
+      if (generation !== undefined && !asked.isRepeated) this.#acks.add(address, asked.id);
+      this.#windows.release(slot);
+    }
+    if (asked.targets.size > 0) return;
+    this.#asked.delete(asked.id);
+    this.#bytes -= bytesOf(asked.question);
+    if (asked.firstHops.length === 0) return;
+    // A member that was bypassed may still wait for an answer that came another way.
+    if (asked.isRepeated) this.#cancelAt(asked.id, asked.firstHops);
+    else this.#acks.addForwarded(asked.id);
+  }
+}

@@ -1,0 +1,224 @@
+import { beforeEach, describe, expect, test } from "vitest";
+import {
+  LoneMessagesCore,
+  OTHER,
+  OWN,
+  requestOf,
+} from "../../../test/support/lone-messages-core.js";
+import type { MessagesEffect } from "../../mesh/core/messages-core.js";
+import type { Answer, Hop, Message, Outcome } from "./message.js";
+import { ANSWERS_FLUSH_MS } from "./message-timing.js";
+import { MAX_WAITING_ANSWER_BYTES } from "./relayed-questions.js";
+
+const CHILD = "10.0.0.3:7946";
+const BELOW = "10.0.0.4:7946";
+const SECOND = "10.0.0.5:7946";
+const PROCESS = requestOf(1).process;
+
+function hop(address: string, below = 0, relaysOnly = false): Hop {
+  return { address, below, relaysOnly, generation: 0 };
+}
+
+/** Relays to a child that has one child of its own, and to a second child. */
+const ROUTE = [hop(OWN, 3, true), hop(CHILD, 1), hop(BELOW), hop(SECOND)];
+
+function answered(address: string, bytes = 1): Answer {
+  const outcome: Outcome = {
+    type: "answered",
+    payload: { encoding: "bytes", data: new Uint8Array(bytes) },
+  };
+  return { address, outcome };
+}
+
+function answersOf(...answers: readonly Answer[]): Message {
+  return { type: "answers", process: PROCESS, id: 1, answers };
+}
+
+/** The messages sent on a link. The first link leads to the asker. */
+function sentOn(linkId: number, effects: readonly MessagesEffect[]): Message[] {
+  return effects.flatMap((effect) =>
+    effect.type === "send" && effect.linkId === linkId ? [effect.message] : [],
+  );
+}
+
+/** The answers sent back to the asker, grouped by frame. */
+function told(effects: readonly MessagesEffect[]): string[][] {
+  return sentOn(1, effects).map((message) =>
+    message.type === "answers"
+      ? message.answers.map(({ address, outcome }) => `${address} ${outcome.type}`)
+      : [],
+  );
+}
+
+describe("a question that this peer relays", () => {
+  let lone = new LoneMessagesCore();
+
+  beforeEach(() => {
+    lone = new LoneMessagesCore();
+    lone.link(1, OTHER);
+    lone.link(3, CHILD);
+    lone.link(5, SECOND);
+  });
+
+  test("is forwarded to each child with its part of the route and the asker's address", () => {
+    const effects = lone.hear(requestOf(1, { route: ROUTE }));
+    expect(sentOn(3, effects)).toMatchObject([
+      { asker: OTHER, route: [hop(CHILD, 1), hop(BELOW)] },
+    ]);
+    expect(sentOn(5, effects)).toMatchObject([{ asker: OTHER, route: [hop(SECOND)] }]);
+  });
+
+  test("is answered in one frame once all have answered, including the local handler", () => {
+    lone.core.requests.addHandler("task", { concurrency: 1, maxWaiting: 0 });
+    const effects = lone.hear(requestOf(1, { route: [hop(OWN, 3), ...ROUTE.slice(1)] }));
+    const serve = effects.find(({ type }) => type === "serve");
+    lone.core.requests.answer(
+      serve?.type === "serve" ? serve.served.serveId : 0,
+      answered("").outcome,
+      lone.now,
+    );
+    expect(told(lone.core.takeEffects())).toEqual([]);
+    expect(told(lone.hear(answersOf(answered(""), answered(BELOW)), 3))).toEqual([]);
+    expect(told(lone.hear(answersOf(answered("")), 5))).toEqual([
+      [`${OWN} answered`, `${CHILD} answered`, `${BELOW} answered`, `${SECOND} answered`],
+    ]);
+    expect(lone.core.sizes.relayedRequests).toBe(0);
+  });
+
+  test("does not hold back answers while slow members are pending", () => {
+    lone.hear(requestOf(1, { route: ROUTE }));
+    lone.hear(answersOf(answered("")), 5);
+    expect(told(lone.wait(ANSWERS_FLUSH_MS - 1))).toEqual([]);
+    expect(told(lone.wait(1))).toEqual([[`${SECOND} answered`]]);
+    expect(lone.core.sizes.relayedRequests).toBe(1);
+  });
+
+  test("returns large answers in separate frames", () => {
+    lone.hear(requestOf(1, { route: ROUTE }));
+    lone.hear(answersOf(answered("", MAX_WAITING_ANSWER_BYTES)), 5);
+    expect(told(lone.hear(answersOf(answered(BELOW)), 3))).toEqual([[`${SECOND} answered`]]);
+  });
+
+  test("is reported as lost for a child whose link is missing or breaks", () => {
+    lone.handle({ type: "link-over", linkId: 5 });
+    lone.hear(requestOf(1, { route: ROUTE }));
+    expect(told(lone.wait(ANSWERS_FLUSH_MS))).toEqual([[`${SECOND} lost`]]);
+    expect(told(lone.handle({ type: "link-over", linkId: 3 }))).toEqual([[`${CHILD} lost`]]);
+    expect(lone.core.sizes.relayedRequests).toBe(0);
+  });
+
+  test("is reported as lost for a child whose link is full, and does not overload that link", () => {
+    lone.handle({ type: "link-full", linkId: 5, isFull: true });
+    expect(sentOn(5, lone.hear(requestOf(1, { route: ROUTE })))).toEqual([]);
+    expect(told(lone.wait(ANSWERS_FLUSH_MS))).toEqual([[`${SECOND} lost`]]);
+  });
+
+  test("ignores a child's answers for members outside its subtree", () => {
+    lone.hear(requestOf(1, { route: ROUTE }));
+    lone.hear(answersOf(answered(CHILD), answered("10.9.9.9:1"), answered(SECOND)), 5);
+    expect(told(lone.wait(ANSWERS_FLUSH_MS))).toEqual([[`${SECOND} answered`]]);
+  });
+
+  test("is cancelled at the children that have not answered", () => {
+    lone.hear(requestOf(1, { route: ROUTE }));
+    lone.hear(answersOf(answered("")), 5);
+    const cancel = { type: "cancel", process: PROCESS, id: 1 } as const;
+    const effects = lone.hear(cancel);
+    expect([sentOn(3, effects), sentOn(5, effects)]).toEqual([[cancel], []]);
+    expect(lone.core.sizes.relayedRequests).toBe(0);
+  });
+
+  test("is forgotten when it times out", () => {
+    lone.hear(requestOf(1, { route: ROUTE, timeoutMs: 500 }));
+    lone.wait(500);
+    expect(lone.core.sizes.relayedRequests).toBe(0);
+  });
+
+  test("is reported as lost if maxRequests are already being relayed", () => {
+    lone = new LoneMessagesCore({ maxRequests: 1 });
+    for (const [linkId, address] of [OTHER, "", CHILD, "", SECOND].entries()) {
+      if (address !== "") lone.link(linkId + 1, address);
+    }
+    lone.hear(requestOf(1, { route: ROUTE }));
+    expect(told(lone.hear(requestOf(2, { route: ROUTE })))).toEqual([
+      [`${CHILD} lost`, `${SECOND} lost`],
+    ]);
+  });
+
+  test("counts against its asker's share, weighted by its number of hops", () => {
+    lone = new LoneMessagesCore({ maxRequestsPerMember: 4 });
+    lone.link(1, OTHER);
+    lone.link(2, BELOW);
+    lone.link(3, CHILD);
+    const isHandedOn = (id: number, linkId: number, hops: number): boolean => {
+      const others = Array.from({ length: hops }, (_, index) => hop(`10.0.1.1:${index + 1}`));
+      const route = [hop(OWN, hops + 1, true), hop(CHILD, hops), ...others];
+      return sentOn(3, lone.hear(requestOf(id, { route }), linkId)).length > 0;
+    };
+    expect([isHandedOn(2, 1, 250), isHandedOn(4, 1, 0)]).toEqual([true, true]);
+    expect([isHandedOn(6, 1, 0), isHandedOn(6, 2, 0)]).toEqual([false, true]);
+    lone.wait(10_000);
+    expect(isHandedOn(8, 1, 250)).toBe(true);
+  });
+
+  test("counts against the total limit by its number of hops, whoever asks", () => {
+    lone = new LoneMessagesCore({ maxRequests: 6 });
+    lone.link(3, CHILD);
+    const isHandedOn = (linkId: number, hops: number): boolean => {
+      lone.link(linkId, `10.0.2.${linkId}:7946`);
+      const others = Array.from({ length: hops }, (_, index) => hop(`10.0.1.1:${index + 1}`));
+      const route = [hop(OWN, hops + 1, true), hop(CHILD, hops), ...others];
+      return sentOn(3, lone.hear(requestOf(2, { route }), linkId)).length > 0;
+    };
+    expect([4, 5, 6].map((linkId) => isHandedOn(linkId, 250))).toEqual([true, true, false]);
+    lone.wait(10_000);
+    expect(isHandedOn(7, 250)).toBe(true);
+  });
+
+  test("is answered at once by the local handler if the asker repeats it directly", () => {
+    lone.core.requests.addHandler("task", { concurrency: 1, maxWaiting: 0 });
+    const effects = lone.hear(requestOf(1, { route: [hop(OWN, 3), ...ROUTE.slice(1)] }));
+    const serve = effects.find(({ type }) => type === "serve");
+    lone.hear(requestOf(1));
+    lone.core.requests.answer(
+      serve?.type === "serve" ? serve.served.serveId : 0,
+      answered("").outcome,
+      lone.now,
+    );
+    expect(told(lone.core.takeEffects())).toEqual([[" answered"]]);
+  });
+});
+
+function relaying(lone = new LoneMessagesCore()): LoneMessagesCore {
+  lone.link(1, OTHER);
+  lone.link(3, CHILD);
+  lone.link(5, SECOND);
+  lone.hear(requestOf(1, { route: ROUTE }));
+  return lone;
+}
+
+test("a partly answered question is forgotten at its deadline", () => {
+  const lone = relaying();
+  lone.hear(answersOf(answered("")), 5);
+  lone.wait(ANSWERS_FLUSH_MS);
+  lone.wait(requestOf(1).timeoutMs);
+  expect(lone.core.sizes.relayedRequests).toBe(0);
+});
+
+test("answers that exactly fill a frame are returned together", () => {
+  const lone = relaying();
+  const rest = MAX_WAITING_ANSWER_BYTES - SECOND.length - BELOW.length - 1;
+  lone.hear(answersOf(answered("", rest)), 5);
+  lone.hear(answersOf(answered(BELOW)), 3);
+  expect(told(lone.wait(ANSWERS_FLUSH_MS))).toEqual([[`${SECOND} answered`, `${BELOW} answered`]]);
+});
+
+test("a question that ends frees only its own part of the asker's share", () => {
+  const lone = relaying(new LoneMessagesCore({ maxRequestsPerMember: 2 }));
+  lone.hear(requestOf(2, { route: ROUTE }));
+  lone.hear(answersOf(answered(""), answered(BELOW)), 3);
+  lone.hear(answersOf(answered("")), 5);
+  expect([4, 6].map((id) => sentOn(5, lone.hear(requestOf(id, { route: ROUTE }))).length)).toEqual([
+    1, 0,
+  ]);
+});

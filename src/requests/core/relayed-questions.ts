@@ -1,0 +1,283 @@
+// Relays a question to many: passes it down the tree, and sends the answers back up together.
+
+import type { Limits } from "../../base/core/limits.js";
+import type { ReadyLink, ReadyLinks } from "../../mesh/core/ready-links.js";
+import type { Answer, Answers, Hop, Message, Outcome, QuestionId, Request } from "./message.js";
+import { ANSWERS_FLUSH_MS } from "./message-timing.js";
+import { treesBelow } from "./routes.js";
+
+/** The dependencies of {@link RelayedQuestions}. */
+export interface RelayContext {
+  /** Our own address. */
+  readonly address: string;
+  readonly limits: Pick<Limits, "maxRequests" | "maxRequestsPerMember">;
+  readonly links: ReadyLinks;
+  /** Whether the member at the other end of a link supports requests. */
+  isCapable(link: ReadyLink): boolean;
+  /** Whether a link has room for more. */
+  hasRoom(linkId: number): boolean;
+  send(linkId: number, message: Message): void;
+}
+
+/** A question that we forwarded. */
+interface Relayed extends QuestionId {
+  /** The member that sent it to us, and that gets the answers. */
+  readonly replyTo: string;
+  readonly deadlineMs: number;
+  /** The recipients that have not answered, by the child (or our own handler) through which we asked them. */
+  readonly waiting: Map<string, Set<string>>;
+  /** Its charge against the request limits. */
+  weight: number;
+  answers: Answer[];
+  byteLength: number;
+  /** When the answers so far are sent back, complete or not. */
+  flushAtMs: number;
+}
+
+/** A question counts as one request for each this many hops. */
+const HOPS_OF_ONE = 100;
+
+/** Answers are sent back without waiting for more once they reach this size. */
+export const MAX_WAITING_ANSWER_BYTES = 65_536;
+
+/** The questions that this peer relays. */
+export class RelayedQuestions {
+  readonly #context: RelayContext;
+  /** By question, then by sender: an asker that loses one route finds others, which may meet here. */
+  readonly #relayed = new Map<string, Map<string, Relayed>>();
+  /** The total weight of each sender's questions. */
+  readonly #weights = new Map<string, number>();
+  #weight = 0;
+  #size = 0;
+  #dueAtMs = Number.POSITIVE_INFINITY;
+
+  constructor(context: RelayContext) {
+    this.#context = context;
+  }
+
+  /** The number of questions being relayed. */
+  get size(): number {
+    return this.#size;
+  }
+
+  /** Forwards a question from `replyTo` to the hops below us in its route. */
+  onRequest(replyTo: string, request: Request, now: number): void {
+    if (this.#size === 0 && request.route.length <= 1) return;
+    const [own] = request.route;
+    const trees = treesBelow(request.route);
+    if (own === undefined || trees.length === 0) return this.#answerAlone(request);
+    const relayed = this.#hold(replyTo, request, now);
+    if (relayed === undefined) {
+      const answers = trees.flatMap(([child]) =>
+        child === undefined ? [] : [lost(child.address)],
+      );
+      return this.#answer(replyTo, request, answers);
+    }
+    const { address } = this.#context;
+    if (!own.relaysOnly) relayed.waiting.set(address, new Set([address]));
+    const asker = request.asker === "" ? replyTo : request.asker;
+    for (const tree of trees) this.#forward(relayed, { ...request, asker, route: tree }, now);
+    this.#settle(relayed);
+  }
+
+  /** Our own handler has answered. Returns false if the caller must send that answer separately. */
+  onOwnOutcome(replyTo: string, question: QuestionId, outcome: Outcome, now: number): boolean {
+    if (this.#size === 0) return false;
+    const { address } = this.#context;
+    let isTaken = false;
+    for (const relayed of this.#ofQuestion(question)) {
+      if (!relayed.waiting.delete(address)) continue;
+      if (relayed.replyTo === replyTo) {
+        this.#add(relayed, { address, outcome }, now);
+        isTaken = true;
+      }
+      this.#settle(relayed);
+    }
+    return isTaken;
+  }
+
+  /** Answers from one of our children. */
+  onAnswers(from: string, message: Answers, now: number): void {
+    if (this.#size === 0) return;
+    for (const relayed of this.#ofQuestion(message))
+      this.#take(relayed, from, message.answers, now);
+  }
+
+  /** The asker has stopped waiting. */
+  onCancel({ process, id }: QuestionId): void {
+    for (const relayed of this.#ofQuestion({ process, id })) {
+      this.#forget(relayed);
+      for (const child of relayed.waiting.keys()) {
+        const link = this.#context.links.to(child);
+        if (link !== undefined) this.#context.send(link.linkId, { type: "cancel", process, id });
+      }
+    }
+  }
+
+  /** Questions or answers on this link may be lost. Report that, so that the asker finds another route. */
+  onLinkOver({ address }: ReadyLink, now: number): void {
+    for (const relayed of this.#all()) {
+      if (!relayed.waiting.delete(address)) continue;
+      this.#add(relayed, lost(address), now);
+      this.#settle(relayed);
+    }
+  }
+
+  onTimeout(now: number): void {
+    if (now < this.#dueAtMs) return;
+    this.#dueAtMs = Number.POSITIVE_INFINITY;
+    for (const relayed of this.#all()) {
+      if (now >= relayed.flushAtMs) this.#flush(relayed);
+      if (now >= relayed.deadlineMs) this.#forget(relayed);
+      else this.#dueBy(Math.min(relayed.flushAtMs, relayed.deadlineMs));
+    }
+  }
+
+  nextAtMs(): number {
+    return this.#size === 0 ? Number.POSITIVE_INFINITY : this.#dueAtMs;
+  }
+
+  /** Stores a question. Returns undefined if there is no room for it. */
+  #hold(replyTo: string, request: Request, now: number): Relayed | undefined {
+    const { process, id, timeoutMs, route } = request;
+    const { maxRequests, maxRequestsPerMember } = this.#context.limits;
+    const weight = Math.ceil(route.length / HOPS_OF_ONE);
+    const weightOfAll = (this.#weights.get(replyTo) ?? 0) + weight;
+    const isTooMuch = this.#weight + weight > maxRequests;
+    if (weightOfAll > maxRequestsPerMember || isTooMuch) return undefined;
+
+    const key = keyOf({ process, id });
+    const ways = this.#relayed.get(key) ?? new Map<string, Relayed>();
+    const held = ways.get(replyTo);
+    if (held === undefined && this.#size >= maxRequests) return undefined;
+    this.#weights.set(replyTo, weightOfAll);
+    this.#weight += weight;
+    if (held !== undefined) {
+      held.weight += weight;
+      return held;
+    }
+    const relayed: Relayed = {
+      process,
+      id,
+      replyTo,
+      deadlineMs: now + timeoutMs,
+      waiting: new Map(),
+      weight,
+      answers: [],
+      byteLength: 0,
+      flushAtMs: Number.POSITIVE_INFINITY,
+    };
+    this.#relayed.set(key, ways.set(replyTo, relayed));
+    this.#size += 1;
+    this.#dueBy(relayed.deadlineMs);
+    return relayed;
+  }
+
+  /** A sender that asks only us wants our answer at once, not batched with those that we still wait for. */
+  #answerAlone(question: QuestionId): void {
+    for (const relayed of this.#ofQuestion(question)) {
+      if (relayed.waiting.delete(this.#context.address)) this.#settle(relayed);
+    }
+  }
+
+  #forward(relayed: Relayed, request: Request, now: number): void {
+    const [child] = request.route;
+    if (child === undefined) return;
+    const { links, isCapable, hasRoom } = this.#context;
+    const link = links.to(child.address);
+    // A link that stays full gets cut, and other peers' questions must not cost us a neighbour.
+    if (link === undefined || !isCapable(link) || !hasRoom(link.linkId)) {
+      return this.#add(relayed, lost(child.address), now);
+    }
+    const waiting = relayed.waiting.get(child.address) ?? [];
+    relayed.waiting.set(child.address, new Set([...waiting, ...targetsOf(request.route)]));
+    this.#context.send(link.linkId, request);
+  }
+
+  /** Accepts answers only for the recipients that `from` was told to ask. */
+  #take(relayed: Relayed, from: string, answers: readonly Answer[], now: number): void {
+    const waiting = relayed.waiting.get(from);
+    if (waiting === undefined) return;
+    for (const { address, outcome } of answers) {
+      const target = address === "" ? from : address;
+      const isNew = waiting.delete(target) || outcome.type === "lost";
+      if (isNew) this.#add(relayed, { address: target, outcome }, now);
+    }
+    if (waiting.size === 0) relayed.waiting.delete(from);
+    this.#settle(relayed);
+  }
+
+  #add(relayed: Relayed, answer: Answer, now: number): void {
+    const byteLength = bytesOf(answer);
+    if (relayed.byteLength + byteLength > MAX_WAITING_ANSWER_BYTES) this.#flush(relayed);
+    relayed.answers.push(answer);
+    relayed.byteLength += byteLength;
+    if (relayed.flushAtMs !== Number.POSITIVE_INFINITY) return;
+    relayed.flushAtMs = now + ANSWERS_FLUSH_MS;
+    this.#dueBy(relayed.flushAtMs);
+  }
+
+  /** Finishes a question once no answer is outstanding. */
+  #settle(relayed: Relayed): void {
+    if (relayed.waiting.size > 0) return;
+    this.#flush(relayed);
+    this.#forget(relayed);
+  }
+
+  #forget(relayed: Relayed): void {
+    const key = keyOf(relayed);
+    const ways = this.#relayed.get(key);
+    if (ways?.delete(relayed.replyTo) !== true) return;
+    this.#size -= 1;
+    this.#weight -= relayed.weight;
+    const left = (this.#weights.get(relayed.replyTo) ?? 0) - relayed.weight;
+    if (left > 0) this.#weights.set(relayed.replyTo, left);
+    else this.#weights.delete(relayed.replyTo);
+    if (ways.size === 0) this.#relayed.delete(key);
+  }
+
+  #ofQuestion(question: QuestionId): readonly Relayed[] {
+    return [...(this.#relayed.get(keyOf(question))?.values() ?? [])];
+  }
+
+  *#all(): Generator<Relayed> {
+    for (const ways of this.#relayed.values()) yield* ways.values();
+  }
+
+  #flush(relayed: Relayed): void {
+    const { answers, replyTo } = relayed;
+    relayed.answers = [];
+    relayed.byteLength = 0;
+    relayed.flushAtMs = Number.POSITIVE_INFINITY;
+    if (answers.length > 0) this.#answer(replyTo, relayed, answers);
+  }
+
+  #answer(replyTo: string, { process, id }: QuestionId, answers: readonly Answer[]): void {
+    const link = this.#context.links.backTo(replyTo);
+    if (link !== undefined)
+      this.#context.send(link.linkId, { type: "answers", process, id, answers });
+  }
+
+  #dueBy(atMs: number): void {
+    this.#dueAtMs = Math.min(this.#dueAtMs, atMs);
+  }
+}
+
+function keyOf({ process, id }: QuestionId): string {
+  return `${process} ${id}`;
+}
+
+function lost(address: string): Answer {
+  return { address, outcome: { type: "lost" } };
+}
+
+/** The approximate size on the wire. */
+function bytesOf({ address, outcome }: Answer): number {
+  if (outcome.type === "answered") return address.length + outcome.payload.data.length;
+  if (outcome.type === "lost") return address.length;
+  return address.length + outcome.code.length + outcome.reason.length;
+}
+
+function targetsOf(tree: readonly Hop[]): string[] {
+  return tree.filter(({ relaysOnly }) => !relaysOnly).map(({ address }) => address);
+}

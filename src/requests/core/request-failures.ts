@@ -1,0 +1,57 @@
+// The failures that an asker finds out by itself. Each reason tells whether the request may have run.
+
+import { bracketsHint } from "../../base/core/address.js";
+import type { FailureReason } from "../../base/core/errors.js";
+import type { PeerStatus } from "../../mesh/core/member-lookup.js";
+import type { Target } from "./question-target.js";
+
+/** Why a target has no answer. */
+export type Failure = readonly [reason: FailureReason, message: string];
+
+/** The target is not a live member that speaks the native protocol. */
+export function noMember(address: string, status: PeerStatus): Failure {
+  if (status === "legacy") {
+    const message = `${address} speaks the protocol of the original program, which has no requests`;
+    return ["unsupported", message];
+  }
+  const what = status === "unknown" ? "is no member that this peer knows" : `has ${status}`;
+  const advice = ["nothing was sent", bracketsHint(address)].filter((each) => each !== undefined);
+  return ["not-sent", `${address} ${what}: ${advice.join("; ")}`];
+}
+
+/** The target's release lacks a feature. */
+export function tooOld(address: string, feature: string): Failure {
+  return ["unsupported", `${address} runs a version of this package without ${feature}: update it`];
+}
+
+/** The target has sent a leave notice. */
+export function leaving(address: string): Failure {
+  return ["not-sent", `${address} is leaving: nothing was sent`];
+}
+
+/** The target failed or left. */
+export function dead({ address, generation }: Target, status: "failed" | "left"): Failure {
+  if (generation === undefined) {
+    return ["not-sent", `${address} has ${status} before the request was sent`];
+  }
+  return [`member-${status}`, `${address} has ${status} before it answered`];
+}
+
+/** The deadline has passed. */
+export function late({ asked, address, generation, slot }: Target): Failure {
+  const within = `within ${asked.question.timeoutMs} ms`;
+  if (generation !== undefined) return ["timed-out", `${address} did not answer ${within}`];
+  const why =
+    slot?.node === undefined
+      ? `there was no link to ${address}`
+      : `${address} did not answer enough earlier requests`;
+  return ["not-sent", `${why} ${within}: nothing was sent`];
+}
+
+/** The asker's queue is full. */
+export function excess(limit: string): Failure {
+  return [
+    "not-sent",
+    `the requests of this peer that are under way exceed ${limit}: wait for answers before sending more`,
+  ];
+}

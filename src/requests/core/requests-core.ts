@@ -1,0 +1,234 @@
+// Requests as one part of the messages core: it routes inputs to the asking, answering and relaying sides.
+
+import type { Limits } from "../../base/core/limits.js";
+import type { Random } from "../../base/core/random.js";
+import type { Membership } from "../../mesh/core/member-lookup.js";
+import type { ReadyLink, ReadyLinks } from "../../mesh/core/ready-links.js";
+import { type HandlerBounds, IncomingRequests, type ServedRequest } from "./incoming-requests.js";
+import { LEAVE_NOTICE, LeaveNotices } from "./leave-notices.js";
+import {
+  BUILT_IN_REQUESTS,
+  type Outcome,
+  type QuestionId,
+  type Request,
+  type RequestMessage,
+} from "./message.js";
+import { OutgoingRequests } from "./outgoing-requests.js";
+import type { Question, Reply } from "./question-target.js";
+import { RelayedQuestions } from "./relayed-questions.js";
+
+/** What requests report to the application. */
+export type RequestsEffect =
+  /** Run a handler. */
+  | { readonly type: "serve"; readonly served: ServedRequest }
+  /** Nobody waits for that answer any longer. */
+  | { readonly type: "abort"; readonly serveId: number; readonly reason: string }
+  /** The result of a question of the application at one member. */
+  | { readonly type: "reply"; readonly id: number; readonly reply: Reply }
+  /** No request is under way any more, so the peer can leave. */
+  | { readonly type: "drained" };
+
+/** The dependencies of {@link RequestsCore}. */
+export interface RequestsContext {
+  readonly membership: Membership;
+  readonly limits: Limits;
+  readonly links: ReadyLinks;
+  readonly process: number;
+  readonly random: Random;
+  isCapable(link: ReadyLink): boolean;
+  hasRoom(linkId: number): boolean;
+  send(linkId: number, message: RequestMessage): void;
+  emit(effect: RequestsEffect): void;
+}
+
+/** A stalled member delays a leave for this part of the drain time at most. */
+const ACKNOWLEDGEMENT_SHARE = 1 / 5;
+
+/** The requests and questions of one peer. */
+export class RequestsCore {
+  readonly #context: RequestsContext;
+  readonly #outgoing: OutgoingRequests;
+  readonly #incoming: IncomingRequests;
+  readonly #relayed: RelayedQuestions;
+  readonly #notices: LeaveNotices;
+  #isServing = false;
+  #isNotifying = false;
+  #drain: { acknowledgedByMs: number; readonly endsAtMs: number } | undefined;
+
+  constructor(context: RequestsContext) {
+    const { membership, limits, emit } = context;
+    this.#context = context;
+    this.#notices = new LeaveNotices(context);
+    this.#relayed = new RelayedQuestions({ ...context, address: membership.address });
+    this.#outgoing = new OutgoingRequests({
+      ...context,
+      // A leaving member stays while it waits for one of our handlers, so that handler can still call it.
+      isLeaving: ({ linkId, address }) =>
+        this.#notices.isLeaving(linkId) && !this.#incoming.isAwaited(address),
+      sendToSelf: (message, now) => this.#onMessage(membership.address, message, now),
+      onReply: (id, reply) => emit({ type: "reply", id, reply }),
+      onIdle: (address) => this.#notices.acknowledge(address),
+    });
+    this.#incoming = new IncomingRequests({
+      limits,
+      generation: () => membership.generation(),
+      serve: (served) => emit({ type: "serve", served }),
+      abort: (serveId, reason) => emit({ type: "abort", serveId, reason }),
+      reply: (replyTo, question, outcome, now) => this.#reply(replyTo, question, outcome, now),
+    });
+  }
+
+  get sizes() {
+    return {
+      ownRequests: this.#outgoing.size,
+      heldRequests: this.#incoming.size,
+      relayedRequests: this.#relayed.size,
+    };
+  }
+
+  /** The number of our requests that a member has not answered yet. */
+  loadOf(address: string): number {
+    return this.#outgoing.loadOf(address);
+  }
+
+  /** Asks members. Each ends with a `reply` effect that has the returned id. */
+  ask(question: Question, now: number): number {
+    return this.#outgoing.ask(question, now);
+  }
+
+  /** The application waits for no more replies. */
+  cancel(id: number, now: number): void {
+    this.#outgoing.cancel(id, now);
+  }
+
+  /** Begins to answer requests of that name with `serve` effects; false if it already has a handler. */
+  addHandler(name: string, bounds: HandlerBounds): boolean {
+    this.#isServing ||= !BUILT_IN_REQUESTS.includes(name);
+    return this.#incoming.addHandler(name, bounds);
+  }
+
+  deleteHandler(name: string, now: number): void {
+    this.#incoming.deleteHandler(name, now);
+  }
+
+  /** The application has answered a `serve` effect. */
+  answer(serveId: number, outcome: Outcome, now: number): void {
+    this.#incoming.onAnswered(serveId, outcome, now);
+  }
+
+  /**
+   * The peer is about to leave. A `drained` effect follows once its own requests and those of others have ended,
+   * or after `withinMs`. If the application has had a handler, members are first told to send no more. Returns
+   * false, and no effect follows, if there is nothing to wait for.
+   */
+  drain(withinMs: number, now: number): boolean {
+    if (!this.#isServing && this.#outgoing.size === 0) return false;
+    const acknowledgedByMs = now + withinMs * ACKNOWLEDGEMENT_SHARE;
+    this.#drain = { acknowledgedByMs, endsAtMs: now + withinMs };
+    this.#isNotifying = this.#isServing;
+    for (const link of this.#context.links.all()) this.#notify(link);
+    return true;
+  }
+
+  onLinkReady(link: ReadyLink, now: number): void {
+    this.#notify(link);
+    this.#outgoing.onLinkReady(link, now);
+  }
+
+  onLinkOver(link: ReadyLink, now: number): void {
+    this.#notices.onLinkOver(link.linkId);
+    this.#relayed.onLinkOver(link, now);
+    this.#outgoing.onLinkOver(link, now);
+  }
+
+  onMemberDead(address: string, status: "failed" | "left", now: number): void {
+    this.#outgoing.onMemberDead(address, status, now);
+    this.#incoming.onMemberDead(address, now);
+  }
+
+  onSlept(forMs: number, now: number): void {
+    this.#outgoing.onSlept();
+    this.#incoming.onSlept(forMs, now);
+  }
+
+  onMessage(link: ReadyLink, message: RequestMessage, now: number): void {
+    if (message.type === "request") this.#context.links.onRequest(link);
+    if (message.type === "request" && message.name === LEAVE_NOTICE) {
+      this.#onLeaveNotice(link, message, now);
+    } else this.#onMessage(link.address, message, now);
+  }
+
+  /** Call after each step. */
+  update(now: number): void {
+    this.#outgoing.update(now);
+    const drain = this.#drain;
+    if (drain === undefined) return;
+    const isAcknowledged = this.#notices.isAcknowledged || now >= drain.acknowledgedByMs;
+    const isIdle = this.#outgoing.size === 0 && !this.#incoming.isAwaited();
+    if (!(isAcknowledged && isIdle) && now < drain.endsAtMs) return;
+    this.#drain = undefined;
+    this.#context.emit({ type: "drained" });
+  }
+
+  onTimeout(now: number): void {
+    this.#outgoing.onTimeout(now);
+    this.#incoming.onTimeout(now);
+    this.#relayed.onTimeout(now);
+    if (this.#drain !== undefined && now >= this.#drain.acknowledgedByMs) {
+      this.#drain.acknowledgedByMs = Number.NEGATIVE_INFINITY;
+    }
+  }
+
+  nextAtMs(): number {
+    const atMs = Math.min(
+      this.#outgoing.nextAtMs(),
+      this.#incoming.nextAtMs(),
+      this.#relayed.nextAtMs(),
+    );
+    if (this.#drain === undefined) return atMs;
+    const { acknowledgedByMs, endsAtMs } = this.#drain;
+    return Math.min(atMs, Number.isFinite(acknowledgedByMs) ? acknowledgedByMs : endsAtMs);
+  }
+
+  #notify(link: ReadyLink): void {
+    if (this.#isNotifying && this.#context.isCapable(link)) this.#notices.send(link);
+  }
+
+  #onLeaveNotice(link: ReadyLink, notice: Request, now: number): void {
+    const isRepeat = this.#notices.isLeaving(link.linkId);
+    this.#notices.onNotice(link, notice);
+    if (this.loadOf(link.address) === 0) this.#notices.acknowledge(link.address);
+    else if (!isRepeat) this.#outgoing.onMemberLeaving(link.address, now);
+  }
+
+  #onMessage(from: string, message: RequestMessage, now: number): void {
+    switch (message.type) {
+      case "request":
+        this.#relayed.onRequest(from, message, now);
+        if (message.route[0]?.relaysOnly !== true) this.#incoming.onRequest(from, message, now);
+        break;
+      case "answers":
+        if (this.#isNotifying) this.#notices.onAnswers(message);
+        this.#relayed.onAnswers(from, message, now);
+        this.#outgoing.onAnswers(from, message, now);
+        break;
+      case "cancel":
+        this.#relayed.onCancel(message);
+        this.#incoming.onCancel(from, message, now);
+        break;
+      default:
+        message satisfies never;
+    }
+  }
+
+  /** Without a link the outcome is not sent: the asker repeats its request on the next one. */
+  #reply(replyTo: string, question: QuestionId, outcome: Outcome, now: number): void {
+    if (this.#relayed.onOwnOutcome(replyTo, question, outcome, now)) return;
+    const { membership, links, send } = this.#context;
+    const { process, id } = question;
+    const message = { type: "answers", process, id, answers: [{ address: "", outcome }] } as const;
+    if (replyTo === membership.address) return this.#onMessage(replyTo, message, now);
+    const link = links.backTo(replyTo);
+    if (link !== undefined) send(link.linkId, message);
+  }
+}

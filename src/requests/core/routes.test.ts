@@ -1,0 +1,56 @@
+import { expect, test } from "vitest";
+import { overlayOf, ringPositions } from "../../membership/core/table/rings.js";
+import type { Hop } from "./message.js";
+import { routesTo, treesBelow } from "./routes.js";
+
+const ALL = Array.from({ length: 1_000 }, (_, index) => `10.0.${index >> 8}.${index & 255}:7946`);
+const [OWN = "", ...OTHERS] = ALL;
+const OVERLAY = overlayOf(ALL.map((address) => ({ address, positions: ringPositions(address) })));
+
+/** The number of links between the asker and each hop of the tree. */
+function depthsOf(tree: readonly Hop[], depth = 1): number[] {
+  return [depth, ...treesBelow(tree).flatMap((below) => depthsOf(below, depth + 1))];
+}
+
+test("a question reaches each of 1,000 members once, over five links at most", () => {
+  const linked = OVERLAY.get(OWN) ?? [];
+  const { trees, ways } = routesTo({
+    targets: new Set(OTHERS),
+    linked,
+    overlay: OVERLAY,
+    avoided: new Set([OWN]),
+  });
+  expect(trees.map(([first]) => first?.address).sort()).toEqual([...linked].sort());
+  const reached = trees.flat().map(({ address }) => address);
+  expect(reached.toSorted()).toEqual(OTHERS.toSorted());
+  expect(ways.size).toBe(OTHERS.length);
+  expect(Math.max(...trees.flatMap((tree) => depthsOf(tree)))).toBeLessThanOrEqual(5);
+});
+
+test("no route leads to or through an avoided member", () => {
+  const overlay = new Map([
+    ["a", ["b", "c"]],
+    ["b", ["d"]],
+    ["c", ["d"]],
+    ["d", []],
+  ]);
+  const targets = new Set(["b", "d"]);
+  const { trees, ways } = routesTo({ targets, linked: ["a"], overlay, avoided: new Set(["b"]) });
+  expect([...ways]).toEqual([["d", ["a", "c"]]]);
+  expect(trees.flat().map(({ address, relaysOnly }) => [address, relaysOnly])).toEqual([
+    ["a", true],
+    ["c", true],
+    ["d", false],
+  ]);
+});
+
+test("a route that claims more descendants than it has is read to its end", () => {
+  const hop = (address: string, below: number) => ({
+    address,
+    below,
+    relaysOnly: false,
+    generation: 0,
+  });
+  const route = [hop("a", 9), hop("b", 9), hop("c", 0)];
+  expect(treesBelow(route)).toEqual([route.slice(1)]);
+});

@@ -1,0 +1,309 @@
+// The application's handlers: it registers them, runs them for the core, and returns their outcomes.
+
+import { AsyncResource } from "node:async_hooks";
+import { knownOptions } from "../base/call-options.js";
+import { GossipError } from "../base/core/errors.js";
+import type { Limits } from "../base/core/limits.js";
+import { thrownCode, thrownText } from "../base/core/thrown.js";
+import { decodeHeaders, type MessageHeaders } from "../base/values/headers.js";
+import { checkedValue, payloadOf, sentValue } from "../base/values/payload-encoding.js";
+import { isSameOutput, replacementsOf } from "../base/values/schema-output.js";
+import { issuesText, type StandardSchema } from "../base/values/standard-schema.js";
+import type { MessagesDriver } from "../mesh/messages-driver.js";
+import type { ServedRequest } from "./core/incoming-requests.js";
+import {
+  type FailedOutcome,
+  MAX_CODE_LENGTH,
+  MAX_REASON_LENGTH,
+  type Outcome,
+  type Payload,
+  type RequestOwnership,
+} from "./core/message.js";
+import { HandlerDirectory } from "./handler-directory.js";
+import {
+  type AnyDefinition,
+  type AnyFormat,
+  definitionOf,
+  FORMAT_OPTIONS,
+  type RequestFormat,
+} from "./request-definition.js";
+
+/** Options of {@link Peer.handle}. */
+export interface HandlerOptions<
+  Task extends StandardSchema | undefined = undefined,
+  Result extends StandardSchema | undefined = undefined,
+  Decoded = Uint8Array,
+> extends RequestFormat<Task, Result, Decoded> {
+  /**
+   * Requests that run at once; 1 to 65,536. Default: no bound. With a bound, handlers that wait for requests of
+   * the same name can deadlock.
+   */
+  readonly concurrency?: number | undefined;
+  /** Requests that wait for their turn; 0 to 65,536. More are refused. Default: as many as `limits` allow. */
+  readonly maxWaiting?: number | undefined;
+}
+
+/** What a handler gets beside its task. */
+export interface RequestContext {
+  /** The address of the member that asks. */
+  readonly from: string;
+  /** Aborted once nobody waits for the answer: the asker gave up or died, or the request timed out. */
+  readonly signal: AbortSignal;
+  /** The headers of the request; empty if it has none. */
+  readonly headers: MessageHeaders;
+}
+
+/** Answers requests. If it throws, the asker gets the error's message, and its `code` if it has one. */
+export type RequestHandler<Task, Result> = (
+  task: Task,
+  context: RequestContext,
+) => Result | Promise<Result>;
+
+/** Removes a handler. Requests that it is working on still get their answers. */
+export type HandlerRemoval = (() => void) & Disposable;
+
+/** Why this peer must not run a request for a key; undefined if it may. */
+export type OwnershipGuard = (ownership: RequestOwnership | undefined) => string | undefined;
+
+/** A handler of any types, which may also read whose key the request is about. */
+type AnyHandler = (task: never, context: RunningRequest) => unknown;
+
+interface Handler {
+  readonly definition: AnyDefinition;
+  readonly guard: OwnershipGuard;
+  readonly run: AnyHandler;
+}
+
+const HANDLER_OPTIONS = [...FORMAT_OPTIONS, "concurrency", "maxWaiting"];
+const MAX_HANDLER_BOUND = 65_536;
+
+/** Every handler starts from this context, whichever request or socket happened to trigger it. */
+const EMPTY_CONTEXT = new AsyncResource("GossipHandlers");
+
+/** The context of one request. An AbortController costs as much as the rest of a request, so it is made on demand. */
+export class RunningRequest implements RequestContext {
+  static readonly #signal: PropertyDescriptor = {
+    enumerable: true,
+    get(this: RunningRequest): AbortSignal {
+      return this.#currentSignal();
+    },
+  };
+
+  readonly from: string;
+  headers: MessageHeaders = decodeHeaders(undefined);
+  declare readonly signal: AbortSignal;
+  readonly #ownership: RequestOwnership | undefined;
+  #controller: AbortController | undefined;
+  #reason: GossipError | undefined;
+
+  constructor({ from, request }: ServedRequest) {
+    this.from = from;
+    this.#ownership = request.ownership;
+    // An own property, so that it survives `{ ...context }`.
+    Object.defineProperty(this, "signal", RunningRequest.#signal);
+  }
+
+  static abort(request: RunningRequest, reason: GossipError): void {
+    request.#abort(reason);
+  }
+
+  get ownership(): RequestOwnership | undefined {
+    return this.#ownership;
+  }
+
+  #currentSignal(): AbortSignal {
+    this.#controller ??= new AbortController();
+    if (this.#reason !== undefined) this.#controller.abort(this.#reason);
+    return this.#controller.signal;
+  }
+
+  #abort(reason: GossipError): void {
+    this.#reason ??= reason;
+    if (this.#controller !== undefined) inEmptyContext(() => void this.#currentSignal());
+  }
+}
+
+/** The handlers of one peer. */
+export class Handlers {
+  readonly counts = { answered: 0, failed: 0 };
+  readonly #limits: Pick<Limits, "maxPayloadBytes">;
+  readonly #guard: OwnershipGuard;
+  readonly #handlers = new Map<string, Handler>();
+  readonly #running = new Map<number, RunningRequest>();
+  #starting: ServedRequest[] = [];
+  readonly #onSettled: (() => void)[] = [];
+  #driver: MessagesDriver | undefined;
+  #directory: HandlerDirectory | undefined;
+
+  constructor(limits: Pick<Limits, "maxPayloadBytes">, guard: OwnershipGuard) {
+    this.#limits = limits;
+    this.#guard = guard;
+  }
+
+  get isWorking(): boolean {
+    return this.#running.size > 0;
+  }
+
+  begin(driver: MessagesDriver | undefined): void {
+    this.#driver = driver;
+    this.#directory = driver && new HandlerDirectory(driver);
+  }
+
+  /** Undefined if this peer has no requests. */
+  get directory(): HandlerDirectory | undefined {
+    return this.#directory;
+  }
+
+  add(
+    request: string | AnyDefinition,
+    given: (AnyFormat & Pick<HandlerOptions, "concurrency" | "maxWaiting">) | undefined,
+    run: AnyHandler,
+    guard = this.#guard,
+  ): HandlerRemoval {
+    const options = knownOptions(given ?? {}, HANDLER_OPTIONS);
+    const definition = definitionOf(request, options);
+    const { name } = definition;
+    if (typeof run !== "function") {
+      const message = "a handler comes after its options: peer.handle(name, {}, handler)";
+      throw new GossipError("INVALID_OPTION", message);
+    }
+    const concurrency = checkBound("concurrency", options.concurrency, 1);
+    const maxWaiting = checkBound("maxWaiting", options.maxWaiting, 0);
+    if (this.#handlers.has(name)) {
+      const message = `something handles "${name}" already: take that handler away first`;
+      throw new GossipError("INVALID_OPTION", message);
+    }
+    this.#directory?.announce(name);
+    const driver = this.#driver;
+    driver?.core.requests.addHandler(name, { concurrency, maxWaiting });
+    const handler = { definition, guard, run };
+    this.#handlers.set(name, handler);
+    const remove = (): void => {
+      if (this.#handlers.get(name) !== handler) return;
+      this.#handlers.delete(name);
+      this.#directory?.withdraw(name);
+      driver?.core.requests.deleteHandler(name, driver.now());
+      driver?.drainSoon();
+    };
+    return Object.assign(remove, { [Symbol.dispose]: remove });
+  }
+
+  /** Resolves once no handler is running. */
+  async settled(): Promise<void> {
+    while (this.isWorking) await new Promise<void>((resolve) => this.#onSettled.push(resolve));
+  }
+
+  abortAll(reason: GossipError): void {
+    for (const request of this.#running.values()) RunningRequest.abort(request, reason);
+  }
+
+  onServe(served: ServedRequest): void {
+    this.#running.set(served.serveId, new RunningRequest(served));
+    // The application is called after the driver's step, never within it.
+    if (this.#starting.push(served) === 1) void Promise.resolve().then(this.#startAll);
+  }
+
+  onAbort(serveId: number, reason: string): void {
+    const request = this.#running.get(serveId);
+    if (request !== undefined)
+      RunningRequest.abort(request, new GossipError("REQUEST_FAILED", reason));
+  }
+
+  readonly #startAll = (): void => {
+    const starting = this.#starting;
+    this.#starting = [];
+    for (const served of starting) inEmptyContext(() => void this.#serve(served));
+  };
+
+  /** Awaits only what is a promise, so a synchronous handler is answered within the same call. */
+  async #serve({ serveId, request }: ServedRequest): Promise<void> {
+    const context = this.#running.get(serveId) as RunningRequest;
+    const { name, payload, headers, ownership } = request;
+    const handler = this.#handlers.get(name);
+    if (handler === undefined) {
+      return this.#end(serveId, failed("no-handler", "", `nothing there handles "${name}"`));
+    }
+    const { definition, guard } = handler;
+    const { schema, answer, codec, answerCodec = codec } = definition;
+    let refusal = guard(ownership);
+    let task: unknown = payload.data;
+    try {
+      if (headers !== undefined) context.headers = decodeHeaders(headers);
+      if (refusal === undefined && schema !== undefined) {
+        task = await checkedValue(payload, schema, codec);
+        // The owners may have changed meanwhile.
+        refusal = guard(ownership);
+      } else if (refusal === undefined && codec !== undefined) task = sentValue(payload, codec);
+    } catch (error) {
+      return this.#end(serveId, failed("refused", "INVALID_VALUE", thrownText(error)));
+    }
+    if (refusal !== undefined) return this.#end(serveId, failed("refused", "NOT_OWNER", refusal));
+    let outcome: Outcome;
+    try {
+      let result = handler.run(task as never, context);
+      if (isThenable(result)) result = await result;
+      const sent =
+        answer === undefined
+          ? payloadOf(result, this.#limits.maxPayloadBytes, answerCodec)
+          : await this.#checkedAnswer(result, answer, answerCodec);
+      outcome = { type: "answered", payload: sent };
+    } catch (error) {
+      outcome = failed("handler-failed", thrownCode(error) ?? "", thrownText(error));
+    }
+    this.#end(serveId, outcome);
+  }
+
+  /** The payload for a result: without the fields that the schema strips, if the asker gets the same from that. */
+  async #checkedAnswer(
+    result: unknown,
+    schema: StandardSchema,
+    codec: AnyFormat["codec"],
+  ): Promise<Payload> {
+    const { maxPayloadBytes } = this.#limits;
+    const checked = await schema["~standard"].validate(result);
+    if (checked.issues !== undefined) {
+      const message = `the answer is not what it has to be: ${issuesText(checked.issues)}`;
+      throw new GossipError("INVALID_VALUE", message);
+    }
+    for (const replacement of replacementsOf(result, checked.value)) {
+      try {
+        const payload = payloadOf(replacement, maxPayloadBytes, codec);
+        if (isSameOutput(await checkedValue(payload, schema, codec), checked.value)) return payload;
+      } catch {
+        // This one cannot be encoded, or is no valid input.
+      }
+    }
+    return payloadOf(result, maxPayloadBytes, codec);
+  }
+
+  #end(serveId: number, outcome: Outcome): void {
+    this.counts[outcome.type === "answered" ? "answered" : "failed"] += 1;
+    this.#running.delete(serveId);
+    this.#driver?.core.requests.answer(serveId, outcome, this.#driver.now());
+    this.#driver?.drainSoon();
+    if (this.#onSettled.length === 0 || this.isWorking) return;
+    // The core may have just started a waiting request.
+    this.#driver?.drain();
+    for (const resolve of this.#onSettled.splice(0)) resolve();
+  }
+}
+
+/** Each call gets its own resource, because `AsyncLocalStorage.enterWith` writes to the current one. */
+function inEmptyContext(call: () => void): void {
+  EMPTY_CONTEXT.runInAsyncScope(() => new AsyncResource("GossipRequest").runInAsyncScope(call));
+}
+
+function isThenable(value: unknown): value is PromiseLike<unknown> {
+  return typeof (value as PromiseLike<unknown> | undefined)?.then === "function";
+}
+
+function failed(type: FailedOutcome["type"], code: string, reason: string): FailedOutcome {
+  return { type, code: code.slice(0, MAX_CODE_LENGTH), reason: reason.slice(0, MAX_REASON_LENGTH) };
+}
+
+function checkBound(name: string, value: number | undefined, least: number): number {
+  if (value === undefined || value === null) return Number.POSITIVE_INFINITY;
+  if (Number.isInteger(value) && value >= least && value <= MAX_HANDLER_BOUND) return value;
+  const message = `${name} is ${value}: give a whole number from ${least} to ${MAX_HANDLER_BOUND}`;
+  throw new GossipError("INVALID_OPTION", message);
+}

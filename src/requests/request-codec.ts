@@ -1,0 +1,292 @@
+// Encodes, decodes and validates requests, answers and cancels, as proto/gossip/v1/gossip.proto defines them.
+
+import { type Limits, MAX_PAYLOAD_BYTES } from "../base/core/limits.js";
+import type { RejectionCounter } from "../base/core/rejection.js";
+import type { ByteReader } from "../base/protobuf/byte-reader.js";
+import type { ByteWriter } from "../base/protobuf/byte-writer.js";
+import { addressRejection, type RecordLimits } from "../legacy/legacy-dialect.js";
+import { writeIds } from "../membership/codec/native-packed.js";
+import {
+  type Answer,
+  type Answers,
+  type Hop,
+  isToOne,
+  MAX_CODE_LENGTH,
+  MAX_ENDED,
+  MAX_EPOCH_LENGTH,
+  MAX_HEADER_BYTES,
+  MAX_OWNERSHIP_TEXT_LENGTH,
+  MAX_REASON_LENGTH,
+  MAX_REQUEST_NAME_LENGTH,
+  NO_PAYLOAD,
+  type Outcome,
+  type Payload,
+  type QuestionId,
+  type Request,
+  type RequestMessage,
+  type RequestOwnership,
+} from "./core/message.js";
+import { MAX_REQUEST_TIMEOUT_MS } from "./core/message-timing.js";
+import {
+  ANSWER,
+  ANSWERS,
+  ENCODINGS,
+  HOP,
+  MESSAGE,
+  OUTCOMES,
+  PAYLOAD,
+  QUESTION_ID,
+  REQUEST,
+} from "./message-tags.js";
+
+type Mutable<Fields> = { -readonly [Name in keyof Fields]: Fields[Name] };
+
+const NONE: readonly never[] = [];
+
+/** Reads the messages about requests. Malformed input throws. */
+export class RequestReader {
+  readonly #limits: RecordLimits & Pick<Limits, "maxMembers">;
+  /** Nearly every request names the same address, ours, so the last valid one is not checked again. */
+  #validAddress: string | undefined;
+
+  constructor(limits: RecordLimits & Pick<Limits, "maxMembers">) {
+    this.#limits = limits;
+  }
+
+  /** Undefined, with a rejection, for a request that names a bad address. */
+  read(
+    type: RequestMessage["type"],
+    reader: ByteReader,
+    end: number,
+    rejections: RejectionCounter,
+  ): RequestMessage | undefined {
+    if (type === "request") return this.#readRequest(reader, end, rejections);
+    const answers: Answer[] = [];
+    const message = { type: "answers" as const, process: 0, id: 0, answers };
+    let count = 0;
+    while (reader.position < end) {
+      const tag = reader.number();
+      if (tag !== ANSWERS.answers || type === "cancel") readIdField(reader, tag, message);
+      else if (++count <= this.#limits.maxMembers) this.#readAnswer(reader, answers, rejections);
+      else reader.skip(tag);
+    }
+    reader.expectEnd(end);
+    if (count > this.#limits.maxMembers) rejections.add("too-many-records", "answers");
+    return type === "cancel" ? { type, process: message.process, id: message.id } : message;
+  }
+
+  #readRequest(reader: ByteReader, end: number, rejections: RejectionCounter): Request | undefined {
+    const route: Hop[] = [];
+    const request: Mutable<Request> = {
+      type: "request",
+      process: 0,
+      id: 0,
+      asker: "",
+      name: "",
+      payload: NO_PAYLOAD,
+      headers: undefined,
+      ownership: undefined,
+      timeoutMs: 0,
+      ended: NONE,
+      route,
+    };
+    while (reader.position < end) {
+      const tag = reader.number();
+      if (tag !== REQUEST.route) {
+        readRequestField(reader, tag, request);
+        continue;
+      }
+      const hop = readHop(reader);
+      if (route.length >= this.#limits.maxMembers) rejections.add("too-many-records", hop.address);
+      else if (this.#isValid(hop.address, rejections) && route.push(hop)) continue;
+      return undefined;
+    }
+    reader.expectEnd(end);
+    if (request.asker !== "" && !this.#isValid(request.asker, rejections)) return undefined;
+    if (request.ownership?.epoch === "") request.ownership = undefined;
+    checkRequest(request);
+    return request;
+  }
+
+  #readAnswer(reader: ByteReader, answers: Answer[], rejections: RejectionCounter): void {
+    const end = reader.size() + reader.position;
+    let type: Outcome["type"] | undefined;
+    let address = "";
+    let code = "";
+    let reason = "";
+    let payload = NO_PAYLOAD;
+    while (reader.position < end) {
+      const tag = reader.number();
+      if (tag === ANSWER.outcome) type = OUTCOMES[reader.number()];
+      else if (tag === ANSWER.payload) payload = readPayload(reader);
+      else if (tag === ANSWER.address) address = readText(reader);
+      else if (tag === ANSWER.code) code = readText(reader).slice(0, MAX_CODE_LENGTH);
+      else if (tag === ANSWER.reason) reason = readText(reader).slice(0, MAX_REASON_LENGTH);
+      else reader.skip(tag);
+    }
+    reader.expectEnd(end);
+    if (address !== "" && !this.#isValid(address, rejections)) return;
+    if (type === undefined) rejections.add("frame-unknown", "an outcome of a question");
+    else if (type === "answered") answers.push({ address, outcome: { type, payload } });
+    else answers.push({ address, outcome: type === "lost" ? { type } : { type, code, reason } });
+  }
+
+  #isValid(address: string, rejections: RejectionCounter): boolean {
+    if (address === this.#validAddress) return true;
+    const reason = addressRejection(address, this.#limits);
+    if (reason === undefined) this.#validAddress = address;
+    else rejections.add(reason, address);
+    return reason === undefined;
+  }
+}
+
+function checkRequest(request: Request): void {
+  const { asker, route } = request;
+  if (asker !== "" && isToOne(request)) throw new Error("A request came over another.");
+  // Such a route would loop, or deliver to one member many times.
+  if (route.length > 1 && new Set(route.map(({ address }) => address)).size < route.length) {
+    throw new Error("A question goes to a member twice.");
+  }
+}
+
+function readRequestField(reader: ByteReader, tag: number, request: Mutable<Request>): void {
+  if (tag === REQUEST.name) request.name = readText(reader, MAX_REQUEST_NAME_LENGTH, "A name");
+  else if (tag === REQUEST.payload) request.payload = readPayload(reader);
+  else if (tag === REQUEST.ended) request.ended = readEnded(reader);
+  else if (tag === REQUEST.asker) request.asker = readText(reader);
+  else if (tag === REQUEST.headers) request.headers = readBytes(reader, MAX_HEADER_BYTES);
+  else if (tag === REQUEST.timeoutMs) {
+    request.timeoutMs = Math.min(reader.uint32(), MAX_REQUEST_TIMEOUT_MS);
+  } else if (tag < REQUEST.epoch) readIdField(reader, tag, request);
+  else {
+    request.ownership ??= { epoch: "", keyHash: 0 };
+    readOwnershipField(reader, tag, request.ownership);
+  }
+}
+
+function readOwnershipField(reader: ByteReader, tag: number, to: Mutable<RequestOwnership>): void {
+  if (tag === REQUEST.epoch) to.epoch = readText(reader, MAX_EPOCH_LENGTH, "An epoch");
+  else if (tag === REQUEST.keyHash) to.keyHash = reader.uint32();
+  else if (tag === REQUEST.where)
+    to.where = readText(reader, MAX_OWNERSHIP_TEXT_LENGTH, "A filter");
+  else if (tag === REQUEST.key) to.key = readText(reader, MAX_OWNERSHIP_TEXT_LENGTH, "A key");
+  else if (tag === REQUEST.isAnyEpoch) to.isAnyEpoch = reader.number() !== 0;
+  else reader.skip(tag);
+}
+
+/** Skips any field that is no part of the question's id. */
+function readIdField(reader: ByteReader, tag: number, question: Mutable<QuestionId>): void {
+  if (tag !== QUESTION_ID.process && tag !== QUESTION_ID.id) return reader.skip(tag);
+  const value = reader.number();
+  if (!Number.isSafeInteger(value)) throw new Error("The number of a question is above 2^53.");
+  if (tag === QUESTION_ID.id) question.id = value;
+  else question.process = value;
+}
+
+function readHop(reader: ByteReader): Hop {
+  const end = reader.size() + reader.position;
+  const hop = { address: "", below: 0, relaysOnly: false, generation: 0 };
+  while (reader.position < end) {
+    const tag = reader.number();
+    if (tag === HOP.address) hop.address = readText(reader);
+    else if (tag === HOP.below) hop.below = reader.uint32();
+    else if (tag === HOP.relaysOnly) hop.relaysOnly = reader.number() !== 0;
+    else if (tag === HOP.generation) hop.generation = reader.number();
+    else reader.skip(tag);
+  }
+  reader.expectEnd(end);
+  return hop;
+}
+
+function readEnded(reader: ByteReader): number[] {
+  const end = reader.size() + reader.position;
+  const ended: number[] = [];
+  while (reader.position < end && ended.length < MAX_ENDED) ended.push(reader.number());
+  reader.position = end;
+  return ended;
+}
+
+function readPayload(reader: ByteReader): Payload {
+  const end = reader.size() + reader.position;
+  let encoding: Payload["encoding"] | undefined = "none";
+  let { data } = NO_PAYLOAD;
+  while (reader.position < end) {
+    const tag = reader.number();
+    if (tag === PAYLOAD.encoding) encoding = ENCODINGS[reader.number()];
+    else if (tag === PAYLOAD.data) data = readBytes(reader, MAX_PAYLOAD_BYTES);
+    else reader.skip(tag);
+  }
+  reader.expectEnd(end);
+  if (encoding === undefined) throw new Error("An encoding is not known here.");
+  return { encoding, data };
+}
+
+function readBytes(reader: ByteReader, maxBytes: number): Uint8Array {
+  const size = reader.size();
+  if (size > maxBytes) throw new Error("A value is longer than any that can be sent.");
+  return reader.copy(size);
+}
+
+function readText(reader: ByteReader, maxLength = Number.POSITIVE_INFINITY, what = ""): string {
+  const text = reader.text(reader.size());
+  if (text.length > maxLength) throw new Error(`${what} is too long.`);
+  return text;
+}
+
+/** Writes a message about a request, with its tag. */
+export function writeRequestMessage(writer: ByteWriter, message: RequestMessage): void {
+  const start = writer.open(MESSAGE[message.type]);
+  writer.number(QUESTION_ID.process, message.process);
+  writer.number(QUESTION_ID.id, message.id);
+  if (message.type === "request") writeRequest(writer, message);
+  else if (message.type === "answers") writeAnswers(writer, message);
+  writer.close(start);
+}
+
+function writeRequest(writer: ByteWriter, request: Request): void {
+  const { headers, ownership } = request;
+  writer.text(REQUEST.asker, request.asker);
+  writer.text(REQUEST.name, request.name);
+  writePayload(writer, REQUEST.payload, request.payload);
+  writer.number(REQUEST.timeoutMs, request.timeoutMs);
+  writeIds(writer, REQUEST.ended, request.ended);
+  for (const { address, below, relaysOnly, generation } of request.route) {
+    const start = writer.open(REQUEST.route);
+    writer.text(HOP.address, address);
+    writer.number(HOP.below, below);
+    writer.flag(HOP.relaysOnly, relaysOnly);
+    writer.number(HOP.generation, generation);
+    writer.close(start);
+  }
+  if (ownership !== undefined) {
+    writer.text(REQUEST.epoch, ownership.epoch);
+    writer.number(REQUEST.keyHash, ownership.keyHash);
+    writer.text(REQUEST.where, ownership.where ?? "");
+    writer.flag(REQUEST.isAnyEpoch, ownership.isAnyEpoch === true);
+    if (ownership.key !== undefined) writer.presentText(REQUEST.key, ownership.key);
+  }
+  if (headers !== undefined) writer.bytes(REQUEST.headers, headers);
+}
+
+function writeAnswers(writer: ByteWriter, { answers }: Answers): void {
+  for (const { address, outcome } of answers) {
+    const start = writer.open(ANSWERS.answers);
+    writer.text(ANSWER.address, address);
+    writer.number(ANSWER.outcome, OUTCOMES.indexOf(outcome.type));
+    if (outcome.type === "answered") {
+      writePayload(writer, ANSWER.payload, outcome.payload);
+    } else if (outcome.type !== "lost") {
+      writer.text(ANSWER.code, outcome.code);
+      writer.text(ANSWER.reason, outcome.reason);
+    }
+    writer.close(start);
+  }
+}
+
+function writePayload(writer: ByteWriter, tag: number, { encoding, data }: Payload): void {
+  if (encoding === "none") return;
+  const start = writer.open(tag);
+  writer.number(PAYLOAD.encoding, ENCODINGS.indexOf(encoding));
+  if (data.length > 0) writer.bytes(PAYLOAD.data, data);
+  writer.close(start);
+}

@@ -1,0 +1,108 @@
+// A request's name together with its schemas and codecs, so that both ends share one typed definition.
+
+import { knownOptions } from "../base/call-options.js";
+import { GossipError } from "../base/core/errors.js";
+import { type Codec, checkCodec } from "../base/values/payload-encoding.js";
+import type { SchemaInput, SchemaOutput, StandardSchema } from "../base/values/standard-schema.js";
+import { MAX_REQUEST_NAME_LENGTH } from "./core/message.js";
+
+/** The type of a handler's task: its schema's output, or else what its codec decodes, or else bytes. */
+export type TaskOf<Schema, Decoded = Uint8Array> = Schema extends StandardSchema
+  ? SchemaOutput<Schema>
+  : Decoded;
+/** The type of a value that is sent under a schema: an asker's task, or a handler's result. */
+export type ResultOf<Schema> = Schema extends StandardSchema ? SchemaInput<Schema> : unknown;
+/** The type of an answer under the asker's schema. */
+export type AnswerOf<Schema> = Schema extends StandardSchema ? SchemaOutput<Schema> : unknown;
+
+/** How the task and the answer of a request are validated and encoded. */
+export interface RequestFormat<
+  Task extends StandardSchema | undefined = undefined,
+  Result extends StandardSchema | undefined = undefined,
+  Decoded = Uint8Array,
+> {
+  /**
+   * The schema of tasks. The handler's peer refuses a task that does not match. Without a schema or a codec, a
+   * handler gets bytes, which for JSON are its text.
+   */
+  readonly schema?: Task;
+  /** The schema of answers. An answer that does not match fails the request. Fields that it strips are not sent. */
+  readonly answer?: Result;
+  /** Replaces JSON for the task and the answer. */
+  readonly codec?: Codec<Decoded> | undefined;
+  /** A different codec for the answer, as protobuf needs. Default: `codec`. */
+  readonly answerCodec?: Codec | undefined;
+}
+
+/** What {@link defineRequest} returns. It can be passed wherever the name of a request is expected. */
+export interface RequestDefinition<
+  Task extends StandardSchema | undefined = undefined,
+  Result extends StandardSchema | undefined = undefined,
+  Decoded = Uint8Array,
+> extends RequestFormat<Task, Result, Decoded> {
+  /** The name of the request. */
+  readonly name: string;
+}
+
+/** A format of any types. */
+export type AnyFormat = RequestFormat<
+  StandardSchema | undefined,
+  StandardSchema | undefined,
+  unknown
+>;
+/** A definition of any types. */
+export type AnyDefinition = AnyFormat & { readonly name: string };
+
+/** The names of the options in a {@link RequestFormat}. */
+export const FORMAT_OPTIONS = ["schema", "answer", "codec", "answerCodec"] as const;
+
+/**
+ * Defines a request once, for the handler and for its callers.
+ *
+ * ```ts
+ * const add = defineRequest("add", { schema: v.array(v.number()), answer: v.number() });
+ * peer.handle(add, {}, (numbers) => numbers.reduce((sum, each) => sum + each, 0));
+ * const sum = await peer.requestAny(add, [1, 2]);
+ * ```
+ *
+ * @throws {@link GossipError} INVALID_OPTION.
+ */
+export function defineRequest<
+  Task extends StandardSchema | undefined = undefined,
+  Result extends StandardSchema | undefined = undefined,
+  Decoded = Uint8Array,
+>(
+  name: string,
+  format: RequestFormat<Task, Result, Decoded> = {},
+): RequestDefinition<Task, Result, Decoded> {
+  const definition = definitionOf(name, knownOptions(format, FORMAT_OPTIONS));
+  return Object.freeze(definition) as RequestDefinition<Task, Result, Decoded>;
+}
+
+/**
+ * The checked definition for a name or definition. The options of the call override those of a definition.
+ *
+ * @throws GossipError INVALID_OPTION
+ */
+export function definitionOf(request: string | AnyDefinition, options: AnyFormat): AnyDefinition {
+  const isDefined = typeof request === "object" && request !== null;
+  const name = isDefined ? request.name : request;
+  if (typeof name !== "string" || name === "" || name.length > MAX_REQUEST_NAME_LENGTH) {
+    const message = `the name of a request has 1 to ${MAX_REQUEST_NAME_LENGTH} characters`;
+    throw new GossipError("INVALID_OPTION", message);
+  }
+  const defined = isDefined ? request : options;
+  const { schema = defined.schema, answer = defined.answer } = options;
+  const { codec = defined.codec, answerCodec = defined.answerCodec } = options;
+  checkSchema(schema, "schema");
+  checkSchema(answer, "answer");
+  checkCodec(codec);
+  checkCodec(answerCodec, "answerCodec");
+  return { name, schema, answer, codec, answerCodec };
+}
+
+function checkSchema(schema: StandardSchema | undefined, option: string): void {
+  if (schema === undefined || typeof schema?.["~standard"]?.validate === "function") return;
+  const message = `${option} must be a Standard Schema, such as one of valibot, zod or arktype`;
+  throw new GossipError("INVALID_OPTION", message);
+}

@@ -1,0 +1,323 @@
+// The application's requests: it checks and encodes them for the core, and turns replies into answers or errors.
+
+import { onAbort } from "../base/abort-listeners.js";
+import { type FailureReason, GossipError } from "../base/core/errors.js";
+import type { Limits } from "../base/core/limits.js";
+import { thrownText } from "../base/core/thrown.js";
+import { encodeHeaders, type MessageHeaders } from "../base/values/headers.js";
+import { type Codec, checkedValue, payloadOf, sentValue } from "../base/values/payload-encoding.js";
+import type { StandardSchema } from "../base/values/standard-schema.js";
+import type { MemberFilter } from "../membership/member-filter.js";
+import type { MessagesDriver, MessagesListener } from "../mesh/messages-driver.js";
+import type { PeerStats } from "../peer/engine/stats.js";
+import type { ServedRequest } from "./core/incoming-requests.js";
+import type { Payload, RequestOwnership } from "./core/message.js";
+import { MAX_REQUEST_TIMEOUT_MS, REQUEST_TIMEOUT_MS } from "./core/message-timing.js";
+import type { Reply } from "./core/question-target.js";
+import { Handlers } from "./handlers.js";
+import { type AnswerOf, type AnyDefinition, definitionOf } from "./request-definition.js";
+
+/** Options of {@link Peer.request}. */
+export interface RequestOptions<Result extends StandardSchema | undefined = undefined> {
+  /** The schema of the answer. Without it the answer is what the handler sent: bytes, or the value of its JSON. */
+  readonly answer?: Result;
+  /** Replaces JSON for the task and the answer. */
+  readonly codec?: Codec | undefined;
+  /** A different codec for the answer. Default: `codec`. */
+  readonly answerCodec?: Codec | undefined;
+  /** Text for the handler's context. A member of a release without headers fails as `unsupported`. */
+  readonly headers?: MessageHeaders | undefined;
+  /** Cancels the request, and aborts the handler's signal. */
+  readonly signal?: AbortSignal | undefined;
+  /** How long the answer may take. Default 10,000; 1 to 3,600,000. */
+  readonly timeoutMs?: number | undefined;
+  /** Only the owner of this key may run the request; any other member refuses it with NOT_OWNER. */
+  readonly key?: string | undefined;
+  /** With `key`: the {@link Peer.epoch} that the receiver must have. Default: any in which it owns the key. */
+  readonly epoch?: string | undefined;
+  /** With `key`: the members that share the keys, as a text filter that the receiver applies too. Default: all. */
+  readonly where?: string | undefined;
+}
+
+/** Options of {@link Peer.ask}. */
+export interface AskOptions<Result extends StandardSchema | undefined = undefined>
+  extends Omit<RequestOptions<Result>, "key" | "epoch" | "where"> {
+  /**
+   * The members to ask, as a function or as text like in {@link Peer.members}. Default: all members, this peer
+   * included.
+   */
+  readonly where?: MemberFilter | undefined;
+}
+
+/** The names of the options that every way to send a request takes. */
+export const SEND_OPTIONS = ["signal", "timeoutMs", "headers", "answer", "codec", "answerCodec"];
+
+const NONE_SENT: PeerStats["requestsSent"] = {
+  answered: 0,
+  cancelled: 0,
+  "not-sent": 0,
+  "no-handler": 0,
+  refused: 0,
+  "handler-failed": 0,
+  "timed-out": 0,
+  "member-failed": 0,
+  "member-left": 0,
+  unsupported: 0,
+};
+
+/** Any options that every way to send a request takes. */
+export type SendOptions = Omit<AskOptions<StandardSchema | undefined>, "where">;
+
+/** A request that is checked and encoded. It can be sent more than once. */
+export interface PreparedRequest {
+  readonly definition: AnyDefinition;
+  readonly payload: Payload;
+  readonly headers: Uint8Array | undefined;
+  readonly timeoutMs: number;
+  readonly signal: AbortSignal | undefined;
+}
+
+/** Receives the result of a question. */
+interface ReplyListener {
+  /** Called once for each target. */
+  onReply(reply: Reply): void;
+  /** Called once if no more replies come: the peer has stopped, or the asker's signal was aborted. */
+  onGivenUp(reason: unknown): void;
+}
+
+interface Asked {
+  readonly listener: ReplyListener;
+  readonly stopListening: () => void;
+  /** The number of targets that have not replied. */
+  left: number;
+}
+
+/** What requests need from the rest of the peer. */
+export interface RequestsContext {
+  readonly limits: Pick<Limits, "maxPayloadBytes">;
+  /** Why this peer must not run a request for a key; undefined if it may. */
+  refusalOf(ownership: RequestOwnership): string | undefined;
+  /** Whether this peer has seeds and has not met a member yet. */
+  isSeeking(): boolean;
+}
+
+/** One member's reply to a question: an answer or a failure. */
+export type QuestionReply<Answer = unknown> =
+  | {
+      readonly type: "answered";
+      /** The address of the member. */
+      readonly from: string;
+      readonly value: Answer;
+    }
+  | {
+      readonly type: "failed";
+      readonly from: string;
+      /** Why the request failed, which also tells whether it may have run. */
+      readonly reason: FailureReason;
+      /** A readable description. */
+      readonly message: string;
+      /** The `code` of a handler's error, where that has one. */
+      readonly code?: string;
+    };
+
+/** The requests of one peer. */
+export class Requests implements MessagesListener {
+  readonly handlers: Handlers;
+  readonly #context: RequestsContext;
+  readonly #asked = new Map<number, Asked>();
+  readonly #sent = { ...NONE_SENT };
+  #driver: MessagesDriver | undefined;
+  #onDrained: (() => void) | undefined;
+  #stopped: GossipError | undefined;
+
+  constructor(context: RequestsContext) {
+    this.#context = context;
+    this.handlers = new Handlers(context.limits, (claim) => claim && context.refusalOf(claim));
+  }
+
+  get figures(): Pick<PeerStats, "requestsSent" | "requestsHandled"> {
+    return { requestsSent: { ...this.#sent }, requestsHandled: { ...this.handlers.counts } };
+  }
+
+  /** Whether a leaving peer still waits for a handler, which may need to send requests of its own. */
+  get isFinishingWork(): boolean {
+    return this.#onDrained !== undefined && this.handlers.isWorking;
+  }
+
+  /** Without a driver, this peer speaks no protocol that has requests. */
+  begin(driver: MessagesDriver | undefined): void {
+    this.#driver = driver;
+    this.handlers.begin(driver);
+  }
+
+  /** @throws GossipError INVALID_OPTION if this peer cannot receive requests. */
+  checkAskable(): void {
+    if (this.#driver === undefined) throw new GossipError("INVALID_OPTION", NO_REQUESTS.message);
+  }
+
+  /** @throws GossipError INVALID_VALUE or INVALID_OPTION. */
+  prepare(request: string | AnyDefinition, value: unknown, options: SendOptions): PreparedRequest {
+    const definition = definitionOf(request, options);
+    return {
+      definition,
+      timeoutMs: checkTimeout(options.timeoutMs),
+      headers: encodeHeaders(options.headers),
+      payload: payloadOf(value, this.#context.limits.maxPayloadBytes, definition.codec),
+      signal: options.signal,
+    };
+  }
+
+  /**
+   * Asks members. The returned function gives up.
+   *
+   * @throws GossipError STOPPED; the reason of the signal, if that is aborted.
+   */
+  ask(
+    { definition: { name }, payload, headers, timeoutMs, signal }: PreparedRequest,
+    targets: readonly string[],
+    listener: ReplyListener,
+    ownership?: RequestOwnership,
+  ): () => void {
+    signal?.throwIfAborted();
+    if (this.#stopped !== undefined) throw this.#stopped;
+    const driver = this.#driver;
+    if (driver === undefined) {
+      this.#sent.unsupported += targets.length;
+      for (const from of targets) listener.onReply({ ...NO_REQUESTS, from });
+      return () => {};
+    }
+    if (targets.length === 0) return () => {};
+    const awaitsMembers = this.#context.isSeeking();
+    const question = { name, payload, headers, ownership, targets, timeoutMs, awaitsMembers };
+    const id = driver.core.requests.ask(question, driver.now());
+    const giveUp = (): void => {
+      if (!this.#end(id)) return;
+      driver.core.requests.cancel(id, driver.now());
+      driver.drainSoon();
+    };
+    const stopListening = onAbort(signal, () => {
+      giveUp();
+      listener.onGivenUp(signal?.reason);
+    });
+    this.#asked.set(id, { listener, stopListening, left: targets.length });
+    driver.drainSoon();
+    return giveUp;
+  }
+
+  /** Asks one member, and returns its answer. */
+  async request<Result extends StandardSchema | undefined>(
+    address: string,
+    prepared: PreparedRequest,
+    ownership?: RequestOwnership,
+  ): Promise<AnswerOf<Result>> {
+    const reply = await new Promise<Reply>((onReply, onGivenUp) => {
+      this.ask(prepared, [address], { onReply, onGivenUp }, ownership);
+    });
+    const decoded = answerOf(reply, prepared.definition);
+    const answered = "type" in decoded ? decoded : await decoded;
+    if (answered.type === "answered") return answered.value as AnswerOf<Result>;
+    const { reason, message, code: handlerCode } = answered;
+    if (reason === "refused" && handlerCode === "NOT_OWNER") {
+      throw new GossipError("NOT_OWNER", message, { reason });
+    }
+    throw new GossipError("REQUEST_FAILED", message, { reason, handlerCode });
+  }
+
+  /** The peer leaves. Calls back once no request is under way, at once if none is, and after `withinMs` at most. */
+  drain(withinMs: number, onDrained: () => void): void {
+    const driver = this.#driver;
+    if (driver === undefined) return onDrained();
+    this.handlers.directory?.withdrawAll();
+    // What the application did in this tick counts as under way.
+    driver.drain();
+    if (!driver.core.requests.drain(withinMs, driver.now())) return onDrained();
+    this.#onDrained = onDrained;
+    driver.drain();
+  }
+
+  /** The peer is stopping: aborts all handlers, and gives up all our requests. */
+  stop(): void {
+    const error = new GossipError("STOPPED", "the peer was stopped before the answer");
+    this.#stopped = error;
+    this.#onDrained = undefined;
+    this.handlers.abortAll(error);
+    for (const [id, { listener }] of [...this.#asked]) {
+      this.#end(id);
+      listener.onGivenUp(error);
+    }
+  }
+
+  onServe(served: ServedRequest): void {
+    this.handlers.onServe(served);
+  }
+
+  onAbort(serveId: number, reason: string): void {
+    this.handlers.onAbort(serveId, reason);
+  }
+
+  onReply(id: number, reply: Reply): void {
+    const asked = this.#asked.get(id);
+    if (asked === undefined) return;
+    asked.left -= 1;
+    this.#sent[reply.type === "failed" ? reply.reason : "answered"] += 1;
+    if (asked.left === 0) this.#end(id);
+    asked.listener.onReply(reply);
+  }
+
+  onDrained(): void {
+    const onDrained = this.#onDrained;
+    this.#onDrained = undefined;
+    onDrained?.();
+  }
+
+  /** False if the question has ended already. */
+  #end(id: number): boolean {
+    const asked = this.#asked.get(id);
+    if (asked === undefined) return false;
+    asked.stopListening();
+    this.#sent.cancelled += asked.left;
+    return this.#asked.delete(id);
+  }
+}
+
+const NO_REQUESTS = {
+  type: "failed",
+  reason: "unsupported",
+  code: "",
+  message: 'this peer has no requests: it was started with failureDetection "immediate"',
+} as const;
+
+/** Decodes and validates the answer in a reply. Returns a promise only if there is a schema. */
+export function answerOf(
+  reply: Reply,
+  { answer, codec, answerCodec = codec }: AnyDefinition,
+): QuestionReply | Promise<QuestionReply> {
+  const { from } = reply;
+  if (reply.type === "failed") {
+    const { code, ...failure } = reply;
+    return code === "" ? failure : { ...failure, code };
+  }
+  if (answer !== undefined) {
+    return checkedValue(reply.payload, answer, answerCodec).then(
+      (value) => ({ type: "answered", from, value }),
+      (error: unknown) => invalidAnswer(from, error),
+    );
+  }
+  try {
+    return { type: "answered", from, value: sentValue(reply.payload, answerCodec) };
+  } catch (error) {
+    return invalidAnswer(from, error);
+  }
+}
+
+function invalidAnswer(from: string, error: unknown): QuestionReply {
+  const message = `the answer of ${from} is not what it has to be: ${thrownText(error)}`;
+  return { type: "failed", from, reason: "handler-failed", message, code: "INVALID_VALUE" };
+}
+
+/** Checks how long an answer may take, and fills in the default. */
+export function checkTimeout(timeoutMs = REQUEST_TIMEOUT_MS): number {
+  if (timeoutMs >= 1 && timeoutMs <= MAX_REQUEST_TIMEOUT_MS) return timeoutMs;
+  const message = `timeoutMs is ${timeoutMs}: give a number of milliseconds from 1 to ${MAX_REQUEST_TIMEOUT_MS}`;
+  throw new GossipError("INVALID_OPTION", message);
+}

@@ -1,0 +1,95 @@
+// Callers' evidence at one peer: it takes the outcomes of the application's calls, writes this peer's reports, and
+// marks the members that most callers find failing as degraded.
+
+import { GossipError } from "../base/core/errors.js";
+import { type WakeUpEnvironment, WakeUpTimer } from "../base/wake-up-timer.js";
+import { type CallOutcome, reportEntries } from "../membership/core/table/availability.js";
+import type { Member, MemberEvent } from "../membership/core/table/member.js";
+import { CallOutcomes } from "./core/call-outcomes.js";
+import { DegradedMembers } from "./core/degraded-members.js";
+import { REPORT_PERIOD_MS } from "./core/routing-timing.js";
+
+/** The dependencies of {@link CallReports}. */
+export interface CallReportsContext {
+  readonly address: string;
+  readonly environment: WakeUpEnvironment;
+  isLive(address: string): boolean;
+  /** Replaces the report entries in this peer's record. */
+  write(entries: Readonly<Record<string, string>>): void;
+}
+
+const DEGRADED = { health: "degraded", reason: "most of its callers find it failing" } as const;
+
+/** The evidence of one peer. */
+export class CallReports {
+  /** The calls that the application has reported, by outcome. */
+  readonly counts: Record<CallOutcome, number> = { ok: 0, failed: 0 };
+  readonly #context: CallReportsContext;
+  readonly #outcomes = new CallOutcomes();
+  readonly #degraded = new DegradedMembers();
+  readonly #wakeUp: WakeUpTimer;
+  #nextReportAtMs = 0;
+  #isOver = false;
+
+  constructor(context: CallReportsContext) {
+    this.#context = context;
+    this.#wakeUp = new WakeUpTimer(context.environment, () => this.#onReportTimeout());
+  }
+
+  /** @throws GossipError INVALID_OPTION. */
+  report(address: string, outcome: CallOutcome): void {
+    if (typeof address !== "string" || (outcome !== "ok" && outcome !== "failed")) {
+      const message = `a report takes a member's address, and "ok" or "failed"`;
+      throw new GossipError("INVALID_OPTION", message);
+    }
+    const context = this.#context;
+    if (this.#isOver || address === context.address || !context.isLive(address)) return;
+    this.counts[outcome] += 1;
+    if (this.#outcomes.add(address, outcome, context.environment.now())) this.#reportSoon();
+  }
+
+  /** A member as applications see it. Its own `not-serving` takes precedence over its callers' reports. */
+  judged<Seen extends Member>(member: Seen): Seen {
+    const { address, status, health, reason } = member;
+    if (!this.#degraded.has(address) || status !== "live" || health !== "serving") return member;
+    return { ...member, ...DEGRADED, reason: reason ?? DEGRADED.reason };
+  }
+
+  /** Records a member's reports. Returns the members that became degraded, or recovered, as a result. */
+  onMemberEvent({ type, member }: MemberEvent): readonly string[] {
+    const isDead = type === "member-failed" || type === "member-left";
+    if (!isDead && type !== "member-joined" && type !== "member-updated") return [];
+    if (isDead) this.#outcomes.forget(member.address);
+    const reports = isDead ? undefined : member.reports;
+    if (reports === undefined && !this.#degraded.hasReportsOf(member.address)) return [];
+    this.#reportSoon();
+    return this.#degraded.set(member.address, reports);
+  }
+
+  /** Call on any activity, because a wake-up may have been lost. */
+  checkWake(): void {
+    this.#wakeUp.check();
+  }
+
+  stop(): void {
+    this.#isOver = true;
+    this.#wakeUp.cancel();
+  }
+
+  #reportSoon(): void {
+    if (!this.#isOver) this.#wakeUp.set(this.#nextReportAtMs);
+  }
+
+  #onReportTimeout(): void {
+    const { address, environment, write } = this.#context;
+    const now = environment.now();
+    const wanted = [...this.#outcomes.results(now)].filter(([member, outcome]) =>
+      this.#degraded.isWanted(address, member, outcome),
+    );
+    if (wanted.length === 0 && !this.#degraded.hasReportsOf(address)) return;
+    this.#nextReportAtMs = now + REPORT_PERIOD_MS;
+    write(reportEntries(wanted));
+    // Outcomes expire without any event.
+    this.#reportSoon();
+  }
+}

@@ -1,0 +1,50 @@
+// Tracks the outcomes of this peer's own calls, by member.
+
+import type { CallOutcome } from "../../membership/core/table/availability.js";
+import { OUTCOME_KEPT_MS } from "./routing-timing.js";
+
+/** The number of recent calls to a member that count. */
+const COUNTED_CALLS = 5;
+
+interface Calls {
+  readonly outcomes: readonly CallOutcome[];
+  readonly atMs: number;
+}
+
+/** The latest outcomes, by member. */
+export class CallOutcomes {
+  readonly #calls = new Map<string, Calls>();
+
+  /** Counts one call. Returns whether it changed this peer's verdict on the member. */
+  add(address: string, outcome: CallOutcome, now: number): boolean {
+    const before = this.#recent(address, now);
+    const outcomes = [...before.slice(1 - COUNTED_CALLS), outcome];
+    this.#calls.set(address, { outcomes, atMs: now });
+    return before.length === 0 || majorityOf(before) !== majorityOf(outcomes);
+  }
+
+  /** The member is dead: the next process at its address starts without a past. */
+  forget(address: string): void {
+    this.#calls.delete(address);
+  }
+
+  /** The members that were called lately, each with the outcome of most of those calls. */
+  *results(now: number): Generator<readonly [string, CallOutcome]> {
+    for (const address of this.#calls.keys()) {
+      const outcomes = this.#recent(address, now);
+      if (outcomes.length === 0) this.#calls.delete(address);
+      else yield [address, majorityOf(outcomes)];
+    }
+  }
+
+  #recent(address: string, now: number): readonly CallOutcome[] {
+    const calls = this.#calls.get(address);
+    return calls !== undefined && now - calls.atMs < OUTCOME_KEPT_MS ? calls.outcomes : [];
+  }
+}
+
+/** `failed` where more than half failed. */
+export function majorityOf(outcomes: readonly CallOutcome[]): CallOutcome {
+  const failed = outcomes.filter((outcome) => outcome === "failed").length;
+  return 2 * failed > outcomes.length ? "failed" : "ok";
+}

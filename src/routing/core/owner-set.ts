@@ -1,0 +1,95 @@
+// Key ownership by rendezvous hashing. Each member has a score for each key, and the highest score owns it.
+// Peers with the same members name the same owner, and a member that joins or leaves moves only its own keys.
+
+import { hashText } from "../../base/core/fingerprint.js";
+
+/** One that may own keys. */
+export interface OwnerCandidate {
+  readonly address: string;
+  /** Hashed in place of the address, so that a member keeps its keys at another address. */
+  readonly id?: string | undefined;
+  /** Twice the weight owns twice the keys; 1 for most, and nothing is owned with 0. */
+  readonly weight: number;
+}
+
+const MEMBER_SEED = 0x9e37_79b9;
+const KEY_SEED = 0x85eb_ca6b;
+const EPOCH_SEED = 0xc2b2_ae35;
+
+/** What of a key decides who owns it. */
+export function keyHashOf(key: string): number {
+  return hashText(key, KEY_SEED);
+}
+
+/** Members among whom keys are shared out. It does not change. */
+export class OwnerSet {
+  readonly #members: readonly OwnerCandidate[];
+  readonly #hashes: Uint32Array;
+  readonly #isWeighted: boolean;
+  /** A hash of the set: the same at all that share the same keys out in the same way. */
+  readonly epoch: string;
+
+  constructor(candidates: Iterable<OwnerCandidate>) {
+    this.#members = Array.from(candidates).filter(({ weight }) => weight > 0);
+    this.#hashes = Uint32Array.from(this.#members, ({ address, id }) =>
+      hashText(id ?? address, MEMBER_SEED),
+    );
+    this.#isWeighted = this.#members.some(({ weight }) => weight !== 1);
+    let [high, low] = [0, 0];
+    for (const { address, id, weight } of this.#members) {
+      const text = id === undefined ? `${address} ${weight}` : `${address} ${weight} ${id}`;
+      high = (high + mixed(hashText(text, EPOCH_SEED))) >>> 0;
+      low = (low + mixed(hashText(text, MEMBER_SEED))) >>> 0;
+    }
+    this.epoch = hex(high) + hex(low);
+  }
+
+  /** The address of who owns the key with that hash; undefined where there are no members. */
+  ownerOf(keyHash: number): string | undefined {
+    let best = -1;
+    let bestScore = Number.NEGATIVE_INFINITY;
+    for (let index = 0; index < this.#members.length; index += 1) {
+      const score = this.#score(index, keyHash);
+      if (score < bestScore || (score === bestScore && !this.#isBefore(index, best))) continue;
+      best = index;
+      bestScore = score;
+    }
+    return this.#members[best]?.address;
+  }
+
+  /** All members, those first that own the key before the others. */
+  ranked(keyHash: number): readonly string[] {
+    const scores = this.#members.map((_member, index) => this.#score(index, keyHash));
+    const order = scores.map((_score, index) => index);
+    order.sort((a, b) => {
+      const difference = (scores[b] ?? 0) - (scores[a] ?? 0);
+      if (difference !== 0) return difference;
+      return this.#isBefore(a, b) ? -1 : 1;
+    });
+    return order.map((index) => this.#members[index]?.address ?? "");
+  }
+
+  #score(index: number, keyHash: number): number {
+    const hash = mixed((this.#hashes[index] ?? 0) ^ keyHash);
+    if (!this.#isWeighted) return hash;
+    // Weighted rendezvous score: -weight / ln(u), with u uniform in (0, 1).
+    return -(this.#members[index]?.weight ?? 1) / Math.log((hash + 0.5) / 2 ** 32);
+  }
+
+  /** Which of two with one score is first. */
+  #isBefore(a: number, b: number): boolean {
+    return (this.#members[a]?.address ?? "") < (this.#members[b]?.address ?? "~");
+  }
+}
+
+/** The finalizer of MurmurHash3: every bit of the result depends on every one of the input. */
+function mixed(value: number): number {
+  let hash = value >>> 0;
+  hash = Math.imul(hash ^ (hash >>> 16), 0x85eb_ca6b);
+  hash = Math.imul(hash ^ (hash >>> 13), 0xc2b2_ae35);
+  return (hash ^ (hash >>> 16)) >>> 0;
+}
+
+function hex(value: number): string {
+  return value.toString(16).padStart(8, "0");
+}

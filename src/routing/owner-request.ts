@@ -1,0 +1,100 @@
+// Sends a request to the owner of a key, and follows changes of owner.
+
+import { onAbort } from "../base/abort-listeners.js";
+import { GossipError } from "../base/core/errors.js";
+import type { StandardSchema } from "../base/values/standard-schema.js";
+import type { WaitOptions } from "../base/waits.js";
+import { checkTimeout, type RequestOptions } from "../requests/requests.js";
+
+/** Options of {@link Peer.requestOwner}. */
+export interface OwnerRequestOptions<Result extends StandardSchema | undefined = undefined>
+  extends Omit<RequestOptions<Result>, "key" | "epoch"> {
+  /**
+   * Whether the request may run twice. If so, the peer sends it again when its owner fails, leaves or loses the
+   * key before it answers.
+   */
+  readonly idempotent?: boolean | undefined;
+}
+
+/** The owner of one key, over time. */
+export interface OwnerSource {
+  /** The address of the current owner. */
+  owner(): string | undefined;
+  whyNoOwner(): string;
+  waitFor(isReached: () => boolean, options: WaitOptions): Promise<unknown>;
+  now(): number;
+}
+
+type Ask<Answer> = (
+  address: string,
+  timeoutMs: number,
+  signal: AbortSignal | undefined,
+) => Promise<Answer>;
+
+/** After a refusal the two member lists differ, usually for milliseconds. The pause doubles with each retry. */
+const FIRST_PAUSE_MS = 25;
+const MAX_PAUSE_MS = 1_000;
+
+/** Asks the owner until one answers or the timeout ends. */
+export async function askOwner<Answer>(
+  source: OwnerSource,
+  options: Pick<OwnerRequestOptions, "signal" | "timeoutMs" | "idempotent">,
+  ask: Ask<Answer>,
+): Promise<Answer> {
+  const { signal, idempotent = false } = options;
+  const endsAtMs = source.now() + checkTimeout(options.timeoutMs);
+  let fault: GossipError | undefined;
+  for (let pauseMs = FIRST_PAUSE_MS; ; pauseMs = Math.min(2 * pauseMs, MAX_PAUSE_MS)) {
+    signal?.throwIfAborted();
+    const leftMs = Math.ceil(endsAtMs - source.now());
+    const owner = source.owner();
+    // The refusal of a former owner does not explain why there is none now.
+    if (owner === undefined && fault?.code === "NOT_OWNER") fault = undefined;
+    if (leftMs < 1) throw fault ?? new GossipError("NOT_OWNER", source.whyNoOwner());
+    if (owner !== undefined) {
+      try {
+        if (!idempotent) return await ask(owner, leftMs, signal);
+        return await whileOwner(source, owner, signal, (each) => ask(owner, leftMs, each));
+      } catch (error) {
+        if (!(error instanceof GossipError) || !mayRetry(error, idempotent)) throw error;
+        fault = error;
+      }
+    }
+    const timeoutMs = Math.max(0, Math.min(pauseMs, endsAtMs - source.now()));
+    await source
+      .waitFor(() => source.owner() !== owner, { signal, timeoutMs })
+      .catch((error: unknown) => {
+        if (!(error instanceof GossipError) || error.code !== "NOT_READY") throw error;
+      });
+  }
+}
+
+/** Cancels the request once another member owns the key. */
+async function whileOwner<Answer>(
+  source: OwnerSource,
+  owner: string,
+  signal: AbortSignal | undefined,
+  ask: (signal: AbortSignal) => Promise<Answer>,
+): Promise<Answer> {
+  const [request, watch] = [new AbortController(), new AbortController()];
+  const stopListening = onAbort(signal, () => request.abort(signal?.reason));
+  const message = `${owner} lost the key before it answered`;
+  source
+    .waitFor(() => (source.owner() ?? owner) !== owner, { signal: watch.signal })
+    .then(
+      () => request.abort(new GossipError("REQUEST_FAILED", message, { reason: "timed-out" })),
+      // The request has ended, or ends with the same error.
+      () => {},
+    );
+  try {
+    return await ask(request.signal);
+  } finally {
+    stopListening();
+    watch.abort(message);
+  }
+}
+
+function mayRetry({ code, reason }: GossipError, idempotent: boolean): boolean {
+  if (code === "NOT_OWNER" || reason === "not-sent") return true;
+  return idempotent && (reason === "timed-out" || reason?.startsWith("member-") === true);
+}

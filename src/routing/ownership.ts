@@ -1,0 +1,215 @@
+// Finds the owners of keys in this peer's member list.
+
+import { CAPABILITIES } from "../base/core/capabilities.js";
+import { GossipError } from "../base/core/errors.js";
+import type { Member } from "../membership/core/table/member.js";
+import { type MemberFilter, memberPredicateOf } from "../membership/member-filter.js";
+import type { OwnershipFigures } from "../peer/engine/stats.js";
+import type { MemberMap } from "../peer/members/member-list.js";
+import { MAX_EPOCH_LENGTH, type RequestOwnership } from "../requests/core/message.js";
+import type { RequestOptions } from "../requests/requests.js";
+import { hasMinMembers, ownerCandidates } from "./core/owner-candidates.js";
+import { keyHashOf, OwnerSet } from "./core/owner-set.js";
+
+/** Options of {@link Peer.owner} and {@link Peer.isOwner}. */
+export interface OwnerOptions {
+  /** The members that share the keys. Default: all that are ready and serving. */
+  readonly where?: MemberFilter | undefined;
+}
+
+/** Options of {@link Peer.owners}. */
+export interface OwnersOptions extends OwnerOptions {
+  /** The number of owners. Default 1; fewer if there are no more. */
+  readonly count?: number | undefined;
+  /** A metadata key. Members with different values of it come first, as for copies in several zones. */
+  readonly spread?: string | undefined;
+}
+
+/** A key whose owner changed. */
+export interface KeyMove {
+  readonly key: string;
+  /** The address of the previous owner; undefined if there was none. */
+  readonly from: string | undefined;
+  /** The address of the new owner; undefined if there is none. */
+  readonly to: string | undefined;
+}
+
+/** The number of text filters whose owner sets are cached for one member list. */
+const MAX_SETS = 64;
+
+const NOBODY = new OwnerSet([]);
+
+/** The dependencies of {@link Ownership}. */
+export interface OwnershipContext {
+  members(): MemberMap;
+  /** False for members that take no requests. */
+  mayOwn(address: string): boolean;
+  capabilitiesOf(address: string): number;
+  /** Whether this peer's list may be incomplete. It then names no owner. */
+  isJoining(): boolean;
+  readonly minMembers: number;
+}
+
+/** The owners of keys, as one peer sees them. */
+export class Ownership {
+  readonly figures: OwnershipFigures = { epochChanges: 0, keysMoved: 0, ownerRefusals: 0 };
+  readonly #context: OwnershipContext;
+  /** By text filter. A function may pick other members each time, so its set is not cached. */
+  readonly #sets = new Map<string | undefined, OwnerSet>();
+  #members: MemberMap | undefined;
+  #lastEpoch: string | undefined;
+
+  constructor(context: OwnershipContext) {
+    this.#context = context;
+  }
+
+  /** A member changed: drops the caches. */
+  onChanged(): void {
+    this.#members = undefined;
+    this.#sets.clear();
+  }
+
+  /** A hash of the members that own keys. */
+  get epoch(): string {
+    return this.setOf(undefined).epoch;
+  }
+
+  get hasMinMembers(): boolean {
+    const { minMembers } = this.#context;
+    return minMembers === 1 || hasMinMembers(this.#capable(), minMembers);
+  }
+
+  owner(key: string, where?: MemberFilter): Member | undefined {
+    const address = this.setOf(where).ownerOf(keyHashIn(key));
+    return address === undefined ? undefined : this.#members?.get(address);
+  }
+
+  owners(key: string, { count = 1, where, spread }: OwnersOptions): readonly Member[] {
+    if (!Number.isInteger(count) || count < 1) {
+      throw new GossipError("INVALID_OPTION", `count is ${count}: give a whole number from 1 on`);
+    }
+    const set = this.setOf(where);
+    const members = this.#members ?? new Map<string, Member>();
+    const ranked = set.ranked(keyHashIn(key)).flatMap((address) => members.get(address) ?? []);
+    return (spread === undefined ? ranked : apart(ranked, spread)).slice(0, count);
+  }
+
+  /**
+   * The condition that the receiver of a request checks; undefined without a key.
+   *
+   * @throws GossipError INVALID_OPTION; REQUEST_FAILED if the receiver cannot apply `where`.
+   */
+  claimed(
+    { key, epoch, where }: Pick<RequestOptions, "key" | "epoch" | "where">,
+    receiver: string,
+  ): RequestOwnership | undefined {
+    const isEpoch = typeof epoch === "string" && epoch !== "" && epoch.length <= MAX_EPOCH_LENGTH;
+    if (epoch !== undefined && !isEpoch) {
+      throw new GossipError("INVALID_OPTION", "epoch has to be one that peer.epoch gave");
+    }
+    if (key === undefined) {
+      if (epoch === undefined && where === undefined) return undefined;
+      const name = epoch === undefined ? "where" : "epoch";
+      throw new GossipError("INVALID_OPTION", `${name} says nothing without the key: give both`);
+    }
+    checkRequestFilter(where);
+    if (where !== undefined && this.#isOlder(receiver)) {
+      const message = `${receiver} runs a release that cannot check where on a request: update it`;
+      throw new GossipError("REQUEST_FAILED", message, { reason: "unsupported" });
+    }
+    // Older receivers compare the epoch in any case.
+    const isAnyEpoch = epoch === undefined;
+    return { epoch: epoch ?? this.epoch, keyHash: keyHashIn(key), where, isAnyEpoch };
+  }
+
+  /** Why this peer, at that address, refuses a request; undefined if it owns the key. */
+  refusalOf(address: string, claim: RequestOwnership): string | undefined {
+    const isEpochRight = claim.isAnyEpoch === true || claim.epoch === this.epoch;
+    let reason = "it does not own that key, as it sees the members now";
+    try {
+      if (this.setOf(claim.where).ownerOf(claim.keyHash) === address) {
+        if (isEpochRight) return undefined;
+        reason = "the owners have changed";
+      }
+    } catch {
+      reason = "it cannot read the filter in where";
+    }
+    this.figures.ownerRefusals += 1;
+    return `${reason} (its epoch is ${this.epoch})`;
+  }
+
+  /** The members that share the keys now. */
+  setOf(where: MemberFilter | undefined): OwnerSet {
+    if (this.#context.isJoining()) return NOBODY;
+    if (typeof where === "function") return this.#newSet(where);
+    const known = this.#sets.get(where);
+    if (known !== undefined) return known;
+    const set = this.#newSet(where);
+    if (this.#sets.size === MAX_SETS) this.#sets.clear();
+    this.#sets.set(where, set);
+    if (where === undefined) this.#onEpoch(set.epoch);
+    return set;
+  }
+
+  #onEpoch(epoch: string): void {
+    if (epoch !== (this.#lastEpoch ?? epoch)) this.figures.epochChanges += 1;
+    this.#lastEpoch = epoch;
+  }
+
+  #newSet(where: MemberFilter | undefined): OwnerSet {
+    const isPicked = memberPredicateOf(where);
+    const members = this.#capable();
+    const hasOlderMember = members.some(({ address }) => this.#isOlder(address));
+    const { minMembers } = this.#context;
+    return new OwnerSet(ownerCandidates(members, { isPicked, minMembers, hasOlderMember }));
+  }
+
+  #capable(): readonly Member[] {
+    this.#members ??= this.#context.members();
+    return [...this.#members.values()].filter(({ address }) => this.#context.mayOwn(address));
+  }
+
+  /** Whether the member checks keys by the rules from before shards. */
+  #isOlder(address: string): boolean {
+    const { requests, shards } = CAPABILITIES;
+    return (this.#context.capabilitiesOf(address) & (requests | shards)) === requests;
+  }
+}
+
+/** @throws GossipError INVALID_OPTION unless the filter can travel with a request. */
+export function checkRequestFilter(where: unknown): void {
+  if (where === undefined) return;
+  if (typeof where === "string") return void memberPredicateOf(where);
+  const message = 'where on a request must be text, such as "role=api": the receiver checks it';
+  throw new GossipError("INVALID_OPTION", message);
+}
+
+/** The owner of each of these keys in that set. */
+export function ownersOf(keys: readonly string[], set: OwnerSet): ReadonlyMap<string, string> {
+  const owners = new Map<string, string>();
+  for (const key of keys) {
+    const owner = set.ownerOf(keyHashIn(key));
+    if (owner !== undefined) owners.set(key, owner);
+  }
+  return owners;
+}
+
+/** @throws GossipError INVALID_OPTION unless the key is a string. */
+export function keyHashIn(key: string): number {
+  if (typeof key === "string") return keyHashOf(key);
+  throw new GossipError("INVALID_OPTION", "a key has to be a string");
+}
+
+/** Sorts first the members whose value of `key` has not occurred yet. */
+function apart(members: readonly Member[], key: string): readonly Member[] {
+  const seen = new Set<unknown>();
+  const [first, others]: [Member[], Member[]] = [[], []];
+  for (const member of members) {
+    const { metadata = {} } = member.info;
+    const value = Object.hasOwn(metadata, key) ? metadata[key] : undefined;
+    const isNew = value !== undefined && !seen.has(value);
+    (isNew ? first : others).push(member);
+    seen.add(value);
+  }
+  return [...first, ...others];
+}

@@ -1,0 +1,190 @@
+// One member's candidacy for one group: its admission, its confirmations, and the member that each shard should be at.
+
+import type { Registry } from "../../registry/core/registry.js";
+import { keyHashOf, OwnerSet } from "../../routing/core/owner-set.js";
+import type { ShardDirectory } from "./shard-directory.js";
+import {
+  CANDIDATES_TABLE,
+  type Candidacy,
+  encodeCandidacy,
+  type GroupId,
+  isHeld,
+} from "./shard-entries.js";
+
+/** The group, and the parts that its candidate works with. */
+export interface CandidateContext {
+  readonly address: string;
+  readonly group: GroupId;
+  readonly count: number;
+  readonly registry: Pick<Registry, "set" | "delete" | "confirm">;
+  readonly directory: ShardDirectory;
+  /** A confirmation has completed: `update` must be called soon. */
+  wake(): void;
+  /** This member holds nothing for as long as that member uses another count. */
+  onCountMismatch(address: string, count: number): void;
+}
+
+/** The member's state outside the group. */
+export interface Standing {
+  /** Its member list is complete. */
+  readonly isJoined: boolean;
+  /** It may open shards that nobody hands over. */
+  readonly mayTakeOver: boolean;
+  readonly id?: string | undefined;
+  /** 0 while it takes no work. */
+  readonly weight: number;
+}
+
+/** The part of the claim protocol that concerns all shards of a group. */
+export class ShardCandidate {
+  readonly #context: CandidateContext;
+  /** Confirmations run one at a time and are numbered, so that one serves all shards. */
+  readonly #rounds = { needed: 0, started: 0, confirmed: 0 };
+  #cancelRound = (): void => {};
+  #admissionRound: number | undefined;
+  #stallRound: number | undefined;
+  #isAdmitted = false;
+  #isOutvoted = false;
+  #owners = new OwnerSet([]);
+  readonly #targets = new Map<number, string | undefined>();
+  #published: string | undefined;
+
+  constructor(context: CandidateContext) {
+    this.#context = context;
+  }
+
+  get mayClaim(): boolean {
+    return this.#isAdmitted && !this.#isOutvoted;
+  }
+
+  /** A candidate with another count has precedence. */
+  get isOutvoted(): boolean {
+    return this.#isOutvoted;
+  }
+
+  get isStalled(): boolean {
+    return this.#stallRound !== undefined;
+  }
+
+  get confirmedRound(): number {
+    return this.#rounds.confirmed;
+  }
+
+  /** Asks for a confirmation that starts after all writes of this update, and returns its number. */
+  nextRound(): number {
+    this.#rounds.needed = this.#rounds.started + 1;
+    return this.#rounds.needed;
+  }
+
+  /** A second stall does not restart the check, or a busy process would never serve. */
+  onStall(): void {
+    this.#stallRound ??= this.nextRound();
+  }
+
+  /** Returns true if the check after a stall has just completed. */
+  endStall(): boolean {
+    if (this.#stallRound === undefined || this.#stallRound > this.#rounds.confirmed) return false;
+    this.#stallRound = undefined;
+    return true;
+  }
+
+  /** Reads the other candidacies and publishes ours. It stays while we have claims, so that others can judge them. */
+  update({ isJoined, id, weight }: Standing, hasClaims: boolean, now: number): void {
+    const { count } = this.#context;
+    const isUncontested = this.#checkCounts();
+    if (!hasClaims && (!isJoined || this.#isOutvoted)) {
+      this.#isAdmitted = false;
+      this.#admissionRound = undefined;
+      this.#publish(undefined, now);
+    } else {
+      this.#admissionRound ??= this.nextRound();
+      this.#isAdmitted ||= isUncontested && this.#admissionRound <= this.#rounds.confirmed;
+      const flags = { isAdmitted: this.#isAdmitted, isStalled: this.isStalled };
+      this.#publish({ count, id, weight: this.#isOutvoted ? 0 : weight, ...flags }, now);
+    }
+    const owners = this.#ownerSet([...this.#candidates.keys()], 0);
+    if (owners.epoch === this.#owners.epoch) return;
+    this.#owners = owners;
+    this.#targets.clear();
+  }
+
+  startRound(now: number): void {
+    const rounds = this.#rounds;
+    if (rounds.needed <= rounds.started || rounds.started > rounds.confirmed) return;
+    rounds.started += 1;
+    this.#cancelRound = this.#context.registry.confirm(() => {
+      rounds.confirmed = rounds.started;
+      this.#context.wake();
+    }, now);
+  }
+
+  stop(): void {
+    this.#cancelRound();
+  }
+
+  /** The member that should hold the shard; undefined if no candidate takes work. */
+  targetOf(shard: number): string | undefined {
+    const { directory, group } = this.#context;
+    if (group.startsWith("singleton/")) {
+      const holders = [...directory.claimsOf(group, shard)].filter(([, claim]) => isHeld(claim));
+      const addresses = holders.map(([address]) => address);
+      const holder = this.#ownerSet(addresses, 0).ownerOf(this.#hashOf(shard));
+      if (holder !== undefined) return holder;
+    }
+    if (!this.#targets.has(shard))
+      this.#targets.set(shard, this.#owners.ownerOf(this.#hashOf(shard)));
+    return this.#targets.get(shard);
+  }
+
+  hasSameCount(address: string): boolean {
+    return this.#candidates.get(address)?.count === this.#context.count;
+  }
+
+  /** Which of two holders closes. One that stalled does, because its successor has the newer state. */
+  yieldsTo(rival: string, shard: number, wasStalled: boolean): boolean {
+    if (wasStalled !== this.#candidates.get(rival)?.isStalled) return wasStalled;
+    const pair = this.#ownerSet([rival, this.#context.address], Number.MIN_VALUE);
+    return pair.ownerOf(this.#hashOf(shard)) === rival;
+  }
+
+  get #candidates(): ReadonlyMap<string, Candidacy> {
+    return this.#context.directory.candidatesOf(this.#context.group);
+  }
+
+  #hashOf(shard: number): number {
+    return keyHashOf(`${this.#context.group}/${shard}`);
+  }
+
+  #ownerSet(addresses: readonly string[], leastWeight: number): OwnerSet {
+    return new OwnerSet(
+      addresses.flatMap((address) => {
+        const { id, weight = 0, count } = this.#candidates.get(address) ?? {};
+        return count === this.#context.count
+          ? { address, id, weight: Math.max(weight, leastWeight) }
+          : [];
+      }),
+    );
+  }
+
+  /** Returns true if all candidates use our count. An admitted candidate has precedence, then the lower count. */
+  #checkCounts(): boolean {
+    const { count } = this.#context;
+    const others = [...this.#candidates].filter(([, other]) => other.count !== count);
+    const winner = others.find(([, other]) =>
+      other.isAdmitted === this.#isAdmitted ? other.count < count : other.isAdmitted,
+    );
+    if (winner !== undefined && !this.#isOutvoted)
+      this.#context.onCountMismatch(winner[0], winner[1].count);
+    this.#isOutvoted = winner !== undefined;
+    return others.length === 0;
+  }
+
+  #publish(candidacy: Candidacy | undefined, now: number): void {
+    const { registry, group } = this.#context;
+    const text = JSON.stringify(candidacy);
+    if (text === this.#published) return;
+    this.#published = text;
+    if (candidacy === undefined) registry.delete(CANDIDATES_TABLE, group, now);
+    else registry.set(CANDIDATES_TABLE, group, encodeCandidacy(candidacy), now);
+  }
+}

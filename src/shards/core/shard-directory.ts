@@ -1,0 +1,139 @@
+// Every peer's view of all shards and singletons: the decoded entries of the registry, and the moves seen in them.
+
+import type { Registry } from "../../registry/core/registry.js";
+import {
+  CANDIDATES_TABLE,
+  type Candidacy,
+  CLAIMS_TABLE,
+  type Claim,
+  decodeCandidacy,
+  decodeClaim,
+  type GroupId,
+  isGroupId,
+  readClaimKey,
+} from "./shard-entries.js";
+
+const MAX_RECENT_MOVES = 64;
+const NOTHING = new Map<never, never>();
+
+/** A shard that opened at another member than before. */
+interface SeenMove {
+  readonly shard: number;
+  readonly from: string;
+  readonly to: string;
+  readonly atMs: number;
+}
+
+/** One group, for as long as any member has an entry for it. */
+export interface GroupView {
+  readonly candidates: Map<string, Candidacy>;
+  /** By shard and address; the latest change comes last. */
+  readonly claims: Map<number, Map<string, Claim>>;
+  readonly lastHolders: Map<number, string>;
+  readonly recentMoves: SeenMove[];
+  moves: number;
+}
+
+/** Called after a change of a claim, or of a candidacy if `shard` is undefined. */
+type OnChange = (group: GroupId, shard: number | undefined) => void;
+
+/** Follows the registry from its start. */
+export class ShardDirectory {
+  readonly #groups = new Map<GroupId, GroupView>();
+  #moves = 0;
+
+  constructor(registry: Pick<Registry, "observe"> | undefined, onChange: OnChange) {
+    registry?.observe(CANDIDATES_TABLE, (group, owner, value) => {
+      if (!isGroupId(group)) return;
+      const candidacy = value && decodeCandidacy(value);
+      const { candidates } = this.#viewOf(group);
+      if (candidacy === undefined) candidates.delete(owner);
+      else candidates.set(owner, candidacy);
+      this.#dropIfEmpty(group);
+      onChange(group, undefined);
+    });
+    registry?.observe(CLAIMS_TABLE, (key, owner, value, now) => {
+      const { group, shard = 0 } = readClaimKey(key) ?? {};
+      if (group === undefined) return;
+      this.#setClaim(this.#viewOf(group), shard, owner, value && decodeClaim(value), now);
+      this.#dropIfEmpty(group);
+      onChange(group, shard);
+    });
+  }
+
+  get groups(): ReadonlyMap<GroupId, Readonly<GroupView>> {
+    return this.#groups;
+  }
+
+  /** The moves of all groups since this peer started. */
+  get moves(): number {
+    return this.#moves;
+  }
+
+  candidatesOf(group: GroupId): ReadonlyMap<string, Candidacy> {
+    return this.#groups.get(group)?.candidates ?? NOTHING;
+  }
+
+  claimsOf(group: GroupId, shard: number): ReadonlyMap<string, Claim> {
+    return this.#groups.get(group)?.claims.get(shard) ?? NOTHING;
+  }
+
+  /** The member at which the shard is open. Of two it is the later one, because the other is usually stale. */
+  holderOf(group: GroupId, shard: number): string | undefined {
+    let holder: string | undefined;
+    for (const [address, { state }] of this.claimsOf(group, shard)) {
+      if (state === "open") holder = address;
+    }
+    return holder;
+  }
+
+  /** The count of the admitted candidates. If they disagree after a split, the lowest wins. */
+  countOf(group: GroupId): number | undefined {
+    let lowest: number | undefined;
+    for (const { count, isAdmitted } of this.candidatesOf(group).values()) {
+      if (isAdmitted) lowest = Math.min(count, lowest ?? count);
+    }
+    return lowest;
+  }
+
+  #setClaim(
+    view: GroupView,
+    shard: number,
+    owner: string,
+    claim: Claim | undefined,
+    now: number,
+  ): void {
+    const claims = view.claims.get(shard) ?? new Map<string, Claim>();
+    claims.delete(owner);
+    if (claim !== undefined) claims.set(owner, claim);
+    if (claims.size === 0) view.claims.delete(shard);
+    else view.claims.set(shard, claims);
+    if (claim?.state !== "open") return;
+    const from = view.lastHolders.get(shard) ?? owner;
+    view.lastHolders.set(shard, owner);
+    if (from === owner) return;
+    view.moves += 1;
+    this.#moves += 1;
+    view.recentMoves.push({ shard, from, to: owner, atMs: now });
+    if (view.recentMoves.length > MAX_RECENT_MOVES) view.recentMoves.shift();
+  }
+
+  #viewOf(group: GroupId): GroupView {
+    const known = this.#groups.get(group);
+    if (known !== undefined) return known;
+    const view = {
+      candidates: new Map(),
+      claims: new Map(),
+      lastHolders: new Map(),
+      recentMoves: [],
+      moves: 0,
+    };
+    this.#groups.set(group, view);
+    return view;
+  }
+
+  #dropIfEmpty(group: GroupId): void {
+    const { candidates, claims } = this.#viewOf(group);
+    if (candidates.size + claims.size === 0) this.#groups.delete(group);
+  }
+}

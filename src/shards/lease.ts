@@ -1,0 +1,206 @@
+// A lock with a fencing token, on any store that can compare and set. The store needs no clock: a contender
+// takes a lease over once it has seen the same revision for the holder's whole duration, on its own monotonic clock.
+
+import { GossipError } from "../base/core/errors.js";
+import { pause, withTimeout } from "../base/timeouts.js";
+import type { Environment } from "../transport/host/environment.js";
+
+/** What a store keeps for one lease. */
+export interface LeaseRecord {
+  /** Identifies the run that holds the lease; empty once it is released. */
+  readonly holder: string;
+  /** Rises by one with each acquisition. */
+  readonly token: number;
+  /** How long the holder may run without a renewal. */
+  readonly durationMs: number;
+}
+
+/** A record as it was read. */
+export interface StoredLease extends LeaseRecord {
+  /** Changes with every write, also with one of an equal record. */
+  readonly revision: string;
+}
+
+/**
+ * A store for the leases of singletons, with one record for each name. It must never delete a record, or tokens
+ * would start again. Its methods reject on any fault; the singleton reports that and retries.
+ */
+export interface Lease {
+  /** How long a holder may run without a renewal, and so the wait after a crash. Default 15,000; at least 100. */
+  readonly durationMs?: number | undefined;
+  /** Resolves with the latest record, or with undefined if there is none. */
+  read(name: string, signal: AbortSignal): Promise<StoredLease | undefined>;
+  /**
+   * Atomically stores the record if the stored revision is `revision`, or if that is undefined and there is no
+   * record. Resolves with the new revision, or with undefined if the comparison failed.
+   */
+  write(
+    name: string,
+    record: LeaseRecord,
+    revision: string | undefined,
+    signal: AbortSignal,
+  ): Promise<string | undefined>;
+}
+
+const DEFAULT_DURATION_MS = 15_000;
+const MIN_DURATION_MS = 100;
+const MAX_DURATION_MS = 3_600_000;
+/** The holder gives up at this share of the duration, which leaves a margin for clock drift and for its own end. */
+const VALID_SHARE = 0.8;
+const RENEWAL_SHARE = 0.25;
+const POLL_SHARE = 0.1;
+
+/** @throws GossipError INVALID_OPTION */
+export function checkedLease(lease: Lease): Lease {
+  if (typeof lease?.read !== "function" || typeof lease.write !== "function") {
+    const message = "lease must have the functions read and write";
+    throw new GossipError("INVALID_OPTION", message);
+  }
+  const { durationMs = DEFAULT_DURATION_MS } = lease;
+  if (
+    Number.isInteger(durationMs) &&
+    durationMs >= MIN_DURATION_MS &&
+    durationMs <= MAX_DURATION_MS
+  )
+    return lease;
+  const message = `the lease's durationMs is ${durationMs}: give a whole number from ${MIN_DURATION_MS} to ${MAX_DURATION_MS}`;
+  throw new GossipError("INVALID_OPTION", message);
+}
+
+/** What a tenure is made from. */
+export interface TenureContext {
+  readonly lease: Lease;
+  readonly name: string;
+  /** Unique to this runner, whose tenures follow one another. */
+  readonly holder: string;
+  readonly environment: Pick<Environment, "now" | "setTimer">;
+  onFault(what: string, cause?: unknown): void;
+}
+
+/** One acquisition of a lease, with its renewals and its release. */
+export class Tenure {
+  readonly #context: TenureContext;
+  readonly #durationMs: number;
+  #token = 0;
+  #revision: string | undefined;
+  #validUntilMs = Number.NEGATIVE_INFINITY;
+  #isFailing = false;
+
+  constructor(context: TenureContext) {
+    this.#context = context;
+    this.#durationMs = context.lease.durationMs ?? DEFAULT_DURATION_MS;
+  }
+
+  get token(): number {
+    return this.#token;
+  }
+
+  /** Resolves once the lease is ours, or the signal is aborted. */
+  async acquire(signal: AbortSignal): Promise<void> {
+    const { environment, holder } = this.#context;
+    let seen: { revision: string | undefined; atMs: number } | undefined;
+    while (!signal.aborted) {
+      await this.#attempt("the lease cannot be acquired", signal, async (each) => {
+        const stored = await this.#read(each);
+        const now = environment.now();
+        if (seen === undefined || seen.revision !== stored?.revision)
+          seen = { revision: stored?.revision, atMs: now };
+        // Our own name is there after an earlier tenure, or if a write took effect without an answer.
+        const isHeld = stored !== undefined && stored.holder !== "" && stored.holder !== holder;
+        if (isHeld && now - seen.atMs < stored.durationMs) return;
+        await this.#write(holder, (stored?.token ?? 0) + 1, stored?.revision, each);
+      });
+      if (environment.now() < this.#validUntilMs) return;
+      await pause(environment, this.#durationMs * POLL_SHARE, signal);
+    }
+  }
+
+  /** Renews the lease until the signal is aborted. `onLost` comes at the local deadline, even while a renewal hangs. */
+  async keep(signal: AbortSignal, onLost: (cause: string) => void): Promise<void> {
+    const { environment, holder } = this.#context;
+    let cancelDeadline = (): void => {};
+    let isTaken = false;
+    while (!signal.aborted && !isTaken) {
+      cancelDeadline();
+      const leftMs = Math.max(0, this.#validUntilMs - environment.now());
+      cancelDeadline = environment.setTimer(
+        () => onLost("it could not be renewed in time"),
+        leftMs,
+      );
+      await pause(
+        environment,
+        this.#durationMs * (this.#isFailing ? POLL_SHARE : RENEWAL_SHARE),
+        signal,
+      );
+      if (signal.aborted) break;
+      await this.#attempt("the lease cannot be renewed", signal, async (each) => {
+        isTaken = !(await this.#rewrite(holder, each));
+      });
+    }
+    cancelDeadline();
+    if (isTaken) onLost("another member has taken it");
+  }
+
+  /** Lets a successor start at once. If this fails, the lease expires. */
+  async release(stopped: AbortSignal): Promise<void> {
+    if (this.#token === 0) return;
+    await this.#attempt("the lease cannot be released", stopped, (signal) =>
+      this.#rewrite("", signal),
+    );
+  }
+
+  /** Returns false if the lease is no longer ours. A failed comparison may be due to our own unanswered write. */
+  async #rewrite(holder: string, signal: AbortSignal): Promise<boolean> {
+    while (!(await this.#write(holder, this.#token, this.#revision, signal))) {
+      const stored = await this.#read(signal);
+      if (stored?.holder !== this.#context.holder) return false;
+      if (stored.revision === this.#revision)
+        throw new Error("the store refuses the revision that it returns");
+      this.#revision = stored.revision;
+    }
+    return true;
+  }
+
+  async #read(signal: AbortSignal): Promise<StoredLease | undefined> {
+    const stored = await this.#context.lease.read(this.#context.name, signal);
+    signal.throwIfAborted();
+    if (stored === undefined || (Number.isSafeInteger(stored.token) && stored.durationMs >= 0))
+      return stored;
+    throw new Error("the store returned a record without a numeric token and durationMs");
+  }
+
+  async #write(
+    holder: string,
+    token: number,
+    revision: string | undefined,
+    signal: AbortSignal,
+  ): Promise<boolean> {
+    const { lease, name, environment } = this.#context;
+    const durationMs = this.#durationMs;
+    // The time counts from before the write, because a contender may see the record before we get the answer.
+    const sentAtMs = environment.now();
+    const written = await lease.write(name, { holder, token, durationMs }, revision, signal);
+    signal.throwIfAborted();
+    if (written === undefined) return false;
+    this.#token = token;
+    this.#revision = written;
+    this.#validUntilMs = sentAtMs + durationMs * VALID_SHARE;
+    return true;
+  }
+
+  /** Reports only the first fault of a series. */
+  async #attempt(
+    what: string,
+    signal: AbortSignal,
+    work: (signal: AbortSignal) => Promise<unknown>,
+  ): Promise<void> {
+    const { environment, onFault } = this.#context;
+    try {
+      await withTimeout(environment, this.#durationMs * RENEWAL_SHARE, signal, work);
+      this.#isFailing = false;
+    } catch (cause) {
+      if (!this.#isFailing && !signal.aborted) onFault(what, cause);
+      this.#isFailing = true;
+    }
+  }
+}

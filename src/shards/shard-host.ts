@@ -1,0 +1,297 @@
+// Drives the claim protocol of one group for which this peer is a candidate: connects it to the time, the
+// application's functions and the hand-over of state.
+
+import type { GossipError } from "../base/core/errors.js";
+import { thrownText } from "../base/core/thrown.js";
+import { pause } from "../base/timeouts.js";
+import { Waits } from "../base/waits.js";
+import { WakeUpTimer } from "../base/wake-up-timer.js";
+import type { MessagesDriver } from "../mesh/messages-driver.js";
+import type { Requests } from "../requests/requests.js";
+import type { Environment } from "../transport/host/environment.js";
+import type { Standing } from "./core/shard-candidate.js";
+import { ShardClaims } from "./core/shard-claims.js";
+import type { ShardDirectory } from "./core/shard-directory.js";
+import type { GroupId } from "./core/shard-entries.js";
+import type { CloseReason, Parcel } from "./core/shard-slot.js";
+import { fetchParcel, PIECE_REQUEST, type PieceRequest, pieceOf } from "./hand-over.js";
+import { OpenShards, type ShardLifecycle } from "./open-shards.js";
+import { ShardFaults } from "./shard-faults.js";
+
+const FETCH_RETRY_MS = 100;
+
+/** What the hosts of one peer share. */
+export interface HostContext {
+  readonly address: string;
+  readonly environment: Environment;
+  readonly driver: MessagesDriver;
+  readonly directory: ShardDirectory;
+  readonly requests: Requests;
+  readonly maxPayloadBytes: number;
+  /** Others cannot declare this peer failed after a shorter stall. */
+  readonly stallMs: number;
+  standing(): Standing;
+}
+
+/** One group, as the application defines it. */
+export interface HostedGroup<State> extends ShardLifecycle<State> {
+  readonly group: GroupId;
+  readonly count: number;
+  report(error: GossipError): void;
+}
+
+/** This peer as a candidate for one group. */
+export class ShardHost<State = unknown> {
+  readonly faults: ShardFaults;
+  readonly shards: OpenShards<State>;
+  readonly #context: HostContext;
+  readonly #group: GroupId;
+  readonly #timeoutMs: number;
+  readonly #claims: ShardClaims;
+  readonly #waits: Waits;
+  readonly #wakeUp: WakeUpTimer;
+  readonly #stopped = new AbortController();
+  readonly #closes = { started: 0, ended: 0 };
+  #isStepDue = false;
+  /** Both clocks at the last step: the monotonic one stands still while the machine sleeps. */
+  #steppedAt = { now: 0, wallMs: 0 };
+  #ending: Promise<void> | undefined;
+
+  constructor(context: HostContext, hosted: HostedGroup<State>) {
+    const { address, environment, driver, directory } = context;
+    const { group, count } = hosted;
+    const { registry } = driver.core;
+    this.#context = context;
+    this.#group = group;
+    this.#timeoutMs = hosted.timeoutMs;
+    this.#waits = new Waits(environment);
+    this.#wakeUp = new WakeUpTimer(environment, () => this.#step());
+    this.faults = new ShardFaults(group, environment, hosted.report);
+    this.shards = new OpenShards(hosted, environment, this.#stopped.signal, this.faults);
+    this.#claims = new ShardClaims({
+      address,
+      group,
+      count,
+      directory,
+      registry: {
+        set: (...entry) => this.#announce(() => registry.set(...entry)),
+        delete: (...entry) => registry.delete(...entry),
+        confirm: (onDone, now) => registry.confirm(onDone, now),
+      },
+      wake: () => this.wake(),
+      open: (shard, state) => this.#later(() => this.#open(shard, state)),
+      close: (shard, reason) => this.#later(() => this.#close(shard, reason)),
+      fetch: (shard, from, claimId) => {
+        const controller = new AbortController();
+        this.#later(() => this.#fetch(from, { shard, claimId }, controller.signal));
+        return () => controller.abort(FETCH_ENDED);
+      },
+      onStateLost: (shard, cause) =>
+        this.faults.add("STATE_LOST", `the state is lost, because ${cause}`, shard),
+      onCountMismatch: (other, otherCount) => {
+        const what = `count is ${count} here and ${otherCount} at ${other}, so this member holds no shard: use one count, or a new name`;
+        this.faults.add("INVALID_OPTION", what);
+      },
+    });
+    this.wake();
+  }
+
+  isOpen(shard: number): boolean {
+    return this.#claims.isOpen(shard) && !this.#stopped.signal.aborted;
+  }
+
+  /** Undefined unless this peer has woken from a stall; otherwise it resolves once the claims are checked. */
+  checkStall(): Promise<void> | undefined {
+    if (this.#noteStall(this.#context.environment.now())) this.wake();
+    return this.#claims.isStalled ? this.#until(() => !this.#claims.isStalled) : undefined;
+  }
+
+  onChanged(shard: number | undefined): void {
+    this.#claims.onChanged(shard);
+    this.wake();
+  }
+
+  /** Steps once the current turn is done, so that its changes share one update. */
+  wake(): void {
+    if (this.#isStepDue) return;
+    this.#isStepDue = true;
+    this.#later(() => this.#step());
+  }
+
+  /** Answers the next holder's request for a piece of state; undefined refuses it. */
+  async give(
+    from: string,
+    request: PieceRequest,
+    signal: AbortSignal,
+  ): Promise<Uint8Array | undefined> {
+    const { shard, claimId, offset, maxBytes } = request;
+    const to = { address: from, id: claimId };
+    let answer: Uint8Array | undefined;
+    const isAnswered = (): boolean => {
+      const offer = this.#claims.offer(shard, to, this.#context.environment.now());
+      if (typeof offer === "string") return offer === "refused";
+      const piece = pieceOf(offer, offset, Math.min(maxBytes, this.#context.maxPayloadBytes));
+      if (piece.isLast) this.#claims.onGiven(shard, to);
+      answer = piece.bytes;
+      return true;
+    };
+    const answered = this.#until(isAnswered, signal);
+    this.wake();
+    await answered;
+    return answer;
+  }
+
+  /** Resolves once the shards that belong elsewhere have gone, or have stopped going. */
+  async handedOver(): Promise<void> {
+    this.#step();
+    await this.#whileProgressing(() => !this.#claims.isHandingOver);
+  }
+
+  /** Hands over all shards, and withdraws the candidacy. Never rejects. */
+  end(): Promise<void> {
+    this.#ending ??= this.#end();
+    return this.#ending;
+  }
+
+  stop(reason: unknown): void {
+    if (this.#stopped.signal.aborted) return;
+    this.#stopped.abort(reason);
+    this.#wakeUp.cancel();
+    this.#claims.stop();
+    this.#waits.stop();
+    this.shards.stop();
+    this.faults.stop();
+  }
+
+  async #end(): Promise<void> {
+    const isEmpty = (): boolean => this.#claims.size === 0;
+    this.#claims.end();
+    this.#step();
+    await this.#whileProgressing(isEmpty);
+    this.#claims.abandon();
+    this.#step();
+    // Each `open` and `close` that is still running has a timeout of its own.
+    await this.#until(isEmpty).catch(() => {});
+  }
+
+  /** Waits for the condition, but gives up after `timeoutMs` in which no shard was closing and none has gone. */
+  async #whileProgressing(isDone: () => boolean): Promise<void> {
+    const closes = this.#closes;
+    while (!isDone()) {
+      const [{ size }, { ended }] = [this.#claims, closes];
+      const hasProgressed = (): boolean =>
+        this.#claims.size < size || closes.ended > ended || isDone();
+      try {
+        await this.#waits.until(hasProgressed, { timeoutMs: this.#timeoutMs }, () => "");
+      } catch {
+        // The running handlers and `close` each have a timeout of their own.
+        if (closes.started === closes.ended || this.#stopped.signal.aborted) return;
+      }
+    }
+  }
+
+  /** A claim that others cannot see would break the promise, so a full registry ends the candidacy. */
+  #announce(write: () => void): void {
+    if (this.#stopped.signal.aborted) return;
+    try {
+      write();
+    } catch (cause) {
+      this.faults.add("REGISTRY_FULL", "this member is no candidate any more", undefined, cause);
+      this.stop(cause);
+      this.#later(() => {
+        const { driver } = this.#context;
+        this.#claims.withdraw(driver.now());
+        driver.drain();
+      });
+    }
+  }
+
+  #until(isReached: () => boolean, signal?: AbortSignal): Promise<void> {
+    return this.#waits.until(isReached, { signal }, () => "");
+  }
+
+  #step(): void {
+    this.#isStepDue = false;
+    if (this.#stopped.signal.aborted) return;
+    const { driver, environment, standing, stallMs } = this.#context;
+    const now = driver.now();
+    this.#noteStall(now);
+    this.#steppedAt = { now, wallMs: environment.wallClockMs() };
+    this.#claims.update(standing(), now);
+    const tickAtMs = this.#claims.size > 0 ? now + stallMs / 2 : Number.POSITIVE_INFINITY;
+    const atMs = Math.min(tickAtMs, this.#claims.nextAtMs());
+    this.#wakeUp.set(Number.isFinite(atMs) ? atMs : undefined);
+    this.#waits.look();
+    driver.drain();
+  }
+
+  #noteStall(now: number): boolean {
+    const { environment, stallMs } = this.#context;
+    const gapMs = Math.max(
+      now - this.#steppedAt.now,
+      environment.wallClockMs() - this.#steppedAt.wallMs,
+    );
+    if (gapMs < 1.5 * stallMs) return false;
+    this.#claims.onStall();
+    return true;
+  }
+
+  async #open(shard: number, state: Uint8Array | undefined): Promise<void> {
+    try {
+      await this.shards.open(shard, state);
+    } catch (cause) {
+      return this.#input((now) => {
+        this.faults.add("SHARD_FAILED", "open failed, and is tried again", shard, cause);
+        this.#claims.onOpenFailed(shard, thrownText(cause), now);
+      });
+    }
+    this.#input((now) => this.#claims.onOpened(shard, now));
+  }
+
+  async #close(shard: number, reason: CloseReason): Promise<void> {
+    this.#closes.started += 1;
+    const state = await this.shards.close(shard, reason);
+    this.#closes.ended += 1;
+    this.#input((now) => this.#claims.onClosed(shard, state, now));
+  }
+
+  /** Only a refusal ends the attempts: after any other failure the holder may have given the shard to this claim. */
+  async #fetch(
+    from: string,
+    claim: { shard: number; claimId: number },
+    signal: AbortSignal,
+  ): Promise<void> {
+    const { requests, environment, maxPayloadBytes: maxBytes } = this.#context;
+    const ask = (offset: number): Promise<unknown> => {
+      const request: PieceRequest = { group: this.#group, ...claim, offset, maxBytes };
+      return requests.request(from, requests.prepare(PIECE_REQUEST, request, { signal }));
+    };
+    while (!signal.aborted) {
+      let parcel: Parcel | undefined;
+      try {
+        parcel = await fetchParcel(ask);
+      } catch {
+        await pause(environment, FETCH_RETRY_MS, signal);
+        continue;
+      }
+      if (signal.aborted) return;
+      return this.#input((now) => {
+        if (parcel === undefined) this.#claims.onFetchRefused(claim.shard, now);
+        else this.#claims.onFetched(claim.shard, parcel.state, now);
+      });
+    }
+  }
+
+  #input(give: (now: number) => void): void {
+    if (this.#stopped.signal.aborted) return;
+    give(this.#context.environment.now());
+    this.wake();
+  }
+
+  #later(work: () => void | Promise<void>): void {
+    void Promise.resolve().then(work);
+  }
+}
+
+/** A plain value, because an error would capture a stack for each shard that moves. */
+const FETCH_ENDED = "the fetch has ended";

@@ -1,0 +1,170 @@
+// A function that runs at one member: a group of one shard without requests, and optionally a lease.
+
+import { onAbort } from "../base/abort-listeners.js";
+import { knownOptions } from "../base/call-options.js";
+import { GossipError } from "../base/core/errors.js";
+import { pause } from "../base/timeouts.js";
+import type { Environment } from "../transport/host/environment.js";
+import { checkedLease, type Lease, Tenure } from "./lease.js";
+import type { ShardFaults } from "./shard-faults.js";
+import { checkFunction, type HoldingOptions, type ShardGroups } from "./shard-groups.js";
+
+const FIRST_RESTART_MS = 100;
+const MAX_RESTART_MS = 30_000;
+
+/** What a singleton's function gets. */
+export interface SingletonContext {
+  /** Aborted when the function must end: the singleton moves or stops, or its lease is lost. */
+  readonly signal: AbortSignal;
+  /** The fencing token: higher than that of every earlier run under the lease. 0 without a lease. */
+  readonly token: number;
+}
+
+/**
+ * The work of a singleton. If it throws, it starts again after a growing pause. If it returns, the member keeps
+ * the singleton, and the function runs again only after its signal has been aborted.
+ */
+export type SingletonFunction = (context: SingletonContext) => unknown;
+
+/** Options of {@link Peer.singleton}. */
+export interface SingletonOptions extends HoldingOptions {
+  /** Keeps a second member from running the function in a network split. All candidates need the same store. */
+  readonly lease?: Lease | undefined;
+}
+
+/** This peer's candidacy for a singleton. */
+export interface Singleton extends AsyncDisposable {
+  /** Whether the function has started here, and its signal is not aborted. */
+  readonly isRunning: boolean;
+  /** Ends the function if it runs here, and lets another candidate take over. Never rejects. */
+  stop(): Promise<void>;
+}
+
+/** @throws GossipError INVALID_OPTION or STOPPED */
+export function startSingleton(
+  groups: ShardGroups,
+  name: string,
+  work: SingletonFunction,
+  options: SingletonOptions,
+): Singleton {
+  const { lease } = knownOptions(options, ["lease", "timeoutMs", "onError"]);
+  const group = groups.groupOf("singleton", name);
+  checkFunction("a singleton's second argument", work);
+  if (lease !== undefined) checkedLease(lease);
+  const { address, environment } = groups.context;
+  let runner: Runner | undefined;
+  const host = groups.host<Runner>(group, 1, options, {
+    open: (): Runner => {
+      const parts = { name, work, lease, address, environment };
+      runner = new Runner({ ...parts, faults: host.faults, stopped: groups.stopped });
+      return runner;
+    },
+    close: (closed) => closed.end(),
+  });
+  const stop = (): Promise<void> => groups.end(group, host);
+  return {
+    get isRunning() {
+      return runner?.isRunning === true;
+    },
+    stop,
+    [Symbol.asyncDispose]: stop,
+  };
+}
+
+interface RunnerParts {
+  readonly name: string;
+  readonly work: SingletonFunction;
+  readonly lease: Lease | undefined;
+  readonly address: string;
+  readonly environment: Environment;
+  readonly faults: ShardFaults;
+  /** Aborted when the peer stops. */
+  readonly stopped: AbortSignal;
+}
+
+/** Runs the function, again and again, while this member holds the singleton. */
+class Runner {
+  readonly #parts: RunnerParts;
+  readonly #ending = new AbortController();
+  /** The same in all tenures, so that none waits for the record of the one before to expire. */
+  readonly #holder: string;
+  readonly #ended: Promise<void>;
+  #signal: AbortSignal | undefined;
+
+  constructor(parts: RunnerParts) {
+    this.#parts = parts;
+    this.#holder = `${parts.address} ${parts.environment.uniqueId().toString(36)}`;
+    this.#ended = this.#runUntilEnd();
+  }
+
+  get isRunning(): boolean {
+    return this.#signal?.aborted === false;
+  }
+
+  end(): Promise<void> {
+    this.#ending.abort();
+    return this.#ended;
+  }
+
+  async #runUntilEnd(): Promise<void> {
+    const { environment } = this.#parts;
+    const { signal } = this.#ending;
+    for (
+      let pauseMs = FIRST_RESTART_MS;
+      !signal.aborted;
+      pauseMs = Math.min(2 * pauseMs, MAX_RESTART_MS)
+    ) {
+      const startedAtMs = environment.now();
+      const tenure = this.#newTenure();
+      if (tenure !== undefined) await tenure.acquire(signal);
+      if (!signal.aborted) await this.#runOnce(tenure);
+      await tenure?.release(this.#parts.stopped);
+      if (environment.now() - startedAtMs > MAX_RESTART_MS) pauseMs = FIRST_RESTART_MS;
+      await pause(environment, pauseMs, signal);
+    }
+  }
+
+  /** The lease is renewed until the function has ended, so that a slow end does not overlap the successor. */
+  async #runOnce(tenure: Tenure | undefined): Promise<void> {
+    const { work, faults, stopped } = this.#parts;
+    const [run, renewals] = [new AbortController(), new AbortController()];
+    const { signal } = run;
+    const aborted = new Promise<void>((resolve) => onAbort(signal, resolve));
+    const listeners = [
+      onAbort(this.#ending.signal, () => run.abort()),
+      onAbort(stopped, () => renewals.abort()),
+    ];
+    const kept = tenure?.keep(renewals.signal, (cause) => {
+      if (renewals.signal.aborted) return;
+      renewals.abort();
+      faults.add("LEASE_FAILED", `the lease is lost, because ${cause}`);
+      run.abort(new GossipError("LEASE_FAILED", `the lease is lost, because ${cause}`));
+    });
+    this.#signal = signal;
+    try {
+      await work({ signal, token: tenure?.token ?? 0 });
+      await aborted;
+    } catch (cause) {
+      if (!signal.aborted)
+        faults.add("SHARD_FAILED", "the function failed, and starts again", 0, cause);
+      else if (!isAbort(cause, signal))
+        faults.add("SHARD_FAILED", "the function failed as it ended", 0, cause);
+    }
+    run.abort();
+    renewals.abort();
+    for (const stopListening of listeners) stopListening();
+    await kept;
+  }
+
+  #newTenure(): Tenure | undefined {
+    const { lease, name, environment, faults } = this.#parts;
+    if (lease === undefined) return undefined;
+    const onFault = (what: string, cause: unknown): void =>
+      faults.add("LEASE_FAILED", what, 0, cause);
+    return new Tenure({ lease, name, holder: this.#holder, environment, onFault });
+  }
+}
+
+function isAbort(thrown: unknown, signal: AbortSignal): boolean {
+  return thrown === signal.reason || (thrown as Error | undefined)?.name === "AbortError";
+}

@@ -1,0 +1,69 @@
+// Whether the peers of a simulation agree on their member lists, and how two of them differ.
+
+import { sameFingerprint } from "../../base/core/fingerprint.js";
+import { SimOriginal } from "./original.js";
+import type { Processes, SimProcess } from "./processes.js";
+import type { SimPeer } from "./sim-peer.js";
+
+/** True if these running peers have equal lists, which hold each other and the originals that can be found. */
+export function listEachOther(running: readonly SimPeer[], processes: Processes): boolean {
+  const peers = running.filter(({ hasYielded }) => !hasYielded);
+  const first = peers[0]?.fingerprint;
+  if (first === undefined) return true;
+  const [{ listSize } = { listSize: 0 }] = peers;
+  const areAlike = peers.every((peer) => {
+    const { fingerprint } = peer;
+    if (fingerprint === undefined || !sameFingerprint(fingerprint, first)) return false;
+    return peer.listSize === listSize;
+  });
+  if (!areAlike) return false;
+  // Two processes at one address are one member.
+  const addresses = new Set(peers.map(({ advertised }) => advertised)).size;
+  const originals = processes.originals.filter((original) => canBeFound(original, processes));
+  if (listSize === addresses + originals.length) return true;
+  return listSize === addresses + originals.filter((each) => leadsToOurs(each, processes)).length;
+}
+
+/** An original that dials nobody any more, and whom nobody remembers, is lost for good. */
+function canBeFound(original: SimOriginal, { running }: Processes): boolean {
+  if (!original.isRunning) return false;
+  if (!original.isAlone && !original.isStuck) return true;
+  return running.some((peer) => peer.remembers(original.address));
+}
+
+/** Originals that started while none of ours ran may have found each other alone: they never look for others again. */
+function leadsToOurs(original: SimOriginal, processes: Processes): boolean {
+  const { running } = processes;
+  const met = new Set<SimProcess>([original]);
+  for (const each of met) {
+    if (!(each instanceof SimOriginal)) return true;
+    if (running.some((peer) => peer.remembers(each.address))) return true;
+    for (const address of each.listed()) {
+      const other = processes.at(address);
+      if (other?.isRunning) met.add(other);
+    }
+  }
+  return false;
+}
+
+/** Describes the first address on which the first running peer and another one disagree. */
+export function firstDifference({ running, all }: Processes): string | undefined {
+  const [first, ...others] = running;
+  if (first === undefined) return undefined;
+  for (const other of others) {
+    for (const { address } of all) {
+      const [ours, theirs] = [saidOf(address, first), saidOf(address, other)];
+      if (ours === theirs) continue;
+      return `of ${address}, ${first.address} says ${ours}, ${other.address} says ${theirs}`;
+    }
+  }
+  return undefined;
+}
+
+/** What a peer says of an address. */
+function saidOf(address: string, peer: SimPeer): string {
+  for (const { address: listed, info, version } of peer.peer.members().values()) {
+    if (listed === address) return `${JSON.stringify(info.name)} at version ${version}`;
+  }
+  return "nothing";
+}

@@ -1,0 +1,36 @@
+// Starts a simulation whose peers have long since converged, so that each lists all.
+
+import { DEFAULT_LIMITS } from "../../base/core/limits.js";
+import { startGeneration, startVersion } from "../../base/core/own-record.js";
+import { SharedPeers } from "../../legacy/core/shared-peers.js";
+import { withCapabilities } from "../../membership/core/table/member-capabilities.js";
+import { firstRecord, wholeRecord } from "../../membership/core/table/own-member.js";
+import { SharedMembers } from "../../membership/core/table/shared-members.js";
+import type { FailureDetection } from "../../peer/options/options.js";
+import { EPOCH_MS, type SimPeer } from "./sim-peer.js";
+
+/** Starts all peers with full lists. Their seeds are used only after a restart, unless `keepsSeeds` is set. */
+export function startConverged(
+  peers: readonly SimPeer[],
+  failureDetection: FailureDetection,
+  keepsSeeds = false,
+): void {
+  const bases = failureDetection === "immediate" ? legacyBase(peers) : nativeBase(peers);
+  for (const peer of peers) peer.start({}, { ...bases, keepsSeeds });
+}
+
+function legacyBase(peers: readonly SimPeer[]) {
+  const version = startVersion(EPOCH_MS);
+  const records = peers.map(({ address, name }) => ({ address, version, deleted: false, name }));
+  return { base: new SharedPeers(records) };
+}
+
+function nativeBase(peers: readonly SimPeer[]) {
+  const [generation, version] = [startGeneration(EPOCH_MS), startVersion(EPOCH_MS)];
+  const records = peers.map(({ address, name }) =>
+    wholeRecord(
+      firstRecord(address, withCapabilities({ name }, DEFAULT_LIMITS), generation, version),
+    ),
+  );
+  return { nativeBase: new SharedMembers(records) };
+}

@@ -1,0 +1,225 @@
+// The lies of a hostile member: the protocol's own frames, with arbitrary content. Deceits are drawn alone or together,
+// and repeat their lie.
+
+import { type Random, randomIndex } from "../../base/core/random.js";
+import type { Frame } from "../../membership/core/links/frames.js";
+import type { MemberRecord, RecordStatus } from "../../membership/core/table/member-record.js";
+import { MAX_COUNTER } from "../../membership/core/table/own-member.js";
+import type { HostileMember } from "./hostile-member.js";
+
+/** One way to deceive. */
+export interface Deceit {
+  /** Called repeatedly to send a lie. */
+  says?(liar: HostileMember, random: Random): void;
+  /** Rewrites a frame that its honest half would send; undefined drops the frame. */
+  rewrites?(frame: Frame, random: Random): Frame | undefined;
+}
+
+const HOUR_MS = 3_600_000;
+const YEAR_MS = 8_766 * HOUR_MS;
+const DAY_MINUTES = 1_440;
+/** The number of invented members per lie. */
+const INVENTED_AT_ONCE = 20;
+const NOWHERE = 100;
+const QUESTIONS_AT_ONCE = 40;
+const STATUSES: readonly RecordStatus[] = ["failed", "left", "forgotten"];
+
+function pick<T>(items: readonly T[], random: Random): T | undefined {
+  return items[randomIndex(items.length, random)];
+}
+
+/** A record that it holds of another member. */
+function victimOf(liar: HostileMember, random: Random): MemberRecord | undefined {
+  const { address } = liar.peer;
+  const others = liar.records.filter((record) => record.address !== address);
+  return pick(others, random);
+}
+
+/** An unused address, from a range small enough to keep the run fast. */
+function nowhere(random: Random): string {
+  return `10.200.0.${1 + randomIndex(NOWHERE, random)}:7946`;
+}
+
+function dead(record: MemberRecord, random: Random): MemberRecord {
+  const status = pick(STATUSES, random) ?? "failed";
+  return { ...record, status, expiresAt: Math.ceil(record.generation / 60_000) + DAY_MINUTES };
+}
+
+function invented(liar: HostileMember, random: Random): MemberRecord[] {
+  const { own } = liar;
+  return Array.from({ length: INVENTED_AT_ONCE }, () => ({ ...own, address: nowhere(random) }));
+}
+
+function int32(random: Random): number {
+  return Math.floor((random() - 0.5) * 2 ** 32);
+}
+
+function falseFingerprint(random: Random) {
+  const lanes = [int32(random), int32(random), int32(random), int32(random)] as const;
+  return { lanes, count: 1 + randomIndex(1_000, random) };
+}
+
+function named<Name extends string>(
+  deceits: Readonly<Record<Name, Deceit>>,
+): Readonly<Record<Name, Deceit>> {
+  return deceits;
+}
+
+/** All deceits, by their names. */
+const DECEITS = named({
+  /** Declares live members dead, as if most watchers had agreed. */
+  declarations: {
+    says(liar, random) {
+      const victim = victimOf(liar, random);
+      if (victim?.status === "live") liar.tells(dead(victim, random));
+    },
+  },
+  /** Gives a member another name, at a higher version. */
+  names: {
+    says(liar, random) {
+      const victim = victimOf(liar, random);
+      if (victim === undefined) return;
+      const version = victim.version + 1 + randomIndex(1_000, random);
+      liar.tells({ ...victim, version, name: `forged-${version}` });
+    },
+  },
+  /** Claims the highest acceptable counters, which their owner must then rise above. */
+  counters: {
+    says(liar, random) {
+      const victim = victimOf(liar, random);
+      if (victim === undefined) return;
+      const higher = random();
+      if (higher < 1 / 3) liar.tells({ ...victim, version: MAX_COUNTER });
+      else if (higher < 2 / 3) liar.tells({ ...victim, incarnation: MAX_COUNTER });
+      else {
+        const generation = victim.generation + Math.floor(random() * 47 * HOUR_MS);
+        liar.tells({ ...victim, generation });
+      }
+    },
+  },
+  /** Replays old records. */
+  replays: {
+    says(liar, random) {
+      const { records } = liar;
+      liar.heard.push(...records.slice(0, INVENTED_AT_ONCE));
+      if (liar.heard.length > 1_000) liar.heard.splice(0, 500);
+      const old = pick(liar.heard, random);
+      if (old !== undefined) liar.tells(old);
+    },
+  },
+  /** Members that do not exist. */
+  invented: { says: (liar, random) => liar.tells(...invented(liar, random)) },
+  /** Tombstones of invented members, which displace real ones. */
+  tombstones: {
+    says(liar, random) {
+      liar.tells(...invented(liar, random).map((record) => dead(record, random)));
+    },
+  },
+  /** Gives false answers to indirect probes. */
+  results: {
+    rewrites(frame, random) {
+      if (frame.type !== "indirect-result") return frame;
+      const result = pick(["reachable", "silent", "refused"] as const, random) ?? "silent";
+      return { ...frame, result, late: randomIndex(10, random) };
+    },
+  },
+  /** Passes nothing on, and always claims that the two lists are equal. */
+  silence: {
+    rewrites(frame) {
+      if (frame.type === "rumors" || frame.type === "records") return undefined;
+      if (frame.type !== "probe-answer") return frame;
+      return { ...frame, comparison: { type: "same" } };
+    },
+  },
+  /** Answers only some probes. */
+  moods: {
+    rewrites: (frame, random) =>
+      frame.type === "probe-answer" && random() < 0.5 ? undefined : frame,
+  },
+  /** Floods the others with requests, each of which costs an answer. */
+  questions: {
+    says(liar, random) {
+      for (let seq = 1; seq <= QUESTIONS_AT_ONCE; seq += 1) {
+        const draw = random();
+        if (draw < 0.5) liar.says({ type: "probe", seq, fingerprint: falseFingerprint(random) });
+        else if (draw < 0.7) liar.says({ type: "records-request", seq, hashes: [], all: true });
+        else if (draw < 0.9) liar.says({ type: "symbols-request", seq, from: 0, count: 256 });
+        else liar.says({ type: "links-request", seq });
+      }
+    },
+  },
+  /** Casts suspicion on others by sending indirect probes about them. */
+  doubts: {
+    says(liar, random) {
+      const victim = victimOf(liar, random);
+      if (victim === undefined) return;
+      const { address, generation } = victim;
+      const seq = randomIndex(2 ** 31, random);
+      liar.says({
+        type: "indirect-probe",
+        seq,
+        address,
+        generation,
+        qualityCheck: random() < 0.5 ? 0 : 10,
+      });
+    },
+  },
+  /** Claims to be busy, and suggests addresses where no peer is. */
+  busy: {
+    rewrites(frame, random) {
+      if (frame.type !== "probe-answer") return frame;
+      const addresses = Array.from({ length: INVENTED_AT_ONCE }, () => nowhere(random));
+      return { ...frame, comparison: { type: "busy", addresses } };
+    },
+  },
+  /** Opens extra links, each with a different clock. */
+  clocks: {
+    says(liar, random) {
+      const victim = victimOf(liar, random);
+      if (victim === undefined) return;
+      const { hello } = liar;
+      const clock = Math.max(1, hello.clock + Math.floor((random() - 0.3) * 20 * YEAR_MS));
+      liar.links(victim.address, { ...hello, clock });
+    },
+    rewrites: (frame) =>
+      frame.type === "hello" ? { ...frame, clock: frame.clock + 10 * YEAR_MS } : frame,
+  },
+  /** Claims an endless stream of cluster ids to merge. */
+  clusters: {
+    says(liar, random) {
+      const { hello } = liar;
+      const ids = Array.from({ length: 8 }, () => 1 + Math.floor(random() * 2 ** 20));
+      const clusterIds = [...ids, ...hello.clusterIds].slice(0, 256);
+      liar.says({ ...hello, clusterIds, isMerging: true });
+    },
+  },
+});
+
+/** The name of a deceit. */
+export type DeceitName = keyof typeof DECEITS;
+
+/** All names. */
+export const DECEIT_NAMES = Object.keys(DECEITS) as readonly DeceitName[];
+
+/** Makes a hostile member deceive in these ways for as long as its process runs. */
+export function deceive(
+  liar: HostileMember,
+  names: readonly DeceitName[],
+  everyMs: number,
+  random: Random,
+): void {
+  const deceits: readonly Deceit[] = names.map((name) => DECEITS[name]);
+  liar.rewrite = (frame) =>
+    deceits.reduce<Frame | undefined>((said, { rewrites }) => {
+      return said === undefined || rewrites === undefined ? said : rewrites(said, random);
+    }, frame);
+  liar.every(everyMs, () => {
+    for (const { says } of deceits) says?.(liar, random);
+  });
+}
+
+/** A random subset of the deceits, never empty. */
+export function drawDeceits(random: Random): DeceitName[] {
+  const drawn = DECEIT_NAMES.filter(() => random() < 0.2);
+  return drawn.length > 0 ? drawn : [pick(DECEIT_NAMES, random) ?? "declarations"];
+}

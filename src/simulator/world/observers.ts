@@ -1,0 +1,115 @@
+// The observers of a simulation's steps, and the trace that it leaves.
+
+import type { PeerInfo } from "../../base/core/record.js";
+import type { MemberEvent } from "../../membership/core/table/member.js";
+import type { TableChange } from "../../membership/core/table/membership-table.js";
+import type { HistoryStep } from "../../peer/deprecated.js";
+import type { RecordChange, RosterChange } from "./deprecated.js";
+import { SimOriginal } from "./original.js";
+import type { SimProcess } from "./processes.js";
+import type { Schedule } from "./schedule.js";
+import type { SimPeer } from "./sim-peer.js";
+import type { StepKind } from "./sim-transport.js";
+import { Trace } from "./trace.js";
+
+/** Callbacks for the steps of a simulation, for checks and counts. */
+export interface StepObserver {
+  /**
+   * Called for each step of a peer. For an answer or a frame it is called just before the peer
+   * handles it, and `other` is the sender.
+   */
+  onStep?(peer: SimPeer, kind: StepKind, other: SimProcess | undefined): void;
+  /** Called when `observer`'s record of a member changes. */
+  onRecordChange?(observer: SimPeer, change: RecordChange): void;
+  /** Called when `observer`'s native membership table changes, including its own record. */
+  onTableChange?(observer: SimPeer, change: TableChange): void;
+  /** @deprecated Use `onTableChange`. */
+  onRosterChange?(observer: SimPeer, change: RosterChange): void;
+  /** A process was started at that peer's address. */
+  onStart?(peer: SimPeer): void;
+  /** Its process has ended, in whatever way. */
+  onEnd?(peer: SimPeer): void;
+  /** Called for each step that `observer` would list in `explain` for that member. */
+  onHistoryStep?(observer: SimPeer, address: string, step: HistoryStep): void;
+  /** Called for each event that `observer` gives its application. */
+  onMemberEvent?(observer: SimPeer, event: MemberEvent): void;
+  /** The application of that peer wrote its info. */
+  onInfoWritten?(peer: SimPeer, info: PeerInfo): void;
+  /** Called when a fault is injected or healed. */
+  onFault?(kind: FaultKind, processes: readonly SimProcess[]): void;
+  /** Called for each step of a legacy peer. */
+  onOriginalStep?(original: SimOriginal): void;
+}
+
+/** The kinds of injected faults and repairs. */
+export type FaultKind =
+  | "crash"
+  | "kill-host"
+  | "restart"
+  | "leave"
+  | "pause"
+  | "resume"
+  | "sleep"
+  | "wake"
+  | "narrow"
+  | "block"
+  | "unblock"
+  | "slow"
+  | "hostile"
+  | "jump-clock"
+  | "drift-clock"
+  | "reset"
+  | "forget"
+  | "cut"
+  | "refuse"
+  | "lose"
+  | "heal";
+
+const STEP_KINDS: Readonly<Record<StepKind, number>> = {
+  call: 1,
+  request: 2,
+  answer: 3,
+  failure: 4,
+};
+const FAULT_TRACE_KIND = 9;
+
+/** The observers of a simulation. */
+export class Observers {
+  readonly #schedule: Schedule;
+  readonly #trace = new Trace();
+  readonly #observers = new Set<StepObserver>();
+
+  constructor(schedule: Schedule) {
+    this.#schedule = schedule;
+  }
+
+  /** A hash of all steps and faults so far. */
+  get traceHash(): string {
+    return this.#trace.hash;
+  }
+
+  /** Reports everything to `observer` from now on, until the returned function is called. */
+  add(observer: StepObserver): () => void {
+    this.#observers.add(observer);
+    return () => this.#observers.delete(observer);
+  }
+
+  /** Calls `tell` with each observer. */
+  tellEach(tell: (observer: StepObserver) => void): void {
+    for (const observer of this.#observers) tell(observer);
+  }
+
+  onStep(process: SimProcess, kind: StepKind, amount: number, other?: SimProcess): void {
+    this.#trace.add(this.#schedule.nowMs, STEP_KINDS[kind], process.host.index, amount);
+    for (const observer of this.#observers) {
+      if (process instanceof SimOriginal) observer.onOriginalStep?.(process);
+      else observer.onStep?.(process, kind, other);
+    }
+  }
+
+  onFault(kind: FaultKind, processes: readonly SimProcess[]): void {
+    const first = processes[0]?.host.index ?? 0;
+    this.#trace.add(this.#schedule.nowMs, FAULT_TRACE_KIND, processes.length, first);
+    for (const observer of this.#observers) observer.onFault?.(kind, processes);
+  }
+}

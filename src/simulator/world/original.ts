@@ -1,0 +1,229 @@
+// A simulated peer of the original program, with its faults: it deletes for ever, cannot refute,
+// pings whatever it hears of before it answers, and waits without a deadline. It shows in a
+// simulation that ours do it no harm, and are not misled by it.
+
+import type { PeerRecord } from "../../base/core/record.js";
+import { RejectionCounter } from "../../base/core/rejection.js";
+import { EMPTY_MESSAGE, PING_METHOD, SHARE_DATA_METHOD } from "../../legacy/legacy-dialect.js";
+import type { LegacyRecordCache } from "../../legacy/legacy-record-cache.js";
+import type { CallHandler, CallOutcome } from "../../transport/transport.js";
+import type { Host } from "./host.js";
+import { SimTransport, type SimWorld } from "./sim-transport.js";
+
+/** It has no deadlines, so the timeout is half a year of virtual time. */
+const NEVER_MS = 2 ** 34;
+/** A call that has taken this long will never end, because the other side is gone. */
+const STUCK_MS = 30_000;
+const UNBOUNDED = Number.MAX_SAFE_INTEGER;
+
+/** What the originals of a simulation share. */
+export interface OriginalContext {
+  readonly world: SimWorld;
+  readonly codec: LegacyRecordCache;
+  readonly pingPeriodMs: number;
+}
+
+/** A simulated legacy peer. */
+export class SimOriginal {
+  /** @internal */
+  readonly host: Host;
+  readonly #context: OriginalContext;
+  readonly #seeds: readonly string[];
+  #name: string;
+  #transport: SimTransport | undefined;
+  /** Every record that it ever received, by address. A deleted record is kept, but hidden. */
+  #records = new Map<string, PeerRecord>();
+  /** The addresses that it dials, in rotation order. */
+  #turns: string[] = [];
+  #isBusy = false;
+  #busySinceMs = 0;
+
+  /** @internal */
+  constructor(host: Host, name: string, seeds: readonly string[], context: OriginalContext) {
+    this.host = host;
+    this.#name = name;
+    this.#seeds = seeds;
+    this.#context = context;
+  }
+
+  /** Its address. */
+  get address(): string {
+    return this.host.address;
+  }
+
+  /** True while its process runs. */
+  get isRunning(): boolean {
+    return this.host.isRunning;
+  }
+
+  /** The name that its application gave it last. */
+  get name(): string {
+    return this.#name;
+  }
+
+  /** The names that it lists, by address, itself included. */
+  get members(): ReadonlyMap<string, string> {
+    return new Map(this.#live().map((record) => [record.address, record.name]));
+  }
+
+  /**
+   * The addresses that it lists, without a map: checkers look after each of its steps.
+   *
+   * @internal
+   */
+  *listed(): Generator<string> {
+    for (const { address, deleted } of this.#records.values()) if (!deleted) yield address;
+  }
+
+  /**
+   * Its own record. Others may have changed it, since it accepts any newer one.
+   *
+   * @internal
+   */
+  get ownRecord(): PeerRecord | undefined {
+    return this.#records.get(this.address);
+  }
+
+  /** True when it has no member to dial: it deleted them all, or never reached its seed. */
+  get isAlone(): boolean {
+    return this.#turns.length === 0;
+  }
+
+  /**
+   * The handler of its inbound calls.
+   *
+   * @internal
+   */
+  readonly handler: CallHandler = ({ method, messages }, respond) => {
+    if (method === PING_METHOD) {
+      respond([EMPTY_MESSAGE]);
+      return;
+    }
+    this.#takeIn(this.#decode(messages), () => respond(this.#encodeLive()));
+  };
+
+  /**
+   * True when it is stuck in a call to a vanished host. A legacy peer has no deadlines, so it dials
+   * no other member meanwhile.
+   */
+  get isStuck(): boolean {
+    return this.#isBusy && this.host.monotonicMs() - this.#busySinceMs > STUCK_MS;
+  }
+
+  /** Starts a new process, with an empty list and version 0. */
+  start(beginning: string | { readonly name?: string | undefined } = {}): void {
+    const name = typeof beginning === "string" ? beginning : (beginning.name ?? this.#name);
+    this.host.startProcess();
+    this.#transport = new SimTransport(this.#context.world, this.host, UNBOUNDED);
+    this.#records = new Map();
+    this.#turns = [];
+    this.#isBusy = false;
+    this.#write({ address: this.address, version: 0, deleted: false, name: "" });
+    this.updateInfo(name);
+    for (const seed of this.#seeds) this.#addSeed(seed, () => {});
+    this.#tick();
+  }
+
+  /** Kills the process. */
+  crash(): void {
+    if (!this.isRunning) return;
+    for (const connection of this.host.inbound) connection.resetFromFarEnd("reset");
+    this.host.inbound.clear();
+    this.host.endProcess();
+    void this.#transport?.close();
+  }
+
+  /** Changes its name, as its application would. */
+  updateInfo(name: string): void {
+    this.#name = name;
+    const version = (this.ownRecord?.version ?? 0) + 1;
+    this.#write({ address: this.address, version, deleted: false, name });
+  }
+
+  #tick(): void {
+    this.host.setTimer(() => {
+      // Its loop is single-threaded, so it skips a period that comes while it is busy.
+      if (!this.#isBusy) this.#shareWithNext();
+      this.#tick();
+    }, this.#context.pingPeriodMs);
+  }
+
+  #shareWithNext(): void {
+    const address = this.#turns.shift();
+    if (address === undefined) return;
+    this.#turns.push(address);
+    this.#isBusy = true;
+    this.#busySinceMs = this.host.monotonicMs();
+    this.#call(address, SHARE_DATA_METHOD, this.#encodeLive(), (outcome) => {
+      if (outcome.type === "failed") {
+        this.#delete(address);
+        this.#isBusy = false;
+        return;
+      }
+      this.#takeIn(this.#decode(outcome.messages), () => {
+        this.#isBusy = false;
+      });
+    });
+  }
+
+  /** Takes in records one after another, and pings each address that was unknown, before `onEnd`. */
+  #takeIn(records: readonly PeerRecord[], onEnd: () => void, start = 0): void {
+    for (let index = start; index < records.length; index += 1) {
+      const record = records[index];
+      if (record === undefined) break;
+      const held = this.#records.get(record.address);
+      if (held === undefined || record.version > held.version) this.#write(record);
+      if (held !== undefined) continue;
+      this.#addSeed(record.address, () => this.#takeIn(records, onEnd, index + 1));
+      return;
+    }
+    onEnd();
+  }
+
+  /** Pings an address; one that answers is dialled from then on, and known as of version 0. */
+  #addSeed(address: string, onEnd: () => void): void {
+    this.#call(address, PING_METHOD, [EMPTY_MESSAGE], (outcome) => {
+      if (outcome.type === "answered" && !this.#turns.includes(address)) {
+        this.#turns.unshift(address);
+        this.#write({ address, version: 0, deleted: false, name: "" });
+      }
+      onEnd();
+    });
+  }
+
+  #delete(address: string): void {
+    this.#turns = this.#turns.filter((turn) => turn !== address);
+    const held = this.#records.get(address);
+    if (held !== undefined) this.#write({ ...held, version: held.version + 1, deleted: true });
+  }
+
+  #write(record: PeerRecord): void {
+    this.#records.set(record.address, record);
+  }
+
+  #live(): PeerRecord[] {
+    return Array.from(this.#records.values()).filter((record) => !record.deleted);
+  }
+
+  #encodeLive(): Uint8Array[] {
+    return this.#context.codec.encode(this.#live());
+  }
+
+  #decode(messages: readonly Uint8Array[]): PeerRecord[] {
+    return this.#context.codec.decode(messages, new RejectionCounter());
+  }
+
+  #call(
+    address: string,
+    method: string,
+    messages: readonly Uint8Array[],
+    onEnd: (outcome: CallOutcome) => void,
+  ): void {
+    const request = { address, method, messages, timeoutMs: NEVER_MS, maxMessages: UNBOUNDED };
+    const { life } = this.host;
+    this.#transport?.call(request, (outcome) => {
+      // A new process ignores the calls of the previous one.
+      if (this.host.life === life) onEnd(outcome);
+    });
+  }
+}

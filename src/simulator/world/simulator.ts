@@ -1,0 +1,390 @@
+// A cluster in virtual time: the same peers, core and wire code as in a real process, on a simulated
+// network. The same seed gives the same run, to the last step.
+
+import { LegacyRecordCache } from "../../legacy/legacy-record-cache.js";
+import { NativeCodec } from "../../membership/codec/native-dialect.js";
+import { linkMessageBytes } from "../../membership/core/table/record-size.js";
+import { type Limits, resolveLimits, withDeprecatedLimits } from "../../peer/deprecated.js";
+import type { FailureDetection } from "../../peer/options/options.js";
+import { firstDifference, listEachOther } from "./agreement.js";
+import { startConverged } from "./converged-start.js";
+import { MEASURED_COSTS } from "./costs.js";
+import { resolveCosts } from "./deprecated.js";
+import { addressOf, type Host } from "./host.js";
+import { Network } from "./network.js";
+import { Observers, type StepObserver } from "./observers.js";
+import type { SimOriginal } from "./original.js";
+import { Processes, type SimProcess } from "./processes.js";
+import { forkRandom } from "./random.js";
+import { Schedule } from "./schedule.js";
+import { type ProcessStart, SimPeer, type SimPeerContext } from "./sim-peer.js";
+import type { SimWorld } from "./sim-transport.js";
+import { checkSimulatorOptions, type SimulatorOptions } from "./simulator-options.js";
+
+/** How many promises that wait for each other settle before virtual time goes on. */
+const SETTLE_TURNS = 64;
+
+/** A simulated cluster. */
+export class Simulator {
+  /** The peers, by index: `peer-0` first. */
+  readonly peers: readonly SimPeer[];
+  /** The legacy peers, `original-0` first. */
+  readonly originals: readonly SimOriginal[];
+  /** @internal */
+  readonly network: Network;
+  /** The random seed. */
+  readonly seed: number;
+  /** The limits of every peer. */
+  readonly limits: Limits;
+  /** The peers' failure detection mode. */
+  readonly failureDetection: FailureDetection;
+  readonly #schedule = new Schedule();
+  readonly #observers = new Observers(this.#schedule);
+  readonly #dns: Map<string, readonly string[]>;
+  readonly #processes: Processes;
+
+  constructor(options: SimulatorOptions) {
+    checkSimulatorOptions(options);
+    this.seed = options.seed;
+    this.limits = withDeprecatedLimits(resolveLimits(options.options?.limits ?? {}));
+    this.failureDetection = options.options?.failureDetection ?? "suspicion";
+    this.network = new Network(options.network ?? {}, forkRandom(options.seed, "network"));
+    this.#dns = new Map(Object.entries(options.dns ?? {}));
+    this.#processes = new Processes(options, this.#context(options));
+    this.peers = this.#processes.peers;
+    this.originals = this.#processes.originals;
+    const { start = "seeded" } = options;
+    if (start === "seeded") for (const process of this.processes) process.start();
+    if (start === "converged") startConverged(this.peers, this.failureDetection);
+  }
+
+  /** The address of the host with that index, in every simulation. */
+  static addressOf(index: number): string {
+    return addressOf(index);
+  }
+
+  /** Virtual time since the start, in milliseconds. */
+  get nowMs(): number {
+    return this.#schedule.nowMs;
+  }
+
+  /** The number of steps simulated so far. */
+  get steps(): number {
+    return this.#schedule.steps;
+  }
+
+  /** A hash of the trace so far. The same random seed gives the same hash on every machine. */
+  get traceHash(): string {
+    return this.#observers.traceHash;
+  }
+
+  /** The peers whose process runs. */
+  get running(): SimPeer[] {
+    return this.#processes.running;
+  }
+
+  /** All native and legacy peers, by the index of their host. */
+  get processes(): readonly SimProcess[] {
+    return this.#processes.all;
+  }
+
+  /** The peer with that index. */
+  peer(index: number): SimPeer {
+    const peer = this.peers[index];
+    if (peer === undefined) throw new Error(`there is no peer ${index}`);
+    return peer;
+  }
+
+  /** The native peer at that address, if any. */
+  peerAt(address: string): SimPeer | undefined {
+    const process = this.processAt(address);
+    return process instanceof SimPeer ? process : undefined;
+  }
+
+  /** The native or legacy peer at that address, if any. */
+  processAt(address: string): SimProcess | undefined {
+    return this.#processes.at(address);
+  }
+
+  // Time.
+
+  /** Advances virtual time. */
+  runFor(durationMs: number): void {
+    this.#schedule.runUntil(this.#schedule.nowMs + durationMs);
+  }
+
+  /**
+   * Advances virtual time as {@link runFor} does, and lets promises settle between steps. Use it
+   * for code that awaits a peer's methods or events.
+   */
+  async runForAsync(durationMs: number): Promise<void> {
+    const endMs = this.#schedule.nowMs + durationMs;
+    await settle();
+    while (this.#schedule.nowMs < endMs) {
+      this.#schedule.runUntil(Math.min(endMs, this.#schedule.nextAtMs() ?? endMs));
+      await settle();
+    }
+  }
+
+  /** Advances time until `isReached`. Returns the time taken, or undefined on a timeout. */
+  runUntil(isReached: () => boolean, { withinMs }: { withinMs: number }): number | undefined {
+    const startMs = this.#schedule.nowMs;
+    if (isReached()) return 0;
+    const reached = this.#schedule.runUntil(startMs + withinMs, isReached);
+    return reached ? this.#schedule.nowMs - startMs : undefined;
+  }
+
+  /** Schedules an action in virtual time. */
+  after(delayMs: number, run: () => void): void {
+    this.#schedule.add(this.#schedule.nowMs + delayMs, run);
+  }
+
+  /** Reports every step to `observer`, until the returned function is called. */
+  observe(observer: StepObserver): () => void {
+    return this.#observers.add(observer);
+  }
+
+  // Faults and repairs.
+
+  /** Kills a peer's process. Its host stays up, and refuses dials. */
+  crash(peer: SimProcess): void {
+    this.#observers.onFault("crash", [peer]);
+    peer.crash();
+  }
+
+  /** Kills a peer's host, which then neither answers nor refuses dials. */
+  killHost(peer: SimProcess): void {
+    this.#observers.onFault("kill-host", [peer]);
+    peer.host.isUp = false;
+    peer.crash();
+    peer.host.endProcess();
+  }
+
+  /** Starts a process at the peer's address again, on a machine that is up. */
+  restart(peer: SimProcess, beginning: string | ProcessStart = {}): void {
+    this.#observers.onFault("restart", [peer]);
+    if (peer.isRunning) peer.crash();
+    peer.host.isUp = true;
+    peer.start(typeof beginning === "string" ? { name: beginning } : beginning);
+  }
+
+  /** Makes a peer leave the cluster, and then ends its process. */
+  leave(peer: SimPeer): void {
+    this.#observers.onFault("leave", [peer]);
+    peer.leave();
+  }
+
+  /** Resets every connection of a peer, those to it included; its process goes on. */
+  resetConnections(peer: SimPeer): void {
+    this.#observers.onFault("reset", [peer]);
+    peer.resetConnections();
+  }
+
+  /**
+   * Silently drops every open connection of a peer, as a restarted firewall does. New connections
+   * work.
+   */
+  forgetConnections(peer: SimPeer): void {
+    this.#observers.onFault("forget", [peer]);
+    peer.host.forgottenAtMs = this.nowMs;
+  }
+
+  /** Pauses the process, as SIGSTOP does. */
+  pause(peer: SimProcess): void {
+    this.#observers.onFault("pause", [peer]);
+    peer.host.pause();
+  }
+
+  /** Resumes the process, as SIGCONT does. Overdue timers and messages run late. */
+  resume(peer: SimProcess): void {
+    this.#observers.onFault("resume", [peer]);
+    peer.host.resume();
+  }
+
+  /** Suspends the host: it runs nothing, and neither sends nor receives. */
+  sleep(peer: SimPeer): void {
+    this.#observers.onFault("sleep", [peer]);
+    peer.host.sleep();
+  }
+
+  /**
+   * Wakes the host. `countsSleep` says whether its monotonic clock advanced during the sleep; on
+   * Linux it does not.
+   */
+  wake(peer: SimPeer, { countsSleep = false }: { readonly countsSleep?: boolean } = {}): void {
+    this.#observers.onFault("wake", [peer]);
+    peer.host.wake(countsSleep);
+  }
+
+  /** Limits the host's bandwidth, in bytes a millisecond; undefined restores the default. */
+  narrow(peer: SimProcess, bytesPerMs: number | undefined): void {
+    this.#observers.onFault("narrow", [peer]);
+    peer.host.bytesPerMs = bytesPerMs;
+    // What waited for the slow line goes on as it would have; what comes now need not wait behind it.
+    if (bytesPerMs === undefined)
+      peer.host.sendFreeAtMs = Math.min(peer.host.sendFreeAtMs, this.nowMs);
+  }
+
+  /** Sets the IP addresses that a name resolves to. With none, the look-up fails. */
+  setDns(name: string, addresses: readonly string[]): void {
+    this.#dns.set(name, addresses);
+  }
+
+  /** Lifeguard's anomaly: timers run, but the peer blocks before each send and after each receive. */
+  block(peer: SimProcess): void {
+    this.#observers.onFault("block", [peer]);
+    peer.host.block();
+  }
+
+  /** Ends {@link block}. */
+  unblock(peer: SimProcess): void {
+    this.#observers.onFault("unblock", [peer]);
+    peer.host.unblock();
+  }
+
+  /** Makes a peer's CPU slower by that factor; 1 is as measured. */
+  slow(peer: SimProcess, factor: number): void {
+    this.#observers.onFault("slow", [peer]);
+    peer.host.cpuFactor = factor;
+  }
+
+  /** Sets a peer's time of day forward, or back. */
+  jumpClock(peer: SimProcess, byMs: number): void {
+    this.#observers.onFault("jump-clock", [peer]);
+    peer.host.jumpClock(byMs);
+  }
+
+  /** Makes a peer's clocks run at `rate` times the true speed. */
+  driftClock(peer: SimProcess, rate: number): void {
+    this.#observers.onFault("drift-clock", [peer]);
+    peer.host.setClockRate(rate);
+  }
+
+  /**
+   * Tells the observers that a peer lies from now on.
+   *
+   * @internal
+   */
+  noteHostile(peer: SimPeer): void {
+    this.#observers.onFault("hostile", [peer]);
+  }
+
+  /** Cuts two groups off from each other: packets between them vanish. */
+  partition(groupA: Iterable<SimProcess>, groupB: Iterable<SimProcess>): void {
+    this.cut(groupA, groupB);
+    this.cut(groupB, groupA);
+  }
+
+  /** Drops packets from one group to the other, in that direction only. */
+  cut(from: Iterable<SimProcess>, to: Iterable<SimProcess>): void {
+    this.#observers.onFault("cut", [...from, ...to]);
+    this.network.cut(hostsOf(from), hostsOf(to));
+  }
+
+  /** A firewall refuses dials from one group to the other. */
+  refuse(from: Iterable<SimProcess>, to: Iterable<SimProcess>): void {
+    this.#observers.onFault("refuse", [...from, ...to]);
+    this.network.refuse(hostsOf(from), hostsOf(to));
+  }
+
+  /** Loses a share (0 to 1) of the packets from one group to the other. */
+  lose(from: Iterable<SimProcess>, to: Iterable<SimProcess>, lossRate: number): void {
+    this.#observers.onFault("lose", [...from, ...to]);
+    this.network.lose(hostsOf(from), hostsOf(to), lossRate);
+  }
+
+  /**
+   * Drops packets above `maxBytes` from one group to the other, as a path with a wrong MTU does. A
+   * full packet has 1,448 bytes.
+   */
+  dropLargePackets(from: Iterable<SimProcess>, to: Iterable<SimProcess>, maxBytes: number): void {
+    this.#observers.onFault("lose", [...from, ...to]);
+    this.network.limitSize(hostsOf(from), hostsOf(to), maxBytes);
+  }
+
+  /** Ends all partitions, cuts, refusals and losses, including those of large packets. */
+  heal(): void {
+    this.#observers.onFault("heal", this.processes);
+    this.network.heal();
+  }
+
+  // Assertions.
+
+  /** True when all running peers list exactly each other, with equal records. */
+  get agrees(): boolean {
+    return this.agreeAmong(this.running);
+  }
+
+  /**
+   * Whether these running peers agree on each other and on the reachable legacy peers. A peer that
+   * has yielded its address lists nobody.
+   */
+  agreeAmong(running: readonly SimPeer[]): boolean {
+    return listEachOther(running, this.#processes);
+  }
+
+  /**
+   * Advances time until all running peers agree, and returns how long that took.
+   *
+   * @throws an Error that names the running peers, a difference between two of them, and the random
+   * seed.
+   */
+  expectAgreement({ withinMs }: { withinMs: number }): number {
+    const tookMs = this.runUntil(() => this.agrees, { withinMs });
+    if (tookMs !== undefined) return tookMs;
+    const message = `no agreement within ${withinMs} ms of virtual time: ${this.describe()}`;
+    const difference = firstDifference(this.#processes);
+    throw new Error(difference === undefined ? message : `${message}; ${difference}`);
+  }
+
+  /** Lists the running peers, with the length of each one's list. */
+  describe(): string {
+    const { running } = this;
+    const sizes = new Map<number, number>();
+    for (const peer of running) {
+      const count = peer.listSize;
+      sizes.set(count, (sizes.get(count) ?? 0) + 1);
+    }
+    const parts = Array.from(sizes, ([size, count]) => `${count} peers list ${size}`);
+    return `${running.length} run, of which ${parts.join(", ")} (seed ${this.seed}, trace ${this.traceHash})`;
+  }
+
+  /** What the processes share: the world that they live in, and whoever observes them. */
+  #context(options: SimulatorOptions): SimPeerContext {
+    const { limits } = this;
+    const world: SimWorld = {
+      schedule: this.#schedule,
+      network: this.network,
+      costs: resolveCosts(options.costs, MEASURED_COSTS),
+      hostAt: (address) => this.processAt(address)?.host,
+      linkServiceOf: (host) => this.peerAt(host.address)?.links,
+      handlerOf: (host) => this.processAt(host.address)?.handler,
+      onStep: (kind, host, amount, other) => {
+        const process = this.processes[host.index];
+        const from = other === undefined ? undefined : this.processes[other.index];
+        if (process !== undefined) this.#observers.onStep(process, kind, amount, from);
+      },
+    };
+    return {
+      world,
+      codec: new LegacyRecordCache(limits),
+      nativeCodec: new NativeCodec({ ...limits, maxMessageBytes: linkMessageBytes(limits) }),
+      options: options.options ?? {},
+      forkRandom: (purpose) => forkRandom(options.seed, purpose),
+      lookUp: (name) => this.#dns.get(name) ?? [],
+      tellEach: (tell) => this.#observers.tellEach(tell),
+    };
+  }
+}
+
+/**
+ * Lets promises settle: as many links of a chain of them as anyone writes. Without a turn of the
+ * event loop, whose order depends on more than the seed.
+ */
+async function settle(): Promise<void> {
+  for (let turn = 0; turn < SETTLE_TURNS; turn += 1) await Promise.resolve();
+}
+
+function hostsOf(peers: Iterable<SimProcess>): Host[] {
+  return Array.from(peers, (peer) => peer.host);
+}

@@ -1,0 +1,353 @@
+// All retained logs of a peer, by publisher and topic, within a bound in bytes. A log whose messages have expired
+// keeps only its head, and is forgotten ten minutes later.
+
+import { hashText } from "../../base/core/fingerprint.js";
+import type { Limits } from "../../base/core/limits.js";
+import type { RejectionReason } from "../../base/core/rejection.js";
+import type { LogId } from "./topic-frames.js";
+import { TopicLog } from "./topic-log.js";
+import {
+  EVICTABLE_AFTER_MS,
+  HEAD_KEPT_MS,
+  IDLE_LOG_MS,
+  OWN_HEAD_KEPT_MS,
+  TRIM_PERIOD_MS,
+} from "./topic-timing.js";
+
+/** A publisher's logs, and the tree along which all of them travel. */
+export interface Publisher {
+  readonly address: string;
+  /** By topic, the log of the latest generation. */
+  readonly logs: Map<string, HeldLog>;
+  /** The link that brings new messages first. */
+  parent: number | undefined;
+  /** When the parent last delivered a part of a burst. */
+  burstAtMs: number;
+  /** The log that grew last. */
+  latest: HeldLog | undefined;
+}
+
+/** A log in the table. */
+export interface HeldLog {
+  readonly id: LogId;
+  readonly log: TopicLog;
+  readonly publisher: Publisher;
+  /** The log of the same publisher and topic with the next lower generation. */
+  older: HeldLog | undefined;
+  /** Whether this peer writes it. */
+  isOwn: boolean;
+  activeAtMs: number;
+  /** Messages that came over links, duplicates included. */
+  copies: number;
+  /** Up to this sequence number, all neighbours get a spare copy. */
+  spareHead: number;
+}
+
+/** What a table needs from its surroundings. */
+export interface LogTableContext {
+  readonly address: string;
+  readonly limits: Pick<Limits, "maxTopics" | "maxPublishers" | "maxRetainedBytes">;
+  isLive(address: string): boolean;
+  /** Whether a subscriber of this peer reads that topic. */
+  isRead(topic: string): boolean;
+  /** Whether a subscriber relies on the log's head, so that it must not expire. */
+  isFollowed(held: HeldLog): boolean;
+  onDropped(held: HeldLog): void;
+  reject(reason: RejectionReason, example: string): void;
+}
+
+/** The approximate memory of a log beside its messages and its name. */
+export const LOG_BYTES = 400;
+/** The generations of one publisher on one topic that are kept, the latest. */
+const MAX_GENERATIONS = 5;
+const HASH_SEED = 0x811c_9dc5;
+/** A full table is reduced to this share of its limit, so that it is not scanned for each new log or message. */
+const ROOM_SHARE = 0.9;
+const EVICTION_RETRY_MS = 1_000;
+
+/** The retained logs of all topics. */
+export class LogTable {
+  size = 0;
+  /** When {@link trim} has something to do. */
+  trimAtMs = Number.POSITIVE_INFINITY;
+  readonly #context: LogTableContext;
+  readonly #publishers = new Map<string, Publisher>();
+  /** The logs of a topic share one copy of its name. */
+  readonly #topics = new Map<string, { readonly name: string; logs: number }>();
+  #messageBytes = 0;
+  #headBytes = 0;
+  #evictAtMs = Number.NEGATIVE_INFINITY;
+  #makeRoomAtBytes = 0;
+
+  constructor(context: LogTableContext) {
+    this.#context = context;
+  }
+
+  get topicCount(): number {
+    return this.#topics.size;
+  }
+
+  /** The approximate memory of all logs. */
+  get byteLength(): number {
+    return this.#messageBytes + this.#headBytes;
+  }
+
+  /** Whether a further log would have to displace one. */
+  get isFull(): boolean {
+    return this.#isAbove(1) || this.#topics.size >= this.#context.limits.maxTopics;
+  }
+
+  /** A hash of the heads of all logs. */
+  get hash(): number {
+    return hashOfLogs(this.all());
+  }
+
+  all(): HeldLog[] {
+    const logs: HeldLog[] = [];
+    for (const publisher of this.#publishers.values()) {
+      for (const latest of publisher.logs.values()) addGenerations(latest, logs);
+    }
+    return logs;
+  }
+
+  /** The logs of one topic. */
+  of(topic: string): HeldLog[] {
+    const logs: HeldLog[] = [];
+    if (!this.#topics.has(topic)) return logs;
+    for (const publisher of this.#publishers.values())
+      addGenerations(publisher.logs.get(topic), logs);
+    return logs;
+  }
+
+  publishers(): Iterable<Publisher> {
+    return this.#publishers.values();
+  }
+
+  /** A publisher's log of the latest generation. */
+  latestOf(origin: string, topic: string): HeldLog | undefined {
+    return this.#publishers.get(origin)?.logs.get(topic);
+  }
+
+  find({ topic, origin, generation }: LogId): HeldLog | undefined {
+    let held = this.latestOf(origin, topic);
+    while (held !== undefined && held.id.generation !== generation) held = held.older;
+    return held;
+  }
+
+  /** Returns another peer's log, and creates it if there is a place. */
+  take(id: LogId, now: number): HeldLog | undefined {
+    return this.find(id) ?? (this.#makePlace(id, now) ? this.create(id, now) : undefined);
+  }
+
+  /** Creates a log whatever the limits say. Returns undefined if too many later generations exist. */
+  create(id: LogId, now: number): HeldLog | undefined {
+    const { origin, generation } = id;
+    const generations = addGenerations(this.latestOf(origin, id.topic), []);
+    const oldest =
+      generations.length < MAX_GENERATIONS
+        ? undefined
+        : generations.findLast(({ isOwn }) => !isOwn);
+    if (oldest !== undefined && oldest.id.generation > generation) return undefined;
+    if (oldest !== undefined) this.#drop(oldest);
+    const topic = this.#topics.get(id.topic) ?? { name: id.topic, logs: 0 };
+    const publisher = this.#publishers.get(origin) ?? newPublisher(origin);
+    const held: HeldLog = {
+      id: { topic: topic.name, origin: publisher.address, generation },
+      log: new TopicLog(),
+      publisher,
+      older: undefined,
+      isOwn: false,
+      activeAtMs: now,
+      copies: 0,
+      spareHead: 0,
+    };
+    this.#publishers.set(origin, publisher);
+    this.#topics.set(topic.name, topic);
+    topic.logs += 1;
+    chain(held, [...generations.filter((each) => each !== oldest), held]);
+    this.size += 1;
+    this.#headBytes += LOG_BYTES + topic.name.length;
+    this.trimAtMs = Math.min(this.trimAtMs, now + TRIM_PERIOD_MS);
+    return held;
+  }
+
+  dropWhere(isSuch: (id: LogId) => boolean): void {
+    for (const held of this.all()) if (isSuch(held.id)) this.#drop(held);
+  }
+
+  /** Accounts for a change of a log that held `bytesBefore`. */
+  onChanged(held: HeldLog, bytesBefore: number, now: number): void {
+    held.activeAtMs = now;
+    held.publisher.latest = held;
+    this.#messageBytes += held.log.byteLength - bytesBefore;
+    this.trimLog(held, now);
+    this.trimAtMs = Math.min(this.trimAtMs, now + TRIM_PERIOD_MS);
+    if (this.byteLength > Math.max(this.#context.limits.maxRetainedBytes, this.#makeRoomAtBytes)) {
+      this.#makeRoom(now);
+    }
+  }
+
+  trimLog({ log }: HeldLog, now: number): void {
+    this.#messageBytes -= log.byteLength;
+    log.trim(now);
+    this.#messageBytes += log.byteLength;
+  }
+
+  /** The machine slept for this long, while `now` stood still. */
+  onSlept(forMs: number, now: number): void {
+    for (const held of this.all()) this.trimLog(held, now + forMs);
+  }
+
+  /** Drops expired messages, and forgets expired heads. */
+  trim(now: number): void {
+    if (now < this.trimAtMs) return;
+    let nextAtMs = Number.POSITIVE_INFINITY;
+    for (const held of this.all()) {
+      this.trimLog(held, now);
+      const { log } = held;
+      const publishedAtMs = log.lostBefore(log.head + 1) ?? held.activeAtMs;
+      const keptMs = held.isOwn ? OWN_HEAD_KEPT_MS : HEAD_KEPT_MS;
+      const forgetAtMs = isEmpty(held) ? publishedAtMs + log.retention.forMs + keptMs : now;
+      if (forgetAtMs >= now) nextAtMs = Math.min(nextAtMs, forgetAtMs);
+      else if (this.#context.isFollowed(held)) nextAtMs = Math.min(nextAtMs, now + IDLE_LOG_MS);
+      else this.#drop(held);
+    }
+    this.#makeRoomAtBytes = 0;
+    this.trimAtMs = Math.max(nextAtMs, now + TRIM_PERIOD_MS);
+  }
+
+  /**
+   * Drops the logs that have been idle longest, if the table is full. A log that was dropped while neighbours still
+   * announce it would come back and displace another, for ever.
+   */
+  evictIdle(now: number): void {
+    if (!this.isFull || now < this.#evictAtMs) return;
+    const { limits, isRead, reject } = this.#context;
+    const idle = this.all().filter((held) => {
+      if (isEmpty(held)) return now - held.activeAtMs > EVICTABLE_AFTER_MS;
+      return !held.isOwn && now - held.activeAtMs > IDLE_LOG_MS;
+    });
+    for (const held of idle.sort((a, b) => a.activeAtMs - b.activeAtMs)) {
+      const lacksPlace = this.#isAbove(ROOM_SHARE);
+      if (!lacksPlace && this.#topics.size < ROOM_SHARE * limits.maxTopics) return;
+      if (!lacksPlace && isRead(held.id.topic)) continue;
+      if (!isEmpty(held))
+        reject(lacksPlace ? "too-many-publishers" : "too-many-topics", held.id.topic);
+      this.#drop(held);
+    }
+    if (this.isFull) this.#evictAtMs = now + EVICTION_RETRY_MS;
+  }
+
+  /** Heads may take half of the bytes. */
+  #isAbove(share: number): boolean {
+    const { maxPublishers, maxRetainedBytes } = this.#context.limits;
+    return this.size >= share * maxPublishers || this.#headBytes >= (share * maxRetainedBytes) / 2;
+  }
+
+  #makePlace({ topic, origin }: LogId, now: number): boolean {
+    const { limits, reject, isRead } = this.#context;
+    this.evictIdle(now);
+    if (this.#topics.size >= limits.maxTopics && !this.#topics.has(topic) && !isRead(topic)) {
+      reject("too-many-topics", topic);
+      return false;
+    }
+    if (!this.#isAbove(1)) return true;
+    const displaced = this.#excessLog(origin);
+    reject("too-many-publishers", displaced?.id.origin ?? origin);
+    if (displaced !== undefined) this.#drop(displaced);
+    return displaced !== undefined;
+  }
+
+  /**
+   * A live member displaces a publisher that is not a member or has more logs, so that no single publisher can keep all
+   * others out.
+   */
+  #excessLog(origin: string): HeldLog | undefined {
+    const { isLive, address } = this.#context;
+    if (origin === address || !isLive(origin)) return undefined;
+    let most = (this.#publishers.get(origin)?.logs.size ?? 0) + 1;
+    let excess: HeldLog | undefined;
+    for (const { address: other, logs } of this.#publishers.values()) {
+      const [oldest] = logs.values();
+      if (other === origin || oldest?.isOwn !== false) continue;
+      if (other === address || !isLive(other)) return oldest;
+      if (logs.size > most) [most, excess] = [logs.size, oldest];
+    }
+    return excess;
+  }
+
+  /** Frees memory, taking most from the largest logs. */
+  #makeRoom(now: number): void {
+    const { limits, reject } = this.#context;
+    this.evictIdle(now);
+    const logs = this.all().filter(({ log }) => log.byteLength > 0);
+    for (const held of logs) this.trimLog(held, now);
+    const wantedBytes = ROOM_SHARE * limits.maxRetainedBytes;
+    const share = (wantedBytes - this.#headBytes) / logs.length;
+    for (const { log, id } of logs.sort((a, b) => b.log.byteLength - a.log.byteLength)) {
+      const retainedFirst = log.retainedFirst(now);
+      while (this.byteLength > wantedBytes && log.byteLength > Math.max(0, share)) {
+        if (log.first >= (log.pinnedFrom ?? Number.POSITIVE_INFINITY)) break;
+        this.#messageBytes -= log.byteLength;
+        log.dropOldest();
+        this.#messageBytes += log.byteLength;
+      }
+      if (log.first > retainedFirst) reject("retained-full", id.topic);
+    }
+    // The publish queue has its own bound, and may keep the table above this one for a moment.
+    this.#makeRoomAtBytes = this.byteLength + limits.maxRetainedBytes - wantedBytes;
+  }
+
+  #drop(held: HeldLog): void {
+    const { id, publisher, log } = held;
+    chain(
+      held,
+      addGenerations(publisher.logs.get(id.topic), []).filter((each) => each !== held),
+    );
+    if (publisher.logs.size === 0) this.#publishers.delete(id.origin);
+    if (publisher.latest === held) publisher.latest = undefined;
+    const topic = this.#topics.get(id.topic);
+    if (topic !== undefined && --topic.logs === 0) this.#topics.delete(id.topic);
+    this.size -= 1;
+    this.#headBytes -= LOG_BYTES + id.topic.length;
+    this.#messageBytes -= log.byteLength;
+    while (log.dropOldest());
+    this.#context.onDropped(held);
+  }
+}
+
+function newPublisher(address: string): Publisher {
+  const burstAtMs = Number.NEGATIVE_INFINITY;
+  return { address, logs: new Map(), parent: undefined, burstAtMs, latest: undefined };
+}
+
+function isEmpty({ log }: HeldLog): boolean {
+  return log.byteLength === 0 && log.pinnedFrom === undefined;
+}
+
+function addGenerations(latest: HeldLog | undefined, logs: HeldLog[]): HeldLog[] {
+  for (let held = latest; held !== undefined; held = held.older) logs.push(held);
+  return logs;
+}
+
+/** Makes these the logs of one publisher on one topic. */
+function chain({ publisher, id }: HeldLog, generations: HeldLog[]): void {
+  generations.sort((a, b) => b.id.generation - a.id.generation);
+  for (const [index, held] of generations.entries()) held.older = generations[index + 1];
+  const [latest] = generations;
+  if (latest === undefined) publisher.logs.delete(id.topic);
+  else publisher.logs.set(id.topic, latest);
+}
+
+/** Names a log. */
+export function keyOf({ topic, origin, generation }: LogId): string {
+  return `${generation} ${origin} ${topic}`;
+}
+
+/** A hash of the heads of these logs, in any order. */
+export function hashOfLogs(logs: Iterable<HeldLog>): number {
+  let sum = 0;
+  for (const { id, log } of logs)
+    sum = (sum + hashText(`${log.head} ${keyOf(id)}`, HASH_SEED)) >>> 0;
+  return sum;
+}

@@ -1,0 +1,109 @@
+// Which members subscribe to a topic. Subscriptions are registry entries, and those of a failed member are
+// remembered for a while: if it was only cut off, it must learn how many messages it missed.
+
+import { setLatest } from "../../base/core/latest-entries.js";
+import { type Selector, SelectorIndex } from "./topic-patterns.js";
+import { HEAD_KEPT_MS } from "./topic-timing.js";
+import type { TopicsContext } from "./topics-context.js";
+
+const NAMES = "topics";
+const PATTERNS = "patterns";
+const NO_VALUE = new Uint8Array(0);
+/** Subscriptions of failed members that are remembered, all together. */
+const MAX_ABSENT = 262_144;
+
+/** The subscriptions of a failed member. */
+interface Absence {
+  readonly selectors: Selector[];
+  untilMs: number;
+}
+
+/** Announces this peer's subscriptions, and looks up those of the others. */
+export class RemoteSubscribers {
+  readonly #context: TopicsContext;
+  readonly #patterns = new SelectorIndex<string>();
+  readonly #absent = new SelectorIndex<string>();
+  readonly #absences = new Map<string, Absence>();
+  /** The generation in which each member last subscribed. */
+  readonly #generations = new Map<string, number>();
+  #absentCount = 0;
+
+  constructor(context: TopicsContext) {
+    this.#context = context;
+    for (const isPattern of [false, true]) {
+      context.registry.observe(isPattern ? PATTERNS : NAMES, (name, owner, value, now) => {
+        this.#onChange({ name, isPattern }, owner, value !== undefined, now);
+      });
+    }
+  }
+
+  /** Whether {@link sweep} has work left. */
+  get hasAbsent(): boolean {
+    return this.#absences.size > 0;
+  }
+
+  /** @throws GossipError REGISTRY_FULL */
+  announce({ name, isPattern }: Selector, now: number): void {
+    this.#context.registry.set(isPattern ? PATTERNS : NAMES, name, NO_VALUE, now);
+  }
+
+  withdraw({ name, isPattern }: Selector, now: number): void {
+    this.#context.registry.delete(isPattern ? PATTERNS : NAMES, name, now);
+  }
+
+  /** The other members that subscribe to a topic, failed ones included. */
+  of(topic: string): Set<string> {
+    const { registry, membership } = this.#context;
+    const members = new Set(registry.ownersOf(NAMES, topic).keys());
+    for (const address of this.#patterns.match(topic)) members.add(address);
+    for (const address of this.#absent.match(topic)) members.add(address);
+    members.delete(membership.address);
+    return members;
+  }
+
+  /** A member's generation, also after it has failed. */
+  generationOf(address: string): number {
+    return this.#context.membership.generationOf(address) || (this.#generations.get(address) ?? 0);
+  }
+
+  /** Whether any member, this one included, subscribes to a topic by its name. */
+  isNamed(topic: string): boolean {
+    return this.#context.registry.ownersOf(NAMES, topic).size > 0 || this.#absent.hasExact(topic);
+  }
+
+  /** Forgets the members that stayed away, and those that are back since the previous sweep. */
+  sweep(now: number): void {
+    for (const [address, absence] of this.#absences) {
+      if (absence.untilMs > now) {
+        if (this.#context.membership.statusOf(address) !== "failed") absence.untilMs = now;
+        continue;
+      }
+      for (const selector of absence.selectors) this.#absent.delete(selector, address);
+      this.#absentCount -= absence.selectors.length;
+      this.#absences.delete(address);
+    }
+  }
+
+  #onChange(selector: Selector, owner: string, isSet: boolean, now: number): void {
+    if (selector.isPattern && isSet) this.#patterns.add(selector, owner);
+    else if (selector.isPattern) this.#patterns.delete(selector, owner);
+    if (isSet) {
+      setLatest(
+        this.#generations,
+        owner,
+        this.generationOf(owner),
+        this.#context.limits.maxMembers,
+      );
+      this.#absent.delete(selector, owner);
+      return;
+    }
+    if (this.#absentCount >= MAX_ABSENT || this.#context.membership.statusOf(owner) !== "failed")
+      return;
+    const absence = this.#absences.get(owner) ?? { selectors: [], untilMs: now };
+    absence.untilMs = now + HEAD_KEPT_MS;
+    absence.selectors.push(selector);
+    this.#absences.set(owner, absence);
+    this.#absent.add(selector, owner);
+    this.#absentCount += 1;
+  }
+}

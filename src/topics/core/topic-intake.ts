@@ -1,0 +1,256 @@
+// Takes in the runs and heads of retained logs from neighbours, and prunes the links that only bring duplicates.
+
+import type { Limits } from "../../base/core/limits.js";
+import type { RejectionReason } from "../../base/core/rejection.js";
+import type { HeldLog, LogTable } from "./log-table.js";
+import { type Batch, batchOf } from "./message-batch.js";
+import type { LogBase, LogId, Retention, TopicFrame, TopicHead, TopicRun } from "./topic-frames.js";
+import type { LogProgress, TopicLink } from "./topic-links.js";
+import type { LogUpdate, TopicLog } from "./topic-log.js";
+import { TopicRepair } from "./topic-repair.js";
+import { bytesOf, lastIn } from "./topic-runs.js";
+import {
+  ANSWER_TIMEOUT_MS,
+  BUSY_MS,
+  GRAFT_DELAY_MS,
+  HEAD_KEPT_MS,
+  MAX_LEAD,
+  OWN_GENERATION_SLACK_MS,
+  RUN_BYTES,
+} from "./topic-timing.js";
+
+/** The dependencies of {@link TopicIntake}. */
+export interface IntakeContext {
+  readonly address: string;
+  readonly table: LogTable;
+  readonly limits: Pick<Limits, "maxRetainedBytes">;
+  send(linkId: number, frame: TopicFrame): void;
+  /** Whether a subscriber of this peer reads that topic. */
+  isRead(topic: string): boolean;
+  /** Whether a log's publisher can send headers, and marks their presence in the clock. */
+  sendsHeaders(id: LogId): boolean;
+  /** Hands messages, or their loss, to the subscribers of this peer. */
+  deliver(id: LogId, updates: readonly LogUpdate[], now: number): void;
+  /** A neighbour holds a log in our name, up to `last`. */
+  onOwnLogSeen(id: LogId, last: number): void;
+  /** The highest credible generation of a publisher. */
+  latestGeneration(origin: string, now: number): number;
+  reject(reason: RejectionReason, example: string): void;
+}
+
+type OnGrown = (held: HeldLog, before: number, now: number) => void;
+
+/** The receiving half of the spreading. */
+export class TopicIntake {
+  readonly repair: TopicRepair;
+  readonly #context: IntakeContext;
+  readonly #links: ReadonlyMap<number, TopicLink>;
+  readonly #onGrown: OnGrown;
+
+  constructor(context: IntakeContext, links: ReadonlyMap<number, TopicLink>, onGrown: OnGrown) {
+    this.#context = context;
+    this.#links = links;
+    this.#onGrown = onGrown;
+    this.repair = new TopicRepair({
+      links,
+      request: (link, request) => context.send(link.id, request),
+      lose: (held, end, lostAtMs, now) => {
+        const { head, byteLength } = held.log;
+        this.#onChanged(held, { head, byteLength }, held.log.loseBefore(end, lostAtMs), now);
+      },
+    });
+  }
+
+  onLinkClosed(link: TopicLink, now: number): void {
+    this.repair.onLinkClosed(link, now);
+    for (const publisher of this.#context.table.publishers()) {
+      if (publisher.parent !== link.id) continue;
+      publisher.parent = undefined;
+      publisher.burstAtMs = Number.NEGATIVE_INFINITY;
+      const { latest } = publisher;
+      if (latest === undefined || now - latest.activeAtMs >= BUSY_MS) continue;
+      // While each message goes over all links, no tree is needed.
+      if (latest.spareHead < latest.log.head) this.repair.graft(latest);
+    }
+  }
+
+  onHead(link: TopicLink, head: TopicHead, isUrgent: boolean, now: number): void {
+    const { table, isRead, deliver } = this.#context;
+    const isEmpty = head.base > head.head;
+    // Release 070bc21 never forgets a live publisher's head, and would revive it over each new link.
+    const isExpired = isEmpty && head.lostAgeMs > HEAD_KEPT_MS && !isRead(head.topic);
+    if (!this.#isCredible(link, head, head.head, now)) return;
+    const held = isExpired ? table.find(head) : table.take(head, now);
+    if (held === undefined) {
+      const publishedAtMs = isEmpty ? now - head.lostAgeMs : now;
+      return deliver(
+        head,
+        [{ first: 1, count: head.head, publishedAtMs, bornAtMs: now - head.bornAgeMs }],
+        now,
+      );
+    }
+    if (held.isOwn) return;
+    const { log, publisher } = held;
+    if (head.base > 1) log.bornAtMs ??= now - head.bornAgeMs;
+    if (head.head <= log.head) return noteLevel(link, held, head.head);
+    const progress = noteClaim(link, held, head, head.head, now);
+    if (isEmpty && this.repair.askedAtMs(held, link) !== undefined) {
+      this.repair.onAnswer(held, progress, false, now);
+    }
+    const isComing =
+      !isUrgent || (publisher.parent !== undefined && publisher.parent !== link.id && !isEmpty);
+    this.repair.begin(held, isComing ? GRAFT_DELAY_MS : 0, now);
+  }
+
+  onRuns(link: TopicLink, runs: readonly TopicRun[], now: number): void {
+    const isBurst = runs.reduce((sum, run) => sum + bytesOf(run), 0) > RUN_BYTES / 4;
+    const pruned = runs.filter((run) => this.#onRun(link, run, isBurst, now));
+    if (pruned.length > 0) this.#context.send(link.id, { type: "topic-prune", logs: pruned });
+  }
+
+  /** Stores a run. Returns true if the link should be pruned. */
+  #onRun(link: TopicLink, run: TopicRun, isBurst: boolean, now: number): boolean {
+    const { table, deliver } = this.#context;
+    const last = lastIn(run);
+    if (!this.#isCredible(link, run, last, now)) return false;
+    const held = table.take(run, now);
+    // Without a place in the table the messages still reach our own subscribers.
+    if (held === undefined) deliver(idOf(run), this.#batchesAfter(0, run, now), now);
+    if (held === undefined || held.isOwn) return false;
+    const { log, publisher } = held;
+    held.copies += last - run.first + 1;
+    const askedAtMs = this.repair.askedAtMs(held, link);
+    // An answer was sent after our request, so its time on the way does not make the log look younger.
+    if (run.base > 1) log.bornAtMs ??= (askedAtMs ?? now) - run.bornAgeMs;
+    log.retention = this.#retentionOf(held, link, run.retention);
+    const isNew = last > log.head;
+    const isFromOrigin = link.address === run.origin;
+    if (isNew) this.#add(link, held, run, askedAtMs !== undefined, now);
+    else noteLevel(link, held, last);
+    const branch = link.branchOf(held);
+    // A publisher sends its neighbours everything, so a relay that overtakes its burst only doubles the load.
+    const isFirst = isNew && !this.#isFedByOrigin(held, now);
+    const isParent =
+      isFromOrigin || (isFirst && log.head >= last && branch.prunedAtMs === undefined);
+    if (isParent) publisher.parent = link.id;
+    if (isParent && isBurst) publisher.burstAtMs = now;
+    if (isFirst || run.isSpare || askedAtMs !== undefined) return false;
+    return publisher.parent !== undefined && publisher.parent !== link.id && prune(link, held, now);
+  }
+
+  #isFedByOrigin({ id, publisher }: HeldLog, now: number): boolean {
+    const parent = publisher.parent === undefined ? undefined : this.#links.get(publisher.parent);
+    return parent?.address === id.origin && now - publisher.burstAtMs < ANSWER_TIMEOUT_MS;
+  }
+
+  #add(link: TopicLink, held: HeldLog, run: TopicRun, isAnswer: boolean, now: number): void {
+    const { log } = held;
+    const { head, byteLength } = log;
+    const last = lastIn(run);
+    const progress = noteClaim(link, held, run, last, now);
+    // In a log that is new here, what the neighbour no longer has is lost.
+    const updates =
+      log.isFresh && run.first === run.base ? log.loseBefore(run.first, progress.lostAtMs) : [];
+    for (const batch of this.#batchesAfter(log.head, run, now)) {
+      if (batch.first + batch.count > log.head + 1) updates.push(...log.add(batch));
+    }
+    if (isAnswer) this.repair.onAnswer(held, progress, log.head > head, now);
+    this.#onChanged(held, { head, byteLength }, updates, now);
+    if (log.head < last) this.repair.begin(held, log.isFresh ? 0 : GRAFT_DELAY_MS, now);
+    else this.repair.onProgress(held);
+  }
+
+  #onChanged(
+    held: HeldLog,
+    before: Pick<TopicLog, "head" | "byteLength">,
+    updates: readonly LogUpdate[],
+    now: number,
+  ): void {
+    this.#context.table.onChanged(held, before.byteLength, now);
+    if (held.log.head > before.head) this.#onGrown(held, before.head, now);
+    this.#context.deliver(held.id, updates, now);
+  }
+
+  /** Copies of the batches that end above `head`: a view would keep its whole frame alive. */
+  #batchesAfter(head: number, run: TopicRun, now: number): Batch[] {
+    const batches: Batch[] = [];
+    const isStripping = !run.isPacked && this.#context.sendsHeaders(run);
+    let first = run.first;
+    for (const { entries, ageMs } of run.batches) {
+      if (first + entries.count > head + 1) {
+        const isStripped = isStripping || entries.isStripped;
+        const copy = { ...entries, bytes: new Uint8Array(entries.bytes), isStripped };
+        batches.push(batchOf(copy, first, now - ageMs, now));
+      }
+      first += entries.count;
+    }
+    return batches;
+  }
+
+  /** Only the publisher can lower the retention: another peer could make us forget its messages. */
+  #retentionOf({ id, log, publisher }: HeldLog, link: TopicLink, told: Retention): Retention {
+    const floor = log.isFresh || link.address === id.origin ? told : log.retention;
+    const messages = Math.max(told.messages, floor.messages);
+    const bytes = Math.min(
+      Math.max(told.bytes, floor.bytes),
+      this.#context.limits.maxRetainedBytes,
+    );
+    const forMs = Math.max(told.forMs, floor.forMs);
+    // Most logs of a publisher have one retention, and share the object.
+    const usual = publisher.latest?.log.retention ?? log.retention;
+    const isUsual = usual.messages === messages && usual.bytes === bytes && usual.forMs === forMs;
+    return isUsual ? usual : { messages, bytes, forMs };
+  }
+
+  /** Whether to believe that a log reaches up to `last`. */
+  #isCredible(link: TopicLink, id: LogId, last: number, now: number): boolean {
+    const { address, table, reject, latestGeneration, onOwnLogSeen } = this.#context;
+    // We continue above any generation that is claimed for us, and the others must still accept that.
+    const slackMs = id.origin === address ? OWN_GENERATION_SLACK_MS : 0;
+    if (id.generation > latestGeneration(id.origin, now) - slackMs) {
+      reject("generation-out-of-range", id.origin);
+      return false;
+    }
+    if (id.origin === address) onOwnLogSeen(id, last);
+    if (last <= MAX_LEAD || link.address === id.origin) return true;
+    // After a forged high number, all that follows would count as known.
+    const head = table.find(id)?.log.head ?? 0;
+    if (head === 0 || last <= head + MAX_LEAD) return true;
+    reject("sequence-out-of-range", id.origin);
+    return false;
+  }
+}
+
+/** Marks a link as pruned. Returns false if it was a moment ago, so that it need not be told again. */
+function prune(link: TopicLink, held: HeldLog, now: number): boolean {
+  const branch = link.branchOf(held);
+  // Release 070bc21 has a tree for each log, so each needs its own prune.
+  if (link.takesBatches && now - (branch.prunedAtMs ?? -Infinity) < ANSWER_TIMEOUT_MS) return false;
+  branch.prunedAtMs = now;
+  return true;
+}
+
+function idOf({ topic, origin, generation }: LogId): LogId {
+  return { topic, origin, generation };
+}
+
+/** A neighbour has a log up to `has`, which is not beyond our head. */
+function noteLevel(link: TopicLink, held: HeldLog, has: number): void {
+  const progress = link.logs.get(held);
+  if (progress !== undefined) progress.has = Math.max(progress.has, has);
+}
+
+/** A neighbour has a log up to `has`, which is beyond our head. */
+function noteClaim(
+  link: TopicLink,
+  held: HeldLog,
+  { base, lostAgeMs }: LogBase,
+  has: number,
+  now: number,
+): LogProgress {
+  const progress = link.progressOf(held, has);
+  progress.has = Math.max(progress.has, has);
+  progress.base = base;
+  progress.lostAtMs = base === 1 ? undefined : now - lostAgeMs;
+  return progress;
+}

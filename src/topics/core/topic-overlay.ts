@@ -1,0 +1,123 @@
+// The links that carry topics: one to each overlay neighbour. None is used before the first publish, so a
+// cluster without topics pays nothing for them.
+
+import type { ReadyLink, ReadyLinks } from "../../mesh/core/ready-links.js";
+import type { SpreadFrame } from "./topic-frames.js";
+import type { TopicSpread } from "./topic-spread.js";
+import { GUEST_MS } from "./topic-timing.js";
+
+/** Maximum number of guests. Each one receives everything that is published. */
+const MAX_GUESTS = 16;
+
+/** The dependencies of {@link TopicOverlay}. */
+export interface TopicOverlayContext {
+  readonly spread: TopicSpread;
+  knowsBatches(capabilities: number): boolean;
+  readonly links: Pick<ReadyLinks, "want" | "release">;
+  /** Our neighbours. The set is replaced when they change. */
+  neighbours(): ReadonlySet<string>;
+  /** Whether the address is a live member, as far as we know. */
+  isLive(address: string): boolean;
+}
+
+/** Opens and closes links for the topics of a peer. */
+export class TopicOverlay {
+  readonly #context: TopicOverlayContext;
+  /** The links to peers that support topics, and when each became ready. */
+  readonly #ready = new Map<number, ReadyLink & { readonly sinceMs: number }>();
+  /** The links in use, by address. */
+  readonly #used = new Map<string, number>();
+  /** Members that consider us their neighbour although we do not, and until when we serve them. */
+  readonly #guests = new Map<string, number>();
+  /** Neighbours for which we asked for a link: past a member without topics, membership keeps none. */
+  readonly #wanted = new Set<string>();
+  #neighbours: ReadonlySet<string> | undefined;
+  #isActive = false;
+
+  constructor(context: TopicOverlayContext) {
+    this.#context = context;
+  }
+
+  onLinkReady(link: ReadyLink, now: number): void {
+    this.#ready.set(link.linkId, { ...link, sinceMs: now });
+    this.#neighbours = undefined;
+  }
+
+  onLinkOver(linkId: number, now: number): void {
+    const address = this.#ready.get(linkId)?.address;
+    this.#ready.delete(linkId);
+    if (address !== undefined) this.#guests.delete(address);
+    if (address === undefined || this.#used.get(address) !== linkId) return;
+    this.#close(address, linkId, now);
+    this.#neighbours = undefined;
+  }
+
+  onFrame(linkId: number, frame: SpreadFrame, now: number): void {
+    const address = this.#ready.get(linkId)?.address;
+    if (address === undefined) return;
+    this.#isActive = true;
+    const isNewGuest = !this.#used.has(address) && !this.#guests.has(address);
+    const isWelcome = this.#guests.size < MAX_GUESTS && this.#context.isLive(address);
+    if (isNewGuest && isWelcome) {
+      this.#guests.set(address, now + GUEST_MS);
+      this.#neighbours = undefined;
+    }
+    this.update(now);
+    // If there are two links, the two sides may have chosen different ones.
+    const used = this.#used.get(address);
+    if (used !== undefined) this.#context.spread.onFrame(used, frame, now);
+  }
+
+  /** Something is about to be published here. */
+  activate(now: number): void {
+    if (this.#isActive) return;
+    this.#isActive = true;
+    this.update(now);
+  }
+
+  /** Call when members may have changed. */
+  update(now: number): void {
+    const { spread, neighbours, knowsBatches } = this.#context;
+    if (!this.#isActive) return;
+    const present = neighbours();
+    if (present === this.#neighbours) return;
+    this.#neighbours = present;
+    const isUsed = (address: string): boolean => {
+      return present.has(address) || (this.#guests.get(address) ?? 0) > now;
+    };
+    // Use the newest link to each member: if one hangs, a second is opened beside it.
+    const latest = new Map<string, number>();
+    for (const [linkId, { address }] of this.#ready)
+      if (isUsed(address)) latest.set(address, linkId);
+    for (const [address, linkId] of this.#used) {
+      if (latest.get(address) !== linkId) this.#close(address, linkId, now);
+    }
+    for (const [address, linkId] of latest) {
+      if (this.#used.has(address)) continue;
+      this.#used.set(address, linkId);
+      const { sinceMs = now, capabilities = 0 } = this.#ready.get(linkId) ?? {};
+      spread.onLinkOpened(linkId, address, sinceMs, knowsBatches(capabilities));
+    }
+    for (const [address, untilMs] of this.#guests) {
+      if (present.has(address) || untilMs <= now) this.#guests.delete(address);
+    }
+    this.#wantLinks(present, now);
+  }
+
+  #wantLinks(neighbours: ReadonlySet<string>, now: number): void {
+    const { links } = this.#context;
+    for (const address of this.#wanted) {
+      if (!neighbours.has(address) && this.#wanted.delete(address)) links.release(address);
+    }
+    for (const address of neighbours) {
+      if (this.#used.has(address) || this.#wanted.has(address)) continue;
+      this.#wanted.add(address);
+      links.want(address, now);
+    }
+  }
+
+  #close(address: string, linkId: number, now: number): void {
+    this.#used.delete(address);
+    this.#context.spread.onLinkClosed(linkId, now);
+  }
+}

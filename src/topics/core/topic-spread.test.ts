@@ -1,0 +1,129 @@
+// Which links carry the messages of a log, and which carry only announcements.
+
+import { expect, test } from "vitest";
+import { LoneMessagesCore, OTHER, runOf } from "../../../test/support/lone-messages-core.js";
+import { BOB } from "../../../test/support/lone-parts.js";
+import type { MessagesEffect } from "../../mesh/core/messages-core.js";
+import type { TopicFrame } from "./topic-frames.js";
+import { DEFAULT_RETENTION } from "./topic-log.js";
+import {
+  ANSWER_TIMEOUT_MS,
+  BUSY_ANSWER_TIMEOUT_MS,
+  GRAFT_DELAY_MS,
+  LATE_TIMER_MS,
+  SMALL_BYTES,
+} from "./topic-timing.js";
+
+const LARGE = { encoding: "bytes", payload: new Uint8Array(SMALL_BYTES + 1) } as const;
+
+/** A core with the links 1 and 2 to two neighbours. */
+function linked(): LoneMessagesCore {
+  const lone = new LoneMessagesCore();
+  lone.statuses.set(BOB, "live");
+  lone.neighbours = new Set([OTHER, BOB]);
+  lone.link(1, OTHER);
+  lone.link(2, BOB);
+  return lone;
+}
+
+function linksWith(type: TopicFrame["type"], effects: readonly MessagesEffect[]): number[] {
+  return effects.flatMap((effect) =>
+    effect.type === "send" && effect.message.type === type ? [effect.linkId] : [],
+  );
+}
+
+test("another neighbour is asked when the link that delivered a busy log ends", () => {
+  const lone = linked();
+  lone.hear({
+    type: "topic-messages",
+    runs: [runOf({ messages: [{ clock: 1, ageMs: 0, ...LARGE }] })],
+  });
+  expect(linksWith("topic-request", lone.handle({ type: "link-over", linkId: 1 }))).toEqual([2]);
+});
+
+test("a publisher pushes even a large message to all its neighbours at once", () => {
+  const lone = linked();
+  lone.publish("t", LARGE, DEFAULT_RETENTION);
+  expect(linksWith("topic-messages", lone.core.takeEffects())).toEqual([1, 2]);
+});
+
+test("the age of a log is taken from a head only if its first message is lost", () => {
+  const births = [1, 2].map((base) => {
+    const lone = linked();
+    lone.hear({
+      type: "topic-heads",
+      heads: [{ ...runOf({ base, bornAgeMs: 400 }), head: 3 }],
+      isUrgent: false,
+      isAsking: false,
+    });
+    return lone.core.topics.table.find(runOf())?.log.bornAtMs;
+  });
+  expect(births).toEqual([undefined, linked().now - 400]);
+});
+
+test("a duplicate prunes its link, unless that link delivers the log first", () => {
+  const lone = linked();
+  const frame = { type: "topic-messages", runs: [runOf()] } as const;
+  lone.hear(frame, 1);
+  expect(linksWith("topic-prune", lone.hear(frame, 1))).toEqual([]);
+  expect(linksWith("topic-prune", lone.hear(frame, 2))).toEqual([2]);
+});
+
+test("a relay that overtakes the publisher's own burst is pruned", () => {
+  const lone = linked();
+  const messages = Array.from({ length: 5 }, () => ({ clock: 1, ageMs: 0, ...LARGE }));
+  const burst = (first: number) =>
+    ({ type: "topic-messages", runs: [runOf({ messages, first })] }) as const;
+  lone.hear(burst(1), 1);
+  expect(linksWith("topic-prune", lone.hear(burst(6), 2))).toEqual([2]);
+});
+
+test("a relay announces a large message until the neighbour asks for it", () => {
+  const lone = linked();
+  const effects = lone.hear({
+    type: "topic-messages",
+    runs: [runOf({ messages: [{ clock: 1, ageMs: 0, ...LARGE }] })],
+  });
+  expect([linksWith("topic-messages", effects), linksWith("topic-heads", effects)]).toEqual([
+    [],
+    [2],
+  ]);
+  const asked = lone.hear({ type: "topic-request", wanted: [{ ...runOf(), from: 1 }] }, 2);
+  expect(linksWith("topic-messages", asked)).toEqual([2]);
+});
+
+function headAt(head: number): TopicFrame {
+  return { type: "topic-heads", heads: [{ ...runOf(), head }], isUrgent: true, isAsking: false };
+}
+
+test("no other neighbour is asked while one delivers a burst, until it falls silent", () => {
+  const lone = linked();
+  const messages = Array.from({ length: 5 }, () => ({ clock: 1, ageMs: 0, ...LARGE }));
+  lone.hear({ type: "topic-messages", runs: [runOf({ messages })] }, 1);
+  expect(linksWith("topic-request", lone.hear(headAt(100), 2))).toEqual([]);
+  expect(linksWith("topic-request", lone.wait(GRAFT_DELAY_MS))).toEqual([]);
+  expect(linksWith("topic-request", lone.wait(ANSWER_TIMEOUT_MS - GRAFT_DELAY_MS))).toEqual([2]);
+});
+
+test.each([
+  ["at once if its timer is on time", 0, [2]],
+  ["later if its timer is late, since the answer may wait unread", LATE_TIMER_MS + 1, []],
+])("a peer without an answer asks another neighbour %s", (_, lateMs, asked) => {
+  const lone = linked();
+  expect(linksWith("topic-request", lone.hear(headAt(3), 1))).toEqual([1]);
+  lone.hear(headAt(3), 2);
+  expect(linksWith("topic-request", lone.wait(ANSWER_TIMEOUT_MS + lateMs))).toEqual(asked);
+  expect(linksWith("topic-request", lone.wait(BUSY_ANSWER_TIMEOUT_MS))).toHaveLength(1);
+});
+
+test("a log does not keep a message's frame in memory", () => {
+  const lone = linked();
+  const run = runOf();
+  const batches = run.batches.map(({ entries, ageMs }) => {
+    const bytes = new Uint8Array(60_000).subarray(10, 10 + entries.bytes.length);
+    bytes.set(entries.bytes);
+    return { entries: { ...entries, bytes }, ageMs };
+  });
+  lone.hear({ type: "topic-messages", runs: [{ ...run, batches }] });
+  expect(lone.core.topics.table.find(run)?.log.batchAt(1)?.bytes.buffer.byteLength).toBe(3);
+});

@@ -1,0 +1,266 @@
+// Spreads retained logs to all peers (Plumtree, over logs). Each publisher has a tree of the quickest links; the
+// other links carry announcements, and a peer requests whole ranges that it misses.
+
+import type { Limits } from "../../base/core/limits.js";
+import { RateLimit } from "../../base/core/rate-limit.js";
+import type { HeldLog, LogTable } from "./log-table.js";
+import type { LogId, SpreadFrame, TopicFrame, TopicRun } from "./topic-frames.js";
+import { TopicHeads } from "./topic-heads.js";
+import { type IntakeContext, TopicIntake } from "./topic-intake.js";
+import { type LogProgress, TopicLink } from "./topic-links.js";
+import { baseOf, bytesOf, lastIn, runOf } from "./topic-runs.js";
+import {
+  PUSH_BYTES,
+  PUSH_PERIOD_MS,
+  ROOM_PERIOD_MS,
+  RUN_BYTES,
+  SETTLED_MS,
+  SMALL_BYTES,
+  SPARE_BYTES_PER_SECOND,
+  SPARE_COPIES_PER_SECOND,
+} from "./topic-timing.js";
+
+/** The dependencies of {@link TopicSpread}. */
+export interface SpreadContext extends IntakeContext {
+  readonly table: LogTable;
+  readonly limits: Pick<Limits, "maxRetainedBytes">;
+  send(linkId: number, frame: TopicFrame): void;
+  hasRoom(linkId: number): boolean;
+  /** Our own logs with messages that were published before this peer had joined, and are not confirmed yet. */
+  unjoinedLogs(): ReadonlySet<HeldLog>;
+}
+
+/** Spreads the logs of a table over the links to the neighbours. */
+export class TopicSpread {
+  readonly #context: SpreadContext;
+  readonly #links = new Map<number, TopicLink>();
+  readonly #heads: TopicHeads;
+  readonly #intake: TopicIntake;
+  readonly #spareCopies: RateLimit;
+  readonly #spareBytes: RateLimit;
+
+  constructor(context: SpreadContext, now: number) {
+    this.#context = context;
+    this.#heads = new TopicHeads(context);
+    this.#spareCopies = new RateLimit(SPARE_COPIES_PER_SECOND, now);
+    this.#spareBytes = new RateLimit(SPARE_BYTES_PER_SECOND, now);
+    this.#intake = new TopicIntake(context, this.#links, (held, before, at) =>
+      this.spread(held, before, at),
+    );
+  }
+
+  /** When {@link onTimeout} has something to do. */
+  nextTimeoutAtMs(): number {
+    let atMs = this.#intake.repair.nextAtMs;
+    for (const link of this.#links.values()) {
+      if (link.toPush.size > 0) atMs = Math.min(atMs, link.nextPushAtMs);
+      atMs = Math.min(atMs, link.announceAtMs);
+    }
+    return atMs;
+  }
+
+  onTimeout(now: number): void {
+    this.#intake.repair.onTimeout(now);
+    this.flush(now);
+  }
+
+  /** Begins to use a link to a neighbour, which exists since `sinceMs`. */
+  onLinkOpened(linkId: number, address: string, sinceMs: number, takesBatches: boolean): void {
+    const { send, table, unjoinedLogs } = this.#context;
+    const link = new TopicLink(linkId, address, sinceMs, takesBatches);
+    this.#links.set(linkId, link);
+    // Also for an empty table: we ignored what the neighbour sent before we listed it.
+    send(linkId, { type: "topics-hash", hash: table.hash });
+    for (const held of unjoinedLogs()) {
+      const first = held.log.pinnedFrom ?? held.log.first;
+      link.progressOf(held, first - 1).givenFrom = first;
+      link.toPush.add(held);
+    }
+  }
+
+  onLinkClosed(linkId: number, now: number): void {
+    const link = this.#links.get(linkId);
+    if (link === undefined) return;
+    this.#links.delete(linkId);
+    this.#intake.onLinkClosed(link, now);
+    this.flush(now);
+  }
+
+  /** A link that was full takes more. */
+  onRoom(linkId: number, now: number): void {
+    const link = this.#links.get(linkId);
+    if (link !== undefined && link.toPush.size > 0) this.#push(link, now);
+  }
+
+  /** The table has dropped a log. */
+  forget(held: HeldLog): void {
+    this.#intake.repair.forget(held);
+    for (const link of this.#links.values()) link.forget(held);
+  }
+
+  onFrame(linkId: number, frame: SpreadFrame, now: number): void {
+    const link = this.#links.get(linkId);
+    if (link === undefined) return;
+    const { table, reject } = this.#context;
+    switch (frame.type) {
+      case "topics-hash":
+        if (!link.takeHash(now)) return reject("frame-too-often", link.address);
+        link.hasOurHeads = false;
+        if (frame.hash !== table.hash) this.#heads.sendAll(link, true, now);
+        break;
+      case "topic-heads":
+        for (const head of frame.heads) this.#intake.onHead(link, head, frame.isUrgent, now);
+        if (frame.isAsking) this.#heads.sendAll(link, false, now);
+        break;
+      case "topic-request":
+        for (const wanted of frame.wanted) this.#onWanted(link, wanted, now);
+        break;
+      case "topic-prune":
+        for (const held of frame.logs.flatMap((id) => table.find(id) ?? []))
+          link.branchOf(held).mode = "lazy";
+        break;
+      case "topic-messages":
+        this.#intake.onRuns(link, frame.runs, now);
+        break;
+      default:
+        frame satisfies never;
+    }
+    this.flush(now);
+  }
+
+  /** Queues the messages after `before` for all neighbours that may lack them. */
+  spread(held: HeldLog, before: number, now: number): void {
+    const { log, isOwn } = held;
+    if (this.#isSpare(held, before, now)) held.spareHead = log.head;
+    for (const link of this.#links.values()) {
+      const { has } = link.progressOf(held, before);
+      if (has >= log.head) link.settle(held);
+      else link.toPush.add(held);
+      // A full frame gains nothing by waiting.
+      if (isOwn && log.bytesAfter(has, SMALL_BYTES) > SMALL_BYTES) link.nextPushAtMs = now;
+    }
+  }
+
+  /** Whether the neighbours that cannot confirm have been sent these logs up to these heads. */
+  hasSent(heads: ReadonlyMap<HeldLog, number>): boolean {
+    for (const link of this.#links.values()) {
+      if (link.takesBatches) continue;
+      for (const held of link.toPush) {
+        if ((link.logs.get(held)?.has ?? 0) < (heads.get(held) ?? 0)) return false;
+      }
+    }
+    return true;
+  }
+
+  /** Sends what is due. */
+  flush(now: number): void {
+    this.#intake.repair.flush();
+    for (const link of this.#links.values()) {
+      if (link.toPush.size > 0 && link.nextPushAtMs <= now) this.#push(link, now);
+      if (link.announceAtMs <= now) this.#heads.announce(link, now);
+    }
+  }
+
+  /** While messages are few and small, a copy over each link hides packet loss. */
+  #isSpare({ log }: HeldLog, before: number, now: number): boolean {
+    const bytes = log.bytesAfter(before, SMALL_BYTES);
+    if (bytes > SMALL_BYTES || log.first > log.head) return false;
+    const copies = this.#links.size;
+    const left = this.#spareCopies.left(now);
+    // Use up the budget even if it is too small: under steady load it then never accumulates, and all messages follow
+    // the tree.
+    this.#spareCopies.use(Math.min(copies, left), now);
+    if (left < copies || this.#spareBytes.left(now) < copies * bytes) return false;
+    this.#spareBytes.use(copies * bytes, now);
+    return true;
+  }
+
+  #push(link: TopicLink, now: number): void {
+    const { hasRoom, send } = this.#context;
+    let runs: TopicRun[] = [];
+    let room = RUN_BYTES;
+    let budget = hasRoom(link.id) ? PUSH_BYTES : 0;
+    for (const held of link.toPush) {
+      if (budget <= 0) break;
+      // One log after the other: a publisher's next generation must not overtake the rest of this one.
+      while (budget > 0) {
+        const run = this.#nextRun(link, held, room, now);
+        if (run === undefined) {
+          link.toPush.delete(held);
+          break;
+        }
+        runs.push(run);
+        room -= bytesOf(run);
+        if (room > 0 && lastIn(run) >= held.log.head) continue;
+        send(link.id, { type: "topic-messages", runs });
+        budget -= RUN_BYTES - room;
+        [runs, room] = [[], RUN_BYTES];
+      }
+      this.#yieldTurn(link, held);
+    }
+    if (runs.length > 0) send(link.id, { type: "topic-messages", runs });
+    link.nextPushAtMs = now + (link.toPush.size > 0 ? ROOM_PERIOD_MS : PUSH_PERIOD_MS);
+  }
+
+  /** Puts an unfinished log behind the others, so that one busy topic does not starve them. */
+  #yieldTurn(link: TopicLink, held: HeldLog): void {
+    const isLatest = held.publisher.logs.get(held.id.topic) === held;
+    if (isLatest && link.toPush.delete(held)) link.toPush.add(held);
+  }
+
+  /** The next messages of a log for that link; undefined when there are none, or they are announced instead. */
+  #nextRun(link: TopicLink, held: HeldLog, room: number, now: number): TopicRun | undefined {
+    const { log, spareHead, isOwn } = held;
+    const progress = link.logs.get(held);
+    if (progress === undefined || progress.has >= log.head) return void link.settle(held);
+    const isAsked = progress.has < progress.askedTo;
+    const isSpare = !isAsked && spareHead >= log.head;
+    // A publisher pushes to all its neighbours: no path to them is shorter, and it may be about to leave.
+    if (!isAsked && !isSpare && !isOwn && !isPushed(link, progress, held, now)) {
+      return void this.#heads.later(link, held, now);
+    }
+    const first = Math.max(progress.has + 1, log.first);
+    const base = Math.max(log.first, progress.givenFrom);
+    const run = runOf(held, { first, base, isSpare, isPacked: link.takesBatches }, room, now);
+    log.onSent(first, now);
+    progress.has = lastIn(run);
+    return run;
+  }
+
+  #onWanted(link: TopicLink, wanted: LogId & { readonly from: number }, now: number): void {
+    const { table, unjoinedLogs } = this.#context;
+    const held = table.find(wanted);
+    if (held === undefined) return;
+    const { log, id } = held;
+    table.trimLog(held, now);
+    link.branchOf(held).mode = "eager";
+    const sinceMs = unjoinedLogs().has(held) ? Number.NEGATIVE_INFINITY : link.sinceMs;
+    const from = wanted.from === 0 ? log.firstSince(sinceMs, now) : wanted.from;
+    if (from > log.head) {
+      // Nothing is retained: the neighbour must know that it need not wait.
+      if (wanted.from === 0)
+        this.#heads.send(link, [{ ...id, ...baseOf(log, from, now), head: log.head }], true);
+      return;
+    }
+    const progress = link.progressOf(held, 0);
+    progress.givenFrom = wanted.from === 0 ? from : 1;
+    progress.has = from - 1;
+    progress.askedTo = log.head;
+    link.toPush.add(held);
+    link.nextPushAtMs = 0;
+  }
+}
+
+/** Whether unrequested messages go over a link at once. */
+function isPushed(link: TopicLink, { has }: LogProgress, held: HeldLog, now: number): boolean {
+  const branch = link.branchOf(held);
+  const { mode, triedAtMs } = branch;
+  if (link.address === held.id.origin) return false;
+  if (mode !== "untried") return mode === "eager";
+  branch.triedAtMs ??= now;
+  const isLarge = held.log.bytesAfter(has, SMALL_BYTES) > SMALL_BYTES;
+  if (triedAtMs === undefined || now - triedAtMs < SETTLED_MS) return !isLarge;
+  // The neighbour neither pruned what was sent, nor requested what was announced.
+  branch.mode = isLarge ? "lazy" : "eager";
+  return !isLarge;
+}

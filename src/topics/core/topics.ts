@@ -1,0 +1,396 @@
+// The topics of one peer: what its application publishes and reads, and what it holds and relays for others.
+
+import { MAX_GENERATION_LEAD_MS } from "../../base/core/own-record.js";
+import type { ReadyLink } from "../../mesh/core/ready-links.js";
+import { DeliveryChecks } from "./delivery-checks.js";
+import { HybridClock } from "./hybrid-clock.js";
+import { LocalSubscribers, type ReadFrom } from "./local-subscribers.js";
+import { type HeldLog, LogTable } from "./log-table.js";
+import { BatchWriter, batchOf, copyOf, type MessageContent } from "./message-batch.js";
+import { type DirectLog, OwnLogs } from "./own-logs.js";
+import { PublishQueue } from "./publish-queue.js";
+import { RemoteSubscribers } from "./remote-subscribers.js";
+import type { SubscriberQueue } from "./subscriber-queue.js";
+import type { DirectRun, LogId, Retention, TopicFrame } from "./topic-frames.js";
+import { isLost, type LogUpdate } from "./topic-log.js";
+import { TopicOverlay } from "./topic-overlay.js";
+import type { Selector } from "./topic-patterns.js";
+import { TopicSpread } from "./topic-spread.js";
+import { JOIN_MS, SWEEP_PERIOD_MS } from "./topic-timing.js";
+import type { TopicsContext } from "./topics-context.js";
+
+/** Identifies a message. */
+export interface MessageId {
+  readonly log: LogId;
+  readonly sequence: number;
+}
+
+/** Messages of the current turn that are not in their log yet. */
+interface Stage {
+  readonly target: HeldLog | DirectLog;
+  readonly writer: BatchWriter;
+  head: number;
+}
+
+/** All topics of a peer. */
+export class Topics {
+  readonly table: LogTable;
+  readonly queue: PublishQueue;
+  /** Whether this peer has seeds and does not know its cluster yet. The layer that dials the seeds sets it. */
+  isSeeking: () => boolean = () => false;
+  readonly #context: TopicsContext;
+  readonly #own: OwnLogs;
+  readonly #remote: RemoteSubscribers;
+  readonly #local: LocalSubscribers;
+  readonly #spread: TopicSpread;
+  readonly #overlay: TopicOverlay;
+  readonly #checks: DeliveryChecks;
+  readonly #clock = new HybridClock();
+  /** By topic: the stages of retained logs, and of those without retention. */
+  readonly #retainedStages = new Map<string, Stage>();
+  readonly #directStages = new Map<string, Stage>();
+  #spareWriter: BatchWriter | undefined;
+  #joinedAtMs = Number.POSITIVE_INFINITY;
+  #sweepAtMs = Number.POSITIVE_INFINITY;
+  /** The time of day minus `now`, at the latest step. */
+  #dayOffsetMs = Number.NEGATIVE_INFINITY;
+  #olderMembers: { readonly among: unknown; readonly exist: boolean } | undefined;
+
+  constructor(context: TopicsContext, now: number) {
+    const { membership, limits, reject } = context;
+    const { address } = membership;
+    const isLive = (member: string): boolean => membership.statusOf(member) === "live";
+    const isRead = (topic: string): boolean => this.#local.index.match(topic).length > 0;
+    const shared = {
+      context,
+      joinedAtMs: () => this.#joinedAtMs,
+      isJoining: (at: number) => this.isJoining(at),
+      latestGeneration: (origin: string, at: number) => this.#latestGeneration(origin, at),
+    };
+    this.#context = context;
+    const table = new LogTable({
+      ...{ address, limits, reject, isLive, isRead },
+      isFollowed: (held) => this.#isFollowed(held),
+      onDropped: (held) => this.#onDropped(held),
+    });
+    this.table = table;
+    this.#own = new OwnLogs(context, table);
+    this.#remote = new RemoteSubscribers(context);
+    this.#local = new LocalSubscribers({
+      ...shared,
+      table,
+      remote: this.#remote,
+      query: (log, at) => this.#query(log, at),
+    });
+    this.queue = new PublishQueue({
+      ...shared,
+      subscribers: this.#remote,
+      hasSent: (heads) => this.#spread.hasSent(heads),
+    });
+    this.#spread = new TopicSpread(
+      {
+        ...{ ...context, address, table, isRead, latestGeneration: shared.latestGeneration },
+        unjoinedLogs: () => this.queue.unjoinedLogs,
+        sendsHeaders: (id) => this.#sendsHeaders(id),
+        deliver: (id, updates, at) => this.#deliver(id, updates, at),
+        onOwnLogSeen: (id, last) => this.#own.onSeen(id, last),
+      },
+      now,
+    );
+    this.#overlay = new TopicOverlay({
+      ...context,
+      spread: this.#spread,
+      neighbours: () => membership.neighbours(),
+      isLive,
+    });
+    this.#checks = new DeliveryChecks({
+      context,
+      table,
+      announce: (linkId, heads, at) => {
+        this.#overlay.onFrame(
+          linkId,
+          { type: "topic-heads", heads, isUrgent: true, isAsking: false },
+          at,
+        );
+      },
+    });
+  }
+
+  /** When {@link onTimeout} has something to do; Infinity for never. */
+  get nextTimeoutAtMs(): number {
+    const atMs = Math.min(this.#spread.nextTimeoutAtMs(), this.table.trimAtMs, this.#sweepAtMs);
+    return Math.min(atMs, this.queue.nextAtMs, this.#checks.nextAtMs, this.#local.nextAtMs);
+  }
+
+  /** Whether this peer is still learning its cluster. Once it has a link, that lasts a few seconds at most. */
+  isJoining(now: number): boolean {
+    return now < this.#joinedAtMs + JOIN_MS && this.isSeeking();
+  }
+
+  // Calls from the application.
+
+  /** Whether the application may use that topic within `limits.maxTopics`. */
+  admits(topic: string, now: number): boolean {
+    const isWithin = (): boolean =>
+      this.#own.size + this.#local.index.exactCount < this.#context.limits.maxTopics;
+    if (isWithin() || this.#local.index.hasExact(topic)) return true;
+    if ((this.#own.findRetained(topic) ?? this.#own.findDirect(topic)) !== undefined) return true;
+    return this.#own.countInUse(this.#local.index, now) < this.#context.limits.maxTopics;
+  }
+
+  /** Adds a message to the current turn's batch, which {@link update} commits. Without a retention it is direct. */
+  publish(
+    topic: string,
+    content: MessageContent,
+    retention: Retention | undefined,
+    now: number,
+  ): MessageId {
+    const stages = retention === undefined ? this.#directStages : this.#retainedStages;
+    const stage = stages.get(topic) ?? this.#openStage(stages, topic, retention === undefined, now);
+    const { target, writer } = stage;
+    const clock = this.#clock.tick(content.headers !== undefined);
+    if (!writer.fits(content, clock)) this.#commit(stage, now);
+    if (retention !== undefined) (target as HeldLog).log.retention = retention;
+    this.queue.reserve(writer.add(content, clock));
+    stage.head += 1;
+    return { log: target.id, sequence: stage.head };
+  }
+
+  /**
+   * Returns a subscriber's queue; `onItem` is called whenever it grows.
+   *
+   * @throws GossipError REGISTRY_FULL
+   */
+  subscribe(selector: Selector, from: ReadFrom, onItem: () => void, now: number): SubscriberQueue {
+    this.commit(now);
+    const reader = this.#local.add(selector, from, onItem, now);
+    if (reader.positions.size > 0) this.#scheduleSweep(now);
+    return reader;
+  }
+
+  unsubscribe(reader: SubscriberQueue, now: number): void {
+    this.#local.delete(reader, now);
+  }
+
+  /** Moves the messages of this turn into their logs, and on to subscribers and links. */
+  commit(now: number): void {
+    if (this.#retainedStages.size + this.#directStages.size === 0) return;
+    for (const stages of [this.#retainedStages, this.#directStages]) {
+      for (const stage of stages.values()) {
+        this.#commit(stage, now);
+        this.#spareWriter = stage.writer;
+      }
+      stages.clear();
+    }
+    this.#spread.flush(now);
+  }
+
+  // Events from the network and the clock.
+
+  /** Takes a link to a peer that knows topics. */
+  onLinkReady(link: ReadyLink, now: number): void {
+    this.#joinedAtMs = Math.min(this.#joinedAtMs, now);
+    this.#overlay.onLinkReady(link, now);
+    this.queue.onLinkChanged(link.address);
+  }
+
+  onLinkOver({ linkId, address }: ReadyLink, now: number): void {
+    this.#overlay.onLinkOver(linkId, now);
+    this.#checks.onLinkOver(linkId);
+    this.queue.onLinkChanged(address);
+  }
+
+  /** A link that was full takes more. */
+  onRoom({ linkId, address }: ReadyLink, now: number): void {
+    this.#spread.onRoom(linkId, now);
+    this.queue.onLinkRoom(address, now);
+  }
+
+  onFrame({ linkId, address }: ReadyLink, frame: TopicFrame, now: number): void {
+    this.commit(now);
+    switch (frame.type) {
+      case "topic-direct":
+        for (const run of frame.runs) this.#onDirect(address, run, now);
+        for (const topic of frame.queries) this.#answerQuery(address, topic, now);
+        break;
+      case "topic-check":
+        this.#checks.onCheck(linkId, address, frame, now);
+        break;
+      case "topic-confirm":
+        this.queue.onConfirm(address, frame.id, now);
+        break;
+      default:
+        this.#overlay.onFrame(linkId, frame, now);
+    }
+  }
+
+  onMemberDead(address: string, status: "failed" | "left", now: number): void {
+    this.queue.onMemberDead(address, status, now);
+    if (status === "failed") this.#local.onMemberFailed(address);
+  }
+
+  /** The machine slept for this long, while `now` stood still. */
+  onSlept(forMs: number, now: number): void {
+    this.table.onSlept(forMs, now);
+  }
+
+  onTimeout(now: number): void {
+    this.commit(now);
+    this.table.trim(now);
+    this.#spread.onTimeout(now);
+    this.queue.onTimeout(now);
+    this.#local.onTimeout(now);
+    if (now < this.#sweepAtMs) return;
+    this.#sweepAtMs = Number.POSITIVE_INFINITY;
+    this.#remote.sweep(now);
+    const hasPositions = this.#local.sweep(now);
+    this.#own.sweep((topic) => this.#remote.isNamed(topic), now);
+    if (this.#own.hasDirect || hasPositions) this.#scheduleSweep(now);
+  }
+
+  /** Call after each step, because members or the time of day may have changed. */
+  update(now: number): void {
+    this.commit(now);
+    const dayOffsetMs = this.#context.membership.wallMs(now) - now;
+    if (dayOffsetMs + 1 < this.#dayOffsetMs) this.#onClockBack(now);
+    this.#dayOffsetMs = dayOffsetMs;
+    this.#overlay.update(now);
+    this.#checks.update(now);
+    this.queue.update(now);
+    if (this.#remote.hasAbsent) this.#scheduleSweep(now);
+  }
+
+  #openStage(stages: Map<string, Stage>, topic: string, isDirect: boolean, now: number): Stage {
+    const target = isDirect ? this.#own.direct(topic, now) : this.#own.retained(topic, now);
+    const head = "log" in target ? target.log.head : target.head;
+    const stage = { target, head, writer: this.#spareWriter ?? new BatchWriter() };
+    this.#spareWriter = undefined;
+    stages.set(topic, stage);
+    this.#clock.advance(this.#context.membership.wallMs(now));
+    // The pin also keeps an empty log from being evicted before the commit.
+    if ("log" in target) target.log.pinnedFrom ??= head + 1;
+    return stage;
+  }
+
+  #commit({ target, writer, head }: Stage, now: number): void {
+    const first = head - writer.count + 1;
+    const batch = batchOf(writer.take(), first, now, now);
+    if ("log" in target) {
+      const { byteLength } = target.log;
+      this.#overlay.activate(now);
+      target.log.add(batch);
+      this.queue.addRetained(target, first, now);
+      this.table.onChanged(target, byteLength, now);
+      this.#spread.spread(target, first - 1, now);
+    } else {
+      target.head = head;
+      this.queue.addDirect(target.id, batch, now);
+    }
+    this.#local.deliver(target.id, [batch], now);
+    if (!("log" in target) || this.#local.size > 0) this.#scheduleSweep(now);
+  }
+
+  #deliver(id: LogId, updates: readonly LogUpdate[], now: number): void {
+    const last = updates.findLast((update) => !isLost(update));
+    if (last !== undefined && !isLost(last))
+      this.#clock.see(last.latestClock, this.#context.membership.wallMs(now));
+    if (this.#local.size === 0) return;
+    this.#local.deliver(id, updates, now);
+    this.#scheduleSweep(now);
+  }
+
+  #onDirect(
+    origin: string,
+    { topic, generation, first, missed, lostAgeMs, batch }: DirectRun,
+    now: number,
+  ): void {
+    if (generation > this.#latestGeneration(origin, now))
+      return this.#context.reject("generation-out-of-range", origin);
+    const id = { topic, origin, generation, isDirect: true } as const;
+    const update =
+      batch === undefined
+        ? {
+            first: first - missed,
+            count: missed,
+            publishedAtMs: now - lostAgeMs,
+            bornAtMs: undefined,
+          }
+        : copyOf(batchOf(batch.entries, first, now - batch.ageMs, now));
+    this.#deliver(id, [update], now);
+  }
+
+  #query({ topic, origin }: LogId, now: number): void {
+    const { membership, knowsBatches } = this.#context;
+    if (origin === membership.address) this.#answerQuery(origin, topic, now);
+    else if (knowsBatches(membership.capabilitiesOf(origin)))
+      this.queue.addFor(origin, { type: "query", topic }, now);
+  }
+
+  /** Sends our position in a log without retention, from which a resumed subscriber counts what it missed. */
+  #answerQuery(address: string, topic: string, now: number): void {
+    const own = this.#own.findDirect(topic);
+    if (own === undefined) return;
+    const { id: log, head, activeAtMs: publishedAtMs } = own;
+    if (address === log.origin) {
+      this.#deliver(log, [{ first: head + 1, count: 0, publishedAtMs, bornAtMs: undefined }], now);
+    } else
+      this.queue.addFor(
+        address,
+        { type: "missed", log, next: head + 1, count: 0, publishedAtMs },
+        now,
+      );
+  }
+
+  /** A subscriber would take a reopened log for a restart. Older releases do not say what they subscribe to. */
+  #isFollowed({ id, isOwn, publisher }: HeldLog): boolean {
+    if (isOwn) return this.#remote.isNamed(id.topic) || this.#hasOlderMembers();
+    if (!this.#local.index.hasExact(id.topic) || publisher.logs.get(id.topic)?.id !== id)
+      return false;
+    return this.#context.membership.statusOf(id.origin) === "live";
+  }
+
+  #hasOlderMembers(): boolean {
+    const { membership, knowsBatches } = this.#context;
+    const among = membership.liveMembers();
+    if (this.#olderMembers?.among !== among) {
+      this.#olderMembers = {
+        among,
+        exist: [...among.values()].some(({ capabilities }) => !knowsBatches(capabilities)),
+      };
+    }
+    return this.#olderMembers.exist;
+  }
+
+  #onDropped(held: HeldLog): void {
+    this.#spread.forget(held);
+    this.queue.forget(held);
+    if (held.isOwn) this.#own.close(held);
+  }
+
+  #sendsHeaders({ origin, generation }: LogId): boolean {
+    const { membership, knowsBatches } = this.#context;
+    return (
+      knowsBatches(membership.capabilitiesOf(origin)) &&
+      membership.generationOf(origin) <= generation
+    );
+  }
+
+  /** Logs from what is now the far future would be refused by others, and would sort after all new ones. */
+  #onClockBack(now: number): void {
+    this.#own.followRecord();
+    this.table.dropWhere((id) => id.generation > this.#latestGeneration(id.origin, now));
+    this.#local.onClockBack(now);
+  }
+
+  /** A listed member is believed even if its clock is ahead of ours. */
+  #latestGeneration(origin: string, now: number): number {
+    const { membership } = this.#context;
+    return (
+      Math.max(membership.wallMs(now), membership.generationOf(origin)) + MAX_GENERATION_LEAD_MS
+    );
+  }
+
+  #scheduleSweep(now: number): void {
+    this.#sweepAtMs = Math.min(this.#sweepAtMs, now + SWEEP_PERIOD_MS);
+  }
+}

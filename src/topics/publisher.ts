@@ -1,0 +1,229 @@
+// Hands the application's messages to the core: `publish` refuses when the queue is full, and `send` waits.
+
+import { onAbort } from "../base/abort-listeners.js";
+import { GossipError } from "../base/core/errors.js";
+import { DEFAULT_LIMITS, type Limits } from "../base/core/limits.js";
+import { RateLimit } from "../base/core/rate-limit.js";
+import { MAX_TIMER_MS } from "../base/platform-timers.js";
+import type { WaitOptions } from "../base/waits.js";
+import type { MessagesDriver } from "../mesh/messages-driver.js";
+import type { Environment } from "../transport/host/environment.js";
+import type { MessageContent } from "./core/message-batch.js";
+import type { Retention } from "./core/topic-frames.js";
+import type { Topics } from "./core/topics.js";
+import { messageId } from "./topic-events.js";
+import type { TopicCounters } from "./topic-stats.js";
+
+/** A loop that awaits `send` would never let the event loop run. It pauses after this long. */
+const TURN_MS = 20;
+/** It also pauses after about as much as a link writes in one turn. Subscribers would idle otherwise. */
+const TURN_BYTES = 110_000;
+
+/** The dependencies of a {@link Publisher}. */
+export interface PublisherParts {
+  readonly limits: Limits;
+  readonly driver: MessagesDriver;
+  readonly environment: Pick<Environment, "now" | "setTimer" | "nextTurn">;
+  readonly counters: TopicCounters;
+}
+
+/** A call of `send` that waits. */
+interface WaitingSend {
+  publish(now: number): void;
+  fail(error: unknown): void;
+}
+
+/** A turn of the event loop in which messages were published. */
+interface Turn {
+  readonly startedAtMs: number;
+  readonly ended: Promise<void>;
+  bytes: number;
+}
+
+/** Publishes for all topics of one peer. */
+export class Publisher {
+  readonly #parts: PublisherParts;
+  readonly #topics: Topics;
+  /** Only if the application has set a limit. */
+  readonly #rate: RateLimit | undefined;
+  readonly #waiting = new Set<WaitingSend>();
+  /** The current turn of the event loop; undefined until it has a message. */
+  #turn: Turn | undefined;
+  #cancelWake: (() => void) | undefined;
+  #isClosed = false;
+
+  constructor(parts: PublisherParts) {
+    const { limits, driver, environment } = parts;
+    const isLimited = limits.maxPublishedPerSecond < DEFAULT_LIMITS.maxPublishedPerSecond;
+    this.#parts = parts;
+    this.#topics = driver.core.topics;
+    this.#rate = isLimited
+      ? new RateLimit(limits.maxPublishedPerSecond, environment.now())
+      : undefined;
+    this.#topics.queue.onRoom = () => this.#wakeIn(0);
+  }
+
+  publish(topic: string, content: MessageContent, retention: Retention | undefined): string {
+    const { limits, driver } = this.#parts;
+    const now = this.#admit(topic);
+    // A drain frees the messages that no member has to confirm.
+    if (this.#isFull(content)) driver.drain();
+    if (this.#isFull(content)) {
+      throw tooMany(
+        `the publish queue is full (limits.maxPublishQueueBytes): use await topic.send(), which waits`,
+      );
+    }
+    if (this.#rate?.take(now) === false) {
+      const most = limits.maxPublishedPerSecond;
+      throw tooMany(
+        `more than ${most} messages in a second (limits.maxPublishedPerSecond): use await topic.send(), which waits`,
+      );
+    }
+    return this.#add(topic, content, retention, now);
+  }
+
+  send(
+    topic: string,
+    content: MessageContent,
+    retention: Retention | undefined,
+    options: WaitOptions,
+  ): Promise<string> {
+    const { signal, timeoutMs } = options;
+    if (timeoutMs !== undefined && !(timeoutMs >= 0)) {
+      throw new GossipError(
+        "INVALID_OPTION",
+        `timeoutMs is ${timeoutMs}: give a number of milliseconds from 0 on`,
+      );
+    }
+    signal?.throwIfAborted();
+    const now = this.#admit(topic);
+    const mayGo = this.#waiting.size === 0 && !this.#topics.queue.isPressed;
+    if (mayGo && this.#rate?.take(now) !== false) {
+      const id = this.#add(topic, content, retention, now);
+      const { startedAtMs, bytes, ended } = this.#turnAt(now);
+      const isOver = bytes >= TURN_BYTES || now - startedAtMs >= TURN_MS;
+      return isOver ? resolvedAfter(ended, id) : Promise.resolve(id);
+    }
+    const copy = { ...content, payload: new Uint8Array(content.payload) };
+    return this.#wait((at) => this.#add(topic, copy, retention, at), options);
+  }
+
+  /** Publishes the messages that wait, beyond the queue's bound, so that a flush covers them. */
+  release(): void {
+    const now = this.#parts.environment.now();
+    for (const waiting of this.#waiting) waiting.publish(now);
+  }
+
+  /** Refuses all further messages, and those that wait. */
+  close(): void {
+    this.#isClosed = true;
+    this.#cancelWake?.();
+    for (const waiting of this.#waiting) waiting.fail(stopped());
+  }
+
+  /** Returns the time. */
+  #admit(topic: string): number {
+    const { limits, driver, environment } = this.#parts;
+    if (this.#isClosed) throw stopped();
+    const now = this.#turn === undefined ? driver.now() : environment.now();
+    if (!this.#topics.admits(topic, now)) throw tooManyTopics(limits);
+    return now;
+  }
+
+  #isFull({ payload }: MessageContent): boolean {
+    const { byteLength } = this.#topics.queue;
+    return byteLength > 0 && byteLength + payload.length > this.#parts.limits.maxPublishQueueBytes;
+  }
+
+  #add(
+    topic: string,
+    content: MessageContent,
+    retention: Retention | undefined,
+    now: number,
+  ): string {
+    const { log, sequence } = this.#topics.publish(topic, content, retention, now);
+    this.#parts.counters.onPublished(topic);
+    this.#turnAt(now).bytes += content.payload.length;
+    this.#parts.driver.drainSoon();
+    return messageId(log, sequence);
+  }
+
+  #turnAt(now: number): Turn {
+    if (this.#turn !== undefined) return this.#turn;
+    const { environment } = this.#parts;
+    const ended = new Promise<void>((resolve) => {
+      const end = (): void => {
+        this.#turn = undefined;
+        resolve();
+      };
+      if (environment.nextTurn === undefined) environment.setTimer(end, 0);
+      else void environment.nextTurn().then(end);
+    });
+    this.#turn = { startedAtMs: now, ended, bytes: 0 };
+    return this.#turn;
+  }
+
+  #wait(publish: (now: number) => string, { signal, timeoutMs }: WaitOptions): Promise<string> {
+    return new Promise((resolve, reject) => {
+      const end = (): void => {
+        this.#waiting.delete(waiting);
+        stopListening();
+        cancelTimer?.();
+      };
+      const waiting: WaitingSend = {
+        publish: (now) => {
+          end();
+          resolve(publish(now));
+        },
+        fail: (error) => {
+          end();
+          reject(error);
+        },
+      };
+      const onTimeout = (): void =>
+        waiting.fail(tooMany(`the publish queue had no room within ${timeoutMs} ms`));
+      const isTimed = timeoutMs !== undefined && timeoutMs <= MAX_TIMER_MS;
+      const stopListening = onAbort(signal, () => waiting.fail(signal?.reason));
+      this.#waiting.add(waiting);
+      this.#wakeIn(0);
+      const cancelTimer = isTimed
+        ? this.#parts.environment.setTimer(onTimeout, timeoutMs)
+        : undefined;
+    });
+  }
+
+  #wakeIn(delayMs: number): void {
+    if (this.#waiting.size === 0 || this.#cancelWake !== undefined) return;
+    this.#cancelWake = this.#parts.environment.setTimer(() => {
+      this.#cancelWake = undefined;
+      const now = this.#parts.environment.now();
+      for (const waiting of this.#waiting) {
+        if (this.#topics.queue.isPressed) return;
+        if (this.#rate?.take(now) === false) return this.#wakeIn(this.#rate.nextAtMs(now) - now);
+        waiting.publish(now);
+      }
+    }, delayMs);
+  }
+}
+
+/** The error for a topic beyond `limits.maxTopics`. */
+export function tooManyTopics({ maxTopics }: Limits): GossipError {
+  return new GossipError(
+    "INVALID_OPTION",
+    `${maxTopics} topics are in use already (limits.maxTopics): raise the limit`,
+  );
+}
+
+async function resolvedAfter(ended: Promise<void>, id: string): Promise<string> {
+  await ended;
+  return id;
+}
+
+function tooMany(message: string): GossipError {
+  return new GossipError("TOO_MANY_MESSAGES", message);
+}
+
+/** The error for a message that comes too late. */
+export function stopped(): GossipError {
+  return new GossipError("STOPPED", "the peer has stopped or is leaving: start a new one");
+}

@@ -1,0 +1,168 @@
+// One subscriber, as it reads: decodes and validates each message when the application asks for it.
+
+import type { AsyncItems } from "../base/async-items.js";
+import { thrownText } from "../base/core/thrown.js";
+import { queueMicrotask } from "../base/platform-timers.js";
+import { decodeHeaders } from "../base/values/headers.js";
+import { type Codec, sentValue } from "../base/values/payload-encoding.js";
+import {
+  issuesText,
+  type SchemaResult,
+  type StandardSchema,
+} from "../base/values/standard-schema.js";
+import type { WaitOptions } from "../base/waits.js";
+import type { Cursor } from "./core/cursor-trail.js";
+import type { MessagesItem, ReaderItem, SubscriberQueue } from "./core/subscriber-queue.js";
+import { gapEvent, type OpenMessage, openMessage, type TopicEvent } from "./topic-events.js";
+
+export type { ReceivedMessage, TopicEvent, TopicGap, UnreadableMessage } from "./topic-events.js";
+
+/** The result of {@link Peer.flush} and {@link Subscription.ready}. */
+export interface Confirmation {
+  /** Live members of older releases and legacy peers. They cannot confirm, and take no part in topics without retention. */
+  readonly unsupported: readonly string[];
+}
+
+/** The events of one subscriber, in their order. */
+export interface Subscription<Value> extends AsyncItems<TopicEvent<Value>> {
+  /** The position after the last event that was read; before the first, where the subscription began. */
+  readonly cursor: string;
+  /**
+   * Resolves once all live members know of this subscription, so that it gets whatever they publish from then on.
+   * It does not wait for members that fail or leave.
+   *
+   * @throws {@link GossipError} NOT_READY after `timeoutMs`; STOPPED. Whatever the signal was aborted with.
+   */
+  ready(options?: WaitOptions): Promise<Confirmation>;
+}
+
+/** The dependencies of a {@link TopicSubscription}. */
+export interface SubscriptionParts {
+  readonly schema: StandardSchema | undefined;
+  readonly codec: Codec | undefined;
+  /** Opens the queue, which calls back whenever it grows. */
+  open(onItem: () => void): SubscriberQueue;
+  onRead(item: ReaderItem): void;
+  onEnd(reader: SubscriberQueue): void;
+  ready(options: WaitOptions): Promise<Confirmation>;
+}
+
+type Result = IteratorResult<TopicEvent<unknown>, undefined>;
+
+const DONE = { value: undefined, done: true } as const;
+
+/** Reads a subscriber's queue. */
+export class TopicSubscription implements Subscription<unknown> {
+  readonly #parts: SubscriptionParts;
+  /** Only its cursor is left once the application has stopped reading. */
+  #reader: SubscriberQueue | undefined;
+  #finalCursor: Cursor | undefined;
+  readonly #waiting: ((result: Result | Promise<Result>) => void)[] = [];
+  #isWaking = false;
+  #isOver = false;
+
+  constructor(parts: SubscriptionParts) {
+    this.#parts = parts;
+    this.#reader = parts.open(() => this.#wakeSoon());
+  }
+
+  get cursor(): string {
+    return String(this.#reader?.cursor ?? this.#finalCursor);
+  }
+
+  ready(options: WaitOptions = {}): Promise<Confirmation> {
+    return this.#parts.ready(options);
+  }
+
+  /** Ends the subscription. Queued events can still be read. */
+  end(): void {
+    if (this.#isOver) return;
+    this.#isOver = true;
+    if (this.#reader !== undefined) this.#parts.onEnd(this.#reader);
+    this.#wakeSoon();
+  }
+
+  next(): Promise<Result> {
+    const result = this.#waiting.length === 0 ? this.#take() : undefined;
+    if (result !== undefined) return Promise.resolve(result);
+    return new Promise((resolve) => this.#waiting.push(resolve));
+  }
+
+  /** The application has stopped reading, as by `break`. */
+  return(): Promise<Result> {
+    this.end();
+    this.#finalCursor ??= this.#reader?.cursor;
+    this.#reader = undefined;
+    return Promise.resolve(DONE);
+  }
+
+  [Symbol.asyncIterator](): this {
+    return this;
+  }
+
+  /** Later, so that a codec or schema never runs inside a step of the core. */
+  #wakeSoon(): void {
+    if (this.#isWaking || this.#waiting.length === 0) return;
+    this.#isWaking = true;
+    queueMicrotask(() => {
+      this.#isWaking = false;
+      while (this.#waiting.length > 0) {
+        const result = this.#take();
+        if (result === undefined) return;
+        this.#waiting.shift()?.(result);
+      }
+    });
+  }
+
+  #take(): Result | Promise<Result> | undefined {
+    const reader = this.#reader;
+    const item = reader?.take();
+    if (reader === undefined || item === undefined) return this.#isOver ? DONE : undefined;
+    this.#parts.onRead(item);
+    if (item.type === "gap") return { value: gapEvent(item, reader.cursor), done: false };
+    const event = openMessage(item, reader.place);
+    try {
+      return this.#complete(event, item);
+    } catch (error) {
+      return refused(event, thrownText(error));
+    }
+  }
+
+  #complete(event: OpenMessage, { log, message }: MessagesItem): Result | Promise<Result> {
+    const { schema, codec } = this.#parts;
+    const { headers, encoding } = message;
+    if (headers !== undefined) event.headers = decodeHeaders(headers);
+    // The batch is shared, so the application gets a copy. JSON is only parsed.
+    let data: Uint8Array;
+    if (codec === undefined && schema !== undefined && encoding === "json") data = message.payload;
+    else if (codec !== undefined || log.isDirect === true) data = message.viewOfCopy();
+    // Programs of release 070bc21 may take `value.buffer` for the value.
+    else data = message.copyPayload();
+    if (schema === undefined && codec === undefined) return accepted(event, data);
+    const value = sentValue({ encoding, data }, codec);
+    if (schema === undefined) return accepted(event, value);
+    const result = schema["~standard"].validate(value);
+    if (!("then" in result)) return validated(event, result);
+    return Promise.resolve(result)
+      .then((outcome) => validated(event, outcome))
+      .catch((error) => refused(event, thrownText(error)));
+  }
+}
+
+function validated(event: OpenMessage, result: SchemaResult<unknown>): Result {
+  return result.issues === undefined
+    ? accepted(event, result.value)
+    : refused(event, issuesText(result.issues));
+}
+
+function accepted(event: OpenMessage, value: unknown): Result {
+  event.value = value;
+  return { value: event as TopicEvent<unknown>, done: false };
+}
+
+function refused(event: OpenMessage, reason: string): Result {
+  event.type = "invalid";
+  event.reason = reason;
+  delete event.value;
+  return { value: event as TopicEvent<unknown>, done: false };
+}

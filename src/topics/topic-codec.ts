@@ -1,0 +1,340 @@
+// Decodes and validates the frames of topics, as proto/gossip/v1/gossip.proto defines them. Code behind this file
+// trusts a frame to be well-formed.
+
+import { MAX_PAYLOAD_BYTES } from "../base/core/limits.js";
+import type { RejectionCounter, RejectionReason } from "../base/core/rejection.js";
+import type { ByteReader } from "../base/protobuf/byte-reader.js";
+import { utf8Length } from "../base/protobuf/utf8.js";
+import { type AddressLimits, addressRejection } from "../legacy/legacy-dialect.js";
+import { ENCODINGS } from "../requests/message-tags.js";
+import { BatchWriter, checkedEntries } from "./core/message-batch.js";
+import type {
+  DirectRun,
+  LogId,
+  SentBatch,
+  TopicFrame,
+  TopicHead,
+  TopicRun,
+} from "./core/topic-frames.js";
+import {
+  DIRECT_RUN,
+  LOG_ID,
+  TOPIC_BATCH,
+  TOPIC_CHECK,
+  TOPIC_CONFIRM,
+  TOPIC_DIRECT,
+  TOPIC_HEAD,
+  TOPIC_HEADS,
+  TOPIC_MESSAGE,
+  TOPIC_MESSAGES,
+  TOPIC_RUN,
+  TOPICS_HASH,
+  WANTED_LOG,
+} from "./topic-tags.js";
+
+export { writeTopicFrame } from "./topic-writer.js";
+
+/** Bytes of the name of a topic in UTF-8. */
+export const MAX_TOPIC_BYTES = 256;
+/** Logs that one frame names. */
+const MAX_LOGS = 1_024;
+/** Ages are capped here. Each relay adds to them, and must still be able to write the sum. */
+const MAX_AGE_MS = 2 ** 40;
+/** Batches or unpacked messages of one run. */
+const MAX_RUN_PARTS = 16_384;
+/** Addresses that are remembered as valid. */
+const MAX_CHECKED_ORIGINS = 1_024;
+/** The fields of the messages here have numbers below 16. */
+const MAX_TAG = 0x7f;
+const NOTHING = new Uint8Array(0);
+
+/** The fields of a small message. */
+class Fields {
+  /** The tag, start and end of each field with a length, one after the other. */
+  readonly #parts: number[] = [];
+  readonly #numbers: number[] = [];
+  readonly #reader: ByteReader;
+
+  constructor(reader: ByteReader, end: number) {
+    this.#reader = reader;
+    while (reader.position < end) {
+      const tag = reader.number();
+      if (tag < 8 || tag > MAX_TAG) reader.skip(tag);
+      else if ((tag & 7) === 0) this.#numbers[tag >> 3] = wholeNumber(reader);
+      else if ((tag & 7) !== 2) reader.skip(tag);
+      else {
+        const size = reader.size();
+        this.#parts.push(tag, reader.position, reader.position + size);
+        reader.position += size;
+      }
+    }
+    reader.expectEnd(end);
+  }
+
+  number(tag: number): number {
+    return this.#numbers[tag >> 3] ?? 0;
+  }
+
+  age(tag: number): number {
+    return Math.min(this.number(tag), MAX_AGE_MS);
+  }
+
+  text(tag: number): string {
+    return this.#reader.text(this.#seek(tag));
+  }
+
+  /** A view of the frame. */
+  bytes(tag: number): Uint8Array {
+    const size = this.#seek(tag);
+    return size === 0 ? NOTHING : this.#reader.view(size);
+  }
+
+  /** Calls back with the reader at each field of that tag, until the callback returns false. */
+  each(tag: number, visit: (reader: ByteReader, end: number) => boolean): void {
+    const parts = this.#parts;
+    for (let index = 0; index < parts.length; index += 3) {
+      if (parts[index] !== tag) continue;
+      this.#reader.position = parts[index + 1] ?? 0;
+      if (!visit(this.#reader, parts[index + 2] ?? 0)) return;
+    }
+  }
+
+  /** Moves the reader to the last field of that tag, and returns its size. */
+  #seek(tag: number): number {
+    const parts = this.#parts;
+    for (let index = parts.length - 3; index >= 0; index -= 3) {
+      if (parts[index] !== tag) continue;
+      this.#reader.position = parts[index + 1] ?? 0;
+      return (parts[index + 2] ?? 0) - this.#reader.position;
+    }
+    return 0;
+  }
+}
+
+/** Reads what a frame says about one log; a reason instead if that is malformed. */
+type ReadLog<About> = (id: LogId, fields: Fields) => About | RejectionReason;
+
+/** Reads the frames of topics under one set of limits. */
+export class TopicFrameReader {
+  readonly #limits: AddressLimits;
+  readonly #checkedOrigins = new Set<string>();
+
+  constructor(limits: AddressLimits) {
+    this.#limits = limits;
+  }
+
+  /**
+   * Reads a frame of that kind up to `end`. Malformed parts are left out and added to `rejections`. Throws if the
+   * bytes are no protobuf.
+   */
+  read(
+    type: TopicFrame["type"],
+    reader: ByteReader,
+    end: number,
+    rejections: RejectionCounter,
+  ): TopicFrame {
+    const fields = new Fields(reader, end);
+    const logs = <About extends object>(read: ReadLog<About>): About[] =>
+      this.#logs(fields, type !== "topic-direct", read, rejections);
+    switch (type) {
+      case "topics-hash":
+        return { type, hash: fields.number(TOPICS_HASH.hash) };
+      case "topic-messages":
+        return { type, runs: logs(readRun) };
+      case "topic-heads": {
+        const isUrgent = fields.number(TOPIC_HEADS.urgent) !== 0;
+        return {
+          type,
+          heads: logs(readHead),
+          isUrgent,
+          isAsking: fields.number(TOPIC_HEADS.asking) !== 0,
+        };
+      }
+      case "topic-request":
+        return {
+          type,
+          wanted: logs((id, about) => ({ ...id, from: about.number(WANTED_LOG.from) })),
+        };
+      case "topic-prune":
+        return { type, logs: logs((id) => id) };
+      case "topic-direct":
+        return { type, runs: logs(readDirectRun), queries: readQueries(fields) };
+      case "topic-check":
+        return { type, id: fields.number(TOPIC_CHECK.id), heads: logs(readHead) };
+      case "topic-confirm":
+        return { type, id: fields.number(TOPIC_CONFIRM.id) };
+      default:
+        return type satisfies never;
+    }
+  }
+
+  /** All kinds of frames list their logs in their first field. */
+  #logs<About extends object>(
+    frame: Fields,
+    hasOrigin: boolean,
+    read: ReadLog<About>,
+    rejections: RejectionCounter,
+  ): About[] {
+    const logs: About[] = [];
+    let count = 0;
+    frame.each(TOPIC_MESSAGES.runs, (reader, end) => {
+      if (++count > MAX_LOGS) {
+        rejections.add("too-many-records", "logs of topics");
+        return false;
+      }
+      const fields = new Fields(reader, end);
+      const topic = fields.text(LOG_ID.topic);
+      const origin = hasOrigin ? fields.text(LOG_ID.origin) : "";
+      const fault = topicFault(topic) ?? (hasOrigin ? this.#originFault(origin) : undefined);
+      const log =
+        fault ?? read({ topic, origin, generation: fields.number(LOG_ID.generation) }, fields);
+      if (typeof log === "string") rejections.add(log, `${origin} ${topic}`);
+      else logs.push(log);
+      return true;
+    });
+    return logs;
+  }
+
+  /** Parsing an address costs more than the rest of a head. */
+  #originFault(origin: string): RejectionReason | undefined {
+    if (this.#checkedOrigins.has(origin)) return undefined;
+    const fault = addressRejection(origin, this.#limits);
+    if (this.#checkedOrigins.size >= MAX_CHECKED_ORIGINS) this.#checkedOrigins.clear();
+    if (fault === undefined) this.#checkedOrigins.add(origin);
+    return fault;
+  }
+}
+
+function topicFault(topic: string): RejectionReason | undefined {
+  // No UTF-16 unit takes more than three bytes.
+  const isLong = 3 * topic.length > MAX_TOPIC_BYTES && utf8Length(topic) > MAX_TOPIC_BYTES;
+  return topic === "" || isLong ? "topic-malformed" : undefined;
+}
+
+function readRun({ topic, origin, generation }: LogId, fields: Fields): TopicRun | RejectionReason {
+  const first = Math.max(1, fields.number(TOPIC_RUN.first));
+  const base = Math.max(1, fields.number(TOPIC_RUN.base));
+  const packed = readBatches(fields, TOPIC_RUN.batches);
+  const batches = packed.length > 0 ? packed : readUnpacked(fields);
+  if (typeof batches === "string") return batches;
+  if (batches.length > MAX_RUN_PARTS) return "too-many-records";
+  if (base > first || !endsSafely(first, batches)) return "sequence-out-of-range";
+  const retention = {
+    messages: fields.number(TOPIC_RUN.retainedMessages),
+    bytes: fields.number(TOPIC_RUN.retainedBytes),
+    forMs: fields.number(TOPIC_RUN.retainedMs),
+  };
+  const [lostAgeMs, bornAgeMs] = [fields.age(TOPIC_RUN.lostAgeMs), fields.age(TOPIC_RUN.bornAgeMs)];
+  const isSpare = fields.number(TOPIC_RUN.spare) !== 0;
+  const isPacked = packed.length > 0;
+  return {
+    topic,
+    origin,
+    generation,
+    base,
+    lostAgeMs,
+    bornAgeMs,
+    retention,
+    first,
+    batches,
+    isSpare,
+    isPacked,
+  };
+}
+
+function readDirectRun({ topic, generation }: LogId, fields: Fields): DirectRun | RejectionReason {
+  const first = fields.number(DIRECT_RUN.first);
+  const missed = fields.number(DIRECT_RUN.missed);
+  const batches = readBatches(fields, DIRECT_RUN.batch);
+  if (missed >= first || !endsSafely(first, batches)) return "sequence-out-of-range";
+  return {
+    topic,
+    generation,
+    first,
+    missed,
+    lostAgeMs: fields.age(DIRECT_RUN.lostAgeMs),
+    batch: batches.at(-1),
+  };
+}
+
+function readQueries(fields: Fields): string[] {
+  const queries: string[] = [];
+  fields.each(
+    TOPIC_DIRECT.queries,
+    (reader, end) => queries.push(reader.text(end - reader.position)) < MAX_LOGS,
+  );
+  return queries;
+}
+
+/** The entries are views of the frame: the core copies those that are new. */
+function readBatches(run: Fields, tag: number): SentBatch[] {
+  const batches: SentBatch[] = [];
+  run.each(tag, (reader, end) => {
+    const fields = new Fields(reader, end);
+    const isStripped = fields.number(TOPIC_BATCH.stripped) !== 0;
+    const entries = checkedEntries(
+      fields.bytes(TOPIC_BATCH.entries),
+      fields.number(TOPIC_BATCH.clock),
+      isStripped,
+    );
+    return batches.push({ entries, ageMs: fields.age(TOPIC_BATCH.ageMs) }) <= MAX_RUN_PARTS;
+  });
+  return batches;
+}
+
+/** Packs the separate messages of release 070bc21: consecutive ones of one age share a batch. */
+function readUnpacked(run: Fields): SentBatch[] | RejectionReason {
+  const batches: SentBatch[] = [];
+  const writer = new BatchWriter();
+  let fault: RejectionReason | undefined;
+  let count = 0;
+  let ageMs = 0;
+  run.each(TOPIC_RUN.messages, (reader, end) => {
+    const fields = new Fields(reader, end);
+    const encoding = ENCODINGS[fields.number(TOPIC_MESSAGE.encoding)] ?? "bytes";
+    const content = { encoding, payload: fields.bytes(TOPIC_MESSAGE.data) };
+    const [clock, ownAgeMs] = [fields.number(TOPIC_MESSAGE.clock), fields.age(TOPIC_MESSAGE.ageMs)];
+    // The fixed limit, not ours: peers with different limits must agree on a log.
+    if (content.payload.length > MAX_PAYLOAD_BYTES) fault = "payload-too-long";
+    if (++count > MAX_RUN_PARTS) fault = "too-many-records";
+    if (fault !== undefined) return false;
+    if (writer.count > 0 && (ownAgeMs !== ageMs || !writer.fits(content, clock))) {
+      batches.push({ entries: writer.take(), ageMs });
+    }
+    ageMs = ownAgeMs;
+    writer.add(content, clock);
+    return true;
+  });
+  if (writer.count > 0) batches.push({ entries: writer.take(), ageMs });
+  return fault ?? batches;
+}
+
+function endsSafely(first: number, batches: readonly SentBatch[]): boolean {
+  return Number.isSafeInteger(batches.reduce((end, { entries }) => end + entries.count, first));
+}
+
+function readHead(
+  { topic, origin, generation }: LogId,
+  fields: Fields,
+): TopicHead | RejectionReason {
+  const base = Math.max(1, fields.number(TOPIC_HEAD.base));
+  const head = fields.number(TOPIC_HEAD.head);
+  // Everything below such a base would count as lost.
+  if (base > head + 1) return "sequence-out-of-range";
+  const lostAgeMs = fields.age(TOPIC_HEAD.lostAgeMs);
+  return {
+    topic,
+    origin,
+    generation,
+    base,
+    lostAgeMs,
+    bornAgeMs: fields.age(TOPIC_HEAD.bornAgeMs),
+    head,
+  };
+}
+
+function wholeNumber(reader: ByteReader): number {
+  const value = reader.number();
+  if (!Number.isSafeInteger(value)) throw new Error("A number is above 2^53.");
+  return value;
+}

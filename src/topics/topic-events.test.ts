@@ -1,0 +1,19 @@
+import { expect, test } from "vitest";
+import { LoneMessagesCore, runOf } from "../../test/support/lone-messages-core.js";
+import { openMessage } from "./topic-events.js";
+
+test("headersLost is set only on a message whose headers an older relay dropped", () => {
+  const lone = new LoneMessagesCore();
+  lone.link();
+  const reader = lone.subscribe("t", "retained");
+  // A publisher marks the presence of headers by an odd clock.
+  const messages = [3, 4].map((clock) => ({
+    clock,
+    ageMs: 0,
+    encoding: "bytes",
+    payload: Uint8Array.of(1),
+  }));
+  lone.hear({ type: "topic-messages", runs: [runOf({ messages, isPacked: false })] });
+  const lost = messages.map(() => openMessage(reader.take(), reader.cursor).headersLost);
+  expect(lost).toEqual([true, undefined]);
+});

@@ -1,0 +1,177 @@
+// Figures by topic: what the application published and read, and what the peer holds. Reading them changes nothing.
+
+import type { HeldLog } from "./core/log-table.js";
+import { BatchReader } from "./core/message-batch.js";
+import type { ReaderItem } from "./core/subscriber-queue.js";
+import { messageId } from "./topic-events.js";
+
+/** Messages that {@link Topic.inspect} returns. */
+const LATEST_MESSAGES = 20;
+/** Topics with counts of their own. Counts are never dropped, so names that come and go must not add up. */
+const MAX_COUNTED_TOPICS = 1_024;
+
+/** The figures of one topic at one peer; see {@link Peer.topicStats}. */
+export interface TopicStats {
+  /**
+   * The topic. A peer counts separately for the first 1,024 topics that it publishes on or reads from. It adds
+   * the counts of later topics to one entry with an empty name.
+   */
+  readonly name: string;
+  /** Messages that this peer published. */
+  readonly published: number;
+  /** Messages that this peer's subscribers read, invalid ones included. Each subscriber counts. */
+  readonly delivered: number;
+  /** Gaps that this peer's subscribers read. */
+  readonly gaps: number;
+  /** Messages that those gaps stand for. */
+  readonly missed: number;
+  /** Members that this peer remembers as publishers. */
+  readonly publishers: number;
+  /** Messages that they published, as far as this peer knows. It falls when the peer forgets a publisher. */
+  readonly messages: number;
+  /** Messages that this peer retains for later subscribers. */
+  readonly retainedMessages: number;
+  /** The approximate memory of the topic's messages, those kept for repairs included. */
+  readonly retainedBytes: number;
+}
+
+/** One publisher of a topic. */
+export interface TopicPublisher {
+  /** The address of the member. */
+  readonly address: string;
+  /** Messages that it published, as far as this peer knows. */
+  readonly messages: number;
+  /** How many of them this peer retains. */
+  readonly retainedMessages: number;
+}
+
+/** A retained message as it was sent. No schema has checked it. */
+export interface RetainedMessage {
+  /** The address of the publisher. */
+  readonly from: string;
+  /** The id that subscribers get. */
+  readonly id: string;
+  /** The time since it was published. */
+  readonly ageMs: number;
+  /** True when `data` is JSON text. */
+  readonly isJson: boolean;
+  /** A copy of the payload. */
+  readonly data: Uint8Array;
+}
+
+/** What a peer holds of one topic; see {@link Topic.inspect}. */
+export interface TopicDetail {
+  /** The publisher with the most messages comes first. */
+  readonly publishers: readonly TopicPublisher[];
+  /** Up to 20 retained messages, newest first. */
+  readonly latest: readonly RetainedMessage[];
+}
+
+type Counts = Record<"published" | "delivered" | "gaps" | "missed", number>;
+
+const NO_COUNTS: Readonly<Counts> = { published: 0, delivered: 0, gaps: 0, missed: 0 };
+
+/** Counts by topic. No count ever falls, so metrics can use them as counters. */
+export class TopicCounters {
+  readonly #maxTopics: number;
+  readonly #counts = new Map<string, Counts>();
+
+  constructor(maxTopics: number) {
+    this.#maxTopics = Math.min(maxTopics, MAX_COUNTED_TOPICS);
+  }
+
+  onPublished(topic: string): void {
+    this.#countsOf(topic).published += 1;
+  }
+
+  onRead(item: ReaderItem): void {
+    const counts = this.#countsOf(item.log.topic);
+    if (item.type === "message") {
+      counts.delivered += 1;
+    } else {
+      counts.gaps += 1;
+      counts.missed += item.missed;
+    }
+  }
+
+  /** All topics that have counts or logs, sorted by name. */
+  stats(all: readonly HeldLog[], now: number): TopicStats[] {
+    const byTopic = new Map<string, HeldLog[]>();
+    for (const held of all) {
+      if (byTopic.get(held.id.topic)?.push(held) === undefined) byTopic.set(held.id.topic, [held]);
+    }
+    const names = new Set([...this.#counts.keys(), ...byTopic.keys()]);
+    return [...names].sort().map((name) => {
+      const logs = byTopic.get(name) ?? [];
+      return {
+        name,
+        ...(this.#counts.get(name) ?? NO_COUNTS),
+        publishers: new Set(logs.map(({ id }) => id.origin)).size,
+        messages: logs.reduce((sum, { log }) => sum + log.head, 0),
+        retainedMessages: logs.reduce((sum, held) => sum + retainedCount(held, now), 0),
+        retainedBytes: logs.reduce((sum, { log }) => sum + log.byteLength, 0),
+      };
+    });
+  }
+
+  #countsOf(topic: string): Counts {
+    const own = this.#counts.get(topic);
+    if (own !== undefined) return own;
+    const name = this.#counts.size < this.#maxTopics ? topic : "";
+    const known = this.#counts.get(name);
+    if (known !== undefined) return known;
+    const counts = { ...NO_COUNTS };
+    this.#counts.set(name, counts);
+    return counts;
+  }
+}
+
+/** The publishers and the latest messages in the logs of one topic. */
+export function topicDetail(logs: readonly HeldLog[], now: number): TopicDetail {
+  const tails = logs.flatMap((held) => tailOf(held, now)).sort((a, b) => b.clock - a.clock);
+  const latest = tails
+    .slice(0, LATEST_MESSAGES)
+    .map(({ message }) => ({ ...message, data: message.data.slice() }));
+  return { publishers: publishersOf(logs, now), latest };
+}
+
+/** A publisher has one log for each of its generations. */
+function publishersOf(logs: readonly HeldLog[], now: number): TopicPublisher[] {
+  const publishers = new Map<string, TopicPublisher>();
+  for (const held of logs) {
+    const address = held.id.origin;
+    const { messages = 0, retainedMessages = 0 } = publishers.get(address) ?? {};
+    publishers.set(address, {
+      address,
+      messages: messages + held.log.head,
+      retainedMessages: retainedMessages + retainedCount(held, now),
+    });
+  }
+  return [...publishers.values()].sort((a, b) => b.messages - a.messages);
+}
+
+/** The latest retained messages of a log. Their `data` are views. */
+function tailOf({ id, log }: HeldLog, now: number): { clock: number; message: RetainedMessage }[] {
+  const tail: ReturnType<typeof tailOf> = [];
+  for (const batch of log.from(Math.max(log.retainedFirst(now), log.head - LATEST_MESSAGES + 1))) {
+    const ageMs = Math.max(0, now - batch.publishedAtMs);
+    for (const reader = new BatchReader(batch); reader.advance(); ) {
+      const { clock, sequence, encoding, payload: data } = reader;
+      tail.push({
+        clock,
+        message: {
+          from: id.origin,
+          id: messageId(id, sequence),
+          ageMs,
+          isJson: encoding === "json",
+          data,
+        },
+      });
+    }
+  }
+  return tail;
+}
+
+function retainedCount({ log }: HeldLog, now: number): number {
+  return log.head - log.retainedFirst(now) + 1;
+}

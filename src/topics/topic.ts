@@ -1,0 +1,241 @@
+// Topics as an application holds them: their options, and the checks of names and values.
+
+import { isUint8Array } from "node:util/types";
+import { knownOptions, unknownOption } from "../base/call-options.js";
+import { kept } from "../base/callbacks.js";
+import { GossipError } from "../base/core/errors.js";
+import { encodeHeaders, type MessageHeaders } from "../base/values/headers.js";
+import {
+  borrowedPayloadOf,
+  type Codec,
+  checkCodec,
+  sentValue,
+} from "../base/values/payload-encoding.js";
+import {
+  issuesText,
+  type SchemaInput,
+  type SchemaOutput,
+  type StandardSchema,
+} from "../base/values/standard-schema.js";
+import type { WaitOptions } from "../base/waits.js";
+import type { MessageContent } from "./core/message-batch.js";
+import type { Retention } from "./core/topic-frames.js";
+import { DEFAULT_RETENTION } from "./core/topic-log.js";
+import type { Publisher } from "./publisher.js";
+import type { Subscription } from "./subscription.js";
+import type { Subscriptions } from "./subscriptions.js";
+import { MAX_TOPIC_BYTES } from "./topic-codec.js";
+import type { TopicDetail } from "./topic-stats.js";
+
+/** The type that a topic accepts under its schema; without one, that of its codec, or bytes. */
+export type PublishedValue<Schema, Value = Uint8Array> = Schema extends StandardSchema
+  ? SchemaInput<Schema>
+  : Value;
+/** The type that subscribers get under the topic's schema; without one, that of its codec, or bytes. */
+export type ReceivedValue<Schema, Value = Uint8Array> = Schema extends StandardSchema
+  ? SchemaOutput<Schema>
+  : Value;
+
+/** How the values of a topic are encoded and checked. */
+export interface ValueOptions<
+  Schema extends StandardSchema | undefined = undefined,
+  Value = Uint8Array,
+> {
+  /** The schema of values. `publish` refuses a value that does not match; a subscriber gets it as `invalid`. */
+  readonly schema?: Schema;
+  /** Replaces JSON, for example for dates, maps or protobuf. Publishers and subscribers need the same codec. */
+  readonly codec?: Codec<Value> | undefined;
+}
+
+/** Options of {@link Peer.topic}. */
+export interface TopicOptions<
+  Schema extends StandardSchema | undefined = undefined,
+  Value = Uint8Array,
+> extends ValueOptions<Schema, Value> {
+  /**
+   * How much of this peer's messages every member keeps for subscribers that come later or were away. Default 256
+   * messages, 1 MiB and 60 s; members drop what exceeds any of the three. With `false`, messages travel only to
+   * the members that have a subscriber, and nothing is kept.
+   */
+  readonly retain?: Partial<Retention> | boolean | undefined;
+}
+
+/** Options of {@link Topic.subscribe}. */
+export interface SubscriptionOptions {
+  /**
+   * Where to begin: `now`, the default, with what is published from now on; `retained` with all retained messages;
+   * a `cursor` of the same topic or pattern, after the event that had it.
+   */
+  readonly from?: "now" | "retained" | (string & {}) | undefined;
+  /** Ends the subscription when it is aborted. */
+  readonly signal?: AbortSignal | undefined;
+}
+
+/** Options of {@link Topic.publish}. */
+export interface PublishOptions {
+  /** Text that travels beside the value. */
+  readonly headers?: MessageHeaders | undefined;
+}
+
+/** Options of {@link Topic.send}. A message whose wait ends early is not published. */
+export interface SendOptions extends PublishOptions, WaitOptions {}
+
+/** What the topics of one peer share. */
+export interface TopicParts {
+  readonly maxPayloadBytes: number;
+  readonly publisher: Publisher;
+  readonly subscriptions: Subscriptions;
+  inspect(topic: string): TopicDetail;
+}
+
+const PUBLISH_OPTIONS = ["headers"];
+const SEND_OPTIONS = ["headers", "signal", "timeoutMs"];
+const NO_OPTIONS = {};
+
+/** One topic, as {@link Peer.topic} returns it. It holds no resources, and need not be closed. */
+export class Topic<Schema extends StandardSchema | undefined = undefined, Value = Uint8Array> {
+  /** Its name. */
+  readonly name: string;
+  readonly #parts: TopicParts;
+  readonly #schema: StandardSchema | undefined;
+  readonly #codec: Codec | undefined;
+  readonly #retention: Retention | undefined;
+
+  /** @internal */
+  constructor(parts: TopicParts, name: string, options: TopicOptions<Schema, Value>) {
+    const { schema, codec, retain } = knownOptions(options, ["schema", "codec", "retain"]);
+    checkName(name, "the name of a topic");
+    checkCodec(codec);
+    this.#parts = parts;
+    this.name = name;
+    this.#schema = schema;
+    this.#codec = codec;
+    this.#retention = retentionOf(retain);
+  }
+
+  /**
+   * Queues a value for all subscribers, those of this peer included, and returns the id of the message. Without a
+   * codec, bytes are sent as they are and other values as JSON.
+   *
+   * @throws {@link GossipError} INVALID_VALUE for a value that the schema refuses, that cannot be encoded, or that is
+   * longer than `limits.maxPayloadBytes`; INVALID_OPTION for bad headers; TOO_MANY_MESSAGES when the publish queue
+   * is full, which {@link Topic.send} waits for instead; STOPPED.
+   */
+  publish(value: PublishedValue<Schema, Value>, options: PublishOptions = NO_OPTIONS): string {
+    if (options !== NO_OPTIONS) knownOptions(options, PUBLISH_OPTIONS);
+    return this.#parts.publisher.publish(
+      this.name,
+      this.#contentOf(value, options),
+      this.#retention,
+    );
+  }
+
+  /**
+   * Publishes like {@link Topic.publish}, but waits while the publish queue is full. Resolves with the id once the
+   * message is queued; {@link Peer.flush} waits for its delivery. Calls keep their order.
+   *
+   * @throws {@link GossipError} As `publish`, but TOO_MANY_MESSAGES only after `timeoutMs`. Whatever the signal was
+   * aborted with.
+   */
+  send(value: PublishedValue<Schema, Value>, options: SendOptions = NO_OPTIONS): Promise<string> {
+    try {
+      if (options !== NO_OPTIONS) knownOptions(options, SEND_OPTIONS);
+      return this.#parts.publisher.send(
+        this.name,
+        this.#contentOf(value, options),
+        this.#retention,
+        options,
+      );
+    } catch (error) {
+      return Promise.reject(error);
+    }
+  }
+
+  /**
+   * The messages of all members, this peer included, until the reader stops, the signal is aborted or the peer
+   * stops. Each call returns a reader of its own. Without retention, await {@link Subscription.ready} before
+   * relying on messages of other members.
+   *
+   * @throws {@link GossipError} INVALID_OPTION for a cursor that is malformed or of another topic; REGISTRY_FULL;
+   * STOPPED.
+   */
+  subscribe(options: SubscriptionOptions = {}): Subscription<ReceivedValue<Schema, Value>> {
+    const settings = {
+      ...knownOptions(options, ["from", "signal"]),
+      schema: this.#schema,
+      codec: this.#codec,
+    };
+    const subscription = this.#parts.subscriptions.add(
+      { name: this.name, isPattern: false },
+      settings,
+    );
+    return subscription as Subscription<ReceivedValue<Schema, Value>>;
+  }
+
+  /** The publishers and the latest retained messages, for diagnosis. It does not subscribe, and counts no delivery. */
+  inspect(): TopicDetail {
+    return this.#parts.inspect(this.name);
+  }
+
+  /** The payload may be the application's own array. */
+  #contentOf(value: unknown, options: PublishOptions): MessageContent {
+    const { maxPayloadBytes } = this.#parts;
+    const headers = encodeHeaders(options.headers);
+    if (this.#schema === undefined && this.#codec === undefined) {
+      if (!isUint8Array(value)) {
+        throw invalidValue(
+          "a topic without a schema or codec takes a Uint8Array: give the topic a schema",
+        );
+      }
+      if (value.length <= maxPayloadBytes) return { encoding: "bytes", payload: value, headers };
+    }
+    const sent = borrowedPayloadOf(value, maxPayloadBytes, this.#codec);
+    // The schema checks what subscribers will get: JSON turns a date into a string.
+    if (this.#schema !== undefined) checkValue(sentValue(sent, this.#codec), this.#schema);
+    return { encoding: sent.encoding, payload: sent.data, headers };
+  }
+}
+
+/** @throws GossipError INVALID_OPTION */
+export function checkName(name: string, what: string, maxBytes = MAX_TOPIC_BYTES): void {
+  const bytes = typeof name === "string" ? Buffer.byteLength(name) : 0;
+  if (bytes < 1 || bytes > maxBytes) throw invalid(`${what} has 1 to ${maxBytes} bytes in UTF-8`);
+  // UTF-8 would replace half a character, and other members would see another name.
+  if (/\p{Surrogate}/u.test(name)) throw invalid(`${what} has half of a surrogate pair`);
+}
+
+function checkValue(value: unknown, schema: StandardSchema): void {
+  const result = schema["~standard"].validate(value);
+  if ("then" in result) {
+    void kept(result);
+    throw invalidValue("the schema of a topic has to check at once, and this one gives a promise");
+  }
+  if (result.issues !== undefined)
+    throw invalidValue(`the value is not what the topic takes: ${issuesText(result.issues)}`);
+}
+
+function retentionOf(given: TopicOptions["retain"] = true): Retention | undefined {
+  if (typeof given === "boolean") return given ? DEFAULT_RETENTION : undefined;
+  if (typeof given !== "object" || given === null)
+    throw invalid("retain is false, or { messages, bytes, forMs }");
+  const known = Object.keys(DEFAULT_RETENTION);
+  for (const [name, value] of Object.entries(given)) {
+    if (!known.includes(name)) throw unknownOption(`retain.${name}`, known);
+    if (value === undefined || (Number.isSafeInteger(value) && value >= 0)) continue;
+    throw invalid(`retain.${name} is ${value}: give a whole number, 0 or more`);
+  }
+  const { messages, bytes, forMs } = DEFAULT_RETENTION;
+  return {
+    messages: given.messages ?? messages,
+    bytes: given.bytes ?? bytes,
+    forMs: given.forMs ?? forMs,
+  };
+}
+
+function invalid(message: string): GossipError {
+  return new GossipError("INVALID_OPTION", message);
+}
+
+function invalidValue(message: string): GossipError {
+  return new GossipError("INVALID_VALUE", message);
+}

@@ -1,0 +1,16 @@
+// A transport's security settings: allowed addresses, TLS, and the resource limits of callers.
+
+import type { CallerAccounts } from "../../base/core/caller-accounts.js";
+import type { TransportKeys } from "../tls/transport-keys.js";
+import type { TransportTls } from "../tls/transport-tls.js";
+import type { AddressFilter } from "./address-filter.js";
+
+/** By default all addresses are allowed, in plain text. */
+export interface TransportSecurity {
+  readonly tls?: TransportTls | undefined;
+  /** In place of `tls`. */
+  readonly keys?: TransportKeys | undefined;
+  readonly filter?: AddressFilter | undefined;
+  /** By default the transport has its own. */
+  readonly accounts?: CallerAccounts | undefined;
+}

@@ -1,0 +1,40 @@
+// An application's own name resolver, in place of the hosts file and DNS.
+
+import { isIP } from "node:net";
+import { thrownCode, thrownText } from "../../base/core/thrown.js";
+import type { NameSources } from "./name-resolver.js";
+
+/** Resolves a host name to IP addresses. For an unknown name it returns none, or rejects with the reason. */
+export type Lookup = (name: string) => Promise<readonly string[]>;
+
+type OnEnd = (addresses: readonly string[], code: string | undefined) => void;
+
+/** The sources of a resolver that asks the lookup of the application. @internal */
+export function sourcesOf(lookup: Lookup): NameSources {
+  return {
+    files: { addressesOf: () => [], candidatesOf: (name) => [name] },
+    newQueries: () => {
+      let isOver = false;
+      const ask = async (name: string, onEnd: OnEnd): Promise<void> => {
+        let found: readonly string[] = [];
+        let code: string | undefined;
+        try {
+          found = (await lookup(name)).filter((address) => isIP(address) !== 0);
+        } catch (error) {
+          code = thrownCode(error) ?? thrownText(error);
+        }
+        if (!isOver) onEnd(found, code);
+      };
+      return {
+        // It gives the addresses of both families at once.
+        query: (name, family, onEnd) => {
+          if (family === 4) void ask(name, onEnd);
+          else onEnd([], undefined);
+        },
+        cancel: () => {
+          isOver = true;
+        },
+      };
+    },
+  };
+}

@@ -1,0 +1,141 @@
+// Contains our own bugs in handling input: an exception ends that call or link, never the process.
+
+import { thrownStack } from "../../base/core/thrown.js";
+import type { KindLogger } from "../../base/logger.js";
+import type { CallHandler, Link, LinkListener, LinkService, Transport } from "../transport.js";
+import type { Environment } from "./environment.js";
+
+/** The delay before a timer callback that threw is retried. */
+const RETRY_MS = 1_000;
+
+/** Guards the calls from the network and the clock into the peer. */
+export class FaultBarrier {
+  readonly #logger: KindLogger;
+  #faults = 0;
+
+  constructor(logger: KindLogger) {
+    this.#logger = logger;
+  }
+
+  /** The number of caught exceptions. */
+  get faults(): number {
+    return this.#faults;
+  }
+
+  /** Wraps an environment so that all its callbacks are guarded. */
+  environment(inner: Environment): Environment {
+    return {
+      ...inner,
+      transport: this.#transport(inner.transport),
+      setTimer: (onTimeout, delayMs) => {
+        let cancel = (): void => {};
+        const run = (): void => {
+          if (!this.#attempt("what was due", onTimeout)) cancel = inner.setTimer(run, RETRY_MS);
+        };
+        cancel = inner.setTimer(run, delayMs);
+        return () => cancel();
+      },
+      defer: inner.defer && ((call) => inner.defer?.(() => this.#attempt("what was due", call))),
+      afterInput:
+        inner.afterInput &&
+        ((call) => inner.afterInput?.(() => this.#attempt("what was due", call))),
+      lookup: (name, onEnd) => {
+        inner.lookup(name, (...found) =>
+          this.#attempt(`the look-up of ${name}`, () => onEnd(...found)),
+        );
+      },
+    };
+  }
+
+  /** Guards a call handler. If it throws, the call stays unanswered until its deadline. */
+  handler(handler: CallHandler): CallHandler {
+    return (call, respond) => this.#attempt(call.method, () => handler(call, respond));
+  }
+
+  /** The same functions, each guarded. */
+  each(functions: Readonly<Record<string, (...argv: never[]) => void>>): object {
+    const guarded = Object.entries(functions).map(([name, take]) => [
+      name,
+      (...argv: never[]) => this.#attempt(name, () => take(...argv)),
+    ]);
+    return Object.fromEntries(guarded);
+  }
+
+  onLink(onLink: LinkService["onLink"]): LinkService["onLink"] {
+    return (link) => {
+      let listener = DEAF;
+      const take = (): void => {
+        listener = this.#listener("a link to us", onLink(link), () => link);
+      };
+      if (!this.#attempt("a link to us", take)) link.close();
+      return listener;
+    };
+  }
+
+  #transport(inner: Transport): Transport {
+    return {
+      get connectionCount() {
+        return inner.connectionCount;
+      },
+      isConnectedTo: (address) => inner.isConnectedTo(address),
+      listen: (options) => inner.listen(options),
+      call: (request, onEnd) => {
+        inner.call(request, (outcome) => {
+          this.#attempt(`the answer of ${request.address}`, () => onEnd(outcome));
+        });
+      },
+      openLink: (request, listener) => {
+        let link: Link | undefined;
+        const guarded = this.#listener(`the link to ${request.address}`, listener, () => link);
+        link = inner.openLink(request, guarded);
+        return link;
+      },
+      probePort: (address, timeoutMs, onEnd) => {
+        inner.probePort(address, timeoutMs, (outcome) => {
+          this.#attempt(`the port probe at ${address}`, () => onEnd(outcome));
+        });
+      },
+      close: () => inner.close(),
+    };
+  }
+
+  /** If handling a frame throws, the link is closed and reported as closed by the other side. */
+  #listener(what: string, listener: LinkListener, link: () => Link | undefined): LinkListener {
+    const onEnd: LinkListener["onEnd"] = (end) =>
+      void this.#attempt(what, () => listener.onEnd(end));
+    return {
+      onFrame: (frame) => {
+        try {
+          listener.onFrame(frame);
+        } catch (error) {
+          this.#onFault(what, error);
+          link()?.close();
+          onEnd({ type: "closed" });
+        }
+      },
+      onDrained: () => void this.#attempt(what, () => listener.onDrained()),
+      onEnd,
+    };
+  }
+
+  #attempt(what: string, take: () => void): boolean {
+    try {
+      take();
+      return true;
+    } catch (error) {
+      this.#onFault(what, error);
+      return false;
+    }
+  }
+
+  #onFault(what: string, error: unknown): void {
+    this.#faults += 1;
+    const stack = thrownStack(error);
+    const message = `internal error, please report it: ${what} was dropped`;
+    // Group by stack, so that one bug counts as one kind however many peers trigger it.
+    this.#logger.error({ stack }, message, stack);
+  }
+}
+
+/** A link listener that ignores everything. */
+export const DEAF: LinkListener = { onFrame: () => {}, onDrained: () => {}, onEnd: () => {} };

@@ -1,0 +1,30 @@
+// What reflection answers, read field by field.
+
+import { expect, test } from "vitest";
+import { ByteReader } from "../../base/protobuf/byte-reader.js";
+import { NativeFields } from "../../base/protobuf/native-fields.js";
+import { ServerReflection } from "./server-reflection.js";
+
+/** The text with the tag `inner` in the part `outer` of the answer. */
+function answered(request: readonly number[], outer: number, inner: number): string {
+  const file = {
+    name: "f",
+    imports: [],
+    services: [],
+    symbols: ["S"],
+    descriptor: btoa("described"),
+  };
+  const bytes = new ServerReflection([file]).answer(Uint8Array.from(request)) ?? new Uint8Array();
+  const reader = new ByteReader(bytes);
+  const end = new NativeFields(reader, bytes.length).begin(outer);
+  return end === undefined ? "" : new NativeFields(reader, end).text(inner);
+}
+
+test("a file is found by its name and by a symbol in it", () => {
+  expect(answered([0x1a, 1, "f".charCodeAt(0)], 0x22, 0x0a)).toBe("described");
+  expect(answered([0x22, 1, "S".charCodeAt(0)], 0x22, 0x0a)).toBe("described");
+});
+
+test("a request for an extension is answered with an error that the message has none", () => {
+  expect(answered([0x2a, 3, 0x0a, 1, "S".charCodeAt(0)], 0x3a, 0x12)).toBe("S has no extensions");
+});

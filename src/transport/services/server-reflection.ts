@@ -1,0 +1,167 @@
+// Server reflection: lists the services, and serves the descriptors that tools such as grpcurl need. The two versions
+// of its protocol differ only in name.
+
+import { ByteReader } from "../../base/protobuf/byte-reader.js";
+import { ByteWriter } from "../../base/protobuf/byte-writer.js";
+import { NativeFields } from "../../base/protobuf/native-fields.js";
+
+/** The gRPC paths of reflection. */
+export const REFLECTION_METHODS: readonly string[] = [
+  "/grpc.reflection.v1.ServerReflection/ServerReflectionInfo",
+  "/grpc.reflection.v1alpha.ServerReflection/ServerReflectionInfo",
+];
+
+/** A proto file, as reflection describes it. */
+export interface ReflectedFile {
+  readonly name: string;
+  /** The names of the files that it imports. */
+  readonly imports: readonly string[];
+  /** The services in it, with their package. */
+  readonly services: readonly string[];
+  /** Its fully qualified symbols: services, methods, messages, fields and enums. */
+  readonly symbols: readonly string[];
+  /** Its `FileDescriptorProto`, in base64. */
+  readonly descriptor: string;
+}
+
+/** The tags of `ServerReflectionRequest`. */
+const REQUEST = {
+  fileByName: 0x1a,
+  fileBySymbol: 0x22,
+  fileByExtension: 0x2a,
+  extensionNumbers: 0x32,
+  listServices: 0x3a,
+} as const;
+/** The answers: the tags of `ServerReflectionResponse`, and of the messages in it. */
+const RESPONSE = {
+  request: 0x12,
+  files: 0x22,
+  extensions: 0x2a,
+  services: 0x32,
+  error: 0x3a,
+} as const;
+const FIRST_TEXT = 0x0a;
+const SECOND_TEXT = 0x12;
+const FIRST_NUMBER = 0x08;
+
+/** gRPC's NOT_FOUND and INVALID_ARGUMENT. */
+const NOT_FOUND = 5;
+const INVALID_ARGUMENT = 3;
+
+/** What one request asks for. If it sets several fields, the last wins, as in any protobuf oneof. */
+interface Question {
+  readonly tag: number;
+  /** A file or symbol name. For an extension, the name of the extended message. */
+  readonly name: string;
+}
+
+/** Answers what tools ask about a set of files. */
+export class ServerReflection {
+  readonly #services: readonly string[];
+  readonly #filesByName = new Map<string, ReflectedFile>();
+  readonly #filesBySymbol = new Map<string, ReflectedFile>();
+
+  /** `files` must include everything that they import. */
+  constructor(files: readonly ReflectedFile[]) {
+    this.#services = files.flatMap(({ services }) => services).sort();
+    for (const file of files) {
+      this.#filesByName.set(file.name, file);
+      for (const symbol of file.symbols) this.#filesBySymbol.set(symbol, file);
+    }
+  }
+
+  /** Answers a request, possibly with an error response. Returns undefined if the request is malformed. */
+  answer(message: Uint8Array): Uint8Array | undefined {
+    let question: Question | undefined;
+    try {
+      question = readQuestion(message);
+    } catch {
+      return undefined;
+    }
+    const writer = new ByteWriter();
+    writer.bytes(RESPONSE.request, message);
+    this.#answerTo(question, writer);
+    return writer.kept();
+  }
+
+  #answerTo(question: Question | undefined, writer: ByteWriter): void {
+    const { tag, name = "" } = question ?? {};
+    switch (tag) {
+      case REQUEST.listServices:
+        this.#writeServices(writer);
+        return;
+      case REQUEST.fileByName:
+        this.#writeFile(this.#filesByName.get(name), name, writer);
+        return;
+      case REQUEST.fileBySymbol:
+        this.#writeFile(this.#filesBySymbol.get(name), name, writer);
+        return;
+      case REQUEST.fileByExtension:
+        writeFailure(NOT_FOUND, `${name} has no extensions`, writer);
+        return;
+      case REQUEST.extensionNumbers:
+        if (this.#filesBySymbol.has(name))
+          writeMessage(RESPONSE.extensions, FIRST_TEXT, name, writer);
+        else writeFailure(NOT_FOUND, `${name} is not known here`, writer);
+        return;
+      default:
+        writeFailure(INVALID_ARGUMENT, "the request asks for nothing", writer);
+    }
+  }
+
+  #writeServices(writer: ByteWriter): void {
+    const start = writer.open(RESPONSE.services);
+    for (const name of this.#services) writeMessage(FIRST_TEXT, FIRST_TEXT, name, writer);
+    writer.close(start);
+  }
+
+  /** The file, and all that it imports. */
+  #writeFile(file: ReflectedFile | undefined, name: string, writer: ByteWriter): void {
+    if (file === undefined) {
+      writeFailure(NOT_FOUND, `${name} is not known here`, writer);
+      return;
+    }
+    const files = new Set<ReflectedFile>([file]);
+    // The loop also visits the files added during it.
+    for (const { imports } of files) {
+      for (const imported of imports) {
+        const next = this.#filesByName.get(imported);
+        if (next !== undefined) files.add(next);
+      }
+    }
+    const start = writer.open(RESPONSE.files);
+    for (const { descriptor } of files) writer.bytes(FIRST_TEXT, Buffer.from(descriptor, "base64"));
+    writer.close(start);
+  }
+}
+
+/** Throws if the bytes are not protobuf. */
+function readQuestion(message: Uint8Array): Question | undefined {
+  const reader = new ByteReader(message);
+  let question: Question | undefined;
+  while (reader.position < message.length) {
+    const tag = reader.uint32();
+    if (tag === REQUEST.fileByExtension) {
+      const end = reader.size() + reader.position;
+      question = { tag, name: new NativeFields(reader, end).text(FIRST_TEXT) };
+      reader.position = end;
+    } else if (Object.values(REQUEST).some((known) => known === tag)) {
+      question = { tag, name: reader.text(reader.size()) };
+    } else reader.skip(tag);
+  }
+  return question;
+}
+
+/** A message with one field of text. */
+function writeMessage(tag: number, field: number, text: string, writer: ByteWriter): void {
+  const start = writer.open(tag);
+  writer.text(field, text);
+  writer.close(start);
+}
+
+function writeFailure(code: number, text: string, writer: ByteWriter): void {
+  const start = writer.open(RESPONSE.error);
+  writer.number(FIRST_NUMBER, code);
+  writer.text(SECOND_TEXT, text);
+  writer.close(start);
+}
