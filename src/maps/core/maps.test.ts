@@ -1,12 +1,62 @@
 import { expect, test } from "vitest";
-import { MapNet, randomMapRun } from "../../../test/support/map-net.js";
+import { MessagesNet } from "../../../test/support/messages-net.js";
+import { seededRandom } from "../../../test/support/seeded-random.js";
+import { MapAccount } from "../../simulator/checkers/map-writes.js";
 import { MapTable } from "./map-table.js";
 
 const ID = { name: "m", lifetimeMs: 0 };
 const HOUR_MS = 3_600_000;
+const SETTLE_MS = 10_000;
 const VALUE = "v".repeat(100);
 /** Set `MAP_RUNS=2000` for more runs. */
 const RUNS = Number(process.env["MAP_RUNS"] ?? 200);
+
+function write(net, at, id, key, value) {
+  net.nodes[at].core.maps.write(id, key, value, net.now);
+  net.run(0);
+}
+
+function contents(net, at, id) {
+  const entries = [...(net.nodes[at].core.maps.store.get(id)?.entries.values() ?? [])];
+  return Object.fromEntries(entries.flatMap(({ key, value }) => (value ? [[key, value]] : [])));
+}
+
+/** Returns the violations of one run: a mesh or a ring, with clocks hours apart and splits of up to years. */
+function randomMapRun(seed) {
+  const random = seededRandom(seed);
+  const pick = (count) => Math.floor(random() * count);
+  const count = 3 + pick(5);
+  const net = new MessagesNet(count, random() < 0.5 ? "ring" : "mesh", { seed, loss: 0.25 });
+  const links = net.pairs.filter(([a, b]) => net.nodes[a].pipes.has(b));
+  const account = new MapAccount();
+  const views = () =>
+    net.nodes.map((node, at) => ({
+      holder: node,
+      address: node.address,
+      values: new Map(Object.entries(contents(net, at, ID))),
+    }));
+  const violations = [];
+  for (let act = 0; act < 150; act += 1) {
+    const [draw, at, key] = [random(), pick(count), `k${pick(6)}`];
+    const side = net.nodes.map(() => random() < 0.5);
+    if (draw < 0.4) {
+      const value = draw < 0.12 ? undefined : `${act}`;
+      account.onWrite(net.nodes[at], key, contents(net, at, ID)[key], value);
+      write(net, at, ID, key, value);
+    } else if (draw < 0.45) net.split((index) => side[index]);
+    else if (draw < 0.6) net.link(...links[pick(links.length)]);
+    else if (draw < 0.63) net.restart(at);
+    else if (draw < 0.7) net.nodes[at].skewMs = (random() - 0.5) * 24 * HOUR_MS;
+    else if (draw < 0.73) net.setFull(random() < 0.5);
+    else net.now += Math.floor(10 ** (11 * random() ** 3));
+    net.run(random());
+    violations.push(...views().flatMap((view) => account.returnsIn(view)));
+  }
+  net.setFull(false);
+  for (const link of links) net.link(...link);
+  net.run(SETTLE_MS);
+  return [...violations, ...account.atRest(views())];
+}
 
 test("all members agree after splits, crashes and skewed clocks, and no deleted write returns", () => {
   for (let seed = 1; seed <= RUNS; seed += 1)
@@ -32,27 +82,27 @@ test.each([
 test.each([10, 200, 1_000])(
   "%i differing keys of 10,000 cost little more than their bytes",
   (count) => {
-    const net = new MapNet(2);
-    for (let at = 0; at < 10_000; at += 1) net.write(at % 2, ID, `key-${at}`, VALUE);
-    net.settle();
+    const net = new MessagesNet(2);
+    for (let at = 0; at < 10_000; at += 1) write(net, at % 2, ID, `key-${at}`, VALUE);
+    net.run(SETTLE_MS);
     net.cut(0, 1);
-    for (let at = 0; at < count; at += 1) net.write(at % 2, ID, `key-${7 * at}`, "w".repeat(100));
-    net.settle();
-    net.bytes = 0;
-    net.connect(0, 1);
-    net.settle();
-    expect(net.contents(0, ID)).toEqual(net.contents(1, ID));
+    for (let at = 0; at < count; at += 1) write(net, at % 2, ID, `key-${7 * at}`, "w".repeat(100));
+    net.run(SETTLE_MS);
+    net.resetTraffic();
+    net.link(0, 1);
+    net.run(SETTLE_MS);
+    expect(contents(net, 0, ID)).toEqual(contents(net, 1, ID));
     expect(net.bytes).toBeLessThan(1.3 * 108 * count + 300);
   },
 );
 
 test("idle maps send nothing and set no timer", () => {
-  const net = new MapNet(3);
-  net.write(0, ID, "k", "v");
-  net.settle();
-  net.bytes = 0;
+  const net = new MessagesNet(3);
+  write(net, 0, ID, "k", "v");
+  net.run(SETTLE_MS);
+  net.resetTraffic();
   net.run(HOUR_MS);
-  expect([net.bytes, ...net.nodes.map(({ maps }) => maps.nextAtMs())]).toEqual([
+  expect([net.bytes, ...net.nodes.map(({ core }) => core.maps.nextAtMs())]).toEqual([
     0,
     Infinity,
     Infinity,
@@ -61,79 +111,79 @@ test("idle maps send nothing and set no timer", () => {
 });
 
 test("a write from the year 2100 is accepted and reported, and a later write still replaces it", () => {
-  const net = new MapNet(2);
+  const net = new MessagesNet(2);
+  const ahead = [];
+  net.nodes[1].core.maps.store.listener = {
+    onChanged: () => {},
+    onCreated: () => {},
+    onStampAhead: (_, key) => ahead.push(key),
+  };
   net.nodes[0].skewMs = 75 * 365 * 24 * HOUR_MS;
-  net.write(0, ID, "k", "future");
-  net.settle();
-  expect(net.nodes[1].ahead).toEqual(["k"]);
-  net.write(1, ID, "k", "later");
-  net.settle();
-  expect(net.contents(0, ID)).toEqual({ k: "later" });
+  write(net, 0, ID, "k", "future");
+  net.run(SETTLE_MS);
+  expect(ahead).toEqual(["k"]);
+  write(net, 1, ID, "k", "later");
+  net.run(SETTLE_MS);
+  expect(contents(net, 0, ID)).toEqual({ k: "later" });
 });
 
 test("a tombstone of an expiring map outlives the value that it hides, and then the whole map is forgotten", () => {
   const id = { name: "m", lifetimeMs: 10_000 };
-  const net = new MapNet(2);
-  net.write(0, id, "k", "old");
+  const net = new MessagesNet(2);
+  write(net, 0, id, "k", "old");
   net.run(1_000);
   net.cut(0, 1);
-  net.write(0, id, "k", undefined);
+  write(net, 0, id, "k", undefined);
   net.run(8_000);
-  net.connect(0, 1);
+  net.link(0, 1);
   net.run(500);
-  expect([net.contents(0, id), net.contents(1, id)]).toEqual([{}, {}]);
+  expect([contents(net, 0, id), contents(net, 1, id)]).toEqual([{}, {}]);
   net.run(HOUR_MS);
-  expect(net.nodes.map(({ maps }) => maps.store.byteLength)).toEqual([0, 0]);
-  net.write(0, id, "k", "again");
+  expect(net.nodes.map(({ core }) => core.maps.store.byteLength)).toEqual([0, 0]);
+  write(net, 0, id, "k", "again");
   net.run(500);
-  expect(net.contents(1, id)).toEqual({ k: "again" });
+  expect(contents(net, 1, id)).toEqual({ k: "again" });
 });
 
 test("heads do not grow with restarts", () => {
-  const net = new MapNet(2);
+  const net = new MessagesNet(2);
   for (let boot = 0; boot < 20; boot += 1) {
     net.restart(1);
-    net.write(1, ID, "k", `${boot}`);
+    write(net, 1, ID, "k", `${boot}`);
     net.run(HOUR_MS);
   }
-  expect(net.nodes[0].maps.store.get(ID).heads(net.now)).toHaveLength(1);
-  expect(net.nodes[0].maps.store.byteLength).toBeLessThan(1_500);
+  expect(net.nodes[0].core.maps.store.get(ID).heads(net.now)).toHaveLength(1);
+  expect(net.nodes[0].core.maps.store.byteLength).toBeLessThan(1_500);
 });
 
 test("a member that writes without end costs a slow neighbour only the newest state", () => {
-  const net = new MapNet(2);
-  net.isFull = true;
-  for (let count = 0; count < 10_000; count += 1) net.write(0, ID, `k${count % 10}`, `${count}`);
-  net.isFull = false;
-  net.settle();
-  expect(net.contents(1, ID)).toEqual(net.contents(0, ID));
+  const net = new MessagesNet(2);
+  net.setFull(true);
+  for (let count = 0; count < 10_000; count += 1) write(net, 0, ID, `k${count % 10}`, `${count}`);
+  net.setFull(false);
+  net.run(SETTLE_MS);
+  expect(contents(net, 1, ID)).toEqual(contents(net, 0, ID));
   expect(net.bytes).toBeLessThan(1_000);
 });
 
 test("a receiver without room counts a rejection, keeps what it has, and asks again", () => {
-  const net = new MapNet(2);
-  const { store } = net.nodes[1].maps;
+  const net = new MessagesNet(2);
+  const { store } = net.nodes[1].core.maps;
   store.byteLength += store.maxBytes;
-  net.write(0, ID, "k", "v");
+  write(net, 0, ID, "k", "v");
   net.run(1_000);
-  expect([net.nodes[1].rejected, net.contents(1, ID)]).toEqual([["maps-full"], {}]);
+  expect([net.nodes[1].rejected, contents(net, 1, ID)]).toEqual([["maps-full"], {}]);
   store.byteLength -= store.maxBytes;
   net.run(60_000);
-  expect(net.contents(1, ID)).toEqual({ k: "v" });
+  expect(contents(net, 1, ID)).toEqual({ k: "v" });
 });
 
 test("a peer without maps keeps no deadline when its last link ends during a fetch", () => {
-  const net = new MapNet(2);
-  const [linkId] = net.links.keys();
-  const reader = net.nodes[1].maps;
-  reader.onFrame(
-    linkId,
-    { type: "map-heads", id: ID, heads: [{ writer: 1, seq: 1 }], entries: [] },
-    0,
-  );
-  reader.update(0);
+  const net = new MessagesNet(2);
+  const reader = net.nodes[1].core.maps;
+  net.deliver(0, 1, { type: "map-heads", id: ID, heads: [{ writer: 1, seq: 1 }], entries: [] });
   expect(reader.nextAtMs()).toBeLessThan(Infinity);
   net.cut(0, 1);
-  reader.update(1);
+  net.run(1);
   expect(reader.nextAtMs()).toBe(Infinity);
 });

@@ -1,47 +1,59 @@
 import { describe, expect, it } from "vitest";
-import { RegistryNet } from "../../../test/support/registry-net.js";
+import { MessagesNet } from "../../../test/support/messages-net.js";
 import { seededRandom } from "../../../test/support/seeded-random.js";
 
 const ONE = Uint8Array.of(1);
 const TWO = Uint8Array.of(2);
+
+const registryOf = (net, index) => net.nodes.at(index).core.registry;
+const registryFrames = (net) => net.frames.filter(({ type }) => type.startsWith("registry"));
+
+/** The table "t" as one member sees it. */
+function stateOf(net, index) {
+  return [...registryOf(net, index).entries("t")]
+    .flatMap(([key, owners]) =>
+      [...owners].map(([owner, value]) => `${key} ${owner} ${value.length} ${value[0]}`),
+    )
+    .sort();
+}
 
 describe.each([
   ["a full mesh", 5, "mesh"],
   ["a line", 6, "line"],
 ])("in %s", (_, size, shape) => {
   it("the registry sends nothing while it is empty, or once all members agree", () => {
-    const net = new RegistryNet(size, shape);
+    const net = new MessagesNet(size, shape);
     net.run(5_000);
-    expect(net.frames).toEqual([]);
-    net.peers[0].set("t", "k", ONE, net.now);
+    expect(registryFrames(net)).toEqual([]);
+    registryOf(net, 0).set("t", "k", ONE, net.now);
     net.run(5_000);
-    net.frames.length = 0;
+    net.resetTraffic();
     net.run(60_000);
-    expect(net.frames).toEqual([]);
-    for (const peer of net.peers) expect(peer.nextAtMs()).toBe(Infinity);
+    expect(registryFrames(net)).toEqual([]);
+    for (const { core } of net.nodes) expect(core.registry.nextAtMs()).toBe(Infinity);
   });
 
   it("sets, overwrites and deletes reach every member exactly once", () => {
-    const net = new RegistryNet(size, shape);
+    const net = new MessagesNet(size, shape);
     const seen = [];
-    net.peers.at(-1).observe("t", (...change) => seen.push(change.slice(0, 3)));
+    registryOf(net, -1).observe("t", (...change) => seen.push(change.slice(0, 3)));
     for (const value of [ONE, TWO, undefined]) {
-      if (value) net.peers[0].set("t", "k", value, net.now);
-      else net.peers[0].delete("t", "k", net.now);
+      if (value) registryOf(net, 0).set("t", "k", value, net.now);
+      else registryOf(net, 0).delete("t", "k", net.now);
       net.run(1_000);
     }
-    const owner = net.addresses[0];
+    const owner = net.nodes[0].address;
     expect(seen).toEqual([ONE, TWO, undefined].map((value) => ["k", owner, value]));
     expect(net.frames.filter(({ type }) => type === "registry-changes")).toHaveLength(
       3 * (size - 1),
     );
-    expect(net.peers.at(-1).entries("t").size).toBe(0);
+    expect(registryOf(net, -1).entries("t").size).toBe(0);
   });
 
   it("at least one of two rival writers sees the other when its write is confirmed", () => {
-    const net = new RegistryNet(size, shape);
+    const net = new MessagesNet(size, shape);
     const counts = [];
-    for (const peer of [net.peers[0], net.peers.at(-1)]) {
+    for (const peer of [registryOf(net, 0), registryOf(net, -1)]) {
       peer.set("claims", "shard", ONE, net.now);
       peer.confirm(() => counts.push(peer.ownersOf("claims", "shard").size), net.now);
     }
@@ -51,8 +63,8 @@ describe.each([
 });
 
 it("a snapshot of many pages is applied atomically, while its owner keeps writing", () => {
-  const net = new RegistryNet(3, "line");
-  const [owner, , reader] = net.peers;
+  const net = new MessagesNet(3, "line");
+  const [owner, reader] = [registryOf(net, 0), registryOf(net, 2)];
   const sizes = new Set();
   reader.observe("t", () => sizes.add(reader.entries("t").size));
   net.cut(1, 2);
@@ -65,62 +77,60 @@ it("a snapshot of many pages is applied atomically, while its owner keeps writin
   }
   net.run(500);
   expect([...sizes]).toEqual([10_000]);
-  expect(net.stateOf(2)).toEqual(net.stateOf(0));
+  expect(stateOf(net, 2)).toEqual(stateOf(net, 0));
 });
 
 it("a lost last change is detected on a new link", () => {
-  const net = new RegistryNet(2, "mesh");
-  net.peers[0].set("t", "k", ONE, net.now);
+  const net = new MessagesNet(2, "mesh");
+  registryOf(net, 0).set("t", "k", ONE, net.now);
   net.run(100);
   net.cut(0, 1);
-  net.peers[0].delete("t", "k", net.now);
+  registryOf(net, 0).delete("t", "k", net.now);
   net.run(100);
   net.link(0, 1);
   net.run(100);
-  expect(net.stateOf(1)).toEqual([]);
+  expect(stateOf(net, 1)).toEqual([]);
 });
 
 it("a failed member's entries are dropped, and fetched again when the failure is refuted", () => {
-  const net = new RegistryNet(3, "line");
-  net.peers[0].set("t", "k", ONE, net.now);
+  const net = new MessagesNet(3, "line");
+  registryOf(net, 0).set("t", "k", ONE, net.now);
   net.run(500);
   net.setListed(0, false);
   net.run(500);
-  expect([net.stateOf(1), net.stateOf(2)]).toEqual([[], []]);
+  expect([stateOf(net, 1), stateOf(net, 2)]).toEqual([[], []]);
   net.setListed(0, true);
   net.run(500);
-  expect(net.stateOf(2)).toHaveLength(1);
+  expect(stateOf(net, 2)).toHaveLength(1);
 });
 
 it("the entries of a member's earlier boot are dropped", () => {
-  const net = new RegistryNet(3, "mesh");
-  net.peers[0].set("t", "old", ONE, net.now);
+  const net = new MessagesNet(3, "mesh");
+  registryOf(net, 0).set("t", "old", ONE, net.now);
   net.run(500);
   net.restart(0);
-  net.peers[0].set("t", "new", ONE, net.now);
+  registryOf(net, 0).set("t", "new", ONE, net.now);
   net.run(500);
-  expect([...net.peers[2].entries("t").keys()]).toEqual(["new"]);
+  expect([...registryOf(net, 2).entries("t").keys()]).toEqual(["new"]);
 });
 
 it("a confirmation names a silent member, and waits until it is declared failed", () => {
-  const net = new RegistryNet(3, "mesh");
+  const net = new MessagesNet(3, "mesh");
   let calls = 0;
   net.cut(0, 2);
   net.cut(1, 2);
-  net.peers[0].confirm(() => calls++, net.now);
-  net.peers[0].confirm(() => (calls += 10), net.now)();
+  registryOf(net, 0).confirm(() => calls++, net.now);
+  registryOf(net, 0).confirm(() => (calls += 10), net.now)();
   net.run(5_000);
-  expect([calls, net.peers[0].awaited]).toEqual([0, [net.addresses[2]]]);
+  expect([calls, registryOf(net, 0).awaited]).toEqual([0, [net.nodes[2].address]]);
   net.setListed(2, false);
   net.run(1);
   expect(calls).toBe(1);
 });
 
 it("an entry over the limits is refused, and the others are kept", () => {
-  const {
-    peers: [peer],
-    now,
-  } = new RegistryNet(1, "mesh");
+  const net = new MessagesNet(1);
+  const [peer, now] = [registryOf(net, 0), net.now];
   const full = expect.objectContaining({ code: "REGISTRY_FULL" });
   expect(() => peer.set("t", "k", new Uint8Array(300_000), now)).toThrow(full);
   const value = new Uint8Array(250_000);
@@ -133,38 +143,44 @@ it("an entry over the limits is refused, and the others are kept", () => {
 });
 
 it("a member that announces a million entries is rejected, without affecting other members", () => {
-  const net = new RegistryNet(3, "mesh");
-  const owner = net.addresses[0];
-  const inject = (frame) => net.peers[1].onFrame(net.linkIdOf(0, 1), frame, net.now);
-  for (let page = 0; page < 1_000 && net.rejections.length === 0; page += 1) {
+  const net = new MessagesNet(3, "mesh");
+  const { address: owner, generation } = net.nodes[0];
+  for (let page = 0; page < 1_000 && net.nodes[1].rejected.length === 0; page += 1) {
     const changes = Array.from({ length: 1_000 }, (_, key) => ({
       table: "t",
       key: `${page}.${key}`,
       value: ONE,
     }));
-    const head = { owner, generation: 1, seq: page + 1 };
-    inject({ type: "registry-changes", head, from: page, offset: 0, changes, hasMore: false });
+    const head = { owner, generation, seq: page + 1 };
+    net.deliver(0, 1, {
+      type: "registry-changes",
+      head,
+      from: page,
+      offset: 0,
+      changes,
+      hasMore: false,
+    });
   }
-  expect(net.rejections).toEqual(["too-many-records"]);
-  expect(net.peers[1].entries("t").size).toBeLessThan(500_000);
-  net.peers[2].set("other", "k", ONE, net.now);
+  expect(net.nodes[1].rejected).toEqual(["too-many-records"]);
+  expect(registryOf(net, 1).entries("t").size).toBeLessThan(500_000);
+  registryOf(net, 2).set("other", "k", ONE, net.now);
   net.run(2);
-  expect(net.peers[1].entries("other").size).toBe(1);
+  expect(registryOf(net, 1).entries("other").size).toBe(1);
 });
 
 it("entries that another member forged in the owner's name are replaced", () => {
-  const net = new RegistryNet(3, "mesh");
-  net.peers[0].set("t", "k", ONE, net.now);
+  const net = new MessagesNet(3, "mesh");
+  registryOf(net, 0).set("t", "k", ONE, net.now);
   net.run(500);
   for (const seq of [2 ** 53 - 1, 2 ** 40]) {
-    const head = { owner: net.addresses[0], generation: 1, seq };
+    const head = { owner: net.nodes[0].address, generation: net.nodes[0].generation, seq };
     const changes = [{ table: "t", key: "forged", value: ONE }];
     const frame = { type: "registry-changes", head, from: 0, offset: 0, changes, hasMore: false };
-    net.peers[1].onFrame(net.linkIdOf(1, 2), frame, net.now);
+    net.deliver(2, 1, frame);
     net.run(1_000);
-    expect([...net.peers[1].entries("t").keys()]).toEqual(["k"]);
+    expect([...registryOf(net, 1).entries("t").keys()]).toEqual(["k"]);
   }
-  expect(net.rejections).toEqual(["sequence-out-of-range"]);
+  expect(net.nodes[1].rejected).toEqual(["sequence-out-of-range"]);
 });
 
 it.each([1, 2, 3, 4, 5, 6, 7, 8])(
@@ -172,11 +188,11 @@ it.each([1, 2, 3, 4, 5, 6, 7, 8])(
   (seed) => {
     const random = seededRandom(seed);
     const pick = (count) => Math.floor(random() * count);
-    const net = new RegistryNet(6, seed % 2 ? "line" : "mesh");
+    const net = new MessagesNet(6, seed % 2 ? "line" : "mesh");
     let unconfirmed = 0;
     for (let step = 0; step < 400; step += 1) {
       const [index, kind] = [pick(6), pick(20)];
-      const peer = net.peers[index];
+      const peer = registryOf(net, index);
       if (kind < 9)
         peer.set("t", `${pick(30)}`, new Uint8Array(pick(3) * 9_000 + 1).fill(step), net.now);
       else if (kind < 14) peer.delete("t", `${pick(30)}`, net.now);
@@ -194,8 +210,8 @@ it.each([1, 2, 3, 4, 5, 6, 7, 8])(
       net.link(index, (index + 1) % 6);
     }
     net.run(5_000);
-    expect(net.stateOf(0).length).toBeGreaterThan(20);
-    for (let index = 1; index < 6; index += 1) expect(net.stateOf(index)).toEqual(net.stateOf(0));
-    expect([unconfirmed, net.rejections]).toEqual([0, []]);
+    expect(stateOf(net, 0).length).toBeGreaterThan(20);
+    for (let index = 1; index < 6; index += 1) expect(stateOf(net, index)).toEqual(stateOf(net, 0));
+    expect([unconfirmed, ...net.nodes.flatMap(({ rejected }) => rejected)]).toEqual([0]);
   },
 );

@@ -8,7 +8,7 @@ import {
   type PlainMessage,
   runOf,
 } from "../../../test/support/lone-messages-core.js";
-import { heardBy, TopicNet } from "../../../test/support/topic-net.js";
+import { heardBy, MessagesNet } from "../../../test/support/messages-net.js";
 import type { MessagesEffect } from "../../mesh/core/messages-core.js";
 import type { TopicFrame, TopicRun } from "./topic-frames.js";
 import { DEFAULT_RETENTION } from "./topic-log.js";
@@ -240,14 +240,18 @@ it("only the publisher can change the retention of its log", () => {
   expect(kept()).toBe(0);
 });
 
+function forge(net: MessagesNet, from: number, run: TopicRun): void {
+  for (const to of net.nodes[from].pipes.keys()) net.deliver(from, to, messages(run));
+}
+
 it("a publisher is heard again soon after a member forged messages far ahead in its name", () => {
-  const net = new TopicNet({ seed: 7, nodes: 8 });
+  const net = new MessagesNet(8, "overlay", { seed: 7 });
   const readers = net.nodes.map((_, index) => net.subscribe(index));
   net.publish(0, "a1");
   net.run(100);
-  const [own] = net.node(0).core.topics.table.all();
+  const [own] = net.nodes[0].core.topics.table.all();
   const forged = runOf({ ...own?.id, first: 1_000 });
-  net.say(5, messages(forged));
+  forge(net, 5, forged);
   net.run(2_000);
   net.publish(0, "a2");
   net.run(1_000);
@@ -259,11 +263,11 @@ it("a publisher is heard again soon after a member forged messages far ahead in 
 });
 
 it("a publisher is heard even after another member forged later generations of it", () => {
-  const net = new TopicNet({ seed: 3, nodes: 6 });
+  const net = new MessagesNet(6, "overlay", { seed: 3 });
   const readers = [1, 2, 3].map((index) => net.subscribe(index));
-  const { name, generation } = net.node(0);
+  const { address, generation } = net.nodes[0];
   for (let ahead = 1; ahead <= 6; ahead += 1) {
-    net.say(5, messages(runOf({ origin: name, generation: generation + ahead * 3_600_000 })));
+    forge(net, 5, runOf({ origin: address, generation: generation + ahead * 3_600_000 }));
   }
   net.run(HEAD_KEPT_MS + 60_000);
   for (let count = 0; count < 5; count += 1) {

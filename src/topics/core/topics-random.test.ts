@@ -2,8 +2,8 @@
 // that states exactly how many are missing.
 
 import { expect, it } from "vitest";
+import { heardBy, MessagesNet } from "../../../test/support/messages-net.js";
 import { seededRandom } from "../../../test/support/seeded-random.js";
-import { heardBy, TopicNet } from "../../../test/support/topic-net.js";
 
 const RUNS = Number(process.env["TOPIC_RUNS"] ?? 25);
 const FIRST = Number(process.env["TOPIC_FIRST"] ?? 1);
@@ -32,7 +32,7 @@ function countOf(heard: readonly string[], publisher: string, problems: string[]
 function run(seed: number): string[] {
   const random = seededRandom(seed);
   const pick = (end: number): number => Math.floor(random() * end);
-  const net = new TopicNet({ seed, nodes: NODES, chords: 1, loss: random() < 0.5 ? 0.25 : 0 });
+  const net = new MessagesNet(NODES, "overlay", { seed, loss: random() < 0.5 ? 0.25 : 0 });
   const messages = 2 + pick(60);
   const retention = { messages, bytes: 1_000_000, forMs: 5_000 + pick(100_000) };
   const published = new Array<number>(NODES).fill(0);
@@ -47,16 +47,15 @@ function run(seed: number): string[] {
     if (kind < 0.5) {
       for (let left = 1 + pick(20); left > 0; left -= 1) {
         published[index] = (published[index] ?? 0) + 1;
-        net.publish(index, `n${index}#${published[index]}`, "t", retention);
+        net.publish(index, `n${index}#${published[index]}`, retention);
         if (random() < 0.3) net.run(random() * 3);
       }
     } else if (kind < 0.65) {
-      const node = net.node(index);
-      const [linkId] = [...node.pipes.keys()].slice(pick(node.pipes.size));
-      if (linkId !== undefined) net.unlink(node, linkId);
+      const linked = [...net.nodes[index].pipes.keys()];
+      net.cut(index, linked[pick(linked.length)]);
     } else if (kind < 0.85) net.link(index, pick(NODES));
     else if (kind < 0.9) net.split((at) => at < index);
-    else if (!net.node(lasting).isUp) net.restart(lasting);
+    else if (!net.nodes[lasting].isUp) net.restart(lasting);
     else if (kind < 0.93) net.crash(lasting);
     net.run(random() < 0.1 ? random() * 20_000 : random() * 50);
   }

@@ -1,5 +1,5 @@
 import { describe, expect, it } from "vitest";
-import { heardBy, TopicNet } from "../../../test/support/topic-net.js";
+import { heardBy, MessagesNet } from "../../../test/support/messages-net.js";
 
 function texts(name: string, count: number, from = 1): string[] {
   return Array.from({ length: count }, (_, index) => `${name}${index + from}`);
@@ -7,7 +7,7 @@ function texts(name: string, count: number, from = 1): string[] {
 
 describe("Topics", () => {
   it("delivers each message once to every subscriber, in its publisher's order", () => {
-    const net = new TopicNet({ seed: 1, nodes: 20 });
+    const net = new MessagesNet(20, "overlay", { seed: 1 });
     const readers = net.nodes.map((_, index) => net.subscribe(index));
     for (const text of texts("a", 50)) {
       net.publish(3, text);
@@ -18,9 +18,9 @@ describe("Topics", () => {
   });
 
   it("gives a late subscriber the retained messages, in order", () => {
-    const net = new TopicNet({ seed: 2, nodes: 5 });
+    const net = new MessagesNet(5, "overlay", { seed: 2 });
     const retention = { messages: 5, bytes: 1_000, forMs: 60_000 };
-    for (const text of texts("a", 20)) net.publish(0, text, "t", retention);
+    for (const text of texts("a", 20)) net.publish(0, text, retention);
     net.run(1_000);
     const late = net.add();
     const reader = net.subscribe(late, "retained");
@@ -33,25 +33,25 @@ describe("Topics", () => {
   });
 
   it("delivers a first burst that exceeds the retention to existing subscribers", () => {
-    const net = new TopicNet({ seed: 2, nodes: 5 });
+    const net = new MessagesNet(5, "overlay", { seed: 2 });
     const readers = net.nodes.map((_, index) => net.subscribe(index));
     net.run(1_000);
     const retention = { messages: 5, bytes: 1_000_000, forMs: 60_000 };
     const large = "x".repeat(20_000);
-    for (const text of texts(large, 40)) net.publish(0, text, "t", retention);
+    for (const text of texts(large, 40)) net.publish(0, text, retention);
     net.run(2_000);
     for (const reader of readers) expect(heardBy(reader)).toEqual(texts(large, 40));
   });
 
   it("delivers the messages from both sides of a split after it heals", () => {
-    const net = new TopicNet({ seed: 3, nodes: 10 });
+    const net = new MessagesNet(10, "overlay", { seed: 3 });
     const readers = net.nodes.map((_, index) => net.subscribe(index));
     const retention = { messages: 256, bytes: 100_000, forMs: 3_600_000 };
-    net.publish(0, "a1", "t", retention);
+    net.publish(0, "a1", retention);
     net.run(100);
     net.split((index) => index < 5);
-    for (const text of texts("a", 50, 2)) net.publish(0, text, "t", retention);
-    for (const text of texts("b", 50)) net.publish(9, text, "t", retention);
+    for (const text of texts("a", 50, 2)) net.publish(0, text, retention);
+    for (const text of texts("b", 50)) net.publish(9, text, retention);
     net.run(600_000);
     net.link(2, 7);
     net.link(1, 8);
@@ -64,13 +64,13 @@ describe("Topics", () => {
   });
 
   it("reports the number of missed messages to a subscriber that was away too long", () => {
-    const net = new TopicNet({ seed: 4, nodes: 4, chords: 0 });
+    const net = new MessagesNet(4, "ring", { seed: 4 });
     const reader = net.subscribe(3);
     const retention = { messages: 10, bytes: 100_000, forMs: 60_000 };
-    net.publish(0, "a1", "t", retention);
+    net.publish(0, "a1", retention);
     net.run(100);
     net.split((index) => index === 3);
-    for (const text of texts("a", 49, 2)) net.publish(0, text, "t", retention);
+    for (const text of texts("a", 49, 2)) net.publish(0, text, retention);
     net.run(10_000);
     net.link(3, 1);
     net.run(1_000);
@@ -78,11 +78,11 @@ describe("Topics", () => {
   });
 
   it("leaves all survivors with the same messages when the publisher crashes in a burst", () => {
-    const net = new TopicNet({ seed: 5, nodes: 30, loss: 0.25 });
+    const net = new MessagesNet(30, "overlay", { seed: 5, loss: 0.25 });
     const readers = net.nodes.map((_, index) => net.subscribe(index));
     for (const text of texts("a", 200)) {
       net.publish(0, text);
-      net.run(0.2);
+      net.run(3);
     }
     net.crash(0);
     net.run(10_000);
@@ -93,29 +93,28 @@ describe("Topics", () => {
   });
 
   it("sends only one frame each way on a new link between peers with equal logs", () => {
-    const net = new TopicNet({ seed: 7, nodes: 3, chords: 0 });
+    const net = new MessagesNet(3, "ring", { seed: 7 });
     for (const text of texts("a", 20)) net.publish(0, text);
     net.run(1_000);
-    const [one, other] = [net.node(1), net.node(2)];
-    const [linkId] = Array.from(one.pipes).find(([, { to }]) => to === other) ?? [];
-    net.unlink(one, linkId ?? 0);
-    const before = [one.frames, other.frames];
+    net.cut(1, 2);
+    net.run(0);
+    net.resetTraffic();
     net.link(1, 2);
     net.run(1_000);
-    expect([one.frames, other.frames]).toEqual(before.map((frames) => frames + 1));
+    expect(net.frames.filter(({ type }) => type.startsWith("topic"))).toHaveLength(2);
   });
 
   it("gives a newcomer all retained messages of a restarted publisher, in order", () => {
-    const net = new TopicNet({ seed: 2, nodes: 3 });
+    const net = new MessagesNet(3, "overlay", { seed: 2 });
     const retention = { messages: 500, bytes: 1_000_000, forMs: 60_000 };
     const long = "x".repeat(1_000);
-    for (const text of texts(`${long}a`, 100)) net.publish(0, text, "t", retention);
+    for (const text of texts(`${long}a`, 100)) net.publish(0, text, retention);
     net.run(1_000);
     net.crash(0);
     net.restart(0);
     net.link(0, 1);
     net.run(1_000);
-    for (const text of texts("b", 10)) net.publish(0, text, "t", retention);
+    for (const text of texts("b", 10)) net.publish(0, text, retention);
     net.run(1_000);
     const late = net.add();
     const reader = net.subscribe(late, "retained");
@@ -125,7 +124,7 @@ describe("Topics", () => {
   });
 
   it("reports a publisher's restart to subscribers", () => {
-    const net = new TopicNet({ seed: 6, nodes: 4 });
+    const net = new MessagesNet(4, "overlay", { seed: 6 });
     const reader = net.subscribe(3);
     net.publish(0, "a1");
     net.run(100);
@@ -139,11 +138,11 @@ describe("Topics", () => {
   });
 
   it("publishes under a new generation after the clock was corrected", () => {
-    const net = new TopicNet({ seed: 8, nodes: 3 });
+    const net = new MessagesNet(3, "overlay", { seed: 8 });
     const reader = net.subscribe(2);
     net.publish(0, "a1");
     net.run(100);
-    net.node(0).generation += 1_000;
+    net.nodes[0].generation += 1_000;
     net.publish(0, "b1");
     net.run(100);
     expect(heardBy(reader)).toEqual(["a1", "n0!0", "b1"]);
@@ -151,7 +150,7 @@ describe("Topics", () => {
 });
 
 it("the retained messages of several publishers are delivered in the order of their clocks", () => {
-  const net = new TopicNet({ seed: 1, nodes: 2 });
+  const net = new MessagesNet(2, "overlay", { seed: 1 });
   const values = ["a", "b", "c", "d"];
   for (const [index, value] of values.entries()) {
     net.publish(index % 2, value);

@@ -1,0 +1,251 @@
+// Whole messages cores without membership, joined by links in virtual time. Every frame goes through the
+// codec. A node's neighbours are the nodes that it has a link to.
+
+import { OWN_CAPABILITIES } from "../../src/base/core/capabilities.js";
+import { DEFAULT_LIMITS } from "../../src/base/core/limits.js";
+import { RejectionCounter } from "../../src/base/core/rejection.js";
+import { MessagesCore } from "../../src/mesh/core/messages-core.js";
+import { MessageCodec } from "../../src/mesh/message-codec.js";
+import { Schedule } from "../../src/simulator/world/schedule.js";
+import { DEFAULT_RETENTION } from "../../src/topics/core/topic-log.js";
+import { CAPABILITY_TESTS } from "./lone-messages-core.js";
+import { seededRandom } from "./seeded-random.js";
+
+const CODEC = new MessageCodec(DEFAULT_LIMITS);
+const START_WALL_MS = 1e11;
+const LATENCY_MS = 0.5;
+const RETRANSMISSION_MS = 200;
+
+/** Whether the nodes `a < b` of `count` start with a link. */
+const SHAPES = {
+  mesh: () => true,
+  line: (a, b) => b === a + 1,
+  ring: (a, b, count) => b === a + 1 || b - a === count - 1,
+  /** A ring with about three more links for each node. */
+  overlay: (a, b, count, random) => SHAPES.ring(a, b, count) || random() < 6 / (count + 6),
+};
+
+export class MessagesNet {
+  nodes = [];
+  now = 1_000_000;
+  /** The frames that were sent, and their bytes, since {@link resetTraffic}. */
+  frames = [];
+  bytes = 0;
+  readonly #random;
+  readonly #loss;
+  readonly #schedule = new Schedule();
+  #isFull = false;
+  #lastId = 0;
+
+  /** `loss` is the share of frames that arrive late, as retransmitted packets do. */
+  constructor(count, shape: keyof typeof SHAPES = "mesh", { seed = 1, loss = 0 } = {}) {
+    this.#random = seededRandom(seed);
+    this.#loss = loss;
+    for (let index = 0; index < count; index += 1) this.add();
+    for (const [a, b] of this.pairs) if (SHAPES[shape](a, b, count, this.#random)) this.link(a, b);
+  }
+
+  get pairs() {
+    return this.nodes.flatMap((_, b) => Array.from({ length: b }, (_, a) => [a, b]));
+  }
+
+  /** Starts a node without links, and returns its index. */
+  add() {
+    this.#boot(this.nodes.length);
+    return this.nodes.length - 1;
+  }
+
+  crash(index) {
+    this.split((other) => other === index);
+    this.nodes[index].isUp = false;
+    this.setListed(index, false);
+  }
+
+  /** Starts a node again without its state, and renews the links that it still has. */
+  restart(index) {
+    const linked = [...this.nodes[index].pipes.keys()];
+    this.crash(index);
+    this.#boot(index);
+    for (const other of linked) this.link(index, other);
+  }
+
+  /** Sets whether the other nodes list this one as live. */
+  setListed(index, isListed) {
+    this.nodes[index].isListed = isListed;
+    for (const node of this.nodes) node.members = undefined;
+  }
+
+  /** Fills the send queues of all links, or makes room in them. */
+  setFull(isFull) {
+    this.#isFull = isFull;
+    for (const node of this.nodes) {
+      for (const { linkId } of node.pipes.values())
+        this.#handle(node, { type: "link-full", linkId, isFull });
+    }
+  }
+
+  link(a, b) {
+    const ends = [this.nodes[a], this.nodes[b]];
+    if (a === b || ends[0].pipes.has(b) || ends.some(({ isUp }) => !isUp)) return;
+    const linkId = ++this.#lastId;
+    for (const [node, other] of [ends, ends.toReversed()]) {
+      const { address, process } = other;
+      const capabilities = OWN_CAPABILITIES;
+      node.pipes.set(other.index, { linkId, busyUntilMs: 0 });
+      node.neighbours = new Set(node.neighbours).add(address);
+      this.#handle(node, { type: "link-ready", linkId, address, process, capabilities });
+      if (this.#isFull) this.#handle(node, { type: "link-full", linkId, isFull: true });
+    }
+  }
+
+  cut(a, b) {
+    const ends = [this.nodes[a], this.nodes[b]];
+    const linkId = ends[0].pipes.get(b)?.linkId;
+    if (linkId === undefined) return;
+    for (const [node, other] of [ends, ends.toReversed()]) {
+      node.pipes.delete(other.index);
+      node.neighbours = new Set([...node.neighbours].filter((each) => each !== other.address));
+      this.#handle(node, { type: "link-over", linkId });
+    }
+  }
+
+  /** Cuts all links between the nodes for which `isLeft` is true and the others. */
+  split(isLeft) {
+    for (const [a, b] of this.pairs) if (isLeft(a) !== isLeft(b)) this.cut(a, b);
+  }
+
+  /** Hands `to` a frame at once, over its link to `from`. */
+  deliver(from, to, message) {
+    const node = this.nodes[to];
+    this.#handle(node, { type: "message", linkId: node.pipes.get(from).linkId, message });
+    this.#drain(node);
+  }
+
+  resetTraffic() {
+    this.frames = [];
+    this.bytes = 0;
+  }
+
+  /** Sends what the test's calls to the cores have caused, and lets time pass. */
+  run(durationMs) {
+    const endMs = this.now + durationMs;
+    for (const node of this.nodes) this.#drain(node);
+    for (let next = this.#schedule.take(endMs); next; next = this.#schedule.take(endMs)) {
+      this.now = Math.max(this.now, next.atMs);
+      next.run?.();
+    }
+    this.now = endMs;
+    // Maps are pruned at any step of a peer, and set no timer for it.
+    for (const node of this.nodes) this.#drain(node);
+  }
+
+  publish(index, text, retention = DEFAULT_RETENTION) {
+    const content = { encoding: "bytes", payload: new TextEncoder().encode(text) };
+    this.nodes[index].core.topics.publish("t", content, retention, this.now);
+    this.#drain(this.nodes[index]);
+  }
+
+  subscribe(index, from = "now") {
+    const { topics } = this.nodes[index].core;
+    return topics.subscribe({ name: "t", isPattern: false }, from, () => {}, this.now);
+  }
+
+  #boot(index) {
+    const node = {
+      index,
+      address: `n${index}:1`,
+      process: 2 ** 51 + 1e6 * ++this.#lastId,
+      generation: Math.max(
+        START_WALL_MS + Math.floor(this.now),
+        (this.nodes[index]?.generation ?? 0) + 1,
+      ),
+      skewMs: 0,
+      isUp: true,
+      /** This node's end of each link, by the index of the other node. */
+      pipes: new Map(),
+      neighbours: new Set(),
+      rejected: [],
+    };
+    this.nodes[index] = node;
+    this.setListed(index, true);
+    node.core = new MessagesCore({
+      ...CAPABILITY_TESTS,
+      limits: DEFAULT_LIMITS,
+      process: node.process,
+      random: this.#random,
+      now: this.now,
+      membership: {
+        address: node.address,
+        generation: () => node.generation,
+        generationOf: (address) => this.#membersOf(node).get(address)?.generation ?? 0,
+        capabilitiesOf: () => OWN_CAPABILITIES,
+        liveMembers: () => this.#membersOf(node),
+        overlay: () => new Map(),
+        wallMs: (now) => START_WALL_MS + now + node.skewMs,
+        neighbours: () => node.neighbours,
+        statusOf: (address) =>
+          address === node.address || this.#membersOf(node).has(address) ? "live" : "failed",
+      },
+    });
+  }
+
+  #membersOf(node) {
+    node.members ??= new Map(
+      this.nodes
+        .filter((other) => other !== node && other.isListed)
+        .map(({ address, generation }) => [
+          address,
+          { generation, capabilities: OWN_CAPABILITIES },
+        ]),
+    );
+    return node.members;
+  }
+
+  #handle(node, input) {
+    node.core.handle(input, this.now);
+  }
+
+  #drain(node) {
+    if (!node.isUp) return;
+    const { core } = node;
+    core.update(this.now);
+    for (const effect of core.takeEffects()) {
+      if (effect.type === "send") this.#send(node, effect);
+      if (effect.type === "rejected") node.rejected.push(effect.rejection.reason);
+    }
+    if (node.timer !== undefined) this.#schedule.cancel(node.timer);
+    node.timer = undefined;
+    const atMs = core.nextTimeoutMs();
+    if (atMs === undefined) return;
+    node.timer = this.#schedule.add(Math.max(atMs, this.now), () => {
+      if (node.isUp) core.onTimeout(this.now);
+      this.#drain(node);
+    });
+  }
+
+  #send(node, { linkId, message }) {
+    const [to, pipe] = [...node.pipes].find(([, each]) => each.linkId === linkId) ?? [];
+    if (pipe === undefined) return;
+    const bytes = CODEC.encode(message);
+    this.frames.push(message);
+    this.bytes += bytes.length;
+    const lateMs = this.#random() < this.#loss ? RETRANSMISSION_MS : 0;
+    const atMs = this.now + LATENCY_MS * (1 + this.#random()) + lateMs;
+    // No frame overtakes an earlier one.
+    pipe.busyUntilMs = Math.max(pipe.busyUntilMs, atMs);
+    this.#schedule.add(pipe.busyUntilMs, () => {
+      if (node.pipes.get(to) !== pipe) return;
+      this.deliver(node.index, to, CODEC.decode(bytes, new RejectionCounter()));
+    });
+  }
+}
+
+/** Takes all that waits for a subscriber, as text: a message's payload, or `n0!2` for a gap of two. */
+export function heardBy(reader) {
+  const heard = [];
+  for (let item = reader.take(); item !== undefined; item = reader.take()) {
+    if (item.type === "gap") heard.push(`${item.log.origin.slice(0, -2)}!${item.missed}`);
+    else heard.push(new TextDecoder().decode(item.message.payload));
+  }
+  return heard;
+}
