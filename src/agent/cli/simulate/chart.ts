@@ -86,10 +86,13 @@ function stableIds(svg: string): string {
   return svg.replaceAll(/\bzr\d+-/g, "zr-");
 }
 
-function loadEcharts(): Promise<typeof import("echarts")> {
-  return import("echarts").catch((cause: unknown) => {
-    const message =
-      "plots need the package echarts: install it beside gossip (npm install echarts)";
+/** The package accepts every version as its peer, so that the project's own echarts never blocks an install. */
+async function loadEcharts(): Promise<typeof import("echarts")> {
+  const message = "plots need echarts 5.3 or newer: install it beside gossip (npm install echarts)";
+  const echarts = await import("echarts").catch((cause: unknown) => {
     throw new GossipError("INVALID_OPTION", message, { cause });
   });
+  if (String(echarts.version ?? 0).localeCompare("5.3", "en", { numeric: true }) >= 0)
+    return echarts;
+  throw new GossipError("INVALID_OPTION", message);
 }
