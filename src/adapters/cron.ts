@@ -39,7 +39,7 @@ const WITNESSING = new WeakSet<Peer>();
  * @throws `GossipError` INVALID_OPTION with `failureDetection: "immediate"`, which has no requests; STOPPED.
  */
 export function runCoordinator(peer: Peer, options: RunCoordinatorOptions = {}): RunCoordinator {
-  const { where } = withWhere(options, ["where"]);
+  const { where } = withWhere("runCoordinator", options, ["where"], peer.logger);
   if (!WITNESSING.has(peer)) witnessClaims(peer);
   return {
     shouldRun: (key) => {

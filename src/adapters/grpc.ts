@@ -46,7 +46,8 @@ const RESOLVED = new WeakSet<experimental.GrpcUri>();
  * @throws GossipError INVALID_OPTION
  */
 export function registerGossipResolver(peer: Peer, options: GossipResolverOptions = {}): void {
-  const { scheme = "gossip" } = knownOptions(options, ["scheme"]);
+  knownOptions("registerGossipResolver", options, ["scheme"], peer.logger);
+  const { scheme = "gossip" } = options;
   checkOption("scheme", /^[a-z\d+.-]+$/i.test(scheme), 'letters, digits, "+", "." or "-"');
   class GossipResolver extends PeerResolver {
     constructor(

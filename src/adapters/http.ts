@@ -44,10 +44,8 @@ export function readinessOf(peer: Peer): Readiness {
 
 /** Answers `/livez` and `/readyz`. Other requests go to `next`, or get 404 if there is none. */
 export function healthHandler(peer: Peer, options: HealthHandlerOptions = {}): HealthHandler {
-  const { livePath = "/livez", readyPath = "/readyz" } = knownOptions(options, [
-    "livePath",
-    "readyPath",
-  ]);
+  knownOptions("healthHandler", options, ["livePath", "readyPath"], peer.logger);
+  const { livePath = "/livez", readyPath = "/readyz" } = options;
   return (request, response, next) => {
     const [path] = (request.url ?? "").split("?");
     if (path === livePath) answer(response, 200, { status: "live" });

@@ -54,7 +54,7 @@ const CONFLICT = 409;
  */
 export function kubernetesLease(options: KubernetesLeaseOptions = {}): Lease {
   const names = [...KUBERNETES_OPTIONS, "prefix", "durationMs"];
-  const { prefix = "gossip-", durationMs } = knownOptions(options, names);
+  const { prefix = "gossip-", durationMs } = knownOptions("kubernetesLease", options, names);
   if (typeof prefix !== "string" || !PREFIX.test(prefix)) {
     const message =
       "prefix must be at most 63 lower-case letters, digits and hyphens, such as shop-";

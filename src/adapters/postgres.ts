@@ -47,7 +47,8 @@ const ALREADY_CREATED: readonly unknown[] = ["23505", "42P07", "42710"];
  * @throws `GossipError` INVALID_OPTION
  */
 export function postgresLease(pool: PostgresPool, options: PostgresLeaseOptions = {}): Lease {
-  const { table = "gossip_leases", durationMs } = knownOptions(options, ["table", "durationMs"]);
+  knownOptions("postgresLease", options, ["table", "durationMs"]);
+  const { table = "gossip_leases", durationMs } = options;
   // A pg Client has `connect` too, but can do it only once.
   if (typeof pool?.connect !== "function" || "connectionParameters" in pool)
     throw new GossipError("INVALID_OPTION", "postgresLease needs a pool: pass new pg.Pool()");

@@ -42,7 +42,8 @@ const underWay = new Set<Promise<void>>();
  * @throws GossipError INVALID_OPTION
  */
 export function shutDownOnSignal(peer: Peer, options: ShutdownOptions = {}): () => void {
-  checkOptions(options);
+  const names = ["servers", "signals", "noticeMs", "timeoutMs", "onShutdown"];
+  checkOptions(knownOptions("shutDownOnSignal", options, names, peer.logger));
   const { signals = ["SIGTERM"], servers = [] } = options;
   const closers = servers.map((server) => new ServerCloser(peer, server));
   let hasBegun = false;
@@ -64,7 +65,6 @@ export function shutDownOnSignal(peer: Peer, options: ShutdownOptions = {}): () 
 }
 
 function checkOptions(options: ShutdownOptions): void {
-  knownOptions(options, ["servers", "signals", "noticeMs", "timeoutMs", "onShutdown"]);
   const { servers = [], signals = [], noticeMs, timeoutMs, onShutdown = () => {} } = options;
   const areServers =
     Array.isArray(servers) && servers.every((each) => typeof each?.close === "function");

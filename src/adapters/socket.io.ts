@@ -43,7 +43,8 @@ export interface AdapterOptions {
  * @throws GossipError INVALID_OPTION, also for a peer that has a server already, or no topics; STOPPED.
  */
 export function createAdapter(peer: Peer, options: AdapterOptions = {}): AdapterFactory {
-  const { requestsTimeoutMs = 5_000 } = knownOptions(options, ["requestsTimeoutMs"]);
+  knownOptions("createAdapter", options, ["requestsTimeoutMs"], peer.logger);
+  const { requestsTimeoutMs = 5_000 } = options;
   checkDuration("requestsTimeoutMs", requestsTimeoutMs);
   const servers = new SocketServers(peer);
   // biome-ignore lint/complexity/useArrowFunction: socket.io calls it with `new`, which an arrow does not take.

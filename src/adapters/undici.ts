@@ -42,7 +42,8 @@ const ADDRESS_TIMEOUT_MS = 1_000;
  * @throws GossipError INVALID_OPTION
  */
 export function gossipDispatcher(peer: Peer, options: GossipDispatcherOptions): Dispatcher {
-  const { agent, origin } = knownOptions(options, ["port", "where", "near", "origin", "agent"]);
+  const names = ["port", "where", "near", "origin", "agent"];
+  const { agent, origin } = knownOptions("gossipDispatcher", options, names, peer.logger);
   const routedOrigin = origin === undefined ? undefined : checkOrigin(origin);
   const backends = cachedBackends(peer, options);
   const trials = new TrialCalls(peer);

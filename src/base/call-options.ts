@@ -1,27 +1,25 @@
-// Checks the options of a peer's methods. An unknown option is a typo, and ignoring it would make the call do
-// more than intended: ask all members, or wait for ever.
+// Checks the options of a call. One that the call does not use may be a typo, or may belong to another call that
+// shares the object, so it causes a warning and no error.
 
-import { GossipError } from "./core/errors.js";
+import { type Logger, SILENT_LOGGER, warnOnce } from "./logger.js";
 import { mostLike } from "./typo-suggestions.js";
 
-/**
- * Returns the options if each is among the `names` that this call takes.
- *
- * @throws GossipError INVALID_OPTION
- */
+/** Returns the options that are among the `names` of this call, and warns of the others. */
 export function knownOptions<Options extends object>(
+  call: string,
   options: Options,
   names: readonly string[],
+  logger: Logger = SILENT_LOGGER,
 ): Options {
+  let hasOthers = false;
   for (const name in options) {
-    if (!names.includes(name) && options[name] !== undefined) throw unknownOption(name, names);
+    if (names.includes(name) || options[name] === undefined) continue;
+    hasOthers = true;
+    const likely = mostLike(name, names);
+    const advice = likely === undefined ? `it takes ${names.join(", ")}` : `is it ${likely}?`;
+    warnOnce(logger, `${call} ignores the option ${name}: ${advice}`);
   }
-  return options;
-}
-
-/** The error for an option that there is not, with the one that may be meant. */
-export function unknownOption(name: string, known: readonly string[]): GossipError {
-  const likely = mostLike(name, known);
-  const advice = likely === undefined ? `there are ${known.join(", ")}` : `is it ${likely}?`;
-  return new GossipError("INVALID_OPTION", `${name} is no option here: ${advice}`);
+  if (!hasOthers) return options;
+  const given = names.filter((name) => name in Object(options));
+  return Object.fromEntries(given.map((name) => [name, Reflect.get(options, name)])) as Options;
 }

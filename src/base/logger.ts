@@ -30,3 +30,16 @@ export const SILENT_LOGGER: Logger = {
   warn: () => {},
   error: () => {},
 };
+
+/** Names in a warning may come from data, so the warnings of one logger are bounded. */
+const MAX_WARNINGS = 256;
+const WARNED = new WeakMap<Logger, Set<string>>();
+
+/** Warns of a mistake in the application, once for each `kind`. Without a logger it is a process warning. */
+export function warnOnce(logger: Logger, message: string, kind = message): void {
+  const kinds = WARNED.get(logger) ?? new Set();
+  if (kinds.has(kind) || kinds.size >= MAX_WARNINGS) return;
+  WARNED.set(logger, kinds.add(kind));
+  if (logger === SILENT_LOGGER) process.emitWarning(message, "GossipWarning");
+  else logger.warn({}, message);
+}

@@ -2,7 +2,6 @@
 
 import type { Environment } from "../transport/host/environment.js";
 import { onAbort } from "./abort-listeners.js";
-import { knownOptions } from "./call-options.js";
 import { GossipError } from "./core/errors.js";
 import { MAX_TIMER_MS } from "./platform-timers.js";
 
@@ -22,6 +21,7 @@ export interface WaitOptions {
 }
 
 export const WAIT_OPTIONS: readonly string[] = ["signal", "timeoutMs"];
+export const SEEN_OPTIONS: readonly string[] = ["seenBy", ...WAIT_OPTIONS];
 
 interface Wait {
   readonly isReached: () => boolean;
@@ -44,7 +44,7 @@ export class Waits {
 
   /** Resolves once the condition holds. On a timeout, `whyNot` describes what is still missing. */
   until(isReached: () => boolean, options: WaitOptions, whyNot: () => string): Promise<void> {
-    const { signal, timeoutMs } = knownOptions(options, WAIT_OPTIONS);
+    const { signal, timeoutMs } = options;
     if (typeof isReached !== "function") {
       const message = "what is waited for is a function that says whether it is so";
       throw new GossipError("INVALID_OPTION", message);

@@ -63,6 +63,7 @@ export class PeerState {
     this.#parts = {
       driver,
       maxPayloadBytes,
+      logger: context.logger,
       waits: new StateWaits({ ...context, driver, maxPayloadBytes, hasJoined }),
       isClosed: () => this.#isLeaving || this.#isStopped,
       watchers: () => (this.#isStopped ? undefined : this.#watchers),

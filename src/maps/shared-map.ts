@@ -13,7 +13,7 @@ import {
   StateValues,
 } from "../base/values/state-values.js";
 import { StateWatcher, type StateWatchOptions } from "../base/values/state-watcher.js";
-import { WAIT_OPTIONS, type WaitOptions } from "../base/waits.js";
+import { SEEN_OPTIONS, WAIT_OPTIONS, type WaitOptions } from "../base/waits.js";
 import { stopped } from "../topics/publisher.js";
 import {
   checkName,
@@ -60,7 +60,8 @@ export class SharedMap<Schema extends StandardSchema | undefined = undefined, Va
 
   /** @internal */
   constructor(parts: StateParts, name: string, options: MapOptions<Schema, Value>) {
-    const { expireAfterMs } = knownOptions(options, ["schema", "codec", "expireAfterMs"]);
+    const names = ["schema", "codec", "expireAfterMs"];
+    const { expireAfterMs } = knownOptions("map", options, names, parts.logger);
     checkName(name, "the name of a map");
     if (
       expireAfterMs !== undefined &&
@@ -120,7 +121,7 @@ export class SharedMap<Schema extends StandardSchema | undefined = undefined, Va
 
   /** The keys, sorted. It decodes no values. */
   keys(filter: KeyFilter = {}): string[] {
-    const prefix = prefixOf(filter);
+    const prefix = prefixOf("keys", filter, this.#parts.logger);
     const keys: string[] = [];
     for (const { key, value } of this.#table?.entries.values() ?? []) {
       if (value !== undefined && key.startsWith(prefix)) keys.push(key);
@@ -130,7 +131,8 @@ export class SharedMap<Schema extends StandardSchema | undefined = undefined, Va
 
   /** The keys and their values, sorted by key. Invalid values are reported and left out. */
   entries(filter: KeyFilter = {}): [string, ReceivedValue<Schema, Value>][] {
-    return this.keys(filter).flatMap((key) => {
+    const prefix = prefixOf("entries", filter, this.#parts.logger);
+    return this.keys({ prefix }).flatMap((key) => {
       const value = this.get(key);
       return value === undefined ? [] : [[key, value]];
     });
@@ -138,7 +140,7 @@ export class SharedMap<Schema extends StandardSchema | undefined = undefined, Va
 
   /** Yields the present keys, and then changes. A slow reader gets only the newest state of each key. */
   watch(options: StateWatchOptions = {}): AsyncItems<MapEvent<ReceivedValue<Schema, Value>>> {
-    const prefix = prefixOf(options, "signal");
+    const prefix = prefixOf("watch", options, this.#parts.logger);
     return new StateWatcher({
       signal: options.signal,
       open: this.#parts.watchers(),
@@ -162,6 +164,7 @@ export class SharedMap<Schema extends StandardSchema | undefined = undefined, Va
    * @throws {@link GossipError} NOT_READY after `timeoutMs`; STOPPED. Whatever the signal was aborted with.
    */
   ready(options: WaitOptions = {}): Promise<void> {
+    knownOptions("ready", options, WAIT_OPTIONS, this.#parts.logger);
     return kept(this.#parts.waits.mapArrived(this.#id, options));
   }
 
@@ -191,7 +194,8 @@ export class SharedMap<Schema extends StandardSchema | undefined = undefined, Va
     };
     if (options === undefined) return write();
     const writeAndWait = async (): Promise<void> => {
-      const { seenBy, timeoutMs, signal } = knownOptions(options, ["seenBy", ...WAIT_OPTIONS]);
+      knownOptions("a write to a map", options, SEEN_OPTIONS, this.#parts.logger);
+      const { seenBy, timeoutMs, signal } = options;
       if (seenBy !== "all") {
         throw new GossipError("INVALID_OPTION", `seenBy is ${String(seenBy)}: a map takes "all"`);
       }

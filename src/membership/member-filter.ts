@@ -69,17 +69,14 @@ export function memberPredicateOf(filter: MemberFilter | undefined): (member: Me
 }
 
 /**
- * Validates options that may contain a filter.
+ * {@link knownOptions} for options that may contain a filter.
  *
- * @throws GossipError INVALID_OPTION for an unknown option, or if the filter was passed in place of the options.
+ * @throws GossipError INVALID_OPTION if the filter was passed in place of the options.
  */
-export function withWhere<Options extends object>(
-  options: Options,
-  names: readonly string[],
-): Options {
-  if (typeof options === "object") return knownOptions(options, names);
+export const withWhere: typeof knownOptions = (call, options, names, logger) => {
+  if (typeof options === "object") return knownOptions(call, options, names, logger);
   throw new GossipError("INVALID_OPTION", 'a filter is passed as { where: "role=api" }');
-}
+};
 
 function withMetadata(member: Member): AskedMember {
   if (hasMetadata(member)) return member;

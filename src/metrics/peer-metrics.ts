@@ -37,7 +37,12 @@ export function peerMetrics(peer: Peer, sources: MetricSources = {}): Registry {
   for (const { name, help, read } of HISTOGRAM_DEFINITIONS) {
     registry.registerMetric(new ReadHistogram(name, help, () => read(measured.stats())));
   }
-  const { eventLoopDelayMs } = knownOptions(sources, ["eventLoopDelayMs"]);
+  const { eventLoopDelayMs } = knownOptions(
+    "peerMetrics",
+    sources,
+    ["eventLoopDelayMs"],
+    peer.logger,
+  );
   if (eventLoopDelayMs !== undefined) {
     const read = () => [[{}, eventLoopDelayMs() / MS_PER_SECOND]] as const;
     register(registry, { ...EVENT_LOOP_DELAY, read }, measured);

@@ -77,6 +77,7 @@ export class PeerRuntime {
     });
     this.requests = new Requests({
       limits,
+      logger: options.logger,
       refusalOf: (claim) => this.ownership.refusalOf(address, claim),
       isSeeking: () => this.#isSeeking,
     });
@@ -227,7 +228,7 @@ export class PeerRuntime {
   }
 
   #newTopics(): PeerTopics {
-    const { options, environment } = this.setup;
+    const { options, environment, beginning } = this.setup;
     return new PeerTopics({
       limits: options.limits,
       environment,
@@ -235,6 +236,8 @@ export class PeerRuntime {
       driver: this.engine.messages,
       isSeeking: () => this.#isSeeking,
       leadsToOthers: () => this.seeds.leadToOthers,
+      hasFormerMembers: (beginning?.formerMembers.length ?? 0) > 0,
+      listenAddress: options.address,
       agreements: () => this.engine.agreements,
       unsupported: () =>
         [...this.members.live().keys()].filter(

@@ -5,8 +5,9 @@ import { knownOptions } from "../base/call-options.js";
 import { kept } from "../base/callbacks.js";
 import { GossipError } from "../base/core/errors.js";
 import type { PeerInfo } from "../base/core/record.js";
+import type { KindLogger } from "../base/logger.js";
 import type { StateStats } from "../base/values/state-stats.js";
-import type { WaitOptions } from "../base/waits.js";
+import { WAIT_OPTIONS, type WaitOptions } from "../base/waits.js";
 import type { LinkDetail } from "../membership/core/links/link-details.js";
 import type { Member, MemberDetail } from "../membership/core/table/member.js";
 import { type MemberFilter, withWhere } from "../membership/member-filter.js";
@@ -44,6 +45,11 @@ export class PeerView {
     return this.#runtime;
   }
 
+  /** @internal */
+  get logger(): KindLogger {
+    return this.#runtime.setup.options.logger;
+  }
+
   /** The advertised address, `host:port`: what others dial, and this peer's identity. */
   get address(): string {
     return this.#runtime.engine.address;
@@ -65,7 +71,7 @@ export class PeerView {
    * fails or leaves. With `failureDetection: "immediate"` it is listed once it has answered this peer itself.
    */
   members(options: { readonly where?: MemberFilter | undefined } = {}): MemberMap {
-    return this.#runtime.members.live(withWhere(options, ["where"]).where);
+    return this.#runtime.members.live(withWhere("members", options, ["where"], this.logger).where);
   }
 
   /**
@@ -79,7 +85,9 @@ export class PeerView {
    * @throws {@link GossipError} INVALID_OPTION for a filter that cannot be read.
    */
   watch(options: WatchOptions = {}): AsyncItems<MemberChange> {
-    return this.#runtime.watchers.watch(options);
+    return this.#runtime.watchers.watch(
+      withWhere("watch", options, ["where", "signal"], this.logger),
+    );
   }
 
   /**
@@ -92,6 +100,7 @@ export class PeerView {
     predicate: (members: MemberMap) => boolean,
     options: WaitOptions = {},
   ): Promise<MemberMap> {
+    knownOptions("waitFor", options, WAIT_OPTIONS, this.logger);
     return kept(this.#runtime.watchers.waitFor(predicate, options));
   }
 
@@ -104,13 +113,14 @@ export class PeerView {
     const isGiven = options !== undefined && typeof options !== "number";
     return this.#runtime.ownership.owner(
       key,
-      isGiven ? withWhere(options, ["where"]).where : undefined,
+      isGiven ? withWhere("owner", options, ["where"], this.logger).where : undefined,
     );
   }
 
   /** Several owners of a key, in their order; `spread: "zone"` takes members with different values of that key first. */
   owners(key: string, options: OwnersOptions = {}): readonly Member[] {
-    return this.#runtime.ownership.owners(key, withWhere(options, ["where", "count", "spread"]));
+    withWhere("owners", options, ["where", "count", "spread"], this.logger);
+    return this.#runtime.ownership.owners(key, options);
   }
 
   /** Whether this peer owns that key. */
@@ -125,6 +135,7 @@ export class PeerView {
 
   /** Yields the owners of these keys, and then each change of owner: what to take over, and what to give up. */
   moves(options: MovesOptions): AsyncItems<KeyMove> {
+    withWhere("moves", options, ["keys", "where", "signal"], this.logger);
     return this.#runtime.watchers.moves(options);
   }
 
@@ -162,7 +173,7 @@ export class PeerView {
    * `events-dropped` with their count.
    */
   events(options: { readonly signal?: AbortSignal } = {}): AsyncIterableIterator<PeerEvent> {
-    const { signal } = knownOptions(options, ["signal"]);
+    const { signal } = knownOptions("events", options, ["signal"], this.logger);
     const queue = this.#runtime.events.add(signal);
     if (this.#runtime.isStopping) queue.close();
     return queue;

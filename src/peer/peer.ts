@@ -9,7 +9,7 @@ import { GossipError } from "../base/core/errors.js";
 import type { Limits } from "../base/core/limits.js";
 import type { PeerInfo } from "../base/core/record.js";
 import type { StandardSchema } from "../base/values/standard-schema.js";
-import { WAIT_OPTIONS, type WaitOptions } from "../base/waits.js";
+import { SEEN_OPTIONS, WAIT_OPTIONS, type WaitOptions } from "../base/waits.js";
 import type { MapOptions, SharedMap } from "../maps/shared-map.js";
 import type { LinkDetail } from "../membership/core/links/link-details.js";
 import type { CallOutcome } from "../membership/core/table/availability.js";
@@ -32,7 +32,7 @@ import {
   SEND_OPTIONS,
 } from "../requests/requests.js";
 import { askOwner, type OwnerRequestOptions, type OwnerSource } from "../routing/owner-request.js";
-import { checkRequestFilter } from "../routing/ownership.js";
+import { requestFilter } from "../routing/ownership.js";
 import { Shards, type ShardsOptions } from "../shards/shards.js";
 import {
   type Singleton,
@@ -128,7 +128,7 @@ export class Peer extends PeerView implements AsyncDisposable {
   update(change: InfoChange): void;
   update(change: InfoChange, options: SeenOptions): Promise<void>;
   update(change: InfoChange, options?: SeenOptions): Promise<void> | void {
-    if (options !== undefined) knownOptions(options, ["seenBy", ...WAIT_OPTIONS]);
+    if (options !== undefined) knownOptions("update", options, SEEN_OPTIONS, this.logger);
     this.setInfo(changedInfo(this.#runtime.info, change));
     if (options !== undefined) return kept(this.#runtime.updateAcks.seen(options));
   }
@@ -159,6 +159,7 @@ export class Peer extends PeerView implements AsyncDisposable {
    * @throws {@link GossipError} NOT_READY, or STOPPED. Whatever the signal was aborted with.
    */
   ready(options: WaitOptions = {}): Promise<void> {
+    knownOptions("ready", options, WAIT_OPTIONS, this.logger);
     return kept(this.#runtime.readiness.ready(options));
   }
 
@@ -202,7 +203,7 @@ export class Peer extends PeerView implements AsyncDisposable {
    */
   cordon(reason = "", options: CordonOptions = {}): Promise<void> {
     const { readiness, shards } = this.#running;
-    readiness.cordon(reason, options);
+    readiness.cordon(reason, knownOptions("cordon", options, ["untilRestart"], this.logger));
     return shards.handedOver();
   }
 
@@ -222,14 +223,13 @@ export class Peer extends PeerView implements AsyncDisposable {
    */
   addSeed(seed: string, options: WaitOptions = {}): Promise<void> {
     const added = this.#whileRunning(({ seeds }) =>
-      seeds.add(seed, knownOptions(options, WAIT_OPTIONS)),
+      seeds.add(seed, knownOptions("addSeed", options, WAIT_OPTIONS, this.logger)),
     );
-    const { logger } = this.#runtime.setup.options;
     return kept(added, (error) => {
       // A seed that does not answer is already logged by the engine.
       if (!(error instanceof GossipError) || error.code === "SEED_UNREACHABLE") return;
       const message = "the seed was not added";
-      logger.warn({ address: this.address }, `${message}: ${error.message}`, message);
+      this.logger.warn({ address: this.address }, `${message}: ${error.message}`, message);
     });
   }
 
@@ -243,7 +243,7 @@ export class Peer extends PeerView implements AsyncDisposable {
   askLinks(address: string, options: AskLinksOptions = {}): Promise<readonly LinkDetail[]> {
     return kept(
       this.#whileRunning(({ linkRequests }) =>
-        linkRequests.ask(address, knownOptions(options, WAIT_OPTIONS)),
+        linkRequests.ask(address, knownOptions("askLinks", options, WAIT_OPTIONS, this.logger)),
       ),
     );
   }
@@ -295,8 +295,11 @@ export class Peer extends PeerView implements AsyncDisposable {
     let answer: Promise<AnswerOf<Result>>;
     try {
       const { requests, ownership } = this.#asking;
-      const prepared = requests.prepare(name, value, knownOptions(options, REQUEST_OPTIONS));
-      answer = requests.request<Result>(address, prepared, ownership.claimed(options, address));
+      const known = knownOptions("request", options, REQUEST_OPTIONS, this.logger);
+      const prepared = requests.prepare(name, value, known);
+      const where = requestFilter("request", known, this.logger);
+      const claim = ownership.claimed(known, where, address);
+      answer = requests.request<Result>(address, prepared, claim);
     } catch (error) {
       answer = Promise.reject(error);
     }
@@ -319,8 +322,8 @@ export class Peer extends PeerView implements AsyncDisposable {
   ): Promise<AnswerOf<Result>> {
     const send = async (): Promise<unknown> => {
       const { requests, anyRequests } = this.#asking;
-      const prepared = requests.prepare(name, value, withWhere(options, ANY_REQUEST_OPTIONS));
-      return await anyRequests.request(prepared, options);
+      const known = withWhere("requestAny", options, ANY_REQUEST_OPTIONS, this.logger);
+      return await anyRequests.request(requests.prepare(name, value, known), known);
     };
     return kept(send() as Promise<AnswerOf<Result>>);
   }
@@ -343,16 +346,17 @@ export class Peer extends PeerView implements AsyncDisposable {
   ): Promise<AnswerOf<Result>> {
     const send = async (): Promise<AnswerOf<Result>> => {
       const { ownership, watchers } = this.#asking;
-      const { idempotent, ...rest } = knownOptions(options, OWNER_REQUEST_OPTIONS);
-      checkRequestFilter(rest.where);
+      const known = knownOptions("requestOwner", options, OWNER_REQUEST_OPTIONS, this.logger);
+      const { idempotent, ...rest } = known;
+      const where = requestFilter("requestOwner", { ...known, key }, this.logger);
       const source: OwnerSource = {
-        owner: () => ownership.owner(key, rest.where)?.address,
+        owner: () => ownership.owner(key, where)?.address,
         whyNoOwner: () => "nobody owns that key: no member is ready",
         waitFor: (isReached, wait) => watchers.waitFor(isReached, wait),
         now: () => this.environment.now(),
       };
       return await askOwner(source, options, (address, timeoutMs, signal) =>
-        this.request(address, name, value, { ...rest, timeoutMs, signal, key }),
+        this.request(address, name, value, { ...rest, where, timeoutMs, signal, key }),
       );
     };
     return kept(send());
@@ -380,9 +384,11 @@ export class Peer extends PeerView implements AsyncDisposable {
     options: AskOptions<Result> = {},
   ): AsyncItems<QuestionReply<AnswerOf<Result>>> {
     const { requests, members } = this.#asking;
-    const { where } = withWhere(options, ASK_OPTIONS);
-    const prepared = requests.prepare(name, value, options);
-    return new Question<AnswerOf<Result>>(requests, prepared, [...members.live(where).keys()]);
+    const known = withWhere("ask", options, ASK_OPTIONS, this.logger);
+    const prepared = requests.prepare(name, value, known);
+    return new Question<AnswerOf<Result>>(requests, prepared, [
+      ...members.live(known.where).keys(),
+    ]);
   }
 
   /**
@@ -426,6 +432,7 @@ export class Peer extends PeerView implements AsyncDisposable {
    * @throws {@link GossipError} NOT_READY after `timeoutMs`; STOPPED. Whatever the signal was aborted with.
    */
   flush(options: WaitOptions = {}): Promise<Confirmation> {
+    knownOptions("flush", options, WAIT_OPTIONS, this.logger);
     return kept(this.#runtime.topics.flush(options));
   }
 
@@ -567,8 +574,7 @@ export class Peer extends PeerView implements AsyncDisposable {
    * @internal
    */
   callOut<T>(what: string, call: () => T | Promise<T>): Promise<T | undefined> {
-    const { callbacks, setup } = this.#runtime;
-    return callbacks.run(what, call, setup.options.logger);
+    return this.#runtime.callbacks.run(what, call, this.logger);
   }
 
   /**

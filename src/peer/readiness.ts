@@ -1,6 +1,5 @@
 // Whether this peer takes work: the phase and the health that it announces to all others.
 
-import { knownOptions } from "../base/call-options.js";
 import { GossipError } from "../base/core/errors.js";
 import type { PeerInfo } from "../base/core/record.js";
 import { type WaitOptions, Waits } from "../base/waits.js";
@@ -142,8 +141,7 @@ export class Readiness {
     this.#tell();
   }
 
-  cordon(reason: string, options: CordonOptions): void {
-    const { untilRestart = false } = knownOptions(options, ["untilRestart"]);
+  cordon(reason: string, { untilRestart = false }: CordonOptions): void {
     this.#checkIsTelling("that a peer is cordoned");
     this.#cordonReason = shortened(reason);
     if (!untilRestart) this.#context.cordonFile?.write(this.#cordonReason);

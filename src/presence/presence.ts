@@ -7,7 +7,7 @@ import { GossipError } from "../base/core/errors.js";
 import type { StandardSchema } from "../base/values/standard-schema.js";
 import { checkKey, type KeyFilter, prefixOf, StateValues } from "../base/values/state-values.js";
 import { StateWatcher, type StateWatchOptions } from "../base/values/state-watcher.js";
-import type { WaitOptions } from "../base/waits.js";
+import { WAIT_OPTIONS, type WaitOptions } from "../base/waits.js";
 import type { StateParts } from "../maps/state-parts.js";
 import { stopped } from "../topics/publisher.js";
 import {
@@ -49,7 +49,7 @@ export class Presence<Schema extends StandardSchema | undefined = undefined, Val
   /** @internal */
   constructor(parts: StateParts, name: string, options: ValueOptions<Schema, Value>) {
     checkName(name, "the name of a presence set");
-    knownOptions(options, ["schema", "codec"]);
+    knownOptions("presence", options, ["schema", "codec"], parts.logger);
     this.name = name;
     this.#parts = parts;
     this.#table = PRESENCE_PREFIX + name;
@@ -104,14 +104,15 @@ export class Presence<Schema extends StandardSchema | undefined = undefined, Val
 
   /** The keys, sorted. It decodes no values. */
   keys(filter: KeyFilter = {}): string[] {
-    const prefix = prefixOf(filter);
+    const prefix = prefixOf("keys", filter, this.#parts.logger);
     const keys = [...this.#registry.entries(this.#table).keys()];
     return keys.filter((key) => key.startsWith(prefix)).sort();
   }
 
   /** Each key with the result of {@link Presence.get}, sorted by key. */
   entries(filter: KeyFilter = {}): [string, PresenceEntry<ReceivedValue<Schema, Value>>[]][] {
-    return this.keys(filter).flatMap((key) => {
+    const prefix = prefixOf("entries", filter, this.#parts.logger);
+    return this.keys({ prefix }).flatMap((key) => {
       const entries = this.get(key);
       return entries.length === 0 ? [] : [[key, entries]];
     });
@@ -119,7 +120,7 @@ export class Presence<Schema extends StandardSchema | undefined = undefined, Val
 
   /** Yields the present entries, and then changes. A slow reader gets only the newest state of each entry. */
   watch(options: StateWatchOptions = {}): AsyncItems<PresenceEvent<ReceivedValue<Schema, Value>>> {
-    const prefix = prefixOf(options, "signal");
+    const prefix = prefixOf("watch", options, this.#parts.logger);
     return new StateWatcher({
       signal: options.signal,
       open: this.#parts.watchers(),
@@ -149,6 +150,7 @@ export class Presence<Schema extends StandardSchema | undefined = undefined, Val
    * @throws {@link GossipError} NOT_READY after `timeoutMs`; STOPPED. Whatever the signal was aborted with.
    */
   ready(options: WaitOptions = {}): Promise<void> {
+    knownOptions("ready", options, WAIT_OPTIONS, this.#parts.logger);
     return kept(this.#parts.waits.presenceArrived(options));
   }
 

@@ -5,7 +5,9 @@ import { knownOptions } from "../base/call-options.js";
 import { GossipError } from "../base/core/errors.js";
 import type { Limits } from "../base/core/limits.js";
 import { thrownCode, thrownText } from "../base/core/thrown.js";
+import { type Logger, warnOnce } from "../base/logger.js";
 import { decodeHeaders, type MessageHeaders } from "../base/values/headers.js";
+import type { JsonUse } from "../base/values/json-loss.js";
 import { checkedValue, payloadOf, sentValue } from "../base/values/payload-encoding.js";
 import { isSameOutput, replacementsOf } from "../base/values/schema-output.js";
 import { issuesText, type StandardSchema } from "../base/values/standard-schema.js";
@@ -39,7 +41,7 @@ export interface HandlerOptions<
    * the same name can deadlock.
    */
   readonly concurrency?: number | undefined;
-  /** Requests that wait for their turn; 0 to 65,536. More are refused. Default: as many as `limits` allow. */
+  /** With `concurrency`: requests that wait for their turn; 0 to 65,536. More are refused. Default: as many as `limits` allow. */
   readonly maxWaiting?: number | undefined;
 }
 
@@ -70,6 +72,7 @@ type AnyHandler = (task: never, context: RunningRequest) => unknown;
 
 interface Handler {
   readonly definition: AnyDefinition;
+  readonly answerUse: JsonUse;
   readonly guard: OwnershipGuard;
   readonly run: AnyHandler;
 }
@@ -127,6 +130,7 @@ export class RunningRequest implements RequestContext {
 export class Handlers {
   readonly counts = { answered: 0, failed: 0 };
   readonly #limits: Pick<Limits, "maxPayloadBytes">;
+  readonly #logger: Logger;
   readonly #guard: OwnershipGuard;
   readonly #handlers = new Map<string, Handler>();
   readonly #running = new Map<number, RunningRequest>();
@@ -135,8 +139,12 @@ export class Handlers {
   #driver: MessagesDriver | undefined;
   #directory: HandlerDirectory | undefined;
 
-  constructor(limits: Pick<Limits, "maxPayloadBytes">, guard: OwnershipGuard) {
-    this.#limits = limits;
+  constructor(
+    peer: { limits: Pick<Limits, "maxPayloadBytes">; logger: Logger },
+    guard: OwnershipGuard,
+  ) {
+    this.#limits = peer.limits;
+    this.#logger = peer.logger;
     this.#guard = guard;
   }
 
@@ -160,7 +168,7 @@ export class Handlers {
     run: AnyHandler,
     guard = this.#guard,
   ): HandlerRemoval {
-    const options = knownOptions(given ?? {}, HANDLER_OPTIONS);
+    const options = knownOptions("handle", given ?? {}, HANDLER_OPTIONS, this.#logger);
     const definition = definitionOf(request, options);
     const { name } = definition;
     if (typeof run !== "function") {
@@ -169,6 +177,10 @@ export class Handlers {
     }
     const concurrency = checkBound("concurrency", options.concurrency, 1);
     const maxWaiting = checkBound("maxWaiting", options.maxWaiting, 0);
+    if (concurrency === Infinity && maxWaiting !== Infinity) {
+      const message = `handle ignores the option maxWaiting of "${name}": no request waits unless you set concurrency`;
+      warnOnce(this.#logger, message);
+    }
     if (this.#handlers.has(name)) {
       const message = `something handles "${name}" already: take that handler away first`;
       throw new GossipError("INVALID_OPTION", message);
@@ -176,7 +188,9 @@ export class Handlers {
     this.#directory?.announce(name);
     const driver = this.#driver;
     driver?.core.requests.addHandler(name, { concurrency, maxWaiting });
-    const handler = { definition, guard, run };
+    const subject = `the answer to "${name}"`;
+    const answerUse = { subject, schema: definition.answer, logger: this.#logger };
+    const handler = { definition, answerUse, guard, run };
     this.#handlers.set(name, handler);
     const remove = (): void => {
       if (this.#handlers.get(name) !== handler) return;
@@ -223,7 +237,7 @@ export class Handlers {
     if (handler === undefined) {
       return this.#end(serveId, failed("no-handler", "", `nothing there handles "${name}"`));
     }
-    const { definition, guard } = handler;
+    const { definition, answerUse, guard } = handler;
     const { schema, answer, codec, answerCodec = codec } = definition;
     let refusal = guard(ownership);
     let task: unknown = payload.data;
@@ -242,10 +256,9 @@ export class Handlers {
     try {
       let result = handler.run(task as never, context);
       if (isThenable(result)) result = await result;
+      const stripped = answer && (await this.#strippedAnswer(result, answer, answerCodec));
       const sent =
-        answer === undefined
-          ? payloadOf(result, this.#limits.maxPayloadBytes, answerCodec)
-          : await this.#checkedAnswer(result, answer, answerCodec);
+        stripped ?? payloadOf(result, this.#limits.maxPayloadBytes, answerCodec, answerUse);
       outcome = { type: "answered", payload: sent };
     } catch (error) {
       outcome = failed("handler-failed", thrownCode(error) ?? "", thrownText(error));
@@ -253,12 +266,12 @@ export class Handlers {
     this.#end(serveId, outcome);
   }
 
-  /** The payload for a result: without the fields that the schema strips, if the asker gets the same from that. */
-  async #checkedAnswer(
+  /** Validates a result. Returns it without the fields that the schema strips, if the asker gets the same from that. */
+  async #strippedAnswer(
     result: unknown,
     schema: StandardSchema,
     codec: AnyFormat["codec"],
-  ): Promise<Payload> {
+  ): Promise<Payload | undefined> {
     const { maxPayloadBytes } = this.#limits;
     const checked = await schema["~standard"].validate(result);
     if (checked.issues !== undefined) {
@@ -273,7 +286,7 @@ export class Handlers {
         // This one cannot be encoded, or is no valid input.
       }
     }
-    return payloadOf(result, maxPayloadBytes, codec);
+    return undefined;
   }
 
   #end(serveId: number, outcome: Outcome): void {

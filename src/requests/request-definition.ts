@@ -75,7 +75,7 @@ export function defineRequest<
   name: string,
   format: RequestFormat<Task, Result, Decoded> = {},
 ): RequestDefinition<Task, Result, Decoded> {
-  const definition = definitionOf(name, knownOptions(format, FORMAT_OPTIONS));
+  const definition = definitionOf(name, knownOptions("defineRequest", format, FORMAT_OPTIONS));
   return Object.freeze(definition) as RequestDefinition<Task, Result, Decoded>;
 }
 

@@ -4,6 +4,7 @@ import { onAbort } from "../base/abort-listeners.js";
 import { type FailureReason, GossipError } from "../base/core/errors.js";
 import type { Limits } from "../base/core/limits.js";
 import { thrownText } from "../base/core/thrown.js";
+import type { Logger } from "../base/logger.js";
 import { encodeHeaders, type MessageHeaders } from "../base/values/headers.js";
 import { type Codec, checkedValue, payloadOf, sentValue } from "../base/values/payload-encoding.js";
 import type { StandardSchema } from "../base/values/standard-schema.js";
@@ -95,6 +96,7 @@ interface Asked {
 /** What requests need from the rest of the peer. */
 export interface RequestsContext {
   readonly limits: Pick<Limits, "maxPayloadBytes">;
+  readonly logger: Logger;
   /** Why this peer must not run a request for a key; undefined if it may. */
   refusalOf(ownership: RequestOwnership): string | undefined;
   /** Whether this peer has seeds and has not met a member yet. */
@@ -132,7 +134,7 @@ export class Requests implements MessagesListener {
 
   constructor(context: RequestsContext) {
     this.#context = context;
-    this.handlers = new Handlers(context.limits, (claim) => claim && context.refusalOf(claim));
+    this.handlers = new Handlers(context, (claim) => claim && context.refusalOf(claim));
   }
 
   get figures(): Pick<PeerStats, "requestsSent" | "requestsHandled"> {
@@ -157,12 +159,15 @@ export class Requests implements MessagesListener {
 
   /** @throws GossipError INVALID_VALUE or INVALID_OPTION. */
   prepare(request: string | AnyDefinition, value: unknown, options: SendOptions): PreparedRequest {
+    const { limits, logger } = this.#context;
     const definition = definitionOf(request, options);
+    const { name, schema, codec } = definition;
+    const use = { subject: `the request "${name}"`, schema, logger };
     return {
       definition,
       timeoutMs: checkTimeout(options.timeoutMs),
       headers: encodeHeaders(options.headers),
-      payload: payloadOf(value, this.#context.limits.maxPayloadBytes, definition.codec),
+      payload: payloadOf(value, limits.maxPayloadBytes, codec, use),
       signal: options.signal,
     };
   }

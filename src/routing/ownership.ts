@@ -2,6 +2,7 @@
 
 import { CAPABILITIES } from "../base/core/capabilities.js";
 import { GossipError } from "../base/core/errors.js";
+import { type Logger, warnOnce } from "../base/logger.js";
 import type { Member } from "../membership/core/table/member.js";
 import { type MemberFilter, memberPredicateOf } from "../membership/member-filter.js";
 import type { OwnershipFigures } from "../peer/engine/stats.js";
@@ -100,7 +101,8 @@ export class Ownership {
    * @throws GossipError INVALID_OPTION; REQUEST_FAILED if the receiver cannot apply `where`.
    */
   claimed(
-    { key, epoch, where }: Pick<RequestOptions, "key" | "epoch" | "where">,
+    { key, epoch }: Pick<RequestOptions, "key" | "epoch">,
+    where: string | undefined,
     receiver: string,
   ): RequestOwnership | undefined {
     const isEpoch = typeof epoch === "string" && epoch !== "" && epoch.length <= MAX_EPOCH_LENGTH;
@@ -108,11 +110,9 @@ export class Ownership {
       throw new GossipError("INVALID_OPTION", "epoch has to be one that peer.epoch gave");
     }
     if (key === undefined) {
-      if (epoch === undefined && where === undefined) return undefined;
-      const name = epoch === undefined ? "where" : "epoch";
-      throw new GossipError("INVALID_OPTION", `${name} says nothing without the key: give both`);
+      if (epoch === undefined) return undefined;
+      throw new GossipError("INVALID_OPTION", "epoch says nothing without the key: give both");
     }
-    checkRequestFilter(where);
     if (where !== undefined && this.#isOlder(receiver)) {
       const message = `${receiver} runs a release that cannot check where on a request: update it`;
       throw new GossipError("REQUEST_FAILED", message, { reason: "unsupported" });
@@ -176,12 +176,24 @@ export class Ownership {
   }
 }
 
-/** @throws GossipError INVALID_OPTION unless the filter can travel with a request. */
-export function checkRequestFilter(where: unknown): void {
-  if (where === undefined) return;
-  if (typeof where === "string") return void memberPredicateOf(where);
-  const message = 'where on a request must be text, such as "role=api": the receiver checks it';
-  throw new GossipError("INVALID_OPTION", message);
+/**
+ * The filter that travels with a request, if it can.
+ *
+ * @throws GossipError INVALID_OPTION for malformed text.
+ */
+export function requestFilter(
+  call: string,
+  { key, where }: Pick<RequestOptions, "key" | "where">,
+  logger: Logger,
+): string | undefined {
+  if (where === undefined) return undefined;
+  if (key !== undefined && typeof where === "string") {
+    memberPredicateOf(where);
+    return where;
+  }
+  const advice = 'give a key, and text such as "role=api", which the receiver can check';
+  warnOnce(logger, `${call} ignores the option where: ${advice}`);
+  return undefined;
 }
 
 /** The owner of each of these keys in that set. */

@@ -47,7 +47,8 @@ export function startSingleton(
   work: SingletonFunction,
   options: SingletonOptions,
 ): Singleton {
-  const { lease } = knownOptions(options, ["lease", "timeoutMs", "onError"]);
+  const { logger } = groups.context.options;
+  const { lease } = knownOptions("singleton", options, ["lease", "timeoutMs", "onError"], logger);
   const group = groups.groupOf("singleton", name);
   checkFunction("a singleton's second argument", work);
   if (lease !== undefined) checkedLease(lease);

@@ -7,10 +7,11 @@ import type { Logger } from "../base/logger.js";
 import { queueMicrotask } from "../base/platform-timers.js";
 import { checkCodec } from "../base/values/payload-encoding.js";
 import type { StandardSchema } from "../base/values/standard-schema.js";
-import { type WaitOptions, Waits } from "../base/waits.js";
+import { WAIT_OPTIONS, type WaitOptions, Waits } from "../base/waits.js";
 import type { MessagesDriver } from "../mesh/messages-driver.js";
 import type { Environment } from "../transport/host/environment.js";
 import { patternFault, selectorOf } from "./core/topic-patterns.js";
+import { FOUND_WITHIN_MS, HEAD_KEPT_MS } from "./core/topic-timing.js";
 import { Publisher, stopped } from "./publisher.js";
 import type { Confirmation, Subscription } from "./subscription.js";
 import { Subscriptions } from "./subscriptions.js";
@@ -47,6 +48,9 @@ export interface PeerTopicsContext {
   /** Whether this peer has seeds and has met no member yet. */
   isSeeking(): boolean;
   leadsToOthers(): boolean;
+  /** Whether its data directory names members. */
+  readonly hasFormerMembers: boolean;
+  readonly listenAddress: string;
   /** The exchanges that ended with two equal member lists; undefined while this peer is alone. */
   agreements(): number | undefined;
   /** The live members that have no subscriptions and confirmations. */
@@ -73,8 +77,13 @@ export class PeerTopics {
     const { topics } = driver.core;
     topics.isSeeking = () =>
       context.isSeeking() || (context.leadsToOthers() && context.agreements() === 0);
+    // Members may come without a seed: those that it saved, or those that remember its address.
+    const foundWithinMs = context.listenAddress.endsWith(":0") ? 0 : FOUND_WITHIN_MS;
+    topics.aloneAtMs =
+      environment.now() + (context.hasFormerMembers ? HEAD_KEPT_MS : foundWithinMs);
     this.#parts = {
       driver,
+      logger: context.logger,
       maxPayloadBytes: limits.maxPayloadBytes,
       publisher: new Publisher({ limits, driver, environment, counters }),
       subscriptions: new Subscriptions({
@@ -100,7 +109,7 @@ export class PeerTopics {
     pattern: string,
     options: PatternOptions<Schema, Value>,
   ): Subscription<ReceivedValue<Schema, Value>> {
-    knownOptions(options, ["schema", "codec", "from", "signal"]);
+    knownOptions("subscribe", options, ["schema", "codec", "from", "signal"], this.#context.logger);
     checkCodec(options.codec);
     checkName(pattern, "a pattern");
     const fault = patternFault(pattern);
@@ -167,6 +176,7 @@ export class PeerTopics {
   }
 
   #ready(driver: MessagesDriver, options: WaitOptions): Promise<Confirmation> {
+    knownOptions("ready", options, WAIT_OPTIONS, this.#context.logger);
     const { registry, topics } = driver.core;
     const begin = (onDone: () => void): (() => void) => {
       let cancel = (): void => {};
@@ -190,7 +200,6 @@ export class PeerTopics {
     begin: (onDone: () => void) => () => void,
     awaited: () => readonly string[],
   ): Promise<Confirmation> {
-    knownOptions(options, ["signal", "timeoutMs"]);
     let isDone = false;
     const cancel = begin(() => {
       isDone = true;

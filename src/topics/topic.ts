@@ -1,10 +1,12 @@
 // Topics as an application holds them: their options, and the checks of names and values.
 
 import { isUint8Array } from "node:util/types";
-import { knownOptions, unknownOption } from "../base/call-options.js";
+import { knownOptions } from "../base/call-options.js";
 import { kept } from "../base/callbacks.js";
 import { GossipError } from "../base/core/errors.js";
+import type { Logger } from "../base/logger.js";
 import { encodeHeaders, type MessageHeaders } from "../base/values/headers.js";
+import type { JsonUse } from "../base/values/json-loss.js";
 import {
   borrowedPayloadOf,
   type Codec,
@@ -83,11 +85,13 @@ export interface SendOptions extends PublishOptions, WaitOptions {}
 /** What the topics of one peer share. */
 export interface TopicParts {
   readonly maxPayloadBytes: number;
+  readonly logger: Logger;
   readonly publisher: Publisher;
   readonly subscriptions: Subscriptions;
   inspect(topic: string): TopicDetail;
 }
 
+const TOPIC_OPTIONS = ["schema", "codec", "retain"];
 const PUBLISH_OPTIONS = ["headers"];
 const SEND_OPTIONS = ["headers", "signal", "timeoutMs"];
 const NO_OPTIONS = {};
@@ -98,19 +102,22 @@ export class Topic<Schema extends StandardSchema | undefined = undefined, Value 
   readonly name: string;
   readonly #parts: TopicParts;
   readonly #schema: StandardSchema | undefined;
+  readonly #use: JsonUse;
   readonly #codec: Codec | undefined;
   readonly #retention: Retention | undefined;
 
   /** @internal */
   constructor(parts: TopicParts, name: string, options: TopicOptions<Schema, Value>) {
-    const { schema, codec, retain } = knownOptions(options, ["schema", "codec", "retain"]);
+    const { logger } = parts;
+    const { schema, codec, retain } = knownOptions("topic", options, TOPIC_OPTIONS, logger);
     checkName(name, "the name of a topic");
     checkCodec(codec);
     this.#parts = parts;
     this.name = name;
     this.#schema = schema;
     this.#codec = codec;
-    this.#retention = retentionOf(retain);
+    this.#retention = retentionOf(logger, retain);
+    this.#use = { subject: `the topic "${name}"`, schema, logger };
   }
 
   /**
@@ -122,7 +129,7 @@ export class Topic<Schema extends StandardSchema | undefined = undefined, Value 
    * is full, which {@link Topic.send} waits for instead; STOPPED.
    */
   publish(value: PublishedValue<Schema, Value>, options: PublishOptions = NO_OPTIONS): string {
-    if (options !== NO_OPTIONS) knownOptions(options, PUBLISH_OPTIONS);
+    knownOptions("publish", options, PUBLISH_OPTIONS, this.#parts.logger);
     return this.#parts.publisher.publish(
       this.name,
       this.#contentOf(value, options),
@@ -139,7 +146,7 @@ export class Topic<Schema extends StandardSchema | undefined = undefined, Value 
    */
   send(value: PublishedValue<Schema, Value>, options: SendOptions = NO_OPTIONS): Promise<string> {
     try {
-      if (options !== NO_OPTIONS) knownOptions(options, SEND_OPTIONS);
+      knownOptions("send", options, SEND_OPTIONS, this.#parts.logger);
       return this.#parts.publisher.send(
         this.name,
         this.#contentOf(value, options),
@@ -161,7 +168,7 @@ export class Topic<Schema extends StandardSchema | undefined = undefined, Value 
    */
   subscribe(options: SubscriptionOptions = {}): Subscription<ReceivedValue<Schema, Value>> {
     const settings = {
-      ...knownOptions(options, ["from", "signal"]),
+      ...knownOptions("subscribe", options, ["from", "signal"], this.#parts.logger),
       schema: this.#schema,
       codec: this.#codec,
     };
@@ -189,7 +196,7 @@ export class Topic<Schema extends StandardSchema | undefined = undefined, Value 
       }
       if (value.length <= maxPayloadBytes) return { encoding: "bytes", payload: value, headers };
     }
-    const sent = borrowedPayloadOf(value, maxPayloadBytes, this.#codec);
+    const sent = borrowedPayloadOf(value, maxPayloadBytes, this.#codec, this.#use);
     // The schema checks what subscribers will get: JSON turns a date into a string.
     if (this.#schema !== undefined) checkValue(sentValue(sent, this.#codec), this.#schema);
     return { encoding: sent.encoding, payload: sent.data, headers };
@@ -214,13 +221,12 @@ function checkValue(value: unknown, schema: StandardSchema): void {
     throw invalidValue(`the value is not what the topic takes: ${issuesText(result.issues)}`);
 }
 
-function retentionOf(given: TopicOptions["retain"] = true): Retention | undefined {
+function retentionOf(logger: Logger, given: TopicOptions["retain"] = true): Retention | undefined {
   if (typeof given === "boolean") return given ? DEFAULT_RETENTION : undefined;
   if (typeof given !== "object" || given === null)
     throw invalid("retain is false, or { messages, bytes, forMs }");
-  const known = Object.keys(DEFAULT_RETENTION);
-  for (const [name, value] of Object.entries(given)) {
-    if (!known.includes(name)) throw unknownOption(`retain.${name}`, known);
+  const known = knownOptions("a topic's retain", given, Object.keys(DEFAULT_RETENTION), logger);
+  for (const [name, value] of Object.entries(known)) {
     if (value === undefined || (Number.isSafeInteger(value) && value >= 0)) continue;
     throw invalid(`retain.${name} is ${value}: give a whole number, 0 or more`);
   }

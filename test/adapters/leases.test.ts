@@ -11,7 +11,6 @@ const pool = { connect: () => Promise.reject(new Error("unused")) };
 test.each([
   [{ table: 'x"; drop table y' }, "table must be"],
   [{ durationMs: 5 }, "durationMs is 5"],
-  [{ tabel: "x" }, "is it table?"],
 ])("postgresLease refuses %j", (options, message) => {
   expect(() => postgresLease(pool, options)).toThrow(message);
 });
@@ -21,7 +20,6 @@ test.each([
   [{ namespace: "../x" }, "namespace must be"],
   [{ server: "http://127.0.0.1:1" }, "server must be"],
   [{ durationMs: 1.5 }, "durationMs is 1.5"],
-  [{ namespce: "x" }, "is it namespace?"],
   [{ server: undefined }, "not in a pod"],
 ])("kubernetesLease refuses %j", (options, message) => {
   vi.stubEnv("KUBERNETES_SERVICE_HOST", "");

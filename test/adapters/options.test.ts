@@ -1,9 +1,8 @@
-// No adapter ignores an option that it cannot use.
+// No adapter ignores a value that it cannot use.
 
-import { runCoordinator } from "gossip/cron";
 import { invalidator } from "gossip/events";
 import { registerGossipResolver } from "gossip/grpc";
-import { healthHandler, shutDownOnSignal } from "gossip/http";
+import { shutDownOnSignal } from "gossip/http";
 import { createAdapter } from "gossip/socket.io";
 import { gossipDispatcher } from "gossip/undici";
 import { expect, test } from "vitest";
@@ -11,17 +10,11 @@ import { startPeer } from "../support/peers.js";
 
 test.each(
   [
-    [runCoordinator, { were: "a=b" }, "is it where?"],
-    [registerGossipResolver, { schema: "a" }, "is it scheme?"],
     [registerGossipResolver, { scheme: "a:" }, "scheme is invalid"],
-    [healthHandler, { readPath: "/" }, "is it readyPath?"],
-    [shutDownOnSignal, { server: {} }, "is it servers?"],
     [shutDownOnSignal, { servers: {} }, "servers is invalid"],
     [shutDownOnSignal, { signals: ["TERM"] }, "signals is invalid"],
     [shutDownOnSignal, { noticeMs: "1s" }, "noticeMs is invalid"],
-    [createAdapter, { requestsTimeout: 1 }, "is it requestsTimeoutMs?"],
     [createAdapter, { requestsTimeoutMs: -1 }, "requestsTimeoutMs is invalid"],
-    [gossipDispatcher, { port: 80, connections: 1 }, "connections is no option"],
     [gossipDispatcher, {}, "port is invalid"],
     [gossipDispatcher, { port: 80, origin: "api" }, "origin is invalid"],
     [gossipDispatcher, { port: 80, origin: "http://api/v1" }, "origin is invalid"],

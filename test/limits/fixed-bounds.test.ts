@@ -316,7 +316,7 @@ function isBelieved(different: Partial<MemberRecord>): boolean {
 /** Whether requests can be handled by that name, and with those bounds. */
 function isHandled(name: string, bounds: HandlerOptions = {}): boolean {
   return isTaken(() =>
-    new Requests(DEFAULT_LIMITS, () => undefined).handlers.add(name, bounds, NOTHING),
+    new Requests({ limits: DEFAULT_LIMITS, logger: console }).handlers.add(name, bounds, NOTHING),
   );
 }
 

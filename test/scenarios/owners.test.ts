@@ -341,7 +341,7 @@ test("an ownerId places keys whatever the address is", async () => {
   expect(placements[1]).toEqual(placements[0]);
 });
 
-test("every ownership call takes where, and refuses the options of other calls", async () => {
+test("every ownership call takes where, and a request ignores one that cannot travel", async () => {
   const [a, b] = (await startCluster(2)) as [Peer, Peer];
   b.update({ metadata: { role: "store" } });
   b.handle("name", {}, () => "b");
@@ -350,13 +350,9 @@ test("every ownership call takes where, and refuses the options of other calls",
   expect(await a.requestOwner(key, "name", undefined, { where })).toBe("b");
   expect([a.owner(key, { where })?.address, a.isOwner(key, { where })]).toEqual([b.address, false]);
   expect((await a.moves({ keys: [key], where }).next()).value?.to).toBe(b.address);
-  const wrong = { where: () => true } as never;
-  expect(await errorCodeOf(a.requestOwner(key, "name", undefined, wrong))).toBe("INVALID_OPTION");
-  expect(await errorCodeOf(a.request(b.address, "name", 1, { where }))).toBe("INVALID_OPTION");
-  expect(await errorCodeOf(a.request(b.address, "name", 1, { count: 2 } as never))).toBe(
-    "INVALID_OPTION",
-  );
-  expect(() => a.owner(key, { count: 2 } as never)).toThrow("count is no option here");
+  const unsendable = { where: () => false } as never;
+  a.handle("name", {}, () => "a");
+  expect(await a.requestOwner(key, "name", undefined, unsendable)).toBe("a");
 });
 
 test("a request is served when the epochs differ and both sides agree about its key", async () => {

@@ -1,17 +1,18 @@
-// No call ignores an option that it does not take, also where another call takes that option.
+// No call silently ignores an option, also where another call takes that option.
 
-import { defineRequest, Peer } from "gossip";
-import { startAdmin } from "gossip/admin";
+import { defineRequest, type Peer } from "gossip";
+import { runCoordinator } from "gossip/cron";
+import { healthHandler, shutDownOnSignal } from "gossip/http";
 import { peerMetrics } from "gossip/metrics";
-import { CheckerSet, Simulator } from "gossip/simulator";
-import { expect, test } from "vitest";
+import { createAdapter } from "gossip/socket.io";
+import { gossipDispatcher } from "gossip/undici";
+import { expect, onTestFinished, test, vi } from "vitest";
 import { startPeer } from "../support/peers.js";
 
 const nothing = () => {};
 const bytes = new Uint8Array(1);
 
-const CALLS: Record<string, (peer: Peer, options: never) => unknown> = {
-  start: (_, options: object) => Peer.start({ address: "127.0.0.1:0", ...options }),
+const CALLS: Record<string, (peer: Peer, options: object) => unknown> = {
   members: (peer, options) => peer.members(options),
   watch: (peer, options) => peer.watch(options),
   waitFor: (peer, options) => peer.waitFor(() => true, options),
@@ -19,18 +20,17 @@ const CALLS: Record<string, (peer: Peer, options: never) => unknown> = {
   owner: (peer, options) => peer.owner("key", options),
   owners: (peer, options) => peer.owners("key", options),
   isOwner: (peer, options) => peer.isOwner("key", options),
-  moves: (peer, options: object) => peer.moves({ keys: [], ...options }),
-  update: (peer, options) => peer.update({}, options),
+  moves: (peer, options) => peer.moves({ keys: [], ...options }),
+  update: (peer, options) => peer.update({}, { seenBy: 0, ...options }),
   ready: (peer, options) => peer.ready(options),
   cordon: (peer, options) => peer.cordon("", options),
-  addSeed: (peer, options) => peer.addSeed(peer.address, options),
+  addSeed: (peer, options) => peer.addSeed(peer.address, options).catch(nothing),
   askLinks: (peer, options) => peer.askLinks(peer.address, options),
   handle: (peer, options) => peer.handle("name", options, nothing),
-  request: (peer, options) => peer.request(peer.address, "name", 1, options),
-  requestAny: (peer, options) => peer.requestAny("name", 1, options),
-  requestOwner: (peer, options) => peer.requestOwner("key", "name", 1, options),
+  request: (peer, options) => peer.request(peer.address, "echo", 1, options),
+  requestAny: (peer, options) => peer.requestAny("echo", 1, options),
+  requestOwner: (peer, options) => peer.requestOwner("key", "echo", 1, options),
   ask: (peer, options) => peer.ask("name", 1, options),
-  defineRequest: (_, options) => defineRequest("name", options),
   topic: (peer, options) => peer.topic("name", options),
   "topic's retain": (peer, retain) => peer.topic("name", { retain }),
   "topic.publish": (peer, options) => peer.topic("name").publish(bytes, options),
@@ -39,32 +39,63 @@ const CALLS: Record<string, (peer: Peer, options: never) => unknown> = {
   "subscription.ready": (peer, options) => peer.topic("name").subscribe().ready(options),
   subscribe: (peer, options) => peer.subscribe("name.*", options),
   flush: (peer, options) => peer.flush(options),
-  shards: (peer, options: object) => peer.shards("name", { count: 1, ...options }),
+  shards: (peer, options) => peer.shards("name", { count: 1, ...options }),
   "shards.handle": (peer, options) =>
     peer.shards("name", { count: 1, open: nothing }).handle("name", options, nothing),
   "shards.request": (peer, options) =>
-    peer.shards("name", { count: 1 }).request("key", "name", 1, options),
+    peer
+      .shards("name", { count: 1 })
+      .request("key", "name", 1, { timeoutMs: 1, ...options })
+      .catch(nothing),
   singleton: (peer, options) => peer.singleton("name", nothing, options),
   presence: (peer, options) => peer.presence("name", options),
   "presence.entries": (peer, options) => peer.presence("name").entries(options),
   "presence.watch": (peer, options) => peer.presence("name").watch(options),
   "presence.ready": (peer, options) => peer.presence("name").ready(options),
   map: (peer, options) => peer.map("name", options),
-  "map.set": (peer, options) => peer.map("name").set("key", bytes, options),
+  "map.set": (peer, options) => peer.map("name").set("key", bytes, { seenBy: "all", ...options }),
   "map.entries": (peer, options) => peer.map("name").entries(options),
   "map.watch": (peer, options) => peer.map("name").watch(options),
   "map.ready": (peer, options) => peer.map("name").ready(options),
-  peerMetrics: (peer, options) => peerMetrics(peer, options),
-  startAdmin: (peer, options: object) => startAdmin(peer, { address: "127.0.0.1:0", ...options }),
-  Simulator: (_, options: object) => new Simulator({ seed: 1, peers: 1, ...options }),
-  CheckerSet: (_, options) => new CheckerSet(new Simulator({ seed: 1, peers: 1 }), options),
+  peerMetrics,
+  runCoordinator,
+  healthHandler,
+  createAdapter,
+  shutDownOnSignal: (peer, options) => shutDownOnSignal(peer, options)(),
+  gossipDispatcher: (peer, options) => gossipDispatcher(peer, { port: 80, ...options }),
 };
 
-test.each(Object.entries(CALLS))("%s refuses an unknown option", async (name, call) => {
-  const peer = await startPeer();
-  const option = name === "owners" ? "untilRestart" : "spread";
-  await expect(async () => await call(peer, { [option]: "x" } as never)).rejects.toMatchObject({
-    code: "INVALID_OPTION",
-    message: expect.stringContaining(option),
-  });
+async function loggingPeer() {
+  const warnings: string[] = [];
+  const warn = (_: object, message: string) => warnings.push(message);
+  const peer = await startPeer({ logger: { debug: nothing, info: nothing, warn, error: warn } });
+  peer.handle("echo", {}, (task) => task);
+  return { peer, warnings };
+}
+
+test.each(Object.entries(CALLS))("%s warns of an option that it ignores", async (name, call) => {
+  const { peer, warnings } = await loggingPeer();
+  await call(peer, { port80: 1 });
+  const named = { isOwner: "owner", "map.set": "map" }[name] ?? name.split(".").at(-1);
+  expect(warnings.filter((each) => each.includes("port80"))).toEqual([
+    expect.stringContaining(`${named} ignores the option port80`),
+  ]);
+});
+
+test("an option without the one that it depends on causes one warning", async () => {
+  const { peer, warnings } = await loggingPeer();
+  peer.handle("job", { maxWaiting: 1 }, nothing);
+  for (const where of ["a=b", "c=d"]) await peer.request(peer.address, "job", 1, { where });
+  expect(warnings).toEqual([
+    expect.stringMatching(/maxWaiting of "job".*concurrency/),
+    expect.stringContaining("request ignores the option where"),
+  ]);
+});
+
+test("without a logger, one process warning suggests the likely option", () => {
+  const emit = vi.spyOn(process, "emitWarning").mockReturnValue();
+  onTestFinished(() => emit.mockRestore());
+  for (const name of ["a", "b"]) defineRequest(name, { shema: 1 });
+  const message = "defineRequest ignores the option shema: is it schema?";
+  expect(emit.mock.calls).toEqual([[message, "GossipWarning"]]);
 });

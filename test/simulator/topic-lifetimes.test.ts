@@ -84,6 +84,31 @@ test("the crash of a publisher without retention is a gap of unknown count", asy
   expect(got).toEqual([1, "publisher-failed 0+"]);
 });
 
+test.each([
+  ["a data directory", { dataDir: "disk" }, MINUTE_MS],
+  ["nothing", {}, 3_000],
+])(
+  "a cursor keeps its place while a peer with %s but no seeds is alone",
+  async (_, options, ms) => {
+    const sim = new Simulator({ seed: 1, peers: 2, options: { ...options, cluster: "shop" } });
+    await sim.runForAsync(3_000);
+    const topicAt = (index: number) => sim.peer(index).peer.topic("orders");
+    const before = topicAt(1).subscribe();
+    read(before);
+    topicAt(0).publish(Uint8Array.of(1));
+    await sim.runForAsync(3_000);
+    sim.crash(sim.peer(1));
+    sim.partition([sim.peer(0)], [sim.peer(1)]);
+    sim.restart(sim.peer(1), { seeds: [] });
+    const after = topicAt(1).subscribe({ from: before.cursor });
+    const got = read(after);
+    await sim.runForAsync(ms);
+    sim.heal();
+    await sim.runForAsync(2 * MINUTE_MS);
+    expect([got, after.cursor]).toEqual([[], before.cursor]);
+  },
+);
+
 test("a restarted subscriber gets no gap for the time before its start", async () => {
   const { sim, publisher, reader } = cluster();
   const room = publisher.peer.topic("room", DIRECT);

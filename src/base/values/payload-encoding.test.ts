@@ -1,12 +1,21 @@
 import { deserialize, serialize } from "node:v8";
 import { runInNewContext } from "node:vm";
-import { describe, expect, it } from "vitest";
+import * as v from "valibot";
+import { describe, expect, it, vi } from "vitest";
+import { SILENT_LOGGER } from "../logger.js";
 import { decodeHeaders, encodeHeaders } from "./headers.js";
 import { checkCodec, payloadOf, sentValue } from "./payload-encoding.js";
+import type { StandardSchema } from "./standard-schema.js";
 
 const LIMIT = 1_000;
 const invalid = (code: string, text: string) =>
   expect.objectContaining({ code, message: expect.stringContaining(text) });
+
+function sender(schema: StandardSchema | undefined) {
+  const warn = vi.fn();
+  const use = { subject: "the test", schema, logger: { ...SILENT_LOGGER, warn } };
+  return { warn, send: (value: unknown) => sentValue(payloadOf(value, LIMIT, undefined, use)) };
+}
 
 describe("JSON", () => {
   it.each([
@@ -24,9 +33,32 @@ describe("JSON", () => {
     ["number NaN", Number.NaN],
     ["number Infinity", 1 / 0],
     ["invalid Date", new Date("never")],
-  ])("refuses a %s and says where it is", (kind, value) => {
-    expect(() => payloadOf(value, LIMIT)).toThrow(invalid("INVALID_VALUE", `lose the ${kind})`));
-    expect(() => payloadOf({ rows: [0, value] }, LIMIT)).toThrow(`${kind} at rows.1`);
+  ])("refuses a %s in its schema's output, and says where it is", (kind, value) => {
+    const { send } = sender(v.unknown());
+    expect(() => send(value)).toThrow(invalid("INVALID_VALUE", `loses the ${kind} in the test`));
+    expect(() => send({ rows: [0, value] })).toThrow(`${kind} at rows.1`);
+  });
+
+  const error = Object.assign(new Error("full"), { code: "E_QUOTA" });
+  const code = v.object({ code: v.string() });
+  it.each([
+    ["there is no schema", undefined],
+    ["the schema strips it", v.object({})],
+    ["the schema reads only what arrives", v.object({ error: code })],
+    ["the schema fills in a random value", v.object({ id: v.optional(v.number(), Math.random) })],
+    ["the schema is asynchronous", v.objectAsync({})],
+  ])("sends a loss with one warning if %s", (_, schema) => {
+    const { send, warn } = sender(schema);
+    for (const id of [1, 2]) expect(send({ error, n: id })).toEqual({ error: { ...error }, n: id });
+    expect(warn.mock.calls).toEqual([[{}, expect.stringContaining("Error at error in the test")]]);
+  });
+
+  it("refuses a loss that follows a harmless one, also under a new name", () => {
+    const schema = v.pipe(
+      v.object({ b: v.unknown() }),
+      v.transform(({ b }) => ({ renamed: b })),
+    );
+    expect(() => sender(schema).send({ a: error, b: new Set([1]) })).toThrow("JSON loses");
   });
 
   it("sends plain data, class instances and values with toJSON", () => {
@@ -37,7 +69,7 @@ describe("JSON", () => {
       absent: undefined,
       none: null,
     };
-    expect(sentValue(payloadOf(value, LIMIT))).toEqual(JSON.parse(JSON.stringify(value)));
+    expect(sender(v.unknown()).send(value)).toEqual(JSON.parse(JSON.stringify(value)));
   });
 
   it("refuses cycles, bigints and functions", () => {

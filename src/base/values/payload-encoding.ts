@@ -5,7 +5,7 @@ import { isUint8Array } from "node:util/types";
 import { NO_PAYLOAD, type Payload } from "../../requests/core/message.js";
 import { GossipError } from "../core/errors.js";
 import { thrownText } from "../core/thrown.js";
-import { losslessJson } from "./lossless-json.js";
+import { type JsonUse, jsonOf } from "./json-loss.js";
 import { issuesText, type StandardSchema } from "./standard-schema.js";
 
 /** Replaces JSON on a topic or a request. Both ends need the same codec. */
@@ -31,8 +31,13 @@ export function checkCodec(codec: Codec | undefined, option = "codec"): void {
  *
  * @throws GossipError INVALID_VALUE if the value cannot be encoded, or is too long.
  */
-export function payloadOf(value: unknown, maxPayloadBytes: number, codec?: Codec): Payload {
-  const { encoding, data } = borrowedPayloadOf(value, maxPayloadBytes, codec);
+export function payloadOf(
+  value: unknown,
+  maxPayloadBytes: number,
+  codec?: Codec,
+  use?: JsonUse,
+): Payload {
+  const { encoding, data } = borrowedPayloadOf(value, maxPayloadBytes, codec, use);
   return encoding === "none" ? NO_PAYLOAD : { encoding, data: new Uint8Array(data) };
 }
 
@@ -46,12 +51,13 @@ export function borrowedPayloadOf(
   value: unknown,
   maxPayloadBytes: number,
   codec?: Codec,
+  use?: JsonUse,
 ): BorrowedPayload {
   if (value === undefined) return NO_PAYLOAD;
   const bytes = codec === undefined ? value : encoded(value, codec);
   const payload: BorrowedPayload = isUint8Array(bytes)
     ? { encoding: "bytes", data: bytes }
-    : jsonPayloadOf(losslessJson(value));
+    : jsonPayloadOf(jsonOf(value, use));
   if (payload.data.length <= maxPayloadBytes) return payload;
   const message = `the value has ${payload.data.length} bytes, and ${maxPayloadBytes} can be sent: send less, or raise limits.maxPayloadBytes of all peers`;
   throw new GossipError("INVALID_VALUE", message);

@@ -9,6 +9,7 @@ import { knownOptions } from "../call-options.js";
 import { kept } from "../callbacks.js";
 import { GossipError } from "../core/errors.js";
 import { thrownText } from "../core/thrown.js";
+import type { Logger } from "../logger.js";
 import { borrowedPayloadOf, type Codec, checkCodec, sentValue } from "./payload-encoding.js";
 import { issuesText, type StandardSchema } from "./standard-schema.js";
 
@@ -26,6 +27,7 @@ export type Decoded<Value> =
 /** What values need from their peer. */
 export interface ValuesContext {
   readonly maxPayloadBytes: number;
+  readonly logger: Logger;
   onInvalid(what: string, key: string, error: GossipError): void;
 }
 
@@ -63,7 +65,9 @@ export class StateValues<Value> {
     if (this.#isBytes && !isUint8Array(value)) {
       throw invalid(`${this.#what} has no schema, so it takes a Uint8Array: give it a schema`);
     }
-    const payload = borrowedPayloadOf(value, this.#context.maxPayloadBytes, this.#codec);
+    const { maxPayloadBytes, logger } = this.#context;
+    const use = { subject: this.#what, schema: this.#schema, logger };
+    const payload = borrowedPayloadOf(value, maxPayloadBytes, this.#codec, use);
     // The schema checks what readers will get: JSON turns a date into a string.
     this.#read(payload);
     const stored = new Uint8Array(1 + payload.data.length);
@@ -107,9 +111,14 @@ export function checkKey(key: string): void {
 }
 
 /** @throws GossipError INVALID_OPTION */
-export function prefixOf(options: KeyFilter, ...others: string[]): string {
+export function prefixOf(
+  call: "keys" | "entries" | "watch",
+  options: KeyFilter,
+  logger: Logger,
+): string {
   if (typeof options === "object" && options !== null) {
-    const { prefix = "" } = knownOptions(options, ["prefix", ...others]);
+    const names = call === "watch" ? ["prefix", "signal"] : ["prefix"];
+    const { prefix = "" } = knownOptions(call, options, names, logger);
     if (typeof prefix === "string") return prefix;
   }
   throw new GossipError("INVALID_OPTION", 'select keys with an object like { prefix: "user-" }');

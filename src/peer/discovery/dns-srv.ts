@@ -21,7 +21,7 @@ export interface DnsSrvOptions {
  * @throws {@link GossipError} INVALID_OPTION.
  */
 export function dnsSrv(name: string, options: DnsSrvOptions = {}): SeedSource {
-  const { servers } = knownOptions(options, ["servers"]);
+  const { servers } = knownOptions("dnsSrv", options, ["servers"]);
   if (typeof name !== "string" || parseAddress(`${name}:1`)?.hostType !== "name") {
     throw new GossipError("INVALID_OPTION", "dnsSrv needs a DNS name, like _gossip._tcp.shop");
   }

@@ -27,7 +27,7 @@ interface Pod {
  */
 export function kubernetesPods(options: KubernetesPodsOptions): SeedSource {
   const names = ["selector", "port", "namespace", "server", "serviceAccountDir"];
-  const { selector, port, ...connection } = knownOptions({ ...options }, names);
+  const { selector, port, ...connection } = knownOptions("kubernetesPods", { ...options }, names);
   if (typeof selector !== "string" || selector.trim() === "") {
     throw new GossipError("INVALID_OPTION", 'kubernetesPods needs a selector, like "app=shop"');
   }

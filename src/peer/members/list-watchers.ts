@@ -6,7 +6,7 @@ import type { AsyncItems } from "../../base/async-items.js";
 import { GossipError } from "../../base/core/errors.js";
 import { type WaitOptions, Waits } from "../../base/waits.js";
 import type { Member } from "../../membership/core/table/member.js";
-import { type MemberFilter, memberPredicateOf, withWhere } from "../../membership/member-filter.js";
+import { type MemberFilter, memberPredicateOf } from "../../membership/member-filter.js";
 import { OwnerSet } from "../../routing/core/owner-set.js";
 import {
   type KeyMove,
@@ -82,8 +82,7 @@ export class ListWatchers {
     });
   }
 
-  watch(options: WatchOptions): AsyncItems<MemberChange> {
-    const { where, signal } = withWhere(options, ["where", "signal"]);
+  watch({ where, signal }: WatchOptions): AsyncItems<MemberChange> {
     const isPicked = memberPredicateOf(where);
     const itemOf = (address: string, change: Change<Member>): MemberChange => ({
       address,
@@ -96,8 +95,7 @@ export class ListWatchers {
     });
   }
 
-  moves(options: MovesOptions): AsyncItems<KeyMove> {
-    const { keys, where, signal } = withWhere(options, ["keys", "where", "signal"]);
+  moves({ keys, where, signal }: MovesOptions): AsyncItems<KeyMove> {
     memberPredicateOf(where);
     const { ownership } = this.#context;
     const readKeys = keyReader(keys);

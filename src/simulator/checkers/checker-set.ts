@@ -71,7 +71,7 @@ export class CheckerSet implements StepObserver {
   #isDeceived = false;
 
   constructor(sim: Simulator, options: CheckerSetOptions = {}) {
-    knownOptions(options, ["pingPeriodMs", "probeTimeoutMs", "limits", "clusterOf"]);
+    knownOptions("CheckerSet", options, ["pingPeriodMs", "probeTimeoutMs", "limits", "clusterOf"]);
     const { pingPeriodMs = 1_000, probeTimeoutMs = 500, clusterOf = () => 0 } = options;
     const limits = resolveLimits(options.limits ?? {});
     const { violate } = this;

@@ -72,6 +72,8 @@ export const RETURN_MS = 10_000;
 export const CHECK_STUCK_MS = 1_000;
 /** The time that the positions of a resumed cursor have to be matched by a log or a publisher. */
 export const RESUME_MS = 2_000;
+/** The time that others have to find a restarted peer that knows no address, before it reports a cursor's gaps. */
+export const FOUND_WITHIN_MS = 30_000;
 
 /** A generation in our own name is believed only up to this far below what other peers accept. */
 export const OWN_GENERATION_SLACK_MS = 60_000;

@@ -38,6 +38,8 @@ export class Topics {
   readonly queue: PublishQueue;
   /** Whether this peer has seeds and does not know its cluster yet. The layer that dials the seeds sets it. */
   isSeeking: () => boolean = () => false;
+  /** Until when a peer without seeds expects to meet its cluster. The same layer sets it. */
+  aloneAtMs = Number.NEGATIVE_INFINITY;
   readonly #context: TopicsContext;
   readonly #own: OwnLogs;
   readonly #remote: RemoteSubscribers;
@@ -78,6 +80,7 @@ export class Topics {
     this.#remote = new RemoteSubscribers(context);
     this.#local = new LocalSubscribers({
       ...shared,
+      isJoining: (at) => this.isJoining(at) || (at < this.#joinedAtMs && at < this.aloneAtMs),
       table,
       remote: this.#remote,
       query: (log, at) => this.#query(log, at),

@@ -1,8 +1,12 @@
-// JSON.stringify turns a Map into {} and NaN into null without an error. This file refuses such values.
+// JSON.stringify turns a Map into {} and NaN into null without an error. This file finds such losses.
 
 import { isDate, isMap, isNativeError, isSet } from "node:util/types";
+import { kept } from "../callbacks.js";
 import { GossipError } from "../core/errors.js";
 import { thrownText } from "../core/thrown.js";
+import { type Logger, warnOnce } from "../logger.js";
+import { isSameOutput } from "./schema-output.js";
+import type { StandardSchema } from "./standard-schema.js";
 
 /** A part of a value that JSON does not preserve. */
 interface Loss {
@@ -10,33 +14,73 @@ interface Loss {
   readonly path: (string | number)[];
 }
 
+/** What a value is sent as. */
+export interface JsonUse {
+  /** For messages, such as `the topic "news"`. */
+  readonly subject: string;
+  readonly schema: StandardSchema | undefined;
+  readonly logger: Logger;
+}
+
+const ADVICE = "send plain data or a Uint8Array, or pass a codec";
 const PLAIN_KINDS = new Set(["Object", "String", "Boolean", "Number"]);
 
 /**
  * The JSON text of a value. As in `JSON.stringify`, `toJSON` is honoured, and properties that are undefined or
- * functions are left out.
+ * functions are left out. Without a `use`, the caller checks for losses.
  *
- * @throws GossipError INVALID_VALUE if JSON cannot represent the value, or would lose a part of it.
+ * @throws GossipError INVALID_VALUE if JSON cannot represent the value, or a loss would change its schema's output.
  */
-export function losslessJson(value: unknown): string {
+export function jsonOf(value: unknown, use?: JsonUse): string {
   let json: string | undefined;
   let loss: Loss | undefined;
   try {
     // Stringify first: it rejects cycles, so the walk ends. A replacer would be several times slower.
     json = JSON.stringify(value);
-    loss = lossIn(value);
+    loss = use && lossIn(value);
   } catch (cause) {
     throw refusal(thrownText(cause), { cause });
   }
   if (json === undefined) throw refusal(`JSON has no ${typeof value}`);
-  if (loss === undefined) return json;
+  if (use === undefined || loss === undefined) return json;
+  const { subject, schema, logger } = use;
   const place = loss.path.length === 0 ? "" : ` at ${loss.path.join(".")}`;
-  throw refusal(`JSON would lose the ${loss.kind}${place}`);
+  const fault = `JSON loses the ${loss.kind}${place} in ${subject}`;
+  if (schema !== undefined && changesOutput(value, json, schema)) throw refusal(fault);
+  warnOnce(logger, `${fault}: ${ADVICE}`, `${loss.kind} in ${subject}`);
+  return json;
 }
 
 function refusal(reason: string, options?: { readonly cause: unknown }): GossipError {
-  const message = `the value cannot be sent (${reason}): send plain data or a Uint8Array, or pass a codec`;
+  const message = `the value cannot be sent (${reason}): ${ADVICE}`;
   return new GossipError("INVALID_VALUE", message, options);
+}
+
+/** False also where that cannot be told: the schema is asynchronous, or fills in a time or a random id. */
+function changesOutput(value: unknown, json: string, schema: StandardSchema): boolean {
+  const received = outputOf(JSON.parse(json), schema);
+  if (isSameOutput(received, outputOf(restored(value, JSON.parse(json)), schema))) return false;
+  return isSameOutput(received, outputOf(JSON.parse(json), schema));
+}
+
+function outputOf(input: unknown, schema: StandardSchema): { value: unknown } | undefined {
+  try {
+    const result = schema["~standard"].validate(input);
+    if ("then" in result) return void kept(result);
+    return result.issues === undefined ? { value: result.value } : undefined;
+  } catch {
+    return undefined;
+  }
+}
+
+/** Puts the lost parts back into the parsed JSON of a value. */
+function restored(value: unknown, parsed: unknown): unknown {
+  const loss = lossIn(value);
+  if (loss === undefined) return parsed;
+  if (loss.path.length === 0) return value;
+  const [from, to] = [value, parsed] as [Record<string, unknown>, Record<string, unknown>];
+  for (const key of Object.keys(to)) to[key] = restored(from[key], to[key]);
+  return to;
 }
 
 function lossIn(value: unknown): Loss | undefined {
