@@ -1,7 +1,7 @@
 // A build of the packages, as a user has it: a release, or the tarballs of this checkout.
 
 import { execFileSync } from "node:child_process";
-import { mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { mkdirSync, readdirSync, readFileSync, realpathSync, rmSync, writeFileSync } from "node:fs";
 import { createRequire } from "node:module";
 import { dirname, join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
@@ -41,7 +41,7 @@ export function packagesOf({ source }: BuiltRevision): Package[] {
   return ["gossip", "gossip-agent"].flatMap((name) => {
     try {
       const path = resolve(`${name}/package.json`);
-      if (!path.startsWith(source)) return [];
+      if (!path.startsWith(realpathSync(source))) return [];
       return [{ ...JSON.parse(readFileSync(path, "utf8")), folder: dirname(path) }];
     } catch {
       return [];
