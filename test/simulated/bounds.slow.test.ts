@@ -1,0 +1,141 @@
+// Bounds on what other members can make a peer send or open.
+
+import { HEARD_MS, LINKED_MS } from "./support/durations.js";
+import { forged, nowhere } from "./support/forger.js";
+import { alone, nth } from "./support/scene.js";
+import { scenario } from "./support/stage.js";
+
+/** Records of failed members. */
+function tombstones(count: number, from = 1_000) {
+  return Array.from({ length: count }, (_, index) =>
+    forged(nowhere(from + index), { status: "failed" }),
+  );
+}
+
+alone(
+  "limits the rate of answers and whole lists on one link",
+  ({ stage, subject, forger }) => {
+    const link = forger.links(subject, nowhere(1));
+    stage.pass(HEARD_MS);
+    for (let seq = 0; seq < 60; seq += 1) {
+      link.sends({ type: "probe", seq, fingerprint: undefined });
+    }
+    stage.pass(HEARD_MS);
+    stage.atMost("answers", link.got("probe-answer").length, 21);
+    stage.pass(2_000);
+    link.tells(tombstones(400));
+    stage.pass(1_000);
+    for (let seq = 100; seq < 160; seq += 1) {
+      link.sends({ type: "records-request", seq, hashes: [], all: true });
+    }
+    stage.pass(LINKED_MS);
+    const answers = new Set(link.got("records").map(({ seq }) => seq));
+    stage.atMost("whole lists", answers.size, 7);
+    stage.check("some whole lists are sent", answers.size > 2);
+  },
+  { maxRequestsPerSecond: 20 },
+);
+
+alone(
+  "bounds the queue of rumors",
+  ({ stage, subject, forger }) => {
+    const links = forger.members(subject, 2);
+    const [reporter, listener] = [nth(links, 0), nth(links, 1)];
+    stage.pass(LINKED_MS);
+    reporter.tells(tombstones(100));
+    stage.pass(HEARD_MS);
+    const heard = listener.got("rumors").map(({ records }) => records.length);
+    stage.atMost(
+      "rumors",
+      heard.reduce((sum, count) => sum + count, 0),
+      14,
+    );
+  },
+  { maxMembers: 12 },
+);
+
+alone(
+  "bounds the records in a frame, and still sends all",
+  ({ stage, subject, forger }) => {
+    const links = forger.members(subject, 2);
+    const [reporter, listener] = [nth(links, 0), nth(links, 1)];
+    stage.pass(LINKED_MS);
+    for (let batch = 0; batch < 12; batch += 1) reporter.tells(tombstones(10, 1_000 + 10 * batch));
+    stage.pass(HEARD_MS);
+    const counts = listener.got("rumors").map(({ records }) => records.length);
+    stage.atMost("records per frame", Math.max(...counts), 10);
+    stage.check("all records are sent", counts.reduce((sum, count) => sum + count, 0) > 110);
+  },
+  { maxRecordsPerFrame: 10 },
+);
+
+alone(
+  "respects maxLinks while it asks others for their links",
+  ({ stage, subject, forger }) => {
+    forger.members(subject, 25, 100);
+    stage.pass(LINKED_MS);
+    for (let index = 0; index < 16; index += 1) {
+      const link = forger.links(subject, nowhere(index));
+      link.tells([forged(link.address)], { first: true });
+      stage.pass(5);
+      link.sends({ type: "goodbye", reason: "no longer needed" });
+      stage.pass(5);
+    }
+    stage.check("the peer lists all members", subject.listSize === 42);
+    for (let index = 0; index < 16; index += 1) {
+      subject.peer.askLinks(nowhere(index), { timeoutMs: 1_000 }).catch(() => {});
+    }
+    stage.atMost("links", subject.native?.sizes.links ?? 0, 33);
+  },
+  { maxLinks: 32 },
+);
+
+alone("names other members when too many ask for the whole list", ({ stage, subject, forger }) => {
+  const link = forger.links(subject, nowhere(1));
+  const member = nth(forger.members(subject, 1, 2), 0);
+  stage.pass(LINKED_MS);
+  for (let batch = 0; batch < 4; batch += 1) link.tells(tombstones(250, 1_000 + 250 * batch));
+  stage.pass(LINKED_MS);
+  const fingerprint = { count: 1, lanes: [1, 2, 3, 4] } as const;
+  for (let seq = 1; seq <= 70; seq += 1) {
+    link.sends({ type: "probe", seq, fingerprint });
+  }
+  stage.pass(500);
+  const compared = link.got("probe-answer").map(({ comparison }) => comparison);
+  const whole = compared.filter(({ type }) => type === "whole-list").length;
+  stage.atMost("whole lists", whole, 60);
+  stage.check("many whole lists are sent", whole > 40);
+  const named = compared.flatMap((each) => (each.type === "busy" ? each.addresses : []));
+  stage.check("later callers are referred to other members", named.includes(member.address));
+});
+
+scenario(
+  "bounds concurrent dials to seeds",
+  {
+    peers: 1,
+    start: "seeded",
+    seedNamesOf: () => Array.from({ length: 20 }, (_, index) => nowhere(index)),
+    options: { limits: { maxDials: 4 } },
+    isChecked: false,
+  },
+  (stage) => {
+    stage.pass(50);
+    stage.atMost("links to seeds", stage.sim.peer(0).native?.sizes.links ?? 0, 4);
+  },
+);
+
+scenario(
+  "repeated stalls worsen local health up to its bound",
+  { peers: 1, isChecked: false },
+  (stage) => {
+    const { sim } = stage;
+    for (let round = 0; round < 12; round += 1) {
+      sim.pause(sim.peer(0));
+      stage.pass(1_500);
+      sim.resume(sim.peer(0));
+      stage.pass(50);
+    }
+    stage.atMost("local health", sim.peer(0).peer.health().score, 8);
+    stage.check("the health score is high", sim.peer(0).peer.health().score > 5);
+  },
+);

@@ -1,0 +1,282 @@
+// Which reports about members a peer accepts. All other members are scripted.
+
+import type { MemberRecord } from "../../src/membership/core/table/member-record.js";
+import { HEARD_MS, LINKED_MS } from "./support/durations.js";
+import { type ForgedLink, Forger, forged, GENERATION, nowhere } from "./support/forger.js";
+import { alone, effectsOf, lists, nth, type Scene } from "./support/scene.js";
+import { scenario } from "./support/stage.js";
+
+/** A failure report takes effect after two probe timeouts. */
+const GRACE_MS = 1_000;
+/** An unconfirmed report on a member that answers takes effect after eight periods. */
+const LONG_GRACE_MS = 8_000;
+const MANY = 24;
+
+/** Closes and returns the links of the members that the subject does not watch. */
+function unwatched({ stage, subject }: Scene, links: readonly ForgedLink[]): ForgedLink[] {
+  const watched = new Set(subject.peer.watchersOf(subject.address));
+  const others = links.filter(({ address }) => !watched.has(address));
+  for (const link of others) link.sends({ type: "goodbye", reason: "no longer needed" });
+  stage.pass(HEARD_MS);
+  stage.check("some members are not neighbours", others.length > 5);
+  return others;
+}
+
+function watched({ subject }: Scene, links: readonly ForgedLink[]): ForgedLink[] {
+  const addresses = new Set(subject.peer.watchersOf(subject.address));
+  return links.filter(({ address }) => addresses.has(address));
+}
+
+scenario(
+  "rejects a version beyond the end of the range",
+  {
+    peers: 2,
+    start: "seeded",
+    seedsOf: () => [],
+    options: { limits: { maxVersion: 2 ** 31 - 2 } },
+    isChecked: false,
+  },
+  (stage) => {
+    const subject = stage.sim.peer(0);
+    const member = nth(new Forger(stage.sim.peer(1)).members(subject, 1), 0);
+    stage.pass(HEARD_MS);
+    member.tells([forged(member.address, { version: 2 ** 30 + 1, name: "beyond" })]);
+    stage.pass(HEARD_MS);
+    const name = subject.peer.members().get(member.address)?.info.name;
+    stage.check("the record is rejected", name === "forged");
+  },
+);
+
+alone("a new version with the same info changes the fingerprint", ({ stage, subject, forger }) => {
+  const member = nth(forger.members(subject, 1), 0);
+  stage.pass(HEARD_MS);
+  const before = subject.fingerprint?.lanes.join();
+  member.tells([forged(member.address, { version: 6 })]);
+  stage.pass(HEARD_MS);
+  stage.check("the fingerprint has changed", subject.fingerprint?.lanes.join() !== before);
+});
+
+alone(
+  "keeps only the latest failure declarations, and tells a newcomer of all members",
+  ({ stage, subject, forger }) => {
+    subject.peer.addSeed(forger.peer.address).catch(() => {});
+    stage.pass(HEARD_MS);
+    const reporter = nth(forger.accepted, 0);
+    const members = Array.from({ length: 1_100 }, (_, index) => forged(nowhere(index)));
+    reporter.tells([forged(reporter.address)], { first: true });
+    for (const from of [0, 550]) reporter.tells(members.slice(from, from + 550));
+    stage.pass(LINKED_MS);
+    stage.check("the joining peer lists all members", subject.listSize === 1_102);
+    const failed = members.map(({ address }) => forged(address, { status: "failed" }));
+    for (const from of [0, 515]) reporter.tells(failed.slice(from, from + 515));
+    stage.pass(LINKED_MS);
+    stage.check("the failure declarations take effect", subject.listSize === 72);
+    reporter.tells([forged(nowhere(0), { incarnation: 1 })]);
+    stage.pass(HEARD_MS);
+    reporter.tells(failed.slice(1_050, 1_051));
+    stage.pass(HEARD_MS);
+    stage.check(
+      "the reporter is still trusted after its oldest declaration is refuted",
+      !lists(subject, nowhere(1_050)),
+    );
+  },
+  { maxRefutedReports: 1, maxDeadMembers: 2_000 },
+);
+
+alone(
+  "holds back reports about unwatched members unless a member or the leaver sends them",
+  (scene) => {
+    const { stage, subject, forger } = scene;
+    const links = forger.members(subject, MANY);
+    stage.pass(LINKED_MS);
+    const others = unwatched(scene, links).map(({ address }) => address);
+    const [one, two, three] = [nth(others, 0), nth(others, 1), nth(others, 2)];
+    const [four, five] = [nth(others, 3), nth(others, 4)];
+    const near = watched(scene, links);
+    const [reporter, leaver] = [nth(near, 0), nth(near, 1)];
+    reporter.tells([forged(one, { status: "forgotten" })]);
+    reporter.tells([forged(two, { status: "failed", generation: GENERATION + 1_000 })]);
+    forger.links(subject, nowhere(99)).tells([forged(three, { status: "failed" })]);
+    reporter.tells([forged(four, { status: "failed" })]);
+    stage.pass(HEARD_MS);
+    stage.check("a report that a live member is forgotten is held back", lists(subject, one));
+    stage.check("a report that an unknown boot failed is held back", lists(subject, two));
+    stage.check("a report from a non-member is held back", lists(subject, three));
+    stage.check("a report from a member takes effect", !lists(subject, four));
+    leaver.tells([forged(leaver.address, { status: "left" })], { first: true });
+    stage.pass(HEARD_MS);
+    leaver.tells([forged(five, { status: "left" })]);
+    stage.pass(HEARD_MS);
+    stage.check("a leaver's report of another leave takes effect", !lists(subject, five));
+  },
+);
+
+alone(
+  "a report that a responsive member left or failed waits for its answer",
+  ({ stage, subject, forger }) => {
+    const links = forger.members(subject, 4);
+    const [reporter, member] = [nth(links, 0), nth(links, 1)];
+    const [failed, third] = [nth(links, 2), nth(links, 3)];
+    stage.pass(2_500);
+    reporter.tells([forged(member.address, { status: "left" })]);
+    stage.pass(HEARD_MS);
+    stage.check("a reported leave waits for the member's answer", lists(subject, member.address));
+    member.tells([forged(member.address, { incarnation: 1 })], { first: true });
+    stage.pass(2 * GRACE_MS);
+    stage.check("the member stays listed after it answers", lists(subject, member.address));
+    reporter.tells([forged(failed.address, { status: "failed" })], { unconfirmed: true });
+    stage.pass(LONG_GRACE_MS - GRACE_MS);
+    stage.check("a failure report is held back", lists(subject, failed.address));
+    stage.pass(GRACE_MS + HEARD_MS);
+    stage.check("an unrefuted failure report takes effect", !lists(subject, failed.address));
+    failed.tells([forged(third.address, { status: "failed" })]);
+    stage.pass(2 * GRACE_MS);
+    stage.check("a report from a failed member is ignored", lists(subject, third.address));
+  },
+);
+
+alone(
+  "removes a suspected member at once when it is reported failed",
+  ({ stage, subject, forger }) => {
+    const links = forger.members(subject, 6);
+    const [reporter, member] = [nth(links, 0), nth(links, 1)];
+    stage.pass(2_500);
+    member.answers = false;
+    const isSuspected = () => subject.peer.detail(member.address)?.isSuspected === true;
+    // It is heard, and does not answer.
+    for (let step = 0; step < 100 && !isSuspected(); step += 1) {
+      stage.pass(100);
+      member.tells([]);
+    }
+    stage.check("the member is suspected", isSuspected());
+    reporter.tells([forged(member.address, { status: "failed" })]);
+    stage.pass(HEARD_MS);
+    stage.check("the member is removed at once", !lists(subject, member.address));
+  },
+);
+
+alone(
+  "tells a member, and its next boot, that it is held as failed",
+  ({ stage, subject, forger }) => {
+    const links = forger.members(subject, 3);
+    const [reporter, member] = [nth(links, 0), nth(links, 1)];
+    stage.pass(HEARD_MS);
+    const { address } = member;
+    member.sends({ type: "goodbye", reason: "it sleeps" });
+    reporter.tells([forged(address, { status: "failed" })], { unconfirmed: true });
+    stage.pass(GRACE_MS + 2 * HEARD_MS);
+    stage.check("the member is recorded as failed", !lists(subject, address));
+    const back = forger.links(subject, address);
+    stage.pass(HEARD_MS);
+    stage.check(
+      "the member is told that it failed",
+      back.heardOf(address).at(-1)?.status === "failed",
+    );
+    const later = forger.links(subject, address, { generation: GENERATION + 5_000 });
+    stage.pass(HEARD_MS);
+    const [former] = later.heardOf(address);
+    stage.check(
+      "the next boot receives the record of the previous one",
+      former?.generation === GENERATION,
+    );
+  },
+);
+
+alone("raises its version above that of an earlier boot", ({ stage, subject, forger }) => {
+  const reporter = nth(forger.members(subject, 1), 0);
+  stage.pass(HEARD_MS);
+  const version = (subject.native?.own.version ?? 0) + 1_000;
+  reporter.tells([forged(subject.address, { generation: GENERATION - 60_000, version })]);
+  stage.pass(HEARD_MS);
+  stage.check(
+    "the version rises to three above the earlier boot's",
+    subject.native?.own.version === version + 3,
+  );
+});
+
+alone(
+  "dials the members beyond one reporter's allowance before it lists them",
+  ({ stage, subject, forger }) => {
+    const reporters = forger.members(subject, 3);
+    stage.pass(32_000);
+    const last = forger.peer.address;
+    const told = [...Array.from({ length: 39 }, (_, index) => nowhere(100 + index)), last];
+    nth(reporters, 0).tells(told.map((address) => forged(address)));
+    stage.pass(HEARD_MS);
+    stage.atMost("members", subject.listSize, 1 + 3 + 8);
+    stage.pass(3_000);
+    stage.check("a member beyond the allowance is dialled", forger.accepted.length > 0);
+  },
+);
+
+alone("bounds the members that ten reporters can add", ({ stage, subject, forger }) => {
+  const reporters = forger.members(subject, 10);
+  stage.pass(32_000);
+  for (const [number, link] of reporters.entries()) {
+    const told = Array.from({ length: 50 }, (_, index) => nowhere(100 + 50 * number + index));
+    link.tells(told.map((address) => forged(address)));
+  }
+  stage.pass(LINKED_MS);
+  // Four per existing member, and eight per reporter.
+  stage.atMost("members", subject.listSize, 11 + 4 * 11 + 10 * 8);
+});
+
+alone("three newcomers share one allowance of reported members", ({ stage, subject, forger }) => {
+  const newcomers = forger.members(subject, 3);
+  stage.pass(HEARD_MS);
+  for (const [number, link] of newcomers.entries()) {
+    const told = Array.from({ length: 8 }, (_, index) => nowhere(100 + 10 * number + index));
+    link.tells(told.map((address) => forged(address)));
+  }
+  stage.pass(HEARD_MS);
+  stage.atMost("members", subject.listSize, 1 + 3 + 8);
+});
+
+alone(
+  "bounds reported members after most of them turned out not to exist",
+  ({ stage, subject, forger }) => {
+    const links = forger.members(subject, 40);
+    const [liar, other] = [nth(links, 0), nth(links, 1)];
+    stage.pass(32_000);
+    const invented = Array.from({ length: 16 }, (_, index) => nowhere(100 + index));
+    liar.tells(invented.map((address) => forged(address)));
+    stage.pass(HEARD_MS);
+    stage.check("the reported members are listed at first", subject.listSize === 57);
+    other.tells(invented.map((address) => forged(address, { status: "failed" })));
+    stage.pass(GRACE_MS + HEARD_MS);
+    stage.check("the silent members are removed", subject.listSize === 41);
+    const next = Array.from({ length: 16 }, (_, index) => nowhere(200 + index));
+    other.tells(next.map((address) => forged(address)));
+    stage.pass(HEARD_MS);
+    stage.atMost("members", subject.listSize, 41 + 8);
+  },
+);
+
+function tell({ stage }: Scene, link: ForgedLink, record: MemberRecord): void {
+  link.tells([record]);
+  stage.pass(HEARD_MS);
+}
+
+/** Two neighbours of the subject among `count` members, after `afterMs`. */
+function twoOf({ stage, subject, forger }: Scene, count: number, afterMs = LINKED_MS) {
+  const links = forger.members(subject, count);
+  stage.pass(afterMs);
+  const watchers = subject.peer.watchersOf(subject.address);
+  const near = links.filter(({ address }) => watchers.includes(address));
+  return [nth(near, 0), nth(near, 1)] as const;
+}
+
+alone("dials a candidate at once when it refutes a report", (scene) => {
+  const { stage, subject } = scene;
+  const [reporter] = twoOf(scene, 2);
+  reporter.tells(Array.from({ length: 9 }, (_, index) => forged(nowhere(100 + index))));
+  const address = nowhere(108);
+  stage.pass(20_000);
+  stage.check("the ninth member is not listed", !lists(subject, address));
+  const dials = effectsOf(subject, "open-link");
+  tell(scene, reporter, forged(address, { incarnation: 1 }));
+  stage.check(
+    "the candidate is dialled at once",
+    dials.some((dial) => dial.address === address),
+  );
+});

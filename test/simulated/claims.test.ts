@@ -1,0 +1,233 @@
+// No claim can block a peer's own updates. Implausible or excessive claims are rejected.
+
+import { describe, expect, test } from "vitest";
+import { DEFAULT_LIMITS } from "../../src/base/core/limits.js";
+import { MAX_COUNTER } from "../../src/membership/core/table/own-member.js";
+import {
+  DAY_MINUTES,
+  forged,
+  GENERATION,
+  GENERATION_MINUTES,
+  LoneNode,
+} from "../support/lone-node.js";
+import { HOUR_MS } from "./support/durations.js";
+
+const [US, SUBJECT, OTHER] = ["10.0.0.1:7946", "10.0.0.9:7946", "10.0.0.2:7946"];
+
+function coreAndForger() {
+  const lone = new LoneNode();
+  const forger = lone.meets(OTHER);
+  forger.tells(forged(OTHER));
+  return { lone, forger };
+}
+
+describe("a claim about another member", () => {
+  test.each([
+    ["an incarnation beyond the range", { incarnation: MAX_COUNTER + 1 }, "version-out-of-range"],
+    ["a version beyond the range", { version: MAX_COUNTER + 1 }, "version-out-of-range"],
+    [
+      "a generation from the far future",
+      { generation: GENERATION + 48 * HOUR_MS },
+      "generation-out-of-range",
+    ],
+    [
+      "a tombstone that would last for ever",
+      { status: "left", expiresAt: GENERATION_MINUTES + 400 * DAY_MINUTES },
+      "generation-out-of-range",
+    ],
+  ] as const)("with %s is rejected", (_, what, reason) => {
+    const { lone, forger } = coreAndForger();
+    forger.tells(forged(SUBJECT));
+    forger.tells(forged(SUBJECT, what));
+    forger.exchanges(forged(SUBJECT, what));
+    expect(lone.record(SUBJECT)).toMatchObject(forged(SUBJECT));
+    expect(lone.rejected(reason)).toBe(2);
+  });
+
+  test("at the very end of the range is superseded by a new generation", () => {
+    const { lone, forger } = coreAndForger();
+    const end = { incarnation: MAX_COUNTER, version: MAX_COUNTER, status: "failed" } as const;
+    forger.tells(forged(SUBJECT, end));
+    expect(lone.core.lists(SUBJECT)).toBe(false);
+    forger.tells(forged(SUBJECT, { generation: GENERATION + 1, name: "itself" }));
+    expect(lone.record(SUBJECT)).toMatchObject({ status: "live", name: "itself", version: 1 });
+  });
+});
+
+describe("the reason why a member is not listed", () => {
+  test("is recorded once if its clock is ahead", () => {
+    const lone = new LoneNode();
+    const ahead = lone.meets(OTHER);
+    const itself = forged(OTHER, { generation: GENERATION + 48 * HOUR_MS });
+    ahead.tells(itself);
+    ahead.tells(itself);
+    const steps = lone.core.explain(OTHER).filter(({ type }) => type === "rejected");
+    expect(steps).toMatchObject([{ by: OTHER, reason: expect.stringMatching(/set the clock/) }]);
+  });
+
+  test("is recorded if the table is full", () => {
+    const lone = new LoneNode({ limits: { maxMembers: 1 } });
+    lone.meets(OTHER).tells(forged(OTHER));
+    const reason = expect.stringContaining("limits.maxMembers, 1");
+    expect(lone.core.explain(OTHER)).toMatchObject([{ type: "rejected", reason }]);
+  });
+
+  test("is not recorded for members that others invent", () => {
+    const { lone, forger } = coreAndForger();
+    forger.tells(forged(SUBJECT, { generation: GENERATION + 48 * HOUR_MS }));
+    expect(lone.core.explain(SUBJECT)).toEqual([]);
+  });
+});
+
+describe("a claim about ourselves", () => {
+  test.each([
+    ["a declaration at the highest incarnation", { incarnation: MAX_COUNTER, status: "failed" }],
+    ["a goodbye at the highest incarnation", { incarnation: MAX_COUNTER, status: "left" }],
+    ["info of the highest version", { version: MAX_COUNTER }],
+  ] as const)("with %s makes us start a new generation with our own info", (_, what) => {
+    const { lone, forger } = coreAndForger();
+    forger.tells(forged(US, what));
+    lone.advance(5_000);
+    expect(lone.core.own).toMatchObject({
+      generation: GENERATION + 1,
+      incarnation: 0,
+      status: "live",
+      name: "me",
+    });
+    expect(forger.heardOf(US)).toMatchObject({ generation: GENERATION + 1, status: "live" });
+  });
+
+  test.each([
+    ["at the limit is exceeded, with a warning", 24, 1],
+    ["beyond the limit is ignored, with a warning", 47, 1],
+    ["minutes ahead is exceeded without a warning", 0.5, 0],
+  ])("with a generation %s", (_, hours, warnings) => {
+    const { lone, forger } = coreAndForger();
+    for (let count = 0; count < 3; count += 1) {
+      forger.tells(forged(US, { generation: GENERATION + hours * HOUR_MS }));
+    }
+    const isFollowed = hours <= 24;
+    expect(lone.core.own.generation).toBe(GENERATION + (isFollowed ? hours * HOUR_MS + 1 : 0));
+    const told = lone.events.filter((event) => event.type === "peer-warned");
+    expect(told.map(({ warning }) => warning)).toEqual(
+      Array.from({ length: warnings }, () => "generation-ahead"),
+    );
+    expect(lone.core.warnings(lone.now)).toHaveLength(warnings);
+  });
+
+  test("near the end of the range makes our next write start a new generation", () => {
+    const { lone, forger } = coreAndForger();
+    forger.tells(forged(US, { version: MAX_COUNTER - 1 }));
+    expect(lone.core.own.version).toBe(MAX_COUNTER);
+    lone.core.updateInfo({ name: "still me" }, lone.now);
+    lone.advance(10);
+    expect(lone.core.own).toMatchObject({ generation: GENERATION + 1, name: "still me" });
+    expect(forger.heardOf(US)).toMatchObject({ generation: GENERATION + 1, name: "still me" });
+  });
+});
+
+describe("failure reports that do not change the list", () => {
+  test("still count: after Dead@10, Alive@2 does not revive the member", () => {
+    const lone = new LoneNode();
+    const other = lone.meets(OTHER);
+    other.tells(forged(OTHER), forged(SUBJECT, { incarnation: 1 }));
+    other.tells(forged(SUBJECT, { incarnation: 1, status: "failed" }));
+    // The member is already dead, so the list does not change.
+    other.tells(forged(SUBJECT, { incarnation: 10, status: "failed" }));
+    other.tells(forged(SUBJECT, { incarnation: 2 }));
+    expect(lone.core.lists(SUBJECT)).toBe(false);
+
+    // The member has never answered this peer, so it must confirm its return itself.
+    other.tells(forged(SUBJECT, { incarnation: 11 }));
+    expect(lone.core.lists(SUBJECT)).toBe(false);
+    lone.advance(10);
+    expect(lone.opened).toContain(SUBJECT);
+    lone.meets(SUBJECT).tells(forged(SUBJECT, { incarnation: 11 }));
+    expect(lone.core.lists(SUBJECT)).toBe(true);
+  });
+
+  test("are passed on to other members", () => {
+    const lone = new LoneNode();
+    const [other, third] = [lone.meets(OTHER), lone.meets("10.0.0.3:7946")];
+    other.tells(forged(OTHER), forged("10.0.0.3:7946"));
+    other.tells(forged(SUBJECT, { incarnation: 1, status: "failed" }));
+    other.tells(forged(SUBJECT, { incarnation: 10, status: "failed" }));
+    lone.advance(10);
+    expect(third.heardOf(SUBJECT)).toMatchObject({ incarnation: 10, status: "failed" });
+  });
+
+  test("are refuted by their subject, however high their incarnation", () => {
+    const lone = new LoneNode();
+    const other = lone.meets(OTHER);
+    other.tells(forged(OTHER));
+    const { generation } = lone.core.own;
+    for (const incarnation of [3, 10]) {
+      other.tells(forged(US, { generation, incarnation, status: "failed" }));
+    }
+    lone.advance(20_000);
+    expect(lone.core.own).toMatchObject({ generation, incarnation: 11, status: "live" });
+    expect(other.heardOf(US)).toMatchObject({ incarnation: 11, status: "live" });
+  });
+});
+
+describe("a member that floods a peer with requests", () => {
+  const { maxRequestsPerSecond } = DEFAULT_LIMITS;
+
+  test("for indirect probes is rate limited, and the excess is counted", () => {
+    const lone = new LoneNode();
+    const liar = lone.meets("10.0.0.9:7946");
+    liar.tells(forged("10.0.0.9:7946"));
+    for (let seq = 1; seq <= maxRequestsPerSecond + 1; seq += 1) {
+      liar.sends({
+        type: "indirect-probe",
+        seq,
+        address: lone.core.address,
+        generation: GENERATION,
+        qualityCheck: 0,
+      });
+    }
+    const answers = liar.received.filter(({ type }) => type === "indirect-result");
+    expect(answers).toHaveLength(maxRequestsPerSecond);
+    expect(lone.rejected("frame-too-often")).toBe(1);
+  });
+
+  test.each([
+    ["symbols", { type: "symbols-request", seq: 1, from: 0, count: 512 }],
+    ["records", { type: "records-request", seq: 1, hashes: [], all: true }],
+  ] as const)("for %s is rate limited", (_, frame) => {
+    const lone = new LoneNode();
+    const liar = lone.meets("10.0.0.9:7946");
+    for (let count = 0; count <= maxRequestsPerSecond; count += 1) liar.sends(frame);
+    expect(lone.rejected("frame-too-often")).toBe(1);
+    lone.advance(1_000);
+    liar.sends(frame);
+    expect(lone.rejected("frame-too-often")).toBe(1);
+  });
+});
+
+test("a reporter is no longer believed at once after maxRefutedReports refuted declarations", () => {
+  const limits = { maxRefutedReports: 3 };
+  const lone = new LoneNode({ limits });
+  const liar = lone.meets("10.0.0.9:7946");
+  const honest = lone.meets("10.0.0.8:7946");
+  honest.tells(forged(liar.address), forged(honest.address));
+  const members = Array.from({ length: 12 }, (_, index) => `10.0.1.${index + 1}:7946`);
+  const victim = members[0] ?? "";
+  honest.tells(...members.map((address) => forged(address)));
+  const isStruck = (incarnation: number): boolean => {
+    liar.tells(forged(victim, { status: "failed", incarnation }));
+    const struck = !lone.core.lists(victim);
+    const back = lone.meets(victim);
+    back.tells(forged(victim, { incarnation: incarnation + 1 }));
+    back.sends({ type: "goodbye", reason: "no longer needed" });
+    return struck;
+  };
+  const struck = Array.from({ length: limits.maxRefutedReports + 1 }, (_, index) =>
+    isStruck(index),
+  );
+  expect(struck).toEqual([true, true, true, false]);
+  expect(lone.rejected("reporter-often-wrong")).toBe(1);
+  // Another reporter is still believed.
+  honest.tells(forged(members[1] ?? "", { status: "failed" }));
+  expect(lone.core.lists(members[1] ?? "")).toBe(false);
+});

@@ -1,0 +1,109 @@
+// Peers that restart with a wrong clock.
+
+import { describe, expect, test } from "vitest";
+import { Simulator } from "../../src/simulator/index.js";
+import { runRandom } from "../../src/simulator/random-run.js";
+import { HOUR_MS } from "./support/durations.js";
+import { ListWatch } from "./support/removals.js";
+
+test("two peers with clocks wrong in opposite directions agree once the fast clock is corrected", () => {
+  const sim = new Simulator({ seed: 1, peers: 2, start: "converged" });
+  for (const [index, hours] of [
+    [1, 21.5],
+    [0, -11.2],
+  ] as const) {
+    sim.crash(sim.peer(index));
+    sim.jumpClock(sim.peer(index), hours * HOUR_MS);
+    sim.restart(sim.peer(index));
+    sim.runFor(2_000);
+  }
+  sim.jumpClock(sim.peer(1), -21.5 * HOUR_MS);
+  sim.expectAgreement({ withinMs: 10_000 });
+});
+
+describe("a clock that was set back before a restart", () => {
+  const DAY_MS = 24 * HOUR_MS;
+
+  function restartSetBackBy(byMs: number): void {
+    const sim = new Simulator({ seed: 1, peers: 12, start: "converged" });
+    sim.runFor(5_000);
+    const peer = sim.peer(3);
+    const generation = peer.native?.own.generation ?? expect.fail("no generation");
+    sim.crash(peer);
+    sim.expectAgreement({ withinMs: 10_000 });
+    sim.jumpClock(peer, -byMs);
+    sim.restart(peer, "again");
+    sim.expectAgreement({ withinMs: 5_000 });
+    expect(peer.native?.own.generation).toBe(generation + 1);
+    for (const { peer: other } of sim.peers) {
+      expect(other.members().get(peer.address)?.info.name).toBe("again");
+    }
+  }
+
+  test.each([
+    ["a minute", 60_000],
+    ["an hour", HOUR_MS],
+    ["almost a day", 23 * HOUR_MS],
+    ["three days", 3 * DAY_MS],
+    ["years", 1_000 * DAY_MS],
+  ])("by %s: the peer takes its previous generation plus one", (_, byMs) => {
+    restartSetBackBy(byMs);
+  });
+
+  test.each([
+    ["two days behind", -2 * DAY_MS],
+    ["weeks behind", -20 * DAY_MS],
+    ["two days ahead", 2 * DAY_MS],
+  ])("a first peer, which has no seeds, is corrected by its data directory: %s", (_, byMs) => {
+    const sim = new Simulator({
+      seed: 1,
+      peers: 3,
+      start: "stopped",
+      seedsOf: (index) => (index === 0 ? [] : [0]),
+      options: { dataDir: "/data" },
+    });
+    for (const peer of sim.peers) sim.restart(peer);
+    sim.expectAgreement({ withinMs: 10_000 });
+    const first = sim.peer(0);
+    sim.crash(first);
+    sim.jumpClock(first, byMs);
+    sim.runFor(20_000);
+    sim.restart(first);
+    sim.expectAgreement({ withinMs: 5_000 });
+    expect(first.peer.health().isJoined).toBe(true);
+  });
+
+  test("removes no other member from a list", () => {
+    const sim = new Simulator({ seed: 1, peers: 12, start: "converged" });
+    sim.runFor(5_000);
+    const peer = sim.peer(3);
+    const lists = new ListWatch(sim);
+    sim.jumpClock(peer, -HOUR_MS);
+    sim.restart(peer, "again");
+    sim.runFor(30_000);
+    expect(lists.removed).toEqual([]);
+    expect(sim.agrees).toBe(true);
+  });
+});
+
+test("peers that adopted a first clock two days ahead agree again after it is corrected", () => {
+  const sim = new Simulator({ seed: 1, peers: 3, start: "stopped" });
+  const twoDaysMs = 48 * 3_600_000;
+  const [first, second] = [sim.peer(0), sim.peer(1)];
+  sim.jumpClock(first, twoDaysMs);
+  sim.restart(first);
+  sim.runFor(1_000);
+  for (const peer of [second, sim.peer(2)]) sim.restart(peer);
+  sim.runFor(1_000);
+  sim.jumpClock(first, -twoDaysMs);
+  sim.runFor(1_000);
+  sim.leave(second);
+  sim.runFor(2_000);
+  sim.restart(second);
+  sim.expectAgreement({ withinMs: 20_000 });
+});
+
+test("a peer whose clock was years ahead drops its tombstones of that time, which others reject", async () => {
+  const run = { seed: 8_004_605, peers: 6, faults: [2, 6, 7, 9, 10], faultsForMs: 20_000 };
+  expect((await runRandom(run)).violations).toEqual([]);
+});

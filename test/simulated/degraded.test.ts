@@ -1,0 +1,97 @@
+// Callers' reports: which members they degrade, for how long, and at what cost.
+
+import type { CallOutcome } from "gossip";
+import { expect, test } from "vitest";
+import { Simulator } from "../../src/simulator/index.js";
+
+const KEYS = Array.from({ length: 200 }, (_, index) => `key-${index}`);
+
+function cluster() {
+  const sim = new Simulator({ seed: 1, peers: 6, start: "converged" });
+  sim.runFor(2_000);
+  const { address } = sim.peer(5);
+  const report = async (callers: readonly number[], outcome: CallOutcome): Promise<void> => {
+    for (const index of [...callers, ...callers, ...callers])
+      sim.peer(index).peer.report(address, outcome);
+    await sim.runForAsync(500);
+  };
+  const health = () => [
+    ...new Set(sim.running.map(({ peer }) => peer.members().get(address)?.health)),
+  ];
+  return { sim, address, report, health };
+}
+
+test("only a majority of at least two callers degrades a member, and successful calls restore it", async () => {
+  const { report, health } = cluster();
+  await report([0], "failed");
+  expect(health()).toEqual(["serving"]);
+  await report([2, 3], "ok");
+  await report([1], "failed");
+  expect(health()).toEqual(["serving"]);
+  await report([2], "failed");
+  expect(health()).toEqual(["degraded"]);
+  await report([0], "ok");
+  expect(health()).toEqual(["serving"]);
+});
+
+test("a degraded member stays listed, owns no key, and is reported to event readers and newcomers", async () => {
+  const { sim, address, report, health } = cluster();
+  const { peer } = sim.peer(3);
+  const told: string[] = [];
+  void (async () => {
+    for await (const event of peer.events()) {
+      if ("member" in event && event.member.address === address) told.push(event.member.health);
+    }
+  })();
+  const owned = () => KEYS.filter((key) => peer.owner(key)?.address === address).length;
+  expect(owned()).toBeGreaterThan(0);
+  await report([0, 1], "failed");
+  sim.restart(sim.peer(4));
+  await sim.runForAsync(3_000);
+  expect([health(), told, owned()]).toEqual([["degraded"], ["degraded"], 0]);
+  expect(peer.detail(address)).toMatchObject({ status: "live", health: "degraded" });
+  expect([...peer.members({ where: "degraded" }).keys()]).toEqual([address]);
+  expect(new Set(sim.peers.map((each) => each.peer.epoch)).size).toBe(1);
+  expect(peer.stats().epochChanges).toBe(1);
+});
+
+test("reports are dropped when their caller dies, and expire", async () => {
+  const { sim, report, health } = cluster();
+  await report([1, 2], "failed");
+  sim.crash(sim.peer(1));
+  sim.runFor(1_000);
+  expect(health()).toEqual(["serving"]);
+  await report([3], "failed");
+  expect(health()).toEqual(["degraded"]);
+  sim.runFor(10_500);
+  expect(health()).toEqual(["serving"]);
+  expect(
+    sim
+      .peer(0)
+      .peer.details()
+      .filter(({ reports }) => reports !== undefined),
+  ).toEqual([]);
+});
+
+test("successful calls send nothing, and flapping outcomes send at most five updates a second", async () => {
+  const { sim, address, report } = cluster();
+  const { peer } = sim.peer(0);
+  const updates = () => sim.peer(1).peer.stats().rumorsNew;
+  const before = updates();
+  await report([0], "ok");
+  expect(updates()).toBe(before);
+  for (let ms = 0; ms < 2_000; ms += 1) {
+    peer.report(address, ms % 14 < 7 ? "failed" : "ok");
+    sim.runFor(1);
+  }
+  expect(updates() - before).toBeGreaterThan(1);
+  expect(updates() - before).toBeLessThanOrEqual(10);
+});
+
+test("a report counts only for another member, and an invalid outcome is refused", () => {
+  const { sim, address } = cluster();
+  const { peer } = sim.peer(0);
+  for (const each of ["__proto__", peer.address, address]) peer.report(each, "failed");
+  expect(peer.stats().callsReported).toEqual({ ok: 0, failed: 1 });
+  expect(() => peer.report(address, "bad" as never)).toThrow('"ok" or "failed"');
+});

@@ -1,0 +1,196 @@
+// Which members are removed when hosts vanish or links fail, and how soon.
+
+import { describe, expect, test } from "vitest";
+import { type SimPeer, Simulator } from "../../src/simulator/index.js";
+import { isListedByAll, isListedByNone, ListWatch, namesListedBy } from "./support/removals.js";
+import { eventsOf } from "./support/sim-events.js";
+
+const SEEDS = [1, 2, 3, 4, 5];
+
+/** Each seed meets the watchers' turns at another phase. */
+function cluster(seed: number, peers: number): Simulator {
+  const sim = new Simulator({ seed, peers, start: "converged", seedsOf: () => [] });
+  sim.runFor(15_000 + 370 * seed);
+  return sim;
+}
+
+test.each(SEEDS.flatMap((seed) => [3, 5, 16].map((peers) => [peers, seed] as const)))(
+  "all of %i peers remove a vanished host within 3.5 s (seed %i)",
+  (peers, seed) => {
+    const sim = cluster(seed, peers);
+    const gone = sim.peer(seed % peers);
+    sim.killHost(gone);
+    const isRemoved = () => isListedByNone(sim.running, gone);
+    expect(sim.runUntil(isRemoved, { withinMs: 3_500 })).toBeDefined();
+  },
+);
+
+test.each([2, 5, 16])("each of %i idle peers sends a probe about every second period", (peers) => {
+  const sim = cluster(1, peers);
+  const sent = () => sim.peers.reduce((sum, { host }) => sum + host.counters.messagesSent, 0);
+  const before = sent();
+  sim.runFor(60_000);
+  // Each probe has an ack.
+  expect((sent() - before) / 2 / peers / 60).toBeLessThan(0.56);
+});
+
+test.each(SEEDS)(
+  "a member that loses most packets is removed within 20 s, and stays removed (seed %i)",
+  (seed) => {
+    const sim = cluster(seed, 14);
+    const lossy = sim.peer(1);
+    const others = sim.peers.filter((peer) => peer !== lossy);
+    const lists = new ListWatch(sim);
+    sim.lose([lossy], others, 0.8);
+    sim.runFor(20_000);
+    expect(isListedByNone(others, lossy)).toBe(true);
+    const returns = lists.additions.length;
+    sim.runFor(20_000);
+    expect(lists.additions.slice(returns).filter(({ of }) => of === lossy.name)).toEqual([]);
+    expect(lists.removedByOthersThan(lossy)).toEqual([lossy.name]);
+  },
+);
+
+function pair(): Simulator {
+  const sim = new Simulator({ seed: 1, peers: 2, start: "converged" });
+  sim.runFor(5_000);
+  return sim;
+}
+
+describe("in a cluster of two, a peer", () => {
+  test("removes a vanished host only after the longest suspicion", () => {
+    const sim = pair();
+    const [left, dead] = [sim.peer(0), sim.peer(1)];
+    sim.killHost(dead);
+    const isAlone = (): boolean => left.listSize === 1;
+    const tookMs = sim.runUntil(isAlone, { withinMs: 30_000 }) ?? expect.fail("it still lists it");
+    expect(tookMs).toBeGreaterThan(8_000);
+    expect(tookMs).toBeLessThan(12_000);
+
+    sim.runFor(600_000);
+    sim.restart(dead);
+    sim.expectAgreement({ withinMs: 10_000 });
+    expect(namesListedBy(left)).toEqual(["peer-0", "peer-1"]);
+  });
+
+  test("keeps a member that is silent for 5 s", () => {
+    const sim = pair();
+    const lists = new ListWatch(sim);
+    sim.partition([sim.peer(0)], [sim.peer(1)]);
+    sim.runFor(5_000);
+    sim.heal();
+    sim.runFor(30_000);
+    expect(lists.removed).toEqual([]);
+    expect(sim.agrees).toBe(true);
+  });
+
+  test("removes a crashed member within half a ping period", () => {
+    const sim = pair();
+    sim.crash(sim.peer(1));
+    const isAlone = (): boolean => sim.peer(0).listSize === 1;
+    expect(sim.runUntil(isAlone, { withinMs: 500 })).toBeDefined();
+  });
+
+  test("removes a crashed member just as fast long after a third peer left", () => {
+    const sim = new Simulator({ seed: 1, peers: 3, start: "converged" });
+    sim.leave(sim.peer(2));
+    sim.runFor(60_000);
+    sim.crash(sim.peer(1));
+    const isAlone = (): boolean => sim.peer(0).listSize === 1;
+    expect(sim.runUntil(isAlone, { withinMs: 500 })).toBeDefined();
+  });
+});
+
+test("a peer that lost its only other member counts as joined again once that member is forgotten", () => {
+  const sim = new Simulator({
+    seed: 1,
+    peers: 2,
+    start: "converged",
+    options: { deadRetentionMs: 600_000 },
+  });
+  const [first, second] = [sim.peer(0), sim.peer(1)];
+  sim.runFor(2_000);
+  sim.crash(second);
+  sim.runFor(10_000);
+  expect(first.peer.health().isJoined).toBe(false);
+  sim.runFor(30 * 60_000);
+  expect(first.peer.health()).toMatchObject({ isJoined: true });
+});
+
+describe.each([
+  ["send but not receive", "inbound"],
+  ["receive but not send", "outbound"],
+] as const)("one peer that can %s", (_, broken) => {
+  function cutOneWay(sim: Simulator, bad: SimPeer, others: readonly SimPeer[]): void {
+    if (broken === "inbound") sim.cut(others, [bad]);
+    else sim.cut([bad], others);
+  }
+
+  test.each([1, 2, 3, 4])("is the only member removed (seed %i)", (seed) => {
+    const sim = new Simulator({ seed, peers: 20, start: "converged" });
+    sim.runFor(5_000);
+    const bad = sim.peer(3);
+    const others = sim.peers.filter((peer) => peer !== bad);
+    const lists = new ListWatch(sim);
+    cutOneWay(sim, bad, others);
+    expect(sim.runUntil(() => isListedByNone(others, bad), { withinMs: 20_000 })).toBeDefined();
+    sim.runFor(180_000);
+    expect(isListedByNone(others, bad)).toBe(true);
+    expect(lists.removedByOthersThan(bad)).toEqual([bad.name]);
+    expect(lists.relistedBy(bad)).toEqual([]);
+    // The peer also sends a bounded number of probes to check whether it is cut off.
+    expect(bad.peer.stats().probesSent).toBeLessThan(20 * 200);
+
+    sim.heal();
+    const isWhole = (): boolean => isListedByAll(sim.peers, bad) && sim.agrees;
+    expect(sim.runUntil(isWhole, { withinMs: 15_000 })).toBeDefined();
+    expect(lists.removedByOthersThan(bad)).toEqual([bad.name]);
+  });
+});
+
+test("every suspicion ends with an event: cleared, failed or left", async () => {
+  const sim = new Simulator({ seed: 3, peers: 12, start: "converged" });
+  sim.runFor(3_000);
+  const logs = sim.peers.filter(({ index }) => index !== 7 && index !== 8).map(eventsOf);
+  for (let round = 0; round < 6; round += 1) {
+    const subject = sim.peer(6 + round);
+    sim.pause(subject);
+    sim.runFor(1_500 + 200 * round);
+    sim.resume(subject);
+    sim.runFor(2_000);
+    if (round === 3) sim.restart(sim.peer(8), "anew");
+    if (round === 4) sim.killHost(sim.peer(7));
+  }
+  sim.runFor(30_000);
+  let [suspected, cleared] = [0, 0];
+  for (const log of logs) {
+    const open = new Set<string>();
+    for (const line of await log()) {
+      const [type, name = ""] = line.split(" ");
+      if (type === "member-suspected") {
+        suspected += 1;
+        expect(open.has(name), line).toBe(false);
+        open.add(name);
+      } else if (type === "suspicion-cleared") {
+        cleared += 1;
+        expect(open.delete(name), line).toBe(true);
+      } else if (type === "member-failed" || type === "member-left") open.delete(name);
+    }
+    expect([...open]).toEqual([]);
+  }
+  expect(suspected).toBeGreaterThan(0);
+  expect(cleared).toBeGreaterThan(0);
+});
+
+test("a peer that was declared failed while cut off emits self-refuted", async () => {
+  const sim = new Simulator({ seed: 1, peers: 10, start: "converged" });
+  sim.runFor(3_000);
+  const cutOff = sim.peer(6);
+  const others = sim.peers.filter((peer) => peer !== cutOff);
+  const log = eventsOf(cutOff);
+  sim.partition([cutOff], others);
+  expect(sim.runUntil(() => isListedByNone(others, cutOff), { withinMs: 60_000 })).toBeDefined();
+  sim.heal();
+  sim.expectAgreement({ withinMs: 60_000 });
+  expect(await log()).toContain(`self-refuted ${cutOff.name}`);
+});

@@ -1,0 +1,124 @@
+// Every member hears of a leave, and none mistakes it for a crash.
+
+import { describe, expect, test } from "vitest";
+import { Simulator } from "../../src/simulator/index.js";
+import { runRandom } from "../../src/simulator/random-run.js";
+import { eventsOf } from "./support/sim-events.js";
+
+describe("leaving a small cluster", () => {
+  test.each([1, 2, 3, 4, 5])(
+    "a member without a link hears of the leave from others (seed %i)",
+    async (seed) => {
+      const sim = new Simulator({ seed, peers: 5, start: "converged" });
+      sim.runFor(3_000);
+      const leaver = sim.peer(4);
+      const others = sim.peers.slice(0, 4);
+      const cutOff = sim.peer(2);
+      sim.refuse([leaver], [cutOff]);
+      sim.refuse([cutOff], [leaver]);
+      sim.resetConnections(cutOff);
+      sim.runFor(1_000 + seed * 70);
+      const logs = others.map(eventsOf);
+      sim.leave(leaver);
+      sim.runFor(20_000);
+      const fates = ["member-failed", "member-left"].map((type) => `${type} ${leaver.name}`);
+      for (const log of logs) {
+        const told = (await log()).filter((line) => fates.includes(line));
+        expect(told).toEqual([`member-left ${leaver.name}`]);
+      }
+    },
+  );
+});
+
+describe("leaving together", () => {
+  test.each([
+    [12, 6],
+    [12, 11],
+    [60, 30],
+    // Most of a leaver's linked members leave too.
+    [20, 17],
+    [30, 28],
+  ])(
+    "of %i peers, %i leave quickly and are reported as left by all that stay",
+    async (peers, leaving) => {
+      for (const seed of [1, 2, 3, 4, 5]) {
+        const sim = new Simulator({ seed, peers, start: "converged" });
+        sim.runFor(5_000);
+        const staying = sim.peers.slice(leaving);
+        const leavers = sim.peers.slice(0, leaving);
+        const logs = staying.map(eventsOf);
+        // Either at the same moment, or within the time that one leave takes.
+        for (const [index, peer] of leavers.entries()) {
+          sim.after(seed > 2 ? (index * 7) % 10 : 0, () => sim.leave(peer));
+        }
+        sim.runFor(1_000);
+        expect(leavers.filter((peer) => peer.isRunning)).toEqual([]);
+        sim.runFor(20_000);
+        const all = leavers.map(({ name }) => `member-left ${name}`).sort();
+        for (const log of logs) {
+          const fates = (await log()).filter((line) => /^member-(left|failed) /.test(line));
+          expect(fates.sort()).toEqual(all);
+        }
+      }
+    },
+  );
+
+  test("no peer waits when the whole cluster leaves", () => {
+    const sim = new Simulator({ seed: 4, peers: 12, start: "converged" });
+    sim.runFor(5_000);
+    for (const peer of sim.peers) sim.leave(peer);
+    sim.runFor(1_000);
+    expect(sim.running).toEqual([]);
+  });
+});
+
+test("a peer that is joining through a leaving seed never reports that seed as failed", async () => {
+  // Sweeps the duration of a join: a peer that lists the seed must hear of its leave, or it would report a failure.
+  for (let leavesAtMs = 100; leavesAtMs <= 240; leavesAtMs += 10) {
+    const network = { latency: { oneWayMs: 18, jitterMs: 1 }, tls: true };
+    const sim = new Simulator({ seed: leavesAtMs, peers: 12, network });
+    const [seed, ...others] = sim.peers;
+    if (seed === undefined) throw new Error("there is no first peer");
+    const logs = others.map(eventsOf);
+    sim.runFor(leavesAtMs);
+    sim.leave(seed);
+    sim.runFor(5_000);
+    for (const log of logs) expect(await log()).not.toContain(`member-failed ${seed.name}`);
+  }
+});
+
+test("a leave is reported even if the leaver's clock is behind by more than the tombstone retention", async () => {
+  const minuteMs = 60_000;
+  const options = { deadRetentionMs: 30 * minuteMs };
+  const sim = new Simulator({ seed: 1, peers: 4, start: "converged", options });
+  const leaver = sim.peer(3);
+  sim.crash(leaver);
+  sim.jumpClock(leaver, -90 * minuteMs);
+  sim.runFor(10_000);
+  sim.restart(leaver);
+  sim.runFor(10_000);
+  const logs = sim.peers.slice(0, 3).map(eventsOf);
+  sim.leave(leaver);
+  sim.runFor(10_000);
+  for (const log of logs) expect(await log()).toEqual([`member-left ${leaver.name}`]);
+});
+
+test("a leaving peer whose links are dead announces its leave over a new one", async () => {
+  // The two sides detect the dead links at different times, and the leave falls in between.
+  const run = { seed: 6_001_499, peers: 2, faults: [1, 8, 9], faultsForMs: 19_000 };
+  expect((await runRandom(run)).violations).toEqual([]);
+});
+
+test("a peer that leaves right after its restart is not reported as failed", async () => {
+  const sim = new Simulator({ seed: 1, peers: 8, start: "converged" });
+  const leaver = sim.peer(7);
+  sim.runFor(5_000);
+  sim.crash(leaver);
+  sim.runFor(5_000);
+  const logs = sim.running.map(eventsOf);
+  sim.restart(leaver);
+  sim.runFor(40);
+  sim.leave(leaver);
+  sim.runFor(5_000);
+  for (const log of logs) expect(await log()).not.toContain(`member-failed ${leaver.name}`);
+});

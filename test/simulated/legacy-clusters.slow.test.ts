@@ -1,0 +1,315 @@
+// Clusters on the legacy protocol, with and without peers of the original program.
+
+import type { PeerRecord } from "../../src/base/core/record.js";
+import { type SimPeer, Simulator } from "../../src/simulator/index.js";
+import { ListWatch } from "./support/removals.js";
+import { type Stage, scenario } from "./support/stage.js";
+import { call } from "./support/stand-in.js";
+
+const IMMEDIATE = { failureDetection: "immediate" } as const;
+const NOBODY: PeerRecord = { address: "", version: 1, deleted: false, name: "invented" };
+
+function addressesFrom(first: number, count: number): string[] {
+  return Array.from({ length: count }, (_, index) => Simulator.addressOf(first + index));
+}
+
+function ipsFrom(first: number, count: number): string[] {
+  return addressesFrom(first, count).map((address) => address.replace(/:\d+$/, ""));
+}
+
+scenario(
+  "a legacy peer does not dial its own address among its seeds",
+  {
+    peers: 1,
+    seedNamesOf: () => ["seeds.test:7946"],
+    dns: { "seeds.test": ipsFrom(0, 1) },
+    start: "seeded",
+    options: IMMEDIATE,
+    isChecked: false,
+  },
+  (stage) => {
+    stage.pass(5_000);
+    stage.atMost("dials", stage.sim.peer(0).host.counters.dials, 0);
+  },
+);
+
+scenario(
+  "a data directory keeps a legacy version rising when the clock is set back",
+  { peers: 4, options: { ...IMMEDIATE, dataDir: "disk" } },
+  (stage) => {
+    const { sim } = stage;
+    stage.pass(3_000);
+    const peer = sim.peer(2);
+    const version = peer.core?.own.version ?? 0;
+    sim.crash(peer);
+    sim.jumpClock(peer, -300 * 86_400_000);
+    sim.restart(peer);
+    stage.check(
+      "the version is above the previous boot's",
+      (peer.core?.own.version ?? 0) > version,
+    );
+  },
+);
+
+/** Sends these records to the peer in an exchange from a stranger. */
+function tell(peer: SimPeer, ...records: readonly Partial<PeerRecord>[]): void {
+  call(peer, ...records.map((record) => ({ ...NOBODY, ...record })));
+}
+
+function versionOf(peer: SimPeer): number {
+  return peer.core?.own.version ?? Number.NaN;
+}
+
+function isNamed(stage: Stage, subject: SimPeer, name: string): boolean {
+  return stage.sim.running.every(
+    ({ peer }) => peer.members().get(subject.address)?.info.name === name,
+  );
+}
+
+scenario(
+  "legacy peers agree through updates, crashes, restarts and leaves",
+  { peers: 8, start: "seeded", options: IMMEDIATE },
+  (stage) => {
+    const { sim } = stage;
+    stage.untilAgreed(3_000);
+    stage.pass(5_000);
+    sim.peer(2).peer.updateInfo({ name: "two" });
+    stage.until("all peers list the new name", () => isNamed(stage, sim.peer(2), "two"), 5_000);
+    sim.crash(sim.peer(5));
+    stage.untilAgreed(12_000);
+    stage.pass(5_000);
+    sim.restart(sim.peer(5), "back");
+    stage.until(
+      "the member is back",
+      () => sim.agrees && isNamed(stage, sim.peer(5), "back"),
+      6_000,
+    );
+    sim.leave(sim.peer(6));
+    stage.until("the member is dead", () => sim.agrees && sim.running.length === 7, 5_000);
+    for (const { peer } of sim.running) {
+      stage.check(
+        "the member is recorded as left",
+        peer.detail(sim.peer(6).address)?.status === "left",
+      );
+    }
+  },
+);
+
+scenario("a split legacy cluster heals", { peers: 8, options: IMMEDIATE }, (stage) => {
+  const { sim } = stage;
+  stage.pass(5_000);
+  sim.partition(sim.peers.slice(0, 4), sim.peers.slice(4));
+  stage.until(
+    "the cluster is split in two",
+    () => sim.peers.every(({ listSize }) => listSize === 4),
+    30_000,
+  );
+  sim.peer(1).peer.updateInfo({ name: "apart" });
+  stage.pass(10_000);
+  sim.heal();
+  stage.until("the split heals", () => sim.agrees && sim.peer(0).listSize === 8, 12_000);
+});
+
+scenario(
+  "lists a legacy peer that restarts with its clock set back",
+  { peers: 6, options: IMMEDIATE },
+  (stage) => {
+    const { sim } = stage;
+    stage.pass(5_000);
+    const peer = sim.peer(4);
+    sim.crash(peer);
+    sim.jumpClock(peer, -1_000 * 86_400_000);
+    sim.restart(peer, "back");
+    stage.until("all peers list the new name", () => isNamed(stage, peer, "back"), 20_000);
+    peer.peer.updateInfo({ name: "again" });
+    stage.until("all peers list the next name", () => isNamed(stage, peer, "again"), 20_000);
+  },
+);
+
+scenario(
+  "a member's own record overrides what a stranger reports",
+  { peers: 4, options: IMMEDIATE, isChecked: false },
+  (stage) => {
+    const { sim } = stage;
+    stage.pass(5_000);
+    const [told, subject] = [sim.peer(1), sim.peer(2)];
+    const { address } = subject;
+    for (const version of [2 ** 30 + 1, versionOf(subject) + 2 ** 20 + 1, 2 ** 31 - 1]) {
+      tell(told, { address, version, name: "forged" });
+      const listed = told.peer.members().get(address)?.info.name;
+      stage.check("the forged record is rejected", listed === subject.name);
+    }
+    tell(told, { address, version: versionOf(subject) + 3, name: "forged" });
+    stage.check(
+      "a plausible forged record is accepted at first",
+      told.peer.members().get(address)?.info.name === "forged",
+    );
+    stage.until(
+      "the member's own name is restored",
+      () => isNamed(stage, subject, subject.name),
+      15_000,
+    );
+    tell(told, { address, version: versionOf(subject) + 3, deleted: true });
+    stage.check("a forged deletion does not remove the member", told.peer.members().has(address));
+    stage.pass(5_000);
+    stage.check("the member stays listed", told.listSize === 4);
+    sim.crash(subject);
+    stage.until("the crashed member is removed", () => told.listSize === 3, 10_000);
+    stage.check(
+      "the member is recorded as failed, not as left",
+      told.peer.detail(address)?.status === "failed",
+    );
+  },
+);
+
+scenario(
+  "a peer outbids a stranger's record of itself, within a bound",
+  { peers: 4, options: IMMEDIATE, isChecked: false },
+  (stage) => {
+    const { sim } = stage;
+    stage.pass(5_000);
+    const told = sim.peer(1);
+    const { address } = told;
+    const said = versionOf(told) + 50;
+    tell(told, { address, version: said, name: "forged" });
+    stage.check("the version rises above the forged one", versionOf(told) === said + 1);
+    tell(told, { address, version: 2 ** 30 + 1, name: "forged" });
+    stage.check(
+      "the version ignores a forged one that is out of range",
+      versionOf(told) === said + 1,
+    );
+    tell(told, { address, version: 5, name: "forged" });
+    stage.check("the version ignores an older forged one", versionOf(told) === said + 1);
+    told.peer.updateInfo({ name: "own" });
+    stage.until("all peers list the member's own name", () => isNamed(stage, told, "own"), 15_000);
+  },
+);
+
+scenario(
+  "a legacy peer lists at most maxMembers",
+  {
+    peers: 6,
+    start: "seeded",
+    options: { ...IMMEDIATE, limits: { maxMembers: 4 } },
+    isChecked: false,
+  },
+  (stage) => {
+    for (let second = 0; second < 10; second += 1) {
+      stage.pass(1_000);
+      stage.atMost("members", Math.max(...stage.sim.peers.map(({ listSize }) => listSize)), 4);
+    }
+  },
+);
+
+scenario(
+  "a legacy peer remembers a bounded number of dead members",
+  {
+    peers: 8,
+    options: { ...IMMEDIATE, limits: { maxDeadMembers: 1 } },
+  },
+  (stage) => {
+    const { sim } = stage;
+    stage.pass(5_000);
+    for (const peer of sim.peers.slice(4)) sim.crash(peer);
+    stage.pass(15_000);
+    for (const { peer } of sim.running) stage.atMost("dead members", peer.stats().deadMembers, 1);
+  },
+);
+
+scenario(
+  "a legacy peer forgets a dead member in time",
+  {
+    peers: 4,
+    options: { ...IMMEDIATE, deadRetentionMs: 60_000 },
+  },
+  (stage) => {
+    const { sim } = stage;
+    stage.pass(5_000);
+    sim.crash(sim.peer(2));
+    stage.pass(30_000);
+    stage.check("the member is remembered", sim.peer(0).remembers(sim.peer(2).address));
+    stage.pass(50_000);
+    stage.check(
+      "the member is forgotten",
+      !sim.running.some((peer) => peer.remembers(sim.peer(2).address)),
+    );
+  },
+);
+
+scenario("a slow legacy peer stays listed", { peers: 5, options: IMMEDIATE }, (stage) => {
+  const { sim } = stage;
+  stage.pass(5_000);
+  const watch = new ListWatch(sim);
+  for (let round = 0; round < 6; round += 1) {
+    sim.pause(sim.peer(3));
+    stage.pass(2_300);
+    sim.resume(sim.peer(3));
+    stage.pass(3_000);
+  }
+  stage.atMost("removals of the slow peer", watch.removals.length, 0);
+});
+
+scenario(
+  "a leave reaches 40 legacy peers with bounded calls and bytes",
+  { peers: 40, options: IMMEDIATE },
+  (stage) => {
+    const { sim } = stage;
+    stage.pass(3_000);
+    const leaver = sim.peer(7);
+    const before = leaver.host.counters.bytesSent;
+    sim.leave(leaver);
+    let most = 0;
+    stage.until(
+      "the member has left",
+      () => {
+        most = Math.max(most, leaver.isRunning ? leaver.peer.stats().callsUnderWay : 0);
+        return !leaver.isRunning;
+      },
+      5_000,
+    );
+    stage.atMost("concurrent calls by the leaver", most, 17);
+    stage.atMost("bytes sent by the leaver", leaver.host.counters.bytesSent - before, 90_000);
+    stage.until(
+      "all peers record the member as left",
+      () => sim.running.every(({ peer }) => peer.detail(leaver.address)?.status === "left"),
+      10_000,
+    );
+  },
+);
+
+scenario(
+  "our peers and the original's agree through updates, restarts and leaves",
+  { peers: 5, originals: 2, start: "seeded" },
+  (stage) => {
+    const { sim } = stage;
+    stage.until("all peers agree", () => sim.agrees, 10_000);
+    const lists = (): boolean => sim.originals.every(({ members }) => members.size === 7);
+    stage.until("original peers list all members", lists, 20_000);
+    sim.peer(2).peer.updateInfo({ name: "two" });
+    const isTold = (): boolean =>
+      sim.originals.every(({ members }) => members.get(sim.peer(2).address) === "two");
+    stage.until("original peers receive an update", isTold, 10_000);
+    sim.originals[0]?.updateInfo("renamed");
+    const hears = (): boolean =>
+      sim.peers.every(({ peer }) =>
+        [...peer.members().values()].some(({ info }) => info.name === "renamed"),
+      );
+    stage.until("our peers receive an original peer's update", hears, 15_000);
+    sim.restart(sim.peer(3), "back");
+    stage.until(
+      "original peers list a restarted member",
+      () => sim.originals.every(({ members }) => members.get(sim.peer(3).address) === "back"),
+      20_000,
+    );
+    const [original] = sim.originals;
+    if (original !== undefined) sim.restart(original);
+    stage.until("a restarted original peer is back", () => sim.agrees && lists(), 30_000);
+    stage.pass(10_000);
+    sim.leave(sim.peer(4));
+    stage.pass(10_000);
+    stage.check(
+      "original peers remove a member that left",
+      sim.originals.every(({ members }) => !members.has(sim.peer(4).address)),
+    );
+  },
+);

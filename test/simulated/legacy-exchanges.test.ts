@@ -1,0 +1,619 @@
+// How a legacy peer treats answers and relayed records. Most other members are scripted.
+
+import type { Limits } from "../../src/base/core/limits.js";
+import { DEFAULT_TIMING } from "../../src/base/core/shared-timing.js";
+import type { SimPeer } from "../../src/simulator/index.js";
+import { errorCodeOf } from "../support/peers.js";
+import { RecordingLogger } from "../support/recording-logger.js";
+import { SECOND_MS } from "./support/durations.js";
+import { nowhere } from "./support/forger.js";
+import { effectsOf, lists, nth } from "./support/scene.js";
+import { type Stage, scenario } from "./support/stage.js";
+import { call, OUR_VERSION, StandIn, said } from "./support/stand-in.js";
+
+const SOON_MS = 50;
+
+interface Play {
+  readonly stage: Stage;
+  readonly subject: SimPeer;
+  /** The listed members. Each answers with its own record. */
+  readonly members: readonly StandIn[];
+  /** The peers that the subject does not know yet. */
+  readonly others: readonly StandIn[];
+}
+
+/** A scenario with one peer that lists `known` members, and `unknown` other peers. */
+function between(
+  name: string,
+  [known, unknown]: readonly [number, number],
+  play: (scene: Play) => void,
+  limits: Partial<Limits> = {},
+): void {
+  const options = {
+    peers: 1 + known + unknown,
+    start: "seeded",
+    seedsOf: () => [],
+    isChecked: false,
+    optionsOf: (index: number) => ({
+      failureDetection: "immediate" as const,
+      ...(index === 0 ? { limits } : {}),
+    }),
+  } as const;
+  scenario(name, options, (stage) => {
+    const { peers } = stage.sim;
+    const subject = stage.sim.peer(0);
+    const all = peers.slice(1).map((peer) => {
+      return new StandIn(peer, () => [said(peer.address, OUR_VERSION)]);
+    });
+    const members = all.slice(0, known);
+    call(subject, ...members.map(({ address }) => said(address, OUR_VERSION)));
+    stage.pass(SOON_MS);
+    stage.check("the peer lists the members that answer", subject.listSize === 1 + known);
+    play({ stage, subject, members, others: all.slice(known) });
+  });
+}
+
+function nameOf({ peer }: SimPeer, { address }: StandIn): string | undefined {
+  return peer.members().get(address)?.info.name;
+}
+
+/** Runs until the member has received an exchange that it has not answered yet. */
+function asked(stage: Stage, member: StandIn): void {
+  member.answer = undefined;
+  const before = member.received.length;
+  stage.until(
+    "the member receives an exchange",
+    () => member.received.length > before,
+    10 * SECOND_MS,
+  );
+}
+
+between("exchanges with every member in turn", [4, 0], ({ stage, members }) => {
+  const before = members.map(({ received }) => received.length);
+  stage.pass(12 * SECOND_MS);
+  const turns = members.map(({ received }, index) => received.length - nth(before, index));
+  stage.check("each member had at least two exchanges", Math.min(...turns) >= 2);
+});
+
+between("prefers a member's own record to a relayed one", [2, 0], (scene) => {
+  const { stage, subject, members } = scene;
+  const member = nth(members, 0);
+  const { address } = member;
+  const tell = (version: number, name: string) => call(subject, said(address, version, { name }));
+  tell(OUR_VERSION, "zzz");
+  stage.check(
+    "the member's own record wins at an equal version",
+    nameOf(subject, member) === "said",
+  );
+  tell(OUR_VERSION + 1, "bbb");
+  tell(OUR_VERSION + 1, "aaa");
+  stage.check(
+    "of two relayed names, the one that sorts last wins",
+    nameOf(subject, member) === "bbb",
+  );
+  tell(OUR_VERSION + 100, "forged");
+  stage.check("a newer relayed record is accepted", nameOf(subject, member) === "forged");
+  stage.until(
+    "the member's own record replaces a newer relayed one",
+    () => nameOf(subject, member) === "said",
+    5 * SECOND_MS,
+  );
+  tell(OUR_VERSION + 50, "forged");
+  stage.check(
+    "a superseded relayed record is not accepted again",
+    nameOf(subject, member) === "said",
+  );
+});
+
+between("a late answer does not undo a newer update", [1, 0], ({ stage, subject, members }) => {
+  const member = nth(members, 0);
+  asked(stage, member);
+  call(subject, said(member.address, OUR_VERSION + 1, { name: "newer" }));
+  member.release(said(member.address, OUR_VERSION));
+  stage.pass(SOON_MS);
+  stage.check("the update stays", nameOf(subject, member) === "newer");
+});
+
+between("a late answer does not revive a member that left", [1, 0], (scene) => {
+  const { stage, subject, members } = scene;
+  const member = nth(members, 0);
+  asked(stage, member);
+  call(subject, said(member.address, OUR_VERSION + 1, { deleted: true }));
+  member.release(said(member.address, OUR_VERSION));
+  member.fallSilent();
+  stage.until("the member is dead", () => !lists(subject, member.address), 10 * SECOND_MS);
+  stage.check(
+    "the member is recorded as left",
+    subject.peer.detail(member.address)?.status === "left",
+  );
+});
+
+between("a failed ping does not remove a member that has answered since", [1, 0], (scene) => {
+  const { stage, subject, members } = scene;
+  const member = nth(members, 0);
+  member.pongs = false;
+  asked(stage, member);
+  stage.until("the member is pinged", () => member.pings > 0, 5 * SECOND_MS);
+  member.answer = () => [said(member.address, OUR_VERSION)];
+  stage.pass(SOON_MS);
+  call(subject, said(member.address, OUR_VERSION + 2 ** 20 + 5));
+  for (let step = 0; step < 20; step += 1) {
+    stage.pass(100);
+    stage.check("the member stays listed", lists(subject, member.address));
+  }
+});
+
+between(
+  "dials a dead member at once when it is reported alive",
+  [1, 0],
+  ({ stage, subject, members }) => {
+    const member = nth(members, 0);
+    member.fallSilent();
+    stage.until("the member is dead", () => !lists(subject, member.address), 10 * SECOND_MS);
+    member.answer = () => [said(member.address, OUR_VERSION)];
+    call(subject, said(member.address, OUR_VERSION));
+    stage.pass(SOON_MS);
+    stage.check("the member is dialled at once", lists(subject, member.address));
+  },
+);
+
+between(
+  "does not list an alias that answers under another address",
+  [1, 1],
+  ({ stage, subject, members, others }) => {
+    const [member, alias] = [nth(members, 0), nth(others, 0)];
+    alias.answer = () => [said(nowhere(1), OUR_VERSION)];
+    call(subject, said(alias.address, OUR_VERSION));
+    stage.pass(SOON_MS);
+    stage.check("the alias is dialled", alias.received.length === 1);
+    stage.check("the alias is not listed", !lists(subject, alias.address));
+    stage.check(
+      "the alias receives no other member's record",
+      alias.heardOf(member.address).length === 0,
+    );
+  },
+);
+
+between("asks the seeds after it loses a member", [1, 1], (scene) => {
+  const { stage, subject, members, others } = scene;
+  const [member, seed] = [nth(members, 0), nth(others, 0)];
+  seed.answer = () => [said(nowhere(1), OUR_VERSION)];
+  subject.peer.addSeed(seed.address).catch(() => {});
+  stage.pass(4 * SECOND_MS);
+  member.fallSilent();
+  stage.until("the member is removed", () => !lists(subject, member.address), 10 * SECOND_MS);
+  const before = seed.received.length;
+  stage.until("the seed is asked", () => seed.received.length > before, 5_100);
+});
+
+between(
+  "raises its version until an original peer lists it",
+  [0, 1],
+  ({ stage, subject, others }) => {
+    const original = nth(others, 0);
+    const version = subject.core?.own.version ?? 0;
+    original.answer = () => [said(original.address, 3)];
+    call(subject, said(original.address, 3));
+    stage.pass(SOON_MS);
+    const versions = original.heardOf(subject.address).map((record) => record.version - version);
+    stage.check(
+      "the version rises at once by two, and each further rise doubles",
+      versions.slice(0, 4).join() === "0,2,6,14",
+    );
+    stage.check(
+      "the original peer never receives its own record",
+      original.heardOf(original.address).length === 0,
+    );
+  },
+);
+
+between(
+  "bounds the rise of its version when an original peer never lists it",
+  [0, 1],
+  ({ stage, subject, others }) => {
+    const original = nth(others, 0);
+    const version = subject.core?.own.version ?? 0;
+    original.answer = () => [said(original.address, 3)];
+    call(subject, said(original.address, 3));
+    stage.pass(10 * SECOND_MS);
+    stage.atMost("rise of the version", (subject.core?.own.version ?? 0) - version, 1_011);
+  },
+  { maxVersionLead: 1_000 },
+);
+
+between(
+  "withholds the former record from an original peer that restarted",
+  [2, 1],
+  ({ stage, subject, members, others }) => {
+    const original = nth(others, 0);
+    original.answer = () => [said(original.address, 9), said(subject.address, 63_158_400)];
+    call(subject, said(original.address, 9));
+    stage.pass(SOON_MS);
+    stage.check("the member is listed", lists(subject, original.address));
+    const anew = call(subject, said(original.address, 1));
+    stage.check(
+      "its former record is withheld",
+      !anew.some(({ address }) => address === original.address) && anew.length === 3,
+    );
+    const replaced = call(subject, said(nth(members, 0).address, 1));
+    stage.check(
+      "an original peer at a former member's address receives only our record",
+      replaced.length === 1,
+    );
+  },
+);
+
+between(
+  "tells an original peer of a leave, and of a failure only after a second one",
+  [2, 1],
+  (scene) => {
+    const { stage, subject, members, others } = scene;
+    const [leaver, failed, original] = [nth(members, 0), nth(members, 1), nth(others, 0)];
+    original.answer = () => [
+      said(original.address, 9),
+      said(subject.address, 2 ** 30),
+      said(leaver.address, OUR_VERSION),
+      said(failed.address, OUR_VERSION),
+    ];
+    call(subject, said(leaver.address, OUR_VERSION + 1, { deleted: true }));
+    leaver.fallSilent();
+    stage.until("the member is dead", () => !lists(subject, leaver.address), 10 * SECOND_MS);
+    call(subject, said(original.address, 9));
+    const isDeleted = ({ address }: StandIn) => {
+      return original.heardOf(address).some(({ deleted }) => deleted);
+    };
+    stage.until("the original peer is told of the leave", () => isDeleted(leaver), 200);
+    failed.fallSilent();
+    stage.until("the second member fails", () => !lists(subject, failed.address), 10 * SECOND_MS);
+    const before = original.received.length;
+    stage.until(
+      "the original peer receives another exchange",
+      () => original.received.length > before,
+      2 * SECOND_MS,
+    );
+    stage.pass(SOON_MS);
+    stage.check("the first failure is not reported", !isDeleted(failed));
+    stage.until("the second failure is reported", () => isDeleted(failed), 30 * SECOND_MS);
+  },
+);
+
+between(
+  "does not report an original peer dead that took over one of our addresses",
+  [1, 1],
+  (scene) => {
+    const { stage, subject, members, others } = scene;
+    const [replaced, original] = [nth(members, 0), nth(others, 0)];
+    const own = () => said(subject.address, 2 ** 30);
+    replaced.answer = () => [said(replaced.address, 2), own()];
+    stage.pass(3 * SECOND_MS);
+    original.answer = () => [said(original.address, 9), own(), said(replaced.address, 2)];
+    call(subject, said(original.address, 9));
+    stage.pass(3 * SECOND_MS);
+    const isDeleted = original.heardOf(replaced.address).some(({ deleted }) => deleted);
+    stage.check("no peer is told that the original peer is dead", !isDeleted);
+  },
+);
+
+between("rejects a version beyond the end of the range", [1, 0], ({ stage, subject, members }) => {
+  const member = nth(members, 0);
+  member.answer = () => [said(member.address, 2 ** 30 - 10)];
+  stage.pass(3 * SECOND_MS);
+  call(subject, said(member.address, 2 ** 30 + 5, { name: "beyond" }));
+  stage.check("the out-of-range version is rejected", nameOf(subject, member) === "said");
+});
+
+between("passes on the fields of a later version", [1, 0], ({ subject, members, stage }) => {
+  const { address } = nth(members, 0);
+  // Field 9, a number.
+  const unknownFields = new Uint8Array([0x48, 7]);
+  call(subject, said(address, OUR_VERSION + 1, { unknownFields }));
+  const record = call(subject).find((each) => each.address === address);
+  stage.check("the unknown fields are passed on", record?.unknownFields?.length === 2);
+});
+
+between(
+  "bounds concurrent exchanges when no member answers",
+  [4, 0],
+  ({ stage, subject, members }) => {
+    for (const member of members) member.answer = undefined;
+    let most = 0;
+    for (let step = 0; step < 40; step += 1) {
+      stage.pass(100);
+      most = Math.max(most, subject.peer.stats().callsUnderWay);
+    }
+    stage.atMost("calls under way", most, 1);
+  },
+  { maxExchanges: 1 },
+);
+
+between(
+  "limits the rate of dials to reported addresses",
+  [0, 0],
+  ({ stage, subject }) => {
+    call(subject, ...Array.from({ length: 60 }, (_, index) => said(nowhere(index), 5)));
+    stage.pass(2 * SECOND_MS);
+    stage.atMost("dials in two seconds", subject.core?.counters.dialsStarted ?? 0, 16);
+  },
+  { maxConnections: 300, maxDials: 100, maxDialsPerSecond: 5 },
+);
+
+between(
+  "dials unreachable reported addresses again, after a delay",
+  [0, 0],
+  ({ stage, subject }) => {
+    const told = Array.from({ length: 30 }, (_, index) => said(nowhere(index), 5));
+    const startedAtMs: number[] = [];
+    for (let step = 0; step < 120; step += 1) {
+      call(subject, ...told);
+      stage.pass(50);
+      const dials = subject.core?.counters.dialsStarted ?? 0;
+      while (startedAtMs.length < dials) startedAtMs.push(stage.sim.nowMs);
+    }
+    const second = startedAtMs.slice(30, 60);
+    stage.check("all addresses are dialled again", second.length === 30);
+    const spreadMs = nth(second, 29) - nth(second, 0);
+    stage.check("the dials are spread out", spreadMs > 250);
+  },
+  { maxConnections: 300, maxDials: 100, maxDialsPerSecond: 1_000 },
+);
+
+between(
+  "dials an unreachable address at once after it has been forgotten",
+  [0, 0],
+  ({ stage, subject }) => {
+    const dials = () => subject.core?.counters.dialsStarted ?? 0;
+    const lone = said(nowhere(99), 5);
+    while (dials() < 5) {
+      call(subject, lone);
+      stage.pass(100);
+    }
+    // The last dial takes three seconds, and the back-off after it at least eight.
+    stage.pass(3_100);
+    for (let index = 0; index < 25; index += 1) call(subject, said(nowhere(index), 5));
+    stage.pass(3_100);
+    const before = dials();
+    call(subject, lone);
+    stage.pass(SOON_MS);
+    stage.check("the member is dialled at once", dials() === before + 1);
+  },
+  { maxCandidates: 10, maxConnections: 300, maxDials: 100 },
+);
+
+between(
+  "finds live candidates although the queue is full",
+  [0, 7],
+  ({ stage, subject, others }) => {
+    call(subject, ...Array.from({ length: 15 }, (_, index) => said(nowhere(index), 5)));
+    for (const { address } of others) call(subject, said(address, OUR_VERSION));
+    stage.pass(30 * SECOND_MS);
+    stage.check("some live candidates are found", subject.listSize >= 3);
+  },
+  { maxCandidates: 10, maxDials: 8, maxDialsPerSecond: 1 },
+);
+
+between("lists a reported address that answers only pings", [0, 2], (scene) => {
+  const { stage, subject, others } = scene;
+  const [busy, deleted] = [nth(others, 0), nth(others, 1)];
+  busy.answer = undefined;
+  call(subject, said(busy.address, 5, { name: "newest" }), said(busy.address, 4));
+  call(subject, said(deleted.address, 5, { deleted: true }));
+  stage.until("the busy peer is listed", () => lists(subject, busy.address), 5 * SECOND_MS);
+  stage.equal("its name", nameOf(subject, busy), "newest");
+  stage.equal("dials of an address that is reported as deleted", deleted.received.length, 0);
+});
+
+between("records a member as left when it confirms its deletion", [1, 0], (scene) => {
+  const { stage, subject, members } = scene;
+  const member = nth(members, 0);
+  member.answer = () => [said(member.address, OUR_VERSION + 1, { deleted: true })];
+  stage.pass(2 * SECOND_MS);
+  stage.equal("status", subject.peer.detail(member.address)?.status, "left");
+});
+
+between("a pong refutes a reported deletion, and a stale deletion is ignored", [1, 0], (scene) => {
+  const { stage, subject, members } = scene;
+  const member = nth(members, 0);
+  member.answer = undefined;
+  call(subject, said(member.address, OUR_VERSION + 1, { deleted: true }));
+  stage.pass(10 * SECOND_MS);
+  member.fallSilent();
+  call(subject, said(member.address, OUR_VERSION, { deleted: true }));
+  stage.until("the member is dead", () => !lists(subject, member.address), 10 * SECOND_MS);
+  stage.equal("status", subject.peer.detail(member.address)?.status, "failed");
+});
+
+between("backs off from a member whose deletion is reported endlessly", [1, 0], (scene) => {
+  const { stage, subject, members } = scene;
+  const member = nth(members, 0);
+  for (let step = 0; step < 100; step += 1) {
+    call(subject, said(member.address, OUR_VERSION + 1, { deleted: true }));
+    stage.pass(SOON_MS);
+  }
+  stage.atMost("exchanges in 5 s", member.received.length, 25);
+});
+
+between("distrusts a former version until the member itself exceeds it", [1, 0], (scene) => {
+  const { stage, subject, members } = scene;
+  const member = nth(members, 0);
+  const { address } = member;
+  member.fallSilent();
+  stage.until("the member is dead", () => !lists(subject, address), 10 * SECOND_MS);
+  member.answer = () => [said(address, OUR_VERSION - 7)];
+  stage.until("the member is back", () => lists(subject, address), 10 * SECOND_MS);
+  call(subject, said(address, OUR_VERSION, { name: "former" }));
+  stage.equal("name after a former record", nameOf(subject, member), "said");
+  call(subject, said(address, OUR_VERSION + 1, { name: "newer" }));
+  stage.equal("name after a newer record", nameOf(subject, member), "newer");
+});
+
+between("keeps its version if an answer is incomplete or has no sender", [0, 1], (scene) => {
+  const { stage, subject, others } = scene;
+  const original = nth(others, 0);
+  const version = subject.core?.own.version;
+  original.answer = () => [said(original.address, 3), said("no address", 3)];
+  call(subject, said(original.address, 3));
+  stage.pass(3 * SECOND_MS);
+  original.answer = () => [];
+  stage.pass(3 * SECOND_MS);
+  stage.equal("version", subject.core?.own.version, version);
+  stage.check("a member that omits itself stays listed", lists(subject, original.address));
+});
+
+between("does not catch up on the exchanges that it missed in a stall", [4, 0], (scene) => {
+  const { stage, subject } = scene;
+  stage.sim.pause(subject);
+  stage.pass(10 * SECOND_MS);
+  const before = subject.peer.stats().exchangesStarted;
+  stage.sim.resume(subject);
+  stage.pass(SOON_MS);
+  stage.atMost("exchanges", subject.peer.stats().exchangesStarted - before, 2);
+});
+
+between("ends a leave at its timeout if a member stays silent", [1, 0], (scene) => {
+  const { stage, subject, members } = scene;
+  const member = nth(members, 0);
+  member.fallSilent();
+  stage.sim.leave(subject);
+  stage.pass(SOON_MS);
+  stage.check("the leaver waits for the member", subject.isRunning);
+  stage.until("the leave ends", () => !subject.isRunning, DEFAULT_TIMING.leaveTimeoutMs);
+  stage.equal("pings", member.pings, 0);
+});
+
+between("never reports the failure of one original peer to another", [0, 2], (scene) => {
+  const { stage, subject, others } = scene;
+  const [failed, original] = [nth(others, 0), nth(others, 1)];
+  const records = [said(failed.address, 4), said(original.address, 9)];
+  for (const each of others) each.answer = () => [...records, said(subject.address, 1)];
+  call(subject, ...records);
+  stage.until("both are listed", () => subject.listSize === 3, SECOND_MS);
+  failed.fallSilent();
+  stage.pass(60 * SECOND_MS);
+  stage.check("the failure is detected", !lists(subject, failed.address));
+  stage.check(
+    "no deletion is sent",
+    !original.heardOf(failed.address).some((each) => each.deleted),
+  );
+});
+
+const logger = new RecordingLogger();
+
+scenario(
+  "logs at most ten rejections a second, and counts all",
+  { peers: 1, options: { failureDetection: "immediate", logger } },
+  (stage) => {
+    const subject = stage.sim.peer(0);
+    for (const seconds of [1, 2]) {
+      for (let count = 0; count < 25; count += 1) call(subject, said(subject.address, 2 ** 30 + 1));
+      const warnings = logger.lines.filter(({ level }) => level === "warn");
+      stage.equal("warnings", warnings.length, 10 * seconds);
+      stage.equal("count", subject.peer.stats().rejected["version-out-of-range"], 25 * seconds);
+      stage.pass(SECOND_MS);
+    }
+  },
+);
+
+scenario(
+  "looks up a seed's name at each attempt, and stops during a look-up",
+  { peers: 3, start: "seeded", seedsOf: () => [], options: { failureDetection: "immediate" } },
+  async (stage) => {
+    const { peer } = stage.sim.peer(0);
+    const first = errorCodeOf(peer.addSeed("seeds.test:7946"));
+    stage.pass(SECOND_MS);
+    stage.equal("error for an unknown name", await first, "SEED_UNREACHABLE");
+    stage.sim.setDns("seeds.test", ["10.0.0.2", "10.0.0.3", "10.9.9.9"]);
+    stage.until("both peers are found", () => peer.members().size === 3, 10 * SECOND_MS);
+    const second = errorCodeOf(peer.addSeed("other.test:7946"));
+    void peer.stop();
+    stage.equal("error after a stop", await second, "STOPPED");
+  },
+);
+
+scenario(
+  "a clock three years behind does not give a version in the original's range",
+  { peers: 1, isChecked: false },
+  (stage) => {
+    const peer = stage.sim.peer(0);
+    stage.sim.jumpClock(peer, -3 * 365 * 86_400_000);
+    stage.sim.restart(peer);
+    stage.check(
+      "the version is above the original's range",
+      (peer.native?.own.version ?? 0) >= 2 ** 24,
+    );
+  },
+);
+
+scenario(
+  "a stranger's report of native members causes no dial",
+  { peers: 3, isChecked: false },
+  (stage) => {
+    const { sim } = stage;
+    stage.pass(3 * SECOND_MS);
+    const { address } = sim.peer(1);
+    call(sim.peer(0), said(address, 2 ** 29, { name: "forged" }));
+    stage.pass(SOON_MS);
+    stage.atMost("dials", sim.peer(0).peer.stats().dialsStarted, 0);
+  },
+);
+
+scenario(
+  "tells all original peers soon when a native member dies",
+  { peers: 12, start: "seeded", seedsOf: (index) => (index < 6 ? [0] : []), isChecked: false },
+  (stage) => {
+    const { sim } = stage;
+    const natives = sim.peers.slice(0, 6);
+    const listed = () =>
+      natives.map(({ address, native }) => said(address, native?.own.version ?? 0));
+    const originals = sim.peers.slice(6).map((peer) => {
+      return new StandIn(peer, () => [said(peer.address, 9), ...listed()]);
+    });
+    stage.pass(3 * SECOND_MS);
+    const told = originals.map(({ address }) => said(address, 9));
+    for (const native of natives) call(native, ...told);
+    const isKnown = () => natives.every(({ listSize }) => listSize === 12);
+    stage.until("all lists are complete", isKnown, 30 * SECOND_MS);
+    stage.pass(3 * SECOND_MS);
+    const dead = sim.peer(4);
+    sim.crash(dead);
+    stage.until("the member is dead", () => !lists(sim.peer(0), dead.address), SECOND_MS);
+    const isTold = (original: StandIn) =>
+      original.heardOf(dead.address).some(({ deleted }) => deleted);
+    stage.until("all original peers are told", () => originals.every(isTold), 300);
+  },
+);
+
+scenario(
+  "a seed that runs another service does not count as answered",
+  { peers: 2, start: "seeded", seedsOf: () => [], isChecked: false },
+  (stage) => {
+    const { sim } = stage;
+    const [subject, server] = [sim.peer(0), sim.peer(1)];
+    for (const service of ["links", "handler"]) {
+      Object.defineProperty(server, service, { get: () => undefined });
+    }
+    const answered = effectsOf(subject, "seed-answered");
+    const failed = effectsOf(subject, "seed-failed");
+    subject.peer.addSeed(server.address).catch(() => {});
+    stage.until(
+      "the dial of the seed ends",
+      () => answered.length + failed.length > 0,
+      10 * SECOND_MS,
+    );
+    stage.check("the seed does not count as answered", answered.length === 0);
+  },
+);
+
+scenario(
+  "all peers notice soon when an original peer ends",
+  { peers: 6, originals: 6, start: "seeded", isChecked: false },
+  (stage) => {
+    const { sim } = stage;
+    stage.until("all peers agree", () => sim.agrees, 30 * SECOND_MS);
+    stage.pass(5 * SECOND_MS);
+    const original = nth(sim.originals, 2);
+    const holders = () => sim.peers.filter((peer) => lists(peer, original.address)).length;
+    sim.crash(original);
+    stage.until("one peer removes the original peer", () => holders() < 6, 20 * SECOND_MS);
+    stage.until("all peers remove the original peer", () => holders() === 0, 500);
+  },
+);

@@ -1,0 +1,114 @@
+// One member lies about a single victim, which stays listed and keeps its links.
+
+import { expect, test } from "vitest";
+import { deadRecord, type MemberRecord } from "../../src/membership/core/table/member-record.js";
+import { wholeRecord } from "../../src/membership/core/table/own-member.js";
+import { type SimPeer, Simulator } from "../../src/simulator/index.js";
+import { HostileMember } from "../../src/simulator/world/hostile-member.js";
+
+const TIMEOUT = { timeout: 60_000 };
+const LOOK_MS = 50;
+
+interface Scene {
+  readonly sim: Simulator;
+  readonly liar: HostileMember;
+  readonly victim: SimPeer;
+  readonly honest: readonly SimPeer[];
+}
+
+function scene(peers: number): Scene {
+  const sim = new Simulator({ seed: 1, peers, start: "converged" });
+  sim.runFor(2_000);
+  const liar = new HostileMember(sim, sim.peer(2));
+  const victim = sim.peer(5);
+  const honest = sim.peers.filter((peer) => peer !== liar.peer && peer !== victim);
+  return { sim, liar, victim, honest };
+}
+
+function linkToVictim({ liar, victim }: Scene): void {
+  if (!liar.linked.includes(victim.address)) liar.links(victim.address, liar.hello);
+}
+
+function failed(record: MemberRecord): MemberRecord {
+  const expiresAt = Math.ceil(record.generation / 60_000) + 1_440;
+  return deadRecord(record, "failed", expiresAt);
+}
+
+/** The share of samples of honest peers, taken over `forMs`, for which `isSo` holds. */
+function shareOf({ sim, honest }: Scene, forMs: number, isSo: (peer: SimPeer) => boolean): number {
+  let count = 0;
+  let looks = 0;
+  for (let atMs = 0; atMs < forMs; atMs += LOOK_MS) {
+    sim.runFor(LOOK_MS);
+    count += honest.filter(isSo).length;
+    looks += honest.length;
+  }
+  return count / looks;
+}
+
+test(
+  "a member that sends many requests and answers none does not count as a majority of the victim's neighbours",
+  TIMEOUT,
+  () => {
+    const it = scene(12);
+    const { liar, victim } = it;
+    let seq = 1;
+    liar.rewrite = (frame, to) =>
+      to === victim.address && frame.type === "probe-answer" ? undefined : frame;
+    const toVictim = (address?: string): boolean => address === victim.address;
+    liar.every(500, () => {
+      linkToVictim(it);
+      const { address, generation } = liar.own;
+      for (const qualityCheck of [10, 0]) {
+        seq += 1;
+        liar.says({ type: "indirect-probe", seq, address, generation, qualityCheck }, toVictim);
+      }
+      const records = [wholeRecord(failed(liar.record(victim)))];
+      if (seq > 20)
+        liar.says({ type: "rumors", first: false, unconfirmed: false, records }, toVictim);
+    });
+    const isMissing = ({ peer }: SimPeer): boolean => !peer.members().has(victim.address);
+    expect(shareOf(it, 30_000, isMissing)).toBeLessThan(0.01);
+  },
+);
+
+test(
+  "a member that answers with the dialler's own address does not make the dialler yield",
+  TIMEOUT,
+  () => {
+    const it = scene(8);
+    const { liar, victim } = it;
+    const toVictim = (address?: string): boolean => address === victim.address;
+    liar.rewrite = (frame, to) =>
+      frame.type === "hello" && toVictim(to)
+        ? { ...frame, address: victim.address, process: 77 }
+        : frame;
+    liar.every(3_000, () => liar.says({ type: "goodbye", reason: "" }, toVictim));
+    const isMissing = ({ peer }: SimPeer): boolean => !peer.members().has(victim.address);
+    expect(shareOf(it, 40_000, isMissing)).toBe(0);
+    expect(victim.native?.hasYielded).toBe(false);
+  },
+);
+
+test(
+  "a flood of tombstones does not stop the halves of a split cluster from merging",
+  TIMEOUT,
+  () => {
+    const { sim, liar } = scene(8);
+    const expiresAt = Math.ceil(liar.own.generation / 600_000) * 10 + 59 * 1_440;
+    for (let batch = 0; batch < 5; batch += 1) {
+      const records = Array.from({ length: 250 }, (_, index) => {
+        return { ...failed(liar.own), address: `10.77.${batch}.${index}:7946`, expiresAt };
+      });
+      liar.tells(...records);
+      sim.runFor(300);
+    }
+    const halves = [0, 1].map((rest) => sim.peers.filter((_, index) => index % 2 === rest));
+    sim.partition(halves[0] ?? [], halves[1] ?? []);
+    sim.runFor(40_000);
+    expect(sim.peers.map((peer) => peer.listSize)).toEqual(sim.peers.map(() => 4));
+    sim.heal();
+    sim.runFor(20_000);
+    expect(sim.peers.map((peer) => peer.listSize)).toEqual(sim.peers.map(() => 8));
+  },
+);

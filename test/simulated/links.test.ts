@@ -1,0 +1,257 @@
+// Links that are duplicated, broken or stale, and what a peer reports about its links.
+
+import { describe, expect, test } from "vitest";
+import { MAX_LINK_INQUIRIES } from "../../src/membership/core/links/link-inquiries.js";
+import { type SimPeer, Simulator } from "../../src/simulator/index.js";
+import { forkRandom } from "../../src/simulator/world/random.js";
+import { errorCodeOf } from "../support/peers.js";
+import { ListWatch } from "./support/removals.js";
+
+const linksOf = (sim: Simulator): number =>
+  sim.peers.reduce((links, peer) => links + peer.connectionCount, 0);
+
+describe("links dialled by both sides at the same moment", () => {
+  test.each([2, 5, 9])("%i peers end with one link per pair", (peers) => {
+    const sim = new Simulator({
+      seed: 1,
+      peers,
+      seedsOf: (index) =>
+        Array.from({ length: peers }, (_, other) => other).filter((o) => o !== index),
+    });
+    const lists = new ListWatch(sim);
+    const pairs = (peers * (peers - 1)) / 2;
+    sim.runFor(10);
+    expect(linksOf(sim)).toBe(2 * pairs);
+    sim.runFor(5_000);
+    expect(linksOf(sim)).toBe(pairs);
+    expect(sim.agrees).toBe(true);
+
+    // Both ends use the same link: nothing breaks, and nothing is dialled again.
+    const dials = sim.peers.map(({ counters }) => counters.dials);
+    sim.runFor(120_000);
+    expect(sim.peers.map(({ counters }) => counters.dials)).toEqual(dials);
+    expect(lists.removed).toEqual([]);
+  });
+});
+
+describe("resetting every link of a live peer at once", () => {
+  test.each([2, 5, 20, 100])("removes no member of %i", (peers) => {
+    const sim = new Simulator({ seed: 1, peers, start: "converged" });
+    sim.runFor(5_000);
+    const lists = new ListWatch(sim);
+    const dials = sim.peers.reduce((sum, { counters }) => sum + counters.dials, 0);
+    for (let time = 0; time < 3; time += 1) {
+      sim.resetConnections(sim.peer(1));
+      sim.runFor(2_000);
+    }
+    sim.runFor(10_000);
+    // The links were reopened.
+    expect(sim.peers.reduce((sum, { counters }) => sum + counters.dials, 0)).toBeGreaterThan(dials);
+    expect(lists.removed).toEqual([]);
+    expect(sim.agrees).toBe(true);
+  });
+});
+
+describe("a middlebox that forgets every link of a live peer", () => {
+  test.each([2, 5, 20, 100])("removes no member of %i", (peers) => {
+    for (let seed = 1; seed <= 5; seed += 1) {
+      const sim = new Simulator({ seed, peers, start: "converged" });
+      sim.runFor(5_000);
+      const lists = new ListWatch(sim);
+      sim.forgetConnections(sim.peer(1));
+      sim.runFor(30_000);
+      expect(lists.removed, `seed ${seed}`).toEqual([]);
+      expect(sim.agrees).toBe(true);
+    }
+  });
+});
+
+test.each([1, 2, 3, 4])(
+  "a crash after a machine was replaced is seen at once (seed %i)",
+  (seed) => {
+    const sim = new Simulator({ seed, peers: 3, start: "converged" });
+    const [watcher, replaced] = [sim.peer(0), sim.peer(1)];
+    sim.runFor(3_000);
+    sim.killHost(replaced);
+    // Too soon for any peer to have given up its links to the host.
+    sim.runFor(200);
+    sim.restart(replaced);
+    sim.runFor(20_000);
+    sim.leave(sim.peer(2));
+    sim.runFor(5_000);
+    const suspicions = watcher.peer.stats().suspicions;
+    expect(watcher.native?.links(sim.nowMs).length).toBeLessThanOrEqual(2);
+    sim.crash(replaced);
+    sim.runFor(500);
+    expect(watcher.peer.stats().suspicions).toBe(suspicions + 1);
+  },
+);
+
+/** The time to detect the vanished host of a member that had restarted with its clock set back. */
+function vanishSeenMs(setBackMs: number): number {
+  const options = { pingPeriodMs: 200 };
+  const sim = new Simulator({ seed: 1, peers: 2, start: "converged", options });
+  const [watcher, restarted] = [sim.peer(0), sim.peer(1)];
+  sim.runFor(3_000);
+  sim.jumpClock(restarted, -setBackMs);
+  sim.restart(restarted);
+  sim.runFor(20_000);
+  sim.killHost(restarted);
+  const isDead = (): boolean => !watcher.peer.members().has(restarted.address);
+  return sim.runUntil(isDead, { withinMs: 20_000 }) ?? Number.POSITIVE_INFINITY;
+}
+
+test("no stale links remain to a member that had to refute its earlier boot", () => {
+  expect(vanishSeenMs(3_600_000)).toBeLessThan(1.2 * vanishSeenMs(0));
+});
+
+function newCluster(peers: number): Simulator {
+  const sim = new Simulator({ seed: 1, peers, start: "converged" });
+  sim.runFor(20_000);
+  return sim;
+}
+
+/** A peer to which the first peer has no link. */
+function strangerOf(sim: Simulator): SimPeer {
+  const linked = new Set(
+    sim
+      .peer(0)
+      .peer.links()
+      .map(({ address }) => address),
+  );
+  const stranger = sim.peers.slice(1).find(({ address }) => !linked.has(address));
+  return stranger ?? expect.fail("all are linked to the first");
+}
+
+function ask(sim: Simulator, subject: SimPeer, withinMs = 1_000) {
+  const asked = sim.peer(0).peer.askLinks(subject.address, { timeoutMs: withinMs });
+  // Avoids an unhandled rejection: the caller awaits the result after time has passed.
+  asked.catch(() => {});
+  // Timers round up to a whole millisecond.
+  sim.runFor(withinMs + 1);
+  return asked;
+}
+
+test("a member reports its links and the round-trip times that it measured", async () => {
+  const sim = newCluster(30);
+  const subject = strangerOf(sim);
+  const connections = sim.peer(0).connectionCount;
+  const links = await ask(sim, subject);
+  const neighbours = links.filter(({ isNeighbour }) => isNeighbour).map(({ address }) => address);
+  expect(new Set(neighbours)).toEqual(new Set(sim.peer(3).peer.watchersOf(subject.address)));
+  const probed = links.filter(({ isLatestProbeTimely }) => isLatestProbeTimely === true);
+  expect(probed.length).toBeGreaterThan(4);
+  // A probe that waited for its link measures no round-trip time.
+  const measured = links.filter(({ roundTripMs = 0 }) => roundTripMs > 0);
+  expect(measured.length).toBeGreaterThan(2);
+  // The link that was opened for the inquiry is closed again.
+  expect(sim.peer(0).connectionCount).toBe(connections);
+});
+
+test("a one-way link is seen from the side whose probes are not answered", async () => {
+  const sim = newCluster(12);
+  const subject = strangerOf(newCluster(12));
+  const peer = sim.peers.find(({ address }) => address === subject.address) ?? sim.peer(1);
+  const [deafTo] = peer.peer.links().filter(({ isNeighbour }) => isNeighbour);
+  const other = sim.peers.find(({ address }) => address === deafTo?.address);
+  sim.cut([other ?? sim.peer(2)], [peer]);
+  const seen = sim.runUntil(
+    () => peer.peer.links().some((link) => link.isLatestProbeTimely === false),
+    { withinMs: 60_000 },
+  );
+  expect(seen).toBeDefined();
+  const links = await ask(sim, peer, 20);
+  const toOther = links.filter(({ address }) => address === other?.address);
+  expect(toOther.map(({ isLatestProbeTimely }) => isLatestProbeTimely)).toContain(false);
+});
+
+test("all members of a cluster can be asked, and no link is left open", async () => {
+  const sim = newCluster(60);
+  const connections = sim.peer(0).connectionCount;
+  const asked = sim.peers.map(({ address }) => {
+    return sim.peer(0).peer.askLinks(address, { timeoutMs: 30_000 });
+  });
+  let mostConnections = 0;
+  for (let step = 0; step < 1_000; step += 1) {
+    sim.runFor(10);
+    mostConnections = Math.max(mostConnections, sim.peer(0).connectionCount);
+  }
+  const answers = await Promise.all(asked);
+  expect(answers.every((links) => links.length >= 4)).toBe(true);
+  // One set of links for running inquiries, and as many again that are being closed.
+  expect(mostConnections).toBeLessThanOrEqual(connections + 2 * MAX_LINK_INQUIRIES);
+  expect(sim.peer(0).connectionCount).toBeLessThanOrEqual(connections + 1);
+  expect(sim.agrees).toBe(true);
+});
+
+test("an inquiry fails with distinct errors for dead, unknown and silent members", async () => {
+  const sim = newCluster(12);
+  const [first, dead, silent] = [sim.peer(0), sim.peer(5), sim.peer(7)];
+  expect(await errorCodeOf(first.peer.askLinks("10.99.99.99:1"))).toBe("UNKNOWN_MEMBER");
+  sim.leave(dead);
+  sim.runFor(5_000);
+  expect(await errorCodeOf(first.peer.askLinks(dead.address))).toBe("CALL_UNREACHABLE");
+  sim.pause(silent);
+  expect(await errorCodeOf(ask(sim, silent, 300))).toBe("CALL_TIMEOUT");
+  expect(await errorCodeOf(first.peer.askLinks(silent.address, { timeoutMs: 0 }))).toBe(
+    "INVALID_OPTION",
+  );
+  expect(await first.peer.askLinks(first.address)).toEqual(first.peer.links());
+  const asked = first.peer.askLinks(silent.address);
+  void first.peer.stop();
+  expect(await errorCodeOf(asked)).toBe("STOPPED");
+  expect(await errorCodeOf(first.peer.askLinks(silent.address))).toBe("STOPPED");
+});
+
+function cluster(seed: number, peers: number): Simulator {
+  const sim = new Simulator({ seed, peers, start: "converged", seedsOf: () => [] });
+  sim.runFor(5_000);
+  return sim;
+}
+
+function expectWhole(sim: Simulator, withinMs: number): void {
+  const isWhole = () => sim.running.every(({ listSize }) => listSize === sim.running.length);
+  expect(sim.runUntil(isWhole, { withinMs })).toBeDefined();
+}
+
+test("health names a pair that cannot reach each other, until they can", () => {
+  const sim = cluster(1, 4);
+  const [one, other] = [sim.peer(0), sim.peer(1)];
+  sim.partition([one], [other]);
+  sim.runFor(25_000);
+  expect(one.peer.health().warnings).toEqual([
+    expect.stringContaining(`${one.address} cannot reach ${other.address}`),
+  ]);
+  expect(sim.peer(2).peer.health().warnings).toBeUndefined();
+  sim.heal();
+  const isClear = () => one.peer.health().warnings === undefined;
+  expect(sim.runUntil(isClear, { withinMs: 15_000 })).toBeDefined();
+});
+
+test("health points to packet size when links keep stalling, and not after one stall", () => {
+  const sim = cluster(1, 4);
+  const warnings = () => sim.peers.flatMap(({ peer }) => peer.health().warnings ?? []).join();
+  sim.forgetConnections(sim.peer(3));
+  sim.runFor(30_000);
+  expect(warnings()).toBe("");
+  for (let stall = 0; stall < 3; stall += 1) {
+    sim.forgetConnections(sim.peer(3));
+    sim.runFor(30_000);
+  }
+  expect(warnings()).toContain("packet size");
+});
+
+test("health points to packet size when a path drops large packets, and the lists recover", () => {
+  const sim = cluster(1, 4);
+  const [others, victim] = [sim.peers.slice(0, 3), sim.peer(3)];
+  sim.dropLargePackets(others, [victim], 1_400);
+  sim.runFor(20_000);
+  expectWhole(sim, 0);
+  const random = forkRandom(1, "payload");
+  const payload = Uint8Array.from({ length: 3_000 }, () => 256 * random());
+  sim.peer(0).peer.topic("news").publish(payload);
+  const isWarned = () => others.some(({ peer }) => /packet size/.test(`${peer.health().warnings}`));
+  expect(sim.runUntil(isWarned, { withinMs: 45_000 })).toBeDefined();
+  sim.heal();
+  expectWhole(sim, 15_000);
+});

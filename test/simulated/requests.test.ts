@@ -1,0 +1,106 @@
+// Requests and questions that travel through other members.
+
+import type { QuestionReply } from "gossip";
+import { describe, expect, test } from "vitest";
+import { Simulator } from "../../src/simulator/index.js";
+
+const SEEDS = [1, 2, 3, 4, 5];
+const PEERS = 60;
+
+function cluster(seed: number, peers: number): Simulator {
+  const sim = new Simulator({ seed, peers, start: "converged", seedsOf: () => [] });
+  sim.runFor(5_000);
+  return sim;
+}
+
+test.each(SEEDS)(
+  "requests between a cut pair of peers go through a third member (seed %i)",
+  async (seed) => {
+    const sim = cluster(seed, 4);
+    const [one, other] = [sim.peer(0), sim.peer(1)];
+    let runs = 0;
+    other.peer.handle("count", {}, () => ++runs);
+    sim.partition([one], [other]);
+    const answers: unknown[] = [];
+    for (let second = 0; second < 30; second += 1) {
+      const answer = one.peer.request(other.address, "count", "", { timeoutMs: 15_000 });
+      answers.push(answer.catch((error) => error.reason));
+      await sim.runForAsync(1_000);
+    }
+    await sim.runForAsync(15_000);
+    expect(await Promise.all(answers)).toEqual(answers.map((_, index) => index + 1));
+    expect(runs).toBe(30);
+  },
+);
+
+/** A cluster whose members count how often they answer; `takesMs` is how long each takes. */
+async function answering(seed: number, takesMs: number) {
+  const sim = new Simulator({ seed, peers: PEERS, start: "converged" });
+  const runs = new Map<string, number>();
+  for (const { peer } of sim.peers) {
+    peer.handle("who", {}, async () => {
+      runs.set(peer.address, (runs.get(peer.address) ?? 0) + 1);
+      await new Promise<void>((resolve) => sim.after(takesMs, resolve));
+      return peer.address;
+    });
+  }
+  await sim.runForAsync(5_000);
+  return { sim, runs };
+}
+
+/** Asks all members, and calls `meanwhile` once the question is in flight. */
+async function askAll(sim: Simulator, meanwhile: () => void): Promise<Map<string, QuestionReply>> {
+  const replies = new Map<string, QuestionReply>();
+  let isOver = false;
+  const read = async (): Promise<void> => {
+    for await (const reply of sim.peer(0).peer.ask("who", undefined, { timeoutMs: 60_000 })) {
+      expect(replies.has(reply.from)).toBe(false);
+      replies.set(reply.from, reply);
+    }
+    isOver = true;
+  };
+  const reading = read();
+  await sim.runForAsync(3);
+  meanwhile();
+  for (let waitedMs = 0; !isOver && waitedMs < 30_000; waitedMs += 100) await sim.runForAsync(100);
+  expect(isOver).toBe(true);
+  await reading;
+  return replies;
+}
+
+describe("a question to all members", () => {
+  test.each([1, 2, 3])(
+    "is answered once by each member, although connections break (seed %i)",
+    async (seed) => {
+      const { sim, runs } = await answering(seed, 50);
+      const replies = await askAll(sim, () => {
+        for (const peer of sim.peers.slice(5, 25)) sim.resetConnections(peer);
+      });
+      const answers = [...replies.values()].map(
+        (reply) => reply.type === "answered" && reply.value,
+      );
+      expect(answers.sort()).toEqual(sim.peers.map(({ address }) => address).sort());
+      expect([...runs.values()]).toEqual(Array.from({ length: PEERS }, () => 1));
+    },
+  );
+
+  test.each([1, 2, 3])(
+    "reports the members that crash as failed, and ends (seed %i)",
+    async (seed) => {
+      const { sim, runs } = await answering(seed, 50);
+      const victims = sim.peers.slice(10, 15);
+      const replies = await askAll(sim, () => {
+        for (const victim of victims) sim.crash(victim);
+      });
+      expect(replies.size).toBe(PEERS);
+      const failed = [...replies.values()].filter(({ type }) => type === "failed");
+      expect(failed.map(({ from }) => from).sort()).toEqual(
+        victims.map(({ address }) => address).sort(),
+      );
+      expect(
+        failed.every((reply) => reply.type === "failed" && reply.reason === "member-failed"),
+      ).toBe(true);
+      expect(Math.max(...runs.values())).toBe(1);
+    },
+  );
+});

@@ -1,0 +1,251 @@
+// A new boot replaces the old one at once. A name is only a label, but an address has one owner.
+
+import { describe, expect, test } from "vitest";
+import { type SimPeer, Simulator } from "../../src/simulator/index.js";
+import { ListWatch, namesListedBy } from "./support/removals.js";
+
+// With these limits, dials of candidates find as small a part of 40 members as the defaults do of 10,000.
+test.each([1, 2, 3])(
+  "restarted peers that others reach before their seed agree within 10 s (seed %i)",
+  (seed) => {
+    const limits = { maxMembers: 40, maxCandidates: 8, maxDialsPerSecond: 1 };
+    // In a named cluster, the members that dial the previous boot are accepted.
+    const options = { cluster: "shop", limits };
+    const sim = new Simulator({ seed, peers: 40, start: "converged", options });
+    sim.runFor(5_000);
+    const restarted = sim.peers.slice(-2);
+    for (const peer of restarted) sim.crash(peer);
+    sim.expectAgreement({ withinMs: 5_000 });
+    sim.partition(restarted, [sim.peer(0)]);
+    for (const peer of restarted) sim.restart(peer);
+    const isReached = () => restarted.every(({ listSize }) => listSize > 1);
+    expect(sim.runUntil(isReached, { withinMs: 5_000 })).toBeDefined();
+    sim.heal();
+    sim.expectAgreement({ withinMs: 10_000 });
+  },
+);
+
+function cluster(peers: number): Simulator {
+  const sim = new Simulator({ seed: 1, peers, start: "converged" });
+  sim.runFor(5_000);
+  return sim;
+}
+
+/** The names under which the running peers list this member. */
+function namesOf(sim: Simulator, { address }: SimPeer): Set<string | undefined> {
+  return new Set(sim.running.map(({ peer }) => peer.members().get(address)?.info.name));
+}
+
+describe("a whole cluster that restarts", () => {
+  test.each(["at the same moment", "after a pause"])("%s forms again", (how) => {
+    const sim = cluster(20);
+    const generations = sim.peers.map((peer) => peer.native?.own.generation);
+    for (const peer of sim.peers) sim.crash(peer);
+    if (how.startsWith("after")) sim.runFor(10_000);
+    const lists = new ListWatch(sim);
+    for (const peer of sim.peers) sim.restart(peer);
+    expect(sim.expectAgreement({ withinMs: 2_000 })).toBeGreaterThan(0);
+    sim.runFor(30_000);
+    expect(sim.agrees).toBe(true);
+    expect(lists.removed).toEqual([]);
+    for (const [index, peer] of sim.peers.entries()) {
+      expect(peer.native?.own.generation).toBeGreaterThan(generations[index] ?? Infinity);
+    }
+  });
+
+  test("one peer at a time, as in a deployment, loses no member", () => {
+    const sim = cluster(10);
+    for (const peer of sim.peers) {
+      sim.restart(peer, `new ${peer.name}`);
+      sim.runFor(300);
+    }
+    sim.expectAgreement({ withinMs: 5_000 });
+    expect(namesListedBy(sim.peer(0)).filter((name) => !name.startsWith("new"))).toEqual([]);
+    expect(sim.peer(0).listSize).toBe(10);
+  });
+});
+
+describe("a restart at the same address with another name", () => {
+  test.each([
+    ["before anyone noticed", 0],
+    ["after all noticed", 10_000],
+  ])("%s: all peers list the new name instead of the old one", (_, downMs) => {
+    const sim = cluster(12);
+    const peer = sim.peer(3);
+    sim.crash(peer);
+    sim.runFor(downMs);
+    sim.restart(peer, "another");
+    sim.runFor(1_000);
+    expect([...namesOf(sim, peer)]).toEqual(["another"]);
+    expect(sim.running.every(({ listSize }) => listSize === 12)).toBe(true);
+    sim.runFor(30_000);
+    expect([...namesOf(sim, peer)]).toEqual(["another"]);
+    expect(sim.agrees).toBe(true);
+  });
+});
+
+describe("a peer that leaves and restarts is listed again", () => {
+  test.each(["before any member was notified", "once all members were notified"])(
+    "if it restarts %s",
+    (when) => {
+      const sim = cluster(12);
+      const peer = sim.peer(3);
+      sim.leave(peer);
+      if (when.startsWith("once")) {
+        const isOver = (): boolean => !peer.isRunning;
+        expect(sim.runUntil(isOver, { withinMs: 1_000 })).toBeDefined();
+        expect(sim.running.some((other) => other.peer.members().has(peer.address))).toBe(false);
+      }
+      sim.restart(peer, "back");
+      sim.runFor(1_000);
+      expect([...namesOf(sim, peer)]).toEqual(["back"]);
+
+      const lists = new ListWatch(sim);
+      sim.runFor(60_000);
+      expect(lists.removed).toEqual([]);
+      expect(sim.agrees).toBe(true);
+    },
+  );
+});
+
+test("two peers with one name are two members, and fail independently", () => {
+  const sim = new Simulator({ seed: 1, peers: 12, start: "converged" });
+  const [left, right] = [sim.peer(3), sim.peer(4)];
+  sim.restart(left, "twin");
+  sim.restart(right, "twin");
+  sim.expectAgreement({ withinMs: 5_000 });
+  for (const peer of sim.peers) {
+    expect(namesListedBy(peer).filter((name) => name === "twin")).toHaveLength(2);
+  }
+
+  const lists = new ListWatch(sim);
+  sim.crash(right);
+  sim.expectAgreement({ withinMs: 5_000 });
+  for (const { peer } of sim.running) {
+    expect(peer.members().has(left.address)).toBe(true);
+    expect(peer.members().has(right.address)).toBe(false);
+  }
+  expect(lists.removals.length).toBe(11);
+});
+
+test("two peers that claim one address do not outbid each other through a legacy peer", () => {
+  const [owner, claimant] = [2, 3];
+  const sim = new Simulator({
+    seed: 1,
+    peers: 5,
+    originals: 1,
+    start: "stopped",
+    optionsOf: (index) => (index === claimant ? { advertiseAddress: "10.0.0.3:7946" } : undefined),
+  });
+  for (const original of sim.originals) sim.restart(original);
+  for (const peer of sim.peers) {
+    sim.restart(peer);
+    sim.runFor(500);
+  }
+  sim.runFor(60_000);
+  const { address } = sim.peer(owner);
+  let changes = 0;
+  sim.observe({
+    onTableChange: (observer, change) => {
+      if (observer === sim.peer(0) && change.address === address) changes += 1;
+    },
+  });
+  sim.runFor(60_000);
+  expect(changes).toBe(0);
+  expect(sim.peer(owner).listSize).toBe(5);
+  expect(sim.peer(claimant).listSize).toBe(1);
+});
+
+test("of two peers that claim one address, the reachable one keeps it and the other yields", async () => {
+  const [owner, claimant] = [3, 4];
+  const sim = new Simulator({
+    seed: 1,
+    peers: 8,
+    start: "stopped",
+    optionsOf: (index) => (index === claimant ? { advertiseAddress: "10.0.0.4:7946" } : undefined),
+  });
+  for (const peer of sim.peers) {
+    sim.restart(peer);
+    sim.runFor(500);
+  }
+  const { address } = sim.peer(owner);
+  expect(sim.peer(claimant).native?.address).toBe(address);
+
+  const watcher = sim.peer(0);
+  let changes = 0;
+  sim.observe({
+    onTableChange: (observer, change) => {
+      if (observer === watcher && change.address === address) changes += 1;
+    },
+  });
+  const lists = new ListWatch(sim);
+  sim.runFor(60_000);
+  expect(changes).toBe(0);
+  expect(lists.removedByOthersThan(sim.peer(owner), sim.peer(claimant))).toEqual([]);
+  expect(watcher.listSize).toBe(7);
+  expect(watcher.peer.members().get(address)?.info.name).toBe("peer-3");
+
+  // Both peers warn and say what to do, and the one that yielded lists no other member.
+  for (const index of [owner, claimant]) {
+    const { warnings = [] } = sim.peer(index).peer.health();
+    expect(warnings.join()).toContain(`another process goes by ${address}, as this one does`);
+  }
+  expect(sim.peer(claimant).listSize).toBe(1);
+  expect(sim.peer(claimant).peer.health().isJoined).toBe(false);
+
+  // A seed that is added now is not dialled while the conflict lasts.
+  const failures: string[] = [];
+  void sim
+    .peer(claimant)
+    .peer.addSeed(sim.peer(0).address)
+    .catch((error: Error) => failures.push(error.message));
+  await sim.runForAsync(10_000);
+  expect(failures.join()).toContain("another process goes by our address");
+  expect(changes).toBe(0);
+  expect(sim.peer(claimant).listSize).toBe(1);
+
+  // Once the owner has crashed, its address is no longer listed.
+  sim.crash(sim.peer(owner));
+  sim.runFor(5_000);
+  expect(watcher.listSize).toBe(6);
+});
+
+test("the peer that keeps its address stops warning once the other process has ended", () => {
+  const sim = new Simulator({
+    seed: 1,
+    peers: 5,
+    start: "stopped",
+    optionsOf: (index) => (index === 4 ? { advertiseAddress: "10.0.0.4:7946" } : undefined),
+  });
+  for (const peer of sim.peers) {
+    sim.restart(peer);
+    sim.runFor(500);
+  }
+  const warningsOf = (index: number) => sim.peer(index).peer.health().warnings?.length ?? 0;
+  // Longer than a warning lasts without being renewed.
+  sim.runFor(1_800_000);
+  expect([warningsOf(3), warningsOf(4)]).toEqual([1, 1]);
+  sim.crash(sim.peer(4));
+  sim.runFor(1_200_000);
+  expect(warningsOf(3)).toBe(0);
+});
+
+test("a peer that has yielded its address is not joined, with or without seeds", () => {
+  const sim = new Simulator({
+    seed: 1,
+    peers: 3,
+    start: "stopped",
+    seedsOf: (index) => (index === 1 ? [0] : []),
+    optionsOf: (index) => (index === 2 ? { advertiseAddress: "10.0.0.2:7946" } : undefined),
+  });
+  for (const peer of sim.peers) {
+    sim.restart(peer);
+    sim.runFor(2_000);
+  }
+  const yielded = sim.peer(2);
+  void yielded.peer.addSeed(sim.peer(0).address).catch(() => {});
+  sim.runFor(5_000);
+  expect(yielded.hasYielded).toBe(true);
+  const { isJoined, reason } = yielded.peer.health();
+  expect([isJoined, reason]).toEqual([false, expect.stringContaining("another process")]);
+});

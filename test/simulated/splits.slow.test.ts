@@ -1,0 +1,153 @@
+// Long or large splits: each side continues alone, and the sides merge without intervention.
+
+import { describe, expect, test } from "vitest";
+import { Simulator } from "../../src/simulator/index.js";
+import { PING_PERIOD_MS } from "../simulator/promise-scenarios.js";
+import { HOUR_MS } from "./support/durations.js";
+import { type ListChange, ListWatch } from "./support/removals.js";
+import { CALM_MS, scenario } from "./support/stage.js";
+
+const PEERS = 14;
+const FAST = { pingPeriodMs: PING_PERIOD_MS, probeTimeoutMs: 500 };
+
+/** Half of the peers, by the parity of their index. */
+const sideOf = (name: string): number => Number(name.slice("peer-".length)) % 2;
+
+const isWithinHalf = ({ by, of }: ListChange): boolean => sideOf(by) === sideOf(of);
+
+/** A cluster whose halves are partitioned for `durationMs`. */
+function splitFor(durationMs: number, seeds: readonly number[]) {
+  const sim = new Simulator({
+    seed: 1,
+    peers: PEERS,
+    start: "converged",
+    seedsOf: (index) => seeds.filter((seed) => seed !== index),
+  });
+  sim.runFor(5_000);
+  const lists = new ListWatch(sim);
+  const [even, odd] = [0, 1].map((side) => sim.peers.filter(({ name }) => sideOf(name) === side));
+  sim.partition(even ?? [], odd ?? []);
+  sim.runFor(durationMs);
+  return { sim, lists };
+}
+
+describe.each([
+  ["with seeds", [0]],
+  ["without any seed", []],
+])("a cluster split for an hour, %s", (_, seeds: readonly number[]) => {
+  test("forms two clusters, and merges within 10 s of healing", () => {
+    const { sim, lists } = splitFor(HOUR_MS, seeds);
+    expect(sim.peers.map(({ listSize }) => listSize)).toEqual(new Array(PEERS).fill(PEERS / 2));
+    expect(lists.removals.filter(isWithinHalf)).toEqual([]);
+
+    sim.heal();
+    sim.expectAgreement({ withinMs: 10_000 });
+    expect(sim.peer(0).listSize).toBe(PEERS);
+    // The cluster stays merged.
+    const wholeAtMs = sim.nowMs;
+    sim.runFor(30_000);
+    expect(sim.agrees).toBe(true);
+    expect(lists.removals.filter(({ atMs }) => atMs > wholeAtMs)).toEqual([]);
+  });
+});
+
+test("a peer cut off from 99 others for minutes lists all of them again within seconds", () => {
+  const sim = new Simulator({ seed: 1, peers: 100, start: "converged" });
+  sim.runFor(5_000);
+  const [lone, ...others] = sim.peers;
+  if (lone === undefined) throw new Error("there are no peers");
+  sim.partition([lone], others);
+  sim.runFor(180_000);
+  expect(lone.listSize).toBeLessThan(100);
+  sim.heal();
+  sim.expectAgreement({ withinMs: 5_000 });
+  expect(lone.listSize).toBe(100);
+});
+
+test.each([1, 2, 4])(
+  "a cluster that is split while it starts merges soon after healing (seed %d)",
+  (seed) => {
+    const [peers, pauseMs] = [30, 800];
+    const seedsOf = (index: number) => (index === 0 ? [] : [0]);
+    const sim = new Simulator({ seed, peers, start: "stopped", seedsOf });
+    for (const [index, peer] of sim.peers.entries()) {
+      sim.after(index * pauseMs, () => sim.restart(peer));
+    }
+    const [even, odd] = [0, 1].map((side) => sim.peers.filter(({ name }) => sideOf(name) === side));
+    sim.runFor(0.6 * peers * pauseMs);
+    sim.partition(even ?? [], odd ?? []);
+    sim.runFor(0.4 * peers * pauseMs);
+    sim.heal();
+    sim.expectAgreement({ withinMs: 10_000 });
+    expect(sim.peer(0).listSize).toBe(peers);
+  },
+);
+
+scenario(
+  "a split of 30 s heals, with the updates and leaves of both sides",
+  { peers: 16 },
+  (stage) => {
+    const { sim } = stage;
+    stage.pass(CALM_MS);
+    const [one, other] = [sim.peers.slice(0, 8), sim.peers.slice(8)];
+    const watch = new ListWatch(sim);
+    sim.partition(one, other);
+    stage.pass(1_000);
+    for (const { peer, name } of sim.peers) peer.updateInfo({ name: `${name}, apart` });
+    const leaver = sim.peer(3);
+    sim.leave(leaver);
+    stage.pass(29_000);
+    stage.check(
+      "the cluster is split in two",
+      sim.peer(0).listSize === 7 && sim.peer(8).listSize === 8,
+    );
+    sim.heal();
+    stage.until("the split heals", () => sim.agrees && sim.peer(0).listSize === 15, 5_000);
+    for (const { peer } of sim.running) {
+      stage.check("the leaver is recorded as left", peer.detail(leaver.address)?.status === "left");
+      for (const { address, name } of sim.running) {
+        const listed = peer.members().get(address)?.info.name;
+        stage.check("every update from the split has arrived", listed === `${name}, apart`);
+      }
+    }
+    const stayed = one.filter((peer) => peer !== leaver);
+    stage.atMost(
+      "removals within each half",
+      watch.removalsAmong(stayed) + watch.removalsAmong(other),
+      0,
+    );
+    stage.pass(10_000);
+    stage.check("the peers still agree", sim.agrees);
+  },
+);
+
+scenario(
+  "an isolated member removes the others late, and returns after the heal",
+  { peers: 6, options: FAST },
+  (stage) => {
+    const { sim } = stage;
+    stage.pass(CALM_MS);
+    const lone = sim.peer(3);
+    const others = sim.peers.filter((peer) => peer !== lone);
+    const watch = new ListWatch(sim);
+    sim.partition([lone], others);
+    stage.pass(4_000);
+    stage.atMost("members that the isolated peer removes early", 6 - lone.listSize, 0);
+    stage.pass(26_000);
+    stage.check("the isolated peer lists only itself", lone.listSize === 1);
+    sim.heal();
+    stage.until("the isolated peer rejoins", () => sim.agrees && lone.listSize === 6, 10_000);
+    stage.atMost("removals among the healthy peers", watch.removalsAmong(others), 0);
+  },
+);
+
+scenario("100 peers agree after updates on both sides of a split", { peers: 100 }, (stage) => {
+  const { sim } = stage;
+  stage.pass(2_000);
+  sim.partition(sim.peers.slice(0, 50), sim.peers.slice(50));
+  for (const { peer, name } of sim.peers) peer.updateInfo({ name: `${name}, apart` });
+  stage.pass(500);
+  for (const peer of sim.peers) sim.resetConnections(peer);
+  sim.heal();
+  stage.until("all peers agree", () => sim.agrees, 6_000);
+});

@@ -1,0 +1,156 @@
+// How a cluster recovers from a split, and what a peer reports while it is cut off.
+
+import { expect, test } from "vitest";
+import { type SimPeer, Simulator } from "../../src/simulator/index.js";
+import { forkRandom } from "../../src/simulator/world/random.js";
+import { ListWatch } from "./support/removals.js";
+
+const SEEDS = [1, 2, 3, 4, 5];
+const KEYS = Array.from({ length: 50 }, (_, index) => `key ${index}`);
+
+test.each(SEEDS)(
+  "short splits do not make the minority blame its own network (seed %i)",
+  (seed) => {
+    const sim = new Simulator({ seed, peers: 6, start: "converged", seedsOf: () => [] });
+    sim.runFor(5_000);
+    const lists = new ListWatch(sim);
+    const isWhole = () => sim.running.every(({ listSize }) => listSize === 6);
+    for (let split = 0; split < 3; split += 1) {
+      sim.partition(sim.peers.slice(0, 2), sim.peers.slice(2));
+      sim.runFor(4_000);
+      sim.heal();
+      // Declarations that were under way at the heal take effect first.
+      sim.runFor(1_500);
+      expect(sim.runUntil(isWhole, { withinMs: 1_500 })).toBeDefined();
+      sim.runFor(6_000);
+    }
+    const isMinority = (name: string) => name === "peer-0" || name === "peer-1";
+    expect(lists.removals.filter(({ by, of }) => isMinority(by) === isMinority(of))).toEqual([]);
+  },
+);
+
+test("a peer that was cut off repeatedly is not joined, and owns no key, until the others list it", () => {
+  const sim = new Simulator({ seed: 1, peers: 6, start: "converged", seedsOf: () => [] });
+  sim.runFor(10_000);
+  const [other, troubled] = [sim.peer(0), sim.peer(3)];
+  const isListed = (): boolean => other.peer.members().has(troubled.address);
+  for (let time = 0; time < 3; time += 1) {
+    expect(sim.runUntil(isListed, { withinMs: 60_000 })).toBeDefined();
+    sim.partition([troubled], [...sim.peers.slice(0, 3), ...sim.peers.slice(4)]);
+    sim.runFor(15_000);
+    sim.heal();
+    sim.runFor(6_000);
+  }
+  expect(isListed()).toBe(false);
+  expect(troubled.peer.health()).toMatchObject({ isJoined: false });
+  expect(KEYS.filter((key) => troubled.peer.isOwner(key))).toEqual([]);
+
+  expect(sim.runUntil(isListed, { withinMs: 300_000 })).toBeDefined();
+  sim.expectAgreement({ withinMs: 10_000 });
+  expect(troubled.peer.health()).toMatchObject({ isJoined: true });
+  expect(troubled.peer.epoch).toBe(other.peer.epoch);
+});
+
+test("ready() waits again once a peer is cut off", async () => {
+  const sim = new Simulator({ seed: 1, peers: 4, seedsOf: (index) => [index === 0 ? 1 : 0] });
+  await sim.runForAsync(10_000);
+  const apart = sim.peer(2);
+  let told = "";
+  const wait = (): void => {
+    apart.peer.ready({ timeoutMs: 60_000 }).then(
+      () => (told = "ready"),
+      (error: Error) => (told = error.message),
+    );
+  };
+  wait();
+  await sim.runForAsync(1_000);
+  expect(told).toBe("ready");
+  sim.partition(
+    [apart],
+    sim.peers.filter((peer) => peer !== apart),
+  );
+  await sim.runForAsync(300_000);
+  wait();
+  told = "";
+  await sim.runForAsync(5_000);
+  expect(told).toBe("");
+  sim.heal();
+  await sim.runForAsync(30_000);
+  expect(told).toBe("ready");
+});
+
+function cluster(seed: number, peers: number): Simulator {
+  const sim = new Simulator({ seed, peers, start: "converged", seedsOf: () => [] });
+  sim.runFor(5_000);
+  return sim;
+}
+
+function expectWhole(sim: Simulator, withinMs: number): void {
+  const isWhole = () => sim.running.every(({ listSize }) => listSize === sim.running.length);
+  expect(sim.runUntil(isWhole, { withinMs })).toBeDefined();
+}
+
+test.each(SEEDS.flatMap((seed) => [3, 2].map((side) => [side, seed] as const)))(
+  "a repeated split of %i of 6 peers heals within 3 s, and no side removes its own members (seed %i)",
+  (side, seed) => {
+    const sim = cluster(seed, 6);
+    const lists = new ListWatch(sim);
+    for (let split = 0; split < 3; split += 1) {
+      sim.partition(sim.peers.slice(0, side), sim.peers.slice(side));
+      sim.runFor(10_000);
+      sim.heal();
+      expectWhole(sim, 3_000);
+      sim.runFor(6_000);
+    }
+    const isLeft = (name: string) => Number(name.slice("peer-".length)) < side;
+    expect(lists.removals.filter(({ by, of }) => isLeft(by) === isLeft(of))).toEqual([]);
+  },
+);
+
+test.each(SEEDS)(
+  "two survivors of 42 peers find each other within 10 s of a heal (seed %i)",
+  (seed) => {
+    const sim = cluster(seed, 42);
+    for (const peer of sim.peers.slice(2)) sim.crash(peer);
+    expectWhole(sim, 60_000);
+    sim.partition([sim.peer(0)], [sim.peer(1)]);
+    sim.runFor(30_000);
+    expect(sim.peer(0).listSize).toBe(1);
+    sim.heal();
+    expectWhole(sim, 10_000);
+  },
+);
+
+test.each([2, 3, 7, 12, 14, 15])(
+  "no half removes its own members when a split heals host by host on a busy machine (seed %i)",
+  (seed) => {
+    const sim = cluster(seed, 8);
+    const lists = new ListWatch(sim);
+    const cutOff = (peers: readonly SimPeer[]) => {
+      for (const peer of peers) {
+        const otherHalf = sim.peers.filter(({ index }) => index % 2 !== peer.index % 2);
+        sim.cut(otherHalf, [peer]);
+      }
+    };
+    cutOff(sim.peers);
+    sim.runFor(30_000);
+    const random = forkRandom(seed, "turns");
+    const takeTurn = (peer: SimPeer) => {
+      sim.pause(peer);
+      sim.after(1_200 * random(), () => {
+        sim.resume(peer);
+        sim.after(1_200 * random(), () => takeTurn(peer));
+      });
+    };
+    sim.peers.forEach(takeTurn);
+    for (const { index } of sim.peers) {
+      sim.heal();
+      cutOff(sim.peers.slice(index + 1));
+      sim.runFor(200);
+    }
+    expectWhole(sim, 5_000);
+    sim.runFor(8_000);
+    const halfOf = (name: string) => Number(name.slice("peer-".length)) % 2;
+    expect(lists.removals.filter(({ by, of }) => halfOf(by) === halfOf(of))).toEqual([]);
+  },
+);

@@ -1,0 +1,176 @@
+// A process that stalls or is overloaded may be removed, but it gets no other member removed.
+
+import { describe, expect, test } from "vitest";
+import { type SimPeer, Simulator } from "../../src/simulator/index.js";
+import { isListedByNone, type ListChange, ListWatch } from "./support/removals.js";
+
+/** Eight ping periods; see nativeTiming. */
+const LONGEST_SUSPICION_MS = 8_000;
+const SHORT = { pingPeriodMs: 200, probeTimeoutMs: 50 };
+const SEEDS = [1, 2, 3, 4, 5];
+
+test.each([1, 2, 3])(
+  "a process paused for ten suspicion timeouts is removed once and rejoins (seed %i)",
+  (seed) => {
+    const sim = new Simulator({ seed, peers: 20, start: "converged" });
+    sim.runFor(5_000);
+    const sleeper = sim.peer(3);
+    const others = sim.peers.filter((peer) => peer !== sleeper);
+    const lists = new ListWatch(sim);
+    sim.pause(sleeper);
+    sim.runFor(10 * LONGEST_SUSPICION_MS);
+    expect(isListedByNone(others, sleeper)).toBe(true);
+    expect(lists.removed).toEqual([sleeper.name]);
+
+    sim.resume(sleeper);
+    sim.expectAgreement({ withinMs: 3_000 });
+    sim.runFor(60_000);
+    expect(lists.removed).toEqual([sleeper.name]);
+    // Each peer removes it once: it does not flap.
+    expect(lists.removals).toHaveLength(others.length);
+    expect(sim.agrees).toBe(true);
+  },
+);
+
+test("when half of a cluster pauses, only the paused peers are removed, and all rejoin", () => {
+  const sim = new Simulator({ seed: 1, peers: 20, start: "converged" });
+  sim.runFor(5_000);
+  const sleepers = sim.peers.slice(0, 10);
+  const lists = new ListWatch(sim);
+  for (const sleeper of sleepers) sim.pause(sleeper);
+  sim.runFor(10 * LONGEST_SUSPICION_MS);
+  expect(lists.removed).toEqual(namesOf(sleepers));
+  for (const sleeper of sleepers) sim.resume(sleeper);
+  sim.expectAgreement({ withinMs: 10_000 });
+  sim.runFor(30_000);
+  // The resumed peers receive declarations about each other, and remove no peer that stayed awake.
+  expect(lists.removed).toEqual(namesOf(sleepers));
+  expect(sim.agrees).toBe(true);
+});
+
+function namesOf(peers: readonly SimPeer[]): string[] {
+  return peers.map(({ name }) => name).sort();
+}
+
+test.each([6, 7])(
+  "evidence against a member from before a sleep does not count afterwards (seed %i)",
+  (seed) => {
+    const sim = new Simulator({ seed, peers: 6, start: "converged" });
+    sim.runFor(2_000);
+    const [sleeper, judge] = [sim.peer(3), sim.peer(0)];
+    const lists = new ListWatch(sim);
+    sim.sleep(sleeper);
+    sim.runFor(1_900);
+    sim.sleep(judge);
+    sim.runFor(100);
+    sim.wake(sleeper);
+    sim.runFor(5_000);
+    sim.wake(judge);
+    sim.runFor(10_000);
+    const isMeant = ({ by, of }: ListChange): boolean => by === judge.name && of === sleeper.name;
+    expect(lists.removals.filter(isMeant)).toEqual([]);
+  },
+);
+
+/** Twelve peers on one CPU, at rest. */
+function sharedThread(options: Partial<typeof SHORT>): Simulator {
+  const sim = new Simulator({ seed: 1, peers: 12, start: "converged", cpuOf: () => 0, options });
+  sim.runFor(8_000);
+  return sim;
+}
+
+/** Slows all work by a factor, and lets the application take turns of `turnMs`. Returns a function that ends both. */
+function overload(sim: Simulator, factor: number, turnMs: number): () => void {
+  let isOn = turnMs > 0;
+  const takeTurn = (): void => {
+    if (isOn) sim.peer(0).host.work(turnMs / factor, () => sim.after(1, takeTurn));
+  };
+  for (const peer of sim.peers) sim.slow(peer, factor);
+  takeTurn();
+  return () => {
+    isOn = false;
+    for (const peer of sim.peers) sim.slow(peer, 1);
+  };
+}
+
+/** What all peers do in the next ten seconds. */
+function work(sim: Simulator) {
+  const total = (count: "messagesSent" | "dials"): number =>
+    sim.peers.reduce((sum, { counters }) => sum + counters[count], 0);
+  const [frames, dials] = [total("messagesSent"), total("dials")];
+  sim.runFor(10_000);
+  return { frames: total("messagesSent") - frames, dials: total("dials") - dials };
+}
+
+describe("peers on an overloaded thread", () => {
+  test.each([
+    ["a slow CPU", {}, 800, 0],
+    ["long turns", {}, 50, 1_500],
+    ["a slow CPU and short timeouts", SHORT, 150, 0],
+    ["turns of 150 ms and short timeouts", SHORT, 10, 150],
+  ])("do less work, remove nobody and calm down after %s", (_, options, factor, turnMs) => {
+    const sim = sharedThread(options);
+    const lists = new ListWatch(sim);
+    const rest = work(sim);
+    const end = overload(sim, factor, turnMs);
+    sim.runFor(10_000);
+    const overloaded = work(sim);
+    end();
+    sim.runFor(10_000);
+    const calm = work(sim);
+    expect(lists.removed).toEqual([]);
+    expect(overloaded.frames).toBeLessThan(rest.frames);
+    expect(calm.frames).toBeLessThan(1.5 * rest.frames);
+    // An exchange outside the overlay opens a link now and then.
+    expect(overloaded.dials + calm.dials).toBeLessThan(sim.peers.length);
+  });
+
+  test("still remove a vanished host while the application takes half of the time", () => {
+    const sim = sharedThread({});
+    const lists = new ListWatch(sim);
+    const takeTurn = (): void => sim.peer(0).host.work(400, () => sim.after(400, takeTurn));
+    takeTurn();
+    sim.runFor(10_000);
+    sim.killHost(sim.peer(5));
+    sim.expectAgreement({ withinMs: 60_000 });
+    expect(lists.removed).toEqual([sim.peer(5).name]);
+  });
+});
+
+function cluster(seed: number, peers: number): Simulator {
+  const sim = new Simulator({ seed, peers, start: "converged", seedsOf: () => [] });
+  sim.runFor(5_000);
+  return sim;
+}
+
+function expectWhole(sim: Simulator, withinMs: number): void {
+  const isWhole = () => sim.running.every(({ listSize }) => listSize === sim.running.length);
+  expect(sim.runUntil(isWhole, { withinMs })).toBeDefined();
+}
+
+test.each(SEEDS)("a member is listed within 2 s of each of four stalls (seed %i)", (seed) => {
+  const sim = cluster(seed, 4);
+  for (let stall = 0; stall < 4; stall += 1) {
+    sim.pause(sim.peer(3));
+    sim.runFor(7_000);
+    expect(sim.peer(0).listSize).toBe(3);
+    sim.resume(sim.peer(3));
+    expectWhole(sim, 2_000);
+    sim.runFor(3_000);
+  }
+});
+
+test.each(SEEDS)(
+  "five peers list each other within 5 s after two of them stalled repeatedly (seed %i)",
+  (seed) => {
+    const sim = cluster(seed, 5);
+    const busy = sim.peers.slice(3);
+    for (let turn = 0; turn < 20; turn += 1) {
+      for (const peer of busy) sim.pause(peer);
+      sim.runFor(2_000 + ((turn * seed * 1_700) % 7_000));
+      for (const peer of busy) sim.resume(peer);
+      sim.runFor(500);
+    }
+    expectWhole(sim, 5_000);
+  },
+);

@@ -1,0 +1,45 @@
+// What honest members of a simulated cluster can do while one of them lies: list each other, hear each
+// other's updates, and notice each other's crashes.
+
+import { expect } from "vitest";
+import { type SimPeer, Simulator } from "../../../src/simulator/index.js";
+import { HonestWatch } from "../../../src/simulator/world/honest-watch.js";
+import { HostileMember } from "../../../src/simulator/world/hostile-member.js";
+
+/** Members of the cluster: more than a full mesh. */
+export const PEERS = 12;
+const WATCHED_MS = 8_000;
+/** Without end: none of these takes a second where nobody lies. */
+const WITHIN_MS = 20_000;
+
+/** A cluster with a member that went over to the enemy. */
+export interface BetrayedCluster {
+  readonly sim: Simulator;
+  readonly liar: HostileMember;
+  readonly honest: readonly SimPeer[];
+}
+
+/** Lets a member of a cluster lie, and expects that it costs the others next to nothing. */
+export function expectUnharmedBy(
+  lie: (liar: HostileMember) => void,
+  peers = PEERS,
+): BetrayedCluster {
+  const sim = new Simulator({ seed: 1, peers, start: "converged" });
+  sim.runFor(2_000);
+  const [owner, crashing] = [sim.peer(4), sim.peer(5)];
+  const liar = new HostileMember(sim, sim.peer(2));
+  const honest = sim.peers.filter((peer) => peer !== liar.peer);
+  const watch = new HonestWatch(sim, honest);
+  lie(liar);
+  sim.runFor(WATCHED_MS);
+  expect(watch.lostShare).toBeLessThan(0.01);
+  owner.peer.updateInfo({ name: "still heard" });
+  const isHeard = (): boolean =>
+    honest.every(({ peer }) => peer.members().get(owner.address)?.info.name === "still heard");
+  expect(sim.runUntil(isHeard, { withinMs: WITHIN_MS })).toBeDefined();
+  sim.crash(crashing);
+  const rest = honest.filter((peer) => peer !== crashing);
+  const isNoticed = (): boolean => rest.every(({ peer }) => !peer.members().has(crashing.address));
+  expect(sim.runUntil(isNoticed, { withinMs: WITHIN_MS })).toBeDefined();
+  return { sim, liar, honest: rest };
+}

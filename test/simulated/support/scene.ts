@@ -1,0 +1,71 @@
+// One peer among others that are made by hand: what a scenario with a single honest peer is built of.
+
+import type { Limits } from "../../../src/base/core/limits.js";
+import type { NodeEffect } from "../../../src/membership/core/links/node-io.js";
+import type { PeerOptions } from "../../../src/peer/options/options.js";
+import type { SimPeer } from "../../../src/simulator/world/sim-peer.js";
+import { HOUR_MS } from "./durations.js";
+import { Forger } from "./forger.js";
+import { type Stage, scenario } from "./stage.js";
+
+/** One peer, and the forger that is all others. */
+export interface Scene {
+  readonly stage: Stage;
+  readonly subject: SimPeer;
+  readonly forger: Forger;
+}
+
+/** A scenario with one peer, which knows nobody. */
+export function alone(
+  name: string,
+  play: (scene: Scene) => void,
+  limits: Partial<Limits> = {},
+  more: Partial<PeerOptions> = {},
+): void {
+  const options = {
+    peers: 2,
+    start: "seeded",
+    seedsOf: () => [],
+    isChecked: false,
+    optionsOf: (index: number) => (index === 0 ? { ...more, limits } : undefined),
+  } as const;
+  scenario(name, options, (stage) => {
+    const forger = new Forger(stage.sim.peer(1));
+    play({ stage, forger, subject: stage.sim.peer(0) });
+  });
+}
+
+/** Whether a peer lists that address. */
+export function lists(peer: SimPeer, address: string): boolean {
+  return peer.peer.members().has(address);
+}
+
+/** The hours between a peer's time of day and its system clock. */
+export function hoursOff(peer: SimPeer): number {
+  const peerTimeMs = peer.native?.wallMs(peer.host.monotonicMs()) ?? Number.NaN;
+  return Math.abs(peerTimeMs - peer.wallMs) / HOUR_MS;
+}
+
+/** What a peer's core asks for or tells from now on, of one kind. */
+export function effectsOf<T extends NodeEffect["type"]>(
+  { native }: SimPeer,
+  type: T,
+): readonly Extract<NodeEffect, { type: T }>[] {
+  if (native === undefined) throw new Error("it does not speak the native protocol");
+  const found: Extract<NodeEffect, { type: T }>[] = [];
+  const isMeant = (effect: NodeEffect): effect is (typeof found)[0] => effect.type === type;
+  const takeEffects = native.takeEffects.bind(native);
+  native.takeEffects = () => {
+    const effects = takeEffects();
+    found.push(...effects.filter(isMeant));
+    return effects;
+  };
+  return found;
+}
+
+/** One of those that a scenario needs. */
+export function nth<T>(items: readonly T[], index: number): T {
+  const item = items[index];
+  if (item === undefined) throw new Error(`there are only ${items.length}`);
+  return item;
+}

@@ -1,0 +1,399 @@
+// How a peer suspects others and answers suspicion. Its watchers are scripted.
+
+import { MEASURED_COSTS } from "../../src/simulator/world/costs.js";
+import { HEARD_MS, LINKED_MS, SECOND_MS } from "./support/durations.js";
+import { type ForgedLink, Forger, forged, GENERATION } from "./support/forger.js";
+import { alone, lists, nth, type Scene } from "./support/scene.js";
+import { CALM_MS, scenario } from "./support/stage.js";
+
+scenario("a suspected member stops being a watcher", { peers: 24 }, (stage) => {
+  const { sim } = stage;
+  stage.pass(CALM_MS);
+  const dead = sim.peer(7);
+  sim.killHost(dead);
+  const suspecting = () => sim.running.find(({ native }) => (native?.sizes.suspected ?? 0) > 0);
+  stage.until("a peer suspects the member", () => suspecting() !== undefined, 5_000);
+  const peer = suspecting()?.peer;
+  stage.check(
+    "the suspect is no longer a watcher",
+    peer?.watchersOf(peer.address).includes(dead.address) === false,
+  );
+});
+
+/** Eight members, of which the first has fallen silent and is now suspected. */
+function suspected({ stage, subject, forger }: Scene, finds?: ForgedLink["finds"]): ForgedLink[] {
+  const links = forger.members(subject, 8);
+  stage.pass(2 * SECOND_MS);
+  const silent = nth(links, 0);
+  silent.answers = false;
+  for (const link of links) link.finds = finds;
+  const isSuspected = () => subject.peer.detail(silent.address)?.isSuspected === true;
+  stage.until("the member is suspected", isSuspected, 20 * SECOND_MS);
+  return links;
+}
+
+/** These watchers report the subject as failed. */
+function condemn({ stage, subject }: Scene, links: readonly ForgedLink[]): void {
+  const { incarnation = 0 } = subject.native?.own ?? {};
+  const status = forged(subject.address, {
+    generation: subject.native?.own.generation ?? GENERATION,
+    incarnation,
+    version: subject.native?.own.version ?? 0,
+    name: subject.name,
+    status: "failed",
+    expiresAt: Math.ceil((GENERATION + stage.sim.nowMs) / 600_000) * 10 + 1_440,
+  });
+  for (const link of links) link.tells([status]);
+}
+
+function incarnation({ subject }: Scene): number {
+  return subject.native?.own.incarnation ?? 0;
+}
+
+alone("gives a member one ping period when all its watchers find it silent", (scene) => {
+  const { stage, subject } = scene;
+  const { address } = nth(suspected(scene, "silent"), 0);
+  stage.pass(800);
+  stage.check("the member stays listed for a ping period", lists(subject, address));
+  stage.until("the member is removed after that period", () => !lists(subject, address), 1_000);
+});
+
+alone("asks all watchers before it reports a member that one finds silent", (scene) => {
+  const { stage, subject } = scene;
+  const links = suspected(scene);
+  const { address } = nth(links, 0);
+  const [one, ...others] = links.slice(1);
+  if (one !== undefined) one.finds = "silent";
+  for (const { seq } of one?.got("indirect-probe") ?? []) {
+    one?.sends({ type: "indirect-result", seq, result: "silent", late: 0 });
+  }
+  stage.pass(400);
+  stage.check(
+    "all watchers are asked",
+    others.every((link) => link.got("indirect-probe").length > 0),
+  );
+  stage.pass(4 * SECOND_MS);
+  stage.check("the member stays listed for a while", lists(subject, address));
+  const isLookedAt = (link: ForgedLink) =>
+    link.got("probe").some(({ fingerprint }) => fingerprint === undefined);
+  stage.check("the silent watchers are probed", others.some(isLookedAt));
+  const isDeclaredFailed = () =>
+    others.some((link) => link.got("rumors").some(({ unconfirmed }) => unconfirmed));
+  stage.until("all watchers receive the failure report", isDeclaredFailed, 18 * SECOND_MS);
+  stage.until("the member is removed", () => !lists(subject, address), 2 * SECOND_MS);
+});
+
+alone("opens a fresh link to a member whose link is silent", ({ stage, subject, forger }) => {
+  forger.members(subject, 6);
+  const { address } = forger.peer;
+  const link = forger.links(subject, address);
+  link.tells([forged(address)]);
+  stage.pass(2 * SECOND_MS);
+  const before = forger.accepted.length;
+  link.answers = false;
+  const isSuspected = () => subject.peer.detail(address)?.isSuspected === true;
+  stage.until("the member is suspected", isSuspected, 20 * SECOND_MS);
+  stage.until("a fresh link is opened", () => forger.accepted.length > before, 800);
+});
+
+alone(
+  "reports a member failed only after all watchers had time to answer",
+  (scene) => {
+    const { stage, forger, subject } = scene;
+    const links = forger.members(subject, 8);
+    stage.pass(2 * SECOND_MS);
+    const [silent, asker] = [nth(links, 0), nth(links, 1)];
+    silent.answers = false;
+    let askedAtMs = Number.POSITIVE_INFINITY;
+    let reportedAtMs = Number.POSITIVE_INFINITY;
+    for (let step = 0; step < 400 && reportedAtMs === Number.POSITIVE_INFINITY; step += 1) {
+      if (step % 10 === 0) {
+        const about = { address: silent.address, generation: GENERATION, qualityCheck: 0 };
+        asker.sends({ type: "indirect-probe", seq: step + 1, ...about });
+      }
+      stage.pass(25);
+      const now = stage.sim.nowMs;
+      if (links.some((link) => link.got("indirect-probe").length > 0))
+        askedAtMs = Math.min(askedAtMs, now);
+      if (links.some((link) => link.got("rumors").some(({ unconfirmed }) => unconfirmed))) {
+        reportedAtMs = now;
+      }
+    }
+    stage.check("the failure is reported eventually", reportedAtMs < Number.POSITIVE_INFINITY);
+    stage.check(
+      "the report waits until all watchers had time to answer",
+      reportedAtMs - askedAtMs > 500,
+    );
+  },
+  {},
+  { pingPeriodMs: 200 },
+);
+
+alone(
+  "one confirmation does not fail a member that answers others",
+  ({ stage, subject, forger }) => {
+    const links = forger.members(subject, 8);
+    stage.pass(2 * SECOND_MS);
+    const silent = nth(links, 0);
+    silent.answers = false;
+    for (const link of links) link.finds = "reachable";
+    nth(links, 1).late = 10;
+    let most = 0;
+    for (let step = 0; step < 200; step += 1) {
+      const before = silent.got("probe").length;
+      // The member sends something, or its link would be closed.
+      silent.tells([]);
+      stage.pass(200);
+      most = Math.max(most, silent.got("probe").length - before);
+    }
+    const isTried = links.some((link) =>
+      link.got("indirect-probe").some(({ qualityCheck }) => qualityCheck > 0),
+    );
+    stage.check("other watchers are asked to probe the member", isTried);
+    stage.atMost("probes of the member in 200 ms", most, 4);
+    stage.check("one confirmation does not remove the member", lists(subject, silent.address));
+  },
+);
+
+scenario(
+  "declares no failure while its confirmers are silent too",
+  {
+    peers: 2,
+    start: "seeded",
+    seedsOf: () => [],
+    isChecked: false,
+    // An answer that arrives within a millisecond was already in flight, and proves nothing.
+    network: { latency: { oneWayMs: 0.1, jitterMs: 0 } },
+    costs: { ...MEASURED_COSTS, frameSendMs: 0.01, frameReceiveMs: 0.01 },
+  },
+  (stage) => {
+    const subject = stage.sim.peer(0);
+    const links = new Forger(stage.sim.peer(1)).members(subject, 4);
+    stage.pass(2 * SECOND_MS);
+    const silent = nth(links, 0);
+    for (const link of links) link.finds = "silent";
+    silent.answers = false;
+    const isSuspected = () => subject.peer.detail(silent.address)?.isSuspected === true;
+    stage.until("the member is suspected", isSuspected, 20 * SECOND_MS);
+    for (const link of links) link.answers = false;
+    stage.pass(1);
+    for (const link of links) link.finds = undefined;
+    stage.pass(1_200);
+    stage.check(
+      "a peer without an ack since the suspicion began declares no failure",
+      lists(subject, silent.address),
+    );
+    const bare = (link: ForgedLink) =>
+      link.got("probe").filter(({ fingerprint }) => fingerprint === undefined).length;
+    const others = links.slice(1).filter(({ address }) => {
+      return subject.peer.detail(address)?.isSuspected === false;
+    });
+    const counts = others.map(bare);
+    for (const link of links.slice(1)) link.answers = true;
+    const asks = () => others.some((link, index) => bare(link) > nth(counts, index));
+    stage.until("the peer probes other members", asks, 900);
+    stage.pass(700);
+    stage.check("the suspicion timeout restarts with the acks", lists(subject, silent.address));
+    stage.until(
+      "the member is removed eventually",
+      () => !lists(subject, silent.address),
+      3 * SECOND_MS,
+    );
+  },
+);
+
+alone("a late answer from another member delays a failure", (scene) => {
+  const { stage, subject } = scene;
+  const links = suspected(scene);
+  const [silent, late, asker] = [nth(links, 0), nth(links, 1), nth(links, 2)];
+  /** Makes the peer probe other members all the time, so that it knows that its own network works. */
+  const pass = (durationMs: number): void => {
+    for (let ms = 0; ms < durationMs; ms += 250) {
+      const { address } = nth(links, 3);
+      asker.sends({
+        type: "indirect-probe",
+        seq: 1,
+        address,
+        generation: GENERATION,
+        qualityCheck: 0,
+      });
+      stage.pass(250);
+    }
+  };
+  pass(5 * SECOND_MS);
+  late.answers = false;
+  asker.sends({
+    type: "indirect-probe",
+    seq: 2,
+    address: late.address,
+    generation: GENERATION,
+    qualityCheck: 0,
+  });
+  pass(750);
+  late.agrees(late.got("probe").at(-1)?.seq ?? 0);
+  late.answers = true;
+  pass(5 * SECOND_MS);
+  stage.check(
+    "the member stays listed while the fault may be local",
+    lists(subject, silent.address),
+  );
+  // The watchers, which answer no question, are asked once more.
+  pass(7 * SECOND_MS);
+  stage.check("the member is removed eventually", !lists(subject, silent.address));
+});
+
+alone("bounds the number of suspects", ({ stage, subject, forger }) => {
+  const links = forger.members(subject, 90);
+  stage.pass(SECOND_MS);
+  const asker = nth(links, 0);
+  for (const [seq, { address }] of links.slice(10).entries()) {
+    nth(links, seq + 10).answers = false;
+    asker.sends({
+      type: "indirect-probe",
+      seq: seq + 1,
+      address,
+      generation: GENERATION,
+      qualityCheck: 0,
+    });
+  }
+  let most = 0;
+  for (let step = 0; step < 20; step += 1) {
+    stage.pass(100);
+    most = Math.max(most, subject.native?.sizes.suspected ?? 0);
+  }
+  stage.atMost("suspects", most, 64);
+  stage.check("many members are suspected", most > 40);
+});
+
+alone("reports no failure when all others fall silent", ({ stage, subject, forger }) => {
+  const links = forger.members(subject, 2);
+  stage.pass(2 * SECOND_MS);
+  for (const link of links) link.answers = false;
+  stage.until("the peer lists only itself", () => subject.listSize === 1, 20 * SECOND_MS);
+  stage.pass(HEARD_MS);
+  const records = links.flatMap((link) => link.got("rumors").flatMap((each) => each.records));
+  stage.check(
+    "no failure is reported",
+    records.every(({ status }) => status === "live"),
+  );
+});
+
+alone(
+  "waits for news of a leave before it removes the last other member",
+  ({ stage, subject, forger }) => {
+    const leaver = nth(forger.members(subject, 1), 0);
+    const { address } = forger.peer;
+    forger.links(subject, address).tells([forged(address)], { first: true });
+    stage.pass(2 * SECOND_MS);
+    leaver.tells([forged(leaver.address, { status: "left" })], { first: true });
+    stage.pass(LINKED_MS);
+    stage.sim.crash(forger.peer);
+    stage.pass(600);
+    stage.check(
+      "the member stays listed while news of its leave may arrive",
+      lists(subject, address),
+    );
+    stage.until("the member is removed", () => !lists(subject, address), 2 * SECOND_MS);
+  },
+);
+
+alone("returns at once when a single watcher reports it failed", (scene) => {
+  const { stage, subject, forger } = scene;
+  const links = forger.members(subject, 8);
+  stage.pass(2 * SECOND_MS);
+  for (const expected of [1, 2]) {
+    condemn(scene, links.slice(0, 1));
+    stage.pass(LINKED_MS);
+    stage.check("the peer refutes the report at once", incarnation(scene) === expected);
+  }
+});
+
+/** The subject's own network fails: for three seconds none of its probes is answered. */
+function outage({ stage }: Scene, links: readonly ForgedLink[]): void {
+  for (const link of links) link.answers = false;
+  stage.pass(3 * SECOND_MS);
+  for (const link of links) {
+    link.answers = true;
+    link.tells([]);
+  }
+  stage.pass(SECOND_MS);
+}
+
+alone("returns later each time that two watchers report it failed after an outage", (scene) => {
+  const { stage, subject, forger } = scene;
+  const links = forger.members(subject, 8);
+  stage.pass(2 * SECOND_MS);
+  const back = (): number => {
+    const before = incarnation(scene);
+    outage(scene, links);
+    // A member that is still suspected is no watcher.
+    const watchers = links.filter(({ address }) => subject.native?.neighbours.has(address));
+    condemn(scene, watchers.slice(0, 2));
+    return stage.until("the member is back", () => incarnation(scene) > before, 305 * SECOND_MS);
+  };
+  stage.atMost("ms until the first return", back(), LINKED_MS);
+  stage.pass(LINKED_MS);
+  for (const seconds of [10, 20, 40, 80, 160, 300]) {
+    const tookMs = back();
+    stage.check(`the return takes ${seconds} s`, Math.abs(tookMs / SECOND_MS - seconds) < 3);
+    stage.pass(LINKED_MS);
+  }
+  stage.pass(601 * SECOND_MS);
+  stage.atMost("ms until the return after ten quiet minutes", back(), LINKED_MS);
+});
+
+alone("returns from a failure only when most members answer", (scene) => {
+  const { stage, subject, forger } = scene;
+  const links = forger.members(subject, 8);
+  stage.pass(2 * SECOND_MS);
+  for (const link of links.slice(1)) link.answers = false;
+  condemn(scene, links.slice(0, 2));
+  stage.pass(400);
+  stage.check("one answering member is not enough to rejoin", incarnation(scene) === 0);
+  for (const link of links.slice(1, 5)) link.answers = true;
+  stage.until(
+    "the peer rejoins once five members answer",
+    () => incarnation(scene) > 0,
+    5 * SECOND_MS,
+  );
+});
+
+alone("a peer that is held as failed reports no other", (scene) => {
+  const { stage, subject, forger } = scene;
+  const links = forger.members(subject, 8);
+  stage.pass(2 * SECOND_MS);
+  // After repeated failures the subject takes ten seconds to rejoin.
+  for (let time = 0; time < 6 && subject.native?.own.status === "live"; time += 1) {
+    outage(scene, links);
+    condemn(scene, links.slice(6));
+    stage.pass(LINKED_MS);
+  }
+  for (const link of links) link.finds = "silent";
+  const silent = nth(links, 0);
+  silent.answers = false;
+  stage.pass(6 * SECOND_MS);
+  stage.check("the peer is still declared failed", subject.native?.own.status === "failed");
+  stage.check(
+    "the peer suspects the silent member",
+    (subject.native?.counters.suspicions ?? 0) > 0,
+  );
+  const said = nth(links, 7).heardOf(silent.address).at(-1)?.status ?? "live";
+  stage.check("the peer reports no failure", said === "live");
+});
+
+scenario(
+  "removes a member whose port another program has taken",
+  { peers: 4, isChecked: false },
+  (stage) => {
+    const { sim } = stage;
+    stage.pass(6 * SECOND_MS);
+    const replaced = sim.peer(3);
+    sim.crash(replaced);
+    sim.restart(replaced, { seeds: [] });
+    for (const service of ["links", "handler"]) {
+      Object.defineProperty(replaced, service, { get: () => undefined });
+    }
+    const isListed = () => sim.peers.slice(0, 3).some((peer) => lists(peer, replaced.address));
+    stage.until("the member is dead", () => !isListed(), SECOND_MS);
+  },
+);

@@ -1,0 +1,154 @@
+// What a subscriber gets after a restart, a split or a flood, and what that costs.
+
+import type { Limits } from "../../src/base/core/limits.js";
+import type { SimPeer } from "../../src/simulator/index.js";
+import type { TopicOptions } from "../../src/topics/topic.js";
+import { type Stage, scenario } from "./support/stage.js";
+
+const TOPIC = "news";
+
+/** What a subscriber gets: the first byte of each message, and each gap with its count. */
+function read({ peer }: SimPeer, from = "now"): (number | string)[] {
+  const got: (number | string)[] = [];
+  void (async () => {
+    for await (const event of peer.topic(TOPIC).subscribe({ from })) {
+      got.push(event.type === "gap" ? `gap of ${event.missed}` : (event.value?.[0] ?? "invalid"));
+    }
+  })();
+  return got;
+}
+
+function publish(
+  { peer }: SimPeer,
+  values: readonly number[],
+  bytes = 1,
+  options: TopicOptions = {},
+): void {
+  for (const value of values) peer.topic(TOPIC, options).publish(new Uint8Array(bytes).fill(value));
+}
+
+/** A few linked peers. The limits apply to the subscriber. */
+function few(
+  name: string,
+  play: (stage: Stage, subscriber: SimPeer, publisher: SimPeer) => Promise<void>,
+  limits: Partial<Limits> = {},
+): void {
+  const optionsOf = (index: number) => (index === 0 ? { limits } : undefined);
+  scenario(name, { peers: 4, optionsOf, isChecked: false }, (stage) => {
+    stage.pass(1_000);
+    return play(stage, stage.sim.peer(0), stage.sim.peer(1));
+  });
+}
+
+function copiesAt({ topicLogs }: SimPeer): number {
+  return Array.from(topicLogs).reduce((sum, { copies }) => sum + copies, 0);
+}
+
+few(
+  "a subscriber gets a gap between the messages of two boots of a publisher",
+  async (stage, subscriber, publisher) => {
+    const got = read(subscriber);
+    publish(publisher, [1, 2]);
+    await stage.sim.runForAsync(100);
+    stage.sim.restart(publisher);
+    publish(publisher, [3]);
+    await stage.sim.runForAsync(2_000);
+    stage.equal("messages received by the subscriber", got, [1, 2, "gap of 0", 3]);
+  },
+);
+
+few(
+  "a restarted subscriber gets the retained messages until they expire",
+  async (stage, publisher, subscriber) => {
+    publish(publisher, [1, 2, 3, 4], 1, { retain: { messages: 2, forMs: 9_000 } });
+    await stage.sim.runForAsync(1_000);
+    stage.sim.restart(subscriber);
+    const [retained, fresh] = [read(subscriber, "retained"), read(subscriber)];
+    await stage.sim.runForAsync(20_000);
+    stage.equal("messages received by the subscribers", [retained, fresh], [[3, 4], []]);
+    const held = stage.sim.peers.map(({ peer }) => peer.topic(TOPIC).inspect().latest.length);
+    stage.equal("messages retained after their expiry", held, [0, 0, 0, 0]);
+  },
+);
+
+few(
+  "a subscriber that missed more than is retained gets a gap with its count",
+  async (stage, subscriber, publisher) => {
+    const { sim } = stage;
+    const got = read(subscriber);
+    const options = { retain: { messages: 2 } };
+    publish(publisher, [1], 1, options);
+    await sim.runForAsync(100);
+    sim.partition([subscriber], sim.peers.slice(1));
+    sim.resetConnections(subscriber);
+    await sim.runForAsync(6_000);
+    publish(publisher, [2, 3, 4, 5, 6], 1, options);
+    await sim.runForAsync(12_000);
+    sim.heal();
+    await sim.runForAsync(10_000);
+    stage.equal("messages received by the subscriber", got, [1, "gap of 3", 5, 6]);
+  },
+);
+
+few(
+  "large messages travel once, and survive an immediate leave",
+  async (stage, subscriber, publisher) => {
+    const got = read(subscriber);
+    publish(publisher, [1], 60_000);
+    await stage.sim.runForAsync(15);
+    stage.equal("messages and copies received", [got, copiesAt(subscriber)], [[1], 1]);
+    publish(publisher, [2, 3, 4, 5], 60_000);
+    stage.sim.leave(publisher);
+    await stage.sim.runForAsync(500);
+    stage.equal("messages received by the subscriber", got, [1, 2, 3, 4, 5]);
+  },
+);
+
+few(
+  "a rare message is flooded, and a steady load travels about once",
+  async (stage, subscriber, publisher) => {
+    const got = read(subscriber);
+    const copiesOf = async (count: number): Promise<number> => {
+      const before = copiesAt(subscriber);
+      for (let left = count; left > 0; left -= 1) {
+        publish(publisher, [0]);
+        await stage.sim.runForAsync(5);
+      }
+      return (copiesAt(subscriber) - before) / count;
+    };
+    stage.equal("copies of a rare message", await copiesOf(1), 3);
+    await copiesOf(450);
+    stage.atMost("copies under load", await copiesOf(50), 1.1);
+    stage.atMost("messages not yet received", 501 - got.length, 2);
+  },
+);
+
+few(
+  "a new link costs few bytes when all topics are in sync",
+  async (stage, subscriber, { peer }) => {
+    for (let index = 0; index < 20; index += 1)
+      peer.topic(`topic-${index}`).publish(new Uint8Array(1));
+    await stage.sim.runForAsync(500);
+    const bytes = (): number => subscriber.peer.stats().bytesOut.messages;
+    const before = bytes();
+    stage.sim.resetConnections(subscriber);
+    await stage.sim.runForAsync(2_000);
+    stage.atMost("bytes about topics", bytes() - before, 200);
+  },
+);
+
+few(
+  "retains no more than the limit, and still delivers every message",
+  async (stage, subscriber) => {
+    const got = read(subscriber);
+    for (let round = 0; round < 8; round += 1) {
+      for (const publisher of stage.sim.peers.slice(1)) publish(publisher, [round], 60_000);
+      await stage.sim.runForAsync(20);
+    }
+    const { length, limit } = subscriber.peer.stats().queues.retainedBytes;
+    stage.atMost("bytes retained", length, limit);
+    stage.atMost("unused bytes", limit - length, limit / 4);
+    stage.equal("messages", got.length, 24);
+  },
+  { maxRetainedBytes: 1_048_576 },
+);

@@ -1,0 +1,295 @@
+// How an update spreads, what it costs, and how a missed one is repaired.
+
+import { expect, test } from "vitest";
+import { Sketch } from "../../src/membership/core/replication/sketch.js";
+import type { MemberRecord } from "../../src/membership/core/table/member-record.js";
+import type { SimPeer } from "../../src/simulator/index.js";
+import { Simulator } from "../../src/simulator/index.js";
+import { HEARD_MS, LINKED_MS } from "./support/durations.js";
+import { type ForgedLink, forged, GENERATION, nowhere } from "./support/forger.js";
+import { alone, nth, type Scene } from "./support/scene.js";
+import { CALM_MS, type Stage, scenario } from "./support/stage.js";
+
+/** By then the subject has probed each neighbour. */
+const PROBED_MS = 12_000;
+
+test("a loss of 25 % on every path delays hardly any update", () => {
+  const sim = new Simulator({
+    seed: 1,
+    peers: 60,
+    start: "converged",
+    network: { lossRate: 0.25 },
+  });
+  sim.runFor(5_000);
+  const late = sim.peers.slice(0, 20).filter(({ peer }, index) => {
+    const name = `news ${index}`;
+    peer.updateInfo({ name });
+    const knowAll = (): boolean =>
+      sim.peers.every((each) => each.peer.members().get(peer.address)?.info.name === name);
+    // Sooner than what was lost is sent again.
+    const tookMs = sim.runUntil(knowAll, { withinMs: 150 });
+    sim.runFor(2_000);
+    return tookMs === undefined;
+  });
+  expect(late.length).toBeLessThan(5);
+});
+
+scenario("agrees after repeated updates by all members at once", { peers: 12 }, (stage) => {
+  const { sim } = stage;
+  stage.pass(CALM_MS);
+  for (let round = 0; round < 20; round += 1) {
+    for (const { peer, name } of sim.peers) {
+      const metadata =
+        round % 3 === 0 ? { b: `${round}` } : { a: `${round}`, [`key-${round}`]: "x" };
+      peer.updateInfo({ name: `${name}-${round}`, metadata });
+    }
+    stage.pass(7);
+  }
+  stage.untilAgreed(60);
+  stage.checkers.checkAtRest();
+});
+
+scenario("repairs a missed metadata update when the next one arrives", { peers: 8 }, (stage) => {
+  const { sim } = stage;
+  stage.pass(CALM_MS);
+  const [writer, lone] = [sim.peer(2), sim.peer(5)];
+  const others = sim.peers.filter((peer) => peer !== lone);
+  for (let round = 0; round < 6; round += 1) {
+    sim.partition(others, [lone]);
+    writer.peer.updateInfo({ name: "writer", metadata: { [`a${round}`]: "1", x: `${round}` } });
+    stage.pass(20);
+    sim.resetConnections(lone);
+    sim.heal();
+    stage.pass(30 + 20 * round);
+    writer.peer.updateInfo({ name: "writer", metadata: { [`a${round}`]: "1", y: `${round}` } });
+    stage.pass(150);
+    stage.check("all peers agree soon", sim.agrees);
+    stage.pass(4_000);
+  }
+  stage.checkers.checkAtRest();
+});
+
+/** Records of failed members. */
+function tombstones(count: number, from = 1_000) {
+  return Array.from({ length: count }, (_, index) =>
+    forged(nowhere(from + index), { status: "failed" }),
+  );
+}
+
+alone(
+  "asks for more symbols, then for the whole list, when a sketch is too small",
+  ({ stage, subject, forger }) => {
+    const link = nth(forger.members(subject, 2), 0);
+    link.answers = false;
+    const isAsked = () => link.got("probe").some(({ fingerprint }) => fingerprint !== undefined);
+    stage.until("the peer begins an exchange", isAsked, 5_000);
+    const { seq } = nth(
+      link.got("probe").filter(({ fingerprint }) => fingerprint !== undefined),
+      0,
+    );
+    const symbols = (length: number) => {
+      const sketch = new Sketch(length);
+      for (let item = 1; item < 2_000; item += 1) {
+        sketch.add({ high: item * 7_919, low: item * 104_729, check: item * 31 });
+      }
+      return sketch.symbols;
+    };
+    const comparison = { type: "different", symbols: symbols(64) } as const;
+    link.sends({ type: "probe-answer", seq, comparison });
+    stage.pass(HEARD_MS);
+    const [request] = link.got("symbols-request");
+    stage.check("more symbols are requested", request !== undefined);
+    link.sends({ type: "symbols", seq, from: 0, symbols: symbols(512) });
+    stage.pass(HEARD_MS);
+    stage.check(
+      "the whole list is requested next",
+      link.got("records-request").at(-1)?.all === true,
+    );
+  },
+);
+
+alone(
+  "asks for the whole record when an update builds on a missed one",
+  ({ stage, subject, forger }) => {
+    const member = nth(forger.members(subject, 2), 0);
+    stage.pass(3_000);
+    const before = member.got("probe").length;
+    const record = forged(member.address, { version: 9 });
+    const changed = { ...record, sinceVersion: 8, deletedKeys: [] };
+    member.sends({ type: "rumors", records: [changed], first: true, unconfirmed: false });
+    stage.pass(5);
+    const asked = member.got("probe").slice(before);
+    stage.check(
+      "the whole record is requested",
+      asked.some(({ fingerprint }) => fingerprint !== undefined),
+    );
+  },
+);
+
+alone(
+  "relays an update without inventing its age, and passes on a leave",
+  ({ stage, subject, forger }) => {
+    const links = forger.members(subject, 3);
+    const [reporter, listener, third] = [nth(links, 0), nth(links, 1), nth(links, 2)];
+    stage.pass(5_000);
+    reporter.tells(tombstones(1));
+    stage.pass(HEARD_MS);
+    const [untimed] = listener.got("rumors").slice(-1);
+    stage.check(
+      "the relayed update has no age",
+      (untimed?.agesMs ?? []).every((age) => age === undefined),
+    );
+    reporter.tells([forged(reporter.address, { status: "left" })], { first: true });
+    stage.pass(HEARD_MS);
+    const said = listener.heardOf(reporter.address).at(-1);
+    stage.check("the leave is passed on", said?.status === "left");
+    const before = third.received.length;
+    listener.sends({
+      type: "indirect-probe",
+      seq: 7,
+      address: reporter.address,
+      generation: GENERATION,
+      qualityCheck: 0,
+    });
+    const heard = listener.heardOf(reporter.address).length;
+    stage.pass(HEARD_MS);
+    stage.check(
+      "an indirect probe of a leaver is answered with its leave",
+      listener.heardOf(reporter.address).length > heard,
+    );
+    stage.check("no other member is told again", third.received.length === before);
+  },
+);
+
+alone("bounds the updates that go back to their reporter", ({ stage, subject, forger }) => {
+  const links = forger.members(subject, 3);
+  const [one, two] = [nth(links, 0), nth(links, 1)];
+  stage.pass(LINKED_MS);
+  let back = 0;
+  for (let round = 0; round < 10; round += 1) {
+    one.tells(tombstones(1, 5_000 + round));
+    stage.pass(0.8);
+    const updates = tombstones(20, 1_000 + 20 * round);
+    one.tells(updates);
+    two.tells(updates);
+    stage.pass(HEARD_MS);
+    back += updates.filter(({ address }) => two.heardOf(address).length > 0).length;
+  }
+  stage.atMost("updates that go back to their reporter", back, 40);
+});
+
+alone("reports how long its own update was delayed", ({ stage, subject, forger }) => {
+  const link = nth(forger.members(subject, 1), 0);
+  stage.pass(LINKED_MS);
+  subject.peer.updateInfo({ name: "one" });
+  stage.pass(0.5);
+  subject.peer.updateInfo({ name: "two" });
+  stage.pass(0.1);
+  stage.sim.pause(subject);
+  stage.pass(400);
+  stage.sim.resume(subject);
+  stage.pass(HEARD_MS);
+  const last = link.got("rumors").findLast(({ records }) => records[0]?.name === "two");
+  stage.check("the rumor carries its delay", (last?.agesMs?.[0] ?? 0) > 300);
+});
+
+function nameOf({ subject }: Scene, address: string): string | undefined {
+  return subject.peer.members().get(address)?.info.name;
+}
+
+function tell({ stage }: Scene, link: ForgedLink, record: MemberRecord): void {
+  link.tells([record]);
+  stage.pass(HEARD_MS);
+}
+
+/** Two neighbours of the subject among `count` members, after `afterMs`. */
+function twoOf({ stage, subject, forger }: Scene, count: number, afterMs = LINKED_MS) {
+  const links = forger.members(subject, count);
+  stage.pass(afterMs);
+  const watchers = subject.peer.watchersOf(subject.address);
+  const near = links.filter(({ address }) => watchers.includes(address));
+  return [nth(near, 0), nth(near, 1)] as const;
+}
+
+/** The neighbour that was probed just now, and another. */
+function justProbed(scene: Scene, count: number) {
+  const [member, other] = twoOf(scene, count);
+  const before = member.got("probe").length;
+  scene.stage.until("the member is probed", () => member.got("probe").length > before, PROBED_MS);
+  scene.stage.pass(HEARD_MS);
+  return [member, other] as const;
+}
+
+alone("in a small cluster, a relayed name waits for the member's confirmation", (scene) => {
+  const [member, other] = justProbed(scene, 3);
+  tell(scene, other, forged(member.address, { version: 6, name: "renamed" }));
+  scene.stage.equal(
+    "the member's name before it confirms",
+    nameOf(scene, member.address),
+    "forged",
+  );
+});
+
+alone("in a large cluster, a relayed name is taken at once", (scene) => {
+  const [member, other] = justProbed(scene, 24);
+  tell(scene, other, forged(member.address, { version: 6, name: "renamed" }));
+  scene.stage.equal("the member's name", nameOf(scene, member.address), "renamed");
+});
+
+alone("keeps a member's own name after it has refuted false ones three times", (scene) => {
+  const [member, liar] = twoOf(scene, 24);
+  for (const version of [6, 8, 10]) {
+    tell(scene, liar, forged(member.address, { version, name: `lie ${version}` }));
+    tell(scene, member, forged(member.address, { version: version + 1 }));
+  }
+  tell(scene, liar, forged(member.address, { version: 12, name: "lie" }));
+  scene.stage.equal("the member's name", nameOf(scene, member.address), "forged");
+});
+
+alone("limits the rate of large updates, and takes the latest", (scene) => {
+  const [member] = twoOf(scene, 2);
+  const taken = new Set<string | undefined>();
+  for (let version = 6; version < 16; version += 1) {
+    const metadata = new Map([["long", { value: new Uint8Array(60_000).fill(version), version }]]);
+    tell(scene, member, forged(member.address, { version, name: `${version}`, metadata }));
+    taken.add(nameOf(scene, member.address));
+  }
+  scene.stage.atMost("versions accepted at once", taken.size, 6);
+  scene.stage.until(
+    "the latest version is accepted",
+    () => nameOf(scene, member.address) === "15",
+    2_000,
+  );
+});
+
+/** The mean of a counter over all peers. */
+function meanOf({ sim }: Stage, counter: (peer: SimPeer) => number): number {
+  return sim.peers.reduce((sum, peer) => sum + counter(peer), 0) / sim.peers.length;
+}
+
+for (const [peers, mostCopies] of [
+  [8, 1.5],
+  [48, 7.5],
+] as const) {
+  scenario(
+    `a change to one key of large metadata reaches ${peers} peers quickly and cheaply`,
+    { peers },
+    (stage) => {
+      const { peer } = stage.sim.peer(7);
+      const metadata = Object.fromEntries(
+        Array.from({ length: 40 }, (_, index) => [`key-${index}`, "x".repeat(100)]),
+      );
+      const copies = () => meanOf(stage, (each) => each.peer.stats().rumorsReceived);
+      const bytes = () => meanOf(stage, ({ counters }) => counters.bytesSent);
+      peer.updateInfo({ name: "large", metadata });
+      stage.pass(2 * CALM_MS);
+      const [copiesBefore, bytesBefore] = [copies(), bytes()];
+      peer.updateInfo({ name: "changed", metadata: { ...metadata, "key-7": "changed" } });
+      stage.pass(30);
+      stage.check("all peers agree within 30 ms", stage.sim.agrees);
+      stage.pass(200);
+      stage.atMost("copies received per peer", copies() - copiesBefore, mostCopies);
+      stage.atMost("bytes sent per peer", bytes() - bytesBefore, 1_000);
+    },
+  );
+}

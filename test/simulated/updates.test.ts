@@ -1,0 +1,101 @@
+// How peers measure the delay of an update and estimate its size.
+
+import { expect, test } from "vitest";
+import { ByteWriter } from "../../src/base/protobuf/byte-writer.js";
+import { writeSent } from "../../src/membership/codec/native-record-codec.js";
+import { FRAME_BYTES, frameBatches } from "../../src/membership/core/replication/frame-batches.js";
+import type { SentRecord } from "../../src/membership/core/table/member-record.js";
+import { MEMBER_KIND } from "../../src/membership/core/table/member-replication.js";
+import { mostBytesOf } from "../../src/membership/core/table/record-size.js";
+import { type SimPeer, Simulator } from "../../src/simulator/index.js";
+import { addressOf, nativeRecord } from "../support/native-records.js";
+
+const ONE_WAY_MS = 10;
+
+interface Arrivals {
+  readonly sumMs: number;
+  readonly count: number;
+}
+
+function arrivalsAt(peers: readonly SimPeer[]): Arrivals {
+  let [sumMs, count] = [0, 0];
+  for (const { peer } of peers) {
+    const { arrivals } = peer.stats();
+    sumMs += arrivals.sumMs;
+    count += arrivals.count;
+  }
+  return { sumMs, count };
+}
+
+test("the reported arrival time of an update matches the true time, even with wrong clocks", () => {
+  const sim = new Simulator({
+    seed: 1,
+    peers: 40,
+    start: "converged",
+    network: { latency: { oneWayMs: ONE_WAY_MS, jitterMs: 1 } },
+  });
+  const [owner, ...others] = sim.peers;
+  if (owner === undefined) return expect.fail("there is no first peer");
+  // Some clocks are wrong by hours.
+  for (const [index, peer] of others.entries()) sim.jumpClock(peer, (index % 5) * 3_600_000);
+  // By then a probe has been answered on every link, so all round-trip times are known.
+  sim.runFor(60_000);
+  const before = arrivalsAt(others);
+
+  const toldAtMs = sim.nowMs;
+  const tookMs: number[] = [];
+  sim.observe({
+    onTableChange: (observer, { address }) => {
+      if (address === owner.address && observer !== owner) tookMs.push(sim.nowMs - toldAtMs);
+    },
+  });
+  owner.peer.updateInfo({ name: "news" });
+  sim.runFor(5_000);
+  expect(tookMs).toHaveLength(others.length);
+
+  const after = arrivalsAt(others);
+  expect(after.count - before.count).toBe(others.length);
+  const saidMs = (after.sumMs - before.sumMs) / others.length;
+  const trueMs = tookMs.reduce((sum, ms) => sum + ms, 0) / others.length;
+  expect(trueMs).toBeGreaterThan(ONE_WAY_MS);
+  expect(saidMs).toBeGreaterThan(0.7 * trueMs);
+  expect(saidMs).toBeLessThan(1.3 * trueMs);
+});
+
+test("no arrival time is recorded without a known round-trip time", () => {
+  const sim = new Simulator({ seed: 1, peers: 12, start: "converged" });
+  // No probe has been answered yet, so no round-trip time is known.
+  sim.peer(0).peer.updateInfo({ name: "news" });
+  sim.runFor(20);
+  const heard = sim.peers.slice(1).filter(({ peer }) => {
+    return peer.members().get(sim.peer(0).address)?.info.name === "news";
+  });
+  expect(heard.length).toBeGreaterThan(0);
+  expect(arrivalsAt(sim.peers).count).toBeLessThan(heard.length);
+});
+
+/** The delta of a member that deleted `count` long keys from its metadata. */
+function withoutKeys(index: number, count: number): SentRecord {
+  const deletedKeys = Array.from({ length: count }, (_, key) => `${key}`.padEnd(200, "ü"));
+  return { ...nativeRecord(addressOf(index), { version: 3 }), sinceVersion: 2, deletedKeys };
+}
+
+function sentBytes(records: readonly SentRecord[]): number {
+  const writer = new ByteWriter();
+  for (const record of records) writeSent(writer, record);
+  return writer.length;
+}
+
+test("deleted keys count towards the size of a record", () => {
+  const record = withoutKeys(1, 20);
+  expect(sentBytes([record])).toBeGreaterThan(20 * 200);
+  expect(mostBytesOf(record)).toBeGreaterThanOrEqual(sentBytes([record]));
+});
+
+test("records with many deleted keys are split across frames", () => {
+  const records = Array.from({ length: 10 }, (_, index) => withoutKeys(index, 20));
+  expect(sentBytes(records)).toBeGreaterThan(FRAME_BYTES);
+  for (const { begin, end } of frameBatches(MEMBER_KIND, records, records.length)) {
+    expect(sentBytes(records.slice(begin, end))).toBeLessThanOrEqual(FRAME_BYTES);
+  }
+});
