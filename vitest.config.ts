@@ -10,12 +10,9 @@ const SIMULATIONS = [
   "src/simulator/faults/fault-plan.test.ts",
   "test/cli/simulate.test.ts",
   "test/simulated/*.slow.test.ts",
-  "test/simulator/applications.test.ts",
+  "test/simulator/checkers.test.ts",
   "test/simulator/experiments.test.ts",
-  "test/simulator/invariants.test.ts",
   "test/simulator/more-random-runs.test.ts",
-  "test/simulator/native-invariants.test.ts",
-  "test/simulator/promises.test.ts",
 ];
 /** Slow files with real processes, sockets and timers. */
 const LONG = [
