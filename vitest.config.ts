@@ -16,8 +16,7 @@ const SIMULATIONS = [
 ];
 /** Slow files with real processes, sockets and timers. */
 const LONG = [
-  "test/bad-input/calls.test.ts",
-  "test/bad-input/floods.test.ts",
+  "test/attack/leaks.test.ts",
   "test/bad-input/versions.test.ts",
   "test/cli/agent.test.ts",
   "test/cli/asking.test.ts",
@@ -32,7 +31,6 @@ const LONG = [
   "test/cli/stalled-log.test.ts",
   "test/docs/commands.test.ts",
   "test/docs/guide.test.ts",
-  "test/fuzz/attacks.test.ts",
   "test/interop/dead-peers.test.ts",
   "test/interop/forged.test.ts",
   "test/interop/going.test.ts",

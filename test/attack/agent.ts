@@ -29,9 +29,14 @@ function tell(report: AgentReport): void {
 
 function look(): void {
   const { user, system } = process.cpuUsage();
+  const { rss, heapUsed, external } = process.memoryUsage();
+  const { links, rejected } = first.stats();
   tell({
     type: "seen",
-    residentBytes: process.memoryUsage().rss,
+    residentBytes: rss,
+    heapBytes: heapUsed + external,
+    links,
+    tooFast: rejected["caller-too-fast"],
     cpuMs: (user + system) / 1_000,
     delayMs: Math.max(0, delay.percentile(99) / 1e6 - RESOLUTION_MS),
     peers: peers.map((peer) => ({

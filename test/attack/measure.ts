@@ -43,7 +43,7 @@ const ANSWERS_WITHIN_MS = 2_000;
 const AGREE_WITHIN_MS = 30_000;
 
 /** A process of honest peers. */
-class Agents {
+export class Agents {
   readonly #child: Child;
   readonly started: Started;
 

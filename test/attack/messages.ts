@@ -17,6 +17,10 @@ export type AgentReport =
   | {
       readonly type: "seen";
       readonly residentBytes: number;
+      readonly heapBytes: number;
+      /** The first peer's links, and the callers that it cut off for their rate. */
+      readonly links: number;
+      readonly tooFast: number;
       readonly cpuMs: number;
       /** The 99th percentile of how late its event loop was. */
       readonly delayMs: number;

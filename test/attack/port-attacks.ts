@@ -3,8 +3,10 @@
 
 import { connect as connectHttp2 } from "node:http2";
 import { gzipSync } from "node:zlib";
+import { peerData } from "../support/wire.js";
+import { framed } from "../transport/http2-caller.js";
+import type { Attack, Round } from "./attack.js";
 import {
-  ATTACK_NAMES,
   ATTACKS,
   begin,
   data,
@@ -14,10 +16,7 @@ import {
   SHARE_DATA,
   speak,
   writeMany,
-} from "../fuzz/attacks.js";
-import { peerData } from "../support/wire.js";
-import { framed } from "../transport/http2-caller.js";
-import type { Attack, Round } from "./attack.js";
+} from "./http2-attacks.js";
 
 const MEBIBYTE = 1_024 * 1_024;
 
@@ -75,12 +74,12 @@ function streams(
   };
 }
 
-/** The attacks of test/fuzz, again and again. */
-const FUZZED = Object.fromEntries(
-  ATTACK_NAMES.map((name): [string, Attack] => [
+/** The attacks on HTTP/2, again and again. */
+const REPEATED = Object.fromEntries(
+  Object.entries(ATTACKS).map(([name, attack]): [string, Attack] => [
     name,
     async (round) => {
-      while (!round.isOver()) await ATTACKS[name](round.target.port, round.random);
+      while (!round.isOver()) await attack(round.target.port, round.random);
       return undefined;
     },
   ]),
@@ -92,7 +91,7 @@ const ADMIN = "/gossip.admin.v1.AdminService";
 
 /** Each attack, by its name. */
 export const PORT_ATTACKS: Readonly<Record<string, Attack>> = {
-  ...FUZZED,
+  ...REPEATED,
   "a message in frames of one byte": crowd(8, ({ target }) =>
     speak(target.port, async (socket) => {
       const prefix = Buffer.alloc(5);

@@ -75,6 +75,26 @@ forEachFailureDetection(() => {
     await victim.expectUnharmed();
   });
 
+  test("records beyond maxRecordsPerCall are counted, and the call is answered", async () => {
+    const victim = await Victim.start({ limits: { maxRecordsPerCall: 4 } });
+    const record = { addr: victim.friend.address, version: 1, name: "an old name" };
+    const { code } = await victim.attacker.share(Array.from({ length: 10 }, () => record));
+    expect(code).toBe(status.OK);
+    await victim.expectUnharmed();
+    victim.expectRejected({ "too-many-records": 6 });
+  });
+
+  test("addresses beyond maxCandidates are counted, and none is listed", async () => {
+    const victim = await Victim.start({ limits: { maxCandidates: 4 } });
+    const records = Array.from({ length: 20 }, (_, at) => ({
+      addr: `127.0.1.${at}:1`,
+      version: 1,
+    }));
+    await victim.attacker.share(records);
+    await victim.expectUnharmed();
+    victim.expectRejected({ "candidates-full": expect.any(Number) });
+  });
+
   test("bad records do not spoil the good one among them", async () => {
     const victim = await Victim.start();
     const newcomer = await startPeer({ name: "newcomer" });

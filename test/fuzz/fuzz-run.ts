@@ -2,7 +2,6 @@
 // in `npm test`, for minutes and with another seed each time in `npm run fuzz`.
 
 import fc from "fast-check";
-import { seededRandom } from "../support/seeded-random.js";
 
 const MAX_INT = 2 ** 31 - 1;
 const { GOSSIP_FUZZ_SEED, GOSSIP_FUZZ_MINUTES } = process.env;
@@ -38,23 +37,4 @@ export function tryOften<Drawn>(
       });
     },
   });
-}
-
-/** Does something so often, each time with a chance of its own, or again and again for minutes. */
-export async function doOften(
-  rounds: number,
-  act: (random: () => number) => Promise<void>,
-): Promise<void> {
-  const begunAtMs = performance.now();
-  const isOver = (round: number): boolean => {
-    return FUZZ_MS === undefined ? round >= rounds : performance.now() - begunAtMs > FUZZ_MS;
-  };
-  for (let round = 0; !isOver(round); round += 1) {
-    try {
-      await act(seededRandom(FUZZ_SEED * 1_000 + round));
-    } catch (cause) {
-      const message = cause instanceof Error ? cause.message : String(cause);
-      throw new Error(`round ${round}: ${message}\n${FUZZ_AGAIN}`, { cause });
-    }
-  }
 }

@@ -350,9 +350,3 @@ export const ATTACKS = {
     await Promise.all(Array.from({ length: 10 }, (_, from) => speak(port, say(from))));
   },
 } satisfies Record<string, Attack>;
-
-/** The name of an attack. */
-export type AttackName = keyof typeof ATTACKS;
-
-/** All names. */
-export const ATTACK_NAMES = Object.keys(ATTACKS) as AttackName[];
