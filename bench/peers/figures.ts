@@ -47,7 +47,7 @@ export function summarize(name: FigureName, runs: readonly Findings[]): Summary 
 }
 
 /** The same of any values, undefined where one was not in time. */
-export function summaryOf(values: readonly (number | undefined)[]): Summary | undefined {
+function summaryOf(values: readonly (number | undefined)[]): Summary | undefined {
   if (values.length === 0) return;
   const endless = values.map((value) => value ?? Number.POSITIVE_INFINITY);
   return {

@@ -2,13 +2,12 @@
 
 import { describe, expect, test } from "vitest";
 import { Simulator } from "../../src/simulator/index.js";
-import { PING_PERIOD_MS } from "../simulator/promise-scenarios.js";
 import { HOUR_MS } from "./support/durations.js";
 import { type ListChange, ListWatch } from "./support/removals.js";
 import { CALM_MS, scenario } from "./support/stage.js";
 
 const PEERS = 14;
-const FAST = { pingPeriodMs: PING_PERIOD_MS, probeTimeoutMs: 500 };
+const FAST = { pingPeriodMs: 200, probeTimeoutMs: 500 };
 
 /** Half of the peers, by the parity of their index. */
 const sideOf = (name: string): number => Number(name.slice("peer-".length)) % 2;

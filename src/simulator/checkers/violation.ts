@@ -1,7 +1,7 @@
 // The invariants that the checkers watch, and the violations that they report.
 
 /** What must hold of the state of peers after every step. */
-export const STATE_INVARIANTS = [
+const STATE_INVARIANTS = [
   "owner-writes",
   "returns-by-itself",
   "merge-order",
@@ -13,7 +13,7 @@ export const STATE_INVARIANTS = [
 ] as const;
 
 /** What is promised to applications and operators. */
-export const PROMISES = [
+const PROMISES = [
   "own-words",
   "event-stream",
   "leave-is-a-leave",
@@ -28,7 +28,7 @@ export const PROMISES = [
 ] as const;
 
 /** What is promised of messages and keys: only applications that publish and ask can tell. */
-export const MESSAGE_PROMISES = ["messages", "questions", "owners", "state", "shards"] as const;
+const MESSAGE_PROMISES = ["messages", "questions", "owners", "state", "shards"] as const;
 
 /** The invariants, by the names that docs/SIMULATOR.md explains them under. */
 export const INVARIANTS = [...STATE_INVARIANTS, ...PROMISES, ...MESSAGE_PROMISES] as const;
