@@ -8,6 +8,7 @@ import { RecordingLogger } from "../support/recording-logger.js";
 import { SECOND_MS } from "./support/durations.js";
 import { nowhere } from "./support/forger.js";
 import { effectsOf, lists, nth } from "./support/scene.js";
+import { eventsOf } from "./support/sim-events.js";
 import { type Stage, scenario } from "./support/stage.js";
 import { call, OUR_VERSION, StandIn, said } from "./support/stand-in.js";
 
@@ -26,7 +27,7 @@ interface Play {
 function between(
   name: string,
   [known, unknown]: readonly [number, number],
-  play: (scene: Play) => void,
+  play: (scene: Play) => void | Promise<void>,
   limits: Partial<Limits> = {},
 ): void {
   const options = {
@@ -49,7 +50,7 @@ function between(
     call(subject, ...members.map(({ address }) => said(address, OUR_VERSION)));
     stage.pass(SOON_MS);
     stage.check("the peer lists the members that answer", subject.listSize === 1 + known);
-    play({ stage, subject, members, others: all.slice(known) });
+    return play({ stage, subject, members, others: all.slice(known) });
   });
 }
 
@@ -495,6 +496,78 @@ between("never reports the failure of one original peer to another", [0, 2], (sc
     !original.heardOf(failed.address).some((each) => each.deleted),
   );
 });
+
+between("does not ping a reported address that refuses the connection", [0, 1], (scene) => {
+  const { stage, subject } = scene;
+  const closed = stage.sim.peer(1);
+  stage.sim.crash(closed);
+  call(subject, said(closed.address, 5));
+  stage.pass(SOON_MS);
+  const { exchangesFailed, pingsStarted } = subject.peer.stats();
+  stage.equal("failed exchanges and pings", [exchangesFailed, pingsStarted], [1, 0]);
+});
+
+between("counts down a dead member's retention, and revives it on a pong", [1, 0], (scene) => {
+  const { stage, subject, members } = scene;
+  const member = nth(members, 0);
+  member.fallSilent();
+  stage.until("the member is dead", () => !lists(subject, member.address), 10 * SECOND_MS);
+  stage.pass(5 * SECOND_MS);
+  const kept = [...(subject.core?.keptMembers(subject.host.monotonicMs()) ?? [])];
+  const mostMs = DEFAULT_TIMING.deadRetentionMs - 4 * SECOND_MS;
+  stage.atMost("saved retention", nth(kept, 0).remainingMs, mostMs);
+  member.pongs = true;
+  stage.until("the member is back", () => lists(subject, member.address), 30 * SECOND_MS);
+});
+
+between("counts an implausible version as out of range or as a jump", [1, 0], (scene) => {
+  const { stage, subject, members } = scene;
+  const { address } = nth(members, 0);
+  for (const version of [2 ** 30 + 1, OUR_VERSION + 2 ** 21]) call(subject, said(address, version));
+  const { rejected } = subject.peer.stats();
+  stage.equal("rejections", [rejected["version-out-of-range"], rejected["version-jump"]], [1, 1]);
+});
+
+between("a seed that answers with no record does not count as answered", [0, 1], async (scene) => {
+  const { stage, subject, others } = scene;
+  const seed = nth(others, 0);
+  seed.answer = () => [];
+  const code = errorCodeOf(subject.peer.addSeed(seed.address));
+  stage.pass(SECOND_MS);
+  stage.equal("error", await code, "SEED_UNREACHABLE");
+});
+
+between("a leaving peer calls each member once, and dials no other address", [1, 1], (scene) => {
+  const { stage, subject, members, others } = scene;
+  const [member, stranger] = [nth(members, 0), nth(others, 0)];
+  member.fallSilent();
+  stage.sim.leave(subject);
+  stage.pass(SOON_MS);
+  subject.core?.leave(subject.host.monotonicMs());
+  call(subject, said(stranger.address, 5));
+  stage.pass(SOON_MS);
+  const notices = member.heardOf(subject.address).filter(({ deleted }) => deleted);
+  stage.equal("notices and dials", [notices.length, stranger.received.length], [1, 0]);
+});
+
+between("reports an update for a new name, but not for a new version", [1, 0], async (scene) => {
+  const { stage, subject, members } = scene;
+  const { address } = nth(members, 0);
+  const events = eventsOf(subject);
+  call(subject, said(address, OUR_VERSION + 1));
+  call(subject, said(address, OUR_VERSION + 2, { name: "renamed" }));
+  stage.equal("events", await events(), ["member-updated renamed"]);
+});
+
+scenario(
+  "peers that start together begin their exchanges at different times",
+  { peers: 12, options: { failureDetection: "immediate" } },
+  (stage) => {
+    stage.pass(DEFAULT_TIMING.pingPeriodMs / 2);
+    const begun = stage.sim.peers.filter(({ peer }) => peer.stats().exchangesStarted > 0);
+    stage.check("only some peers have begun", begun.length > 2 && begun.length < 10);
+  },
+);
 
 const logger = new RecordingLogger();
 
