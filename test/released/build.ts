@@ -63,6 +63,19 @@ export function entriesOf(build: BuiltRevision): Map<string, { types: string; ur
   return entries;
 }
 
+/** Imports an entry point of a build. */
+export function load(build: BuiltRevision, specifier: string) {
+  return import(entriesOf(build).get(specifier)?.url ?? "");
+}
+
+/** The value of each setting of an agent that was given none. */
+export async function checkedSettings(build: BuiltRevision): Promise<Record<string, unknown>> {
+  const checked: Record<string, { value: unknown }> = JSON.parse(
+    await outputOf(gossip(build, ["agent", "--check", "--json"])),
+  );
+  return Object.fromEntries(Object.entries(checked).map(([key, { value }]) => [key, value]));
+}
+
 /** Starts the build's command, without the caller's GOSSIP_ variables. */
 export function gossip(build: BuiltRevision, argv: readonly string[], env = {}): Child {
   const { folder = "", bin } = packagesOf(build).find((each) => each.bin !== undefined) ?? {};

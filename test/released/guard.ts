@@ -2,19 +2,23 @@
 // `-- --add COMMIT` freezes the names of a new release in names/. `-- --only TEXT` selects checks.
 // `-- --build` only builds the releases, for a later run.
 
-import { readdirSync, readFileSync, writeFileSync } from "node:fs";
+import { existsSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
 import { parseArgs } from "node:util";
 import { buildRevision } from "../../scripts/revision.js";
 import { entriesOf, packCheckout } from "./build.js";
+import { keepDefaults } from "./defaults.js";
 import { shareOwnership } from "./ownership.js";
-import { runPrograms } from "./programs.js";
+import { runApplications, runPrograms } from "./programs.js";
 import { mixSocketServers } from "./socket-io.js";
-import { openStored } from "./stored.js";
+import { openStored, resumeCursor } from "./stored.js";
 import { freeze, missingFrom, namesOf } from "./surface.js";
 import { upgrade } from "./upgrade.js";
 
 const NAMES = new URL("names/", import.meta.url);
 const COMMITS = readdirSync(NAMES).map((file) => file.replace(".txt", ""));
+/** Where these contradict 0.2.0, its defaults stand. */
+const SUPERSEDED = ["0f4be30", "070bc21"];
 const { values } = parseArgs({
   options: { add: { type: "string" }, only: { type: "string" }, build: { type: "boolean" } },
 });
@@ -43,9 +47,17 @@ async function checkReleases(): Promise<void> {
         if (missing.length > 0) throw new Error(`These names are gone:\n${missing.join("\n")}`);
       },
       "README programs and examples": () => runPrograms(release, build),
+      ...(!SUPERSEDED.includes(release.name) && { defaults: () => keepDefaults(release, build) }),
+      ...(existsSync(join(release.source, "test/applications")) && {
+        applications: () => runApplications(release, build),
+      }),
+      ...(release.name !== "0f4be30" && {
+        "cursors, both ways": () =>
+          resumeCursor(release, build).then(() => resumeCursor(build, release)),
+      }),
       "snapshot, config file and certificates": () => openStored(release, build),
       "shards, maps and owners beside it": () => shareOwnership(release, build),
-      "upgrade in place": () => upgrade(release, build, true),
+      "upgrade and rollback in place": () => upgrade(release, build, true),
       "upgrade at new addresses": () => upgrade(release, build, false),
       ...(entriesOf(release).has("gossip/socket.io") && {
         "socket.io servers of both": () => mixSocketServers(release, build),

@@ -1,6 +1,6 @@
-// Compiles and runs the README programs and the examples of a release against another build.
+// Runs the README programs, the examples and the test applications of a release against another build.
 
-import { cpSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
+import { cpSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { type BuiltRevision, ROOT } from "../../scripts/revision.js";
@@ -10,36 +10,88 @@ import { outputOf, settle, startAgent } from "./build.js";
 /** How long a program that never ends is watched for an error after it has joined. */
 const WATCH_MS = 1_500;
 
+/** Output that differs between two runs, or that no release promises. */
+const VARYING = [
+  // Ports, times and sizes of heaps; and the owner of a key, which depends on the ports.
+  /\d{5,}|(?<=belongs to ).*/g,
+  // The log.
+  /^\[peer\d\] .*/gm,
+  // The course of a simulation.
+  /(?<=trace |changes of leader: ).*/g,
+];
+
+/** Each program must print every line that it prints with its release. */
 export async function runPrograms(release: BuiltRevision, build: BuiltRevision): Promise<void> {
-  await using agent = await startAgent(build, ["--handle", "cache-size=echo 1"]);
   const folder = join(build.source, release.name);
   cpSync(join(release.source, "examples"), folder, { recursive: true });
   const readme = readFileSync(join(release.source, "README.md"), "utf8");
   for (const [index, [, code = ""]] of [...readme.matchAll(/^```ts\n(.*?)^```/gms)].entries()) {
     // Each program listens on a free port of loopback, and every other address is the agent's.
     const local = code.replaceAll(/(address: )?"[\w.]+:\d+"/g, (_, own) =>
-      own === undefined ? `"${agent.address}"` : `${own}"127.0.0.1:0"`,
+      own === undefined ? "String(process.argv[2])" : `${own}"127.0.0.1:0"`,
     );
     writeFileSync(join(folder, `readme-${index}.ts`), local);
   }
   await compile(folder, release);
+  const atRelease = join(release.source, "programs");
+  cpSync(folder, atRelease, { recursive: true });
 
-  const joins = () => agent.child.stdout.split('"member-joined"').length;
+  const faults: string[] = [];
   for (const file of readdirSync(folder, { recursive: true, encoding: "utf8" })) {
-    const path = join(folder, file);
-    if (file.endsWith(".py")) await outputOf(start("python3", [path, `http://${agent.admin}`]));
-    if (!file.endsWith(".js")) continue;
-    const joinsBefore = joins();
-    await using program = startNode([path]);
-    if (file.startsWith("readme-")) {
-      await settle(() =>
-        program.hasEnded || joins() > joinsBefore ? [] : [`${file} did not join`],
-      );
-      await sleep(WATCH_MS);
-      if (!program.hasEnded) continue;
-    }
-    await outputOf(program);
+    if (!/\.(js|py)$/.test(file)) continue;
+    const [before, after] = await Promise.all([
+      run(atRelease, file, release),
+      run(folder, file, build),
+    ]);
+    const printed = linesOf(after);
+    const missing = linesOf(before).filter((line) => !printed.includes(line));
+    if (missing.length > 0)
+      faults.push(`${file} no longer prints:\n${missing.join("\n")}\nIt prints:\n${after}`);
   }
+  if (faults.length > 0) throw new Error(faults.join("\n"));
+}
+
+/** Returns the output. Programs that need a cluster get an agent of their own. */
+async function run(folder: string, file: string, build: BuiltRevision): Promise<string> {
+  const path = join(folder, file);
+  const isPython = file.endsWith(".py");
+  if (!isPython && !readFileSync(path, "utf8").includes("process.argv[2]"))
+    return await outputOf(startNode([path]));
+  const handler = build.name === "0f4be30" ? [] : ["--handle", "cache-size=echo 1"];
+  await using agent = await startAgent(build, ["--name", "agent", ...handler]);
+  if (isPython) return await outputOf(start("python3", [path, `http://${agent.admin}`]));
+  await using program = startNode([path, agent.address]);
+  const hasJoined = () => agent.child.stdout.includes('"member-joined"');
+  await settle(() => (program.hasEnded || hasJoined() ? [] : [`${file} did not join`]));
+  await sleep(WATCH_MS);
+  return program.hasEnded ? await outputOf(program) : program.stdout;
+}
+
+function linesOf(output: string): string[] {
+  const steady = VARYING.reduce((text, pattern) => text.replace(pattern, ""), output);
+  // A printed object may gain fields.
+  return steady.split("\n").map((line) => line.replace(/,$/, ""));
+}
+
+/** Runs the release's own `test/applications`, where `gossip` is the other build. */
+export async function runApplications(release: BuiltRevision, build: BuiltRevision): Promise<void> {
+  for (const path of ["test/applications", "test/support"]) {
+    cpSync(join(release.source, path), join(build.source, path), { recursive: true });
+  }
+  // The applications' loader reads this file. The release's own maps `gossip` to its source.
+  writeFileSync(
+    join(build.source, "tsconfig.base.json"),
+    '{"compilerOptions":{"target":"es2022"}}',
+  );
+  const test = { include: ["test/applications/*.test.ts"], maxWorkers: 1, testTimeout: 120_000 };
+  writeFileSync(
+    join(build.source, "vitest.config.js"),
+    `export default ${JSON.stringify({ test })}`,
+  );
+  const vitest = join(ROOT, "node_modules/vitest/vitest.mjs");
+  const { code, stdout, stderr } = await startNode([vitest, "run"], { cwd: build.source }).ended;
+  rmSync(join(build.source, "test"), { recursive: true });
+  if (code !== 0) throw new Error(stdout + stderr);
 }
 
 /** With the compiler options of the release. */

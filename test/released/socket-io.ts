@@ -7,11 +7,11 @@ import type { AddressInfo } from "node:net";
 import { Server } from "socket.io";
 import { io as connect } from "socket.io-client";
 import type { BuiltRevision } from "../../scripts/revision.js";
-import { entriesOf, settle } from "./build.js";
+import { load, settle } from "./build.js";
 
 async function startServer(of: BuiltRevision, seeds: string[]) {
-  const { Peer } = await import(entriesOf(of).get("gossip")?.url ?? "");
-  const { createAdapter } = await import(entriesOf(of).get("gossip/socket.io")?.url ?? "");
+  const { Peer } = await load(of, "gossip");
+  const { createAdapter } = await load(of, "gossip/socket.io");
   const peer = await Peer.start({ address: "127.0.0.1:0", seeds, probeTimeoutMs: 2_000 });
   await peer.ready();
   const http = createServer().listen(0, "127.0.0.1");

@@ -1,12 +1,13 @@
-// Two agents of a release write their files. Two agents of another build then start from those files.
+// What one build stored opens in another: the files of two agents, and the cursor of a subscriber.
 
 import { deepEqual } from "node:assert/strict";
 import { existsSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import type * as Gossip from "gossip";
 import type { BuiltRevision } from "../../scripts/revision.js";
 import { atExit } from "../support/at-exit.js";
-import { entriesOf, gossip, outputOf, settle, startAgent } from "./build.js";
+import { checkedSettings, gossip, load, outputOf, settle, startAgent } from "./build.js";
 
 export async function openStored(release: BuiltRevision, build: BuiltRevision): Promise<void> {
   const folder = mkdtempSync(join(tmpdir(), "gossip-"));
@@ -51,15 +52,36 @@ export async function openStored(release: BuiltRevision, build: BuiltRevision): 
   await outputOf(gossip(build, ["certs", "renew", "a", "--dir", certs]));
 }
 
+/** A subscriber of `reader` goes on exactly after the cursor that a subscriber of `writer` saved. */
+export async function resumeCursor(writer: BuiltRevision, reader: BuiltRevision): Promise<void> {
+  const start = async (build: BuiltRevision, ...seeds: string[]): Promise<Gossip.Peer> =>
+    (await load(build, "gossip")).Peer.start({
+      address: "127.0.0.1:0",
+      seeds,
+      probeTimeoutMs: 10_000,
+    });
+  const next = async (peer: Gossip.Peer, from: string) => {
+    const signal = AbortSignal.timeout(30_000);
+    for await (const event of peer.topic("orders").subscribe({ from, signal })) return event;
+    throw new Error(`no message came from ${from}`);
+  };
+  await using first = await start(writer);
+  for (const order of [1, 2]) first.topic("orders").publish(Uint8Array.of(order));
+  const { cursor } = await next(first, "retained");
+  await using second = await start(reader, first.address);
+  const event = await next(second, cursor);
+  deepEqual(event.type === "message" ? [...event.value] : event, [2]);
+}
+
 /** A config file with every limit of the release, and every setting that has a default. */
 async function allSettings(release: BuiltRevision): Promise<object> {
-  const checked: Record<string, { value: unknown }> = JSON.parse(
-    await outputOf(gossip(release, ["agent", "--check", "--json"])),
-  );
-  const { DEFAULT_LIMITS } = await import(entriesOf(release).get("gossip")?.url ?? "");
-  const entries = Object.entries(checked)
-    .filter(([key, { value }]) => value !== null && key !== "advertise")
-    .map(([key, { value }]) => {
+  const { DEFAULT_LIMITS } = await load(release, "gossip");
+  const settings = await checkedSettings(release);
+  // A file may hold only one name of a setting.
+  if ("deadRetention" in settings) delete settings["goneRetention"];
+  const entries = Object.entries(settings)
+    .filter(([key, value]) => value !== null && key !== "advertise")
+    .map(([key, value]) => {
       const isDuration = /(Period|Timeout|Retention|Interval)$/.test(key);
       return [key, isDuration ? `${value}ms` : value];
     });

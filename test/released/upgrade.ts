@@ -1,4 +1,4 @@
-// Upgrades a cluster of eight under traffic, member by member. Every second old member crashes.
+// Upgrades a cluster of eight under traffic, member by member. Every second member that is replaced crashes.
 
 import { equal } from "node:assert/strict";
 import { mkdtempSync, rmSync } from "node:fs";
@@ -13,6 +13,7 @@ import { entriesOf, settle } from "./build.js";
 import type { View } from "./member.js";
 
 const SIZE = 8;
+const ROLLED_BACK = 2;
 
 interface Member {
   readonly name: string;
@@ -20,7 +21,10 @@ interface Member {
   readonly child: Child;
 }
 
-/** `inPlace`: a new member takes the old one's address and data directory. Otherwise it joins through it. */
+/**
+ * `inPlace`: a new member takes the old one's address and data directory, and some are then rolled back.
+ * Otherwise it joins through the old one.
+ */
 export async function upgrade(release: BuiltRevision, build: BuiltRevision, inPlace: boolean) {
   const folder = mkdtempSync(join(tmpdir(), "gossip-"));
   atExit(() => rmSync(folder, { recursive: true, force: true }));
@@ -39,7 +43,7 @@ export async function upgrade(release: BuiltRevision, build: BuiltRevision, inPl
       // A busy machine can stall a starting process for seconds. A crash closes the port, and needs no timeout.
       probeTimeoutMs: 10_000,
       seeds: seed === undefined ? [] : [seed.address],
-      ...(inPlace && { dataDir: join(folder, String(index)) }),
+      ...(inPlace && { dataDir: join(folder, String(index % SIZE)) }),
     };
     const argv = [entriesOf(of).get("gossip")?.url ?? "", JSON.stringify(options)];
     const child = fork(outfile, argv);
@@ -59,15 +63,18 @@ export async function upgrade(release: BuiltRevision, build: BuiltRevision, inPl
   try {
     const first = await start(release, 0);
     const others = Array.from({ length: SIZE - 1 }, (_, index) => start(release, index + 1, first));
-    const olds = [first, ...(await Promise.all(others))];
+    // Each new member is appended, so the second round meets the upgraded ones.
+    const line = [first, ...(await Promise.all(others))];
     await checkCluster([...members]);
-    for (const [index, old] of olds.entries()) {
+    for (const [index, old] of line.entries()) {
+      if (index === SIZE + (inPlace ? ROLLED_BACK : 0)) break;
+      const next = index < SIZE ? build : release;
       const crashes = index % 2 === 1;
       if (inPlace) {
         await stop(old, crashes);
-        await start(build, index, olds[(index + 1) % SIZE], old.address);
+        line.push(await start(next, index + SIZE, line[index + 1], old.address));
       } else {
-        await start(build, index, old);
+        line.push(await start(next, index + SIZE, old));
         await checkCluster([...members]);
         await stop(old, crashes);
       }
