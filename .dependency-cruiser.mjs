@@ -1,81 +1,61 @@
-// The import rules of the source. Imports run one way: a folder of `src` may import
-// itself, the folders that its line in `mayImport` names, and nothing else of ours.
+// The import rules of the source. Imports run one way, types included.
 
-const mayImport = {
-  core: [],
-  gen: [],
-  wire: ["core", "gen"],
-  transport: ["core", "wire"],
-  peer: ["core", "gen", "wire", "transport"],
-  adapters: ["core", "transport", "peer"],
-  simulator: ["core", "wire", "transport", "peer"],
-  metrics: ["core", "wire", "transport", "peer", "simulator"],
-  internal: ["core", "gen", "wire", "transport", "peer", "simulator", "metrics"],
-  admin: ["gen", "internal"],
-  dashboard: ["gen"],
-  cli: ["gen", "internal", "admin"],
+import { readdirSync } from "node:fs";
+
+/**
+ * The parts of each folder, from the bottom up. A part imports only itself and those before it. "." stands for
+ * the folder's own files, and "*" for every subfolder that is not named: a new feature starts there.
+ */
+const ORDER = {
+  src: `gen base transport membership legacy mesh registry requests topics maps presence routing shards *
+    peer adapters simulator metrics internal . agent`,
+  "src/base": "core protobuf . values",
+  "src/transport": ". tls dns connections grpc services host",
+  "src/membership": "core codec driver .",
+  "src/membership/core":
+    "replication discovery table links overlay detection self exchanges updates joining .",
+  "src/peer": "security storage discovery options settings engine members network worker .",
+  "src/simulator": "world checkers faults workloads experiments .",
+  "src/agent": "gen admin dashboard cli",
+  "src/agent/cli": "output common agent certs commands demo simulate .",
+  "src/agent/dashboard": "public styles model parts views .",
 };
 
-/** The folders of the core, from the bottom up. Each may import only those before it. */
-const coreLayers = [
-  "base",
-  "replication",
-  "discovery",
-  "membership",
-  "links",
-  "overlay",
-  "detection",
-  "self",
-  "exchanges",
-  "updates",
-  "joining",
-  "registry",
-  "routing",
-  "ownership",
-  "state",
-  "messages",
-  "legacy",
-];
-
-const folders = Object.keys(mayImport);
 const tests = "[.]test[.]tsx?$";
 const sources = "^src/(?:agent/|(?!agent/))";
 const published = { path: sources, pathNot: tests };
 const sockets = "^(node:)?(dgram|dns|http|http2|https|net|timers|tls)(/|$)";
-const packageTypes = ["npm", "npm-dev", "npm-optional", "npm-peer", "npm-no-pkg", "npm-unknown"];
 
-const directions = Object.entries(mayImport).map(([folder, others]) => ({
-  name: `direction-${folder}`,
-  comment: `src/${folder} may import of ours only: ${[folder, ...others].join(", ")}.`,
-  severity: "error",
-  from: { path: `${sources}${folder}/` },
-  // Of index.ts, see "index-is-the-door".
-  to: {
-    path: `${sources}(?!index[.]ts$)`,
-    pathNot: `${sources}(${[folder, ...others].join("|")})/`,
-  },
-}));
+/** The pattern of one part of a folder. */
+function pathOf(folder, part, parts) {
+  if (part === ".") return `^${folder}/[^/]+$`;
+  const named = parts.filter((each) => /\w/.test(each));
+  return part === "*" ? `^${folder}/(?!(?:${named.join("|")})/)[^/]+/` : `^${folder}/${part}/`;
+}
 
-const layers = coreLayers.map((folder, index) => ({
-  name: `core-layer-${folder}`,
-  comment: "A module never calls upward: it reports a fact (src/membership/core/links/module.ts).",
-  severity: "error",
-  from: { path: `^src/core/${folder}/`, pathNot: tests },
-  to: { path: "^src/core/", pathNot: `^src/core/(${coreLayers.slice(0, index + 1).join("|")})/` },
-}));
+function orderRules(folder) {
+  const parts = (ORDER[folder] ?? "core .").split(/\s+/);
+  const rules = parts.slice(0, -1).map((part, index) => ({
+    name: `order-${folder}/${part}`,
+    comment: "A folder imports only those before it in ORDER (.dependency-cruiser.mjs).",
+    severity: "error",
+    from: { path: pathOf(folder, part, parts), pathNot: tests },
+    to: { path: parts.slice(index + 1).map((above) => pathOf(folder, above, parts)) },
+  }));
+  const subfolders = readdirSync(folder, { withFileTypes: true })
+    .filter((entry) => entry.isDirectory())
+    .map(({ name }) => name);
+  const unplaced = subfolders.filter((name) => !parts.includes(name));
+  if (unplaced.length > (parts.includes("*") ? 1 : 0))
+    throw new Error(`give ${folder}/${unplaced[0]} a place in ORDER (.dependency-cruiser.mjs)`);
+  const inner = subfolders.filter((name) => name !== "gen");
+  return [...rules, ...inner.flatMap((name) => orderRules(`${folder}/${name}`))];
+}
 
 /** @type {import("dependency-cruiser").IConfiguration} */
 export default {
   forbidden: [
-    ...directions,
-    ...layers,
-    {
-      name: "known-folders-only",
-      comment: "A new folder of a package needs a line in mayImport (.dependency-cruiser.mjs).",
-      severity: "error",
-      from: { path: `${sources}[^/]+/`, pathNot: `${sources}(${folders.join("|")})/` },
-      to: {},
-    },
+    ...orderRules("src"),
     {
       name: "packages-by-name",
       comment:
@@ -92,43 +72,18 @@ export default {
       to: { path: "^src/index[.]ts$" },
     },
     {
-      name: "core-imports-nothing",
-      comment: "The core is pure: no package and no Node module.",
+      name: "cores-are-pure",
+      comment: "A core imports only other cores: no driver, no package and no Node module.",
       severity: "error",
-      from: { path: "^src/core/", pathNot: tests },
-      to: { dependencyTypes: ["core", ...packageTypes] },
+      from: { path: "^src/[^/]+/core/", pathNot: tests },
+      to: { pathNot: "^src/[^/]+/core/" },
     },
     {
-      name: "core-folders-have-a-layer",
-      comment: "A new folder of the core needs a place in coreLayers (.dependency-cruiser.mjs).",
+      name: "legacy-has-one-user",
+      comment: "The legacy protocol may go one day, so no feature stands on it.",
       severity: "error",
-      from: { path: "^src/core/[^/]+/", pathNot: `^src/core/(${coreLayers.join("|")})/` },
-      to: {},
-    },
-    {
-      name: "core-messages-stand-alone",
-      comment: "Topics and requests ask for the members they need by messages/member-lookup.ts.",
-      severity: "error",
-      from: { path: "^src/core/messages/", pathNot: tests },
-      to: {
-        path: "^src/core/",
-        pathNot: "^src/core/(base/|messages/|registry/|state/|membership/member-capabilities)",
-      },
-    },
-    {
-      name: "legacy-engine-has-one-entry",
-      comment: "A peer reaches the legacy protocol only through engine/new-engine.ts.",
-      severity: "error",
-      from: { path: "^src/peer/", pathNot: [tests, "^src/peer/engine/(legacy/|new-engine)"] },
-      to: { path: "^src/(peer/engine/legacy/|core/legacy/legacy-core)" },
-    },
-    {
-      name: "core-legacy-is-nobodys-ground",
-      comment:
-        "The legacy protocol may go one day: what the two protocols share is not in legacy/.",
-      severity: "error",
-      from: { path: "^src/core/", pathNot: "^src/core/legacy/" },
-      to: { path: "^src/core/legacy/" },
+      from: { path: "^src/(?!legacy/|peer/|simulator/)", pathNot: tests },
+      to: { path: "^src/legacy/" },
     },
     {
       name: "gen-imports-protobuf-only",
@@ -139,9 +94,12 @@ export default {
     },
     {
       name: "sockets-and-timers-stay-outside",
-      comment: "Sockets, DNS and timers belong in peer/, transport/, adapters/, admin/ and cli/.",
+      comment: "Sockets, DNS and timers belong in transport/, peer/, adapters/ and the agent.",
       severity: "error",
-      from: { path: sources, pathNot: [tests, `${sources}(peer|transport|adapters|admin|cli)/`] },
+      from: {
+        path: sources,
+        pathNot: [tests, "platform-timers", `${sources}(peer|transport|adapters|admin|cli)/`],
+      },
       to: { path: [sockets, "(^|/)node_modules/@grpc/"] },
     },
     {

@@ -10,6 +10,7 @@ export {
   type GossipErrorOptions,
 } from "./base/core/errors.js";
 export type { HistogramFigures } from "./base/core/histogram.js";
+export type { QueueFill } from "./base/core/limits.js";
 export type { MetadataValue, PeerInfo, PeerMetadata } from "./base/core/record.js";
 export { REJECTION_REASONS, type RejectionReason } from "./base/core/rejection.js";
 export type { Logger } from "./base/logger.js";
@@ -22,9 +23,10 @@ export type {
   SchemaResult,
   StandardSchema,
 } from "./base/values/standard-schema.js";
-export type { StateFigures, StateStats } from "./base/values/state-stats.js";
+export type { StateStats } from "./base/values/state-stats.js";
 export type { KeyFilter } from "./base/values/state-values.js";
 export type { StateWatchOptions } from "./base/values/state-watcher.js";
+export type { PublishedValue, ReceivedValue, ValueOptions } from "./base/values/value-options.js";
 export type { WaitOptions } from "./base/waits.js";
 export type { MapEvent, MapOptions, MapWriteOptions, SharedMap } from "./maps/shared-map.js";
 export type {
@@ -70,41 +72,40 @@ export type {
 export type { FrameKind } from "./membership/driver/frame-counters.js";
 export type { LinkCandidate } from "./membership/driver/link-admission.js";
 export type { AskedMember, MemberFilter } from "./membership/member-filter.js";
-// These types and defaults also have the deprecated names of earlier releases.
-export {
-  type Convicted,
-  DEFAULT_LIMITS,
-  type EvidenceHeard,
-  type ExplainedStep,
-  type Finding,
-  type FrameCounts,
-  type HistoryStep,
-  type IndirectProbeAnswered,
-  type Limits,
-  type PeerStats,
-  type RecordChanged,
-  type TimedStep,
+export type { MemberMap } from "./membership/member-map.js";
+export type {
+  Convicted,
+  EvidenceHeard,
+  ExplainedStep,
+  Finding,
+  FrameCounts,
+  HistoryStep,
+  IndirectProbeAnswered,
+  PeerStats,
+  RecordChanged,
+  TimedStep,
 } from "./peer/deprecated.js";
 export { type DnsSrvOptions, dnsSrv } from "./peer/discovery/dns-srv.js";
 export { type KubernetesPodsOptions, kubernetesPods } from "./peer/discovery/kubernetes-pods.js";
 export type { SeedSource, SourceState } from "./peer/discovery/seed-source.js";
-export type { OwnershipFigures, QueueFill, QueueName } from "./peer/engine/stats.js";
+export type { QueueName, StateFigures } from "./peer/engine/stats.js";
 export type { EventsDropped, PeerEvent, TimedEvent } from "./peer/members/event-queue.js";
 export type { AskLinksOptions } from "./peer/members/link-inquiry-waiters.js";
 export type { MemberChange, MovesOptions, WatchOptions } from "./peer/members/list-watchers.js";
-export type { MemberMap } from "./peer/members/member-list.js";
+export type { SeedAttempt, SeedEnd } from "./peer/members/seeds.js";
 export type { SeenOptions } from "./peer/members/update-acks.js";
+export type { PeerHealth } from "./peer/network/peer-health.js";
+// These types and defaults also have the deprecated names of earlier releases.
+export { DEFAULT_LIMITS, type Limits } from "./peer/options/deprecated-options.js";
 export type { InfoChange } from "./peer/options/info-validation.js";
-export type { FailureDetection, PeerOptions } from "./peer/options/options.js";
+export type { FailureDetection, PeerOptions, ReadyMode } from "./peer/options/options.js";
 export type { Profile } from "./peer/options/profiles.js";
 export { Peer } from "./peer/peer.js";
-export type { PeerHealth } from "./peer/peer-health.js";
 export type { PeerView } from "./peer/peer-view.js";
-export type { CordonOptions, ReadyMode } from "./peer/readiness.js";
+export type { CordonOptions } from "./peer/readiness.js";
 export type { TlsFigures } from "./peer/security/handshake-log.js";
 export type { SharedKeys } from "./peer/security/shared-keys.js";
 export type { TlsOptions, TlsSource } from "./peer/security/tls-files.js";
-export type { SeedAttempt, SeedEnd } from "./peer/seeds.js";
 export { optionsFromEnv } from "./peer/settings/options-from-env.js";
 export type { Presence, PresenceEntry, PresenceEvent } from "./presence/presence.js";
 export type { AnyRequestOptions } from "./requests/any-request.js";
@@ -125,7 +126,12 @@ export {
 export type { AskOptions, QuestionReply, RequestOptions } from "./requests/requests.js";
 export type { HealthCheckOptions } from "./routing/application-check.js";
 export type { OwnerRequestOptions } from "./routing/owner-request.js";
-export type { KeyMove, OwnerOptions, OwnersOptions } from "./routing/ownership.js";
+export type {
+  KeyMove,
+  OwnerOptions,
+  OwnershipFigures,
+  OwnersOptions,
+} from "./routing/ownership.js";
 export type { CloseReason } from "./shards/core/shard-slot.js";
 export type { Lease, LeaseRecord, StoredLease } from "./shards/lease.js";
 export type { CloseContext, OpenContext } from "./shards/open-shards.js";
@@ -157,14 +163,11 @@ export type {
   UnreadableMessage,
 } from "./topics/subscription.js";
 export type {
-  PublishedValue,
   PublishOptions,
-  ReceivedValue,
   SendOptions,
   SubscriptionOptions,
   Topic,
   TopicOptions,
-  ValueOptions,
 } from "./topics/topic.js";
 export type {
   RetainedMessage,

@@ -4,8 +4,8 @@ import { type ChannelOptions, experimental, Metadata, status } from "@grpc/grpc-
 import type { AsyncItems } from "../base/async-items.js";
 import { knownOptions } from "../base/call-options.js";
 import { thrownText } from "../base/core/thrown.js";
+import type { MemberMap } from "../membership/member-map.js";
 import type { MemberChange } from "../peer/members/list-watchers.js";
-import type { MemberMap } from "../peer/members/member-list.js";
 import type { Peer } from "../peer/peer.js";
 import { type Backend, type BackendOptions, backendsOf, hostOf } from "./backends.js";
 import { BALANCER_NAME, ROUTES_KEY, type Routes, registerBalancer } from "./grpc-balancer.js";

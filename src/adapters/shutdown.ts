@@ -114,7 +114,7 @@ async function shutDown(
   for (const closer of closers) closer.cutRequests();
   const settled = peer.handlersSettled().then(() => true);
   await inTime(settled, DEADLINES_MS.requests);
-  if (!(await Promise.race([settled, false]))) peer.runtime.shards.abandonHandlers();
+  if (!(await Promise.race([settled, false]))) peer.runtime.features.shards.abandonHandlers();
   // Before `onShutdown`, which may close the database that `close` writes to.
   await inTime(peer.handOver(), DEADLINES_MS.handOver);
   await inTime(

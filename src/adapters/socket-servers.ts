@@ -5,8 +5,8 @@ import { createHash, randomBytes } from "node:crypto";
 import type { ClusterMessage, ClusterResponse } from "socket.io-adapter";
 import { CAPABILITIES } from "../base/core/capabilities.js";
 import { queueMicrotask } from "../base/platform-timers.js";
-import type { MessagesDriver } from "../mesh/messages-driver.js";
 import type { Peer } from "../peer/peer.js";
+import type { PeerRegistry } from "../registry/peer-registry.js";
 import type { Subscription } from "../topics/subscription.js";
 import type { Topic } from "../topics/topic.js";
 import { Assembly, piecesOf } from "./pieces.js";
@@ -47,7 +47,7 @@ export class SocketServers {
   /** Clients may open any number of namespaces, so all share one topic. */
   readonly #topic: Topic;
   readonly #olderTopic: Topic;
-  readonly #driver: MessagesDriver;
+  readonly #registry: PeerRegistry;
   readonly #receivers = new Map<string, Receiver>();
   readonly #uid = UID_PREFIX + randomBytes(6).toString("base64");
   readonly #assembly = new Assembly();
@@ -64,7 +64,7 @@ export class SocketServers {
     this.#peer = peer;
     this.#topic = peer.topic(TOPIC, { retain: false });
     this.#olderTopic = peer.topic(OLDER_TOPIC);
-    this.#driver = peer.runtime.engine.messages as MessagesDriver;
+    this.#registry = peer.runtime.features.registry;
     this.#begin();
   }
 
@@ -90,7 +90,7 @@ export class SocketServers {
   async having(name: string): Promise<Set<string>> {
     const peer = this.#peer;
     if (peer.isEnding) return new Set();
-    const having = new Set(this.#driver.core.registry.ownersOf(TABLE, keyOf(name)).keys());
+    const having = new Set(this.#registry.core.ownersOf(TABLE, keyOf(name)).keys());
     having.delete(peer.address);
     const older = this.#olderMembers();
     if (older.size === 0) return having;
@@ -169,15 +169,13 @@ export class SocketServers {
 
   #announce(key: string, isPresent: boolean): void {
     if (this.#peer.isEnding) return;
-    const driver = this.#driver;
-    if (isPresent) driver.core.registry.set(TABLE, key, NOTHING, driver.now());
-    else driver.core.registry.delete(TABLE, key, driver.now());
-    driver.drainSoon();
+    if (isPresent) this.#registry.set(TABLE, key, NOTHING);
+    else this.#registry.delete(TABLE, key);
   }
 
   #begin(): void {
     const peer = this.#peer;
-    const { registry } = this.#driver.core;
+    const registry = this.#registry.core;
     const removals = [
       peer.handle(HAS_NAMESPACE, {}, (name) => {
         return Uint8Array.of(this.#receivers.has(keyOf(Buffer.from(name).toString())) ? 1 : 0);

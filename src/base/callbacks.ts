@@ -1,6 +1,5 @@
 // Calls the application's functions. It catches and counts what they throw or reject with.
 
-import type { LinkCandidate } from "../membership/driver/link-admission.js";
 import { thrownText } from "./core/thrown.js";
 import { type KindLogger, type Logger, SILENT_LOGGER } from "./logger.js";
 import { printable } from "./printable-text.js";
@@ -64,7 +63,7 @@ export class Callbacks {
   }
 
   /** Wraps an allow rule so that it never throws. A rule that fails denies the link, since its answer is unknown. */
-  rule(allow: (candidate: LinkCandidate) => boolean): (candidate: LinkCandidate) => boolean {
+  rule<Candidate>(allow: (candidate: Candidate) => boolean): (candidate: Candidate) => boolean {
     return (candidate) =>
       this.#call(
         () => allow(candidate),

@@ -1,9 +1,9 @@
 // Timeouts and pauses on the peer's own clock, which may be simulated.
 
-import type { Environment } from "../transport/host/environment.js";
 import { onAbort } from "./abort-listeners.js";
+import type { Clock } from "./clock.js";
 
-type Timers = Pick<Environment, "setTimer">;
+type Timers = Pick<Clock, "setTimer">;
 
 /** Resolves after the delay, or as soon as the signal is aborted. */
 export function pause(timers: Timers, delayMs: number, signal: AbortSignal): Promise<void> {

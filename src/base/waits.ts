@@ -1,8 +1,8 @@
 // Waits for a condition, until a timeout, an abort signal or the stop of the peer.
 
-import type { Environment } from "../transport/host/environment.js";
 import { onAbort } from "./abort-listeners.js";
-import { GossipError } from "./core/errors.js";
+import type { Clock } from "./clock.js";
+import { GossipError, stopped } from "./core/errors.js";
 import { MAX_TIMER_MS } from "./platform-timers.js";
 
 declare global {
@@ -23,6 +23,8 @@ export interface WaitOptions {
 export const WAIT_OPTIONS: readonly string[] = ["signal", "timeoutMs"];
 export const SEEN_OPTIONS: readonly string[] = ["seenBy", ...WAIT_OPTIONS];
 
+const NAMED_MEMBERS = 5;
+
 interface Wait {
   readonly isReached: () => boolean;
   end(fault?: unknown): void;
@@ -30,11 +32,12 @@ interface Wait {
 
 /** All pending waits of one peer. */
 export class Waits {
-  readonly #environment: Pick<Environment, "setTimer">;
+  readonly #environment: Pick<Clock, "setTimer">;
   readonly #waits = new Set<Wait>();
   #isOver = false;
+  #isLookDue = false;
 
-  constructor(environment: Pick<Environment, "setTimer">) {
+  constructor(environment: Pick<Clock, "setTimer">) {
     this.#environment = environment;
   }
 
@@ -79,6 +82,16 @@ export class Waits {
     for (const wait of [...this.#waits]) look(wait);
   }
 
+  /** The same at the end of this turn, so that one check covers many changes. A core may call it during a step. */
+  lookSoon(): void {
+    if (this.#isLookDue || this.#waits.size === 0) return;
+    this.#isLookDue = true;
+    void Promise.resolve().then(() => {
+      this.#isLookDue = false;
+      this.look();
+    });
+  }
+
   /** Rejects all waits because the peer has stopped. */
   stop(): void {
     this.#isOver = true;
@@ -102,6 +115,8 @@ function look(wait: Wait): void {
   }
 }
 
-function stopped(): GossipError {
-  return new GossipError("STOPPED", "the peer was stopped before that");
+/** Names the members that a wait still needs. */
+export function noConfirmation(awaited: readonly string[]): string {
+  const more = awaited.length > NAMED_MEMBERS ? ` and ${awaited.length - NAMED_MEMBERS} more` : "";
+  return `no confirmation from ${awaited.slice(0, NAMED_MEMBERS).join(", ")}${more}`;
 }

@@ -1,13 +1,13 @@
 // The one timer of a protocol. If it never fires, as after a test used fake timers, the next event detects
 // that.
 
-import type { Environment } from "../transport/host/environment.js";
+import type { Clock } from "./clock.js";
 
 /** As long after its time a wake-up is taken for lost, if the process has got to other things since. */
 export const LOST_AFTER_MS = 1_000;
 
 /** What a wake-up takes of the world. */
-export type WakeUpEnvironment = Pick<Environment, "now" | "setTimer" | "callSurely">;
+export type WakeUpEnvironment = Pick<Clock, "now" | "setTimer" | "callSurely">;
 
 /** Wakes at one time, which can be changed. */
 export class WakeUpTimer {

@@ -56,6 +56,7 @@ export type { ExplainedStep } from "../peer/engine/explained-step.js";
 export { flatFigures } from "../peer/engine/flat-stats.js";
 export type { PeerStats } from "../peer/engine/stats.js";
 export type { PeerEvent } from "../peer/members/event-queue.js";
+export type { SeedAttempt } from "../peer/members/seeds.js";
 export { AcceptErrors } from "../peer/network/accept-errors.js";
 export { HealthChecks } from "../peer/network/grpc-health.js";
 export { isUnspecified, type PeerOptions, resolveOptions } from "../peer/options/options.js";
@@ -70,7 +71,6 @@ export {
 export { KEY_BYTES } from "../peer/security/shared-keys.js";
 export { isTlsOptions, type TlsOptions } from "../peer/security/tls-files.js";
 export { PeerTls } from "../peer/security/tls-reload.js";
-export type { SeedAttempt } from "../peer/seeds.js";
 export type { SelfReport } from "../peer/self-report.js";
 export { DEPRECATED_SETTINGS } from "../peer/settings/deprecated-settings.js";
 export {

@@ -2,22 +2,33 @@
 // two protocols.
 
 import type { PeerInfo, PeerRecord } from "../base/core/record.js";
+import type { Beginning } from "../membership/core/discovery/snapshot.js";
 import type { Dialect } from "../membership/core/links/node-io.js";
 import type { Node } from "../membership/core/node.js";
 import type { Member, MemberEvent } from "../membership/core/table/member.js";
 import type { MemberRecord } from "../membership/core/table/member-record.js";
-import type { EngineListener, EngineSetup } from "../peer/engine/engine-setup.js";
-import type { NativeBridge } from "../peer/engine/native-engine.js";
+import type { EngineListener } from "../membership/driver/driver.js";
+import type { BridgeHooks } from "../membership/driver/native-driver.js";
 import type { Environment } from "../transport/host/environment.js";
 import { LegacyCore } from "./core/legacy-core.js";
+import type { LegacyOptions } from "./core/legacy-state.js";
 import type { Natives } from "./core/natives.js";
+import type { LegacySetup } from "./legacy-driver.js";
 import { LegacyDriver } from "./legacy-driver.js";
 import { LegacyTransport } from "./legacy-transport.js";
 
 /** Maximum number of legacy peers that a hello names. */
 const MAX_HELLO_PEERS = 64;
 
-export class LegacyBridge implements NativeBridge {
+/** What the bridge needs from its peer. */
+export interface BridgeSetup extends LegacySetup {
+  readonly address: string;
+  readonly options: LegacySetup["options"] &
+    Pick<LegacyOptions, "info" | "timing"> & { readonly isSeedDialectOff: boolean };
+  readonly beginning: Beginning;
+}
+
+export class LegacyBridge implements BridgeHooks {
   readonly core: LegacyCore;
   readonly driver: LegacyDriver;
   readonly #native: Node;
@@ -27,7 +38,7 @@ export class LegacyBridge implements NativeBridge {
   readonly #isSeedDialectOff: boolean;
 
   /** `drainNative` carries out the native core's effects, and is called after each input to that core. */
-  constructor(setup: EngineSetup, native: Node, drainNative: () => void) {
+  constructor(setup: BridgeSetup, native: Node, drainNative: () => void) {
     const { address, options, environment } = setup;
     const { info, limits, timing } = options;
     const { random, transport } = environment;

@@ -1,8 +1,8 @@
 // The legacy protocol: the methods and messages of proto/gossip.proto, to and from the core's records. Input is
 // validated here, record by record. Code behind this file trusts a record.
 
-import { parseAddress } from "../base/core/address.js";
-import type { Limits } from "../base/core/limits.js";
+import type { RecordLimits } from "../base/core/address-limits.js";
+import { addressRejection } from "../base/core/address-limits.js";
 import type { PeerRecord } from "../base/core/record.js";
 import type { RejectionCounter, RejectionReason } from "../base/core/rejection.js";
 import { thrownText } from "../base/core/thrown.js";
@@ -26,15 +26,6 @@ const MAX_GROUPS_WITHIN = 100;
 
 /** `PingMessage` and `PongMessage` have no fields. */
 export const EMPTY_MESSAGE: Uint8Array = new Uint8Array(0);
-
-/** Which addresses are accepted. */
-export interface AddressLimits extends Pick<Limits, "maxAddressLength"> {
-  /** Whether this peer may talk to the address. By default all addresses are allowed. */
-  readonly isAllowed?: ((address: string) => boolean) | undefined;
-}
-
-/** The limits on incoming records. */
-export type RecordLimits = AddressLimits & Pick<Limits, "maxNameBytes">;
 
 const WRITER = new ByteWriter();
 
@@ -133,15 +124,4 @@ function rejectionOf(record: PeerRecord, limits: RecordLimits): RejectionReason 
   if (record.version < 0) return "version-negative";
   if (utf8Length(record.name) > limits.maxNameBytes) return "name-too-long";
   return undefined;
-}
-
-/** Why an address is rejected, if it is. */
-export function addressRejection(
-  address: string,
-  { maxAddressLength, isAllowed }: AddressLimits,
-): RejectionReason | undefined {
-  if (address === "") return "address-empty";
-  if (address.length > maxAddressLength) return "address-too-long";
-  if (parseAddress(address) === undefined) return "address-malformed";
-  return isAllowed?.(address) === false ? "not-allowed" : undefined;
 }

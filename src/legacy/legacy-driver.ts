@@ -1,14 +1,13 @@
 // Connects the legacy core to the network: calls of the legacy protocol, in both directions.
 
-import { addedUp } from "../base/core/histogram.js";
 import type { Limits } from "../base/core/limits.js";
-import { REJECTION_REASONS, RejectionCounter } from "../base/core/rejection.js";
+import { RejectionCounter } from "../base/core/rejection.js";
+import type { Logger } from "../base/logger.js";
 import { History } from "../membership/core/table/history.js";
 import type { MemberEvent } from "../membership/core/table/member.js";
+import type { EngineListener } from "../membership/driver/driver.js";
 import { Driver } from "../membership/driver/driver.js";
-import type { NativeStats } from "../peer/engine/engine.js";
-import type { EngineSetup } from "../peer/engine/engine-setup.js";
-import type { EngineStats } from "../peer/engine/stats.js";
+import type { Environment } from "../transport/host/environment.js";
 import type {
   CallOutcome,
   CallRequest,
@@ -21,11 +20,19 @@ import type { Effect, Input } from "./core/legacy-io.js";
 import { EMPTY_MESSAGE, PING_METHOD, SHARE_DATA_METHOD } from "./legacy-dialect.js";
 import type { LegacyRecordCache } from "./legacy-record-cache.js";
 
+/** What the legacy protocol needs from its peer. */
+export interface LegacySetup {
+  readonly options: { readonly limits: Limits; readonly logger: Logger };
+  readonly environment: Environment;
+  readonly codec: LegacyRecordCache;
+  readonly listener: EngineListener;
+}
+
 export class LegacyDriver extends Driver<Input, Effect> {
   /** The latest steps of each legacy member, for `explain`. */
   readonly history = new History();
   readonly #transport: Pick<Transport, "call">;
-  readonly #core: LegacyCore;
+  readonly core: LegacyCore;
   readonly #codec: LegacyRecordCache;
   readonly #limits: Limits;
   readonly #responds = new Map<number, Respond>();
@@ -33,38 +40,14 @@ export class LegacyDriver extends Driver<Input, Effect> {
 
   constructor(
     core: LegacyCore,
-    { options, environment, codec, listener }: EngineSetup,
+    { options, environment, codec, listener }: LegacySetup,
     transport: Pick<Transport, "call"> = environment.transport,
   ) {
     super(core, { environment, listener, logger: options.logger });
-    this.#core = core;
+    this.core = core;
     this.#transport = transport;
     this.#codec = codec;
     this.#limits = options.limits;
-  }
-
-  /** Adds the legacy protocol's figures to the native ones. */
-  addStats(native: NativeStats): EngineStats {
-    const { sizes, counters, roundTrips } = this.#core;
-    const held = {
-      deadMembers: native.deadMembers + sizes.dead,
-      candidates: native.candidates + sizes.candidates,
-      seeds: native.seeds + sizes.seeds,
-    };
-    const queues = { ...native.queues };
-    for (const name of ["deadMembers", "candidates", "seeds"] as const)
-      queues[name] = { ...queues[name], length: held[name] };
-    const rejected = { ...this.rejected };
-    for (const reason of REJECTION_REASONS) rejected[reason] += native.rejected[reason];
-    return {
-      ...counters,
-      ...native,
-      ...held,
-      roundTrips: addedUp(native.roundTrips, roundTrips),
-      callsUnderWay: sizes.calls,
-      queues,
-      rejected,
-    };
   }
 
   onCall(call: IncomingCall, respond: Respond): void {
@@ -88,7 +71,7 @@ export class LegacyDriver extends Driver<Input, Effect> {
   }
 
   protected onClockStep(stepMs: number): void {
-    if (stepMs > 0) this.#core.onAway(stepMs);
+    if (stepMs > 0) this.core.onAway(stepMs);
   }
 
   protected carryOut(effect: Effect): void {

@@ -1,10 +1,11 @@
 // Encodes and decodes records, and caches both results. In a cluster at rest, nearly every outgoing record was sent
 // before, and nearly every incoming one repeats earlier bytes.
 
+import type { RecordLimits } from "../base/core/address-limits.js";
 import type { PeerRecord } from "../base/core/record.js";
 import type { RejectionCounter } from "../base/core/rejection.js";
 import { DecodeCache, type Remembered } from "../base/protobuf/decode-cache.js";
-import { decodeRecord, encodeRecord, type RecordLimits } from "./legacy-dialect.js";
+import { decodeRecord, encodeRecord } from "./legacy-dialect.js";
 
 /** Enough to fill every slot of the cache. */
 const MEMORY_BOUNDS = { maxBytesEach: 256, maxBytes: 2 ** 23 };

@@ -2,12 +2,14 @@
 // stores the same messages, so every later release must still read what this one writes.
 
 import { MAX_PAYLOAD_BYTES } from "../base/core/limits.js";
+import { MAX_KEY_BYTES } from "../base/core/payload.js";
 import type { ByteReader } from "../base/protobuf/byte-reader.js";
 import type { ByteWriter } from "../base/protobuf/byte-writer.js";
 import { NativeFields } from "../base/protobuf/native-fields.js";
+import type { FrameCodec } from "../mesh/message-codec.js";
+import { sharedTag } from "../mesh/message-codec.js";
 import {
   MAX_HEADS,
-  MAX_KEY_BYTES,
   type MapEntry,
   type MapFrame,
   type MapHead,
@@ -31,9 +33,11 @@ const MAP = {
 const HEAD = { writer: 0x08, seq: 0x10, keptMs: 0x18 } as const;
 const ENTRY = { key: 0x0a, value: 0x12, ms: 0x18, counter: 0x20, writer: 0x28, seq: 0x30 } as const;
 
-/** Writes a frame as the field `Message.shared_map`. */
+export function mapCodec(): FrameCodec<MapFrame> {
+  return { tags: sharedTag(KINDS, MAP_TAG), write: writeMapFrame, read: readMapFrame };
+}
+
 export function writeMapFrame(writer: ByteWriter, frame: MapFrame): void {
-  const start = writer.open(MAP_TAG);
   writer.number(MAP.kind, KINDS.indexOf(frame.type));
   writer.text(MAP.name, frame.id.name);
   writer.number(MAP.lifetimeMs, frame.id.lifetimeMs);
@@ -58,7 +62,6 @@ export function writeMapFrame(writer: ByteWriter, frame: MapFrame): void {
   }
   writer.number(MAP.from, frame.from ?? 0);
   writer.flag(MAP.hasMore, frame.hasMore === true);
-  writer.close(start);
 }
 
 /** Reads a frame that ends at `end`. Throws if it is malformed. */

@@ -37,7 +37,9 @@ export function* writeMaps(maps: readonly MapDelta[], cluster: string): Generato
   writer.text(CLUSTER_TAG, cluster);
   for (const map of maps) {
     for (const page of pagesOf(map)) {
+      const start = writer.open(MAP_TAG);
       writeMapFrame(writer, page);
+      writer.close(start);
       if (page.hasMore || writer.length > 65_536) yield take();
     }
   }

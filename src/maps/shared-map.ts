@@ -3,8 +3,9 @@
 import type { AsyncItems } from "../base/async-items.js";
 import { knownOptions } from "../base/call-options.js";
 import { kept } from "../base/callbacks.js";
-import { GossipError } from "../base/core/errors.js";
+import { GossipError, stopped } from "../base/core/errors.js";
 import type { StandardSchema } from "../base/values/standard-schema.js";
+import type { ValuesContext } from "../base/values/state-values.js";
 import {
   checkKey,
   type Decoded,
@@ -13,16 +14,17 @@ import {
   StateValues,
 } from "../base/values/state-values.js";
 import { StateWatcher, type StateWatchOptions } from "../base/values/state-watcher.js";
-import { SEEN_OPTIONS, WAIT_OPTIONS, type WaitOptions } from "../base/waits.js";
-import { stopped } from "../topics/publisher.js";
 import {
   checkName,
   type PublishedValue,
   type ReceivedValue,
   type ValueOptions,
-} from "../topics/topic.js";
+} from "../base/values/value-options.js";
+import { SEEN_OPTIONS, WAIT_OPTIONS, type WaitOptions } from "../base/waits.js";
+import type { FeatureContext } from "../mesh/feature.js";
 import type { MapId } from "./core/map-frames.js";
-import type { StateParts } from "./state-parts.js";
+import type { Maps } from "./core/maps.js";
+import type { MapWaits } from "./map-waits.js";
 
 /** Options of {@link Peer.map}. */
 export interface MapOptions<
@@ -50,16 +52,29 @@ export type MapEvent<Value = Uint8Array> = { readonly key: string } & (
   | { readonly type: "invalid"; readonly value?: undefined; readonly error: GossipError }
 );
 
+/** The parts of the peer behind a {@link SharedMap}. */
+export interface MapParts extends FeatureContext {
+  readonly maps: Maps;
+  readonly values: ValuesContext;
+  readonly waits: MapWaits;
+  /** Whether the peer takes no more writes. */
+  isClosed(): boolean;
+  /** The open watchers; undefined once the peer has stopped. */
+  watchers(): Set<{ close(): void }> | undefined;
+  /** Reports each changed key of a map. Returns a function that ends that. */
+  observe(id: MapId, onChange: (key: string, exists: boolean) => void): () => void;
+}
+
 /** A map that every member holds whole, as {@link Peer.map} returns it. The last writer wins. It need not be closed. */
 export class SharedMap<Schema extends StandardSchema | undefined = undefined, Value = Uint8Array> {
   /** Its name. */
   readonly name: string;
-  readonly #parts: StateParts;
+  readonly #parts: MapParts;
   readonly #id: MapId;
   readonly #values: StateValues<ReceivedValue<Schema, Value>>;
 
   /** @internal */
-  constructor(parts: StateParts, name: string, options: MapOptions<Schema, Value>) {
+  constructor(parts: MapParts, name: string, options: MapOptions<Schema, Value>) {
     const names = ["schema", "codec", "expireAfterMs"];
     const { expireAfterMs } = knownOptions("map", options, names, parts.logger);
     checkName(name, "the name of a map");
@@ -73,7 +88,7 @@ export class SharedMap<Schema extends StandardSchema | undefined = undefined, Va
     this.name = name;
     this.#parts = parts;
     this.#id = { name, lifetimeMs: expireAfterMs ?? 0 };
-    this.#values = new StateValues(parts, `the map "${name}"`, options);
+    this.#values = new StateValues(parts.values, `the map "${name}"`, options);
   }
 
   /** The number of keys, those with invalid values included. */
@@ -152,7 +167,7 @@ export class SharedMap<Schema extends StandardSchema | undefined = undefined, Va
       },
       eventOf: (key): MapEvent<ReceivedValue<Schema, Value>> => {
         // Without a check for expiry, which would change the watcher's queue while it is read.
-        const stored = this.#parts.driver.core.maps.store.get(this.#id)?.entries.get(key)?.value;
+        const stored = this.#parts.maps.store.get(this.#id)?.entries.get(key)?.value;
         return { ...(this.#decode(key, stored) ?? { type: "delete" }), key };
       },
     });
@@ -169,10 +184,9 @@ export class SharedMap<Schema extends StandardSchema | undefined = undefined, Va
   }
 
   get #table() {
-    const { driver } = this.#parts;
-    const { store } = driver.core.maps;
-    if (this.#id.lifetimeMs > 0 && !this.#parts.isClosed()) store.expire(driver.now());
-    return store.get(this.#id);
+    const { mesh, maps, isClosed } = this.#parts;
+    if (this.#id.lifetimeMs > 0 && !isClosed()) mesh.run((now) => maps.store.expire(now));
+    return maps.store.get(this.#id);
   }
 
   #decode(key: string, stored?: string): Decoded<ReceivedValue<Schema, Value>> | undefined {
@@ -185,12 +199,12 @@ export class SharedMap<Schema extends StandardSchema | undefined = undefined, Va
     options: MapWriteOptions | undefined,
     encode: () => string | undefined,
   ): Promise<void> | void {
-    const { driver, isClosed, waits } = this.#parts;
+    const { mesh, maps, isClosed, waits } = this.#parts;
     const write = (): void => {
       if (isClosed()) throw stopped();
       checkKey(key);
-      driver.core.maps.write(this.#id, key, encode(), driver.now());
-      driver.drainSoon();
+      const value = encode();
+      mesh.run((now) => maps.write(this.#id, key, value, now));
     };
     if (options === undefined) return write();
     const writeAndWait = async (): Promise<void> => {

@@ -1,88 +1,106 @@
-// Encodes, decodes and validates application messages, as proto/gossip/v1/gossip.proto defines them. Code
-// behind this file trusts a message to be well-formed.
+// Encodes and decodes `Message` of proto/gossip/v1/gossip.proto, with one codec for each feature.
 
+import type { RecordLimits } from "../base/core/address-limits.js";
 import type { Limits } from "../base/core/limits.js";
 import type { RejectionCounter } from "../base/core/rejection.js";
 import { thrownText } from "../base/core/thrown.js";
 import { ByteReader } from "../base/protobuf/byte-reader.js";
 import { ByteWriter } from "../base/protobuf/byte-writer.js";
-import { NativeFields } from "../base/protobuf/native-fields.js";
-import type { RecordLimits } from "../legacy/legacy-dialect.js";
-import { MAP_TAG, readMapFrame, writeMapFrame } from "../maps/map-codec.js";
-import { REGISTRY_TAG, readRegistryFrame, writeRegistryFrame } from "../registry/registry-codec.js";
-import {
-  isAboutMaps,
-  isAboutRegistry,
-  isAboutTopics,
-  type Message,
-} from "../requests/core/message.js";
-import { MESSAGE } from "../requests/message-tags.js";
-import { RequestReader, writeRequestMessage } from "../requests/request-codec.js";
-import { TopicFrameReader, writeTopicFrame } from "../topics/topic-codec.js";
-import { TOPIC_KIND } from "../topics/topic-tags.js";
+import type { Message } from "./core/service.js";
 
-/** The {@link Limits} that the codec enforces, and the addresses that it accepts. */
+/** The {@link Limits} that codecs enforce, and the addresses that they accept. */
 export type MessageLimits = RecordLimits & Pick<Limits, "maxMembers">;
 
-const TOPIC_KINDS = Object.keys(TOPIC_KIND) as (keyof typeof TOPIC_KIND)[];
+/** The frames of one feature. Code behind a codec trusts a frame to be well-formed. */
+export interface FrameCodec<Frame extends Message> {
+  /** The tag of the field of `Message` that carries each type. Several types may share one. */
+  readonly tags: Readonly<Record<Frame["type"], number>>;
+  /** Writes the content of that field. */
+  write(writer: ByteWriter, frame: Frame): void;
+  /** Reads the content up to `end`, given a type with the field's tag. Throws if it is malformed. */
+  read(
+    reader: ByteReader,
+    end: number,
+    rejections: RejectionCounter,
+    type: Frame["type"],
+  ): Frame | undefined;
+  /** The bytes of values that an unencoded frame keeps in memory while it waits for a link. */
+  heldBytes?(frame: Frame): number;
+}
 
-/** A codec for one set of limits. */
+/** The tags of a codec whose types all travel in one field. */
+export function sharedTag<Type extends string>(
+  types: readonly (Type | undefined)[],
+  tag: number,
+): Record<Type, number> {
+  const entries = types.flatMap((type) => (type === undefined ? [] : [[type, tag]]));
+  return Object.fromEntries(entries);
+}
+
+interface Field {
+  readonly type: string;
+  readonly tag: number;
+  readonly codec: FrameCodec<Message>;
+}
+
+/** The codecs of one peer. */
 export class MessageCodec {
-  readonly #requests: RequestReader;
-  readonly #topics: TopicFrameReader;
-  readonly #limits: MessageLimits;
+  readonly #byType = new Map<string, Field>();
+  readonly #byTag = new Map<number, Field>();
   readonly #writer = new ByteWriter();
 
-  constructor(limits: MessageLimits) {
-    this.#limits = limits;
-    this.#requests = new RequestReader(limits);
-    this.#topics = new TopicFrameReader(limits);
+  add<Frame extends Message>(codec: FrameCodec<Frame>): this {
+    for (const [type, tag] of Object.entries<number>(codec.tags)) {
+      const field = { type, tag, codec };
+      this.#byType.set(type, field);
+      this.#byTag.set(tag, field);
+    }
+    return this;
+  }
+
+  heldBytes(message: Message): number {
+    return this.#fieldOf(message).codec.heldBytes?.(message) ?? 0;
   }
 
   encode(message: Message): Uint8Array {
+    const { tag, codec } = this.#fieldOf(message);
     const writer = this.#writer;
     writer.reset();
-    if (isAboutTopics(message)) {
-      const begin = writer.open(TOPIC_KIND[message.type]);
-      writeTopicFrame(writer, message);
-      writer.close(begin);
-      return writer.taken();
-    }
-    if (isAboutRegistry(message)) writeRegistryFrame(writer, message);
-    else if (isAboutMaps(message)) writeMapFrame(writer, message);
-    else writeRequestMessage(writer, message);
+    const start = writer.open(tag);
+    codec.write(writer, message);
+    writer.close(start);
     return writer.taken();
   }
 
-  /** Decodes a message. Returns undefined, and adds a rejection, if it is malformed or of an unknown kind. */
+  /** Returns undefined, and adds a rejection, if the message is malformed or of an unknown kind. */
   decode(bytes: Uint8Array, rejections: RejectionCounter): Message | undefined {
     try {
-      const reader = new ByteReader(bytes);
-      return this.#read(reader, new NativeFields(reader, bytes.length), rejections);
+      return this.#read(new ByteReader(bytes), rejections);
     } catch (error) {
       rejections.add("undecodable", thrownText(error));
       return undefined;
     }
   }
 
-  #read(
-    reader: ByteReader,
-    kinds: NativeFields,
-    rejections: RejectionCounter,
-  ): Message | undefined {
-    for (const type of ["request", "answers", "cancel"] as const) {
-      const end = kinds.begin(MESSAGE[type]);
-      if (end !== undefined) return this.#requests.read(type, reader, end, rejections);
+  /** As in any `oneof`, the last known field wins. */
+  #read(reader: ByteReader, rejections: RejectionCounter): Message | undefined {
+    let field: Field | undefined;
+    let start = 0;
+    while (reader.position < reader.bytes.length) {
+      const tag = reader.number();
+      const known = this.#byTag.get(tag);
+      if (known !== undefined) [field, start] = [known, reader.position];
+      reader.skip(tag);
     }
-    for (const type of TOPIC_KINDS) {
-      const end = kinds.begin(TOPIC_KIND[type]);
-      if (end !== undefined) return this.#topics.read(type, reader, end, rejections);
-    }
-    const end = kinds.begin(REGISTRY_TAG);
-    if (end !== undefined) return readRegistryFrame(reader, end, this.#limits, rejections);
-    const mapEnd = kinds.begin(MAP_TAG);
-    if (mapEnd !== undefined) return readMapFrame(reader, mapEnd);
-    rejections.add("frame-unknown", "no kind of message that is known here");
-    return undefined;
+    reader.expectEnd(reader.bytes.length);
+    if (field === undefined) return void rejections.add("frame-unknown", "an unknown message");
+    reader.position = start;
+    return field.codec.read(reader, reader.size() + reader.position, rejections, field.type);
+  }
+
+  #fieldOf({ type }: Message): Field {
+    const field = this.#byType.get(type);
+    if (field === undefined) throw new Error(`no codec was added for the frame ${type}`);
+    return field;
   }
 }

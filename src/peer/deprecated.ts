@@ -1,81 +1,11 @@
-// The names that earlier releases of the library used. All other code uses the current names only.
+// The names that earlier releases used for figures and history steps. All other code uses the current names only.
 
-import { GossipError } from "../base/core/errors.js";
-import {
-  DEFAULT_LIMITS as CURRENT_DEFAULTS,
-  type Limits as CurrentLimits,
-} from "../base/core/limits.js";
+import type { QueueFill } from "../base/core/limits.js";
 import type * as history from "../membership/core/table/history.js";
 import type { ProbeResult } from "../membership/core/table/history.js";
 import type { FrameCounts as CurrentFrameCounts } from "../membership/driver/frame-counters.js";
-import type { PeerStats as CurrentStats, QueueFill } from "./engine/stats.js";
-
-// Options and limits.
-
-/** The current name of each renamed limit. */
-export const RENAMED_LIMITS = {
-  maxGoneMembers: "maxDeadMembers",
-  maxRefutedVerdicts: "maxRefutedReports",
-  maxAccusations: "maxFailureReports",
-} as const;
-
-/** The current name of each renamed option. */
-export const RENAMED_OPTIONS = { goneRetentionMs: "deadRetentionMs" } as const;
-
-/** The renamed options of a peer. */
-export interface DeprecatedOptions {
-  /** @deprecated Use `deadRetentionMs`. */
-  readonly goneRetentionMs?: number | undefined;
-}
-
-/** Bounds on what a peer takes in, keeps and does at once. */
-export interface Limits extends CurrentLimits {
-  /** @deprecated Use `maxDeadMembers`. */
-  readonly maxGoneMembers: number;
-  /** @deprecated Use `maxRefutedReports`. */
-  readonly maxRefutedVerdicts: number;
-  /** @deprecated Use `maxFailureReports`. */
-  readonly maxAccusations: number;
-}
-
-/** The defaults of {@link Limits}. */
-export const DEFAULT_LIMITS: Limits = withDeprecatedLimits(CURRENT_DEFAULTS);
-
-/** Adds the deprecated names. */
-export function withDeprecatedLimits(limits: CurrentLimits): Limits {
-  return withAliases(limits, RENAMED_LIMITS);
-}
-
-/** The given limits and the defaults of the others, under their current names. */
-export function resolveLimits(given: Partial<Limits>): CurrentLimits {
-  const limits = withCurrentNames(given, RENAMED_LIMITS, CURRENT_DEFAULTS, "limits.");
-  return { ...CURRENT_DEFAULTS, ...limits };
-}
-
-/**
- * A copy without deprecated names and undefined values. `{ ...DEFAULT_LIMITS, name: 8 }` holds both
- * names of a limit, so the one that differs from the default wins.
- */
-export function withCurrentNames<T extends object>(
-  given: T,
-  renamed: Readonly<Record<string, string>>,
-  defaults: object = {},
-  prefix = "",
-): T {
-  const values = new Map(Object.entries(given).filter(([, value]) => value !== undefined));
-  for (const [old, current] of Object.entries(renamed)) {
-    const changed = new Set([values.get(old), values.get(current)]);
-    changed.delete(undefined);
-    changed.delete(Reflect.get(defaults, current));
-    if (changed.size > 1) {
-      const message = `${prefix}${old} is the deprecated name of ${current}, and their values differ: give only ${current}`;
-      throw new GossipError("INVALID_OPTION", message);
-    }
-    values.delete(old);
-    for (const value of changed) values.set(current, value);
-  }
-  return Object.fromEntries(values) as T;
-}
+import type { PeerStats as CurrentStats } from "./engine/stats.js";
+import { withAliases } from "./options/deprecated-options.js";
 
 // Statistics.
 
@@ -201,17 +131,4 @@ export function withDeprecatedFields<Times>(
   if (step.type === "changed") return { ...step, verdict: step.status };
   if (step.type === "indirect-result") return { ...step, finding: FINDINGS[step.result] };
   return step;
-}
-
-function withAliases<T extends object, Renamed extends Readonly<Record<string, keyof T>>>(
-  values: T,
-  renamed: Renamed,
-  enumerable = true,
-): T & { [Old in keyof Renamed]: T[Renamed[Old]] } {
-  const copy = { ...values };
-  for (const [old, current] of Object.entries(renamed)) {
-    const value = values[current];
-    Object.defineProperty(copy, old, { value, enumerable, writable: true, configurable: true });
-  }
-  return copy as T & { [Old in keyof Renamed]: T[Renamed[Old]] };
 }

@@ -1,62 +1,72 @@
 // What runs behind a `Peer`: the engine, all that is built on it, and how they begin and end together.
 
 import { Callbacks, kept } from "../base/callbacks.js";
-import { CAPABILITIES } from "../base/core/capabilities.js";
 import type { PeerInfo } from "../base/core/record.js";
-import { PeerState } from "../maps/peer-state.js";
+import { ValuesContext } from "../base/values/state-values.js";
 import { beginningOf } from "../membership/core/discovery/snapshot.js";
 import type { MemberEvent } from "../membership/core/table/member.js";
-import { newMessagesDriver } from "../mesh/messages-driver.js";
+import type { EngineListener } from "../membership/driver/driver.js";
+import type { JoinFacts } from "../mesh/core/join.js";
+import { Join } from "../mesh/core/join.js";
+import type { Feature, LeaveStage } from "../mesh/feature.js";
+import { LEGACY_BASE } from "../mesh/legacy-base.js";
+import type { MeshBase } from "../mesh/mesh.js";
+import { Mesh } from "../mesh/mesh.js";
 import { AnyRequests } from "../requests/any-request.js";
-import { Requests } from "../requests/requests.js";
 import { CallReports } from "../routing/call-reports.js";
 import { weightOf } from "../routing/core/owner-candidates.js";
 import { Ownership } from "../routing/ownership.js";
-import { ShardGroups } from "../shards/shard-groups.js";
-import { PeerTopics } from "../topics/peer-topics.js";
 import type { EngineApi } from "./engine/engine.js";
-import type { EngineListener } from "./engine/engine-setup.js";
 import type { PeerStats } from "./engine/stats.js";
+import type { FeatureHost, Features } from "./features.js";
+import { newFeatures } from "./features.js";
 import { EventReaders } from "./members/event-queue.js";
 import { LinkInquiryWaiters } from "./members/link-inquiry-waiters.js";
 import { ListWatchers } from "./members/list-watchers.js";
 import { MemberList } from "./members/member-list.js";
+import { Seeds } from "./members/seeds.js";
 import { UpdateAcks } from "./members/update-acks.js";
+import { whyNotJoined } from "./network/peer-health.js";
 import type { PeerSetup } from "./network/peer-setup.js";
 import { advertisedAddress } from "./options/advertised-address.js";
 import { checkInfo } from "./options/info-validation.js";
-import { whyNotJoined } from "./peer-health.js";
 import { Readiness } from "./readiness.js";
-import { Seeds } from "./seeds.js";
 import { serveSelfReport } from "./self-report.js";
 import { NO_SNAPSHOTS } from "./storage/snapshot-saving.js";
+
+/** How long a restarted peer waits for a member of its snapshot before it trusts what is on its disk. */
+const FORMER_MEMBERS_WAIT_MS = 3_000;
+const LEAVE_STAGES: readonly LeaveStage[] = ["handOver", "finish", "flush"];
 
 /** The runtime of one peer. */
 export class PeerRuntime {
   readonly setup: PeerSetup;
   readonly callbacks: Callbacks;
   readonly engine: EngineApi;
+  readonly mesh: Mesh;
+  readonly join: Join;
+  readonly features: Features;
   readonly events: EventReaders;
   readonly callReports: CallReports;
   readonly linkRequests: LinkInquiryWaiters;
   readonly members: MemberList;
   readonly ownership: Ownership;
   readonly readiness: Readiness;
-  readonly requests: Requests;
   readonly anyRequests: AnyRequests;
   readonly seeds: Seeds;
-  readonly shards: ShardGroups;
-  readonly state: PeerState;
   readonly updateAcks: UpdateAcks;
-  readonly topics: PeerTopics;
   readonly watchers: ListWatchers;
+  /** All parts that leave, stop or have figures. They stop in this order. */
+  readonly #parts: readonly Feature[];
+  readonly #values: ValuesContext;
   readonly #shutdown = new AbortController();
   #info: PeerInfo;
   /** A peer that the others do not list names no owners, because they have taken over its keys. */
   #isListed = true;
-  #isDraining = false;
+  /** False until all seeds of the options have been added. */
+  #hasSeeds = false;
+  #leaveStage: LeaveStage | undefined;
   #onLeaveEnded: () => void = () => {};
-  #handingOver: Promise<void> | undefined;
   #leaving: Promise<void> | undefined;
   #stopping: Promise<void> | undefined;
 
@@ -64,66 +74,56 @@ export class PeerRuntime {
     const { options, environment } = setup;
     const { limits } = options;
     const address = advertisedAddress(options, setup.port);
+    const members = () => this.members.live();
     this.setup = setup;
     this.#info = options.info;
+    this.#values = new ValuesContext(options);
     this.callbacks = setup.callbacks ?? new Callbacks();
     this.events = new EventReaders(limits.maxQueuedEvents, environment.wallClockMs);
+    this.join = this.#newJoin();
     this.readiness = this.#newReadiness(address);
     this.callReports = new CallReports({
       address,
       environment,
-      isLive: (member) => this.members.live().has(member),
+      isLive: (member) => members().has(member),
       write: (entries) => this.readiness.setReports(entries),
     });
-    this.requests = new Requests({
-      limits,
-      logger: options.logger,
-      refusalOf: (claim) => this.ownership.refusalOf(address, claim),
-      isSeeking: () => this.#isSeeking,
-    });
-    this.engine = this.#newEngine(address);
-    this.requests.begin(this.engine.messages);
-    this.topics = this.#newTopics();
+    [this.engine, this.mesh] = this.#newEngine(address);
+    this.mesh.add(this.join);
     this.seeds = new Seeds(this.engine, limits.maxSeeds, environment);
     this.members = new MemberList(this.engine, this.callReports, () => this.checkWake());
     this.linkRequests = new LinkInquiryWaiters(this.engine, this.members);
-    const members = () => this.members.live();
     this.ownership = new Ownership({
       members,
       mayOwn: (member) => this.engine.mayOwn(member),
       capabilitiesOf: (member) => this.engine.capabilitiesOf(member),
       isJoining: () =>
-        this.#hasGone || this.readiness.isJoining || !this.#isListed || this.#isSeeking,
+        this.#hasGone || this.readiness.isJoining || !this.#isListed || this.join.isSeeking,
       minMembers: options.minMembers,
     });
-    this.shards = this.#newShards(address);
-    this.state = this.#newState();
     this.watchers = new ListWatchers({ members, ownership: this.ownership, environment });
-    this.anyRequests = new AnyRequests({
-      address,
-      environment,
-      requests: this.requests,
-      members: (where) => this.members.live(where),
-      loadOf: (member) => this.engine.messages?.core.requests.loadOf(member) ?? 0,
-      isSeeking: () => this.#isSeeking,
-      capabilitiesOf: (member) => this.engine.capabilitiesOf(member),
-      waitFor: (isReached, wait) => this.watchers.waitFor(isReached, wait),
-      recheck: () => this.watchers.onChanged(),
-    });
+    const host = this.#featureHost(address);
+    this.features = newFeatures(host);
+    this.anyRequests = new AnyRequests({ ...host, ...this.features });
     this.updateAcks = new UpdateAcks({
-      address,
-      requests: this.requests,
-      members,
+      ...host,
+      requests: this.features.requests,
       neighbours: () => this.engine.linkDetails().map((link) => link.address),
       versionOf: (member) => this.engine.detail(member)?.version ?? 0,
-      isSeeking: () => this.#isSeeking,
-      environment,
     });
+    const { readiness, callReports, ownership, watchers, updateAcks } = this;
+    const features = Object.values(this.features).reverse();
+    this.#parts = [...features, readiness, callReports, ownership, watchers, updateAcks];
   }
 
-  /** Whether its seeds lead to other peers and it has met none yet. It must not take their keys for its own. */
-  get #isSeeking(): boolean {
-    return this.engine.listSize === 1 && this.seeds.leadToOthers && !this.members.hasMetOthers;
+  /**
+   * The features, for a call of the application that needs the mesh.
+   *
+   * @throws GossipError INVALID_OPTION
+   */
+  get usable(): Features {
+    this.mesh.checkUsable();
+    return this.features;
   }
 
   /** Starts the peer's activity. */
@@ -133,20 +133,21 @@ export class PeerRuntime {
     for (const seed of options.seeds) this.seeds.dial(seed);
     for (const source of options.seedSources)
       this.seeds.poll(source, this.setup, () => this.members.live());
-    serveSelfReport(this);
+    this.#hasSeeds = true;
+    serveSelfReport(this, this.features.requests);
     this.engine.start();
     keeper?.keep(() => this.engine.snapshot());
     this.readiness.begin();
   }
 
-  /** Whether the peer is leaving or stopping, or has done so. */
+  /** Whether the peer is leaving or stopping, or has done so. During the hand-over it still runs as usual. */
   get isEnding(): boolean {
-    return this.#leaving !== undefined || this.isStopping;
+    return this.#leaveStage === "finish" || this.#hasGone;
   }
 
   /** While a leave waits for requests, the others still count this peer as an owner, and its handlers need owners. */
   get #hasGone(): boolean {
-    return this.isStopping || (this.isEnding && !this.#isDraining);
+    return this.#leaveStage === "flush" || this.isStopping;
   }
 
   get isStopping(): boolean {
@@ -168,6 +169,7 @@ export class PeerRuntime {
   /** Call on each read by the application, which may be the first event since a wake-up was lost. */
   checkWake(): void {
     this.engine.checkWake();
+    this.mesh.checkWake();
     this.readiness.checkWake();
     this.callReports.checkWake();
   }
@@ -175,21 +177,20 @@ export class PeerRuntime {
   /** The figures of the engine and of all other parts. */
   stats(): PeerStats {
     const { keeper, network } = this.setup;
-    const stats = this.engine.stats(this.engine.messages?.core.sizes);
-    const { queues: shared, ...ofNetwork } = network.figures();
-    return {
-      ...stats,
-      ...ofNetwork,
-      ...this.requests.figures,
+    const stats = this.engine.stats();
+    const ofNetwork = network.figures();
+    const queues = this.#parts.map((part) => part.queues);
+    const own = {
       ...(keeper?.figures ?? NO_SNAPSHOTS),
-      queues: { ...stats.queues, ...shared, events: this.events.fill },
+      queues: Object.assign({}, stats.queues, ...queues, ofNetwork.queues, {
+        events: this.events.fill,
+      }),
       callsReported: { ...this.callReports.counts },
-      ...this.ownership.figures,
-      ...this.shards.figures,
-      ...this.state.figures,
+      invalidStateReads: this.#values.invalidReads,
       eventsDropped: this.events.dropped,
       callbacksFailed: this.callbacks.failed,
     };
+    return Object.assign({}, stats, ofNetwork, ...this.#parts.map((part) => part.figures), own);
   }
 
   /** Aborted when a leave or a graceful shutdown begins. */
@@ -207,16 +208,7 @@ export class PeerRuntime {
   /** Tells the others that this peer is leaving, then stops. */
   leave(): Promise<void> {
     this.announceShutdown();
-    // The peer keeps running during the hand-over, because handlers and `close` may use it.
-    if (!this.isEnding && this.shards.isInUse) {
-      this.#handingOver ??= kept(this.shards.leave().then(() => this.#beginLeaving()));
-    }
-    return this.#handingOver ?? this.#beginLeaving();
-  }
-
-  #beginLeaving(): Promise<void> {
     this.#leaving ??= kept(this.#leave());
-    this.#onOwnersChanged();
     return this.#leaving;
   }
 
@@ -227,61 +219,48 @@ export class PeerRuntime {
     return this.#stopping;
   }
 
-  #newTopics(): PeerTopics {
-    const { options, environment, beginning } = this.setup;
-    return new PeerTopics({
-      limits: options.limits,
-      environment,
-      logger: options.logger,
-      driver: this.engine.messages,
-      isSeeking: () => this.#isSeeking,
-      leadsToOthers: () => this.seeds.leadToOthers,
-      hasFormerMembers: (beginning?.formerMembers.length ?? 0) > 0,
-      listenAddress: options.address,
-      agreements: () => this.engine.agreements,
-      unsupported: () =>
-        [...this.members.live().keys()].filter(
-          (member) => (this.engine.capabilitiesOf(member) & CAPABILITIES.topicBatches) === 0,
-        ),
-    });
+  #newJoin(): Join {
+    const { environment, beginning } = this.setup;
+    const facts: JoinFacts = {
+      others: () => this.members.others,
+      leadsToOthers: () => !this.#hasSeeds || this.seeds.leadToOthers,
+      isListComplete: () => this.engine.isListComplete,
+      seedFaults: () => this.seeds.faults,
+    };
+    const waitsForFormer = (beginning?.formerMembers.length ?? 0) > 0;
+    const untilMs = waitsForFormer ? environment.now() + FORMER_MEMBERS_WAIT_MS : undefined;
+    const join = new Join({ later: (call) => this.mesh.context.later(call) }, facts, untilMs);
+    join.observe(() => this.readiness.look());
+    return join;
   }
 
-  #newState(): PeerState {
-    const { options, environment, beginning, mapFile: file } = this.setup;
-    const { requests, readiness, seeds } = this;
-    return new PeerState({
-      ...{ limits: options.limits, logger: options.logger, environment, requests, file },
-      driver: this.engine.messages,
-      hasFormerMembers: (beginning?.formerMembers.length ?? 0) > 0,
-      // Not `#isSeeking`: a worker's list may be ahead of what the maps know.
-      isSeeking: () => seeds.leadToOthers && !this.members.hasMetOthers,
-      hasAgreed: () => {
-        if (!readiness.hasAgreed) readiness.needAgreement();
-        // A leaving peer no longer looks for agreement, and its handlers may still write.
-        return readiness.hasAgreed || (this.isEnding && !this.#isSeeking);
-      },
-      seedFaults: () => seeds.faults,
-    });
-  }
-
-  #newShards(address: string): ShardGroups {
-    const { options, environment } = this.setup;
-    const { callbacks, requests, readiness } = this;
-    return new ShardGroups({
+  #featureHost(address: string): FeatureHost {
+    const { options, environment, beginning, mapFile } = this.setup;
+    const { mesh, join, callbacks, readiness } = this;
+    return {
+      mesh,
+      join,
       address,
       environment,
-      options,
       callbacks,
-      requests,
-      driver: this.engine.messages,
-      onFirstHost: () => readiness.needAgreement(),
+      mapFile,
+      limits: options.limits,
+      logger: options.logger,
+      leaveTimeoutMs: options.timing.leaveTimeoutMs,
+      stallMs: options.probeTimeoutMs,
+      values: this.#values,
+      hasFormerMembers: (beginning?.formerMembers.length ?? 0) > 0,
+      hasFixedPort: !options.address.endsWith(":0"),
+      members: (where) => this.members.live(where),
+      waitFor: (isReached, wait) => this.watchers.waitFor(isReached, wait),
+      refusalOf: (claim) => this.ownership.refusalOf(address, claim),
       standing: () => ({
-        isJoined: readiness.hasAgreed,
+        isJoined: join.hasJoined() && !readiness.isJoining,
         mayTakeOver: this.#isListed && this.ownership.hasMinMembers,
         id: options.ownerId,
         weight: readiness.isTakingWork ? weightOf(this) : 0,
       }),
-    });
+    };
   }
 
   #newReadiness(address: string): Readiness {
@@ -296,7 +275,7 @@ export class PeerRuntime {
       cordonFile,
       whyNotJoined: () => whyNotJoined(this),
       seedFaults: () => this.seeds.faults,
-      agreements: () => this.engine.agreements,
+      join: this.join,
       joiningBefore: () => {
         const joining = [...this.members.live("joining").keys()];
         return joining.filter((each) => each < address).length;
@@ -306,7 +285,7 @@ export class PeerRuntime {
     });
   }
 
-  #newEngine(address: string): EngineApi {
+  #newEngine(address: string): [EngineApi, Mesh] {
     const { options, environment, beginning } = this.setup;
     const parts = {
       environment,
@@ -315,9 +294,13 @@ export class PeerRuntime {
       beginning: beginning ?? beginningOf(undefined, environment.wallClockMs()),
       listener: this.#engineListener(),
     };
-    return this.setup.network.newEngine(parts, (base) =>
-      newMessagesDriver(base, parts, this.requests),
-    );
+    const newMesh = (base: MeshBase): Mesh => new Mesh(base, environment, options.limits);
+    let mesh: Mesh | undefined;
+    const engine = this.setup.network.newEngine(parts, (base) => {
+      mesh = newMesh(base);
+      return mesh;
+    });
+    return [engine, mesh ?? newMesh(LEGACY_BASE)];
   }
 
   #engineListener(): EngineListener {
@@ -338,7 +321,6 @@ export class PeerRuntime {
   #onMemberEvent(event: MemberEvent): void {
     this.setup.observer?.onMemberEvent(event);
     this.setup.keeper?.onChange();
-    if (event.type === "member-joined") this.readiness.onMemberJoined();
     this.members.onEvent(event);
     const judgedAnew = this.callReports.onMemberEvent(event);
     this.#onOwnersChanged();
@@ -373,7 +355,8 @@ export class PeerRuntime {
   #onOwnersChanged(): void {
     this.ownership.onChanged();
     this.watchers.onChanged();
-    this.shards.onStandingChanged();
+    this.features.shards.onStandingChanged();
+    this.readiness.look();
   }
 
   #tellInfo(): void {
@@ -382,36 +365,38 @@ export class PeerRuntime {
 
   async #leave(): Promise<void> {
     if (!this.isStopping) {
-      const ended = new Promise<void>((resolve) => {
+      await new Promise<void>((resolve) => {
         this.#onLeaveEnded = resolve;
+        this.#runLeaveStages(LEAVE_STAGES);
       });
-      this.callReports.stop();
-      this.#isDraining = true;
-      // Handlers that are still running may publish.
-      this.requests.drain(this.setup.options.timing.leaveTimeoutMs, () => {
-        this.#isDraining = false;
-        this.#onOwnersChanged();
-        this.topics.onLeave();
-        this.state.handOver(this.setup.options.timing.leaveTimeoutMs / 2, () =>
-          this.engine.leave(),
-        );
-      });
-      await ended;
     }
     await this.stop();
+  }
+
+  /** It uses callbacks, so that a peer with nothing to hand over announces its leave at once. */
+  #runLeaveStages([stage, ...later]: readonly LeaveStage[]): void {
+    if (this.isStopping) return;
+    const { leaveTimeoutMs } = this.setup.options.timing;
+    if (stage === undefined)
+      return this.mesh.onceSent(() => this.engine.leave(), leaveTimeoutMs / 2);
+    this.#leaveStage = stage;
+    if (stage === "finish") this.callReports.stop();
+    this.#onOwnersChanged();
+    const steps = this.#parts.flatMap((part) => part.leave?.[stage] ?? []);
+    let left = steps.length;
+    for (const step of steps) {
+      step(() => {
+        left -= 1;
+        if (left === 0) this.#runLeaveStages(later);
+      });
+    }
   }
 
   async #stop(): Promise<void> {
     const { options, network, keeper, cordonFile, mapFile } = this.setup;
     const snapshotKept = keeper?.close(Promise.all([cordonFile?.settled(), mapFile?.close()]));
-    this.state.stop();
-    this.shards.stop();
-    this.requests.stop();
-    this.topics.stop();
-    this.readiness.stop();
-    this.callReports.stop();
-    this.watchers.stop();
-    this.updateAcks.stop();
+    this.mesh.stop();
+    for (const part of this.#parts) part.stop?.();
     this.engine.stop();
     this.#onLeaveEnded();
     this.seeds.stop();

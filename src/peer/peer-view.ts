@@ -11,6 +11,7 @@ import { WAIT_OPTIONS, type WaitOptions } from "../base/waits.js";
 import type { LinkDetail } from "../membership/core/links/link-details.js";
 import type { Member, MemberDetail } from "../membership/core/table/member.js";
 import { type MemberFilter, withWhere } from "../membership/member-filter.js";
+import type { MemberMap } from "../membership/member-map.js";
 import type { KeyMove, OwnerOptions, OwnersOptions } from "../routing/ownership.js";
 import type { ShardStats } from "../shards/shard-stats.js";
 import type { TopicStats } from "../topics/topic-stats.js";
@@ -22,10 +23,9 @@ import {
 } from "./deprecated.js";
 import type { PeerEvent } from "./members/event-queue.js";
 import type { MemberChange, MovesOptions, WatchOptions } from "./members/list-watchers.js";
-import type { MemberMap } from "./members/member-list.js";
-import { healthOf, type PeerHealth } from "./peer-health.js";
+import type { SeedAttempt } from "./members/seeds.js";
+import { healthOf, type PeerHealth } from "./network/peer-health.js";
 import type { PeerRuntime } from "./peer-runtime.js";
-import type { SeedAttempt } from "./seeds.js";
 
 /** The read-only methods of a {@link Peer}. Give this type to code that must not change the peer. */
 export class PeerView {
@@ -194,17 +194,18 @@ export class PeerView {
 
   /** Figures of each topic that this peer holds, has published on or has read from, sorted by name. */
   topicStats(): readonly TopicStats[] {
-    return this.#watched.topics.stats();
+    return this.#watched.features.topics.stats();
   }
 
   /** The holder of each shard and singleton of the cluster, and their moves; sorted by kind and name. */
   shardStats(): readonly ShardStats[] {
-    return this.#watched.shards.stats();
+    return this.#watched.features.shards.stats();
   }
 
   /** The maps and presence sets of the cluster, sorted by kind and name. */
   stateStats(): readonly StateStats[] {
-    return this.#watched.state.stats();
+    const { maps, presence } = this.#watched.features;
+    return [...maps.stats(), ...presence.stats()];
   }
 
   /** The runtime for a read by the application, after a check for a lost wake-up. */

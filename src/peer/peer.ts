@@ -5,10 +5,11 @@
 import type { AsyncItems } from "../base/async-items.js";
 import { knownOptions } from "../base/call-options.js";
 import { kept } from "../base/callbacks.js";
-import { GossipError } from "../base/core/errors.js";
+import { GossipError, stopped } from "../base/core/errors.js";
 import type { Limits } from "../base/core/limits.js";
 import type { PeerInfo } from "../base/core/record.js";
 import type { StandardSchema } from "../base/values/standard-schema.js";
+import type { ReceivedValue, ValueOptions } from "../base/values/value-options.js";
 import { SEEN_OPTIONS, WAIT_OPTIONS, type WaitOptions } from "../base/waits.js";
 import type { MapOptions, SharedMap } from "../maps/shared-map.js";
 import type { LinkDetail } from "../membership/core/links/link-details.js";
@@ -42,7 +43,7 @@ import {
 } from "../shards/singleton.js";
 import type { PatternOptions } from "../topics/peer-topics.js";
 import type { Confirmation, Subscription } from "../topics/subscription.js";
-import type { ReceivedValue, Topic, TopicOptions, ValueOptions } from "../topics/topic.js";
+import type { Topic, TopicOptions } from "../topics/topic.js";
 import type { Environment } from "../transport/host/environment.js";
 import type { AskLinksOptions } from "./members/link-inquiry-waiters.js";
 import type { SeenOptions } from "./members/update-acks.js";
@@ -202,9 +203,9 @@ export class Peer extends PeerView implements AsyncDisposable {
    * it; STOPPED.
    */
   cordon(reason = "", options: CordonOptions = {}): Promise<void> {
-    const { readiness, shards } = this.#running;
+    const { readiness, features } = this.#running;
     readiness.cordon(reason, knownOptions("cordon", options, ["untilRestart"], this.logger));
-    return shards.handedOver();
+    return features.shards.handedOver();
   }
 
   /** Takes work again. */
@@ -268,9 +269,8 @@ export class Peer extends PeerView implements AsyncDisposable {
     options: HandlerOptions<Task, Result, Decoded>,
     handler: RequestHandler<TaskOf<Task, Decoded>, ResultOf<Result>>,
   ): HandlerRemoval {
-    const { requests, readiness } = this.#running;
-    requests.checkAskable();
-    const removal = requests.handlers.add(name, options, handler);
+    const { readiness } = this.#running;
+    const removal = this.#runtime.usable.requests.handlers.add(name, options, handler);
     readiness.onHandlerAdded();
     return removal;
   }
@@ -294,7 +294,8 @@ export class Peer extends PeerView implements AsyncDisposable {
     const address = typeof to === "string" ? to : to.address;
     let answer: Promise<AnswerOf<Result>>;
     try {
-      const { requests, ownership } = this.#asking;
+      const { features, ownership } = this.#asking;
+      const { requests } = features;
       const known = knownOptions("request", options, REQUEST_OPTIONS, this.logger);
       const prepared = requests.prepare(name, value, known);
       const where = requestFilter("request", known, this.logger);
@@ -321,7 +322,8 @@ export class Peer extends PeerView implements AsyncDisposable {
     options: AnyRequestOptions<Result> = {},
   ): Promise<AnswerOf<Result>> {
     const send = async (): Promise<unknown> => {
-      const { requests, anyRequests } = this.#asking;
+      const { features, anyRequests } = this.#asking;
+      const { requests } = features;
       const known = withWhere("requestAny", options, ANY_REQUEST_OPTIONS, this.logger);
       return await anyRequests.request(requests.prepare(name, value, known), known);
     };
@@ -383,7 +385,8 @@ export class Peer extends PeerView implements AsyncDisposable {
     value?: ResultOf<Task>,
     options: AskOptions<Result> = {},
   ): AsyncItems<QuestionReply<AnswerOf<Result>>> {
-    const { requests, members } = this.#asking;
+    const { features, members } = this.#asking;
+    const { requests } = features;
     const known = withWhere("ask", options, ASK_OPTIONS, this.logger);
     const prepared = requests.prepare(name, value, known);
     return new Question<AnswerOf<Result>>(requests, prepared, [
@@ -408,7 +411,7 @@ export class Peer extends PeerView implements AsyncDisposable {
     name: string,
     options: TopicOptions<Schema, Value> = {},
   ): Topic<Schema, Value> {
-    return this.#runtime.topics.open(name, options);
+    return this.#runtime.usable.topics.open(name, options);
   }
 
   /**
@@ -422,7 +425,7 @@ export class Peer extends PeerView implements AsyncDisposable {
     pattern: string,
     options: PatternOptions<Schema, Value> = {},
   ): Subscription<ReceivedValue<Schema, Value>> {
-    return this.#running.topics.subscribe(pattern, options);
+    return this.#running.usable.topics.subscribe(pattern, options);
   }
 
   /**
@@ -433,7 +436,9 @@ export class Peer extends PeerView implements AsyncDisposable {
    */
   flush(options: WaitOptions = {}): Promise<Confirmation> {
     knownOptions("flush", options, WAIT_OPTIONS, this.logger);
-    return kept(this.#runtime.topics.flush(options));
+    const flush = async (): Promise<Confirmation> =>
+      await this.#runtime.usable.topics.flush(options);
+    return kept(flush());
   }
 
   /**
@@ -449,7 +454,7 @@ export class Peer extends PeerView implements AsyncDisposable {
    * @throws {@link GossipError} INVALID_OPTION; STOPPED.
    */
   shards<State = unknown>(name: string, options: ShardsOptions<State>): Shards<State> {
-    return new Shards(this.#running.shards, name, options);
+    return new Shards(this.#running.usable.shards, name, options);
   }
 
   /**
@@ -459,7 +464,7 @@ export class Peer extends PeerView implements AsyncDisposable {
    * @throws {@link GossipError} INVALID_OPTION; STOPPED.
    */
   singleton(name: string, work: SingletonFunction, options: SingletonOptions = {}): Singleton {
-    return startSingleton(this.#running.shards, name, work, options);
+    return startSingleton(this.#running.usable.shards, name, work, options);
   }
 
   /**
@@ -471,7 +476,7 @@ export class Peer extends PeerView implements AsyncDisposable {
     name: string,
     options: ValueOptions<Schema, Value> = {},
   ): Presence<Schema, Value> {
-    return this.#asking.state.presence(name, options);
+    return this.#asking.usable.presence.open(name, options);
   }
 
   /**
@@ -483,7 +488,7 @@ export class Peer extends PeerView implements AsyncDisposable {
     name: string,
     options: MapOptions<Schema, Value> = {},
   ): SharedMap<Schema, Value> {
-    return this.#asking.state.map(name, options);
+    return this.#asking.usable.maps.open(name, options);
   }
 
   /**
@@ -492,7 +497,7 @@ export class Peer extends PeerView implements AsyncDisposable {
    * @internal
    */
   handOver(): Promise<void> {
-    return this.#runtime.shards.endAll();
+    return this.#runtime.features.shards.endAll();
   }
 
   /**
@@ -565,7 +570,7 @@ export class Peer extends PeerView implements AsyncDisposable {
    * @internal
    */
   handlersSettled(): Promise<void> {
-    return this.#runtime.requests.handlers.settled();
+    return this.#runtime.features.requests.handlers.settled();
   }
 
   /**
@@ -594,12 +599,12 @@ export class Peer extends PeerView implements AsyncDisposable {
   /** For methods that need a running peer. */
   get #running(): PeerRuntime {
     if (!this.#runtime.isEnding) return this.#runtime;
-    throw new GossipError("STOPPED", "the peer has stopped or is leaving: start a new one");
+    throw stopped();
   }
 
   /** A leaving peer still sends requests while it waits for its handlers, which may need them. */
   get #asking(): PeerRuntime {
-    return this.#runtime.requests.isFinishingWork ? this.#runtime : this.#running;
+    return this.#runtime.features.requests.isFinishingWork ? this.#runtime : this.#running;
   }
 
   /** The same for methods that return a promise, which then rejects. */

@@ -10,11 +10,10 @@ import {
   type OwnsKeys,
   ownerEntries,
 } from "../membership/core/table/availability.js";
+import type { Join } from "../mesh/core/join.js";
 import { ApplicationCheck, type HealthCheckOptions } from "../routing/application-check.js";
+import type { ReadyMode } from "./options/options.js";
 import type { CordonFile } from "./storage/cordon-file.js";
-
-/** When a peer becomes ready; see {@link PeerOptions.ready}. */
-export type ReadyMode = "auto" | "manual";
 
 /** Options of {@link Peer.cordon}. */
 export interface CordonOptions {
@@ -38,8 +37,7 @@ export interface ReadinessContext {
   whyNotJoined(): string | undefined;
   /** The errors of the seeds that did not answer; empty if all did. */
   seedFaults(): string;
-  /** The number of exchanges that ended with equal lists; undefined if there is no member to compare with. */
-  agreements(): number | undefined;
+  readonly join: Join;
   /** The number of joining members whose address sorts before ours. */
   joiningBefore(): number;
   /** The entries that this peer announces have changed. */
@@ -48,8 +46,8 @@ export interface ReadinessContext {
   onAgreed(): void;
 }
 
-/** Until it is ready, a peer checks at this interval whether its list agrees with the others'. */
-const LOOK_PERIOD_MS = 20;
+/** The time for all members to hear that the previous peer is ready. */
+const HEARD_MS = 20;
 /**
  * Each peer that becomes ready moves keys, and members disagree on those until all have heard of it. So peers that join
  * at once take turns, in address order. A peer waits this long for each earlier one that does not become ready.
@@ -69,14 +67,11 @@ export class Readiness {
   #ownsKeys: OwnsKeys;
   #hasChecked = false;
   #hasAgreed = false;
-  #isAgreementNeeded = false;
-  /** The number of exchanges with equal lists at the time when the latest member was listed. */
-  #agreementsBefore = 0;
   /** When this peer stops waiting for the earlier ones; undefined if there were none. */
   #turnAtMs: number | undefined;
-  /** No peer was ahead of this one at the latest check. */
-  #isNext = false;
-  #written = "{}";
+  /** When all members have heard of the last peer that was ahead of this one. */
+  #heardAtMs: number | undefined;
+  #written: string;
   readonly #nextLook: WakeUpTimer;
   readonly #healthCheck: ApplicationCheck | undefined;
   #isOver = false;
@@ -85,13 +80,14 @@ export class Readiness {
     this.#context = context;
     this.#ownsKeys = context.ownsKeys;
     this.#waits = new Waits(context.environment);
-    this.#nextLook = new WakeUpTimer(context.environment, () => this.#look());
+    this.#nextLook = new WakeUpTimer(context.environment, () => this.look());
     this.#isApplicationReady = context.mode !== "manual";
     const reason = context.cordonFile?.reason;
     this.#cordonReason = reason && shortened(reason);
     const { health, environment } = context;
+    if (health !== undefined) this.#healthFault = "its health was not checked yet";
+    this.#written = JSON.stringify(this.#entries);
     if (health === undefined) return;
-    this.#healthFault = "its health was not checked yet";
     this.#healthCheck = new ApplicationCheck(health, environment, (fault) => this.onChecked(fault));
   }
 
@@ -107,24 +103,12 @@ export class Readiness {
     return this.#context.mode !== undefined && !this.#hasAgreed;
   }
 
-  /** Whether its member list has been complete once. */
-  get hasAgreed(): boolean {
-    return this.#hasAgreed;
-  }
-
   get isTakingWork(): boolean {
     return this.#phase === "ready" && this.#healthFault === undefined;
   }
 
-  /** Looks for agreement also without the option `ready`, and calls `onAgreed` then. */
-  needAgreement(): void {
-    this.#isAgreementNeeded = true;
-    this.#look();
-  }
-
   begin(): void {
-    this.#written = JSON.stringify(this.#entries);
-    if (this.#context.mode !== undefined) this.#look();
+    this.look();
     this.#healthCheck?.begin();
   }
 
@@ -154,11 +138,6 @@ export class Readiness {
     this.#tell();
   }
 
-  /** A list that is still growing is not complete. */
-  onMemberJoined(): void {
-    if (!this.#hasAgreed) this.#agreementsBefore = this.#context.agreements() ?? 0;
-  }
-
   /** Resolves once this peer is part of its cluster, agrees with the others, and takes work. */
   ready(options: WaitOptions): Promise<void> {
     const isReached = (): boolean => {
@@ -166,14 +145,20 @@ export class Readiness {
       const { whyNotJoined } = this.#context;
       return isReady && this.#healthFault === undefined && whyNotJoined() === undefined;
     };
-    const ready = this.#waits.until(isReached, options, () => this.#whyNot());
-    this.#look();
-    return ready;
+    return this.#waits.until(isReached, options, () => this.#whyNot());
   }
 
-  /** Call on any activity, because a wake-up may have been lost. */
+  /** Call when the join, the members or the peer's own faults may have changed. */
+  look(): void {
+    if (this.#isOver) return;
+    if (this.isJoining) this.#agrees();
+    if (this.#waits.size > 0) this.#waits.look();
+  }
+
+  /** Call on any activity: it may have ended a fault, and a wake-up may have been lost. */
   checkWake(): void {
     this.#nextLook.check();
+    this.#waits.lookSoon();
     this.#healthCheck?.checkWake();
   }
 
@@ -226,31 +211,30 @@ export class Readiness {
     this.#waits.look();
   }
 
-  /** The list is complete once it has matched another after its last growth. From then on this stays true. */
+  /** A peer that only listens for former members takes work meanwhile. Once true, this stays true. */
   #agrees(): boolean {
     if (this.#hasAgreed) return true;
-    if (this.#context.whyNotJoined() !== undefined) return false;
-    const agreements = this.#context.agreements();
-    const isWhole = agreements === undefined || agreements > this.#agreementsBefore;
-    if (!isWhole || !this.#hasTurn()) return false;
+    const { join, whyNotJoined } = this.#context;
+    if (whyNotJoined() !== undefined || !(join.stage === "listening" || join.hasJoined()))
+      return false;
+    const turnAtMs = this.#turnTime();
+    if (this.#context.environment.now() < turnAtMs) {
+      this.#nextLook.set(turnAtMs);
+      return false;
+    }
     this.#hasAgreed = true;
     this.#tell();
     this.#context.onAgreed();
     return true;
   }
 
-  #hasTurn(): boolean {
-    if (this.#context.mode === undefined) return true;
-    const { now } = this.#context.environment;
-    const before = this.#context.joiningBefore();
-    if (before > 0) {
-      this.#turnAtMs ??= now() + TURN_MS * before;
-      return now() >= this.#turnAtMs;
-    }
-    // Wait for one more check, so that all members have heard of the previous peer too.
-    const isHeard = this.#isNext || this.#turnAtMs === undefined;
-    this.#isNext = true;
-    return isHeard;
+  #turnTime(): number {
+    const { mode, environment, joiningBefore } = this.#context;
+    const now = environment.now();
+    const before = mode === undefined ? 0 : joiningBefore();
+    if (before > 0) this.#turnAtMs ??= now + TURN_MS * before;
+    else if (this.#turnAtMs !== undefined) this.#heardAtMs ??= now + HEARD_MS;
+    return (before > 0 ? this.#turnAtMs : this.#heardAtMs) ?? now;
   }
 
   #checkIsTelling(what: string): void {
@@ -259,22 +243,12 @@ export class Readiness {
     throw new GossipError("INVALID_OPTION", message);
   }
 
-  /** Checks now, and again later for as long as something is awaited. */
-  #look(): void {
-    this.#nextLook.cancel();
-    if (this.#isOver) return;
-    this.#agrees();
-    this.#waits.look();
-    const isAwaited = this.isJoining || (this.#isAgreementNeeded && !this.#hasAgreed);
-    if (this.#waits.size === 0 && !isAwaited) return;
-    this.#nextLook.set(this.#context.environment.now() + LOOK_PERIOD_MS);
-  }
-
   #tell(): void {
     const text = JSON.stringify(this.#entries);
     if (this.#isOver || text === this.#written) return;
     this.#written = text;
     this.#context.onChanged();
+    this.#waits.lookSoon();
   }
 
   #whyNot(): string {

@@ -14,10 +14,10 @@ import { NameResolver } from "../transport/dns/name-resolver.js";
 import type { EngineApi } from "./engine/engine.js";
 import type { PeerStats } from "./engine/stats.js";
 import type { MemberList } from "./members/member-list.js";
+import type { Seeds } from "./members/seeds.js";
 import type { PeerSetup } from "./network/peer-setup.js";
 import { isUnspecified } from "./options/options.js";
 import { isPrivateIp } from "./options/own-address.js";
-import type { Seeds } from "./seeds.js";
 
 const WATCH_MS = 3_000;
 const TICK_MS = 50;
@@ -49,7 +49,6 @@ export interface SelfReport {
 
 interface Reporter {
   readonly setup: PeerSetup;
-  readonly requests: Requests;
   readonly engine: EngineApi;
   readonly members: MemberList;
   readonly seeds: Seeds;
@@ -57,11 +56,9 @@ interface Reporter {
 }
 
 /** Answers the question. Measurements run one at a time, which bounds the dials that members can cause. */
-export function serveSelfReport(peer: Reporter): void {
-  peer.requests.handlers.add(
-    DIAGNOSIS_QUESTION,
-    { concurrency: 1, maxWaiting: 2 },
-    (_, { signal }) => selfReport(peer, signal),
+export function serveSelfReport(peer: Reporter, requests: Requests): void {
+  requests.handlers.add(DIAGNOSIS_QUESTION, { concurrency: 1, maxWaiting: 2 }, (_, { signal }) =>
+    selfReport(peer, signal),
   );
 }
 

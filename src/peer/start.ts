@@ -9,6 +9,7 @@ import type { WaitOptions } from "../base/waits.js";
 import { MapFile } from "../maps/map-file.js";
 import type { Environment } from "../transport/host/environment.js";
 import { InThreadNetwork } from "./network/in-thread-network.js";
+import type { PeerHealth } from "./network/peer-health.js";
 import type { PeerSetup } from "./network/peer-setup.js";
 import { advertisedAddress } from "./options/advertised-address.js";
 import {
@@ -18,7 +19,6 @@ import {
   resolveOptions,
 } from "./options/options.js";
 import { findOwnAddress } from "./options/own-address.js";
-import type { PeerHealth } from "./peer-health.js";
 import { CordonFile } from "./storage/cordon-file.js";
 import { SnapshotKeeper } from "./storage/snapshot-saving.js";
 import { WorkerNetwork } from "./worker/worker-network.js";

@@ -3,19 +3,20 @@
 import type { AsyncItems } from "../base/async-items.js";
 import { knownOptions } from "../base/call-options.js";
 import { kept } from "../base/callbacks.js";
-import { GossipError } from "../base/core/errors.js";
+import { GossipError, stopped } from "../base/core/errors.js";
 import type { StandardSchema } from "../base/values/standard-schema.js";
+import type { ValuesContext } from "../base/values/state-values.js";
 import { checkKey, type KeyFilter, prefixOf, StateValues } from "../base/values/state-values.js";
 import { StateWatcher, type StateWatchOptions } from "../base/values/state-watcher.js";
-import { WAIT_OPTIONS, type WaitOptions } from "../base/waits.js";
-import type { StateParts } from "../maps/state-parts.js";
-import { stopped } from "../topics/publisher.js";
 import {
   checkName,
   type PublishedValue,
   type ReceivedValue,
   type ValueOptions,
-} from "../topics/topic.js";
+} from "../base/values/value-options.js";
+import { WAIT_OPTIONS, type WaitOptions } from "../base/waits.js";
+import type { FeatureContext } from "../mesh/feature.js";
+import type { PeerRegistry } from "../registry/peer-registry.js";
 
 /** Precedes the name of a presence set in the registry. */
 export const PRESENCE_PREFIX = "presence/";
@@ -38,22 +39,32 @@ export type PresenceEvent<Value = Uint8Array> = {
   | { readonly type: "invalid"; readonly value?: undefined; readonly error: GossipError }
 );
 
+/** The parts of the peer behind a {@link Presence}. */
+export interface PresenceParts extends FeatureContext {
+  readonly registry: PeerRegistry;
+  readonly values: ValuesContext;
+  /** Whether the peer takes no more writes. */
+  isClosed(): boolean;
+  /** The open watchers; undefined once the peer has stopped. */
+  watchers(): Set<{ close(): void }> | undefined;
+}
+
 /** Entries that vanish with the member that set them, as {@link Peer.presence} returns them. It need not be closed. */
 export class Presence<Schema extends StandardSchema | undefined = undefined, Value = Uint8Array> {
   /** Its name. */
   readonly name: string;
-  readonly #parts: StateParts;
+  readonly #parts: PresenceParts;
   readonly #table: string;
   readonly #values: StateValues<ReceivedValue<Schema, Value>>;
 
   /** @internal */
-  constructor(parts: StateParts, name: string, options: ValueOptions<Schema, Value>) {
+  constructor(parts: PresenceParts, name: string, options: ValueOptions<Schema, Value>) {
     checkName(name, "the name of a presence set");
     knownOptions("presence", options, ["schema", "codec"], parts.logger);
     this.name = name;
     this.#parts = parts;
     this.#table = PRESENCE_PREFIX + name;
-    this.#values = new StateValues(parts, `the presence set "${name}"`, options);
+    this.#values = new StateValues(parts.values, `the presence set "${name}"`, options);
   }
 
   /** The number of keys that at least one member has set. */
@@ -69,22 +80,20 @@ export class Presence<Schema extends StandardSchema | undefined = undefined, Val
   set(key: string, value: PublishedValue<Schema, Value>): void;
   set(key: string, value: unknown, options?: unknown): void {
     refuseOptions(options);
-    const { driver, isClosed } = this.#parts;
+    const { registry, isClosed } = this.#parts;
     if (isClosed()) throw stopped();
     checkKey(key);
-    this.#registry.set(this.#table, key, this.#values.encode(value), driver.now());
-    driver.drainSoon();
+    registry.set(this.#table, key, this.#values.encode(value));
   }
 
   /** Deletes this member's entry for a key. It does nothing once the peer has stopped. */
   delete(key: string): void;
   delete(key: string, options?: unknown): void {
     refuseOptions(options);
-    const { driver, isClosed } = this.#parts;
+    const { registry, isClosed } = this.#parts;
     checkKey(key);
     if (isClosed()) return;
-    this.#registry.delete(this.#table, key, driver.now());
-    driver.drainSoon();
+    registry.delete(this.#table, key);
   }
 
   /** One entry for each member that has set the key, sorted by address. Invalid values are reported and left out. */
@@ -151,11 +160,12 @@ export class Presence<Schema extends StandardSchema | undefined = undefined, Val
    */
   ready(options: WaitOptions = {}): Promise<void> {
     knownOptions("ready", options, WAIT_OPTIONS, this.#parts.logger);
-    return kept(this.#parts.waits.presenceArrived(options));
+    const { registry, join } = this.#parts;
+    return kept(registry.confirmed(options, () => join.hasJoined()));
   }
 
   get #registry() {
-    return this.#parts.driver.core.registry;
+    return this.#parts.registry.core;
   }
 }
 

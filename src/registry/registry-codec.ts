@@ -1,10 +1,12 @@
 // Encodes, decodes and validates the registry's messages: `Registry` in proto/gossip/v1/gossip.proto.
 
+import { addressRejection, type RecordLimits } from "../base/core/address-limits.js";
 import type { RejectionCounter } from "../base/core/rejection.js";
 import type { ByteReader } from "../base/protobuf/byte-reader.js";
 import type { ByteWriter } from "../base/protobuf/byte-writer.js";
 import { NativeFields } from "../base/protobuf/native-fields.js";
-import { addressRejection, type RecordLimits } from "../legacy/legacy-dialect.js";
+import type { FrameCodec } from "../mesh/message-codec.js";
+import { sharedTag } from "../mesh/message-codec.js";
 import {
   type Change,
   type Head,
@@ -16,7 +18,7 @@ import {
 } from "./core/registry-frames.js";
 
 /** The tag of `Message.registry`. */
-export const REGISTRY_TAG = 0x22;
+const REGISTRY_TAG = 0x22;
 
 const KINDS = [
   undefined,
@@ -43,9 +45,15 @@ const CHANGE = { table: 0x0a, key: 0x12, value: 0x1a } as const;
 /** Shared by all entries without a value, such as subscriptions. */
 const EMPTY = new Uint8Array(0);
 
-/** Writes a frame as the field `Message.registry`. */
-export function writeRegistryFrame(writer: ByteWriter, frame: RegistryFrame): void {
-  const start = writer.open(REGISTRY_TAG);
+export function registryCodec(limits: RecordLimits): FrameCodec<RegistryFrame> {
+  return {
+    tags: sharedTag(KINDS, REGISTRY_TAG),
+    write: writeRegistryFrame,
+    read: (reader, end, rejections) => readRegistryFrame(reader, end, limits, rejections),
+  };
+}
+
+function writeRegistryFrame(writer: ByteWriter, frame: RegistryFrame): void {
   writer.number(REGISTRY.kind, KINDS.indexOf(frame.type));
   for (const { owner, generation, seq } of "heads" in frame ? frame.heads : [frame.head]) {
     const head = writer.open(REGISTRY.heads);
@@ -63,7 +71,6 @@ export function writeRegistryFrame(writer: ByteWriter, frame: RegistryFrame): vo
   if ("asker" in frame) writer.text(REGISTRY.asker, frame.asker);
   if ("round" in frame) writer.number(REGISTRY.round, frame.round);
   if ("isRelayed" in frame) writer.flag(REGISTRY.isRelayed, frame.isRelayed);
-  writer.close(start);
 }
 
 function writeChanges(writer: ByteWriter, changes: readonly Change[]): void {
@@ -79,7 +86,7 @@ function writeChanges(writer: ByteWriter, changes: readonly Change[]): void {
 }
 
 /** Reads a frame that ends at `end`. Throws if it is malformed. */
-export function readRegistryFrame(
+function readRegistryFrame(
   reader: ByteReader,
   end: number,
   limits: RecordLimits,

@@ -8,8 +8,9 @@ import type { StandardSchema } from "../base/values/standard-schema.js";
 import type { WaitOptions } from "../base/waits.js";
 import type { Member } from "../membership/core/table/member.js";
 import type { MemberFilter } from "../membership/member-filter.js";
-import type { MemberMap } from "../peer/members/member-list.js";
-import type { Environment } from "../transport/host/environment.js";
+import type { MemberMap } from "../membership/member-map.js";
+import type { FeatureContext } from "../mesh/feature.js";
+import type { PeerRegistry } from "../registry/peer-registry.js";
 import { HandlerDirectory } from "./handler-directory.js";
 import type { AskOptions, PreparedRequest, Requests } from "./requests.js";
 
@@ -23,19 +24,12 @@ export interface AnyRequestOptions<Result extends StandardSchema | undefined = u
 }
 
 /** The dependencies of {@link AnyRequests}. */
-export interface AnyRequestsContext {
-  readonly address: string;
+export interface AnyRequestsContext extends FeatureContext {
+  readonly registry: PeerRegistry;
   readonly requests: Requests;
-  readonly environment: Pick<Environment, "now" | "random">;
   members(where?: MemberFilter): MemberMap;
-  /** The number of our unanswered requests at a member. */
-  loadOf(address: string): number;
-  capabilitiesOf(address: string): number;
-  /** Whether this peer has seeds and has not met a member yet. */
-  isSeeking(): boolean;
-  /** Its conditions are checked when the member list changes, and on `recheck`. */
+  /** Its conditions are checked when the member list changes. */
   waitFor(isReached: () => boolean, options: WaitOptions): Promise<unknown>;
-  recheck(): void;
 }
 
 /** A member that lacked a handler is asked last for this long. */
@@ -72,7 +66,7 @@ export class AnyRequests {
       const address = this.#choose(name, options, tried);
       if (address === undefined) {
         if (isRefreshed) break;
-        isRefreshed = !this.#context.isSeeking();
+        isRefreshed = !this.#context.join.isSeeking;
         await this.#learnMore({ signal: prepared.signal, timeoutMs });
         continue;
       }
@@ -97,22 +91,11 @@ export class AnyRequests {
 
   /** Waits for the join, or else for the latest handlers of all members, but no longer than the timeout. */
   async #learnMore(wait: WaitOptions): Promise<void> {
-    const { isSeeking, waitFor, recheck, requests } = this.#context;
-    const { directory } = requests.handlers;
-    if (directory === undefined) return;
-    const wasSeeking = isSeeking();
-    let isFresh = false;
-    const onFresh = (): void => {
-      isFresh = true;
-      recheck();
-    };
-    const cancel = wasSeeking ? undefined : directory.refresh(onFresh);
+    const { join, waitFor, registry } = this.#context;
     try {
-      await waitFor(() => (wasSeeking ? !isSeeking() : isFresh), wait);
+      await (join.isSeeking ? waitFor(() => !join.isSeeking, wait) : registry.confirmed(wait));
     } catch (error) {
       if (!(error instanceof GossipError) || error.code !== "NOT_READY") throw error;
-    } finally {
-      cancel?.();
     }
   }
 
@@ -122,15 +105,16 @@ export class AnyRequests {
     { where, near }: Pick<AnyRequestOptions, "where" | "near">,
     tried: ReadonlySet<string>,
   ): string | undefined {
-    const { address: own, members, loadOf, capabilitiesOf, environment, requests } = this.#context;
-    const handlers = requests.handlers.directory?.handlersOf(name);
+    const { address: own, members, mesh, environment, requests } = this.#context;
+    const { capabilitiesOf } = mesh.context.membership;
+    const handlers = requests.handlers.directory.handlersOf(name);
     const now = environment.now();
     const zone = zoneOf(members().get(own), near);
     let best: string[] = [];
     let bestRank = Number.POSITIVE_INFINITY;
     for (const member of members(where).values()) {
       const { address, phase, health } = member;
-      const isAnnounced = handlers?.has(address) === true;
+      const isAnnounced = handlers.has(address);
       if (tried.has(address)) continue;
       if (!isAnnounced && HandlerDirectory.covers(name, capabilitiesOf(address))) continue;
       const isLacking = !isAnnounced && (this.#lacking.get(`${address} ${name}`) ?? now) > now;
@@ -143,7 +127,7 @@ export class AnyRequests {
     if (best.length <= 1) return best[0];
     const [first = ""] = best.splice(randomIndex(best.length, environment.random), 1);
     const second = best[randomIndex(best.length, environment.random)] ?? first;
-    return loadOf(second) < loadOf(first) ? second : first;
+    return requests.loadOf(second) < requests.loadOf(first) ? second : first;
   }
 }
 

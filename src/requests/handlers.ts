@@ -4,6 +4,7 @@ import { AsyncResource } from "node:async_hooks";
 import { knownOptions } from "../base/call-options.js";
 import { GossipError } from "../base/core/errors.js";
 import type { Limits } from "../base/core/limits.js";
+import type { Payload } from "../base/core/payload.js";
 import { thrownCode, thrownText } from "../base/core/thrown.js";
 import { type Logger, warnOnce } from "../base/logger.js";
 import { decodeHeaders, type MessageHeaders } from "../base/values/headers.js";
@@ -11,16 +12,18 @@ import type { JsonUse } from "../base/values/json-loss.js";
 import { checkedValue, payloadOf, sentValue } from "../base/values/payload-encoding.js";
 import { isSameOutput, replacementsOf } from "../base/values/schema-output.js";
 import { issuesText, type StandardSchema } from "../base/values/standard-schema.js";
-import type { MessagesDriver } from "../mesh/messages-driver.js";
+import type { FeatureContext } from "../mesh/feature.js";
+import type { Mesh } from "../mesh/mesh.js";
+import type { PeerRegistry } from "../registry/peer-registry.js";
 import type { ServedRequest } from "./core/incoming-requests.js";
 import {
   type FailedOutcome,
   MAX_CODE_LENGTH,
   MAX_REASON_LENGTH,
   type Outcome,
-  type Payload,
   type RequestOwnership,
 } from "./core/message.js";
+import type { RequestsCore } from "./core/requests-core.js";
 import { HandlerDirectory } from "./handler-directory.js";
 import {
   type AnyDefinition,
@@ -126,9 +129,19 @@ export class RunningRequest implements RequestContext {
   }
 }
 
+/** What handlers need from their peer. */
+export interface HandlersContext extends FeatureContext {
+  readonly registry: PeerRegistry;
+  /** Why this peer must not run a request for a key; undefined if it may. */
+  refusalOf(ownership: RequestOwnership): string | undefined;
+}
+
 /** The handlers of one peer. */
 export class Handlers {
   readonly counts = { answered: 0, failed: 0 };
+  readonly directory: HandlerDirectory;
+  readonly #mesh: Mesh;
+  readonly #core: RequestsCore;
   readonly #limits: Pick<Limits, "maxPayloadBytes">;
   readonly #logger: Logger;
   readonly #guard: OwnershipGuard;
@@ -136,30 +149,18 @@ export class Handlers {
   readonly #running = new Map<number, RunningRequest>();
   #starting: ServedRequest[] = [];
   readonly #onSettled: (() => void)[] = [];
-  #driver: MessagesDriver | undefined;
-  #directory: HandlerDirectory | undefined;
 
-  constructor(
-    peer: { limits: Pick<Limits, "maxPayloadBytes">; logger: Logger },
-    guard: OwnershipGuard,
-  ) {
-    this.#limits = peer.limits;
-    this.#logger = peer.logger;
-    this.#guard = guard;
+  constructor({ mesh, limits, logger, registry, refusalOf }: HandlersContext, core: RequestsCore) {
+    this.directory = new HandlerDirectory(registry);
+    this.#mesh = mesh;
+    this.#core = core;
+    this.#limits = limits;
+    this.#logger = logger;
+    this.#guard = (claim) => claim && refusalOf(claim);
   }
 
   get isWorking(): boolean {
     return this.#running.size > 0;
-  }
-
-  begin(driver: MessagesDriver | undefined): void {
-    this.#driver = driver;
-    this.#directory = driver && new HandlerDirectory(driver);
-  }
-
-  /** Undefined if this peer has no requests. */
-  get directory(): HandlerDirectory | undefined {
-    return this.#directory;
   }
 
   add(
@@ -185,9 +186,8 @@ export class Handlers {
       const message = `something handles "${name}" already: take that handler away first`;
       throw new GossipError("INVALID_OPTION", message);
     }
-    this.#directory?.announce(name);
-    const driver = this.#driver;
-    driver?.core.requests.addHandler(name, { concurrency, maxWaiting });
+    this.directory.announce(name);
+    this.#core.addHandler(name, { concurrency, maxWaiting });
     const subject = `the answer to "${name}"`;
     const answerUse = { subject, schema: definition.answer, logger: this.#logger };
     const handler = { definition, answerUse, guard, run };
@@ -195,9 +195,8 @@ export class Handlers {
     const remove = (): void => {
       if (this.#handlers.get(name) !== handler) return;
       this.#handlers.delete(name);
-      this.#directory?.withdraw(name);
-      driver?.core.requests.deleteHandler(name, driver.now());
-      driver?.drainSoon();
+      this.directory.withdraw(name);
+      this.#mesh.run((now) => this.#core.deleteHandler(name, now));
     };
     return Object.assign(remove, { [Symbol.dispose]: remove });
   }
@@ -292,12 +291,10 @@ export class Handlers {
   #end(serveId: number, outcome: Outcome): void {
     this.counts[outcome.type === "answered" ? "answered" : "failed"] += 1;
     this.#running.delete(serveId);
-    this.#driver?.core.requests.answer(serveId, outcome, this.#driver.now());
-    this.#driver?.drainSoon();
+    this.#mesh.run((now) => this.#core.answer(serveId, outcome, now));
     if (this.#onSettled.length === 0 || this.isWorking) return;
-    // The core may have just started a waiting request.
-    this.#driver?.drain();
-    for (const resolve of this.#onSettled.splice(0)) resolve();
+    // Later, because the core may have just started a waiting request.
+    for (const resolve of this.#onSettled.splice(0)) this.#mesh.context.later(resolve);
   }
 }
 

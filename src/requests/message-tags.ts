@@ -31,8 +31,6 @@ export const ANSWER = {
   reason: 0x2a,
 } as const;
 
-/** Payload encodings, by wire number. */
-export const ENCODINGS = ["none", "bytes", "json"] as const;
 /** Request outcomes, by wire number. */
 export const OUTCOMES = [
   undefined,

@@ -1,11 +1,13 @@
 // Encodes, decodes and validates requests, answers and cancels, as proto/gossip/v1/gossip.proto defines them.
 
-import { type Limits, MAX_PAYLOAD_BYTES } from "../base/core/limits.js";
+import { addressRejection } from "../base/core/address-limits.js";
+import { MAX_PAYLOAD_BYTES } from "../base/core/limits.js";
+import { ENCODINGS, MAX_HEADER_BYTES, NO_PAYLOAD, type Payload } from "../base/core/payload.js";
 import type { RejectionCounter } from "../base/core/rejection.js";
 import type { ByteReader } from "../base/protobuf/byte-reader.js";
 import type { ByteWriter } from "../base/protobuf/byte-writer.js";
-import { addressRejection, type RecordLimits } from "../legacy/legacy-dialect.js";
 import { writeIds } from "../membership/codec/native-packed.js";
+import type { FrameCodec, MessageLimits } from "../mesh/message-codec.js";
 import {
   type Answer,
   type Answers,
@@ -14,13 +16,10 @@ import {
   MAX_CODE_LENGTH,
   MAX_ENDED,
   MAX_EPOCH_LENGTH,
-  MAX_HEADER_BYTES,
   MAX_OWNERSHIP_TEXT_LENGTH,
   MAX_REASON_LENGTH,
   MAX_REQUEST_NAME_LENGTH,
-  NO_PAYLOAD,
   type Outcome,
-  type Payload,
   type QuestionId,
   type Request,
   type RequestMessage,
@@ -30,7 +29,6 @@ import { MAX_REQUEST_TIMEOUT_MS } from "./core/message-timing.js";
 import {
   ANSWER,
   ANSWERS,
-  ENCODINGS,
   HOP,
   MESSAGE,
   OUTCOMES,
@@ -43,13 +41,37 @@ type Mutable<Fields> = { -readonly [Name in keyof Fields]: Fields[Name] };
 
 const NONE: readonly never[] = [];
 
+/** Answers have been worked out already, and closing the link would lose them. So they get this much more room. */
+const ANSWER_ROOM_FACTOR = 8;
+
+export function requestCodec(limits: MessageLimits): FrameCodec<RequestMessage> {
+  const requests = new RequestReader(limits);
+  return {
+    tags: MESSAGE,
+    write: writeRequestMessage,
+    read: (reader, end, rejections, type) => requests.read(type, reader, end, rejections),
+    heldBytes,
+  };
+}
+
+function heldBytes(message: RequestMessage): number {
+  if (message.type !== "answers")
+    return message.type === "request" ? message.payload.data.length : 0;
+  let bytes = 0;
+  for (const { outcome } of message.answers) {
+    if (outcome.type === "answered")
+      bytes += Math.ceil(outcome.payload.data.length / ANSWER_ROOM_FACTOR);
+  }
+  return bytes;
+}
+
 /** Reads the messages about requests. Malformed input throws. */
-export class RequestReader {
-  readonly #limits: RecordLimits & Pick<Limits, "maxMembers">;
+class RequestReader {
+  readonly #limits: MessageLimits;
   /** Nearly every request names the same address, ours, so the last valid one is not checked again. */
   #validAddress: string | undefined;
 
-  constructor(limits: RecordLimits & Pick<Limits, "maxMembers">) {
+  constructor(limits: MessageLimits) {
     this.#limits = limits;
   }
 
@@ -234,13 +256,11 @@ function readText(reader: ByteReader, maxLength = Number.POSITIVE_INFINITY, what
 }
 
 /** Writes a message about a request, with its tag. */
-export function writeRequestMessage(writer: ByteWriter, message: RequestMessage): void {
-  const start = writer.open(MESSAGE[message.type]);
+function writeRequestMessage(writer: ByteWriter, message: RequestMessage): void {
   writer.number(QUESTION_ID.process, message.process);
   writer.number(QUESTION_ID.id, message.id);
   if (message.type === "request") writeRequest(writer, message);
   else if (message.type === "answers") writeAnswers(writer, message);
-  writer.close(start);
 }
 
 function writeRequest(writer: ByteWriter, request: Request): void {

@@ -2,20 +2,22 @@
 
 import { onAbort } from "../base/abort-listeners.js";
 import { type FailureReason, GossipError } from "../base/core/errors.js";
-import type { Limits } from "../base/core/limits.js";
+import type { QueueFill } from "../base/core/limits.js";
+import type { Payload } from "../base/core/payload.js";
 import { thrownText } from "../base/core/thrown.js";
-import type { Logger } from "../base/logger.js";
 import { encodeHeaders, type MessageHeaders } from "../base/values/headers.js";
 import { type Codec, checkedValue, payloadOf, sentValue } from "../base/values/payload-encoding.js";
 import type { StandardSchema } from "../base/values/standard-schema.js";
 import type { MemberFilter } from "../membership/member-filter.js";
-import type { MessagesDriver, MessagesListener } from "../mesh/messages-driver.js";
-import type { PeerStats } from "../peer/engine/stats.js";
-import type { ServedRequest } from "./core/incoming-requests.js";
-import type { Payload, RequestOwnership } from "./core/message.js";
+import type { Feature, LeaveSteps } from "../mesh/feature.js";
+import type { RequestOwnership } from "./core/message.js";
 import { MAX_REQUEST_TIMEOUT_MS, REQUEST_TIMEOUT_MS } from "./core/message-timing.js";
 import type { Reply } from "./core/question-target.js";
+import type { RequestsEffect } from "./core/requests-core.js";
+import { RequestsCore } from "./core/requests-core.js";
+import type { HandlersContext } from "./handlers.js";
 import { Handlers } from "./handlers.js";
+import { requestCodec } from "./request-codec.js";
 import { type AnswerOf, type AnyDefinition, definitionOf } from "./request-definition.js";
 
 /** Options of {@link Peer.request}. */
@@ -53,7 +55,7 @@ export interface AskOptions<Result extends StandardSchema | undefined = undefine
 /** The names of the options that every way to send a request takes. */
 export const SEND_OPTIONS = ["signal", "timeoutMs", "headers", "answer", "codec", "answerCodec"];
 
-const NONE_SENT: PeerStats["requestsSent"] = {
+const NONE_SENT: RequestFigures["requestsSent"] = {
   answered: 0,
   cancelled: 0,
   "not-sent": 0,
@@ -93,15 +95,22 @@ interface Asked {
   left: number;
 }
 
-/** What requests need from the rest of the peer. */
-export interface RequestsContext {
-  readonly limits: Pick<Limits, "maxPayloadBytes">;
-  readonly logger: Logger;
-  /** Why this peer must not run a request for a key; undefined if it may. */
-  refusalOf(ownership: RequestOwnership): string | undefined;
-  /** Whether this peer has seeds and has not met a member yet. */
-  isSeeking(): boolean;
+/** The figures of requests in {@link Peer.stats}. */
+export interface RequestFigures {
+  /** This peer's own requests that ended, by outcome. A question counts once for each member that it asks. */
+  readonly requestsSent: Readonly<Record<"answered" | "cancelled" | FailureReason, number>>;
+  /** Requests that got their turn at a handler of this peer, by outcome. */
+  readonly requestsHandled: Readonly<Record<"answered" | "failed", number>>;
 }
+
+/** The queues of requests. */
+export type RequestQueue =
+  /** Requests of this peer's own application that are under way. */
+  | "ownRequests"
+  /** Incoming requests that this peer holds. */
+  | "heldRequests"
+  /** Requests that this peer has relayed. */
+  | "relayedRequests";
 
 /** One member's reply to a question: an answer or a failure. */
 export type QuestionReply<Answer = unknown> =
@@ -123,22 +132,46 @@ export type QuestionReply<Answer = unknown> =
     };
 
 /** The requests of one peer. */
-export class Requests implements MessagesListener {
+export class Requests implements Feature {
   readonly handlers: Handlers;
-  readonly #context: RequestsContext;
+  readonly #context: HandlersContext;
+  readonly #core: RequestsCore;
   readonly #asked = new Map<number, Asked>();
   readonly #sent = { ...NONE_SENT };
-  #driver: MessagesDriver | undefined;
   #onDrained: (() => void) | undefined;
   #stopped: GossipError | undefined;
 
-  constructor(context: RequestsContext) {
+  readonly leave: LeaveSteps = {
+    finish: (onDone) => {
+      const { mesh, leaveTimeoutMs } = this.#context;
+      this.handlers.directory.withdrawAll();
+      if (mesh.run((now) => this.#core.drain(leaveTimeoutMs, now))) this.#onDrained = onDone;
+      else onDone();
+    },
+  };
+
+  constructor(context: HandlersContext) {
+    const { mesh } = context;
     this.#context = context;
-    this.handlers = new Handlers(context, (claim) => claim && context.refusalOf(claim));
+    this.#core = new RequestsCore(mesh.context, (effect) =>
+      mesh.context.later(() => this.#carryOut(effect)),
+    );
+    this.handlers = new Handlers(context, this.#core);
+    mesh.add(this.#core, requestCodec);
   }
 
-  get figures(): Pick<PeerStats, "requestsSent" | "requestsHandled"> {
+  get figures(): RequestFigures {
     return { requestsSent: { ...this.#sent }, requestsHandled: { ...this.handlers.counts } };
+  }
+
+  get queues(): Record<RequestQueue, QueueFill> {
+    const { ownRequests, heldRequests, relayedRequests } = this.#core.sizes;
+    const limit = this.#context.limits.maxRequests;
+    return {
+      ownRequests: { length: ownRequests, limit },
+      heldRequests: { length: heldRequests, limit },
+      relayedRequests: { length: relayedRequests, limit },
+    };
   }
 
   /** Whether a leaving peer still waits for a handler, which may need to send requests of its own. */
@@ -146,15 +179,9 @@ export class Requests implements MessagesListener {
     return this.#onDrained !== undefined && this.handlers.isWorking;
   }
 
-  /** Without a driver, this peer speaks no protocol that has requests. */
-  begin(driver: MessagesDriver | undefined): void {
-    this.#driver = driver;
-    this.handlers.begin(driver);
-  }
-
-  /** @throws GossipError INVALID_OPTION if this peer cannot receive requests. */
-  checkAskable(): void {
-    if (this.#driver === undefined) throw new GossipError("INVALID_OPTION", NO_REQUESTS.message);
+  /** The number of our requests that a member has not answered yet. */
+  loadOf(address: string): number {
+    return this.#core.loadOf(address);
   }
 
   /** @throws GossipError INVALID_VALUE or INVALID_OPTION. */
@@ -185,27 +212,19 @@ export class Requests implements MessagesListener {
   ): () => void {
     signal?.throwIfAborted();
     if (this.#stopped !== undefined) throw this.#stopped;
-    const driver = this.#driver;
-    if (driver === undefined) {
-      this.#sent.unsupported += targets.length;
-      for (const from of targets) listener.onReply({ ...NO_REQUESTS, from });
-      return () => {};
-    }
     if (targets.length === 0) return () => {};
-    const awaitsMembers = this.#context.isSeeking();
+    const { mesh, join } = this.#context;
+    const awaitsMembers = join.isSeeking;
     const question = { name, payload, headers, ownership, targets, timeoutMs, awaitsMembers };
-    const id = driver.core.requests.ask(question, driver.now());
+    const id = mesh.run((now) => this.#core.ask(question, now));
     const giveUp = (): void => {
-      if (!this.#end(id)) return;
-      driver.core.requests.cancel(id, driver.now());
-      driver.drainSoon();
+      if (this.#end(id)) mesh.run((now) => this.#core.cancel(id, now));
     };
     const stopListening = onAbort(signal, () => {
       giveUp();
       listener.onGivenUp(signal?.reason);
     });
     this.#asked.set(id, { listener, stopListening, left: targets.length });
-    driver.drainSoon();
     return giveUp;
   }
 
@@ -228,18 +247,6 @@ export class Requests implements MessagesListener {
     throw new GossipError("REQUEST_FAILED", message, { reason, handlerCode });
   }
 
-  /** The peer leaves. Calls back once no request is under way, at once if none is, and after `withinMs` at most. */
-  drain(withinMs: number, onDrained: () => void): void {
-    const driver = this.#driver;
-    if (driver === undefined) return onDrained();
-    this.handlers.directory?.withdrawAll();
-    // What the application did in this tick counts as under way.
-    driver.drain();
-    if (!driver.core.requests.drain(withinMs, driver.now())) return onDrained();
-    this.#onDrained = onDrained;
-    driver.drain();
-  }
-
   /** The peer is stopping: aborts all handlers, and gives up all our requests. */
   stop(): void {
     const error = new GossipError("STOPPED", "the peer was stopped before the answer");
@@ -252,27 +259,31 @@ export class Requests implements MessagesListener {
     }
   }
 
-  onServe(served: ServedRequest): void {
-    this.handlers.onServe(served);
+  #carryOut(effect: RequestsEffect): void {
+    switch (effect.type) {
+      case "serve":
+        return this.handlers.onServe(effect.served);
+      case "abort":
+        return this.handlers.onAbort(effect.serveId, effect.reason);
+      case "reply":
+        return this.#onReply(effect.id, effect.reply);
+      case "drained": {
+        const onDrained = this.#onDrained;
+        this.#onDrained = undefined;
+        return onDrained?.();
+      }
+      default:
+        effect satisfies never;
+    }
   }
 
-  onAbort(serveId: number, reason: string): void {
-    this.handlers.onAbort(serveId, reason);
-  }
-
-  onReply(id: number, reply: Reply): void {
+  #onReply(id: number, reply: Reply): void {
     const asked = this.#asked.get(id);
     if (asked === undefined) return;
     asked.left -= 1;
     this.#sent[reply.type === "failed" ? reply.reason : "answered"] += 1;
     if (asked.left === 0) this.#end(id);
     asked.listener.onReply(reply);
-  }
-
-  onDrained(): void {
-    const onDrained = this.#onDrained;
-    this.#onDrained = undefined;
-    onDrained?.();
   }
 
   /** False if the question has ended already. */
@@ -284,13 +295,6 @@ export class Requests implements MessagesListener {
     return this.#asked.delete(id);
   }
 }
-
-const NO_REQUESTS = {
-  type: "failed",
-  reason: "unsupported",
-  code: "",
-  message: 'this peer has no requests: it was started with failureDetection "immediate"',
-} as const;
 
 /** Decodes and validates the answer in a reply. Returns a promise only if there is a schema. */
 export function answerOf(

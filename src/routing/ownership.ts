@@ -5,8 +5,7 @@ import { GossipError } from "../base/core/errors.js";
 import { type Logger, warnOnce } from "../base/logger.js";
 import type { Member } from "../membership/core/table/member.js";
 import { type MemberFilter, memberPredicateOf } from "../membership/member-filter.js";
-import type { OwnershipFigures } from "../peer/engine/stats.js";
-import type { MemberMap } from "../peer/members/member-list.js";
+import type { MemberMap } from "../membership/member-map.js";
 import { MAX_EPOCH_LENGTH, type RequestOwnership } from "../requests/core/message.js";
 import type { RequestOptions } from "../requests/requests.js";
 import { hasMinMembers, ownerCandidates } from "./core/owner-candidates.js";
@@ -33,6 +32,16 @@ export interface KeyMove {
   readonly from: string | undefined;
   /** The address of the new owner; undefined if there is none. */
   readonly to: string | undefined;
+}
+
+/** The ownership counters of {@link Peer.stats}. */
+export interface OwnershipFigures {
+  /** How often a look-up of an owner found another {@link Peer.epoch} than the look-up before it. */
+  epochChanges: number;
+  /** Keys that {@link Peer.moves} reported as having left their owner. */
+  keysMoved: number;
+  /** Requests that this peer refused with NOT_OWNER. */
+  ownerRefusals: number;
 }
 
 /** The number of text filters whose owner sets are cached for one member list. */

@@ -1,15 +1,13 @@
 // All shards and singletons of one peer: their directory, the groups that it is a candidate for, and their end.
 
-import type { Callbacks } from "../base/callbacks.js";
-import { GossipError } from "../base/core/errors.js";
+import { GossipError, stopped } from "../base/core/errors.js";
 import { SILENT_LOGGER } from "../base/logger.js";
 import { withTimeout } from "../base/timeouts.js";
 import { Waits } from "../base/waits.js";
-import type { MessagesDriver } from "../mesh/messages-driver.js";
-import type { PeerStats } from "../peer/engine/stats.js";
-import type { ResolvedOptions } from "../peer/options/options.js";
+import type { Service } from "../mesh/core/service.js";
+import type { Feature, FeatureContext, LeaveSteps } from "../mesh/feature.js";
+import type { PeerRegistry } from "../registry/peer-registry.js";
 import { checkTimeout, type Requests } from "../requests/requests.js";
-import type { Environment } from "../transport/host/environment.js";
 import type { Standing } from "./core/shard-candidate.js";
 import { ShardDirectory } from "./core/shard-directory.js";
 import type { GroupId, GroupKind } from "./core/shard-entries.js";
@@ -37,21 +35,26 @@ export interface HoldingOptions {
 }
 
 /** The parts of a peer that shards use. */
-export interface GroupsContext {
-  readonly address: string;
-  readonly environment: Environment;
-  readonly options: ResolvedOptions;
-  readonly callbacks: Callbacks;
-  /** Undefined with `failureDetection: "immediate"`. */
-  readonly driver: MessagesDriver | undefined;
+export interface GroupsContext extends FeatureContext {
+  readonly registry: PeerRegistry;
   readonly requests: Requests;
+  /** Others cannot declare this peer failed after a shorter stall. */
+  readonly stallMs: number;
   standing(): Standing;
-  /** From now on `standing` must learn when the member list is complete. */
-  onFirstHost(): void;
+}
+
+/** The figures of shards and singletons in {@link Peer.stats}. */
+export interface ShardFigures {
+  /** Shards and singletons that are open at this peer. */
+  readonly shardsOpen: number;
+  /** Moves of shards and singletons that this peer has seen, anywhere in the cluster. */
+  readonly shardMoves: number;
+  /** Errors that this peer's shards and singletons have reported. */
+  readonly shardFaults: number;
 }
 
 /** The shards and singletons of one peer. */
-export class ShardGroups {
+export class ShardGroups implements Feature, Service {
   readonly context: GroupsContext;
   readonly directory: ShardDirectory;
   /** Requests that wait for a holder, and a leave that waits for requests. */
@@ -62,21 +65,25 @@ export class ShardGroups {
   #faults = 0;
   #hasHosted = false;
   #hasLeft = false;
-  #isLookDue = false;
-  #leaving: Promise<void> | undefined;
+  #isLeaving = false;
+
+  readonly leave: LeaveSteps = {
+    handOver: (onDone) => {
+      this.#isLeaving = true;
+      if (this.#hosts.size === 0 && this.#requestCount === 0) onDone();
+      else void this.#handOver().then(onDone);
+    },
+  };
 
   constructor(context: GroupsContext) {
     this.context = context;
     this.waits = new Waits(context.environment);
-    this.directory = new ShardDirectory(context.driver?.core.registry, (group, shard) => {
+    this.directory = new ShardDirectory(context.registry.core, (group, shard) => {
       this.#hosts.get(group)?.onChanged(shard);
-      this.#lookSoon();
+      this.waits.lookSoon();
     });
-  }
-
-  /** Whether a leave has to hand over shards, or to wait for requests to them. */
-  get isInUse(): boolean {
-    return this.#hosts.size > 0 || this.#requestCount > 0;
+    context.mesh.add(this);
+    context.join.observe(() => this.onStandingChanged());
   }
 
   /** Aborted when the peer stops. */
@@ -84,7 +91,7 @@ export class ShardGroups {
     return this.#stopped.signal;
   }
 
-  get figures(): Pick<PeerStats, "shardsOpen" | "shardMoves" | "shardFaults"> {
+  get figures(): ShardFigures {
     let shardsOpen = 0;
     for (const host of this.#hosts.values()) shardsOpen += host.shards.size;
     return { shardsOpen, shardMoves: this.directory.moves, shardFaults: this.#faults };
@@ -103,7 +110,6 @@ export class ShardGroups {
 
   /** @throws GossipError INVALID_OPTION */
   groupOf(kind: GroupKind, name: string): GroupId {
-    this.context.requests.checkAskable();
     const isName = typeof name === "string" && name !== "" && name.length <= MAX_NAME_LENGTH;
     if (isName && name.isWellFormed()) return `${kind}/${name}`;
     throw new GossipError(
@@ -123,10 +129,9 @@ export class ShardGroups {
     { timeoutMs = DEFAULT_TIMEOUT_MS, onError }: HoldingOptions,
     lifecycle: Omit<ShardLifecycle<State>, "timeoutMs">,
   ): ShardHost<State> {
-    const { driver, options } = this.context;
     checkTimeout(timeoutMs);
     if (onError !== undefined) checkFunction("onError", onError);
-    if (this.#leaving !== undefined || driver === undefined) throw stopped();
+    if (this.#isLeaving) throw stopped();
     if (this.#hosts.has(group)) {
       throw new GossipError(
         "INVALID_OPTION",
@@ -134,13 +139,9 @@ export class ShardGroups {
       );
     }
     if (!this.#hasHosted) this.#begin();
-    const limits = {
-      maxPayloadBytes: options.limits.maxPayloadBytes,
-      stallMs: options.probeTimeoutMs,
-    };
     const report = (error: GossipError): void => this.#report(error, onError);
     const host = new ShardHost(
-      { ...this.context, ...limits, driver, directory: this.directory },
+      { ...this.context, directory: this.directory },
       { ...lifecycle, group, count, timeoutMs, report },
     );
     this.#hosts.set(group, host as ShardHost);
@@ -151,7 +152,11 @@ export class ShardGroups {
   async end(group: GroupId, host: Pick<ShardHost, "end" | "stop">): Promise<void> {
     await host.end();
     // After the first confirmation every member has stopped sending here, and after the second it has our refusals.
-    await this.#briefly(() => this.#confirm().then(() => this.#confirm()));
+    const { registry, environment, leaveTimeoutMs } = this.context;
+    await withTimeout(environment, leaveTimeoutMs, this.#stopped.signal, async (signal) => {
+      await registry.confirmed({ signal });
+      await registry.confirmed({ signal });
+    }).catch(() => {});
     host.stop(stopped());
     if (this.#hosts.get(group) === host) this.#hosts.delete(group);
   }
@@ -171,7 +176,7 @@ export class ShardGroups {
 
   onRequestEnd(): void {
     this.#requestCount -= 1;
-    if (this.#hasLeft) this.#lookSoon();
+    if (this.#hasLeft) this.waits.lookSoon();
   }
 
   /** This peer's phase or health, or the member list, has changed. */
@@ -194,10 +199,14 @@ export class ShardGroups {
     await Promise.all([...this.#hosts].map(([group, host]) => this.end(group, host)));
   }
 
-  /** Hands over everything. Afterwards no request to a shard is on its way to this peer. Never rejects. */
-  leave(): Promise<void> {
-    this.#leaving ??= this.#leave();
-    return this.#leaving;
+  update(now: number): void {
+    for (const host of this.#hosts.values()) host.update(now);
+  }
+
+  nextAtMs(): number {
+    let atMs = Number.POSITIVE_INFINITY;
+    for (const host of this.#hosts.values()) atMs = Math.min(atMs, host.nextAtMs);
+    return atMs;
   }
 
   stop(): void {
@@ -206,38 +215,16 @@ export class ShardGroups {
     for (const host of this.#hosts.values()) host.stop(this.#stopped.signal.reason);
   }
 
-  async #leave(): Promise<void> {
+  /** Afterwards no request to a shard is on its way to this peer. Never rejects. */
+  async #handOver(): Promise<void> {
     await this.endAll();
     this.#hasLeft = true;
-    await this.#briefly((signal) =>
-      this.waits.until(
-        () => this.#requestCount === 0,
-        { signal },
-        () => "",
-      ),
-    );
-  }
-
-  /** Waits for at most `leaveTimeoutMs`. */
-  async #briefly(wait: (signal: AbortSignal) => Promise<void>): Promise<void> {
-    const { environment, options } = this.context;
-    await withTimeout(environment, options.timing.leaveTimeoutMs, this.#stopped.signal, wait).catch(
-      () => {},
-    );
-  }
-
-  #confirm(): Promise<void> {
-    const { driver } = this.context;
-    return new Promise((resolve) => {
-      if (this.#stopped.signal.aborted) return resolve();
-      driver?.core.registry.confirm(() => resolve(), driver.now());
-      driver?.drain();
-    });
+    const timeoutMs = this.context.leaveTimeoutMs;
+    await this.waits.until(() => this.#requestCount === 0, { timeoutMs }, String).catch(() => {});
   }
 
   #begin(): void {
     this.#hasHosted = true;
-    this.context.onFirstHost();
     this.context.requests.handlers.add(
       PIECE_REQUEST,
       { schema: PIECE_SCHEMA },
@@ -246,18 +233,8 @@ export class ShardGroups {
     );
   }
 
-  #lookSoon(): void {
-    if (this.#isLookDue || this.waits.size === 0) return;
-    this.#isLookDue = true;
-    void Promise.resolve().then(() => {
-      this.#isLookDue = false;
-      this.waits.look();
-    });
-  }
-
   #report(error: GossipError, onError: HoldingOptions["onError"]): void {
-    const { callbacks, options } = this.context;
-    const { logger } = options;
+    const { callbacks, logger } = this.context;
     this.#faults += 1;
     logger.error({ code: error.code }, error.message, error.code);
     if (onError !== undefined) void callbacks.run("onError", () => onError(error), logger);
@@ -269,8 +246,4 @@ export class ShardGroups {
 export function checkFunction(name: string, value: unknown): void {
   if (typeof value !== "function")
     throw new GossipError("INVALID_OPTION", `${name} must be a function`);
-}
-
-function stopped(): GossipError {
-  return new GossipError("STOPPED", "the peer has stopped or is leaving: start a new one");
 }

@@ -5,10 +5,9 @@ import type { GossipError } from "../base/core/errors.js";
 import { thrownText } from "../base/core/thrown.js";
 import { pause } from "../base/timeouts.js";
 import { Waits } from "../base/waits.js";
-import { WakeUpTimer } from "../base/wake-up-timer.js";
-import type { MessagesDriver } from "../mesh/messages-driver.js";
+import type { FeatureContext } from "../mesh/feature.js";
+import type { PeerRegistry } from "../registry/peer-registry.js";
 import type { Requests } from "../requests/requests.js";
-import type { Environment } from "../transport/host/environment.js";
 import type { Standing } from "./core/shard-candidate.js";
 import { ShardClaims } from "./core/shard-claims.js";
 import type { ShardDirectory } from "./core/shard-directory.js";
@@ -21,13 +20,10 @@ import { ShardFaults } from "./shard-faults.js";
 const FETCH_RETRY_MS = 100;
 
 /** What the hosts of one peer share. */
-export interface HostContext {
-  readonly address: string;
-  readonly environment: Environment;
-  readonly driver: MessagesDriver;
+export interface HostContext extends FeatureContext {
+  readonly registry: PeerRegistry;
   readonly directory: ShardDirectory;
   readonly requests: Requests;
-  readonly maxPayloadBytes: number;
   /** Others cannot declare this peer failed after a shorter stall. */
   readonly stallMs: number;
   standing(): Standing;
@@ -42,6 +38,8 @@ export interface HostedGroup<State> extends ShardLifecycle<State> {
 
 /** This peer as a candidate for one group. */
 export class ShardHost<State = unknown> {
+  /** When {@link update} is due without an input. */
+  nextAtMs = Number.POSITIVE_INFINITY;
   readonly faults: ShardFaults;
   readonly shards: OpenShards<State>;
   readonly #context: HostContext;
@@ -49,7 +47,6 @@ export class ShardHost<State = unknown> {
   readonly #timeoutMs: number;
   readonly #claims: ShardClaims;
   readonly #waits: Waits;
-  readonly #wakeUp: WakeUpTimer;
   readonly #stopped = new AbortController();
   readonly #closes = { started: 0, ended: 0 };
   #isStepDue = false;
@@ -58,14 +55,13 @@ export class ShardHost<State = unknown> {
   #ending: Promise<void> | undefined;
 
   constructor(context: HostContext, hosted: HostedGroup<State>) {
-    const { address, environment, driver, directory } = context;
+    const { address, environment, directory } = context;
     const { group, count } = hosted;
-    const { registry } = driver.core;
+    const registry = context.registry.core;
     this.#context = context;
     this.#group = group;
     this.#timeoutMs = hosted.timeoutMs;
     this.#waits = new Waits(environment);
-    this.#wakeUp = new WakeUpTimer(environment, () => this.#step());
     this.faults = new ShardFaults(group, environment, hosted.report);
     this.shards = new OpenShards(hosted, environment, this.#stopped.signal, this.faults);
     this.#claims = new ShardClaims({
@@ -111,11 +107,15 @@ export class ShardHost<State = unknown> {
     this.wake();
   }
 
-  /** Steps once the current turn is done, so that its changes share one update. */
+  /** Asks for an update, which the changes of this turn then share. */
   wake(): void {
-    if (this.#isStepDue) return;
-    this.#isStepDue = true;
-    this.#later(() => this.#step());
+    this.#context.mesh.run(() => {
+      this.#isStepDue = true;
+    });
+  }
+
+  update(now: number): void {
+    if (this.#isStepDue || now >= this.nextAtMs) this.#step(now);
   }
 
   /** Answers the next holder's request for a piece of state; undefined refuses it. */
@@ -130,7 +130,11 @@ export class ShardHost<State = unknown> {
     const isAnswered = (): boolean => {
       const offer = this.#claims.offer(shard, to, this.#context.environment.now());
       if (typeof offer === "string") return offer === "refused";
-      const piece = pieceOf(offer, offset, Math.min(maxBytes, this.#context.maxPayloadBytes));
+      const piece = pieceOf(
+        offer,
+        offset,
+        Math.min(maxBytes, this.#context.limits.maxPayloadBytes),
+      );
       if (piece.isLast) this.#claims.onGiven(shard, to);
       answer = piece.bytes;
       return true;
@@ -143,7 +147,7 @@ export class ShardHost<State = unknown> {
 
   /** Resolves once the shards that belong elsewhere have gone, or have stopped going. */
   async handedOver(): Promise<void> {
-    this.#step();
+    this.#context.mesh.run((now) => this.#step(now));
     await this.#whileProgressing(() => !this.#claims.isHandingOver);
   }
 
@@ -156,7 +160,7 @@ export class ShardHost<State = unknown> {
   stop(reason: unknown): void {
     if (this.#stopped.signal.aborted) return;
     this.#stopped.abort(reason);
-    this.#wakeUp.cancel();
+    this.nextAtMs = Number.POSITIVE_INFINITY;
     this.#claims.stop();
     this.#waits.stop();
     this.shards.stop();
@@ -166,10 +170,10 @@ export class ShardHost<State = unknown> {
   async #end(): Promise<void> {
     const isEmpty = (): boolean => this.#claims.size === 0;
     this.#claims.end();
-    this.#step();
+    this.#context.mesh.run((now) => this.#step(now));
     await this.#whileProgressing(isEmpty);
     this.#claims.abandon();
-    this.#step();
+    this.#context.mesh.run((now) => this.#step(now));
     // Each `open` and `close` that is still running has a timeout of its own.
     await this.#until(isEmpty).catch(() => {});
   }
@@ -198,11 +202,7 @@ export class ShardHost<State = unknown> {
     } catch (cause) {
       this.faults.add("REGISTRY_FULL", "this member is no candidate any more", undefined, cause);
       this.stop(cause);
-      this.#later(() => {
-        const { driver } = this.#context;
-        this.#claims.withdraw(driver.now());
-        driver.drain();
-      });
+      this.#later(() => this.#context.mesh.run((now) => this.#claims.withdraw(now)));
     }
   }
 
@@ -210,19 +210,17 @@ export class ShardHost<State = unknown> {
     return this.#waits.until(isReached, { signal }, () => "");
   }
 
-  #step(): void {
+  #step(now: number): void {
     this.#isStepDue = false;
     if (this.#stopped.signal.aborted) return;
-    const { driver, environment, standing, stallMs } = this.#context;
-    const now = driver.now();
+    const { environment, standing, stallMs } = this.#context;
     this.#noteStall(now);
     this.#steppedAt = { now, wallMs: environment.wallClockMs() };
     this.#claims.update(standing(), now);
+    if (this.#stopped.signal.aborted) return;
     const tickAtMs = this.#claims.size > 0 ? now + stallMs / 2 : Number.POSITIVE_INFINITY;
-    const atMs = Math.min(tickAtMs, this.#claims.nextAtMs());
-    this.#wakeUp.set(Number.isFinite(atMs) ? atMs : undefined);
+    this.nextAtMs = Math.min(tickAtMs, this.#claims.nextAtMs());
     this.#waits.look();
-    driver.drain();
   }
 
   #noteStall(now: number): boolean {
@@ -261,7 +259,8 @@ export class ShardHost<State = unknown> {
     claim: { shard: number; claimId: number },
     signal: AbortSignal,
   ): Promise<void> {
-    const { requests, environment, maxPayloadBytes: maxBytes } = this.#context;
+    const { requests, environment, limits } = this.#context;
+    const maxBytes = limits.maxPayloadBytes;
     const ask = (offset: number): Promise<unknown> => {
       const request: PieceRequest = { group: this.#group, ...claim, offset, maxBytes };
       return requests.request(from, requests.prepare(PIECE_REQUEST, request, { signal }));

@@ -97,7 +97,7 @@ export class Shards<State = unknown> implements AsyncDisposable {
   /** @internal */
   constructor(groups: ShardGroups, name: string, options: ShardsOptions<State>) {
     const names = ["count", "open", "close", "timeoutMs", "onError"];
-    const { logger } = groups.context.options;
+    const { logger } = groups.context;
     const { count, open, close } = knownOptions("shards", options ?? ({} as never), names, logger);
     this.#group = groups.groupOf("shards", name);
     if (!isShardCount(count)) {
@@ -223,7 +223,7 @@ export class Shards<State = unknown> implements AsyncDisposable {
     const { definition, payload, headers } = requests.prepare(
       this.#named(request),
       value,
-      knownOptions("shards.request", options, REQUEST_OPTIONS, groups.context.options.logger),
+      knownOptions("shards.request", options, REQUEST_OPTIONS, groups.context.logger),
     );
     const claim = { epoch: String(this.count), keyHash: shard, key };
     groups.onRequestStart();

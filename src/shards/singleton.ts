@@ -47,7 +47,7 @@ export function startSingleton(
   work: SingletonFunction,
   options: SingletonOptions,
 ): Singleton {
-  const { logger } = groups.context.options;
+  const { logger } = groups.context;
   const { lease } = knownOptions("singleton", options, ["lease", "timeoutMs", "onError"], logger);
   const group = groups.groupOf("singleton", name);
   checkFunction("a singleton's second argument", work);

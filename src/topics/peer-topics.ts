@@ -1,35 +1,25 @@
 // The topics of one peer's application, from its first message to its leave.
 
 import { knownOptions } from "../base/call-options.js";
-import { GossipError } from "../base/core/errors.js";
-import type { Limits } from "../base/core/limits.js";
-import type { Logger } from "../base/logger.js";
-import { queueMicrotask } from "../base/platform-timers.js";
+import { GossipError, stopped } from "../base/core/errors.js";
+import type { QueueFill } from "../base/core/limits.js";
 import { checkCodec } from "../base/values/payload-encoding.js";
 import type { StandardSchema } from "../base/values/standard-schema.js";
-import { WAIT_OPTIONS, type WaitOptions, Waits } from "../base/waits.js";
-import type { MessagesDriver } from "../mesh/messages-driver.js";
-import type { Environment } from "../transport/host/environment.js";
+import { checkName, type ReceivedValue, type ValueOptions } from "../base/values/value-options.js";
+import { noConfirmation, WAIT_OPTIONS, type WaitOptions, Waits } from "../base/waits.js";
+import type { MemberMap } from "../membership/member-map.js";
+import type { Feature, FeatureContext, LeaveSteps } from "../mesh/feature.js";
+import type { PeerRegistry } from "../registry/peer-registry.js";
 import { patternFault, selectorOf } from "./core/topic-patterns.js";
 import { FOUND_WITHIN_MS, HEAD_KEPT_MS } from "./core/topic-timing.js";
-import { Publisher, stopped } from "./publisher.js";
+import { Topics } from "./core/topics.js";
+import { knowsBatches } from "./core/topics-context.js";
+import { Publisher } from "./publisher.js";
 import type { Confirmation, Subscription } from "./subscription.js";
 import { Subscriptions } from "./subscriptions.js";
-import {
-  checkName,
-  type ReceivedValue,
-  type SubscriptionOptions,
-  Topic,
-  type TopicOptions,
-  type TopicParts,
-  type ValueOptions,
-} from "./topic.js";
+import { type SubscriptionOptions, Topic, type TopicOptions, type TopicParts } from "./topic.js";
+import { topicCodec } from "./topic-codec.js";
 import { TopicCounters, type TopicStats, topicDetail } from "./topic-stats.js";
-
-/** The interval between checks of whether this peer has joined. */
-const JOIN_POLL_MS = 20;
-/** Maximum number of addresses named in an error or a log line. */
-const NAMED_MEMBERS = 5;
 
 /** Options of {@link Peer.subscribe}. */
 export interface PatternOptions<
@@ -39,60 +29,82 @@ export interface PatternOptions<
     SubscriptionOptions {}
 
 /** What the topics need from their peer. */
-export interface PeerTopicsContext {
-  readonly limits: Limits;
-  readonly environment: Environment;
-  readonly logger: Logger;
-  /** Undefined for a peer that speaks only the legacy protocol. */
-  readonly driver: MessagesDriver | undefined;
-  /** Whether this peer has seeds and has met no member yet. */
-  isSeeking(): boolean;
-  leadsToOthers(): boolean;
+export interface PeerTopicsContext extends FeatureContext {
+  readonly registry: PeerRegistry;
   /** Whether its data directory names members. */
   readonly hasFormerMembers: boolean;
-  readonly listenAddress: string;
-  /** The exchanges that ended with two equal member lists; undefined while this peer is alone. */
-  agreements(): number | undefined;
-  /** The live members that have no subscriptions and confirmations. */
-  unsupported(): string[];
+  readonly hasFixedPort: boolean;
+  members(): MemberMap;
 }
 
+/** The queues of topics. */
+export type TopicQueue =
+  /** Topics with held messages. Topics that the application opened may take this above the limit. */
+  | "topics"
+  /** The size of all held messages, in bytes. */
+  | "retainedBytes";
+
 /** The topics of one peer. */
-export class PeerTopics {
+export class PeerTopics implements Feature {
+  readonly core: Topics;
   readonly #context: PeerTopicsContext;
   readonly #counters: TopicCounters;
   readonly #waits: Waits;
-  readonly #parts: (TopicParts & { readonly driver: MessagesDriver }) | undefined;
+  readonly #parts: TopicParts;
   #isLeaving = false;
   #isStopped = false;
-  #isLooking = false;
+  #cancelLeave = (): void => {};
+
+  readonly leave: LeaveSteps = {
+    flush: (onDone) => {
+      const { mesh, environment, leaveTimeoutMs } = this.#context;
+      const { queue } = this.core;
+      this.#isLeaving = true;
+      this.#parts.publisher.release();
+      this.#parts.publisher.close();
+      this.#commit();
+      if (queue.length === 0) return onDone();
+      const end = (): void => {
+        cancelFlush();
+        this.#cancelLeave();
+        mesh.run(() => mesh.context.later(onDone));
+      };
+      const cancelFlush = queue.flush("neighbours", end);
+      this.#cancelLeave = environment.setTimer(end, leaveTimeoutMs / 2);
+    },
+  };
 
   constructor(context: PeerTopicsContext) {
-    const { limits, environment, driver } = context;
+    const { mesh, join, registry, limits, environment, logger } = context;
     const counters = new TopicCounters(limits.maxTopics);
+    const now = environment.now();
+    // Members may come without a seed: those that it saved, or those that remember its address.
+    const foundWithinMs = context.hasFixedPort ? FOUND_WITHIN_MS : 0;
+    const aloneAtMs = now + (context.hasFormerMembers ? HEAD_KEPT_MS : foundWithinMs);
+    const onRoom = (): void => this.#parts.publisher.onRoom();
+    const parts = { ...mesh.context, registry: registry.core, join, aloneAtMs, onRoom };
+    const topics = new Topics(parts, now);
+    mesh.add(topics, topicCodec);
+    this.core = topics;
     this.#context = context;
     this.#counters = counters;
     this.#waits = new Waits(environment);
-    if (driver === undefined) return;
-    const { topics } = driver.core;
-    topics.isSeeking = () =>
-      context.isSeeking() || (context.leadsToOthers() && context.agreements() === 0);
-    // Members may come without a seed: those that it saved, or those that remember its address.
-    const foundWithinMs = context.listenAddress.endsWith(":0") ? 0 : FOUND_WITHIN_MS;
-    topics.aloneAtMs =
-      environment.now() + (context.hasFormerMembers ? HEAD_KEPT_MS : foundWithinMs);
+    const shared = { limits, mesh, topics, counters };
     this.#parts = {
-      driver,
-      logger: context.logger,
+      logger,
       maxPayloadBytes: limits.maxPayloadBytes,
-      publisher: new Publisher({ limits, driver, environment, counters }),
-      subscriptions: new Subscriptions({
-        limits,
-        driver,
-        counters,
-        ready: (options) => this.#ready(driver, options),
-      }),
-      inspect: (topic) => topicDetail(topics.table.of(topic), this.#committedAtMs(driver)),
+      publisher: new Publisher({ ...shared, environment }),
+      subscriptions: new Subscriptions({ ...shared, ready: (options) => this.#ready(options) }),
+      inspect: (topic) => topicDetail(topics.table.of(topic), this.#commit()),
+    };
+  }
+
+  get queues(): Record<TopicQueue, QueueFill> {
+    const { topicCount, byteLength } = this.core.table;
+    const { maxTopics, maxRetainedBytes } = this.#context.limits;
+    return {
+      topics: { length: topicCount, limit: maxTopics },
+      retainedBytes: { length: byteLength, limit: maxRetainedBytes },
     };
   }
 
@@ -102,7 +114,7 @@ export class PeerTopics {
   ): Topic<Schema, Value> {
     // During a leave, handlers that are still running may publish.
     if (this.#isLeaving || this.#isStopped) throw stopped();
-    return new Topic(this.#supported, name, options);
+    return new Topic(this.#parts, name, options);
   }
 
   subscribe<Schema extends StandardSchema | undefined, Value>(
@@ -117,122 +129,76 @@ export class PeerTopics {
       const message = `the pattern "${pattern}" is malformed: ${fault}. Write it like "room.*" or "room.>"`;
       throw new GossipError("INVALID_OPTION", message);
     }
-    return this.#supported.subscriptions.add(selectorOf(pattern), options) as Subscription<
+    return this.#parts.subscriptions.add(selectorOf(pattern), options) as Subscription<
       ReceivedValue<Schema, Value>
     >;
   }
 
   async flush(options: WaitOptions): Promise<Confirmation> {
     if (this.#isStopped) throw stopped();
-    const { driver, publisher } = this.#supported;
-    const { queue } = driver.core.topics;
-    const begin = (onDone: () => void): (() => void) => {
-      publisher.release();
-      return queue.flush("all", onDone);
-    };
-    return await this.#confirmed(driver, options, begin, () => queue.awaited);
-  }
-
-  stats(): readonly TopicStats[] {
-    const driver = this.#parts?.driver;
-    if (driver === undefined) return [];
-    const now = this.#committedAtMs(driver);
-    return this.#counters.stats(driver.core.topics.table.all(), now);
-  }
-
-  /** Publishes what waits, and refuses further messages. The driver then waits for their delivery. */
-  onLeave(): void {
-    this.#isLeaving = true;
-    this.#parts?.publisher.release();
-    this.#parts?.publisher.close();
-  }
-
-  /** Ends all subscriptions. Queued messages can still be read. */
-  stop(): void {
-    this.#isStopped = true;
-    this.#waits.stop();
-    if (this.#parts === undefined) return;
-    const { driver, publisher, subscriptions } = this.#parts;
-    const { queue } = driver.core.topics;
-    publisher.close();
-    this.#committedAtMs(driver);
-    subscriptions.stop();
-    if (!this.#isLeaving || queue.length === 0) return;
-    const message = `left with ${queue.length} published messages that may not have been delivered: ${this.#whyNot(queue.awaited)}`;
-    this.#context.logger.warn({ messages: queue.length }, message);
-  }
-
-  get #supported() {
-    if (this.#parts !== undefined) return this.#parts;
-    const message = 'this peer has no topics: it was started with failureDetection "immediate"';
-    throw new GossipError("INVALID_OPTION", message);
-  }
-
-  /** Commits the messages of this turn, so that they show in the logs. */
-  #committedAtMs(driver: MessagesDriver): number {
-    const now = this.#context.environment.now();
-    driver.core.topics.commit(now);
-    return now;
-  }
-
-  #ready(driver: MessagesDriver, options: WaitOptions): Promise<Confirmation> {
-    knownOptions("ready", options, WAIT_OPTIONS, this.#context.logger);
-    const { registry, topics } = driver.core;
-    const begin = (onDone: () => void): (() => void) => {
-      let cancel = (): void => {};
-      const confirm = (): void => {
-        const now = this.#context.environment.now();
-        // A peer that is still joining does not yet list the members that must confirm.
-        if (topics.isJoining(now))
-          cancel = this.#context.environment.setTimer(confirm, JOIN_POLL_MS);
-        else cancel = registry.confirm(onDone, now);
-        driver.drainSoon();
-      };
-      confirm();
-      return () => cancel();
-    };
-    return this.#confirmed(driver, options, begin, () => registry.awaited);
-  }
-
-  async #confirmed(
-    driver: MessagesDriver,
-    options: WaitOptions,
-    begin: (onDone: () => void) => () => void,
-    awaited: () => readonly string[],
-  ): Promise<Confirmation> {
     let isDone = false;
-    const cancel = begin(() => {
+    const onDone = (): void => {
       isDone = true;
-      this.#lookSoon();
-    });
-    driver.drainSoon();
+      this.#waits.lookSoon();
+    };
+    this.#parts.publisher.release();
+    const cancel = this.#context.mesh.run(() => this.core.queue.flush("all", onDone));
     try {
       await this.#waits.until(
         () => isDone,
         options,
-        () => this.#whyNot(awaited()),
+        () => this.#whyUnconfirmed(),
       );
     } finally {
       cancel();
     }
-    return { unsupported: this.#context.unsupported() };
+    return this.#confirmation();
   }
 
-  /** One check covers all the waits that end together. */
-  #lookSoon(): void {
-    if (this.#isLooking) return;
-    this.#isLooking = true;
-    queueMicrotask(() => {
-      this.#isLooking = false;
-      this.#waits.look();
+  stats(): readonly TopicStats[] {
+    const now = this.#commit();
+    return this.#counters.stats(this.core.table.all(), now);
+  }
+
+  /** Ends all subscriptions. Queued messages can still be read. */
+  stop(): void {
+    const { length } = this.core.queue;
+    this.#isStopped = true;
+    this.#cancelLeave();
+    this.#waits.stop();
+    this.#parts.publisher.close();
+    this.#commit();
+    this.#parts.subscriptions.stop();
+    if (!this.#isLeaving || length === 0) return;
+    const message = `left with ${length} published messages that may not have been delivered: ${this.#whyUnconfirmed()}`;
+    this.#context.logger.warn({ messages: length }, message);
+  }
+
+  /** Commits the messages of this turn, so that they show in the logs. Returns the time. */
+  #commit(): number {
+    return this.#context.mesh.run((now) => {
+      this.core.commit(now);
+      return now;
     });
   }
 
-  #whyNot(awaited: readonly string[]): string {
-    if (awaited.length === 0)
-      return "this peer has not joined its cluster, or an older member is slow";
-    const more =
-      awaited.length > NAMED_MEMBERS ? ` and ${awaited.length - NAMED_MEMBERS} more` : "";
-    return `no confirmation from ${awaited.slice(0, NAMED_MEMBERS).join(", ")}${more}`;
+  async #ready(options: WaitOptions): Promise<Confirmation> {
+    const { registry, join, logger } = this.#context;
+    knownOptions("ready", options, WAIT_OPTIONS, logger);
+    // A peer that is still joining does not yet list the members that must confirm.
+    await registry.confirmed(options, () => !join.isLearning);
+    return this.#confirmation();
+  }
+
+  #confirmation(): Confirmation {
+    const { members, mesh } = this.#context;
+    const { capabilitiesOf } = mesh.context.membership;
+    return { unsupported: [...members().keys()].filter((at) => !knowsBatches(capabilitiesOf(at))) };
+  }
+
+  #whyUnconfirmed(): string {
+    const { awaited } = this.core.queue;
+    if (awaited.length > 0) return noConfirmation(awaited);
+    return "this peer has not joined its cluster, or an older member is slow";
   }
 }

@@ -1,12 +1,12 @@
 // Hands the application's messages to the core: `publish` refuses when the queue is full, and `send` waits.
 
 import { onAbort } from "../base/abort-listeners.js";
-import { GossipError } from "../base/core/errors.js";
+import { GossipError, stopped } from "../base/core/errors.js";
 import { DEFAULT_LIMITS, type Limits } from "../base/core/limits.js";
 import { RateLimit } from "../base/core/rate-limit.js";
 import { MAX_TIMER_MS } from "../base/platform-timers.js";
 import type { WaitOptions } from "../base/waits.js";
-import type { MessagesDriver } from "../mesh/messages-driver.js";
+import type { Mesh } from "../mesh/mesh.js";
 import type { Environment } from "../transport/host/environment.js";
 import type { MessageContent } from "./core/message-batch.js";
 import type { Retention } from "./core/topic-frames.js";
@@ -22,7 +22,8 @@ const TURN_BYTES = 110_000;
 /** The dependencies of a {@link Publisher}. */
 export interface PublisherParts {
   readonly limits: Limits;
-  readonly driver: MessagesDriver;
+  readonly mesh: Mesh;
+  readonly topics: Topics;
   readonly environment: Pick<Environment, "now" | "setTimer" | "nextTurn">;
   readonly counters: TopicCounters;
 }
@@ -53,21 +54,20 @@ export class Publisher {
   #isClosed = false;
 
   constructor(parts: PublisherParts) {
-    const { limits, driver, environment } = parts;
+    const { limits, environment } = parts;
     const isLimited = limits.maxPublishedPerSecond < DEFAULT_LIMITS.maxPublishedPerSecond;
     this.#parts = parts;
-    this.#topics = driver.core.topics;
+    this.#topics = parts.topics;
     this.#rate = isLimited
       ? new RateLimit(limits.maxPublishedPerSecond, environment.now())
       : undefined;
-    this.#topics.queue.onRoom = () => this.#wakeIn(0);
   }
 
   publish(topic: string, content: MessageContent, retention: Retention | undefined): string {
-    const { limits, driver } = this.#parts;
+    const { limits } = this.#parts;
     const now = this.#admit(topic);
-    // A drain frees the messages that no member has to confirm.
-    if (this.#isFull(content)) driver.drain();
+    // An update frees the messages that no member has to confirm.
+    if (this.#isFull(content)) this.#topics.update(now);
     if (this.#isFull(content)) {
       throw tooMany(
         `the publish queue is full (limits.maxPublishQueueBytes): use await topic.send(), which waits`,
@@ -110,8 +110,11 @@ export class Publisher {
 
   /** Publishes the messages that wait, beyond the queue's bound, so that a flush covers them. */
   release(): void {
-    const now = this.#parts.environment.now();
-    for (const waiting of this.#waiting) waiting.publish(now);
+    for (const waiting of this.#waiting) this.#parts.mesh.run(waiting.publish);
+  }
+
+  onRoom(): void {
+    this.#wakeIn(0);
   }
 
   /** Refuses all further messages, and those that wait. */
@@ -123,11 +126,12 @@ export class Publisher {
 
   /** Returns the time. */
   #admit(topic: string): number {
-    const { limits, driver, environment } = this.#parts;
+    const { limits, mesh } = this.#parts;
     if (this.#isClosed) throw stopped();
-    const now = this.#turn === undefined ? driver.now() : environment.now();
-    if (!this.#topics.admits(topic, now)) throw tooManyTopics(limits);
-    return now;
+    return mesh.run((now) => {
+      if (!this.#topics.admits(topic, now)) throw tooManyTopics(limits);
+      return now;
+    });
   }
 
   #isFull({ payload }: MessageContent): boolean {
@@ -144,7 +148,6 @@ export class Publisher {
     const { log, sequence } = this.#topics.publish(topic, content, retention, now);
     this.#parts.counters.onPublished(topic);
     this.#turnAt(now).bytes += content.payload.length;
-    this.#parts.driver.drainSoon();
     return messageId(log, sequence);
   }
 
@@ -200,7 +203,7 @@ export class Publisher {
       for (const waiting of this.#waiting) {
         if (this.#topics.queue.isPressed) return;
         if (this.#rate?.take(now) === false) return this.#wakeIn(this.#rate.nextAtMs(now) - now);
-        waiting.publish(now);
+        this.#parts.mesh.run(waiting.publish);
       }
     }, delayMs);
   }
@@ -221,9 +224,4 @@ async function resolvedAfter(ended: Promise<void>, id: string): Promise<string> 
 
 function tooMany(message: string): GossipError {
   return new GossipError("TOO_MANY_MESSAGES", message);
-}
-
-/** The error for a message that comes too late. */
-export function stopped(): GossipError {
-  return new GossipError("STOPPED", "the peer has stopped or is leaving: start a new one");
 }

@@ -1,14 +1,15 @@
 // The open subscriptions of one peer.
 
 import { onAbort } from "../base/abort-listeners.js";
-import { GossipError } from "../base/core/errors.js";
+import { GossipError, stopped } from "../base/core/errors.js";
 import type { Limits } from "../base/core/limits.js";
 import type { Codec } from "../base/values/payload-encoding.js";
 import type { StandardSchema } from "../base/values/standard-schema.js";
-import type { MessagesDriver } from "../mesh/messages-driver.js";
+import type { Mesh } from "../mesh/mesh.js";
 import type { ReadFrom } from "./core/local-subscribers.js";
 import type { Selector } from "./core/topic-patterns.js";
 import { TopicPositions } from "./core/topic-positions.js";
+import type { Topics } from "./core/topics.js";
 import { tooManyTopics } from "./publisher.js";
 import { type SubscriptionParts, TopicSubscription } from "./subscription.js";
 import type { TopicCounters } from "./topic-stats.js";
@@ -16,7 +17,8 @@ import type { TopicCounters } from "./topic-stats.js";
 /** The dependencies of {@link Subscriptions}. */
 export interface SubscriptionsParts extends Pick<SubscriptionParts, "ready"> {
   readonly limits: Limits;
-  readonly driver: MessagesDriver;
+  readonly mesh: Mesh;
+  readonly topics: Topics;
   readonly counters: TopicCounters;
 }
 
@@ -39,29 +41,25 @@ export class Subscriptions {
   }
 
   add(selector: Selector, { schema, codec, from = "now", signal }: Settings): TopicSubscription {
-    const { limits, driver, counters, ready } = this.#parts;
-    const { topics } = driver.core;
-    if (this.#isStopped) throw new GossipError("STOPPED", "the peer has stopped: start a new one");
+    const { limits, mesh, topics, counters, ready } = this.#parts;
+    if (this.#isStopped) throw stopped();
     const start = startOf(from, selector);
-    const now = driver.now();
-    if (!selector.isPattern && !topics.admits(selector.name, now)) throw tooManyTopics(limits);
+    if (!selector.isPattern && !mesh.run((now) => topics.admits(selector.name, now)))
+      throw tooManyTopics(limits);
     const subscription = new TopicSubscription({
       schema,
       codec,
       ready,
-      open: (onItem) => topics.subscribe(selector, start, onItem, now),
+      open: (onItem) => mesh.run((now) => topics.subscribe(selector, start, onItem, now)),
       onRead: (item) => counters.onRead(item),
       onEnd: (reader) => {
         stopListening();
         this.#open.delete(subscription);
-        if (this.#isStopped) return;
-        topics.unsubscribe(reader, driver.now());
-        driver.drainSoon();
+        if (!this.#isStopped) mesh.run((now) => topics.unsubscribe(reader, now));
       },
     });
     const stopListening = onAbort(signal, () => void subscription.return());
     this.#open.add(subscription);
-    driver.drainSoon();
     if (signal?.aborted === true) void subscription.return();
     return subscription;
   }

@@ -5,12 +5,12 @@ import fc from "fast-check";
 import { expect, it } from "vitest";
 import { MessageSchema } from "../../test/gen/gossip/v1/gossip_pb.js";
 import { runOf } from "../../test/support/lone-messages-core.js";
-import { DEFAULT_LIMITS, MAX_PAYLOAD_BYTES } from "../base/core/limits.js";
+import { wholeCodec } from "../../test/support/mesh-core.js";
+import { MAX_PAYLOAD_BYTES } from "../base/core/limits.js";
+import { MAX_TOPIC_BYTES } from "../base/core/payload.js";
 import { RejectionCounter } from "../base/core/rejection.js";
-import { MessageCodec } from "../mesh/message-codec.js";
 import { BatchReader, BatchWriter } from "./core/message-batch.js";
 import type { LogId, SentBatch, TopicFrame, TopicHead } from "./core/topic-frames.js";
-import { MAX_TOPIC_BYTES } from "./topic-codec.js";
 
 type TheirKind = NonNullable<MessageInitShape<typeof MessageSchema>["kind"]>;
 
@@ -153,18 +153,14 @@ function theirKind(frame: TopicFrame): TheirKind {
   }
 }
 
-function codec(): MessageCodec {
-  return new MessageCodec(DEFAULT_LIMITS);
-}
-
 it("the codec and the generated code read each other's frames", () => {
   fc.assert(
     fc.property(frames, (frame) => {
-      const bytes = new Uint8Array(codec().encode(frame));
+      const bytes = new Uint8Array(wholeCodec().encode(frame));
       const theirs = create(MessageSchema, { kind: theirKind(frame) });
       expect(fromBinary(MessageSchema, bytes)).toEqual(theirs);
       const rejections = new RejectionCounter();
-      expect(codec().decode(toBinary(MessageSchema, theirs), rejections)).toEqual(frame);
+      expect(wholeCodec().decode(toBinary(MessageSchema, theirs), rejections)).toEqual(frame);
       expect(rejections.take()).toEqual([]);
     }),
   );
@@ -181,8 +177,8 @@ function rejectionOf(run: {
   const { topic = "t", origin = "10.0.0.1:7946", payload = Uint8Array.of(1) } = run;
   const { first = 1, base: lowest = 1 } = run;
   const rejections = new RejectionCounter();
-  const frame = codec().decode(
-    codec().encode({
+  const frame = wholeCodec().decode(
+    wholeCodec().encode({
       type: "topic-messages",
       runs: [
         runOf({
@@ -220,7 +216,9 @@ it("a head whose base is beyond its next sequence number is rejected", () => {
   const head = { topic: "t", origin: "10.0.0.1:7946", generation: 1, lostAgeMs: 0, bornAgeMs: 0 };
   const heads = [8, 9].map((lowest) => ({ ...head, head: 7, base: lowest }));
   const frame = { type: "topic-heads", heads, isUrgent: false, isAsking: false } as const;
-  expect(codec().decode(codec().encode(frame), rejections)).toMatchObject({ heads: [{ base: 8 }] });
+  expect(wholeCodec().decode(wholeCodec().encode(frame), rejections)).toMatchObject({
+    heads: [{ base: 8 }],
+  });
   expect(rejections.take()).toMatchObject([{ reason: "sequence-out-of-range", count: 1 }]);
 });
 
@@ -231,9 +229,9 @@ it("an excessive age is capped at the largest one that can be relayed", () => {
     ...{ lostAgeMs: ageMs, bornAgeMs: ageMs, retention: { messages: 1, bytes: 1, forMs: 1 } },
     messages: [{ clock: 1, ageMs, encoding: "bytes" as const, payload: Uint8Array.of(1) }],
   };
-  const bytes = codec().encode({ type: "topic-messages", runs: [runOf(run)] });
+  const bytes = wholeCodec().encode({ type: "topic-messages", runs: [runOf(run)] });
   const most = 2 ** 40;
-  expect(codec().decode(bytes, new RejectionCounter())).toMatchObject({
+  expect(wholeCodec().decode(bytes, new RejectionCounter())).toMatchObject({
     runs: [{ lostAgeMs: most, bornAgeMs: most, batches: [{ ageMs: most }] }],
   });
 });
@@ -247,7 +245,7 @@ it("messages are written separately and without headers for release 070bc21, and
   } as const;
   const messages = [5, 7, 3].map((clock) => ({ ...sent, clock }));
   const bytes = new Uint8Array(
-    codec().encode({ type: "topic-messages", runs: [runOf({ messages, isPacked: false })] }),
+    wholeCodec().encode({ type: "topic-messages", runs: [runOf({ messages, isPacked: false })] }),
   );
   expect(fromBinary(MessageSchema, bytes).kind.value).toMatchObject({
     runs: [
@@ -257,7 +255,7 @@ it("messages are written separately and without headers for release 070bc21, and
       },
     ],
   });
-  const frame = codec().decode(bytes, new RejectionCounter());
+  const frame = wholeCodec().decode(bytes, new RejectionCounter());
   const read: unknown[] = [];
   for (const { entries } of (frame?.type === "topic-messages" && frame.runs[0]?.batches) || []) {
     for (const reader = new BatchReader({ ...entries, first: 1 }); reader.advance(); )
@@ -273,8 +271,8 @@ it("a batch whose last message is truncated is refused", () => {
     ageMs: 0,
   }));
   const rejections = new RejectionCounter();
-  codec().decode(
-    codec().encode({ type: "topic-messages", runs: [{ ...run, batches }] }),
+  wholeCodec().decode(
+    wholeCodec().encode({ type: "topic-messages", runs: [{ ...run, batches }] }),
     rejections,
   );
   expect(rejections.take()).toMatchObject([{ reason: "undecodable" }]);
@@ -282,10 +280,10 @@ it("a batch whose last message is truncated is refused", () => {
 
 it("at most 1,024 logs of a frame are read", () => {
   const rejections = new RejectionCounter();
-  const bytes = codec().encode({
+  const bytes = wholeCodec().encode({
     type: "topic-prune",
     logs: Array.from({ length: 1_025 }, () => runOf()),
   });
-  expect(codec().decode(bytes, rejections)).toMatchObject({ logs: { length: 1_024 } });
+  expect(wholeCodec().decode(bytes, rejections)).toMatchObject({ logs: { length: 1_024 } });
   expect(rejections.take()).toMatchObject([{ reason: "too-many-records" }]);
 });

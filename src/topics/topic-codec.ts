@@ -1,12 +1,13 @@
 // Decodes and validates the frames of topics, as proto/gossip/v1/gossip.proto defines them. Code behind this file
 // trusts a frame to be well-formed.
 
+import { type AddressLimits, addressRejection } from "../base/core/address-limits.js";
 import { MAX_PAYLOAD_BYTES } from "../base/core/limits.js";
+import { ENCODINGS, MAX_TOPIC_BYTES } from "../base/core/payload.js";
 import type { RejectionCounter, RejectionReason } from "../base/core/rejection.js";
 import type { ByteReader } from "../base/protobuf/byte-reader.js";
 import { utf8Length } from "../base/protobuf/utf8.js";
-import { type AddressLimits, addressRejection } from "../legacy/legacy-dialect.js";
-import { ENCODINGS } from "../requests/message-tags.js";
+import type { FrameCodec } from "../mesh/message-codec.js";
 import { BatchWriter, checkedEntries } from "./core/message-batch.js";
 import type {
   DirectRun,
@@ -25,17 +26,15 @@ import {
   TOPIC_DIRECT,
   TOPIC_HEAD,
   TOPIC_HEADS,
+  TOPIC_KIND,
   TOPIC_MESSAGE,
   TOPIC_MESSAGES,
   TOPIC_RUN,
   TOPICS_HASH,
   WANTED_LOG,
 } from "./topic-tags.js";
+import { writeTopicFrame } from "./topic-writer.js";
 
-export { writeTopicFrame } from "./topic-writer.js";
-
-/** Bytes of the name of a topic in UTF-8. */
-export const MAX_TOPIC_BYTES = 256;
 /** Logs that one frame names. */
 const MAX_LOGS = 1_024;
 /** Ages are capped here. Each relay adds to them, and must still be able to write the sum. */
@@ -114,8 +113,17 @@ class Fields {
 /** Reads what a frame says about one log; a reason instead if that is malformed. */
 type ReadLog<About> = (id: LogId, fields: Fields) => About | RejectionReason;
 
+export function topicCodec(limits: AddressLimits): FrameCodec<TopicFrame> {
+  const topics = new TopicFrameReader(limits);
+  return {
+    tags: TOPIC_KIND,
+    write: writeTopicFrame,
+    read: (reader, end, rejections, type) => topics.read(type, reader, end, rejections),
+  };
+}
+
 /** Reads the frames of topics under one set of limits. */
-export class TopicFrameReader {
+class TopicFrameReader {
   readonly #limits: AddressLimits;
   readonly #checkedOrigins = new Set<string>();
 

@@ -1,7 +1,7 @@
 // Encodes the frames of topics, as proto/gossip/v1/gossip.proto defines them.
 
+import { ENCODINGS } from "../base/core/payload.js";
 import type { ByteWriter } from "../base/protobuf/byte-writer.js";
-import { ENCODINGS } from "../requests/message-tags.js";
 import { BatchReader } from "./core/message-batch.js";
 import type {
   DirectRun,

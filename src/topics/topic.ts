@@ -13,12 +13,9 @@ import {
   checkCodec,
   sentValue,
 } from "../base/values/payload-encoding.js";
-import {
-  issuesText,
-  type SchemaInput,
-  type SchemaOutput,
-  type StandardSchema,
-} from "../base/values/standard-schema.js";
+import { issuesText, type StandardSchema } from "../base/values/standard-schema.js";
+import type { PublishedValue, ReceivedValue, ValueOptions } from "../base/values/value-options.js";
+import { checkName } from "../base/values/value-options.js";
 import type { WaitOptions } from "../base/waits.js";
 import type { MessageContent } from "./core/message-batch.js";
 import type { Retention } from "./core/topic-frames.js";
@@ -26,28 +23,7 @@ import { DEFAULT_RETENTION } from "./core/topic-log.js";
 import type { Publisher } from "./publisher.js";
 import type { Subscription } from "./subscription.js";
 import type { Subscriptions } from "./subscriptions.js";
-import { MAX_TOPIC_BYTES } from "./topic-codec.js";
 import type { TopicDetail } from "./topic-stats.js";
-
-/** The type that a topic accepts under its schema; without one, that of its codec, or bytes. */
-export type PublishedValue<Schema, Value = Uint8Array> = Schema extends StandardSchema
-  ? SchemaInput<Schema>
-  : Value;
-/** The type that subscribers get under the topic's schema; without one, that of its codec, or bytes. */
-export type ReceivedValue<Schema, Value = Uint8Array> = Schema extends StandardSchema
-  ? SchemaOutput<Schema>
-  : Value;
-
-/** How the values of a topic are encoded and checked. */
-export interface ValueOptions<
-  Schema extends StandardSchema | undefined = undefined,
-  Value = Uint8Array,
-> {
-  /** The schema of values. `publish` refuses a value that does not match; a subscriber gets it as `invalid`. */
-  readonly schema?: Schema;
-  /** Replaces JSON, for example for dates, maps or protobuf. Publishers and subscribers need the same codec. */
-  readonly codec?: Codec<Value> | undefined;
-}
 
 /** Options of {@link Peer.topic}. */
 export interface TopicOptions<
@@ -201,14 +177,6 @@ export class Topic<Schema extends StandardSchema | undefined = undefined, Value 
     if (this.#schema !== undefined) checkValue(sentValue(sent, this.#codec), this.#schema);
     return { encoding: sent.encoding, payload: sent.data, headers };
   }
-}
-
-/** @throws GossipError INVALID_OPTION */
-export function checkName(name: string, what: string, maxBytes = MAX_TOPIC_BYTES): void {
-  const bytes = typeof name === "string" ? Buffer.byteLength(name) : 0;
-  if (bytes < 1 || bytes > maxBytes) throw invalid(`${what} has 1 to ${maxBytes} bytes in UTF-8`);
-  // UTF-8 would replace half a character, and other members would see another name.
-  if (/\p{Surrogate}/u.test(name)) throw invalid(`${what} has half of a surrogate pair`);
 }
 
 function checkValue(value: unknown, schema: StandardSchema): void {

@@ -32,7 +32,7 @@ import { resolveOptions } from "../../src/peer/options/options.js";
 import { Peer } from "../../src/peer/peer.js";
 import { PeerTls } from "../../src/peer/security/tls-reload.js";
 import type { HandlerOptions } from "../../src/requests/handlers.js";
-import { Requests } from "../../src/requests/requests.js";
+import { Simulator } from "../../src/simulator/world/simulator.js";
 import { CallInbox } from "../../src/transport/grpc/call-inbox.js";
 import { framed, MAX_HELLO_BYTES, MessageReader } from "../../src/transport/grpc/grpc-message.js";
 import { InboundLink } from "../../src/transport/grpc/inbound-link.js";
@@ -315,9 +315,8 @@ function isBelieved(different: Partial<MemberRecord>): boolean {
 
 /** Whether requests can be handled by that name, and with those bounds. */
 function isHandled(name: string, bounds: HandlerOptions = {}): boolean {
-  return isTaken(() =>
-    new Requests({ limits: DEFAULT_LIMITS, logger: console }).handlers.add(name, bounds, NOTHING),
-  );
+  const { peer } = new Simulator({ seed: 1, peers: 1 }).peer(0);
+  return isTaken(() => peer.handle(name, bounds, NOTHING));
 }
 
 const BOUNDS: Readonly<Record<string, readonly Row[]>> = {

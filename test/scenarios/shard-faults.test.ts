@@ -65,7 +65,7 @@ test("a shutdown that is out of time hands a shard over without its hanging hand
   await eventually(() => expect(started).toHaveBeenCalled());
   const next = await standBy(b);
   b.uncordon();
-  a.runtime.shards.abandonHandlers();
+  a.runtime.features.shards.abandonHandlers();
   await shards.stop();
   expect(await next.shards.request("key", "add")).toBe(2);
   await Promise.all([a.stop(), hanging]);

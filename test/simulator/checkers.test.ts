@@ -34,6 +34,7 @@ import { MembershipTable } from "../../src/membership/core/table/membership-tabl
 import * as merge from "../../src/membership/core/table/merge.js";
 import * as ownMember from "../../src/membership/core/table/own-member.js";
 import { WallClock } from "../../src/membership/core/table/wall-clock.js";
+import { MeshCore } from "../../src/mesh/core/mesh-core.js";
 import { BridgedEngine } from "../../src/peer/engine/bridged-engine.js";
 import { Peer } from "../../src/peer/peer.js";
 import * as incoming from "../../src/requests/core/incoming-requests.js";
@@ -45,7 +46,6 @@ import * as rules from "../../src/simulator/checkers/native-rules.js";
 import { INVARIANTS } from "../../src/simulator/checkers/violation.js";
 import { SubscriberQueue } from "../../src/topics/core/subscriber-queue.js";
 import { TopicLog } from "../../src/topics/core/topic-log.js";
-import { Topics } from "../../src/topics/core/topics.js";
 import { PING_PERIOD_MS, SCENARIOS } from "./checker-scenarios.js";
 
 /** Redefines a member of a class, or an export of a module, until the test ends. */
@@ -412,7 +412,7 @@ catches(
   "does not spread a topic with few subscribers",
   "applications",
   () =>
-    patch(Topics, "onFrame", (sound, [link, frame, now]) => {
+    patch(MeshCore, "onMessage", (sound, [link, frame, now]) => {
       const runs = frame.runs?.filter(({ topic }) => topic === "news");
       sound(link, frame.type === "topic-messages" ? { ...frame, runs } : frame, now);
     }),

@@ -105,11 +105,11 @@ describe("golden hashes", { timeout: 120_000 }, () => {
         "038ffb7f2762b79a after 9420 steps, suspicion: a quiet cluster of 50 that begins joined",
         "746f0591e67e0ed3 after 1242 steps, suspicion: a join of 30 through one seed",
         "28fafbef8e2e7620 after 10739 steps, suspicion: a partition under loss, between zones, with encryption",
-        "ed518de82a929592 after 14584 steps, suspicion: troubled processes among originals",
+        "ed518de82a929592 after 14586 steps, suspicion: troubled processes among originals",
         "02d704c6bb8a185d after 11501 steps, immediate: a quiet cluster of 50 that begins joined",
         "07c4e82b1818f145 after 9465 steps, immediate: a join of 30 through one seed",
         "30c215d2f1c023c4 after 7043 steps, immediate: a partition under loss, between zones, with encryption",
-        "07a155ff2e1c5924 after 7153 steps, immediate: troubled processes among originals",
+        "07a155ff2e1c5924 after 7155 steps, immediate: troubled processes among originals",
       ]
     `);
   });
@@ -125,18 +125,18 @@ describe("golden hashes", { timeout: 120_000 }, () => {
     }
     expect(hashes).toMatchInlineSnapshot(`
       [
-        "8b6d693aec49c573 after 7027 steps, suspicion: seed 1",
-        "72b998bb51cafad4 after 2926 steps, suspicion: seed 2",
+        "8b6d693aec49c573 after 7031 steps, suspicion: seed 1",
+        "72b998bb51cafad4 after 2928 steps, suspicion: seed 2",
         "627a939eef57f163 after 10820 steps, suspicion: seed 3",
-        "e39761e794ed445a after 103157 steps, suspicion: seed 17",
-        "9f1808670a0d8b45 after 13357 steps, suspicion: seed 119",
-        "ab60f7c971f6162b after 10520 steps, suspicion: seed 4000000000",
-        "013af74ed3ca6f54 after 8063 steps, immediate: seed 1",
-        "feb574733ce1a23d after 3970 steps, immediate: seed 2",
+        "8cac07fe93c4027c after 103341 steps, suspicion: seed 17",
+        "9f1808670a0d8b45 after 13359 steps, suspicion: seed 119",
+        "ab60f7c971f6162b after 10522 steps, suspicion: seed 4000000000",
+        "013af74ed3ca6f54 after 8067 steps, immediate: seed 1",
+        "feb574733ce1a23d after 3972 steps, immediate: seed 2",
         "9f054f34a10faf63 after 13851 steps, immediate: seed 3",
-        "7a9c281b540558ab after 17890 steps, immediate: seed 17",
-        "7187111289490241 after 13217 steps, immediate: seed 119",
-        "213023b249ba2f3d after 13794 steps, immediate: seed 4000000000",
+        "7a9c281b540558ab after 17892 steps, immediate: seed 17",
+        "7187111289490241 after 13219 steps, immediate: seed 119",
+        "213023b249ba2f3d after 13796 steps, immediate: seed 4000000000",
       ]
     `);
   });

@@ -2,18 +2,16 @@
 
 import { OWN_CAPABILITIES } from "../../src/base/core/capabilities.js";
 import { DEFAULT_LIMITS, type Limits } from "../../src/base/core/limits.js";
+import { NO_PAYLOAD } from "../../src/base/core/payload.js";
 import type { PeerStatus } from "../../src/mesh/core/member-lookup.js";
-import {
-  MessagesCore,
-  type MessagesEffect,
-  type MessagesInput,
-} from "../../src/mesh/core/messages-core.js";
-import { type Message, NO_PAYLOAD, type Request } from "../../src/requests/core/message.js";
+import type { Message } from "../../src/mesh/core/service.js";
+import type { Request } from "../../src/requests/core/message.js";
 import type { Question } from "../../src/requests/core/question-target.js";
 import type { ReadFrom } from "../../src/topics/core/local-subscribers.js";
 import { BatchWriter, type MessageContent } from "../../src/topics/core/message-batch.js";
 import type { Retention, TopicRun } from "../../src/topics/core/topic-frames.js";
 import { DEFAULT_RETENTION } from "../../src/topics/core/topic-log.js";
+import { WholeCore } from "./mesh-core.js";
 import { seededRandom } from "./seeded-random.js";
 
 /** When all of them began. */
@@ -22,15 +20,9 @@ export const OWN = "10.0.0.1:7946";
 export const OTHER = "10.0.0.2:7946";
 const OTHER_PROCESS = 2;
 
-/** How a core reads the capabilities of others. */
-export const CAPABILITY_TESTS = {
-  knowsRequests: (capabilities: number) => (capabilities & 1) !== 0,
-  knowsTopics: (capabilities: number) => (capabilities & 2) !== 0,
-};
-
 /** The core, and all that it asked for and told. */
 export class LoneMessagesCore {
-  readonly core: MessagesCore;
+  readonly core: WholeCore;
   readonly statuses = new Map<string, PeerStatus>([[OTHER, "live"]]);
   /** When each of the others began. */
   readonly generations = new Map<string, number>([[OTHER, GENERATION]]);
@@ -43,52 +35,53 @@ export class LoneMessagesCore {
   now = 1_000;
 
   constructor(limits: Partial<Limits> = {}) {
-    this.core = new MessagesCore({
-      random: seededRandom(1),
-      limits: { ...DEFAULT_LIMITS, ...limits },
-      process: 1,
-      ...CAPABILITY_TESTS,
-      now: this.now,
-      membership: {
-        address: OWN,
-        generation: () => GENERATION,
-        generationOf: (address) => this.generations.get(address) ?? GENERATION,
-        capabilitiesOf: (address) => this.capabilities.get(address) ?? OWN_CAPABILITIES,
-        liveMembers: () => this.liveMembers,
-        overlay: () => new Map(Object.entries(this.overlay)),
-        wallMs: (now) => now,
-        neighbours: () => this.neighbours,
-        statusOf: (address) => this.statuses.get(address) ?? "unknown",
+    this.core = new WholeCore(
+      {
+        random: seededRandom(1),
+        limits: { ...DEFAULT_LIMITS, ...limits },
+        process: 1,
+        membership: {
+          address: OWN,
+          generation: () => GENERATION,
+          generationOf: (address) => this.generations.get(address) ?? GENERATION,
+          capabilitiesOf: (address) => this.capabilities.get(address) ?? OWN_CAPABILITIES,
+          liveMembers: () => this.liveMembers,
+          overlay: () => new Map(Object.entries(this.overlay)),
+          wallMs: (now) => now,
+          neighbours: () => this.neighbours,
+          statusOf: (address) => this.statuses.get(address) ?? "unknown",
+        },
       },
-    });
+      this.now,
+    );
   }
 
-  /** Something happens; returns what the core asks for and tells. */
-  handle(input: MessagesInput): readonly MessagesEffect[] {
-    this.core.handle(input, this.now);
-    return this.core.takeEffects();
+  /** Calls an input of the core, such as `onLinkOver`. Returns the effects. */
+  tell(input, ...argv) {
+    this.core[input](...argv, this.now);
+    return this.core.effects(this.now);
   }
 
   /** A link to another is there. */
-  link(linkId = 1, address = OTHER, capabilities = 3): readonly MessagesEffect[] {
-    return this.handle({ type: "link-ready", linkId, address, process: 2, capabilities });
+  link(linkId = 1, address = OTHER, capabilities = 3) {
+    return this.tell("onLinkReady", { linkId, address, process: 2, capabilities });
   }
 
-  hear(message: Message, linkId = 1): readonly MessagesEffect[] {
-    return this.handle({ type: "message", linkId, message });
+  hear(message: Message, linkId = 1) {
+    return this.tell("onMessage", linkId, message);
   }
 
   /** The application asks; returns the id of the question, and what the core asks for and tells. */
   ask(targets: readonly string[], question: Partial<Question> = {}) {
     const asked = { name: "task", payload: NO_PAYLOAD, timeoutMs: 10_000, ...question, targets };
     const id = this.core.requests.ask(asked, this.now);
-    return { id, effects: this.core.takeEffects() };
+    return { id, effects: this.core.effects(this.now) };
   }
 
   /** The application publishes, and its turn ends. */
   publish(topic: string, content: MessageContent, retention: Retention | undefined) {
     const id = this.core.topics.publish(topic, content, retention, this.now);
-    this.core.update(this.now);
+    this.core.topics.update(this.now);
     return id;
   }
 
@@ -97,10 +90,10 @@ export class LoneMessagesCore {
   }
 
   /** Time passes. */
-  wait(forMs: number): readonly MessagesEffect[] {
+  wait(forMs: number) {
     this.now += forMs;
     this.core.onTimeout(this.now);
-    return this.core.takeEffects();
+    return this.core.effects(this.now);
   }
 }
 

@@ -4,14 +4,12 @@
 import { OWN_CAPABILITIES } from "../../src/base/core/capabilities.js";
 import { DEFAULT_LIMITS } from "../../src/base/core/limits.js";
 import { RejectionCounter } from "../../src/base/core/rejection.js";
-import { MessagesCore } from "../../src/mesh/core/messages-core.js";
-import { MessageCodec } from "../../src/mesh/message-codec.js";
 import { Schedule } from "../../src/simulator/world/schedule.js";
 import { DEFAULT_RETENTION } from "../../src/topics/core/topic-log.js";
-import { CAPABILITY_TESTS } from "./lone-messages-core.js";
+import { WholeCore, wholeCodec } from "./mesh-core.js";
 import { seededRandom } from "./seeded-random.js";
 
-const CODEC = new MessageCodec(DEFAULT_LIMITS);
+const CODEC = wholeCodec();
 const START_WALL_MS = 1e11;
 const LATENCY_MS = 0.5;
 const RETRANSMISSION_MS = 200;
@@ -79,8 +77,7 @@ export class MessagesNet {
   setFull(isFull) {
     this.#isFull = isFull;
     for (const node of this.nodes) {
-      for (const { linkId } of node.pipes.values())
-        this.#handle(node, { type: "link-full", linkId, isFull });
+      for (const { linkId } of node.pipes.values()) node.core.onLinkFull(linkId, isFull, this.now);
     }
   }
 
@@ -93,8 +90,8 @@ export class MessagesNet {
       const capabilities = OWN_CAPABILITIES;
       node.pipes.set(other.index, { linkId, busyUntilMs: 0 });
       node.neighbours = new Set(node.neighbours).add(address);
-      this.#handle(node, { type: "link-ready", linkId, address, process, capabilities });
-      if (this.#isFull) this.#handle(node, { type: "link-full", linkId, isFull: true });
+      node.core.onLinkReady({ linkId, address, process, capabilities }, this.now);
+      if (this.#isFull) node.core.onLinkFull(linkId, true, this.now);
     }
   }
 
@@ -105,7 +102,7 @@ export class MessagesNet {
     for (const [node, other] of [ends, ends.toReversed()]) {
       node.pipes.delete(other.index);
       node.neighbours = new Set([...node.neighbours].filter((each) => each !== other.address));
-      this.#handle(node, { type: "link-over", linkId });
+      node.core.onLinkOver(linkId, this.now);
     }
   }
 
@@ -117,7 +114,7 @@ export class MessagesNet {
   /** Hands `to` a frame at once, over its link to `from`. */
   deliver(from, to, message) {
     const node = this.nodes[to];
-    this.#handle(node, { type: "message", linkId: node.pipes.get(from).linkId, message });
+    node.core.onMessage(node.pipes.get(from).linkId, message, this.now);
     this.#drain(node);
   }
 
@@ -168,25 +165,26 @@ export class MessagesNet {
     };
     this.nodes[index] = node;
     this.setListed(index, true);
-    node.core = new MessagesCore({
-      ...CAPABILITY_TESTS,
-      limits: DEFAULT_LIMITS,
-      process: node.process,
-      random: this.#random,
-      now: this.now,
-      membership: {
-        address: node.address,
-        generation: () => node.generation,
-        generationOf: (address) => this.#membersOf(node).get(address)?.generation ?? 0,
-        capabilitiesOf: () => OWN_CAPABILITIES,
-        liveMembers: () => this.#membersOf(node),
-        overlay: () => new Map(),
-        wallMs: (now) => START_WALL_MS + now + node.skewMs,
-        neighbours: () => node.neighbours,
-        statusOf: (address) =>
-          address === node.address || this.#membersOf(node).has(address) ? "live" : "failed",
+    node.core = new WholeCore(
+      {
+        limits: DEFAULT_LIMITS,
+        process: node.process,
+        random: this.#random,
+        membership: {
+          address: node.address,
+          generation: () => node.generation,
+          generationOf: (address) => this.#membersOf(node).get(address)?.generation ?? 0,
+          capabilitiesOf: () => OWN_CAPABILITIES,
+          liveMembers: () => this.#membersOf(node),
+          overlay: () => new Map(),
+          wallMs: (now) => START_WALL_MS + now + node.skewMs,
+          neighbours: () => node.neighbours,
+          statusOf: (address) =>
+            address === node.address || this.#membersOf(node).has(address) ? "live" : "failed",
+        },
       },
-    });
+      this.now,
+    );
   }
 
   #membersOf(node) {
@@ -201,15 +199,10 @@ export class MessagesNet {
     return node.members;
   }
 
-  #handle(node, input) {
-    node.core.handle(input, this.now);
-  }
-
   #drain(node) {
     if (!node.isUp) return;
     const { core } = node;
-    core.update(this.now);
-    for (const effect of core.takeEffects()) {
+    for (const effect of core.effects(this.now)) {
       if (effect.type === "send") this.#send(node, effect);
       if (effect.type === "rejected") node.rejected.push(effect.rejection.reason);
     }

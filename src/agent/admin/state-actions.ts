@@ -118,7 +118,7 @@ export class StateActions {
       throw new ConnectError(message, Code.FailedPrecondition);
     }
     const lifetimeMs = timeoutMsOf(expireAfter) ?? held[0]?.expireAfterMs;
-    return this.#peer.runtime.state.anyMap(name, {
+    return this.#peer.runtime.usable.maps.openAny(name, {
       schema: ANY_VALUE,
       expireAfterMs: lifetimeMs || undefined,
     });

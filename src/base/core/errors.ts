@@ -134,3 +134,8 @@ Object.defineProperty(GossipError, Symbol.hasInstance, {
 
 /** Why a server is no peer that gives back whatever it is told. */
 export const ECHO = "it sends back what it is sent: no peer is there";
+
+/** The error for a call that comes too late. */
+export function stopped(): GossipError {
+  return new GossipError("STOPPED", "the peer has stopped or is leaving: start a new one");
+}

@@ -251,3 +251,11 @@ export const DEFAULT_LIMITS: Limits = {
   maxPublishQueueBytes: 32 * 1_024 * 1_024,
   maxMapBytes: 32 * 1_024 * 1_024,
 };
+
+/** How full a queue is. */
+export interface QueueFill {
+  /** Its current size. */
+  readonly length: number;
+  /** Its maximum size. */
+  readonly limit: number;
+}

@@ -139,3 +139,12 @@ export class RejectionCounter {
     return Array.from(counts, ([reason, held]) => ({ reason, ...held }));
   }
 }
+
+/** A count of zero for every reason. */
+export function newRejectedCounts(): Record<RejectionReason, number> {
+  return { ...NO_REJECTED };
+}
+
+const NO_REJECTED = Object.fromEntries(
+  REJECTION_REASONS.map((reason) => [reason, 0] as const),
+) as Record<RejectionReason, number>;

@@ -1,7 +1,7 @@
 // Headers of messages and requests. They travel as a JSON object, which the core carries as opaque bytes.
 
-import { MAX_HEADER_BYTES } from "../../requests/core/message.js";
 import { GossipError } from "../core/errors.js";
+import { MAX_HEADER_BYTES } from "../core/payload.js";
 
 /** Text that travels beside a value, such as a trace id. Names are case-sensitive. At most 8 KiB as JSON. */
 export type MessageHeaders = Readonly<Record<string, string>>;

@@ -2,8 +2,8 @@
 // bytes as they are and everything else as JSON.
 
 import { isUint8Array } from "node:util/types";
-import { NO_PAYLOAD, type Payload } from "../../requests/core/message.js";
 import { GossipError } from "../core/errors.js";
+import { NO_PAYLOAD, type Payload } from "../core/payload.js";
 import { thrownText } from "../core/thrown.js";
 import { type JsonUse, jsonOf } from "./json-loss.js";
 import { issuesText, type StandardSchema } from "./standard-schema.js";

@@ -15,17 +15,3 @@ export interface StateStats {
   /** What a map counts towards `limits.maxMapBytes`; 0 for presence. */
   readonly bytes: number;
 }
-
-/** The figures of presence and maps in {@link Peer.stats}. */
-export interface StateFigures {
-  /** Keys of all presence sets. */
-  readonly presenceKeys: number;
-  /** Keys of all maps. */
-  readonly mapKeys: number;
-  /** The size of all maps, deleted keys included. */
-  readonly mapBytes: number;
-  /** Reads of presence or maps that met a value which does not match the schema. */
-  readonly invalidStateReads: number;
-  /** How often the map file could not be read or written. */
-  readonly mapFileFaults: number;
-}

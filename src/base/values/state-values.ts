@@ -1,17 +1,17 @@
 // Converts the values of presence and maps to stored bytes and back. The first byte names the encoding.
 
 import { isUint8Array } from "node:util/types";
-import { MAX_KEY_BYTES } from "../../maps/core/map-frames.js";
-import type { Payload } from "../../requests/core/message.js";
-import { ENCODINGS } from "../../requests/message-tags.js";
-import { checkName } from "../../topics/topic.js";
 import { knownOptions } from "../call-options.js";
 import { kept } from "../callbacks.js";
 import { GossipError } from "../core/errors.js";
+import type { Limits } from "../core/limits.js";
+import type { Payload } from "../core/payload.js";
+import { ENCODINGS, MAX_KEY_BYTES } from "../core/payload.js";
 import { thrownText } from "../core/thrown.js";
-import type { Logger } from "../logger.js";
+import type { KindLogger, Logger } from "../logger.js";
 import { borrowedPayloadOf, type Codec, checkCodec, sentValue } from "./payload-encoding.js";
 import { issuesText, type StandardSchema } from "./standard-schema.js";
+import { checkName } from "./value-options.js";
 
 /** Selects keys. */
 export interface KeyFilter {
@@ -24,11 +24,23 @@ export type Decoded<Value> =
   | { readonly type: "set"; readonly value: Value }
   | { readonly type: "invalid"; readonly error: GossipError };
 
-/** What values need from their peer. */
-export interface ValuesContext {
+/** What the values of all maps, or of all presence sets, share. */
+export class ValuesContext {
+  /** Reads that met a value which does not match its schema. */
+  invalidReads = 0;
   readonly maxPayloadBytes: number;
-  readonly logger: Logger;
-  onInvalid(what: string, key: string, error: GossipError): void;
+  readonly logger: KindLogger;
+
+  constructor({ limits, logger }: { limits: Limits; logger: KindLogger }) {
+    this.maxPayloadBytes = limits.maxPayloadBytes;
+    this.logger = logger;
+  }
+
+  onInvalid(what: string, key: string, { message }: GossipError): void {
+    this.invalidReads += 1;
+    const text = `the value of "${key}" in ${what} is kept, but this peer cannot read it: ${message}`;
+    this.logger.warn({ key }, text, `invalid in ${what}`);
+  }
 }
 
 /** The values of one presence set or map. */

@@ -43,8 +43,6 @@ export interface MapFrame extends MapDelta {
   readonly hasMore?: boolean;
 }
 
-/** Bytes of a key in UTF-8. */
-export const MAX_KEY_BYTES = 1_024;
 /** A page ends with the entry that reaches this size, by {@link sizeOf}. */
 export const PAGE_BYTES = 256 * 1_024;
 /** Heads in one frame. */

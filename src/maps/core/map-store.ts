@@ -12,7 +12,7 @@ const FULL_MAPS = 8;
 const MAX_AHEAD_MS = 60_000;
 
 /** What the store reports. It calls these in the middle of a step, so they must not call back. */
-export interface MapsListener {
+export interface StoreListener {
   onChanged(table: MapTable, key: string): void;
   onCreated(id: MapId): void;
   onStampAhead(id: MapId, key: string, aheadMs: number): void;
@@ -34,13 +34,14 @@ export class MapStore {
   /** The most that a receiver holds of all maps together. */
   readonly maxBytes: number;
   byteLength = 0;
-  listener: MapsListener | undefined;
+  readonly #listener: StoreListener;
   readonly #context: MapStoreContext;
   #tablesMade = 0;
   /** The time of day of the next expiry in any table. */
   #expiresAtMs = Number.POSITIVE_INFINITY;
 
-  constructor(context: MapStoreContext) {
+  constructor(context: MapStoreContext, listener: StoreListener) {
+    this.#listener = listener;
     this.#context = context;
     this.maxBytes = 2 * FULL_MAPS * Math.max(context.maxMapBytes, DEFAULT_LIMITS.maxMapBytes);
   }
@@ -85,7 +86,7 @@ export class MapStore {
     target.apply(delta, wallMs, now);
     this.#expiresAtMs = Math.min(this.#expiresAtMs, target.expiresAtMs);
     const ahead = delta.entries.find(({ ms }) => ms > wallMs + MAX_AHEAD_MS);
-    if (ahead !== undefined) this.listener?.onStampAhead(delta.id, ahead.key, ahead.ms - wallMs);
+    if (ahead !== undefined) this.#listener.onStampAhead(delta.id, ahead.key, ahead.ms - wallMs);
     return target;
   }
 
@@ -117,11 +118,11 @@ export class MapStore {
       onGrown: (bytes) => {
         this.byteLength += bytes;
       },
-      onChanged: (key) => this.listener?.onChanged(table, key),
+      onChanged: (key) => this.#listener.onChanged(table, key),
     });
     this.tables.set(textOf(id), table);
     this.byteLength += TABLE_BYTES;
-    this.listener?.onCreated(id);
+    this.#listener.onCreated(id);
     return table;
   }
 

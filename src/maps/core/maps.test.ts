@@ -113,11 +113,7 @@ test("idle maps send nothing and set no timer", () => {
 test("a write from the year 2100 is accepted and reported, and a later write still replaces it", () => {
   const net = new MessagesNet(2);
   const ahead = [];
-  net.nodes[1].core.maps.store.listener = {
-    onChanged: () => {},
-    onCreated: () => {},
-    onStampAhead: (_, key) => ahead.push(key),
-  };
+  net.nodes[1].core.mapListener.onStampAhead = (_, key) => ahead.push(key);
   net.nodes[0].skewMs = 75 * 365 * 24 * HOUR_MS;
   write(net, 0, ID, "k", "future");
   net.run(SETTLE_MS);

@@ -2,8 +2,15 @@
 // heads on each new link and after each change, and a member that is behind fetches exactly what it lacks.
 // Idle maps send nothing.
 
-import type { RejectionReason } from "../../base/core/rejection.js";
-import type { RegistryMembers } from "../../mesh/core/registry-members.js";
+import { CAPABILITIES } from "../../base/core/capabilities.js";
+import type { ReadyLink } from "../../membership/core/links/link-details.js";
+import { CapableMembers } from "../../mesh/core/capable-members.js";
+import type {
+  Service,
+  ServiceContext,
+  ServiceFacts,
+  ServiceFrames,
+} from "../../mesh/core/service.js";
 import {
   type MapDelta,
   type MapEntry,
@@ -14,7 +21,8 @@ import {
   textOf,
 } from "./map-frames.js";
 import { MapLink } from "./map-link.js";
-import { MapStore, type MapStoreContext } from "./map-store.js";
+import type { StoreListener } from "./map-store.js";
+import { MapStore } from "./map-store.js";
 import type { MapTable } from "./map-table.js";
 
 /** The delay before heads are announced that the neighbours have probably been pushed already. */
@@ -22,21 +30,19 @@ const LAZY_ANNOUNCE_MS = 100;
 const PRUNE_PERIOD_MS = 60_000;
 const NEVER = Number.POSITIVE_INFINITY;
 
-/** The member list and the links, as maps use them. */
-export interface MapsContext extends MapStoreContext {
-  /** The members that have maps. */
-  readonly members: Pick<RegistryMembers, "update" | "generations" | "neighbours">;
-  hasRoom(linkId: number): boolean;
-  send(linkId: number, frame: MapFrame): void;
-  reject(reason: RejectionReason, example: string): void;
+/** What the maps report. No method may call back. */
+export interface MapsListener extends StoreListener {
+  /** Heads have arrived, or the neighbours have changed. */
+  onProgress(): void;
 }
 
 /** The maps of one peer. */
-export class Maps {
+export class Maps implements Service<MapFrame> {
+  readonly capability = CAPABILITIES.maps;
   readonly store: MapStore;
-  /** Called after a step in which heads have arrived. It must not call back. */
-  onProgress: () => void = () => {};
-  readonly #context: MapsContext;
+  readonly #context: ServiceContext;
+  readonly #listener: MapsListener;
+  readonly #members: CapableMembers;
   /** Links to neighbours, and links on which the other end has spoken first. */
   readonly #links = new Map<number, MapLink>();
   readonly #unusedLinks = new Map<number, string>();
@@ -48,15 +54,41 @@ export class Maps {
   #nextAtMs = NEVER;
   #pruneAtMs = 0;
 
-  constructor(context: MapsContext) {
+  readonly frames: ServiceFrames<MapFrame> = {
+    "map-heads": this.#handler((link, { id, heads }) => link.onOffer(id, heads)),
+    "map-push": this.#handler((link, frame, now) => this.#onPush(link, frame, now)),
+    "map-fetch": this.#handler((link, frame, now) => link.onFetch(frame, now)),
+    "map-next": this.#handler((link) => link.sendPage()),
+    "map-page": this.#handler((link, frame, now) => {
+      const delta = link.onPage(frame, now);
+      if (delta !== undefined) this.#onFetched(link, delta, now);
+    }),
+  };
+
+  readonly facts: ServiceFacts = {
+    "link-ready": ({ link }) => {
+      this.#unusedLinks.set(link.linkId, link.address);
+      this.#neighbours = undefined;
+    },
+    "link-over": ({ link }) => {
+      this.#unusedLinks.delete(link.linkId);
+      this.#links.delete(link.linkId);
+    },
+  };
+
+  constructor(context: ServiceContext, listener: MapsListener) {
+    const { limits, process, membership } = context;
     this.#context = context;
-    this.store = new MapStore(context);
+    this.#listener = listener;
+    this.#members = new CapableMembers(context, this.capability);
+    const { maxMapBytes } = limits;
+    this.store = new MapStore({ maxMapBytes, process, wallMs: membership.wallMs }, listener);
   }
 
   /** The generation of each other live member that has maps. */
   members(now: number): ReadonlyMap<string, number> {
-    this.#context.members.update(now);
-    return this.#context.members.generations;
+    this.#members.update(now);
+    return this.#members.generations;
   }
 
   /** Returns a function that names the neighbours which still lack something of what this peer holds now. */
@@ -68,7 +100,7 @@ export class Maps {
     return (at) => {
       const members = this.members(at);
       // A worker reports its first neighbours later than it lists them.
-      const { neighbours } = this.#context.members;
+      const { neighbours } = this.#members;
       const lacking = new Set(neighbours.size > 0 ? neighbours : members.keys());
       for (const link of this.#links.values()) {
         if (held.every(([table, heads]) => link.hasReached(table, heads)))
@@ -89,50 +121,11 @@ export class Maps {
     if (this.#unsentBytes <= PAGE_BYTES) unsent.entries.push(entry);
   }
 
-  /** Takes a link to a peer that has maps. */
-  onLinkReady(linkId: number, address: string): void {
-    this.#unusedLinks.set(linkId, address);
-    this.#neighbours = undefined;
-  }
-
-  onLinkOver(linkId: number): void {
-    this.#unusedLinks.delete(linkId);
-    this.#links.delete(linkId);
-  }
-
-  onFrame(linkId: number, frame: MapFrame, now: number): void {
-    const link = this.#use(linkId, now);
-    if (link === undefined) return;
-    this.#context.members.update(now);
-    switch (frame.type) {
-      case "map-heads":
-        link.onOffer(frame.id, frame.heads);
-        break;
-      case "map-push":
-        this.#onPush(link, frame, now);
-        break;
-      case "map-fetch":
-        link.onFetch(frame, now);
-        break;
-      case "map-next":
-        link.sendPage();
-        break;
-      case "map-page": {
-        const delta = link.onPage(frame, now);
-        if (delta !== undefined) this.#onFetched(link, delta, now);
-        break;
-      }
-      default:
-        frame.type satisfies never;
-    }
-    this.onProgress();
-  }
-
   nextAtMs(): number {
     return this.#nextAtMs;
   }
 
-  /** To be called after each step and timeout. A peer without maps does not even read the member list. */
+  /** A peer without maps does not even read the member list. */
   update(now: number): void {
     this.#nextAtMs = NEVER;
     if (this.store.tables.size === 0 && this.#links.size === 0) return;
@@ -154,11 +147,22 @@ export class Maps {
     this.#nextAtMs = nextAtMs;
   }
 
+  /** Every frame puts its link to use. */
+  #handler(handle: (link: MapLink, frame: MapFrame, now: number) => void) {
+    return ({ linkId }: ReadyLink, frame: MapFrame, now: number): void => {
+      const link = this.#use(linkId, now);
+      if (link === undefined) return;
+      this.#members.update(now);
+      handle(link, frame, now);
+      this.#listener.onProgress();
+    };
+  }
+
   #followMembers(now: number): void {
-    const { members } = this.#context;
+    const members = this.#members;
     members.update(now);
     if (members.neighbours === this.#neighbours) return;
-    this.onProgress();
+    this.#listener.onProgress();
     this.#neighbours = members.neighbours;
     for (const [linkId, address] of this.#unusedLinks) {
       if (members.neighbours.has(address)) this.#use(linkId, now);
@@ -202,7 +206,7 @@ export class Maps {
     // After a gap the offer is ahead, which starts a fetch.
     source.onOffer(push.id, push.heads);
     if (table === undefined) return;
-    const { generations, neighbours } = this.#context.members;
+    const { generations, neighbours } = this.#members;
     const isMesh = generations.size <= neighbours.size;
     this.#spread(table, push, (link) => !isMesh && link !== source, now + LAZY_ANNOUNCE_MS);
   }

@@ -1,11 +1,11 @@
 // Decodes and validates frames of the native protocol. Code behind this file trusts a frame to be well-formed.
 
+import { addressRejection } from "../../base/core/address-limits.js";
 import type { Inflation } from "../../base/core/caller-accounts.js";
 import type { Fingerprint } from "../../base/core/fingerprint.js";
 import type { RejectionCounter } from "../../base/core/rejection.js";
 import { ByteReader } from "../../base/protobuf/byte-reader.js";
 import { NativeFields } from "../../base/protobuf/native-fields.js";
-import { addressRejection } from "../../legacy/legacy-dialect.js";
 import type {
   Frame,
   Hello,

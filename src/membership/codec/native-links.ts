@@ -1,10 +1,10 @@
 // Encodes and decodes a peer's report of its links.
 
+import { addressRejection } from "../../base/core/address-limits.js";
 import type { RejectionCounter } from "../../base/core/rejection.js";
 import type { ByteReader } from "../../base/protobuf/byte-reader.js";
 import type { ByteWriter } from "../../base/protobuf/byte-writer.js";
 import { NativeFields } from "../../base/protobuf/native-fields.js";
-import { addressRejection } from "../../legacy/legacy-dialect.js";
 import type { Links } from "../core/links/frames.js";
 import type { LinkDetail } from "../core/links/link-details.js";
 import { microsecondsOf, millisecondsOf } from "./native-durations.js";

@@ -1,10 +1,10 @@
 // Encodes, decodes and validates records of the native protocol. Code behind this file trusts a record.
 
+import { addressRejection } from "../../base/core/address-limits.js";
 import type { RejectionCounter, RejectionReason } from "../../base/core/rejection.js";
 import type { ByteReader } from "../../base/protobuf/byte-reader.js";
 import type { ByteWriter } from "../../base/protobuf/byte-writer.js";
 import { utf8Length } from "../../base/protobuf/utf8.js";
-import { addressRejection } from "../../legacy/legacy-dialect.js";
 import {
   agreedMetadata,
   type MemberRecord,

@@ -2,15 +2,17 @@
 // It uses no promises, so that the simulator can run it step by step.
 
 import type { Rejection, RejectionReason } from "../../base/core/rejection.js";
+import { newRejectedCounts } from "../../base/core/rejection.js";
 import type { Logger } from "../../base/logger.js";
 import { WakeUpTimer } from "../../base/wake-up-timer.js";
-import type { EngineListener } from "../../peer/engine/engine-setup.js";
-import { newRejectedCounts } from "../../peer/engine/stats.js";
-import { type Environment, lookUpSeed } from "../../transport/host/environment.js";
+import type { Environment } from "../../transport/host/environment.js";
 import type { SeedEffect, SeedResolved } from "../core/discovery/seed-dials.js";
-import type { NodeEffect } from "../core/links/node-io.js";
+import type { SeedOutcome } from "../core/discovery/seed-schedule.js";
+import type { LinkInquiryEnded, NodeEffect } from "../core/links/node-io.js";
+import type { MemberEvent } from "../core/table/member.js";
 import { ClockSteps } from "./clock-offset.js";
 import { EngineLog } from "./engine-log.js";
+import { lookUpSeed } from "./seed-lookup.js";
 
 /** A protocol as a state machine. */
 interface DrivenCore<Input, Effect> {
@@ -25,6 +27,18 @@ interface DrivenCore<Input, Effect> {
 type SharedEffect =
   | SeedEffect
   | Extract<NodeEffect, { type: "event" | "rejected" | "leave-ended" }>;
+
+/** Receives what a protocol reports. */
+export interface EngineListener {
+  /** Earlier reads may be stale, even if no event follows. */
+  onCoreChanged(): void;
+  onMemberEvent(event: MemberEvent): void;
+  onSeedOutcome(outcome: SeedOutcome): void;
+  onLeaveEnded(): void;
+  onLinkInquiryEnded(end: LinkInquiryEnded): void;
+  /** The result of a legacy dial to a seed's address; `failure` is undefined if a peer answered. */
+  onTried?(address: string, failure: string | undefined): void;
+}
 
 export interface DriverOptions {
   readonly environment: Environment;
@@ -61,8 +75,8 @@ export abstract class Driver<Input, Effect> {
     this.listener.onCoreChanged();
     while (!this.isStopped) {
       const effects = this.#core.takeEffects();
+      if (effects.length === 0) break;
       for (const effect of effects) this.carryOut(effect);
-      if (this.stepBeside?.() !== true && effects.length === 0) break;
     }
     if (!this.isStopped) this.onSettled?.();
     this.#wakeUp.set(this.isStopped ? undefined : this.#core.nextTimeoutMs(this.now()));
@@ -86,8 +100,6 @@ export abstract class Driver<Input, Effect> {
   protected abstract carryOut(effect: Effect): void;
   /** The wall clock jumped by `stepMs`: it was set, or the machine slept. */
   protected abstract onClockStep(stepMs: number): void;
-  /** Steps the messages layer. Returns false if it had nothing to do. */
-  protected stepBeside?(): boolean;
   /** Called when no effect is left. */
   protected onSettled?(): void;
 

@@ -1,5 +1,4 @@
 import { expect, test } from "vitest";
-import { LoneMessagesCore } from "../../../test/support/lone-messages-core.js";
 import { forged, LoneNode } from "../../../test/support/lone-node.js";
 import { MemoryNetwork, MemoryTransport } from "../../../test/support/memory-transport.js";
 import { addressOf } from "../../../test/support/native-records.js";
@@ -7,8 +6,8 @@ import { olderHello } from "../../../test/support/older-hello.js";
 import { CallerAccounts } from "../../base/core/caller-accounts.js";
 import { DEFAULT_LIMITS } from "../../base/core/limits.js";
 import { SILENT_LOGGER } from "../../base/logger.js";
-import { MessageCodec } from "../../mesh/message-codec.js";
-import { MessagesDriver } from "../../mesh/messages-driver.js";
+import { LEGACY_BASE } from "../../mesh/legacy-base.js";
+import { Mesh } from "../../mesh/mesh.js";
 import { realEnvironment } from "../../transport/host/environment.js";
 import type { Link } from "../../transport/transport.js";
 import { NativeCodec } from "../codec/native-dialect.js";
@@ -20,7 +19,7 @@ const NOTHING = (): void => {};
 const HELLO: Hello = { ...olderHello("10.0.0.9:7946", 1), clock: 1 };
 
 /** A driver whose time stands still. */
-function driverAt(nowMs: number, limits = DEFAULT_LIMITS): NativeDriver<MessagesDriver> {
+function driverAt(nowMs: number, limits = DEFAULT_LIMITS) {
   const transport = new MemoryTransport(new MemoryNetwork());
   const environment = { ...realEnvironment(transport), now: () => nowMs, setTimer: () => NOTHING };
   return new NativeDriver({
@@ -32,15 +31,8 @@ function driverAt(nowMs: number, limits = DEFAULT_LIMITS): NativeDriver<Messages
     admission: new LinkAdmission({ isSecure: false, allow: undefined }),
     accounts: new CallerAccounts(limits, nowMs),
     isSeedDialectOff: false,
-    newMessages: (links) =>
-      new MessagesDriver({
-        links,
-        limits,
-        environment,
-        core: new LoneMessagesCore().core,
-        codec: new MessageCodec(DEFAULT_LIMITS),
-        listener: { onServe: NOTHING, onAbort: NOTHING, onReply: NOTHING },
-      }),
+    newMessages: (links, maxUnsentBytes) =>
+      new Mesh({ ...LEGACY_BASE, links, maxUnsentBytes }, environment, limits),
     listener: {
       onCoreChanged: NOTHING,
       onMemberEvent: NOTHING,

@@ -4,11 +4,6 @@ import type { CallerAccounts } from "../../base/core/caller-accounts.js";
 import type { Limits } from "../../base/core/limits.js";
 import { RateLimit } from "../../base/core/rate-limit.js";
 import { RejectionCounter } from "../../base/core/rejection.js";
-import {
-  MESSAGE_FRAMES_FACTOR,
-  type MessageLinks,
-  type MessagesSide,
-} from "../../mesh/messages-driver.js";
 import { afterInput } from "../../transport/host/environment.js";
 import type { Link, LinkEnd, LinkListener, LinkService } from "../../transport/transport.js";
 import { LINK_METHOD, type NativeCodec } from "../codec/native-dialect.js";
@@ -18,6 +13,8 @@ import type { Node } from "../core/node.js";
 import { Driver, type DriverOptions } from "./driver.js";
 import { FrameCounters } from "./frame-counters.js";
 import type { LinkAdmission } from "./link-admission.js";
+import type { MessageSide } from "./message-links.js";
+import { MESSAGE_FRAMES_FACTOR, type MessageLinks } from "./message-links.js";
 import { type OpenLink, OpenLinks } from "./open-links.js";
 
 /** Scanning or sending this number of records costs as much as one probe. */
@@ -34,7 +31,7 @@ export interface BridgeHooks {
   onNativeStep(): void;
 }
 
-export interface NativeDriverOptions<Messages> extends DriverOptions {
+export interface NativeDriverOptions extends DriverOptions {
   readonly core: Node;
   readonly codec: NativeCodec;
   readonly limits: Limits;
@@ -44,22 +41,24 @@ export interface NativeDriverOptions<Messages> extends DriverOptions {
   /** Whether peers that lack the native protocol are refused. */
   readonly isSeedDialectOff: boolean;
   /** Builds the layer that carries application messages over the links. */
-  newMessages(links: MessageLinks, maxUnsentBytes: number): Messages;
+  newMessages(links: MessageLinks, maxUnsentBytes: number): MessageSide;
 }
 
 const SEED_DIALECT_ONLY =
   "it does not speak the native protocol, and a cluster name, TLS or allow turns the legacy protocol off";
 
-export class NativeDriver<Messages extends MessagesSide> extends Driver<NodeInput, NodeEffect> {
+export class NativeDriver extends Driver<NodeInput, NodeEffect> {
   readonly traffic = new FrameCounters();
   readonly service: LinkService;
   readonly links: OpenLinks;
-  readonly messages: Messages;
+  readonly messages: MessageSide;
   readonly #core: Node;
-  readonly #options: NativeDriverOptions<Messages>;
+  readonly #options: NativeDriverOptions;
   #lastInboundId = 0;
+  /** The mesh has given the core an input, whose effects wait until the mesh has ended its step. */
+  #isDrainDue = false;
 
-  constructor(options: NativeDriverOptions<Messages>) {
+  constructor(options: NativeDriverOptions) {
     super(options.core, options);
     const { limits } = options;
     this.#options = options;
@@ -81,30 +80,32 @@ export class NativeDriver<Messages extends MessagesSide> extends Driver<NodeInpu
       send: (linkId, data) => this.links.send(linkId, { type: "messages", data }),
       onHeld: (linkId, bytes) => this.links.onMessagesHeld(linkId, bytes),
       checkClock: () => this.checkClock(),
-      use: (address) => this.#core.useLink(address, this.now()),
+      use: (address) => {
+        this.#isDrainDue = true;
+        this.#core.useLink(address, this.now());
+      },
       onRejected: (linkId, rejection) =>
         this.onRejected(rejection, this.links.get(linkId ?? 0)?.partner ?? "a peer"),
       close: (linkId, reason) => this.#refuseLink(linkId, reason),
-      drain: () => this.drain(),
+      onSettled: () => {
+        if (this.#isDrainDue) this.drain();
+      },
     };
   }
 
   override stop(): void {
     super.stop();
-    this.messages.stop();
     this.links.stop();
   }
 
-  protected override stepBeside(): boolean {
-    return this.messages.step();
-  }
-
   protected override onSettled(): void {
-    this.messages.settle();
+    this.#isDrainDue = false;
+    this.messages.drain();
     this.#options.legacy.onNativeStep();
   }
 
   protected onClockStep(stepMs: number): void {
+    this.#isDrainDue = true;
     this.#core.onClockStep(stepMs, this.now());
     this.messages.onClockStep(stepMs);
   }
@@ -180,6 +181,7 @@ export class NativeDriver<Messages extends MessagesSide> extends Driver<NodeInpu
     const link = this.links.release(linkId);
     if (link === undefined) return;
     link.refuse(reason);
+    this.#isDrainDue = true;
     this.#core.handle({ type: "link-ended", linkId, end: "refused", reason }, this.now());
   }
 
@@ -264,6 +266,7 @@ export class NativeDriver<Messages extends MessagesSide> extends Driver<NodeInpu
 
   #onTooSlow(linkId: number): void {
     this.rejected["reader-too-slow"] += 1;
+    this.#isDrainDue = true;
     const reason = "it does not read what we send";
     this.#core.handle({ type: "link-ended", linkId, end: "timed-out", reason }, this.now());
   }

@@ -1,10 +1,12 @@
-// The queries that the messages core makes about members, on demand.
+// The queries that services make about members, on demand.
 
 import type { LiveMember } from "../../membership/core/table/member-capabilities.js";
-import type { Overlay } from "../../requests/core/routes.js";
 
 /** A member's status. `legacy` means that it speaks the legacy protocol, which has no messages. */
 export type PeerStatus = "live" | "legacy" | "failed" | "left" | "unknown";
+
+/** The links among members, as far as this peer knows. */
+export type Overlay = ReadonlyMap<string, Iterable<string>>;
 
 /** The member list, as messages see it. */
 export interface Membership {

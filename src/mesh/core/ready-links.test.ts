@@ -1,6 +1,5 @@
 import { expect, test } from "vitest";
-import { LINK_REFRESH_MS, LINK_RETRY_MS } from "../../requests/core/message-timing.js";
-import { MAX_LINKS_WANTED, ReadyLinks } from "./ready-links.js";
+import { LINK_REFRESH_MS, LINK_RETRY_MS, MAX_LINKS_WANTED, ReadyLinks } from "./ready-links.js";
 
 function link(linkId: number, address: string) {
   return { linkId, address, process: 1, capabilities: 1 };

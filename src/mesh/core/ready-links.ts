@@ -1,18 +1,13 @@
 // The links that can carry messages, and the members that still need a link.
 
-import { LINK_REFRESH_MS, LINK_RETRY_MS } from "../../requests/core/message-timing.js";
-
-/** A link whose other end has sent its hello. */
-export interface ReadyLink {
-  readonly linkId: number;
-  readonly address: string;
-  /** The random number of the remote process. */
-  readonly process: number;
-  readonly capabilities: number;
-}
+import type { ReadyLink } from "../../membership/core/links/link-details.js";
 
 /** Links that are opened at once because messages need them; other members wait for their turn. */
 export const MAX_LINKS_WANTED = 32;
+/** The retry interval for a link that is needed but missing. */
+export const LINK_RETRY_MS = 250;
+/** How often a link that awaits an answer is refreshed, so that it is not closed as idle. */
+export const LINK_REFRESH_MS = 5_000;
 
 /** Tracks the ready links by address, and requests the missing ones. */
 export class ReadyLinks {

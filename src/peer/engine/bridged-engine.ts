@@ -1,22 +1,12 @@
 // The default engine: the native engine, plus the legacy peers that its bridge reaches.
 
-import { LegacyBridge } from "../../legacy/legacy-bridge.js";
 import { compareDetails } from "../../membership/core/table/member.js";
-import type { MessagesBase, MessagesSide } from "../../mesh/messages-driver.js";
 import type { CallHandler } from "../../transport/transport.js";
-import type { MessageSizes } from "./engine.js";
-import type { EngineSetup } from "./engine-setup.js";
+import { withLegacyStats } from "./legacy-stats.js";
 import { NativeEngine } from "./native-engine.js";
 
-export class BridgedEngine<Messages extends MessagesSide> extends NativeEngine<
-  Messages,
-  LegacyBridge
-> {
+export class BridgedEngine extends NativeEngine {
   readonly onCall: CallHandler = (call, respond) => this.bridge.driver.onCall(call, respond);
-
-  constructor(setup: EngineSetup, newMessages: (base: MessagesBase) => Messages) {
-    super(setup, newMessages, (native, drain) => new LegacyBridge(setup, native, drain));
-  }
 
   override get listSize(): number {
     // Both cores count this peer.
@@ -46,8 +36,8 @@ export class BridgedEngine<Messages extends MessagesSide> extends NativeEngine<
     return super.remembers(address) || this.bridge.core.remembers(address);
   }
 
-  stats(ofMessages?: MessageSizes) {
-    const stats = this.bridge.driver.addStats(this.nativeStats(ofMessages));
+  stats() {
+    const stats = withLegacyStats(this.bridge.driver, this.nativeStats());
     // Each protocol has its own dead members and connections.
     const { maxDeadMembers, maxConnections, maxLinks } = this.setup.options.limits;
     const deadMembers = { length: stats.deadMembers, limit: 2 * maxDeadMembers };

@@ -4,26 +4,14 @@ import type { CallerAccounts } from "../../base/core/caller-accounts.js";
 import type { SharedPeers } from "../../legacy/core/shared-peers.js";
 import type { LegacyRecordCache } from "../../legacy/legacy-record-cache.js";
 import type { NativeCodec } from "../../membership/codec/native-dialect.js";
-import type { SeedOutcome } from "../../membership/core/discovery/seed-schedule.js";
 import type { Beginning } from "../../membership/core/discovery/snapshot.js";
-import type { LinkInquiryEnded } from "../../membership/core/links/node-io.js";
-import type { MemberEvent } from "../../membership/core/table/member.js";
 import type { SharedMembers } from "../../membership/core/table/shared-members.js";
+import type { EngineListener } from "../../membership/driver/driver.js";
+import type { MessageSide } from "../../membership/driver/message-links.js";
+import type { MeshBase } from "../../mesh/mesh.js";
 import type { Environment } from "../../transport/host/environment.js";
 import type { ResolvedOptions } from "../options/options.js";
 import type { PeerObserver } from "./peer-observer.js";
-
-/** Receives what a protocol reports. */
-export interface EngineListener {
-  /** Earlier reads may be stale, even if no event follows. */
-  onCoreChanged(): void;
-  onMemberEvent(event: MemberEvent): void;
-  onSeedOutcome(outcome: SeedOutcome): void;
-  onLeaveEnded(): void;
-  onLinkInquiryEnded(end: LinkInquiryEnded): void;
-  /** The result of a legacy dial to a seed's address; `failure` is undefined if a peer answered. */
-  onTried?(address: string, failure: string | undefined): void;
-}
 
 export interface EngineSetup {
   readonly address: string;
@@ -49,3 +37,6 @@ export type EngineOrder = Pick<
   EngineSetup,
   "address" | "options" | "environment" | "listener" | "beginning"
 >;
+
+/** Builds the mesh on the links of the native protocol. A legacy engine has none, and never calls it. */
+export type NewMesh = (base: MeshBase) => MessageSide;

@@ -5,6 +5,7 @@ import { Histogram } from "../../base/core/histogram.js";
 import { NodeCounters } from "../../base/core/node-counters.js";
 import type { PeerInfo } from "../../base/core/record.js";
 import type { RejectionReason } from "../../base/core/rejection.js";
+import { newRejectedCounts } from "../../base/core/rejection.js";
 import { newExchangeOutcomes } from "../../membership/core/detection/pending-probes.js";
 import {
   type KeptMember,
@@ -18,11 +19,10 @@ import type { Member, MemberDetail } from "../../membership/core/table/member.js
 import { ClockOffset } from "../../membership/driver/clock-offset.js";
 import { FrameCounters } from "../../membership/driver/frame-counters.js";
 import type { NativeDriver } from "../../membership/driver/native-driver.js";
-import type { MessagesDriver, MessagesSide } from "../../mesh/messages-driver.js";
 import type { CallHandler, LinkService } from "../../transport/transport.js";
 import type { EngineSetup } from "./engine-setup.js";
 import type { ExplainedStep } from "./explained-step.js";
-import { type EngineStats, newRejectedCounts, queuesOf } from "./stats.js";
+import { type EngineStats, queuesOf } from "./stats.js";
 
 /**
  * How a worker's proxy performs an operation. A `read` asks the worker each time, a `cached` answer holds until the
@@ -41,7 +41,7 @@ export const OPERATIONS = {
   listSize: { kind: "cached", isProperty: true },
   whyUnlisted: { kind: "cached", isProperty: true },
   nonOwners: { kind: "cached" },
-  agreements: { kind: "read", isProperty: true },
+  isListComplete: { kind: "cached", isProperty: true },
   warnings: { kind: "read", isProperty: true },
   healthScore: { kind: "read", isProperty: true },
   members: { kind: "read" },
@@ -66,13 +66,11 @@ export type OperationName = keyof typeof OPERATIONS;
 /** All that the rest of a peer may use: the table's operations, and what each thread answers by itself. */
 export type EngineApi = Pick<
   Engine,
-  OperationName | "address" | "messages" | "mayOwn" | "capabilitiesOf" | "checkWake"
+  OperationName | "address" | "mayOwn" | "capabilitiesOf" | "checkWake"
 >;
 
-export type MessageSizes = MessagesDriver["core"]["sizes"];
-
 /** Runs a peer's membership. Features that only the native protocol has give empty answers without it. */
-export abstract class Engine<Messages extends MessagesSide = MessagesDriver> {
+export abstract class Engine {
   readonly address: string;
   abstract readonly native: Node | undefined;
   abstract readonly self: Member;
@@ -85,7 +83,7 @@ export abstract class Engine<Messages extends MessagesSide = MessagesDriver> {
   /** Handles inbound calls other than links. */
   abstract readonly onCall: CallHandler;
   isLeaving = false;
-  protected abstract readonly driver: NativeDriver<Messages> | undefined;
+  protected abstract readonly driver: NativeDriver | undefined;
   protected readonly setup: EngineSetup;
   protected readonly clockOffset: ClockOffset;
   readonly #startedAtMs: number;
@@ -104,7 +102,7 @@ export abstract class Engine<Messages extends MessagesSide = MessagesDriver> {
   abstract detail(address: string): MemberDetail | undefined;
   abstract remembers(address: string): boolean;
   abstract watchersOf(address: string): readonly string[];
-  abstract stats(ofMessages?: MessageSizes): EngineStats;
+  abstract stats(): EngineStats;
   abstract start(): void;
   /** Returns false if there are too many seeds. */
   abstract addSeed(seed: string): boolean;
@@ -126,13 +124,9 @@ export abstract class Engine<Messages extends MessagesSide = MessagesDriver> {
     return this.driver?.service;
   }
 
-  get messages(): Messages | undefined {
-    return this.driver?.messages;
-  }
-
-  /** The number of exchanges that found equal lists; undefined if this peer compares no lists. */
-  get agreements(): number | undefined {
-    return this.native?.liveCount === 1 ? undefined : this.native?.exchangeOutcomes.same;
+  /** Whether the list has matched another member's since it last grew, or there is no native member to compare with. */
+  get isListComplete(): boolean {
+    return true;
   }
 
   /** Why the other members do not list this peer, if that is known. */
@@ -196,19 +190,16 @@ export abstract class Engine<Messages extends MessagesSide = MessagesDriver> {
     };
   }
 
-  /** Sends the queued messages first, for at most half of the leave timeout. */
   leave(): void {
     this.isLeaving = true;
-    if (this.messages === undefined) return this.announceLeave(this.now);
-    const withinMs = this.setup.options.timing.leaveTimeoutMs / 2;
-    this.messages.onLeave(() => this.announceLeave(this.now), withinMs);
+    this.announceLeave(this.now);
   }
 
   protected get now(): number {
     return this.setup.environment.now();
   }
 
-  protected nativeStats(ofMessages: MessageSizes | undefined) {
+  protected nativeStats() {
     const { native, driver, listSize: members } = this;
     const { options, environment } = this.setup;
     const { links = 0, rumors = 0, dead = 0, seeds = 0, candidates = 0 } = native?.sizes ?? {};
@@ -225,7 +216,7 @@ export abstract class Engine<Messages extends MessagesSide = MessagesDriver> {
       arrivals: native?.arrivals ?? new Histogram().figures,
       healthScore: this.healthScore,
       liveMembers: members,
-      queues: queuesOf(limits, { ...held, members, rumors, unsentBytes, ...ofMessages }),
+      queues: queuesOf(limits, { ...held, members, rumors, unsentBytes }),
       rejected: driver?.rejected ?? newRejectedCounts(),
     };
   }

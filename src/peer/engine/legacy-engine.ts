@@ -9,11 +9,12 @@ import { compareDetails } from "../../membership/core/table/member.js";
 import type { CallHandler } from "../../transport/transport.js";
 import { Engine } from "./engine.js";
 import type { EngineSetup } from "./engine-setup.js";
+import { withLegacyStats } from "./legacy-stats.js";
 
 const METADATA_WARNING =
   'the metadata of this peer is not shared: failureDetection "immediate" is the legacy protocol, which carries only the name; remove the option to share metadata';
 
-export class LegacyEngine extends Engine<never> {
+export class LegacyEngine extends Engine {
   readonly core: LegacyCore;
   readonly native = undefined;
   readonly onCall: CallHandler = (call, respond) => this.#legacy.onCall(call, respond);
@@ -75,7 +76,7 @@ export class LegacyEngine extends Engine<never> {
   }
 
   stats() {
-    return this.#legacy.addStats(this.nativeStats(undefined));
+    return withLegacyStats(this.#legacy, this.nativeStats());
   }
 
   start(): void {

@@ -3,40 +3,29 @@
 import { startGeneration } from "../../base/core/own-record.js";
 import type { PeerInfo } from "../../base/core/record.js";
 import type { RejectionReason } from "../../base/core/rejection.js";
+import { LegacyBridge } from "../../legacy/legacy-bridge.js";
 import { Node } from "../../membership/core/node.js";
 import type { MemberDetail, MemberEvent } from "../../membership/core/table/member.js";
 import { LinkAdmission } from "../../membership/driver/link-admission.js";
-import { type BridgeHooks, NativeDriver } from "../../membership/driver/native-driver.js";
+import { NativeDriver } from "../../membership/driver/native-driver.js";
 import type { Membership } from "../../mesh/core/member-lookup.js";
-import type { MessagesBase, MessagesSide } from "../../mesh/messages-driver.js";
 import { Engine } from "./engine.js";
-import type { EngineSetup } from "./engine-setup.js";
-
-/** All that the native engine knows of the bridge to legacy peers. */
-export interface NativeBridge extends BridgeHooks {
-  addressesForHello(): string[];
-  onInfo(info: PeerInfo): void;
-  onNativeDead(): void;
-}
+import type { EngineSetup, NewMesh } from "./engine-setup.js";
 
 /** Runs a `Node`, and answers for the native members only. */
-export abstract class NativeEngine<
-  Messages extends MessagesSide,
-  Bridge extends NativeBridge,
-> extends Engine<Messages> {
+export abstract class NativeEngine extends Engine {
   readonly native: Node;
-  protected readonly bridge: Bridge;
-  protected readonly driver: NativeDriver<Messages>;
+  protected readonly bridge: LegacyBridge;
+  protected readonly driver: NativeDriver;
+  /** The exchanges that had found equal lists when the latest member was listed. */
+  #matchesBefore = 0;
+  #hasMatched = false;
 
-  constructor(
-    setup: EngineSetup,
-    newMessages: (base: MessagesBase) => Messages,
-    newBridge: (native: Node, drain: () => void) => Bridge,
-  ) {
+  constructor(setup: EngineSetup, newMesh: NewMesh) {
     super(setup);
     this.native = this.#newNode();
-    this.bridge = newBridge(this.native, () => this.driver.drain());
-    this.driver = this.#newDriver(newMessages);
+    this.bridge = new LegacyBridge(setup, this.native, () => this.driver.drain());
+    this.driver = this.#newDriver(newMesh);
   }
 
   get self() {
@@ -53,6 +42,11 @@ export abstract class NativeEngine<
 
   get listSize() {
     return this.native.liveCount;
+  }
+
+  override get isListComplete(): boolean {
+    this.#hasMatched ||= this.native.exchangeOutcomes.same > this.#matchesBefore;
+    return this.#hasMatched || this.native.liveCount === 1;
   }
 
   get hasLeft() {
@@ -138,7 +132,7 @@ export abstract class NativeEngine<
     );
   }
 
-  #newDriver(newMessages: (base: MessagesBase) => Messages) {
+  #newDriver(newMesh: NewMesh) {
     const { options, environment, listener, accounts, isAllowed, nativeCodec: codec } = this.setup;
     const { limits, logger, allow, isSeedDialectOff } = options;
     const core = this.native;
@@ -154,7 +148,7 @@ export abstract class NativeEngine<
       isSeedDialectOff,
       admission: new LinkAdmission({ isSecure: options.tls !== undefined, isAllowed, allow }),
       newMessages: (links, maxUnsentBytes) =>
-        newMessages({ links, maxUnsentBytes, membership, isAllowed, process: core.process }),
+        newMesh({ links, maxUnsentBytes, membership, isAllowed, process: core.process }),
       listener: {
         ...listener,
         onMemberEvent: (event) => this.#onMemberEvent(event),
@@ -166,10 +160,11 @@ export abstract class NativeEngine<
   }
 
   #onMemberEvent(event: MemberEvent): void {
+    if (event.type === "member-joined") this.#matchesBefore = this.native.exchangeOutcomes.same;
     this.setup.listener.onMemberEvent(event);
     if (event.type !== "member-failed" && event.type !== "member-left") return;
     const status = event.type === "member-left" ? "left" : "failed";
-    this.messages?.onMemberDead(event.member.address, status);
+    this.driver.messages.onMemberDead(event.member.address, status);
     this.bridge.onNativeDead();
   }
 

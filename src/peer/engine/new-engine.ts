@@ -1,15 +1,11 @@
-// Chooses the engine. No other file of a peer imports from legacy/.
+// Chooses the engine.
 
-import type { MessagesBase, MessagesSide } from "../../mesh/messages-driver.js";
 import { BridgedEngine } from "./bridged-engine.js";
 import type { Engine } from "./engine.js";
-import type { EngineSetup } from "./engine-setup.js";
+import type { EngineSetup, NewMesh } from "./engine-setup.js";
 import { LegacyEngine } from "./legacy-engine.js";
 
-export function newEngine<Messages extends MessagesSide>(
-  setup: EngineSetup,
-  newMessages: (base: MessagesBase) => Messages,
-): Engine<Messages> {
+export function newEngine(setup: EngineSetup, newMesh: NewMesh): Engine {
   const isLegacyOnly = setup.options.failureDetection === "immediate";
-  return isLegacyOnly ? new LegacyEngine(setup) : new BridgedEngine(setup, newMessages);
+  return isLegacyOnly ? new LegacyEngine(setup) : new BridgedEngine(setup, newMesh);
 }

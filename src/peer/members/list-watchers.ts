@@ -7,6 +7,7 @@ import { GossipError } from "../../base/core/errors.js";
 import { type WaitOptions, Waits } from "../../base/waits.js";
 import type { Member } from "../../membership/core/table/member.js";
 import { type MemberFilter, memberPredicateOf } from "../../membership/member-filter.js";
+import type { MemberMap } from "../../membership/member-map.js";
 import { OwnerSet } from "../../routing/core/owner-set.js";
 import {
   type KeyMove,
@@ -16,7 +17,6 @@ import {
 } from "../../routing/ownership.js";
 import type { Environment } from "../../transport/host/environment.js";
 import { type Change, CoalescedChanges } from "./coalesced-changes.js";
-import type { MemberMap } from "./member-list.js";
 
 /** How one member changed since the reader last saw it. A reader first gets one change for each current member. */
 export interface MemberChange {

@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import type { Member } from "../../membership/core/table/member.js";
-import { memberMap } from "./member-list.js";
+import { memberMap } from "../../membership/member-map.js";
 
 test("a member list is a map, and shows its members as JSON", () => {
   const members = ["10.0.0.1:1", "10.0.0.2:1"].map(

@@ -2,27 +2,12 @@
 
 import { bracketsHint } from "../../base/core/address.js";
 import { GossipError } from "../../base/core/errors.js";
-import type { Member, MemberDetail, MemberEvent } from "../../membership/core/table/member.js";
+import type { MemberDetail, MemberEvent } from "../../membership/core/table/member.js";
 import { type MemberFilter, predicateOf, withDetail } from "../../membership/member-filter.js";
+import type { MemberMap } from "../../membership/member-map.js";
+import { memberMap } from "../../membership/member-map.js";
 import type { CallReports } from "../../routing/call-reports.js";
 import type { EngineApi } from "../engine/engine.js";
-
-/** An immutable map of members by address. */
-export interface MemberMap extends ReadonlyMap<string, Member> {
-  /** The members in their order, for `JSON.stringify`, which shows nothing of a plain map. */
-  toJSON(): readonly Member[];
-}
-
-/** Builds a {@link MemberMap}. */
-export function memberMap(members: Iterable<Member>): MemberMap {
-  return new JsonMap(Array.from(members, (member) => [member.address, member] as const));
-}
-
-class JsonMap extends Map<string, Member> {
-  toJSON(): readonly Member[] {
-    return [...this.values()];
-  }
-}
 
 /** The members of one peer. */
 export class MemberList {
@@ -40,9 +25,11 @@ export class MemberList {
     this.#checkWake = checkWake;
   }
 
-  /** Whether it has listed others since it started. */
-  get hasMetOthers(): boolean {
-    return this.#others !== undefined;
+  /** The state of the other members. Failed ones that are no longer remembered count as left. */
+  get others(): "none" | "present" | "failed" | "left" {
+    if (this.#engine.listSize > 1) return "present";
+    if (this.#others === "failed" && !this.#remembersFailed) return "left";
+    return this.#others ?? "none";
   }
 
   /** True if all other members have failed and are still remembered. Either they or this peer are cut off. */

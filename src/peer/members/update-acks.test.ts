@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
+import { memberMap } from "../../membership/member-map.js";
 import type { Requests } from "../../requests/requests.js";
-import { memberMap } from "./member-list.js";
 import { UpdateAcks } from "./update-acks.js";
 
 /** Each question has its own signal. */
@@ -23,7 +23,7 @@ test("pending questions are capped per member, without blocking other members", 
     members: () => memberMap([]),
     neighbours: () => [],
     versionOf: () => version,
-    isSeeking: () => false,
+    join: { isSeeking: false },
     environment: { now: () => 0, setTimer: () => () => {} },
   });
   const wanted = Buffer.from("7");

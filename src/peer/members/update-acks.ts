@@ -2,12 +2,13 @@
 
 import { GossipError } from "../../base/core/errors.js";
 import { Waits } from "../../base/waits.js";
+import type { MemberMap } from "../../membership/member-map.js";
+import type { Join } from "../../mesh/core/join.js";
 import { SEEN_QUESTION } from "../../requests/core/message.js";
 import { REQUEST_TIMEOUT_MS } from "../../requests/core/message-timing.js";
 import { Question } from "../../requests/question.js";
 import type { RequestOptions, Requests } from "../../requests/requests.js";
 import type { Environment } from "../../transport/host/environment.js";
-import type { MemberMap } from "./member-list.js";
 
 /** Options of {@link Peer.update}, to wait until other members have the update. */
 export interface SeenOptions extends Pick<RequestOptions, "signal" | "timeoutMs"> {
@@ -27,8 +28,7 @@ export interface UpdateAcksContext {
   neighbours(): readonly string[];
   /** The latest version that we hold of a member, or 0. */
   versionOf(address: string): number;
-  /** Whether this peer has not found its cluster yet, so that no member has heard of it. */
-  isSeeking(): boolean;
+  readonly join: Pick<Join, "isSeeking">;
   readonly environment: Pick<Environment, "now" | "setTimer">;
 }
 
@@ -87,11 +87,11 @@ export class UpdateAcks {
   async seen({ seenBy, timeoutMs = REQUEST_TIMEOUT_MS, signal }: SeenOptions): Promise<void> {
     checkCount(seenBy);
     if (seenBy === 0) return;
-    const { environment, members, isSeeking } = this.#context;
+    const { environment, members, join } = this.#context;
     const endsAtMs = environment.now() + timeoutMs;
     const others = typeof seenBy === "number" ? seenBy : 0;
     const takesTurn = (): boolean => {
-      if (this.#asking >= MOST_ASKED || isSeeking() || members().size <= others) return false;
+      if (this.#asking >= MOST_ASKED || join.isSeeking || members().size <= others) return false;
       this.#asking += 1;
       return true;
     };

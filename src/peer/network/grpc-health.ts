@@ -3,7 +3,7 @@
 import { onAbort } from "../../base/abort-listeners.js";
 import { pause } from "../../base/platform-timers.js";
 import type { ServingStatus } from "../../transport/services/health-check.js";
-import type { PeerHealth } from "../peer-health.js";
+import type { PeerHealth } from "./peer-health.js";
 
 /** The polling interval of a watched status. No watcher needs it more often. */
 const LOOK_PERIOD_MS = 250;

@@ -6,7 +6,6 @@ import { PING_METHOD, SHARE_DATA_METHOD } from "../../legacy/legacy-dialect.js";
 import { LegacyRecordCache } from "../../legacy/legacy-record-cache.js";
 import { LINK_METHOD, NativeCodec } from "../../membership/codec/native-dialect.js";
 import { linkMessageBytes } from "../../membership/core/table/record-size.js";
-import type { MessagesBase, MessagesSide } from "../../mesh/messages-driver.js";
 import { AddressFilter } from "../../transport/connections/address-filter.js";
 import { sourcesOf } from "../../transport/dns/custom-lookup.js";
 import { NameResolver } from "../../transport/dns/name-resolver.js";
@@ -15,15 +14,15 @@ import { type Environment, realEnvironment } from "../../transport/host/environm
 import { DEAF, FaultBarrier } from "../../transport/host/fault-barrier.js";
 import type { ListenOptions } from "../../transport/transport.js";
 import type { Engine } from "../engine/engine.js";
-import type { EngineOrder } from "../engine/engine-setup.js";
+import type { EngineOrder, NewMesh } from "../engine/engine-setup.js";
 import { newEngine } from "../engine/new-engine.js";
 import { advertisedAddress } from "../options/advertised-address.js";
 import type { ResolvedOptions } from "../options/options.js";
-import type { PeerHealth } from "../peer-health.js";
 import { NO_TLS } from "../security/handshake-log.js";
 import { PeerKeys } from "../security/shared-keys.js";
 import { PeerTls } from "../security/tls-reload.js";
 import { AcceptErrors } from "./accept-errors.js";
+import type { PeerHealth } from "./peer-health.js";
 import type { NetworkFigures, PeerNetwork } from "./peer-setup.js";
 import { healthChecksOf, refusedService, standardServices } from "./standard-services.js";
 
@@ -48,7 +47,7 @@ export class InThreadNetwork implements PeerNetwork {
   readonly #accounts: CallerAccounts;
   readonly barrier: FaultBarrier;
   readonly #acceptance: AcceptErrors;
-  #engine: Engine<MessagesSide> | undefined;
+  #engine: Engine | undefined;
   #health = (): PeerHealth => STARTING;
   readonly #shutdown = new AbortController();
   readonly #checks = healthChecksOf(() => this.#health(), this.#shutdown.signal);
@@ -116,10 +115,7 @@ export class InThreadNetwork implements PeerNetwork {
     return filter && ((address) => address === own || filter.allowsMember(address));
   }
 
-  newEngine<Messages extends MessagesSide>(
-    order: EngineOrder,
-    newMessages: (base: MessagesBase) => Messages,
-  ): Engine<Messages> {
+  newEngine(order: EngineOrder, newMesh: NewMesh): Engine {
     const { limits } = this.#options;
     const isAllowed = this.allowedBeside(order.address);
     const codec = new LegacyRecordCache({ ...limits, isAllowed });
@@ -130,7 +126,7 @@ export class InThreadNetwork implements PeerNetwork {
     });
     const engine = newEngine(
       { ...order, codec, nativeCodec, isAllowed, accounts: this.#accounts },
-      newMessages,
+      newMesh,
     );
     this.#engine = engine;
     return engine;

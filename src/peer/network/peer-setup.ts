@@ -4,11 +4,10 @@ import type { Callbacks } from "../../base/callbacks.js";
 import { CallerAccounts } from "../../base/core/caller-accounts.js";
 import type { MapFile } from "../../maps/map-file.js";
 import type { Beginning } from "../../membership/core/discovery/snapshot.js";
-import type { MessagesBase, MessagesDriver } from "../../mesh/messages-driver.js";
 import type { Environment } from "../../transport/host/environment.js";
 import type { CallHandler, LinkService } from "../../transport/transport.js";
 import type { Engine, EngineApi } from "../engine/engine.js";
-import type { EngineOrder, EngineSetup } from "../engine/engine-setup.js";
+import type { EngineOrder, EngineSetup, NewMesh } from "../engine/engine-setup.js";
 import { newEngine } from "../engine/new-engine.js";
 import type { PeerObserver } from "../engine/peer-observer.js";
 import type { PeerStats } from "../engine/stats.js";
@@ -43,7 +42,7 @@ export interface PeerNetwork {
   readonly keys?: Pick<PeerKeys, "reload" | "ids"> | undefined;
   /** Sets the addresses that the seed source of that name stands for. */
   suggest?(source: string, addresses: readonly string[]): void;
-  newEngine(order: EngineOrder, newMessages: (base: MessagesBase) => MessagesDriver): EngineApi;
+  newEngine(order: EngineOrder, newMesh: NewMesh): EngineApi;
   figures(): NetworkFigures;
   /** gRPC's health check answers NOT_SERVING from now on. */
   announceShutdown?(): void;
@@ -77,8 +76,8 @@ export function startHosted<Started>(
   const accounts = new CallerAccounts(options.limits, environment.now());
   let engine: Engine | undefined;
   const network: PeerNetwork = {
-    newEngine: (order, newMessages) => {
-      engine = newEngine({ ...setup, ...order, accounts }, newMessages);
+    newEngine: (order, newMesh) => {
+      engine = newEngine({ ...setup, ...order, accounts }, newMesh);
       return engine;
     },
     figures: () => ({

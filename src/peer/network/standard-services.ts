@@ -14,8 +14,8 @@ import {
   ServerReflection,
 } from "../../transport/services/server-reflection.js";
 import type { StreamRefusal, StreamService } from "../../transport/transport.js";
-import type { PeerHealth } from "../peer-health.js";
 import { HealthChecks } from "./grpc-health.js";
+import type { PeerHealth } from "./peer-health.js";
 
 const MALFORMED: StreamRefusal = { type: "malformed", reason: "the request cannot be read" };
 

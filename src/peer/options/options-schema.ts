@@ -11,10 +11,10 @@ import type { LinkCandidate } from "../../membership/driver/link-admission.js";
 import type { HealthCheckOptions } from "../../routing/application-check.js";
 import { networkOf } from "../../transport/connections/address-filter.js";
 import type { Lookup } from "../../transport/dns/custom-lookup.js";
-import { DEFAULT_LIMITS, RENAMED_LIMITS } from "../deprecated.js";
 import type { SeedSource } from "../discovery/seed-source.js";
 import type { SharedKeys } from "../security/shared-keys.js";
 import { isSource, type TlsSource } from "../security/tls-files.js";
+import { DEFAULT_LIMITS, RENAMED_LIMITS } from "./deprecated-options.js";
 
 const milliseconds = (minMs: number, maxMs: number) => {
   const message = `must be a whole number of milliseconds from ${minMs} to ${maxMs}`;

@@ -14,21 +14,23 @@ import type { OwnsKeys } from "../../membership/core/table/availability.js";
 import type { LinkCandidate } from "../../membership/driver/link-admission.js";
 import type { HealthCheckOptions } from "../../routing/application-check.js";
 import type { Lookup } from "../../transport/dns/custom-lookup.js";
+import type { SeedSource } from "../discovery/seed-source.js";
+import { shownValue } from "../security/secrets.js";
+import { checkedKeys, type SharedKeys } from "../security/shared-keys.js";
+import type { TlsOptions } from "../security/tls-files.js";
 import {
   type DeprecatedOptions,
   type Limits,
   RENAMED_OPTIONS,
   resolveLimits,
   withCurrentNames,
-} from "../deprecated.js";
-import type { SeedSource } from "../discovery/seed-source.js";
-import type { ReadyMode } from "../readiness.js";
-import { shownValue } from "../security/secrets.js";
-import { checkedKeys, type SharedKeys } from "../security/shared-keys.js";
-import type { TlsOptions } from "../security/tls-files.js";
+} from "./deprecated-options.js";
 import { checkInfo } from "./info-validation.js";
 import { OPTIONS_SCHEMA } from "./options-schema.js";
 import { PROFILES, type Profile } from "./profiles.js";
+
+/** When a peer becomes ready; see {@link PeerOptions.ready}. */
+export type ReadyMode = "auto" | "manual";
 
 /** How a silent member is declared failed; see {@link PeerOptions.failureDetection}. */
 export type FailureDetection = "immediate" | "suspicion";

@@ -1,8 +1,8 @@
 // The worker's setup, and its notices to the application's thread. `WorkerHost` has the calls in the other direction.
 
 import type { Logger } from "../../base/logger.js";
-import type { MessagesSide } from "../../mesh/messages-driver.js";
-import type { EngineListener } from "../engine/engine-setup.js";
+import type { EngineListener } from "../../membership/driver/driver.js";
+import type { MessageSide } from "../../membership/driver/message-links.js";
 import type { ResolvedOptions } from "../options/options.js";
 import type { ChannelHandles } from "./thread-channel.js";
 
@@ -17,11 +17,9 @@ export interface WorkerSetup {
 /** The notices that the worker sends. */
 export interface WorkerNotices
   extends Omit<EngineListener, "onTried" | "onCoreChanged">,
-    Pick<MessagesSide, "onLinkReady" | "onLinkOver" | "onData" | "onMemberDead" | "onClockStep"> {
+    Omit<MessageSide, "onDrained" | "drain"> {
   onCoreChanged(neighbours: ReadonlySet<string>): void;
   log(level: keyof Logger, fields: object, message: string, kind: string | undefined): void;
   /** The network has accepted `bytes` more bytes of messages on this link. */
   onTaken(linkId: number, bytes: number): void;
-  /** The peer is leaving; the application's thread answers with `onMessagesSent`. */
-  onLeave(withinMs: number): void;
 }

@@ -1,9 +1,10 @@
-// Stands in for the worker's engine in the application's thread. Topics and requests run here, beside their handlers.
+// Stands in for the worker's engine in the application's thread. The mesh runs here, beside the handlers.
 
 import { OWN_CAPABILITIES } from "../../base/core/capabilities.js";
 import { setLatest } from "../../base/core/latest-entries.js";
+import type { MessageLinks, MessageSide } from "../../membership/driver/message-links.js";
 import type { Membership } from "../../mesh/core/member-lookup.js";
-import type { MessageLinks, MessagesBase, MessagesDriver } from "../../mesh/messages-driver.js";
+import type { MeshBase } from "../../mesh/mesh.js";
 import type { EngineApi } from "../engine/engine.js";
 import type { EngineOrder } from "../engine/engine-setup.js";
 import { engineProxy } from "./engine-proxy.js";
@@ -20,7 +21,7 @@ type Read<Member> = Member extends (...argv: never[]) => infer Result ? Result :
 export class WorkerEngine {
   readonly api: EngineApi;
   readonly #channel: ApplicationEnd<WorkerHost>;
-  readonly #messages: MessagesDriver;
+  readonly #messages: MessageSide;
   readonly #order: EngineOrder;
   readonly #answers = new Map<string, unknown>();
   /** For each ready link, the bytes of messages that the network has not taken yet. */
@@ -32,12 +33,12 @@ export class WorkerEngine {
   constructor(
     channel: ApplicationEnd<WorkerHost>,
     order: EngineOrder,
-    newMessages: (base: Omit<MessagesBase, "isAllowed">) => MessagesDriver,
+    newMesh: (base: Omit<MeshBase, "isAllowed">) => MessageSide,
   ) {
     this.#channel = channel;
     this.#order = order;
     const base = channel.call("newEngine", order.address, order.options.info, order.beginning);
-    const messages = newMessages({ ...base, links: this.#links(), membership: this.#membership() });
+    const messages = newMesh({ ...base, links: this.#links(), membership: this.#membership() });
     this.#messages = messages;
     const proxy = engineProxy({
       call: (name, argv) => channel.call("engine", name, argv),
@@ -47,8 +48,8 @@ export class WorkerEngine {
     const { forget, leave, stop } = proxy;
     this.api = Object.assign(proxy, {
       address: order.address,
-      messages,
-      checkWake: () => messages.checkWake(),
+      // The worker's timers are its own.
+      checkWake: () => {},
       capabilitiesOf: (address) => this.#capabilitiesOf(address),
       // Callers ask about all members in a row, so one call answers for all.
       mayOwn: (address) =>
@@ -64,7 +65,6 @@ export class WorkerEngine {
       },
       leave: () => (channel.isClosed ? order.listener.onLeaveEnded() : leave()),
       stop: () => {
-        messages.stop();
         if (channel.isClosed) return;
         stop();
         this.keepFinal();
@@ -86,7 +86,7 @@ export class WorkerEngine {
       (...argv: Argv) => {
         if (this.#final !== undefined) return;
         take(...argv);
-        this.#drain();
+        messages.drain();
       };
     const onCoreChanged = (): void => {
       this.#dropAnswers();
@@ -123,10 +123,6 @@ export class WorkerEngine {
       }),
       onMemberDead: step((address, status) => messages.onMemberDead(address, status)),
       onClockStep: step((stepMs) => messages.onClockStep(stepMs)),
-      onLeave: step((withinMs) => {
-        onChanged();
-        messages.onLeave(() => this.#channel.post("onMessagesSent"), withinMs);
-      }),
     };
   }
 
@@ -156,10 +152,6 @@ export class WorkerEngine {
     return this.#cached("liveMembers", read) as ReturnType<Membership["liveMembers"]>;
   }
 
-  #drain(): void {
-    while (this.#final === undefined) if (!this.#messages.step()) return this.#messages.settle();
-  }
-
   #addUnsent(linkId: number, bytes: number): void {
     const unsent = this.#unsent.get(linkId);
     if (unsent !== undefined) this.#unsent.set(linkId, unsent + bytes);
@@ -182,9 +174,9 @@ export class WorkerEngine {
         this.#unsent.delete(linkId);
         post("close", linkId, reason);
       },
-      // The worker checks the clock at each of its steps.
+      // The worker checks the clock at each of its steps, and acts on each call at once.
       checkClock: () => {},
-      drain: () => this.#drain(),
+      onSettled: () => {},
     };
   }
 

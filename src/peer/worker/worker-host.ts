@@ -5,11 +5,12 @@ import { type Logger, SILENT_LOGGER } from "../../base/logger.js";
 import { monotonicMs, queueMicrotask, setInterval } from "../../base/platform-timers.js";
 import type { Beginning } from "../../membership/core/discovery/snapshot.js";
 import { availabilityEntries } from "../../membership/core/table/availability.js";
+import type { EngineListener } from "../../membership/driver/driver.js";
+import type { MessageLinks, MessageSide } from "../../membership/driver/message-links.js";
 import type { Membership } from "../../mesh/core/member-lookup.js";
-import type { MessageLinks, MessagesBase, MessagesSide } from "../../mesh/messages-driver.js";
+import type { MeshBase } from "../../mesh/mesh.js";
 import { BLOCKED_REASON } from "../../routing/core/working-members.js";
 import type { Engine, OperationName } from "../engine/engine.js";
-import type { EngineListener } from "../engine/engine-setup.js";
 import { InThreadNetwork } from "../network/in-thread-network.js";
 import type { ResolvedOptions } from "../options/options.js";
 import type { TlsOptions } from "../security/tls-files.js";
@@ -31,13 +32,12 @@ export class WorkerHost {
   readonly #unsent = new Map<number, number>();
   // Set by `open` and `newEngine`, which the application's thread calls first.
   #network!: InThreadNetwork;
-  #engine!: Engine<MessagesSide>;
-  #base!: MessagesBase;
+  #engine!: Engine;
+  #base!: MeshBase;
   #info!: PeerInfo;
   #isBlocked = false;
   /** The values that the other thread's cache depends on, as of the last reported change. */
   #state: readonly unknown[] = [];
-  #onMessagesSent = (): void => {};
 
   constructor(setup: WorkerSetup, channel: WorkerEnd<WorkerNotices>) {
     const log = (level: keyof Logger) => (fields: object, message: string, kind?: string) =>
@@ -138,7 +138,7 @@ export class WorkerHost {
     this.#engine.updateInfo(this.#isBlocked ? { ...info, metadata } : info);
   }
 
-  // The messages layer.
+  // The mesh.
 
   membership(name: keyof Membership, argv: readonly unknown[]): unknown {
     return access(this.#base.membership, name, argv);
@@ -146,17 +146,13 @@ export class WorkerHost {
 
   links(name: keyof MessageLinks, argv: readonly unknown[]): void {
     access(this.#base.links, name, argv);
-    this.#base.links.drain();
+    this.#base.links.onSettled();
   }
 
   send(linkId: number, data: Uint8Array): void {
     if (!this.#base.links.isOpen(linkId)) return;
     this.#unsent.set(linkId, (this.#unsent.get(linkId) ?? 0) + data.length);
     this.links("send", [linkId, data]);
-  }
-
-  onMessagesSent(): void {
-    this.#onMessagesSent();
   }
 
   #listener(): EngineListener {
@@ -189,12 +185,13 @@ export class WorkerHost {
 
   /** Most steps change nothing, and must not wake the application. */
   #reportChange(): void {
-    const { fingerprint, listSize, whyUnlisted } = this.#engine;
+    const { fingerprint, listSize, whyUnlisted, isListComplete } = this.#engine;
     const { membership } = this.#base;
     const state = [
       fingerprint,
       listSize,
       whyUnlisted,
+      isListComplete,
       membership.neighbours(),
       membership.wallMs(0),
     ];
@@ -203,7 +200,7 @@ export class WorkerHost {
     this.#channel.notify("onCoreChanged", membership.neighbours());
   }
 
-  #messagesSide(): MessagesSide {
+  #messagesSide(): MessageSide {
     const channel = this.#channel;
     return {
       onLinkReady: (link) => channel.notify("onLinkReady", link),
@@ -225,20 +222,8 @@ export class WorkerHost {
       },
       onMemberDead: (address, status) => channel.notify("onMemberDead", address, status),
       onClockStep: (stepMs) => channel.notify("onClockStep", stepMs),
-      onLeave: (onSent, withinMs) => {
-        // The other thread may be blocked.
-        const cancel = this.#network.environment.setTimer(() => this.onMessagesSent(), withinMs);
-        this.#onMessagesSent = () => {
-          this.#onMessagesSent = () => {};
-          cancel();
-          onSent();
-        };
-        channel.notify("onLeave", withinMs);
-      },
-      // The other thread steps and stops its own core.
-      step: () => false,
-      settle: () => {},
-      stop: () => {},
+      // The other thread drains after each notice.
+      drain: () => {},
     };
   }
 }

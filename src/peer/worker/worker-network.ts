@@ -8,14 +8,13 @@ import { GossipError } from "../../base/core/errors.js";
 import { thrownText } from "../../base/core/thrown.js";
 import { SILENT_LOGGER } from "../../base/logger.js";
 import { clearInterval, queueMicrotask, setInterval } from "../../base/platform-timers.js";
-import type { MessagesBase, MessagesDriver } from "../../mesh/messages-driver.js";
 import type { Environment } from "../../transport/host/environment.js";
 import type { EngineApi } from "../engine/engine.js";
-import type { EngineOrder } from "../engine/engine-setup.js";
+import type { EngineOrder, NewMesh } from "../engine/engine-setup.js";
 import { InThreadNetwork } from "../network/in-thread-network.js";
+import type { PeerHealth } from "../network/peer-health.js";
 import type { NetworkFigures, PeerNetwork } from "../network/peer-setup.js";
 import type { ResolvedOptions } from "../options/options.js";
-import type { PeerHealth } from "../peer-health.js";
 import { endedText } from "../security/certificate-expiry.js";
 import { givenTls } from "../security/tls-files.js";
 import { HEARTBEAT_MS } from "./blocked-thread.js";
@@ -127,10 +126,10 @@ export class WorkerNetwork implements PeerNetwork {
     if (!this.#channel.isClosed) this.#channel.post("announceShutdown");
   }
 
-  newEngine(order: EngineOrder, newMessages: (base: MessagesBase) => MessagesDriver): EngineApi {
+  newEngine(order: EngineOrder, newMesh: NewMesh): EngineApi {
     const isAllowed = this.#local.allowedBeside(order.address);
     const engine = new WorkerEngine(this.#channel, order, (base) =>
-      newMessages({ ...base, isAllowed }),
+      newMesh({ ...base, isAllowed }),
     );
     Object.assign(
       this.#notices,

@@ -1,14 +1,14 @@
 // What the registry's parts need from the peer around them.
 
 import type { RejectionReason } from "../../base/core/rejection.js";
-import type { RegistryMembers } from "../../mesh/core/registry-members.js";
+import type { CapableMembers } from "../../mesh/core/capable-members.js";
 import type { RegistryFrame } from "./registry-frames.js";
 
 /** The member list and the links, as the registry uses them. */
 export interface RegistryContext {
   readonly address: string;
   readonly maxMembers: number;
-  readonly members: RegistryMembers;
+  readonly members: CapableMembers;
   generation(): number;
   /** The time of day, in milliseconds since 2024. */
   wallMs(now: number): number;

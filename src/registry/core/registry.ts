@@ -1,7 +1,16 @@
 // Entries that one member writes, that all members read, and that vanish when that member dies.
 // Only the owner writes, so there are no conflicts and no tombstones. An idle or empty registry sends nothing.
 
+import { CAPABILITIES } from "../../base/core/capabilities.js";
 import { GossipError } from "../../base/core/errors.js";
+import type { ReadyLink } from "../../membership/core/links/link-details.js";
+import { CapableMembers } from "../../mesh/core/capable-members.js";
+import type {
+  Service,
+  ServiceContext,
+  ServiceFacts,
+  ServiceFrames,
+} from "../../mesh/core/service.js";
 import { Confirmations, type OnConfirmed } from "./confirmations.js";
 import { latestOf, OwnerEntries } from "./owner-entries.js";
 import type { RegistryContext } from "./registry-context.js";
@@ -15,6 +24,7 @@ import {
   sizeOf,
 } from "./registry-frames.js";
 import { type Owners, RegistryIndex, type RegistryObserver } from "./registry-index.js";
+import type { RegistryLink } from "./registry-links.js";
 import { RegistryLinks } from "./registry-links.js";
 
 /** Valid sequence numbers are below this plus the time of day, so an owner can always pass a forged one. */
@@ -23,7 +33,8 @@ const SEQ_HEADROOM = 2 ** 40;
 const MAX_UNSENT = 4_096;
 
 /** The registry of one peer. */
-export class Registry {
+export class Registry implements Service<RegistryFrame> {
+  readonly capability = CAPABILITIES.registry;
   readonly #context: RegistryContext;
   readonly #index = new RegistryIndex();
   readonly #own: OwnerEntries;
@@ -35,7 +46,39 @@ export class Registry {
   /** Until the first entry or frame, the registry does not even read the member list. */
   #isActive = false;
 
-  constructor(context: RegistryContext) {
+  readonly frames: ServiceFrames<RegistryFrame> = {
+    "registry-heads": this.#handler((link, { heads }, now) => {
+      for (const head of heads) if (this.#admits(head, now)) this.#copies.onOffer(link, head);
+    }),
+    "registry-changes": this.#handler((link, frame, now) => {
+      if (this.#admits(frame.head, now)) this.#copies.onChanges(link, frame, now);
+    }),
+    "registry-fetch": this.#handler((link, { head, offset }) => {
+      this.#commit();
+      this.#links.onFetch(link, head, offset);
+    }),
+    "registry-confirm": this.#handler(({ linkId }, frame) =>
+      this.#confirmations.onConfirm(linkId, frame),
+    ),
+    "registry-acks": this.#handler((_, frame) => this.#confirmations.onAcks(frame)),
+  };
+
+  readonly facts: ServiceFacts = {
+    "link-ready": ({ link }) => this.#links.add(link.linkId, link.address),
+    "link-over": ({ link }) => {
+      this.#links.delete(link.linkId);
+      this.#copies.onLinkOver(link.linkId);
+    },
+  };
+
+  constructor(mesh: ServiceContext) {
+    const { membership } = mesh;
+    const context: RegistryContext = {
+      ...mesh,
+      ...membership,
+      maxMembers: mesh.limits.maxMembers,
+      members: new CapableMembers(mesh, this.capability),
+    };
     this.#context = context;
     this.#own = new OwnerEntries(context.address, 0);
     const copies = new Map([[context.address, this.#own]]);
@@ -103,44 +146,6 @@ export class Registry {
     return this.#confirmations.awaited;
   }
 
-  /** Takes a link to a peer that has a registry. */
-  onLinkReady(linkId: number, address: string): void {
-    this.#links.add(linkId, address);
-  }
-
-  onLinkOver(linkId: number): void {
-    this.#links.delete(linkId);
-    this.#copies.onLinkOver(linkId);
-  }
-
-  onFrame(linkId: number, frame: RegistryFrame, now: number): void {
-    this.#activate(now);
-    const link = this.#links.use(linkId);
-    if (link === undefined) return;
-    this.#confirmations.recheck();
-    switch (frame.type) {
-      case "registry-heads":
-        for (const head of frame.heads)
-          if (this.#admits(head, now)) this.#copies.onOffer(link, head);
-        break;
-      case "registry-changes":
-        if (this.#admits(frame.head, now)) this.#copies.onChanges(link, frame, now);
-        break;
-      case "registry-fetch":
-        this.#commit();
-        this.#links.onFetch(link, frame.head, frame.offset);
-        break;
-      case "registry-confirm":
-        this.#confirmations.onConfirm(linkId, frame);
-        break;
-      case "registry-acks":
-        this.#confirmations.onAcks(frame);
-        break;
-      default:
-        frame satisfies never;
-    }
-  }
-
   nextAtMs(): number {
     if (this.#unsent.length > 0) return this.#writtenAtMs;
     return Math.min(
@@ -157,13 +162,23 @@ export class Registry {
     this.#confirmations.onTimeout(now);
   }
 
-  /** To be called after each step: members may have changed. */
   update(now: number): void {
     if (!this.#isActive) return;
     this.#followMembers(now);
     this.#copies.update(now);
     this.#links.update(now);
     this.#confirmations.update(now);
+  }
+
+  /** Every frame activates the registry and its link. */
+  #handler<Frame>(handle: (link: RegistryLink, frame: Frame, now: number) => void) {
+    return ({ linkId }: ReadyLink, frame: Frame, now: number): void => {
+      this.#activate(now);
+      const link = this.#links.use(linkId);
+      if (link === undefined) return;
+      this.#confirmations.recheck();
+      handle(link, frame, now);
+    };
   }
 
   #activate(now: number): void {

@@ -6,7 +6,6 @@ import {
   OWN,
   requestOf,
 } from "../../../test/support/lone-messages-core.js";
-import type { MessagesEffect } from "../../mesh/core/messages-core.js";
 import { MAX_HANDLER_BYTES, MAX_KEPT_ANSWER_BYTES } from "./incoming-requests.js";
 import type { Outcome } from "./message.js";
 import { ANSWER_KEPT_MS, LATE_COPY_MS } from "./message-timing.js";
@@ -25,12 +24,12 @@ function serving(bounds = { concurrency: 16, maxWaiting: 16 }): LoneMessagesCore
 }
 
 /** The ids under which the application must answer. */
-function served(effects: readonly MessagesEffect[]): number[] {
+function served(effects): number[] {
   return effects.flatMap((effect) => (effect.type === "serve" ? [effect.served.serveId] : []));
 }
 
 /** The outcomes that were sent, each with the question's number. */
-function sent(effects: readonly MessagesEffect[]): unknown[] {
+function sent(effects): unknown[] {
   return effects.flatMap((effect) => {
     if (effect.type !== "send" || effect.message.type !== "answers") return [];
     const { id, answers } = effect.message;
@@ -40,7 +39,7 @@ function sent(effects: readonly MessagesEffect[]): unknown[] {
 
 function answer(lone: LoneMessagesCore, serveId: number, outcome = ANSWERED) {
   lone.core.requests.answer(serveId, outcome, lone.now);
-  return lone.core.takeEffects();
+  return lone.core.effects(lone.now);
 }
 
 const THIRD = "10.0.0.3:7946";
@@ -83,9 +82,9 @@ describe("requests that the asker no longer waits for", () => {
       lone.hear({ type: "cancel", process, id });
       answer(lone, serveId);
     }
-    expect(lone.core.sizes.heldRequests).toBe(3);
+    expect(lone.core.requests.sizes.heldRequests).toBe(3);
     lone.wait(ANSWER_KEPT_MS + LATE_COPY_MS);
-    expect(lone.core.sizes.heldRequests).toBe(0);
+    expect(lone.core.requests.sizes.heldRequests).toBe(0);
   });
 
   test("count against their asker, whatever process it claims to be", () => {
@@ -116,7 +115,7 @@ describe("an incoming request", () => {
   test("is answered over the link that exists when the answer is ready", () => {
     const lone = serving();
     const [serveId = 0] = served(lone.hear(requestOf(1)));
-    lone.handle({ type: "link-over", linkId: 1 });
+    lone.tell("onLinkOver", 1);
     lone.link(2);
     const effects = answer(lone, serveId);
     expect(effects).toEqual([expect.objectContaining({ type: "send", linkId: 2 })]);
@@ -126,13 +125,13 @@ describe("an incoming request", () => {
     const lone = serving();
     const timeoutMs = 2 * ANSWER_KEPT_MS;
     for (const id of [1, 2]) answer(lone, served(lone.hear(requestOf(id, { timeoutMs })))[0] ?? 0);
-    expect(lone.core.sizes.heldRequests).toBe(2);
+    expect(lone.core.requests.sizes.heldRequests).toBe(2);
     lone.hear(requestOf(3, { ended: [1], timeoutMs }));
-    expect(lone.core.sizes.heldRequests).toBe(2);
+    expect(lone.core.requests.sizes.heldRequests).toBe(2);
     lone.wait(ANSWER_KEPT_MS + LATE_COPY_MS - 1);
-    expect(lone.core.sizes.heldRequests).toBe(2);
+    expect(lone.core.requests.sizes.heldRequests).toBe(2);
     lone.wait(1_000);
-    expect(lone.core.sizes.heldRequests).toBe(1);
+    expect(lone.core.requests.sizes.heldRequests).toBe(1);
   });
 
   test("that is cancelled while queued does not run", () => {
@@ -154,14 +153,14 @@ describe("an incoming request", () => {
   });
 
   test("is aborted when the asker cancels it or dies, or when it times out", () => {
-    const aborted = (end: (lone: LoneMessagesCore) => readonly MessagesEffect[]) => {
+    const aborted = (end: (lone: LoneMessagesCore) => unknown[]) => {
       const lone = serving();
       const [serveId] = served(lone.hear(requestOf(1, { timeoutMs: 5_000 })));
       const effects = end(lone);
       expect(effects).toEqual([{ type: "abort", serveId, reason: expect.any(String) }]);
     };
     aborted((lone) => lone.hear({ type: "cancel", process: requestOf(1).process, id: 1 }));
-    aborted((lone) => lone.handle({ type: "member-dead", address: OTHER, status: "left" }));
+    aborted((lone) => lone.tell("onFact", { type: "member-dead", address: OTHER, status: "left" }));
     aborted((lone) => lone.wait(5_000));
   });
 
@@ -189,14 +188,14 @@ describe("an incoming request", () => {
     const [first = 0] = served(lone.hear(requestOf(1)));
     lone.hear(requestOf(2));
     lone.core.requests.deleteHandler("task", lone.now);
-    expect(sent(lone.core.takeEffects())).toEqual([[2, "no-handler"]]);
+    expect(sent(lone.core.effects(lone.now))).toEqual([[2, "no-handler"]]);
     expect(sent(answer(lone, first))).toEqual([[1, "answered"]]);
   });
 });
 
 describe("when one member's requests take all slots", () => {
   /** One member sends far more requests than are served, and a third member sends one. */
-  function askedByBoth(lone: LoneMessagesCore): readonly MessagesEffect[] {
+  function askedByBoth(lone: LoneMessagesCore) {
     lone.link(2, THIRD);
     for (let id = 1; id <= 4; id += 1) lone.hear(requestOf(id));
     return lone.hear(requestOf(100), 2);
@@ -215,7 +214,7 @@ describe("when one member's requests take all slots", () => {
     lone.link(2, THIRD);
     for (let id = 1; id <= 3; id += 1) answer(lone, served(lone.hear(requestOf(id)))[0] ?? 0);
     expect(served(lone.hear(requestOf(100), 2))).toHaveLength(1);
-    expect(lone.core.sizes.heldRequests).toBe(3);
+    expect(lone.core.requests.sizes.heldRequests).toBe(3);
   });
 });
 
@@ -234,7 +233,7 @@ test("a queued request that timed out during a sleep does not run", () => {
   const lone = serving({ concurrency: 1, maxWaiting: 1 });
   const [running = 0] = served(lone.hear(requestOf(1)));
   lone.hear(requestOf(3));
-  lone.core.onClockStep(60_000, lone.now);
+  lone.core.onFact({ type: "clock-stepped", byMs: 60_000 }, lone.now);
   expect(served(answer(lone, running))).toEqual([]);
 });
 

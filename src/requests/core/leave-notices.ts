@@ -2,15 +2,10 @@
 // that gets it sends no new requests, and acknowledges once it has the answers to those that it did send.
 // The notice is a request with a reserved name, so an older release acknowledges at once, with "no-handler".
 
+import { NO_PAYLOAD } from "../../base/core/payload.js";
 import type { Random } from "../../base/core/random.js";
-import type { ReadyLink } from "../../mesh/core/ready-links.js";
-import {
-  drawQuestionId,
-  emptyRequest,
-  NO_PAYLOAD,
-  type QuestionId,
-  type RequestMessage,
-} from "./message.js";
+import type { ReadyLink } from "../../membership/core/links/link-details.js";
+import { drawQuestionId, emptyRequest, type QuestionId, type RequestMessage } from "./message.js";
 
 /** The request name of a notice. */
 export const LEAVE_NOTICE = "gossip/leaving";

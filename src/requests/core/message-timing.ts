@@ -3,10 +3,6 @@
 /** The default and the maximum timeout of a question. */
 export const REQUEST_TIMEOUT_MS = 10_000;
 export const MAX_REQUEST_TIMEOUT_MS = 3_600_000;
-/** The retry interval for a link that is needed but missing. */
-export const LINK_RETRY_MS = 250;
-/** How often a link that awaits an answer is refreshed, so that it is not closed as idle. */
-export const LINK_REFRESH_MS = 5_000;
 /** After this long without a link to a member, and then this often, a way through other members is tried. */
 export const DETOUR_AFTER_MS = 1_000;
 /** How long an answer is kept for an asker whose link broke before it arrived. */

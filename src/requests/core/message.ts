@@ -1,17 +1,10 @@
-// The messages that peers exchange for their applications. src/mesh/message-codec.ts encodes them, and
+// The frames of requests. src/requests/request-codec.ts encodes them, and
 // proto/gossip/v1/gossip.proto says what each field means.
 
+import type { Payload } from "../../base/core/payload.js";
+import { NO_PAYLOAD } from "../../base/core/payload.js";
 import type { Random } from "../../base/core/random.js";
-import type { MapFrame } from "../../maps/core/map-frames.js";
-import type { RegistryFrame } from "../../registry/core/registry-frames.js";
-import type { Encoding, TopicFrame } from "../../topics/core/topic-frames.js";
 import { REQUEST_TIMEOUT_MS } from "./message-timing.js";
-
-/** What an application sends, as bytes. */
-export interface Payload {
-  readonly encoding: Encoding;
-  readonly data: Uint8Array;
-}
 
 /** Identifies a question. Each process numbers its own. */
 export interface QuestionId {
@@ -113,38 +106,14 @@ interface Cancel extends QuestionId {
   readonly type: "cancel";
 }
 
-/** Any message. */
-export type Message = RequestMessage | TopicFrame | RegistryFrame | MapFrame;
-
 /** A message about a question. */
 export type RequestMessage = Request | Answers | Cancel;
-
-/** True for a message of the registry. */
-export function isAboutRegistry(message: Message): message is RegistryFrame {
-  return message.type.startsWith("registry");
-}
-
-/** True for a message about a map. */
-export function isAboutMaps(message: Message): message is MapFrame {
-  return message.type.startsWith("map");
-}
-
-/** True for a message about topics. */
-export function isAboutTopics(message: Message): message is TopicFrame {
-  return message.type.startsWith("topic");
-}
 
 /** The maximum length of a request name, in characters. */
 export const MAX_REQUEST_NAME_LENGTH = 256;
 /** The maximum lengths, in characters, of a handler error's message and of its code. */
 export const MAX_REASON_LENGTH = 1_024;
 export const MAX_CODE_LENGTH = 64;
-
-/** The maximum size of the encoded headers of one message or request. */
-export const MAX_HEADER_BYTES = 8_192;
-
-/** No value. */
-export const NO_PAYLOAD: Payload = { encoding: "none", data: new Uint8Array(0) };
 
 /** The request by which a peer learns who has its update. Every peer handles it. */
 export const SEEN_QUESTION = "gossip/seen";

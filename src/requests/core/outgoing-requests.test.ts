@@ -1,8 +1,8 @@
 import { describe, expect, test } from "vitest";
 import { LoneMessagesCore, OTHER, OWN } from "../../../test/support/lone-messages-core.js";
 import { OWN_CAPABILITIES } from "../../base/core/capabilities.js";
-import type { MessagesEffect } from "../../mesh/core/messages-core.js";
-import { type Answer, NO_PAYLOAD, type Outcome, type Request } from "./message.js";
+import { NO_PAYLOAD } from "../../base/core/payload.js";
+import type { Answer, Outcome, Request } from "./message.js";
 import { ANSWER_KEPT_MS, DETOUR_AFTER_MS } from "./message-timing.js";
 import {
   MAX_ASKED_BY_OWN_LINK,
@@ -14,7 +14,7 @@ const ANSWERED: Outcome = { type: "answered", payload: NO_PAYLOAD };
 const LOST: Outcome = { type: "lost" };
 
 /** The outcome of a question, by member. */
-function replies(effects: readonly MessagesEffect[]): Record<string, string> {
+function replies(effects): Record<string, string> {
   return Object.fromEntries(
     effects.flatMap((effect) => {
       if (effect.type !== "reply") return [];
@@ -25,7 +25,7 @@ function replies(effects: readonly MessagesEffect[]): Record<string, string> {
 }
 
 /** The requests that were sent, by link. */
-function requests(effects: readonly MessagesEffect[]): Map<number, Request> {
+function requests(effects): Map<number, Request> {
   return new Map(
     effects.flatMap((effect) => {
       if (effect.type !== "send" || effect.message.type !== "request") return [];
@@ -47,7 +47,7 @@ test("the next request tells the receiver that it may forget a cancelled one", (
   lone.link();
   const { id } = lone.ask([OTHER]);
   lone.core.requests.cancel(id, lone.now);
-  lone.core.takeEffects();
+  lone.core.effects(lone.now);
   expect(requests(lone.ask([OTHER]).effects).get(1)?.ended).toEqual([id]);
 });
 
@@ -59,9 +59,9 @@ test("a peer releases the requests that it answered itself", () => {
       if (effect.type === "serve")
         lone.core.requests.answer(effect.served.serveId, ANSWERED, lone.now);
     }
-    expect(replies(lone.core.takeEffects())).toEqual({ [OWN]: "answered" });
+    expect(replies(lone.core.effects(lone.now))).toEqual({ [OWN]: "answered" });
   }
-  expect(lone.core.sizes.heldRequests).toBe(1);
+  expect(lone.core.requests.sizes.heldRequests).toBe(1);
 });
 
 test("a local handler that mutates the payload does not change what other members receive", () => {
@@ -79,7 +79,7 @@ test("a request that timed out during a stall is not sent again", () => {
   lone.link();
   lone.ask([OTHER]);
   lone.now += 10_000;
-  const late = [...lone.handle({ type: "link-over", linkId: 1 }), ...lone.link(2)];
+  const late = [...lone.tell("onLinkOver", 1), ...lone.link(2)];
   expect(requests(late).size).toBe(0);
   expect(replies(lone.wait(0))).toEqual({ [OTHER]: "timed-out" });
 });
@@ -88,8 +88,8 @@ test("a request from before a sleep is not sent again, because the receiver has 
   const lone = new LoneMessagesCore();
   lone.link();
   lone.ask([OTHER]);
-  lone.core.onClockStep(ANSWER_KEPT_MS, 0);
-  const late = [...lone.handle({ type: "link-over", linkId: 1 }), ...lone.link(2)];
+  lone.core.onFact({ type: "clock-stepped", byMs: ANSWER_KEPT_MS }, 0);
+  const late = [...lone.tell("onLinkOver", 1), ...lone.link(2)];
   expect(requests(late).size).toBe(0);
   expect(requests(lone.ask([OTHER]).effects).size).toBe(1);
   expect(replies(lone.wait(10_000))).toEqual({ [OTHER]: "timed-out" });
@@ -107,7 +107,7 @@ describe("a question to one member", () => {
     const lone = new LoneMessagesCore();
     lone.link();
     expect(requests(lone.ask([OTHER]).effects).get(1)?.route[0]?.generation).toBe(0);
-    lone.handle({ type: "link-over", linkId: 1 });
+    lone.tell("onLinkOver", 1);
     const again = requests(lone.link(2)).get(2);
     expect(again?.route[0]?.generation).toBe(lone.generations.get(OTHER));
   });
@@ -126,21 +126,18 @@ describe("a question to one member", () => {
     const answered = answers(id, { address: "", outcome: ANSWERED });
     expect(replies(lone.hear(answered))).toEqual({ [OTHER]: "answered" });
     expect(lone.hear(answered)).toEqual([]);
-    expect(lone.core.sizes.ownRequests).toBe(0);
+    expect(lone.core.requests.sizes.ownRequests).toBe(0);
   });
 
   test("reports whether it was sent when it times out or the member dies", () => {
-    const failure = (
-      isLinked: boolean,
-      end: (lone: LoneMessagesCore) => readonly MessagesEffect[],
-    ) => {
+    const failure = (isLinked: boolean, end: (lone: LoneMessagesCore) => unknown[]) => {
       const lone = new LoneMessagesCore();
       if (isLinked) lone.link();
       lone.ask([OTHER], { timeoutMs: 100 });
       return replies(end(lone))[OTHER];
     };
     const dead = (status: "failed" | "left") => (lone: LoneMessagesCore) =>
-      lone.handle({ type: "member-dead", address: OTHER, status });
+      lone.tell("onFact", { type: "member-dead", address: OTHER, status });
     const timeOut = (lone: LoneMessagesCore) => lone.wait(100);
     expect([failure(false, timeOut), failure(true, timeOut)]).toEqual(["not-sent", "timed-out"]);
     expect([failure(false, dead("left")), failure(true, dead("left"))]).toEqual([
@@ -180,7 +177,7 @@ describe("a question to one member", () => {
     const { id } = lone.ask([OTHER]);
     lone.core.requests.cancel(id, lone.now);
     const message = { type: "cancel", process: 1, id };
-    expect(lone.core.takeEffects()).toEqual([{ type: "send", linkId: 1, message }]);
+    expect(lone.core.effects(lone.now)).toEqual([{ type: "send", linkId: 1, message }]);
     expect(lone.hear(answers(id, { address: "", outcome: ANSWERED }))).toEqual([]);
   });
 
@@ -274,7 +271,7 @@ describe("a question to many", () => {
     const { id, effects } = lone.ask(all);
     expect(requests(effects)).toHaveLength(2);
     lone.hear(answers(id, { address: "", outcome: ANSWERED }), 2);
-    const again = requests(lone.handle({ type: "link-over", linkId: 1 }));
+    const again = requests(lone.tell("onLinkOver", 1));
     const asked = [...again.values()].flatMap(({ route }) =>
       route.filter((hop) => !hop.relaysOnly),
     );
@@ -308,7 +305,7 @@ describe("a question to many", () => {
     const one = replies(lone.hear(of([first, ...others.slice(0, half)]), 1));
     const other = replies(lone.hear(of([second, ...others.slice(half)]), 2));
     expect(Object.keys({ ...one, ...other }).sort()).toEqual(all.toSorted());
-    expect(lone.core.sizes.ownRequests).toBe(0);
+    expect(lone.core.requests.sizes.ownRequests).toBe(0);
   });
 });
 
@@ -371,7 +368,7 @@ describe("a request to a member without a link", () => {
   test("counts as not sent if the member has crashed", () => {
     const { lone, trialId } = searching();
     lone.hear(answers(trialId, { address: OTHER, outcome: LOST }), 3);
-    const effects = lone.handle({ type: "member-dead", address: OTHER, status: "failed" });
+    const effects = lone.tell("onFact", { type: "member-dead", address: OTHER, status: "failed" });
     expect(replies(effects)).toEqual({ [OTHER]: "not-sent" });
   });
 });

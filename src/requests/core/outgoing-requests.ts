@@ -4,8 +4,9 @@
 import { CAPABILITIES } from "../../base/core/capabilities.js";
 import type { Limits } from "../../base/core/limits.js";
 import type { Random } from "../../base/core/random.js";
+import type { ReadyLink } from "../../membership/core/links/link-details.js";
 import type { Membership } from "../../mesh/core/member-lookup.js";
-import type { ReadyLink, ReadyLinks } from "../../mesh/core/ready-links.js";
+import type { ReadyLinks } from "../../mesh/core/ready-links.js";
 import { AnswerAcks } from "./answer-acks.js";
 import { Detours, routeOver, type Way } from "./detours.js";
 import { type Answers, drawQuestionId, type RequestMessage } from "./message.js";

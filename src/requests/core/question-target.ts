@@ -1,9 +1,10 @@
 // A question of this peer while it is under way, and the state of each of its recipients.
 
 import type { FailureReason } from "../../base/core/errors.js";
+import type { Payload } from "../../base/core/payload.js";
+import type { ReadyLink } from "../../membership/core/links/link-details.js";
 import type { Membership } from "../../mesh/core/member-lookup.js";
-import type { ReadyLink } from "../../mesh/core/ready-links.js";
-import type { Hop, Outcome, Payload, Request, RequestOwnership } from "./message.js";
+import type { Hop, Outcome, Request, RequestOwnership } from "./message.js";
 import type { Slot } from "./request-windows.js";
 
 /** What the application asks. */

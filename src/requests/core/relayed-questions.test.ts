@@ -5,8 +5,8 @@ import {
   OWN,
   requestOf,
 } from "../../../test/support/lone-messages-core.js";
-import type { MessagesEffect } from "../../mesh/core/messages-core.js";
-import type { Answer, Hop, Message, Outcome } from "./message.js";
+import type { Message } from "../../mesh/core/service.js";
+import type { Answer, Hop, Outcome } from "./message.js";
 import { ANSWERS_FLUSH_MS } from "./message-timing.js";
 import { MAX_WAITING_ANSWER_BYTES } from "./relayed-questions.js";
 
@@ -35,14 +35,14 @@ function answersOf(...answers: readonly Answer[]): Message {
 }
 
 /** The messages sent on a link. The first link leads to the asker. */
-function sentOn(linkId: number, effects: readonly MessagesEffect[]): Message[] {
+function sentOn(linkId: number, effects): Message[] {
   return effects.flatMap((effect) =>
     effect.type === "send" && effect.linkId === linkId ? [effect.message] : [],
   );
 }
 
 /** The answers sent back to the asker, grouped by frame. */
-function told(effects: readonly MessagesEffect[]): string[][] {
+function told(effects): string[][] {
   return sentOn(1, effects).map((message) =>
     message.type === "answers"
       ? message.answers.map(({ address, outcome }) => `${address} ${outcome.type}`)
@@ -77,12 +77,12 @@ describe("a question that this peer relays", () => {
       answered("").outcome,
       lone.now,
     );
-    expect(told(lone.core.takeEffects())).toEqual([]);
+    expect(told(lone.core.effects(lone.now))).toEqual([]);
     expect(told(lone.hear(answersOf(answered(""), answered(BELOW)), 3))).toEqual([]);
     expect(told(lone.hear(answersOf(answered("")), 5))).toEqual([
       [`${OWN} answered`, `${CHILD} answered`, `${BELOW} answered`, `${SECOND} answered`],
     ]);
-    expect(lone.core.sizes.relayedRequests).toBe(0);
+    expect(lone.core.requests.sizes.relayedRequests).toBe(0);
   });
 
   test("does not hold back answers while slow members are pending", () => {
@@ -90,7 +90,7 @@ describe("a question that this peer relays", () => {
     lone.hear(answersOf(answered("")), 5);
     expect(told(lone.wait(ANSWERS_FLUSH_MS - 1))).toEqual([]);
     expect(told(lone.wait(1))).toEqual([[`${SECOND} answered`]]);
-    expect(lone.core.sizes.relayedRequests).toBe(1);
+    expect(lone.core.requests.sizes.relayedRequests).toBe(1);
   });
 
   test("returns large answers in separate frames", () => {
@@ -100,15 +100,15 @@ describe("a question that this peer relays", () => {
   });
 
   test("is reported as lost for a child whose link is missing or breaks", () => {
-    lone.handle({ type: "link-over", linkId: 5 });
+    lone.tell("onLinkOver", 5);
     lone.hear(requestOf(1, { route: ROUTE }));
     expect(told(lone.wait(ANSWERS_FLUSH_MS))).toEqual([[`${SECOND} lost`]]);
-    expect(told(lone.handle({ type: "link-over", linkId: 3 }))).toEqual([[`${CHILD} lost`]]);
-    expect(lone.core.sizes.relayedRequests).toBe(0);
+    expect(told(lone.tell("onLinkOver", 3))).toEqual([[`${CHILD} lost`]]);
+    expect(lone.core.requests.sizes.relayedRequests).toBe(0);
   });
 
   test("is reported as lost for a child whose link is full, and does not overload that link", () => {
-    lone.handle({ type: "link-full", linkId: 5, isFull: true });
+    lone.tell("onLinkFull", 5, true);
     expect(sentOn(5, lone.hear(requestOf(1, { route: ROUTE })))).toEqual([]);
     expect(told(lone.wait(ANSWERS_FLUSH_MS))).toEqual([[`${SECOND} lost`]]);
   });
@@ -125,13 +125,13 @@ describe("a question that this peer relays", () => {
     const cancel = { type: "cancel", process: PROCESS, id: 1 } as const;
     const effects = lone.hear(cancel);
     expect([sentOn(3, effects), sentOn(5, effects)]).toEqual([[cancel], []]);
-    expect(lone.core.sizes.relayedRequests).toBe(0);
+    expect(lone.core.requests.sizes.relayedRequests).toBe(0);
   });
 
   test("is forgotten when it times out", () => {
     lone.hear(requestOf(1, { route: ROUTE, timeoutMs: 500 }));
     lone.wait(500);
-    expect(lone.core.sizes.relayedRequests).toBe(0);
+    expect(lone.core.requests.sizes.relayedRequests).toBe(0);
   });
 
   test("is reported as lost if maxRequests are already being relayed", () => {
@@ -185,7 +185,7 @@ describe("a question that this peer relays", () => {
       answered("").outcome,
       lone.now,
     );
-    expect(told(lone.core.takeEffects())).toEqual([[" answered"]]);
+    expect(told(lone.core.effects(lone.now))).toEqual([[" answered"]]);
   });
 });
 
@@ -202,7 +202,7 @@ test("a partly answered question is forgotten at its deadline", () => {
   lone.hear(answersOf(answered("")), 5);
   lone.wait(ANSWERS_FLUSH_MS);
   lone.wait(requestOf(1).timeoutMs);
-  expect(lone.core.sizes.relayedRequests).toBe(0);
+  expect(lone.core.requests.sizes.relayedRequests).toBe(0);
 });
 
 test("answers that exactly fill a frame are returned together", () => {

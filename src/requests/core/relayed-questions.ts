@@ -1,8 +1,17 @@
 // Relays a question to many: passes it down the tree, and sends the answers back up together.
 
 import type { Limits } from "../../base/core/limits.js";
-import type { ReadyLink, ReadyLinks } from "../../mesh/core/ready-links.js";
-import type { Answer, Answers, Hop, Message, Outcome, QuestionId, Request } from "./message.js";
+import type { ReadyLink } from "../../membership/core/links/link-details.js";
+import type { ReadyLinks } from "../../mesh/core/ready-links.js";
+import type {
+  Answer,
+  Answers,
+  Hop,
+  Outcome,
+  QuestionId,
+  Request,
+  RequestMessage,
+} from "./message.js";
 import { ANSWERS_FLUSH_MS } from "./message-timing.js";
 import { treesBelow } from "./routes.js";
 
@@ -16,7 +25,7 @@ export interface RelayContext {
   isCapable(link: ReadyLink): boolean;
   /** Whether a link has room for more. */
   hasRoom(linkId: number): boolean;
-  send(linkId: number, message: Message): void;
+  send(linkId: number, message: RequestMessage): void;
 }
 
 /** A question that we forwarded. */

@@ -1,9 +1,13 @@
-// Requests as one part of the messages core: it routes inputs to the asking, answering and relaying sides.
+// Requests as a service: it routes inputs to the asking, answering and relaying sides.
 
-import type { Limits } from "../../base/core/limits.js";
-import type { Random } from "../../base/core/random.js";
-import type { Membership } from "../../mesh/core/member-lookup.js";
-import type { ReadyLink, ReadyLinks } from "../../mesh/core/ready-links.js";
+import { CAPABILITIES } from "../../base/core/capabilities.js";
+import type { ReadyLink } from "../../membership/core/links/link-details.js";
+import type {
+  Service,
+  ServiceContext,
+  ServiceFacts,
+  ServiceFrames,
+} from "../../mesh/core/service.js";
 import { type HandlerBounds, IncomingRequests, type ServedRequest } from "./incoming-requests.js";
 import { LEAVE_NOTICE, LeaveNotices } from "./leave-notices.js";
 import {
@@ -13,6 +17,7 @@ import {
   type Request,
   type RequestMessage,
 } from "./message.js";
+import { ANSWER_KEPT_MS } from "./message-timing.js";
 import { OutgoingRequests } from "./outgoing-requests.js";
 import type { Question, Reply } from "./question-target.js";
 import { RelayedQuestions } from "./relayed-questions.js";
@@ -28,25 +33,13 @@ export type RequestsEffect =
   /** No request is under way any more, so the peer can leave. */
   | { readonly type: "drained" };
 
-/** The dependencies of {@link RequestsCore}. */
-export interface RequestsContext {
-  readonly membership: Membership;
-  readonly limits: Limits;
-  readonly links: ReadyLinks;
-  readonly process: number;
-  readonly random: Random;
-  isCapable(link: ReadyLink): boolean;
-  hasRoom(linkId: number): boolean;
-  send(linkId: number, message: RequestMessage): void;
-  emit(effect: RequestsEffect): void;
-}
-
 /** A stalled member delays a leave for this part of the drain time at most. */
 const ACKNOWLEDGEMENT_SHARE = 1 / 5;
 
 /** The requests and questions of one peer. */
-export class RequestsCore {
-  readonly #context: RequestsContext;
+export class RequestsCore implements Service<RequestMessage> {
+  readonly #context: ServiceContext;
+  readonly #emit: (effect: RequestsEffect) => void;
   readonly #outgoing: OutgoingRequests;
   readonly #incoming: IncomingRequests;
   readonly #relayed: RelayedQuestions;
@@ -55,13 +48,46 @@ export class RequestsCore {
   #isNotifying = false;
   #drain: { acknowledgedByMs: number; readonly endsAtMs: number } | undefined;
 
-  constructor(context: RequestsContext) {
-    const { membership, limits, emit } = context;
+  readonly frames: ServiceFrames<RequestMessage> = {
+    request: (link, request, now) => {
+      this.#context.links.onRequest(link);
+      if (request.name === LEAVE_NOTICE) this.#onLeaveNotice(link, request, now);
+      else this.#onMessage(link.address, request, now);
+    },
+    answers: ({ address }, answers, now) => this.#onMessage(address, answers, now),
+    cancel: ({ address }, cancel, now) => this.#onMessage(address, cancel, now),
+  };
+
+  readonly facts: ServiceFacts = {
+    "link-ready": ({ link }, now) => {
+      this.#notify(link);
+      this.#outgoing.onLinkReady(link, now);
+    },
+    "link-over": ({ link }, now) => {
+      this.#notices.onLinkOver(link.linkId);
+      this.#relayed.onLinkOver(link, now);
+      this.#outgoing.onLinkOver(link, now);
+    },
+    "member-dead": ({ address, status }, now) => {
+      this.#outgoing.onMemberDead(address, status, now);
+      this.#incoming.onMemberDead(address, now);
+    },
+    "clock-stepped": ({ byMs }, now) => {
+      if (byMs < ANSWER_KEPT_MS) return;
+      this.#outgoing.onSlept();
+      this.#incoming.onSlept(byMs, now);
+    },
+  };
+
+  constructor(context: ServiceContext, emit: (effect: RequestsEffect) => void) {
+    const { membership, limits } = context;
+    this.#emit = emit;
     this.#context = context;
     this.#notices = new LeaveNotices(context);
-    this.#relayed = new RelayedQuestions({ ...context, address: membership.address });
+    this.#relayed = new RelayedQuestions({ ...context, isCapable, address: membership.address });
     this.#outgoing = new OutgoingRequests({
       ...context,
+      isCapable,
       // A leaving member stays while it waits for one of our handlers, so that handler can still call it.
       isLeaving: ({ linkId, address }) =>
         this.#notices.isLeaving(linkId) && !this.#incoming.isAwaited(address),
@@ -130,35 +156,6 @@ export class RequestsCore {
     return true;
   }
 
-  onLinkReady(link: ReadyLink, now: number): void {
-    this.#notify(link);
-    this.#outgoing.onLinkReady(link, now);
-  }
-
-  onLinkOver(link: ReadyLink, now: number): void {
-    this.#notices.onLinkOver(link.linkId);
-    this.#relayed.onLinkOver(link, now);
-    this.#outgoing.onLinkOver(link, now);
-  }
-
-  onMemberDead(address: string, status: "failed" | "left", now: number): void {
-    this.#outgoing.onMemberDead(address, status, now);
-    this.#incoming.onMemberDead(address, now);
-  }
-
-  onSlept(forMs: number, now: number): void {
-    this.#outgoing.onSlept();
-    this.#incoming.onSlept(forMs, now);
-  }
-
-  onMessage(link: ReadyLink, message: RequestMessage, now: number): void {
-    if (message.type === "request") this.#context.links.onRequest(link);
-    if (message.type === "request" && message.name === LEAVE_NOTICE) {
-      this.#onLeaveNotice(link, message, now);
-    } else this.#onMessage(link.address, message, now);
-  }
-
-  /** Call after each step. */
   update(now: number): void {
     this.#outgoing.update(now);
     const drain = this.#drain;
@@ -167,7 +164,7 @@ export class RequestsCore {
     const isIdle = this.#outgoing.size === 0 && !this.#incoming.isAwaited();
     if (!(isAcknowledged && isIdle) && now < drain.endsAtMs) return;
     this.#drain = undefined;
-    this.#context.emit({ type: "drained" });
+    this.#emit({ type: "drained" });
   }
 
   onTimeout(now: number): void {
@@ -191,7 +188,7 @@ export class RequestsCore {
   }
 
   #notify(link: ReadyLink): void {
-    if (this.#isNotifying && this.#context.isCapable(link)) this.#notices.send(link);
+    if (this.#isNotifying && isCapable(link)) this.#notices.send(link);
   }
 
   #onLeaveNotice(link: ReadyLink, notice: Request, now: number): void {
@@ -231,4 +228,9 @@ export class RequestsCore {
     const link = links.backTo(replyTo);
     if (link !== undefined) send(link.linkId, message);
   }
+}
+
+/** Requests hear of every link, so that one to a peer without them fails at once. */
+function isCapable({ capabilities }: ReadyLink): boolean {
+  return (capabilities & CAPABILITIES.requests) !== 0;
 }

@@ -1,10 +1,8 @@
 // Routes a question to many members: a tree along the overlay's links, without the branches that have no
 // recipient.
 
+import type { Overlay } from "../../mesh/core/member-lookup.js";
 import type { Hop } from "./message.js";
-
-/** The links among members, as far as this peer knows. */
-export type Overlay = ReadonlyMap<string, Iterable<string>>;
 
 /** The input of a route search. */
 export interface RouteSearch {

@@ -42,8 +42,8 @@ export class ShardDirectory {
   readonly #groups = new Map<GroupId, GroupView>();
   #moves = 0;
 
-  constructor(registry: Pick<Registry, "observe"> | undefined, onChange: OnChange) {
-    registry?.observe(CANDIDATES_TABLE, (group, owner, value) => {
+  constructor(registry: Pick<Registry, "observe">, onChange: OnChange) {
+    registry.observe(CANDIDATES_TABLE, (group, owner, value) => {
       if (!isGroupId(group)) return;
       const candidacy = value && decodeCandidacy(value);
       const { candidates } = this.#viewOf(group);
@@ -52,7 +52,7 @@ export class ShardDirectory {
       this.#dropIfEmpty(group);
       onChange(group, undefined);
     });
-    registry?.observe(CLAIMS_TABLE, (key, owner, value, now) => {
+    registry.observe(CLAIMS_TABLE, (key, owner, value, now) => {
       const { group, shard = 0 } = readClaimKey(key) ?? {};
       if (group === undefined) return;
       this.#setClaim(this.#viewOf(group), shard, owner, value && decodeClaim(value), now);

@@ -2,7 +2,7 @@
 
 import { expect, test, vi } from "vitest";
 import type { QueueName } from "../../peer/engine/stats.js";
-import type { PeerHealth } from "../../peer/peer-health.js";
+import type { PeerHealth } from "../../peer/network/peer-health.js";
 import { Simulator } from "../world/simulator.js";
 import { TruthChecker } from "./truth.js";
 

@@ -210,7 +210,7 @@ export class SimPeer {
    * @internal
    */
   get topicLogs(): Iterable<HeldLog> {
-    return this.#parts?.engine.messages?.core.topics.table.all() ?? [];
+    return this.#parts?.peer.runtime.features.topics.core.table.all() ?? [];
   }
 
   /**

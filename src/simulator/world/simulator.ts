@@ -4,7 +4,11 @@
 import { LegacyRecordCache } from "../../legacy/legacy-record-cache.js";
 import { NativeCodec } from "../../membership/codec/native-dialect.js";
 import { linkMessageBytes } from "../../membership/core/table/record-size.js";
-import { type Limits, resolveLimits, withDeprecatedLimits } from "../../peer/deprecated.js";
+import {
+  type Limits,
+  resolveLimits,
+  withDeprecatedLimits,
+} from "../../peer/options/deprecated-options.js";
 import type { FailureDetection } from "../../peer/options/options.js";
 import { firstDifference, listEachOther } from "./agreement.js";
 import { startConverged } from "./converged-start.js";

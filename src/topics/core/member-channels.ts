@@ -11,6 +11,7 @@ import {
   STALL_MS,
 } from "./topic-timing.js";
 import type { TopicsContext } from "./topics-context.js";
+import { knowsBatches } from "./topics-context.js";
 
 /** The interval between checks for members that have stalled or come back. */
 const WATCH_PERIOD_MS = 250;
@@ -95,7 +96,7 @@ export class MemberChannels {
   /** Sends what the links take. */
   update(now: number): void {
     if (this.#unsent.size === 0) return;
-    const { links, knowsBatches, hasRoom } = this.#context;
+    const { links, hasRoom } = this.#context;
     for (const channel of this.#unsent) {
       const link = this.#linked.has(channel) ? links.to(channel.address) : undefined;
       // The member has restarted as an older release.

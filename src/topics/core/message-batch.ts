@@ -2,9 +2,7 @@
 // is decoded only when a subscriber reads it. proto/gossip/v1/gossip.proto describes the entries.
 
 import { MAX_PAYLOAD_BYTES } from "../../base/core/limits.js";
-
-/** How a value is written; `none` is no value at all. */
-export type Encoding = "none" | "bytes" | "json";
+import type { Encoding } from "../../base/core/payload.js";
 
 /** A message as its publisher hands it over. */
 export interface MessageContent {

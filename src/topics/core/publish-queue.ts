@@ -9,6 +9,7 @@ import type { RemoteSubscribers } from "./remote-subscribers.js";
 import type { LogId } from "./topic-frames.js";
 import { CONFIRM_DELAY_MS, JOIN_MS, STALL_MS } from "./topic-timing.js";
 import type { TopicsContext } from "./topics-context.js";
+import { knowsBatches } from "./topics-context.js";
 
 /** The members that must confirm retained messages: all, or only the neighbours, which will pass them on. */
 export type Reach = "all" | "neighbours";
@@ -53,8 +54,6 @@ const JOIN_POLL_MS = 20;
 export class PublishQueue {
   /** Our retained logs with unconfirmed messages from before this peer had joined. */
   readonly unjoinedLogs = new Set<HeldLog>();
-  /** Called after the queue has shrunk. */
-  onRoom: () => void = () => {};
   readonly #parts: PublishQueueParts;
   readonly #channels: MemberChannels;
   readonly #published = { bytes: 0, messages: 0 };
@@ -258,7 +257,7 @@ export class PublishQueue {
   }
 
   #newRound(reachesAll: boolean, now: number): Round {
-    const { membership, knowsBatches } = this.#parts.context;
+    const { membership } = this.#parts.context;
     const id = ++this.#lastId;
     const heads = new Map(Array.from(this.#changedLogs, (held) => [held, held.log.head]));
     const logs = [
@@ -297,7 +296,7 @@ export class PublishQueue {
         this.unjoinedLogs.delete(held);
       }
       this.#confirmed = { bytes: round.bytes, messages: round.messages };
-      this.onRoom();
+      this.#parts.context.onRoom();
     }
   }
 

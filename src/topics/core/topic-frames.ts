@@ -2,8 +2,6 @@
 
 import type { Entries } from "./message-batch.js";
 
-export type { Encoding } from "./message-batch.js";
-
 /** Identifies a log: the messages of one publisher on one topic, numbered from 1. */
 export interface LogId {
   readonly topic: string;

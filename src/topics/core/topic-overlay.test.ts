@@ -31,7 +31,7 @@ it("a peer temporarily uses the link of a member that considers it a neighbour",
   expect(linksUsed(lone)).toEqual([2]);
   lone.wait(20_000);
   lone.neighbours = new Set([OTHER]);
-  lone.core.update(lone.now);
+  lone.core.topics.update(lone.now);
   expect(linksUsed(lone)).toEqual([]);
 });
 
@@ -40,17 +40,15 @@ it("a peer uses the newest link to a neighbour, and the previous one after that 
   lone.link(1, OTHER, 3);
   lone.link(2, OTHER, 3);
   expect(linksUsed(lone)).toEqual([2]);
-  lone.core.handle({ type: "link-over", linkId: 2 }, lone.now);
-  lone.core.update(lone.now);
+  lone.core.onLinkOver(2, lone.now);
+  lone.core.topics.update(lone.now);
   expect(new Set(linksUsed(lone))).toEqual(new Set([1]));
 });
 
 it("a peer sends the hash of its logs on a new link", () => {
   const lone = new LoneMessagesCore();
   expect(linksUsed(lone)).toEqual([]);
-  lone.link();
-  lone.core.update(lone.now);
-  expect(lone.core.takeEffects()).toMatchObject([{ message: { type: "topics-hash" } }]);
+  expect(lone.link()).toMatchObject([{ message: { type: "topics-hash" } }]);
 });
 
 it("a peer accepts only a few self-declared neighbours, and only if they are members", () => {
@@ -73,7 +71,7 @@ it("a peer requests a link only to a current neighbour, and only after its first
   lone.publish("t", VALUE, DEFAULT_RETENTION);
   expect(lone.wait(100)).toContainEqual({ type: "use-link", address: OTHER });
   lone.neighbours = new Set();
-  lone.core.update(lone.now);
+  lone.core.topics.update(lone.now);
   expect(lone.wait(20_000)).toEqual([]);
 });
 
@@ -82,7 +80,7 @@ it("a peer does not resynchronise with a neighbour when an unused link to it end
   lone.link(1);
   lone.link(2);
   linksUsed(lone);
-  lone.core.handle({ type: "link-over", linkId: 1 }, lone.now);
-  lone.core.update(lone.now);
-  expect(lone.core.takeEffects()).toEqual([]);
+  lone.core.onLinkOver(1, lone.now);
+  lone.core.topics.update(lone.now);
+  expect(lone.core.effects(lone.now)).toEqual([]);
 });

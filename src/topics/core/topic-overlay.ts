@@ -1,10 +1,12 @@
 // The links that carry topics: one to each overlay neighbour. None is used before the first publish, so a
 // cluster without topics pays nothing for them.
 
-import type { ReadyLink, ReadyLinks } from "../../mesh/core/ready-links.js";
+import type { ReadyLink } from "../../membership/core/links/link-details.js";
+import type { ReadyLinks } from "../../mesh/core/ready-links.js";
 import type { SpreadFrame } from "./topic-frames.js";
 import type { TopicSpread } from "./topic-spread.js";
 import { GUEST_MS } from "./topic-timing.js";
+import { knowsBatches } from "./topics-context.js";
 
 /** Maximum number of guests. Each one receives everything that is published. */
 const MAX_GUESTS = 16;
@@ -12,7 +14,7 @@ const MAX_GUESTS = 16;
 /** The dependencies of {@link TopicOverlay}. */
 export interface TopicOverlayContext {
   readonly spread: TopicSpread;
-  knowsBatches(capabilities: number): boolean;
+
   readonly links: Pick<ReadyLinks, "want" | "release">;
   /** Our neighbours. The set is replaced when they change. */
   neighbours(): ReadonlySet<string>;
@@ -77,7 +79,7 @@ export class TopicOverlay {
 
   /** Call when members may have changed. */
   update(now: number): void {
-    const { spread, neighbours, knowsBatches } = this.#context;
+    const { spread, neighbours } = this.#context;
     if (!this.#isActive) return;
     const present = neighbours();
     if (present === this.#neighbours) return;

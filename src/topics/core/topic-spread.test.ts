@@ -3,7 +3,6 @@
 import { expect, test } from "vitest";
 import { LoneMessagesCore, OTHER, runOf } from "../../../test/support/lone-messages-core.js";
 import { BOB } from "../../../test/support/lone-parts.js";
-import type { MessagesEffect } from "../../mesh/core/messages-core.js";
 import type { TopicFrame } from "./topic-frames.js";
 import { DEFAULT_RETENTION } from "./topic-log.js";
 import {
@@ -26,7 +25,7 @@ function linked(): LoneMessagesCore {
   return lone;
 }
 
-function linksWith(type: TopicFrame["type"], effects: readonly MessagesEffect[]): number[] {
+function linksWith(type: TopicFrame["type"], effects): number[] {
   return effects.flatMap((effect) =>
     effect.type === "send" && effect.message.type === type ? [effect.linkId] : [],
   );
@@ -38,13 +37,13 @@ test("another neighbour is asked when the link that delivered a busy log ends", 
     type: "topic-messages",
     runs: [runOf({ messages: [{ clock: 1, ageMs: 0, ...LARGE }] })],
   });
-  expect(linksWith("topic-request", lone.handle({ type: "link-over", linkId: 1 }))).toEqual([2]);
+  expect(linksWith("topic-request", lone.tell("onLinkOver", 1))).toEqual([2]);
 });
 
 test("a publisher pushes even a large message to all its neighbours at once", () => {
   const lone = linked();
   lone.publish("t", LARGE, DEFAULT_RETENTION);
-  expect(linksWith("topic-messages", lone.core.takeEffects())).toEqual([1, 2]);
+  expect(linksWith("topic-messages", lone.core.effects(lone.now))).toEqual([1, 2]);
 });
 
 test("the age of a log is taken from a head only if its first message is lost", () => {

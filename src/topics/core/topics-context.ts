@@ -1,22 +1,21 @@
 // What the parts of topics need from the peer around them.
 
-import type { Limits } from "../../base/core/limits.js";
-import type { RejectionReason } from "../../base/core/rejection.js";
-import type { Membership } from "../../mesh/core/member-lookup.js";
-import type { ReadyLinks } from "../../mesh/core/ready-links.js";
+import { CAPABILITIES } from "../../base/core/capabilities.js";
+import type { Join } from "../../mesh/core/join.js";
+import type { ServiceContext } from "../../mesh/core/service.js";
 import type { Registry } from "../../registry/core/registry.js";
-import type { TopicFrame } from "./topic-frames.js";
 
 /** The surroundings of a peer's topics. */
-export interface TopicsContext {
-  readonly limits: Limits;
-  readonly membership: Omit<Membership, "overlay">;
-  readonly links: Pick<ReadyLinks, "get" | "to" | "want" | "release">;
+export interface TopicsContext extends ServiceContext {
   readonly registry: Pick<Registry, "set" | "delete" | "ownersOf" | "observe" | "confirm">;
-  /** Whether a peer with those capabilities has batches, direct messages and checks. Release 070bc21 has none. */
-  knowsBatches(capabilities: number): boolean;
-  send(linkId: number, frame: TopicFrame): void;
-  /** Whether a link takes more at present. */
-  hasRoom(linkId: number): boolean;
-  reject(reason: RejectionReason, example: string, count?: number): void;
+  readonly join: Pick<Join, "isLearning">;
+  /** Until when a peer without seeds expects to meet its cluster. */
+  readonly aloneAtMs: number;
+  /** The publish queue has shrunk. It must not call back. */
+  onRoom(): void;
+}
+
+/** Whether a peer with those capabilities has batches, direct messages and checks. Release 070bc21 has none. */
+export function knowsBatches(capabilities: number): boolean {
+  return (capabilities & CAPABILITIES.topicBatches) !== 0;
 }

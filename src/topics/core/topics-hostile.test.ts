@@ -9,7 +9,6 @@ import {
   runOf,
 } from "../../../test/support/lone-messages-core.js";
 import { heardBy, MessagesNet } from "../../../test/support/messages-net.js";
-import type { MessagesEffect } from "../../mesh/core/messages-core.js";
 import type { TopicFrame, TopicRun } from "./topic-frames.js";
 import { DEFAULT_RETENTION } from "./topic-log.js";
 import { ANSWER_TIMEOUT_MS, HEAD_KEPT_MS } from "./topic-timing.js";
@@ -21,7 +20,7 @@ function messages(...runs: readonly TopicRun[]): TopicFrame {
   return { type: "topic-messages", runs };
 }
 
-function rejectionsIn(effects: readonly MessagesEffect[]): string[] {
+function rejectionsIn(effects): string[] {
   return effects.flatMap((effect) => {
     return effect.type === "rejected" ? [effect.rejection.reason] : [];
   });
@@ -126,7 +125,7 @@ it("a peer asks another neighbour for missing messages if the first sends only d
   const head = { topic, origin, generation, base, lostAgeMs, bornAgeMs, head: 9 };
   const heads = { type: "topic-heads", heads: [head], isUrgent: true, isAsking: false } as const;
   const asked = new Set<number>();
-  const note = (effects: readonly MessagesEffect[]): void => {
+  const note = (effects): void => {
     for (const effect of effects) {
       if (effect.type === "send" && effect.message.type === "topic-request")
         asked.add(effect.linkId);
@@ -160,7 +159,7 @@ it("a self-declared neighbour is accepted each time it links, not only the first
   const hearsOf = (topic: string): boolean => {
     lone.link(2, THIRD);
     lone.hear(messages(runOf({ topic })), 2);
-    lone.handle({ type: "link-over", linkId: 2 });
+    lone.tell("onLinkOver", 2);
     lone.wait(60_000);
     return lone.core.topics.table.of(topic).length > 0;
   };
@@ -217,7 +216,7 @@ it("a publisher keeps few of its own generations, however many another member fo
   expect(lone.core.topics.table.size).toBeLessThan(6);
   for (let passedMs = 0; passedMs <= 2 * HEAD_KEPT_MS; passedMs += 250) {
     lone.wait(250);
-    lone.core.update(lone.now);
+    lone.core.topics.update(lone.now);
   }
   expect(lone.core.topics.table.size).toBeLessThan(2);
 });

@@ -1,7 +1,9 @@
 // The topics of one peer: what its application publishes and reads, and what it holds and relays for others.
 
-import { MAX_GENERATION_LEAD_MS } from "../../base/core/own-record.js";
-import type { ReadyLink } from "../../mesh/core/ready-links.js";
+import { CAPABILITIES } from "../../base/core/capabilities.js";
+import { MAX_CLOCK_ERROR_MS, MAX_GENERATION_LEAD_MS } from "../../base/core/own-record.js";
+import type { ReadyLink } from "../../membership/core/links/link-details.js";
+import type { Service, ServiceFacts, ServiceFrames } from "../../mesh/core/service.js";
 import { DeliveryChecks } from "./delivery-checks.js";
 import { HybridClock } from "./hybrid-clock.js";
 import { LocalSubscribers, type ReadFrom } from "./local-subscribers.js";
@@ -11,13 +13,14 @@ import { type DirectLog, OwnLogs } from "./own-logs.js";
 import { PublishQueue } from "./publish-queue.js";
 import { RemoteSubscribers } from "./remote-subscribers.js";
 import type { SubscriberQueue } from "./subscriber-queue.js";
-import type { DirectRun, LogId, Retention, TopicFrame } from "./topic-frames.js";
+import type { DirectRun, LogId, Retention, SpreadFrame, TopicFrame } from "./topic-frames.js";
 import { isLost, type LogUpdate } from "./topic-log.js";
 import { TopicOverlay } from "./topic-overlay.js";
 import type { Selector } from "./topic-patterns.js";
 import { TopicSpread } from "./topic-spread.js";
 import { JOIN_MS, SWEEP_PERIOD_MS } from "./topic-timing.js";
 import type { TopicsContext } from "./topics-context.js";
+import { knowsBatches } from "./topics-context.js";
 
 /** Identifies a message. */
 export interface MessageId {
@@ -33,13 +36,10 @@ interface Stage {
 }
 
 /** All topics of a peer. */
-export class Topics {
+export class Topics implements Service<TopicFrame> {
+  readonly capability = CAPABILITIES.topics;
   readonly table: LogTable;
   readonly queue: PublishQueue;
-  /** Whether this peer has seeds and does not know its cluster yet. The layer that dials the seeds sets it. */
-  isSeeking: () => boolean = () => false;
-  /** Until when a peer without seeds expects to meet its cluster. The same layer sets it. */
-  aloneAtMs = Number.NEGATIVE_INFINITY;
   readonly #context: TopicsContext;
   readonly #own: OwnLogs;
   readonly #remote: RemoteSubscribers;
@@ -57,6 +57,53 @@ export class Topics {
   /** The time of day minus `now`, at the latest step. */
   #dayOffsetMs = Number.NEGATIVE_INFINITY;
   #olderMembers: { readonly among: unknown; readonly exist: boolean } | undefined;
+
+  readonly #toOverlay = this.#handler<SpreadFrame>(({ linkId }, frame, now) =>
+    this.#overlay.onFrame(linkId, frame, now),
+  );
+
+  readonly frames: ServiceFrames<TopicFrame> = {
+    "topic-messages": this.#toOverlay,
+    "topic-heads": this.#toOverlay,
+    "topics-hash": this.#toOverlay,
+    "topic-request": this.#toOverlay,
+    "topic-prune": this.#toOverlay,
+    "topic-direct": this.#handler(({ address }, { runs, queries }, now) => {
+      for (const run of runs) this.#onDirect(address, run, now);
+      for (const topic of queries) this.#answerQuery(address, topic, now);
+    }),
+    "topic-check": this.#handler(({ linkId, address }, frame, now) =>
+      this.#checks.onCheck(linkId, address, frame, now),
+    ),
+    "topic-confirm": this.#handler(({ address }, { id }, now) =>
+      this.queue.onConfirm(address, id, now),
+    ),
+  };
+
+  readonly facts: ServiceFacts = {
+    "link-ready": ({ link }, now) => {
+      this.#joinedAtMs = Math.min(this.#joinedAtMs, now);
+      this.#overlay.onLinkReady(link, now);
+      this.queue.onLinkChanged(link.address);
+    },
+    "link-room": ({ link }, now) => {
+      this.#spread.onRoom(link.linkId, now);
+      this.queue.onLinkRoom(link.address, now);
+    },
+    "link-over": ({ link }, now) => {
+      this.#overlay.onLinkOver(link.linkId, now);
+      this.#checks.onLinkOver(link.linkId);
+      this.queue.onLinkChanged(link.address);
+    },
+    "member-dead": ({ address, status }, now) => {
+      this.queue.onMemberDead(address, status, now);
+      if (status === "failed") this.#local.onMemberFailed(address);
+    },
+    "clock-stepped": ({ byMs }, now) => {
+      // No clock is wrong by this much, so the machine slept.
+      if (byMs > MAX_CLOCK_ERROR_MS) this.table.onSlept(byMs, now);
+    },
+  };
 
   constructor(context: TopicsContext, now: number) {
     const { membership, limits, reject } = context;
@@ -80,7 +127,7 @@ export class Topics {
     this.#remote = new RemoteSubscribers(context);
     this.#local = new LocalSubscribers({
       ...shared,
-      isJoining: (at) => this.isJoining(at) || (at < this.#joinedAtMs && at < this.aloneAtMs),
+      isJoining: (at) => this.isJoining(at) || (at < this.#joinedAtMs && at < context.aloneAtMs),
       table,
       remote: this.#remote,
       query: (log, at) => this.#query(log, at),
@@ -119,15 +166,14 @@ export class Topics {
     });
   }
 
-  /** When {@link onTimeout} has something to do; Infinity for never. */
-  get nextTimeoutAtMs(): number {
+  nextAtMs(): number {
     const atMs = Math.min(this.#spread.nextTimeoutAtMs(), this.table.trimAtMs, this.#sweepAtMs);
     return Math.min(atMs, this.queue.nextAtMs, this.#checks.nextAtMs, this.#local.nextAtMs);
   }
 
   /** Whether this peer is still learning its cluster. Once it has a link, that lasts a few seconds at most. */
   isJoining(now: number): boolean {
-    return now < this.#joinedAtMs + JOIN_MS && this.isSeeking();
+    return now < this.#joinedAtMs + JOIN_MS && this.#context.join.isLearning;
   }
 
   // Calls from the application.
@@ -190,53 +236,6 @@ export class Topics {
 
   // Events from the network and the clock.
 
-  /** Takes a link to a peer that knows topics. */
-  onLinkReady(link: ReadyLink, now: number): void {
-    this.#joinedAtMs = Math.min(this.#joinedAtMs, now);
-    this.#overlay.onLinkReady(link, now);
-    this.queue.onLinkChanged(link.address);
-  }
-
-  onLinkOver({ linkId, address }: ReadyLink, now: number): void {
-    this.#overlay.onLinkOver(linkId, now);
-    this.#checks.onLinkOver(linkId);
-    this.queue.onLinkChanged(address);
-  }
-
-  /** A link that was full takes more. */
-  onRoom({ linkId, address }: ReadyLink, now: number): void {
-    this.#spread.onRoom(linkId, now);
-    this.queue.onLinkRoom(address, now);
-  }
-
-  onFrame({ linkId, address }: ReadyLink, frame: TopicFrame, now: number): void {
-    this.commit(now);
-    switch (frame.type) {
-      case "topic-direct":
-        for (const run of frame.runs) this.#onDirect(address, run, now);
-        for (const topic of frame.queries) this.#answerQuery(address, topic, now);
-        break;
-      case "topic-check":
-        this.#checks.onCheck(linkId, address, frame, now);
-        break;
-      case "topic-confirm":
-        this.queue.onConfirm(address, frame.id, now);
-        break;
-      default:
-        this.#overlay.onFrame(linkId, frame, now);
-    }
-  }
-
-  onMemberDead(address: string, status: "failed" | "left", now: number): void {
-    this.queue.onMemberDead(address, status, now);
-    if (status === "failed") this.#local.onMemberFailed(address);
-  }
-
-  /** The machine slept for this long, while `now` stood still. */
-  onSlept(forMs: number, now: number): void {
-    this.table.onSlept(forMs, now);
-  }
-
   onTimeout(now: number): void {
     this.commit(now);
     this.table.trim(now);
@@ -251,7 +250,6 @@ export class Topics {
     if (this.#own.hasDirect || hasPositions) this.#scheduleSweep(now);
   }
 
-  /** Call after each step, because members or the time of day may have changed. */
   update(now: number): void {
     this.commit(now);
     const dayOffsetMs = this.#context.membership.wallMs(now) - now;
@@ -261,6 +259,14 @@ export class Topics {
     this.#checks.update(now);
     this.queue.update(now);
     if (this.#remote.hasAbsent) this.#scheduleSweep(now);
+  }
+
+  /** Frames find the messages of this turn in their logs. */
+  #handler<Frame>(handle: (link: ReadyLink, frame: Frame, now: number) => void) {
+    return (link: ReadyLink, frame: Frame, now: number): void => {
+      this.commit(now);
+      handle(link, frame, now);
+    };
   }
 
   #openStage(stages: Map<string, Stage>, topic: string, isDirect: boolean, now: number): Stage {
@@ -323,7 +329,7 @@ export class Topics {
   }
 
   #query({ topic, origin }: LogId, now: number): void {
-    const { membership, knowsBatches } = this.#context;
+    const { membership } = this.#context;
     if (origin === membership.address) this.#answerQuery(origin, topic, now);
     else if (knowsBatches(membership.capabilitiesOf(origin)))
       this.queue.addFor(origin, { type: "query", topic }, now);
@@ -353,7 +359,7 @@ export class Topics {
   }
 
   #hasOlderMembers(): boolean {
-    const { membership, knowsBatches } = this.#context;
+    const { membership } = this.#context;
     const among = membership.liveMembers();
     if (this.#olderMembers?.among !== among) {
       this.#olderMembers = {
@@ -371,7 +377,7 @@ export class Topics {
   }
 
   #sendsHeaders({ origin, generation }: LogId): boolean {
-    const { membership, knowsBatches } = this.#context;
+    const { membership } = this.#context;
     return (
       knowsBatches(membership.capabilitiesOf(origin)) &&
       membership.generationOf(origin) <= generation

@@ -43,3 +43,12 @@ export function linkDetails(
   }
   return details.sort((a, b) => (a.address < b.address ? -1 : 1));
 }
+
+/** A link whose other end has sent its hello. */
+export interface ReadyLink {
+  readonly linkId: number;
+  readonly address: string;
+  /** The random number of the remote process. */
+  readonly process: number;
+  readonly capabilities: number;
+}

@@ -1,18 +1,17 @@
-// The waits of presence and maps: until they have arrived, and until all members have a write. Maps ask every
+// The waits of maps: until they have arrived, and until all members have a write. Maps ask every
 // member with a request, because replication itself only talks to neighbours.
 
 import { kept } from "../base/callbacks.js";
 import { GossipError } from "../base/core/errors.js";
-import { queueMicrotask } from "../base/platform-timers.js";
-import { type WaitOptions, Waits } from "../base/waits.js";
-import type { MessagesDriver } from "../mesh/messages-driver.js";
+import { noConfirmation, type WaitOptions, Waits } from "../base/waits.js";
+import type { FeatureContext } from "../mesh/feature.js";
 import { MAP_REQUEST } from "../requests/core/message.js";
 import { REQUEST_TIMEOUT_MS } from "../requests/core/message-timing.js";
 import { Question } from "../requests/question.js";
 import type { Requests } from "../requests/requests.js";
-import type { Environment } from "../transport/host/environment.js";
 import type { MapId } from "./core/map-frames.js";
 import type { MapTable } from "./core/map-table.js";
+import type { Maps } from "./core/maps.js";
 
 /** Asks for a map's newest heads, or waits until the member has reached the given ones. */
 const HANDLER_BOUNDS = { concurrency: 4_096, maxWaiting: 4_096 };
@@ -22,27 +21,20 @@ const HEAD_JSON_BYTES = 40;
 const RETRY_MS = 20;
 /** The wait for heads, after which the members are asked again: their holder may have died. It doubles. */
 const FIRST_ARRIVAL_MS = 1_000;
-const NAMED_MEMBERS = 5;
 
 type Heads = readonly (readonly [writer: number, seq: number])[];
 
 /** What the waits need from their peer. */
-export interface StateWaitsContext {
-  readonly environment: Pick<Environment, "now" | "setTimer">;
-  readonly driver: MessagesDriver;
+export interface MapWaitsContext extends FeatureContext {
+  readonly maps: Maps;
   readonly requests: Requests;
-  readonly maxPayloadBytes: number;
-  /** Whether this peer's member list has been complete once. */
-  hasJoined(): boolean;
-  /** The error of each seed that did not answer. */
-  seedFaults(): string;
 }
 
 /** Work in the background, for as long as somebody waits for it. */
 interface Task {
   waiters: number;
   /** The members that have not answered. */
-  awaited: readonly string[];
+  awaited: Iterable<string>;
 }
 
 /** The writes of one map share one question at a time. */
@@ -52,23 +44,26 @@ interface WriteTask extends Task {
 }
 
 /** The waits of one peer, and its answers to those of others. */
-export class StateWaits {
-  readonly #context: StateWaitsContext;
+export class MapWaits {
+  readonly #context: MapWaitsContext;
   /** Checked when a task ends. */
   readonly #callers: Waits;
   /** Checked when something arrives. */
   readonly #arrivals: Waits;
   readonly #writes = new WeakMap<MapTable, WriteTask>();
-  #isCheckDue = false;
 
-  constructor(context: StateWaitsContext) {
+  constructor(context: MapWaitsContext) {
     this.#context = context;
     this.#callers = new Waits(context.environment);
     this.#arrivals = new Waits(context.environment);
-    context.driver.core.maps.onProgress = () => this.#checkSoon();
+    context.join.observe(() => this.#arrivals.look());
     context.requests.handlers.add(MAP_REQUEST, HANDLER_BOUNDS, (asked: Uint8Array, request) =>
       this.#answer(asked, request),
     );
+  }
+
+  onProgress(): void {
+    this.#arrivals.lookSoon();
   }
 
   /** Resolves with false after the timeout or the stop. */
@@ -80,28 +75,14 @@ export class StateWaits {
     );
   }
 
-  presenceArrived(options: WaitOptions): Promise<void> {
-    const { driver, environment } = this.#context;
-    const { registry } = driver.core;
-    let cancel = (): void => {};
-    const confirm = async (task: Task): Promise<void> => {
-      await this.#joined(task);
-      if (task.waiters === 0) return;
-      await new Promise<unknown>((resolve) => {
-        cancel = registry.confirm(resolve, environment.now());
-        driver.drainSoon();
-      });
-    };
-    return this.#run(confirm, options, () => registry.awaited).finally(() => cancel());
-  }
-
   mapArrived(id: MapId, options: WaitOptions): Promise<void> {
     const fetch = async (task: Task): Promise<void> => {
       for (let waitMs = FIRST_ARRIVAL_MS; task.waiters > 0; ) {
-        const hadJoined = this.#context.hasJoined();
+        const held = this.#holds(id);
+        const hadJoined = this.#context.join.hasJoined();
         const heads = await this.#askAll(task, id, []);
         // While the member list may be incomplete, empty answers prove nothing.
-        if (heads.length === 0 && !hadJoined) await this.#joined(task, () => this.#holds(id));
+        if (heads.length === 0 && !hadJoined) await this.#joined(() => !held && this.#holds(id));
         else if (await this.arrives(() => this.#hasReached(id, heads), waitMs)) return;
         else waitMs *= 2;
       }
@@ -110,7 +91,7 @@ export class StateWaits {
   }
 
   async writesSeen(id: MapId, { timeoutMs, signal }: WaitOptions): Promise<void> {
-    const table = this.#context.driver.core.maps.store.get(id);
+    const table = this.#context.maps.store.get(id);
     if (table === undefined) return;
     const seq = table.seqOf(table.ownWriter);
     const task = this.#writes.get(table) ?? {
@@ -141,11 +122,11 @@ export class StateWaits {
   async #confirmWrites(table: MapTable, task: WriteTask): Promise<void> {
     task.isAsking = true;
     try {
-      await this.#joined(task);
+      await this.#joined();
       while (task.waiters > 0 && task.seenSeq < table.seqOf(table.ownWriter)) {
         const seq = table.seqOf(table.ownWriter);
         await this.#askAll(task, table.id, [[table.ownWriter, seq]]);
-        if (task.awaited.length > 0 || !this.#context.hasJoined()) continue;
+        if ([...task.awaited].length > 0 || !this.#context.join.hasJoined()) continue;
         task.seenSeq = seq;
         this.#callers.look();
       }
@@ -157,7 +138,7 @@ export class StateWaits {
   async #run(
     work: (task: Task) => Promise<void>,
     options: WaitOptions,
-    awaited: (task: Task) => readonly string[],
+    awaited: (task: Task) => Iterable<string>,
   ): Promise<void> {
     const task: Task = { waiters: 1, awaited: [] };
     let isDone = false;
@@ -177,17 +158,13 @@ export class StateWaits {
     }
   }
 
-  async #joined(task: Task, isEnough = (): boolean => false): Promise<void> {
-    const isReached = (): boolean => this.#context.hasJoined() || isEnough();
-    if (this.#context.hasJoined()) return;
-    do await this.#pause(isReached);
-    while (task.waiters > 0 && !isReached());
+  async #joined(isEnough = (): boolean => false): Promise<void> {
+    await this.#arrivals.until(() => this.#context.join.hasJoined() || isEnough(), {}, String);
   }
 
   /** Rejects at the stop, which ends the task. */
-  async #pause(isOver: () => boolean): Promise<void> {
-    const wasOver = isOver();
-    const pause = this.#arrivals.until(() => !wasOver && isOver(), { timeoutMs: RETRY_MS }, String);
+  async #pause(): Promise<void> {
+    const pause = this.#arrivals.until(() => false, { timeoutMs: RETRY_MS }, String);
     await pause.catch((error: GossipError) => {
       if (error.code === "STOPPED") throw error;
     });
@@ -195,13 +172,13 @@ export class StateWaits {
 
   /** Asks until each live member has answered, or nobody waits. Returns the heads of all answers. */
   async #askAll(task: Task, { name, lifetimeMs }: MapId, wanted: Heads): Promise<Heads> {
-    const { requests, driver, environment } = this.#context;
+    const { requests, maps, environment } = this.#context;
     const value = Buffer.from(JSON.stringify([name, lifetimeMs, wanted]));
     const prepared = requests.prepare(MAP_REQUEST, value, {});
     const answered = new Map<string, number | undefined>();
     const heads: Heads[] = [];
     for (;;) {
-      const members = driver.core.maps.members(environment.now());
+      const members = maps.members(environment.now());
       const targets = [...members.keys()].filter((at) => answered.get(at) !== members.get(at));
       task.awaited = targets;
       if (targets.length === 0 || task.waiters === 0) return heads.flat();
@@ -211,52 +188,41 @@ export class StateWaits {
         heads.push(headsOf(JSON.parse(Buffer.from(reply.value).toString())));
         answered.set(reply.from, members.get(reply.from));
         silent.delete(reply.from);
-        task.awaited = [...silent].slice(0, NAMED_MEMBERS + 1);
+        task.awaited = silent;
       }
-      if (silent.size > 0) await this.#pause(() => false);
+      if (silent.size > 0) await this.#pause();
     }
   }
 
   async #answer(asked: Uint8Array, request: { signal: AbortSignal }): Promise<Uint8Array> {
-    const { driver, environment, maxPayloadBytes } = this.#context;
+    const { maps, environment, limits } = this.#context;
     const [name, lifetimeMs, given] = JSON.parse(Buffer.from(asked).toString());
     const [id, wanted] = [{ name, lifetimeMs }, headsOf(given)];
     const isHere = (): boolean => this.#hasReached(id, wanted);
     if (!isHere()) await this.#arrivals.until(isHere, { signal: request.signal }, String);
-    const table = wanted.length === 0 ? driver.core.maps.store.get(id) : undefined;
+    const table = wanted.length === 0 ? maps.store.get(id) : undefined;
     const newest = (table?.heads(environment.now()) ?? [])
       .reverse()
       .sort((a, b) => b.keptMs - a.keptMs)
-      .slice(0, Math.min(MAX_ANSWERED_HEADS, maxPayloadBytes / HEAD_JSON_BYTES));
+      .slice(0, Math.min(MAX_ANSWERED_HEADS, limits.maxPayloadBytes / HEAD_JSON_BYTES));
     return Buffer.from(JSON.stringify(newest.map(({ writer, seq }) => [writer, seq])));
   }
 
   #holds(id: MapId): boolean {
-    return this.#context.driver.core.maps.store.get(id) !== undefined;
+    return this.#context.maps.store.get(id) !== undefined;
   }
 
   #hasReached(id: MapId, heads: Heads): boolean {
-    const table = this.#context.driver.core.maps.store.get(id);
+    const table = this.#context.maps.store.get(id);
     return heads.every(([writer, seq]) => (table?.seqOf(writer) ?? 0) >= seq);
   }
 
-  #checkSoon(): void {
-    if (this.#isCheckDue || this.#arrivals.size === 0) return;
-    this.#isCheckDue = true;
-    queueMicrotask(() => {
-      this.#isCheckDue = false;
-      this.#arrivals.look();
-    });
-  }
-
-  #whyNot(awaited: readonly string[]): string {
-    if (!this.#context.hasJoined()) {
-      const faults = this.#context.seedFaults();
-      return `this peer has not joined its cluster${faults === "" ? "" : ` (${faults})`}`;
-    }
-    if (awaited.length === 0) return "the entries are still on their way";
-    const more = awaited.length > NAMED_MEMBERS ? " and others" : "";
-    return `no confirmation from ${awaited.slice(0, NAMED_MEMBERS).join(", ")}${more}`;
+  #whyNot(members: Iterable<string>): string {
+    const awaited = [...members];
+    const { join } = this.#context;
+    if (!join.hasJoined())
+      return `this peer has not joined its cluster: it waits for ${join.waitsFor}`;
+    return awaited.length === 0 ? "the entries are still on their way" : noConfirmation(awaited);
   }
 }
 

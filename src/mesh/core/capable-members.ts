@@ -1,4 +1,4 @@
-// The members that have a registry, and the overlay among them. While members of an older release are live,
+// The members that have a capability, and the overlay among them. While members of an older release are live,
 // that overlay passes over them, and needs links that membership does not keep.
 
 import type { LiveMember } from "../../membership/core/table/member-capabilities.js";
@@ -7,43 +7,37 @@ import {
   NeighbourSearch,
   ringPositions,
 } from "../../membership/core/table/rings.js";
+import type { ServiceContext } from "./service.js";
 
-/** The member list and the links, as {@link RegistryMembers} uses them. */
-export interface RegistryMembersContext {
-  readonly address: string;
-  readonly links: { want(address: string, now: number): void; release(address: string): void };
-  hasRegistry(capabilities: number): boolean;
-  liveMembers(): ReadonlyMap<string, LiveMember>;
-  neighbours(): ReadonlySet<string>;
-}
-
-/** The registry's view of the member list. */
-export class RegistryMembers {
-  /** The generation of each other live member that has a registry. */
+/** One service's view of the member list. */
+export class CapableMembers {
+  /** The generation of each other live member that has the capability. */
   generations: ReadonlyMap<string, number> = new Map();
-  readonly #context: RegistryMembersContext;
+  readonly #context: Pick<ServiceContext, "membership" | "links">;
+  readonly #capability: number;
   #live: ReadonlyMap<string, LiveMember> | undefined;
-  /** Undefined while every member has a registry. */
+  /** Undefined while every member has the capability. */
   #ownNeighbours: ReadonlySet<string> | undefined;
 
-  constructor(context: RegistryMembersContext) {
+  constructor(context: Pick<ServiceContext, "membership" | "links">, capability: number) {
+    this.#capability = capability;
     this.#context = context;
   }
 
   /** A new set once they have changed. */
   get neighbours(): ReadonlySet<string> {
-    return this.#ownNeighbours ?? this.#context.neighbours();
+    return this.#ownNeighbours ?? this.#context.membership.neighbours();
   }
 
   /** Returns true if the list has changed. */
   update(now: number): boolean {
-    const { links, liveMembers, hasRegistry } = this.#context;
-    const live = liveMembers();
+    const { links, membership } = this.#context;
+    const live = membership.liveMembers();
     if (live === this.#live) return false;
     this.#live = live;
     const generations = new Map<string, number>();
     for (const [address, { generation, capabilities }] of live) {
-      if (hasRegistry(capabilities)) generations.set(address, generation);
+      if ((capabilities & this.#capability) !== 0) generations.set(address, generation);
     }
     this.generations = generations;
     const before = this.#ownNeighbours;
@@ -55,7 +49,7 @@ export class RegistryMembers {
 
   #findNeighbours(): ReadonlySet<string> {
     if (this.generations.size < FULL_MESH_MEMBERS) return new Set(this.generations.keys());
-    const { address: own } = this.#context;
+    const { address: own } = this.#context.membership;
     const search = new NeighbourSearch({ address: own, positions: ringPositions(own) });
     for (const address of this.generations.keys()) {
       search.offer({ address, positions: ringPositions(address) });

@@ -1,9 +1,9 @@
 // A peer's health, which decides whether it is given work.
 
-import type { EngineApi } from "./engine/engine.js";
-import type { MemberList } from "./members/member-list.js";
-import type { PeerSetup } from "./network/peer-setup.js";
-import type { Seeds } from "./seeds.js";
+import type { EngineApi } from "../engine/engine.js";
+import type { MemberList } from "../members/member-list.js";
+import type { Seeds } from "../members/seeds.js";
+import type { PeerSetup } from "./peer-setup.js";
 
 /** The result of {@link Peer.health}. */
 export interface PeerHealth {

@@ -1,15 +1,15 @@
 // Tracks a peer's seeds: the outcome of the latest attempt at each, and the callers that wait for an answer.
 
-import { GossipError } from "../base/core/errors.js";
-import { SEED_BACKOFF } from "../base/core/shared-timing.js";
-import type { WaitOptions } from "../base/waits.js";
-import type { SeedOutcome } from "../membership/core/discovery/seed-schedule.js";
-import type { Environment } from "../transport/host/environment.js";
-import type { SeedSource, SourceState } from "./discovery/seed-source.js";
-import { SourcePoller } from "./discovery/source-poller.js";
-import type { EngineApi } from "./engine/engine.js";
-import type { PeerSetup } from "./network/peer-setup.js";
-import { checkDialAddress } from "./options/options.js";
+import { GossipError } from "../../base/core/errors.js";
+import { SEED_BACKOFF } from "../../base/core/shared-timing.js";
+import type { WaitOptions } from "../../base/waits.js";
+import type { SeedOutcome } from "../../membership/core/discovery/seed-schedule.js";
+import type { Environment } from "../../transport/host/environment.js";
+import type { SeedSource, SourceState } from "../discovery/seed-source.js";
+import { SourcePoller } from "../discovery/source-poller.js";
+import type { EngineApi } from "../engine/engine.js";
+import type { ResolvedOptions } from "../options/options.js";
+import { checkDialAddress } from "../options/options.js";
 
 /** A seed, and how the latest attempt at it ended. */
 export interface SeedAttempt {
@@ -42,6 +42,13 @@ export type SeedEnd =
 
 /** How long a name must resolve only to this peer before it counts as the sole replica: others may be starting too. */
 const SOLE_REPLICA_MS = 3_000;
+
+/** What a poll of a seed source needs from its peer. */
+interface PollSetup {
+  readonly options: ResolvedOptions;
+  readonly environment: Environment;
+  readonly network: { suggest?(source: string, addresses: readonly string[]): void };
+}
 
 /** A caller that waits for a seed to answer. */
 interface SeedWaiter {
@@ -103,7 +110,7 @@ export class Seeds {
   }
 
   /** Polls a source from now on, and has its answers dialled. */
-  poll(source: SeedSource, setup: PeerSetup, members: () => ReadonlyMap<string, unknown>): void {
+  poll(source: SeedSource, setup: PollSetup, members: () => ReadonlyMap<string, unknown>): void {
     const { options, environment, network } = setup;
     const { address } = this.#engine;
     const seed = this.#nameOf(source);

@@ -1,0 +1,36 @@
+// The names, options and value types that topics, maps and presence share.
+
+import { GossipError } from "../core/errors.js";
+import { MAX_TOPIC_BYTES } from "../core/payload.js";
+import type { Codec } from "./payload-encoding.js";
+import type { SchemaInput, SchemaOutput, StandardSchema } from "./standard-schema.js";
+
+/** The type that a topic accepts under its schema; without one, that of its codec, or bytes. */
+export type PublishedValue<Schema, Value = Uint8Array> = Schema extends StandardSchema
+  ? SchemaInput<Schema>
+  : Value;
+/** The type that subscribers get under the topic's schema; without one, that of its codec, or bytes. */
+export type ReceivedValue<Schema, Value = Uint8Array> = Schema extends StandardSchema
+  ? SchemaOutput<Schema>
+  : Value;
+
+/** How the values of a topic are encoded and checked. */
+export interface ValueOptions<
+  Schema extends StandardSchema | undefined = undefined,
+  Value = Uint8Array,
+> {
+  /** The schema of values. `publish` refuses a value that does not match; a subscriber gets it as `invalid`. */
+  readonly schema?: Schema;
+  /** Replaces JSON, for example for dates, maps or protobuf. Publishers and subscribers need the same codec. */
+  readonly codec?: Codec<Value> | undefined;
+}
+
+/** @throws GossipError INVALID_OPTION */
+export function checkName(name: string, what: string, maxBytes = MAX_TOPIC_BYTES): void {
+  const bytes = typeof name === "string" ? Buffer.byteLength(name) : 0;
+  if (bytes < 1 || bytes > maxBytes)
+    throw new GossipError("INVALID_OPTION", `${what} has 1 to ${maxBytes} bytes in UTF-8`);
+  // UTF-8 would replace half a character, and other members would see another name.
+  if (/\p{Surrogate}/u.test(name))
+    throw new GossipError("INVALID_OPTION", `${what} has half of a surrogate pair`);
+}

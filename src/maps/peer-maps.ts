@@ -1,0 +1,176 @@
+// The maps of one peer, from its start to its leave.
+
+import { GossipError } from "../base/core/errors.js";
+import { setLatest } from "../base/core/latest-entries.js";
+import type { StandardSchema } from "../base/values/standard-schema.js";
+import type { StateStats } from "../base/values/state-stats.js";
+import type { ValuesContext } from "../base/values/state-values.js";
+import type { Feature, FeatureContext, LeaveSteps } from "../mesh/feature.js";
+import type { Requests } from "../requests/requests.js";
+import { type MapId, textOf } from "./core/map-frames.js";
+import type { MapsListener } from "./core/maps.js";
+import { Maps } from "./core/maps.js";
+import { mapCodec } from "./map-codec.js";
+import type { MapFile } from "./map-file.js";
+import { MapWaits } from "./map-waits.js";
+import type { MapParts } from "./shared-map.js";
+import { type MapOptions, SharedMap } from "./shared-map.js";
+
+/** The names whose lifetimes are remembered, to notice a second lifetime. */
+const MAX_REMEMBERED_NAMES = 16_384;
+
+/** The figures of maps in {@link Peer.stats}. */
+export interface MapFigures {
+  /** Keys of all maps. */
+  readonly mapKeys: number;
+  /** The size of all maps, deleted keys included. */
+  readonly mapBytes: number;
+  /** How often the map file could not be read or written. */
+  readonly mapFileFaults: number;
+}
+
+/** What maps need from their peer. */
+export interface MapsContext extends FeatureContext {
+  readonly requests: Requests;
+  readonly values: ValuesContext;
+  readonly file: MapFile | undefined;
+}
+
+/** The maps of one peer. */
+export class PeerMaps implements Feature {
+  readonly #context: MapsContext;
+  readonly #parts: MapParts;
+  readonly #watchers = new Set<{ close(): void }>();
+  readonly #observers = new Map<string, Set<(key: string, exists: boolean) => void>>();
+  /** By name: the lifetime that the application gave, and the one that was seen last. */
+  readonly #openedLifetimes = new Map<string, number>();
+  readonly #seenLifetimes = new Map<string, number>();
+  #isLeaving = false;
+  #isStopped = false;
+
+  readonly leave: LeaveSteps = { flush: (onDone) => this.#handOver(onDone) };
+
+  constructor(context: MapsContext) {
+    const { mesh, environment, file } = context;
+    this.#context = context;
+    const maps = new Maps(mesh.context, this.#listener());
+    mesh.add(maps, mapCodec);
+    this.#parts = {
+      ...context,
+      maps,
+      waits: new MapWaits({ ...context, maps }),
+      isClosed: () => this.#isLeaving || this.#isStopped,
+      watchers: () => (this.#isStopped ? undefined : this.#watchers),
+      observe: (id, onChange) => this.#observe(id, onChange),
+    };
+    file?.keep(maps.store, environment);
+  }
+
+  get figures(): MapFigures {
+    const figures = { mapKeys: 0, mapBytes: 0, mapFileFaults: this.#context.file?.faults ?? 0 };
+    for (const { entries, tombstones, byteLength } of this.#parts.maps.store.tables.values()) {
+      figures.mapKeys += entries.size - tombstones;
+      figures.mapBytes += byteLength;
+    }
+    return figures;
+  }
+
+  open<Schema extends StandardSchema | undefined, Value>(
+    name: string,
+    options: MapOptions<Schema, Value>,
+  ): SharedMap<Schema, Value> {
+    const map = this.openAny(name, options);
+    const lifetimeMs = options.expireAfterMs ?? 0;
+    const opened = this.#openedLifetimes.get(name) ?? lifetimeMs;
+    if (opened !== lifetimeMs) {
+      const message = `the map "${name}" is open with expireAfterMs ${opened || undefined}: give the same everywhere, or use another name`;
+      throw new GossipError("INVALID_OPTION", message);
+    }
+    setLatest(this.#openedLifetimes, name, lifetimeMs, MAX_REMEMBERED_NAMES);
+    this.#checkLifetime({ name, lifetimeMs });
+    return map;
+  }
+
+  /** For operators, whose choice of a lifetime must not bind the application. */
+  openAny<Schema extends StandardSchema | undefined, Value>(
+    name: string,
+    options: MapOptions<Schema, Value>,
+  ): SharedMap<Schema, Value> {
+    return new SharedMap(this.#parts, name, options);
+  }
+
+  stats(): StateStats[] {
+    const tables = [...this.#parts.maps.store.tables.values()];
+    tables.sort((a, b) => (a.id.name < b.id.name ? -1 : 1));
+    return tables.map(({ id, entries, tombstones, byteLength: bytes }) => {
+      const [size, expireAfterMs] = [entries.size - tombstones, id.lifetimeMs || undefined];
+      return { kind: "map", name: id.name, size, expireAfterMs, tombstones, bytes };
+    });
+  }
+
+  stop(): void {
+    this.#isStopped = true;
+    this.#parts.waits.stop();
+    for (const watcher of this.#watchers) watcher.close();
+  }
+
+  /** Refuses further writes, and calls back once the neighbours have all maps. */
+  #handOver(onDone: () => void): void {
+    const { maps, waits, environment, logger, join, leaveTimeoutMs } = this.#parts;
+    this.#isLeaving = true;
+    if (maps.store.tables.size === 0) return onDone();
+    const lacking = maps.handOver(environment.now());
+    // A peer that has not found its cluster yet is the only holder of its writes.
+    const leastMembers = join.isLearning ? 1 : 0;
+    const isDone = (): boolean => {
+      const now = environment.now();
+      return maps.members(now).size >= leastMembers && lacking(now).length === 0;
+    };
+    if (isDone()) return onDone();
+    void waits.arrives(isDone, leaveTimeoutMs / 2).then((hasArrived) => {
+      if (this.#isStopped) return;
+      if (!hasArrived) {
+        const members = lacking(environment.now());
+        const who = members.length === 0 ? "any member" : members.join(", ");
+        logger.warn({ members }, `leaving without a confirmation of the maps from ${who}`);
+      }
+      onDone();
+    });
+  }
+
+  #listener(): MapsListener {
+    const { file, logger } = this.#context;
+    return {
+      onChanged: (table, key) => {
+        file?.onChange();
+        const observers = this.#observers.get(table.text);
+        if (observers === undefined) return;
+        const exists = table.entries.get(key)?.value !== undefined;
+        for (const observer of observers) observer(key, exists);
+      },
+      onProgress: () => this.#parts.waits.onProgress(),
+      onCreated: (id) => this.#checkLifetime(id),
+      onStampAhead: ({ name }, key, aheadMs) => {
+        const message = `the key "${key}" of the map "${name}" was written ${Math.round(aheadMs / 1_000)} s in the future: it is accepted, and wins over concurrent writes. Check the clocks`;
+        logger.warn({ map: name, key, aheadMs }, message, "a stamp from the future");
+      },
+    };
+  }
+
+  #checkLifetime({ name, lifetimeMs }: MapId): void {
+    const seen = this.#seenLifetimes.get(name) ?? lifetimeMs;
+    setLatest(this.#seenLifetimes, name, lifetimeMs, MAX_REMEMBERED_NAMES);
+    if (seen === lifetimeMs) return;
+    const message = `the map "${name}" exists with expireAfterMs ${seen || undefined} and with ${lifetimeMs || undefined}. These are two maps that share no keys: give all members the same`;
+    this.#context.logger.warn({ map: name }, message, "a map with two lifetimes");
+  }
+
+  #observe(id: MapId, onChange: (key: string, exists: boolean) => void): () => void {
+    const text = textOf(id);
+    const observers = this.#observers.get(text) ?? new Set();
+    this.#observers.set(text, observers.add(onChange));
+    return () => {
+      if (observers.delete(onChange) && observers.size === 0) this.#observers.delete(text);
+    };
+  }
+}

@@ -1,0 +1,108 @@
+// Delivers frames, facts and timeouts to a list of services, and collects what they ask for.
+
+import type { Rejection } from "../../base/core/rejection.js";
+import type { ReadyLink } from "../../membership/core/links/link-details.js";
+import { ReadyLinks } from "./ready-links.js";
+import type { MeshFact, Message, Service, ServiceContext } from "./service.js";
+
+/** What the services ask of the driver. */
+export type MeshEffect =
+  | { readonly type: "send"; readonly linkId: number; readonly message: Message }
+  /** Open a link to the member, or keep the existing one open. */
+  | { readonly type: "use-link"; readonly address: string }
+  | { readonly type: "rejected"; readonly rejection: Rejection }
+  | { readonly type: "call"; readonly call: () => void };
+
+type AnyService = Omit<Service, "frames">;
+
+interface FrameRoute {
+  readonly service: AnyService;
+  readonly handle: (link: ReadyLink, frame: never, now: number) => void;
+}
+
+/** The services of one peer, as one pure state machine. */
+export class MeshCore {
+  readonly context: ServiceContext;
+  readonly #services: AnyService[] = [];
+  readonly #routes = new Map<string, FrameRoute>();
+  readonly #fullLinks = new Set<number>();
+  #effects: MeshEffect[] = [];
+
+  constructor(given: Pick<ServiceContext, "membership" | "limits" | "process" | "random">) {
+    const links = new ReadyLinks((address) => this.#effects.push({ type: "use-link", address }));
+    this.context = {
+      ...given,
+      links,
+      hasRoom: (linkId) => !this.#fullLinks.has(linkId),
+      send: (linkId, message) => this.#effects.push({ type: "send", linkId, message }),
+      reject: (reason, example, count = 1) =>
+        this.#effects.push({ type: "rejected", rejection: { reason, count, example } }),
+      later: (call) => this.#effects.push({ type: "call", call }),
+    };
+    this.add(links);
+  }
+
+  /** Services are called in the order in which they were added. */
+  add<Frame extends Message>(service: Service<Frame>): void {
+    this.#services.push(service);
+    for (const [type, handle] of Object.entries<FrameRoute["handle"]>(service.frames ?? {})) {
+      this.#routes.set(type, { service, handle });
+    }
+  }
+
+  onLinkReady(link: ReadyLink, now: number): void {
+    this.context.links.add(link, now);
+    this.onFact({ type: "link-ready", link }, now);
+  }
+
+  /** The send queue of a link has filled up, or has room again. */
+  onLinkFull(linkId: number, isFull: boolean, now: number): void {
+    if (isFull) return void this.#fullLinks.add(linkId);
+    this.#fullLinks.delete(linkId);
+    const link = this.context.links.get(linkId);
+    if (link !== undefined) this.onFact({ type: "link-room", link }, now);
+  }
+
+  onLinkOver(linkId: number, now: number): void {
+    this.#fullLinks.delete(linkId);
+    const link = this.context.links.delete(linkId, now);
+    if (link !== undefined) this.onFact({ type: "link-over", link }, now);
+  }
+
+  onMessage(linkId: number, message: Message, now: number): void {
+    const link = this.context.links.get(linkId);
+    const route = this.#routes.get(message.type);
+    if (link === undefined || route === undefined || !isServedOn(link, route.service)) return;
+    route.handle(link, message as never, now);
+  }
+
+  onFact(fact: MeshFact, now: number): void {
+    for (const service of this.#services) {
+      if ("link" in fact && !isServedOn(fact.link, service)) continue;
+      service.facts?.[fact.type]?.(fact as never, now);
+    }
+  }
+
+  onTimeout(now: number): void {
+    for (const service of this.#services) service.onTimeout?.(now);
+  }
+
+  /** When {@link onTimeout} has something to do; undefined for never. */
+  nextTimeoutMs(): number | undefined {
+    let atMs = Number.POSITIVE_INFINITY;
+    for (const service of this.#services) atMs = Math.min(atMs, service.nextAtMs?.() ?? atMs);
+    return atMs === Number.POSITIVE_INFINITY ? undefined : atMs;
+  }
+
+  /** Updates the services, and returns their effects since the last step, in order. */
+  step(now: number): readonly MeshEffect[] {
+    for (const service of this.#services) service.update?.(now);
+    const effects = this.#effects;
+    if (effects.length > 0) this.#effects = [];
+    return effects;
+  }
+}
+
+function isServedOn(link: ReadyLink, { capability }: AnyService): boolean {
+  return capability === undefined || (link.capabilities & capability) !== 0;
+}

@@ -1,0 +1,68 @@
+// What a feature's core is to the mesh. It has the shape of a membership `Module`: frames, facts and a deadline.
+
+import type { Limits } from "../../base/core/limits.js";
+import type { Random } from "../../base/core/random.js";
+import type { RejectionReason } from "../../base/core/rejection.js";
+import type { ReadyLink } from "../../membership/core/links/link-details.js";
+import type { Membership } from "./member-lookup.js";
+import type { ReadyLinks } from "./ready-links.js";
+
+/** A frame of any feature. No two features use the same type. */
+export interface Message {
+  readonly type: string;
+}
+
+/** What the mesh reports to every service. */
+export type MeshFact =
+  | { readonly type: "link-ready"; readonly link: ReadyLink }
+  /** The send queue of a link was full, and has room again. */
+  | { readonly type: "link-room"; readonly link: ReadyLink }
+  | { readonly type: "link-over"; readonly link: ReadyLink }
+  | { readonly type: "member-dead"; readonly address: string; readonly status: "failed" | "left" }
+  /** The wall clock jumped ahead of `now`: it was set, or the machine slept. */
+  | { readonly type: "clock-stepped"; readonly byMs: number };
+
+/** One handler for each type of frame. */
+export type ServiceFrames<Frame extends Message> = {
+  readonly [Type in Frame["type"]]: (
+    link: ReadyLink,
+    frame: Frame & { readonly type: Type },
+    now: number,
+  ) => void;
+};
+
+/** Handlers by type of fact. */
+export type ServiceFacts = {
+  readonly [Each in MeshFact as Each["type"]]?: (fact: Each, now: number) => void;
+};
+
+/** One entry in the mesh's list of services. */
+export interface Service<Frame extends Message = never> {
+  /** One of `CAPABILITIES`. The service hears nothing of links to peers that lack it. */
+  readonly capability?: number;
+  readonly frames?: ServiceFrames<Frame>;
+  readonly facts?: ServiceFacts;
+  /** Called after each input and each call of the application. The members may have changed. */
+  update?(now: number): void;
+  /** When {@link onTimeout} or {@link update} has something to do; Infinity for never. */
+  nextAtMs?(): number;
+  /** Does what is due, if anything. */
+  onTimeout?(now: number): void;
+}
+
+/** What every service may use. */
+export interface ServiceContext {
+  readonly membership: Membership;
+  readonly limits: Limits;
+  readonly links: ReadyLinks;
+  /** The random number of this process, as sent in its hellos. */
+  readonly process: number;
+  readonly random: Random;
+  /** Whether the send queue of a link has room. */
+  hasRoom(linkId: number): boolean;
+  send<Frame extends Message>(linkId: number, frame: Frame): void;
+  /** Counts and logs input that the service has dropped. */
+  reject(reason: RejectionReason, example: string, count?: number): void;
+  /** Calls back after the current step, when the callee may use the service again. */
+  later(call: () => void): void;
+}

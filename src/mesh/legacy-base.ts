@@ -1,0 +1,39 @@
+// What the mesh stands on in a peer that speaks only the legacy protocol: no link, and no member that takes a message.
+
+import type { MeshBase } from "./mesh.js";
+
+const NO_MEMBERS = new Map<never, never>();
+const NO_NEIGHBOURS = new Set<never>();
+
+function ignore(): void {}
+
+export const LEGACY_BASE: MeshBase = {
+  refusal:
+    'failureDetection "immediate" is the legacy protocol, which has no handlers, topics, maps, presence or shards: remove the option',
+  process: 0,
+  maxUnsentBytes: 0,
+  isAllowed: undefined,
+  membership: {
+    // No address is our own, so even a request to this peer is unsupported.
+    address: "",
+    statusOf: () => "legacy",
+    generation: () => 0,
+    generationOf: () => 0,
+    capabilitiesOf: () => 0,
+    liveMembers: () => NO_MEMBERS,
+    overlay: () => NO_MEMBERS,
+    wallMs: (now) => now,
+    neighbours: () => NO_NEIGHBOURS,
+  },
+  links: {
+    isOpen: () => false,
+    unsentBytes: () => 0,
+    send: ignore,
+    onHeld: ignore,
+    checkClock: ignore,
+    use: ignore,
+    onRejected: ignore,
+    close: ignore,
+    onSettled: ignore,
+  },
+};

@@ -1,0 +1,193 @@
+// The message streams of all links: encodes and paces what is sent, and decodes what arrives.
+
+import { CAPABILITIES } from "../base/core/capabilities.js";
+import type { Limits } from "../base/core/limits.js";
+import { RateLimit } from "../base/core/rate-limit.js";
+import { RejectionCounter } from "../base/core/rejection.js";
+import { thrownText } from "../base/core/thrown.js";
+import type { ReadyLink } from "../membership/core/links/link-details.js";
+import { FRAME_BYTES } from "../membership/core/replication/frame-batches.js";
+import type { MessageLinks } from "../membership/driver/message-links.js";
+import { MESSAGE_FRAMES_FACTOR } from "../membership/driver/message-links.js";
+import type { Environment } from "../transport/host/environment.js";
+import type { Message } from "./core/service.js";
+import type { MessageCodec } from "./message-codec.js";
+import { MAX_MESSAGE_STREAM_BYTES, MessageInbox, MessageOutbox } from "./message-stream.js";
+import { MAX_ENCODED_BYTES, SendBacklog } from "./send-backlog.js";
+
+/** The limit on message bytes in one frame, and on those queued before the next, so that probes can go in between. */
+const WINDOW_BYTES = 65_536;
+/** The overhead of a frame beside its piece. */
+const FRAME_HEAD_BYTES = 16;
+/** Messages may use this fraction of a link's frame rate. Beyond it they share frames. */
+const FRAMES_PART = 1 / 2;
+/** Maximum number of unreadable messages in one frame. They may be of kinds that this version does not know. */
+const MAX_UNREAD = 64;
+/** After this many messages of one frame, the replies that they caused are sent. */
+const MESSAGES_AT_ONCE = 64;
+
+/** The dependencies of {@link LinkStreams}. */
+export interface LinkStreamsContext {
+  readonly environment: Pick<Environment, "now" | "setTimer">;
+  readonly codec: MessageCodec;
+  readonly limits: Pick<Limits, "maxFramesPerSecond" | "maxUnsentBytes">;
+  readonly links: MessageLinks;
+  onMessage(linkId: number, message: Message): void;
+  /** Many messages of one frame have been handled, and more follow. */
+  onBatch(): void;
+  /** A link cannot take all that waits for it, or has room again. */
+  onFull(linkId: number, isFull: boolean): void;
+}
+
+/** The message streams of one link, in both directions. */
+interface MessageStream {
+  readonly outbox: MessageOutbox;
+  readonly inbox: MessageInbox;
+  /** Empty while the outbox has room. */
+  readonly backlog: SendBacklog;
+  rate: RateLimit;
+  /** Whether data is waiting that the link cannot take yet. */
+  isFull: boolean;
+  cancelTimer: () => void;
+}
+
+/** The streams of one peer. */
+export class LinkStreams {
+  readonly #context: LinkStreamsContext;
+  readonly #framesPerSecond: number;
+  /** The piece size of a frame, which every link accepts. */
+  readonly #pieceBytes: number;
+  /** Messages wait while more than this is unsent on the link. */
+  readonly #windowBytes: number;
+  readonly #streams = new Map<number, MessageStream>();
+  /** The links with new messages to send. */
+  readonly #unsent = new Set<number>();
+
+  constructor(context: LinkStreamsContext) {
+    const { limits } = context;
+    this.#context = context;
+    this.#windowBytes = Math.min(WINDOW_BYTES, limits.maxUnsentBytes / 4);
+    this.#pieceBytes = Math.min(this.#windowBytes, FRAME_BYTES) - FRAME_HEAD_BYTES;
+    this.#framesPerSecond = Math.max(1, limits.maxFramesPerSecond * FRAMES_PART);
+  }
+
+  /** Whether the links have taken all messages. */
+  get isIdle(): boolean {
+    return [...this.#streams.values()].every(({ outbox }) => outbox.byteLength === 0);
+  }
+
+  onLinkReady({ linkId, capabilities }: ReadyLink): void {
+    if ((capabilities & CAPABILITIES.requestHeaders) === 0) return;
+    const perSecond = this.#framesPerSecond * MESSAGE_FRAMES_FACTOR;
+    this.#streamOf(linkId).rate = new RateLimit(perSecond, this.#context.environment.now());
+  }
+
+  onLinkOver(linkId: number): void {
+    this.#streams.get(linkId)?.cancelTimer();
+    this.#streams.delete(linkId);
+  }
+
+  onData(linkId: number, data: Uint8Array): void {
+    const { links, codec, onMessage, onBatch } = this.#context;
+    const stream = this.#streamOf(linkId);
+    let messages: Uint8Array[];
+    try {
+      if (data.length > WINDOW_BYTES) throw new Error("Too many messages came at once.");
+      messages = stream.inbox.add(data);
+    } catch (error) {
+      return this.#breakOff(linkId, thrownText(error));
+    }
+    links.onHeld(linkId, heldBytesOf(stream));
+    let unread = 0;
+    for (const [index, bytes] of messages.entries()) {
+      // A few bytes can request very many, so a peer that reads no answers must be evicted in between.
+      if (index > 0 && index % MESSAGES_AT_ONCE === 0) onBatch();
+      if (!links.isOpen(linkId)) return;
+      const rejections = new RejectionCounter();
+      const message = codec.decode(bytes, rejections);
+      for (const rejection of rejections.take()) links.onRejected(linkId, rejection);
+      if (message !== undefined) onMessage(linkId, message);
+      else if (unread < MAX_UNREAD) unread += 1;
+      else return this.#breakOff(linkId, "Too many messages cannot be read.");
+    }
+  }
+
+  onDrained(linkId: number): void {
+    const stream = this.#streams.get(linkId);
+    if (stream !== undefined && stream.outbox.byteLength > 0) this.#sendWaiting(linkId, stream);
+  }
+
+  /** Queues a message until {@link flush}, so that the messages for one peer are sent together. */
+  add(linkId: number, message: Message): void {
+    if (!this.#context.links.isOpen(linkId)) return;
+    const stream = this.#streamOf(linkId);
+    stream.backlog.add(message);
+    this.#encode(stream);
+    this.#unsent.add(linkId);
+  }
+
+  flush(): void {
+    if (this.#unsent.size === 0) return;
+    for (const linkId of this.#unsent) this.onDrained(linkId);
+    this.#unsent.clear();
+  }
+
+  stop(): void {
+    for (const linkId of this.#streams.keys()) this.onLinkOver(linkId);
+  }
+
+  #breakOff(linkId: number, fault: string): void {
+    this.#context.links.onRejected(linkId, { reason: "undecodable", count: 1, example: fault });
+    this.#context.links.close(linkId, fault);
+  }
+
+  #encode({ outbox, backlog }: MessageStream): void {
+    while (outbox.byteLength < MAX_ENCODED_BYTES) {
+      const message = backlog.take();
+      if (message === undefined) return;
+      const bytes = this.#context.codec.encode(message);
+      // The receiver would close the link. Only a relayed message of the maximum size can grow beyond it.
+      if (bytes.length <= MAX_MESSAGE_STREAM_BYTES) outbox.add(bytes);
+    }
+  }
+
+  #streamOf(linkId: number): MessageStream {
+    const held = this.#streams.get(linkId);
+    if (held !== undefined) return held;
+    const stream: MessageStream = {
+      outbox: new MessageOutbox(),
+      inbox: new MessageInbox(),
+      backlog: new SendBacklog(this.#context.codec),
+      rate: new RateLimit(this.#framesPerSecond, this.#context.environment.now()),
+      isFull: false,
+      cancelTimer: () => {},
+    };
+    this.#streams.set(linkId, stream);
+    return stream;
+  }
+
+  #sendWaiting(linkId: number, stream: MessageStream): void {
+    const { outbox, rate } = stream;
+    stream.cancelTimer();
+    while (outbox.byteLength > 0 && this.#context.links.unsentBytes(linkId) < this.#windowBytes) {
+      const now = this.#context.environment.now();
+      if (!rate.take(now)) {
+        const delayMs = rate.nextAtMs(now) - now;
+        const onTime = (): void => this.onDrained(linkId);
+        stream.cancelTimer = this.#context.environment.setTimer(onTime, delayMs);
+        break;
+      }
+      this.#context.links.send(linkId, outbox.take(this.#pieceBytes));
+      this.#encode(stream);
+    }
+    this.#context.links.onHeld(linkId, heldBytesOf(stream));
+    const isFull = outbox.byteLength > 0;
+    if (isFull === stream.isFull) return;
+    stream.isFull = isFull;
+    this.#context.onFull(linkId, isFull);
+  }
+}
+
+function heldBytesOf({ outbox, inbox, backlog }: MessageStream): number {
+  return outbox.byteLength + inbox.byteLength + backlog.countedBytes;
+}

@@ -1,0 +1,76 @@
+import { expect, test } from "vitest";
+import { LoneMessagesCore, OTHER, requestOf } from "../../test/support/lone-messages-core.js";
+import { MemoryNetwork, MemoryTransport } from "../../test/support/memory-transport.js";
+import { wholeCodec } from "../../test/support/mesh-core.js";
+import { DEFAULT_LIMITS } from "../base/core/limits.js";
+import { FRAME_BYTES } from "../membership/core/replication/frame-batches.js";
+import { RequestsCore } from "../requests/core/requests-core.js";
+import { requestCodec } from "../requests/request-codec.js";
+import { realEnvironment } from "../transport/host/environment.js";
+import { LEGACY_BASE } from "./legacy-base.js";
+import { Mesh } from "./mesh.js";
+import { MessageOutbox } from "./message-stream.js";
+
+const ENVIRONMENT = {
+  ...realEnvironment(new MemoryTransport(new MemoryNetwork())),
+  setTimer: () => () => {},
+};
+
+/** A mesh with requests and one link. Its handler gives the longest answer. */
+function meshOn(links, maxUnsentBytes = DEFAULT_LIMITS.maxUnsentBytes) {
+  const { membership } = new LoneMessagesCore().core.context;
+  const open = { ...LEGACY_BASE.links, isOpen: () => true, ...links };
+  const base = { membership, process: 1, maxUnsentBytes, links: open };
+  const mesh = new Mesh(base, ENVIRONMENT, DEFAULT_LIMITS);
+  const payload = { encoding: "bytes", data: new Uint8Array(DEFAULT_LIMITS.maxPayloadBytes) };
+  const requests = new RequestsCore(mesh.context, ({ served }) =>
+    mesh.context.later(() => requests.answer(served.serveId, { type: "answered", payload }, 0)),
+  );
+  mesh.add(requests, requestCodec);
+  requests.addHandler("task", { concurrency: 1, maxWaiting: 1 });
+  mesh.onLinkReady({ linkId: 1, address: OTHER, process: 2, capabilities: 3 });
+  const ask = () => requests.ask({ name: "t", payload, targets: [OTHER], timeoutMs: 1_000 }, 0);
+  return { mesh, ask };
+}
+
+test("no piece of a message exceeds the frame size that every link accepts", () => {
+  const lengths = [];
+  const { mesh, ask } = meshOn({ send: (_linkId, data) => lengths.push(data.length) });
+  ask();
+  mesh.drain();
+  const bytes = lengths.reduce((sum, length) => sum + length, 0);
+  expect(bytes).toBeGreaterThan(DEFAULT_LIMITS.maxPayloadBytes);
+  expect(Math.max(...lengths)).toBeLessThanOrEqual(FRAME_BYTES);
+});
+
+test("a burst stays below even the lowest maxUnsentBytes", () => {
+  let unsentBytes = 0;
+  const send = (_linkId, { length }) => {
+    unsentBytes += length;
+  };
+  const { mesh, ask } = meshOn({ send, unsentBytes: () => unsentBytes }, 65_536);
+  for (const _ of [1, 2, 3]) ask();
+  mesh.drain();
+  expect(unsentBytes).toBeGreaterThan(0);
+  expect(unsentBytes).toBeLessThan(65_536);
+});
+
+test("a member that requests one answer a thousand times and reads none is dropped before memory fills", () => {
+  let mostBytes = 0;
+  const { mesh } = meshOn({
+    isOpen: () => mostBytes <= DEFAULT_LIMITS.maxUnsentBytes,
+    unsentBytes: () => DEFAULT_LIMITS.maxUnsentBytes,
+    onHeld: (_linkId, bytes) => {
+      mostBytes = Math.max(mostBytes, bytes);
+    },
+  });
+  const request = wholeCodec().encode(requestOf(1));
+  for (const copies of [1, 1_000]) {
+    const stream = new MessageOutbox();
+    for (let copy = 0; copy < copies; copy += 1) stream.add(request);
+    mesh.onData(1, stream.take(stream.byteLength));
+    mesh.drain();
+  }
+  expect(mostBytes).toBeGreaterThan(DEFAULT_LIMITS.maxUnsentBytes);
+  expect(mostBytes).toBeLessThan(4 * DEFAULT_LIMITS.maxUnsentBytes);
+});

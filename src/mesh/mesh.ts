@@ -1,0 +1,212 @@
+// The one driver of all features. It reads the clock, runs the services and carries out their effects. It uses no
+// promises, so that the simulator can run it step by step.
+
+import { GossipError } from "../base/core/errors.js";
+import type { Limits } from "../base/core/limits.js";
+import { WakeUpTimer } from "../base/wake-up-timer.js";
+import type { ReadyLink } from "../membership/core/links/link-details.js";
+import type { MessageLinks, MessageSide } from "../membership/driver/message-links.js";
+import type { Environment } from "../transport/host/environment.js";
+import type { Membership } from "./core/member-lookup.js";
+import type { MeshEffect } from "./core/mesh-core.js";
+import { MeshCore } from "./core/mesh-core.js";
+import type { Message, Service, ServiceContext } from "./core/service.js";
+import { LinkStreams } from "./link-streams.js";
+import type { FrameCodec, MessageLimits } from "./message-codec.js";
+import { MessageCodec } from "./message-codec.js";
+
+/** What membership provides to the mesh. */
+export interface MeshBase {
+  readonly links: MessageLinks;
+  readonly membership: Membership;
+  /** The number that this process drew. */
+  readonly process: number;
+  readonly maxUnsentBytes: number;
+  /** Whether a member may be at that address. */
+  readonly isAllowed: ((address: string) => boolean) | undefined;
+  /** Why the application cannot use the mesh, if it cannot. */
+  readonly refusal?: string;
+}
+
+/** The mesh of one peer. */
+export class Mesh implements MessageSide {
+  readonly context: ServiceContext;
+  readonly #base: MeshBase;
+  readonly #environment: Environment;
+  readonly #core: MeshCore;
+  readonly #codec = new MessageCodec();
+  readonly #streams: LinkStreams;
+  readonly #wakeUp: WakeUpTimer;
+  /** A leave that waits for the links to take all messages. */
+  #sent: { readonly onSent: () => void; cancel: () => void } | undefined;
+  #isDraining = false;
+  #isDrainDue = false;
+  /** A service was called during the current step, so another step must follow. */
+  #isStepDue = false;
+  #isStopped = false;
+
+  constructor(base: MeshBase, environment: Environment, limits: Limits) {
+    const { links, membership, process, maxUnsentBytes } = base;
+    this.#base = base;
+    this.#environment = environment;
+    this.#core = new MeshCore({ membership, limits, process, random: environment.random });
+    this.context = this.#core.context;
+    this.#streams = new LinkStreams({
+      environment,
+      links,
+      codec: this.#codec,
+      limits: { ...limits, maxUnsentBytes },
+      onMessage: (linkId, message) => this.#core.onMessage(linkId, message, environment.now()),
+      onBatch: () => this.#runServices(),
+      onFull: (linkId, isFull) => {
+        this.#core.onLinkFull(linkId, isFull, environment.now());
+        // Services hold messages back while a link is full.
+        if (!isFull) this.#drainSoon();
+      },
+    });
+    this.#wakeUp = new WakeUpTimer(environment, () => {
+      this.#core.onTimeout(environment.now());
+      this.drain();
+    });
+  }
+
+  // For features.
+
+  /** Runs a service from now on. A service with frames needs their codec. */
+  add<Frame extends Message = never>(
+    service: Service<Frame>,
+    newCodec?: (limits: MessageLimits) => FrameCodec<Frame>,
+  ): void {
+    const { isAllowed } = this.#base;
+    this.#core.add(service);
+    if (newCodec !== undefined) this.#codec.add(newCodec({ ...this.context.limits, isAllowed }));
+  }
+
+  /**
+   * Calls a service with the present time. Its effects are carried out at the end of this tick, so that what the
+   * application does in one tick travels together.
+   */
+  run<Result>(call: (now: number) => Result): Result {
+    if (this.#isDraining) this.#isStepDue = true;
+    else if (!this.#isDrainDue && !this.#isStopped) {
+      // The machine may just have slept.
+      this.#base.links.checkClock();
+      this.#drainSoon();
+    }
+    return call(this.#environment.now());
+  }
+
+  // For the peer.
+
+  /** @throws GossipError INVALID_OPTION if this peer speaks only the legacy protocol. */
+  checkUsable(): void {
+    const { refusal } = this.#base;
+    if (refusal !== undefined) throw new GossipError("INVALID_OPTION", refusal);
+  }
+
+  /** Calls back once the links have taken all messages, or after `withinMs`. */
+  onceSent(onSent: () => void, withinMs: number): void {
+    this.drain();
+    if (this.#streams.isIdle && !this.#isDraining) return onSent();
+    this.#sent = { onSent, cancel: this.#environment.setTimer(() => this.#endSent(), withinMs) };
+  }
+
+  /** Recovers from a lost timer. */
+  checkWake(): void {
+    this.#wakeUp.check();
+  }
+
+  stop(): void {
+    this.#isStopped = true;
+    this.#wakeUp.cancel();
+    this.#sent?.cancel();
+    this.#streams.stop();
+  }
+
+  // For membership.
+
+  onLinkReady(link: ReadyLink): void {
+    this.#streams.onLinkReady(link);
+    this.#core.onLinkReady(link, this.#environment.now());
+  }
+
+  onLinkOver(linkId: number): void {
+    this.#streams.onLinkOver(linkId);
+    this.#core.onLinkOver(linkId, this.#environment.now());
+  }
+
+  onData(linkId: number, data: Uint8Array): void {
+    this.#streams.onData(linkId, data);
+  }
+
+  onDrained(linkId: number): void {
+    this.#streams.onDrained(linkId);
+  }
+
+  onMemberDead(address: string, status: "failed" | "left"): void {
+    this.#core.onFact({ type: "member-dead", address, status }, this.#environment.now());
+  }
+
+  onClockStep(byMs: number): void {
+    this.#core.onFact({ type: "clock-stepped", byMs }, this.#environment.now());
+  }
+
+  drain(): void {
+    this.#runServices();
+    if (this.#isDraining || this.#isStopped) return;
+    this.#wakeUp.set(this.#core.nextTimeoutMs());
+    if (this.#sent !== undefined && this.#streams.isIdle) this.#endSent();
+    this.#base.links.onSettled();
+  }
+
+  #runServices(): void {
+    this.#isStepDue = true;
+    if (this.#isDraining) return;
+    this.#isDraining = true;
+    try {
+      while (this.#isStepDue && !this.#isStopped) {
+        this.#isStepDue = false;
+        const effects = this.#core.step(this.#environment.now());
+        for (const effect of effects) this.#carryOut(effect);
+        this.#isStepDue ||= effects.length > 0;
+      }
+      this.#streams.flush();
+    } finally {
+      this.#isDraining = false;
+    }
+  }
+
+  #carryOut(effect: MeshEffect): void {
+    switch (effect.type) {
+      case "send":
+        return this.#streams.add(effect.linkId, effect.message);
+      case "use-link":
+        return this.#base.links.use(effect.address);
+      case "rejected":
+        return this.#base.links.onRejected(undefined, effect.rejection);
+      case "call":
+        return effect.call();
+      default:
+        effect satisfies never;
+    }
+  }
+
+  #drainSoon(): void {
+    if (this.#isDrainDue) return;
+    this.#isDrainDue = true;
+    if (this.#environment.defer === undefined) this.#environment.setTimer(this.#drainNow, 0);
+    else this.#environment.defer(this.#drainNow);
+  }
+
+  readonly #drainNow = (): void => {
+    this.#isDrainDue = false;
+    this.drain();
+  };
+
+  #endSent(): void {
+    const sent = this.#sent;
+    this.#sent = undefined;
+    sent?.cancel();
+    sent?.onSent();
+  }
+}

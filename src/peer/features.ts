@@ -1,0 +1,43 @@
+// The features of a peer, each on top of those before it. A new feature needs one entry here.
+
+import type { ValuesContext } from "../base/values/state-values.js";
+import type { MapFile } from "../maps/map-file.js";
+import { PeerMaps } from "../maps/peer-maps.js";
+import type { Feature, FeatureContext } from "../mesh/feature.js";
+import { PeerPresence } from "../presence/peer-presence.js";
+import { PeerRegistry } from "../registry/peer-registry.js";
+import type { AnyRequestsContext } from "../requests/any-request.js";
+import type { HandlersContext } from "../requests/handlers.js";
+import { Requests } from "../requests/requests.js";
+import type { GroupsContext } from "../shards/shard-groups.js";
+import { ShardGroups } from "../shards/shard-groups.js";
+import type { PeerTopicsContext } from "../topics/peer-topics.js";
+import { PeerTopics } from "../topics/peer-topics.js";
+
+/** What some features need from their peer, beside what all get. */
+export interface FeatureHost
+  extends FeatureContext,
+    Pick<HandlersContext, "refusalOf">,
+    Pick<AnyRequestsContext, "members" | "waitFor">,
+    Pick<PeerTopicsContext, "hasFormerMembers" | "hasFixedPort">,
+    Pick<GroupsContext, "stallMs" | "standing"> {
+  readonly mapFile: MapFile | undefined;
+  readonly values: ValuesContext;
+}
+
+export function newFeatures(host: FeatureHost) {
+  const registry = new PeerRegistry(host);
+  const requests = new Requests({ ...host, registry });
+  const context = { ...host, registry, requests };
+  return {
+    registry,
+    requests,
+    topics: new PeerTopics(context),
+    maps: new PeerMaps({ ...context, file: host.mapFile }),
+    presence: new PeerPresence(context),
+    shards: new ShardGroups(context),
+  } satisfies Record<string, Feature>;
+}
+
+/** The features by name. */
+export type Features = ReturnType<typeof newFeatures>;

@@ -1,0 +1,60 @@
+// The registry as the other features use it.
+
+import { noConfirmation, type WaitOptions, Waits } from "../base/waits.js";
+import type { Feature, FeatureContext } from "../mesh/feature.js";
+import { Registry } from "./core/registry.js";
+import { registryCodec } from "./registry-codec.js";
+
+/** The registry of one peer. */
+export class PeerRegistry implements Feature {
+  /** For reads, and for other services. */
+  readonly core: Registry;
+  readonly #context: FeatureContext;
+  readonly #waits: Waits;
+
+  constructor(context: FeatureContext) {
+    const { mesh, join, environment } = context;
+    this.#context = context;
+    this.#waits = new Waits(environment);
+    this.core = new Registry(mesh.context);
+    mesh.add(this.core, registryCodec);
+    join.observe(() => this.#waits.look());
+  }
+
+  /** @throws GossipError REGISTRY_FULL */
+  set(table: string, key: string, value: Uint8Array): void {
+    this.#context.mesh.run((now) => this.core.set(table, key, value, now));
+  }
+
+  delete(table: string, key: string): void {
+    this.#context.mesh.run((now) => this.core.delete(table, key, now));
+  }
+
+  /** Waits until `isJoined`, and then until this peer and all live members have each other's entries. */
+  async confirmed(options: WaitOptions, isJoined = (): boolean => true): Promise<void> {
+    const { mesh, join } = this.#context;
+    let cancel: (() => void) | undefined;
+    let isDone = false;
+    const onDone = (): void => {
+      isDone = true;
+      this.#waits.lookSoon();
+    };
+    const isReached = (): boolean => {
+      if (isJoined()) cancel ??= mesh.run((now) => this.core.confirm(onDone, now));
+      return isDone;
+    };
+    const whyNot = (): string =>
+      cancel === undefined
+        ? `this peer has not joined its cluster: it waits for ${join.waitsFor}`
+        : noConfirmation(this.core.awaited);
+    try {
+      await this.#waits.until(isReached, options, whyNot);
+    } finally {
+      if (!isDone && cancel !== undefined) mesh.run(cancel);
+    }
+  }
+
+  stop(): void {
+    this.#waits.stop();
+  }
+}

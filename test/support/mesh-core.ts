@@ -1,0 +1,47 @@
+// The services of all features in one core, without a driver.
+
+import { DEFAULT_LIMITS } from "../../src/base/core/limits.js";
+import { Maps } from "../../src/maps/core/maps.js";
+import { mapCodec } from "../../src/maps/map-codec.js";
+import { MeshCore } from "../../src/mesh/core/mesh-core.js";
+import { MessageCodec } from "../../src/mesh/message-codec.js";
+import { Registry } from "../../src/registry/core/registry.js";
+import { registryCodec } from "../../src/registry/registry-codec.js";
+import { RequestsCore } from "../../src/requests/core/requests-core.js";
+import { requestCodec } from "../../src/requests/request-codec.js";
+import { Topics } from "../../src/topics/core/topics.js";
+import { topicCodec } from "../../src/topics/topic-codec.js";
+
+function ignore() {}
+
+export class WholeCore extends MeshCore {
+  constructor(given, now) {
+    super(given);
+    const { context } = this;
+    const join = { isLearning: false };
+    this.mapListener = {
+      onChanged: ignore,
+      onCreated: ignore,
+      onStampAhead: ignore,
+      onProgress: ignore,
+    };
+    const registry = new Registry(context);
+    this.registry = registry;
+    this.requests = new RequestsCore(context, (effect) => context.later(() => effect));
+    this.topics = new Topics({ ...context, registry, join, aloneAtMs: 0, onRoom: ignore }, now);
+    this.maps = new Maps(context, this.mapListener);
+    for (const service of [registry, this.requests, this.topics, this.maps]) this.add(service);
+  }
+
+  /** What requests report to the application stands among the other effects. */
+  effects(now) {
+    return this.step(now).map((effect) => (effect.type === "call" ? effect.call() : effect));
+  }
+}
+
+/** The codec of all features. */
+export function wholeCodec(limits = {}) {
+  const all = { ...DEFAULT_LIMITS, ...limits };
+  const codecs = [registryCodec, requestCodec, topicCodec, mapCodec];
+  return codecs.reduce((codec, newCodec) => codec.add(newCodec(all)), new MessageCodec());
+}
